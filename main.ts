@@ -3,7 +3,7 @@
 import type { CommandTable } from "./src/cli/command.ts";
 import { startUp } from "./src/app/cli/start_up.ts";
 import { isProbe, runProbeAndExit } from "./src/lab/host/check/probe_entry.ts";
-import { isGuard, runGuardAndExit } from "./src/token_ring/host/guard/guard_entry.ts";
+import { isGuardInvocation, runGuardAndExit } from "./src/token_ring/host/guard/guard_entry.ts";
 
 /** All commands. Each is loaded only when it is needed, which keeps the others fast. */
 export const COMMANDS: CommandTable = {
@@ -151,7 +151,7 @@ export const COMMANDS: CommandTable = {
 
 if (import.meta.main) {
   await startUp();
-  if (isGuard(Deno.args)) await runGuardAndExit(Deno.args);
+  if (isGuardInvocation(Deno.args)) await runGuardAndExit(Deno.args);
   if (isProbe(Deno.args)) await runProbeAndExit();
   // Imported late, so that a guard process doesn't load it and SIGUSR1 is ignored early.
   const { runToExit } = await import("./src/app/cli/program.ts");

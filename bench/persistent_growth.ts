@@ -78,12 +78,14 @@ class Backlog {
   /** As old as its answers must be, or as many; and from just before the leader's next upkeep. */
   #checkpoint(): Checkpoint {
     const { entryEveryMs, messagesPerEntry } = this.#load;
-    const { answersKept, upkeepMs } = REPLICATION_LIMITS;
+    const { maxAnswers, maintenanceIntervalMs } = REPLICATION_LIMITS;
     const remembered = Math.min(
-      COORDINATOR_LIMITS.rememberMs / entryEveryMs,
-      answersKept / messagesPerEntry,
+      COORDINATOR_LIMITS.answerRetentionMs / entryEveryMs,
+      maxAnswers / messagesPerEntry,
     );
-    const mark = this.#mark(this.#computed - Math.ceil(remembered + upkeepMs / entryEveryMs));
+    const mark = this.#mark(
+      this.#computed - Math.ceil(remembered + maintenanceIntervalMs / entryEveryMs),
+    );
     const away: MemberRecord = {
       ...{ id: "away", address: ADDRESS, state: "offline", session: "old" },
       ...{ cursor: 0, offlineSince: 0 },
@@ -108,9 +110,12 @@ class Backlog {
 /** What it takes to start, to grant a return after td, and to send the first page. */
 function backlogRows(load: Load): string[][] {
   const backlog = new Backlog(load);
-  const { answersKept } = REPLICATION_LIMITS;
+  const { maxAnswers } = REPLICATION_LIMITS;
   // No upkeep comes between, whose calls would be counted.
-  const stage = new Stage({ tdMs: backlog.tdMs, replication: { answersKept, upkeepMs: 1e9 } });
+  const stage = new Stage({
+    tdMs: backlog.tdMs,
+    replication: { maxAnswers, maintenanceIntervalMs: 1e9 },
+  });
   const actor = stage.add("new", -1e9);
   actor.outcomeOf = (call) => backlog.perform(call);
   const measure = (step: string, begin: () => void, isDone: () => boolean) => {

@@ -6,7 +6,7 @@
 
 import { fileURLToPath } from "node:url";
 import { percentiles } from "../src/multicast/history/latencies.ts";
-import type { RunSummary } from "../src/tester/report/run_summary.ts";
+import type { TestRunStats } from "../src/tester/report/run_summary.ts";
 import { median } from "./peers/measurement.ts";
 import { write } from "./peers/output.ts";
 
@@ -32,7 +32,7 @@ async function timed(command: string, args: string[]): Promise<[stdout: string, 
 }
 
 /** Runs a test of a program that has to be right. */
-async function test(options: string, ...program: string[]): Promise<RunSummary & { ms: number }> {
+async function test(options: string, ...program: string[]): Promise<TestRunStats & { ms: number }> {
   const args = ["test", ...options.split(" "), "--json", "--quiet", "--", "python3", ...program];
   const [stdout, ms] = await timed(executable, args);
   return { ...JSON.parse(stdout.split("\n")[0]!), ms };

@@ -11,10 +11,10 @@
 
 import {
   COMMAND_TABLE,
-  COMMANDS,
-  LISTENING,
-  OK_TABLE,
+  LISTENING_STATES,
+  PARTICIPANT_COMMANDS,
   PARTICIPANT_STATES,
+  STATE_AFTER_OK,
 } from "../src/persistent/protocol/participant_states.ts";
 
 /** The page with the picture. */
@@ -26,17 +26,19 @@ const BLOCK = /```mermaid\nstateDiagram-v2\n[^`]*```/;
 export function stateDiagram(): string {
   const lines = ["[*] --> unregistered: a new log", "[*] --> offline: the log of a member"];
   for (const state of PARTICIPANT_STATES) {
-    for (const command of COMMANDS) {
+    for (const command of PARTICIPANT_COMMANDS) {
       const row = COMMAND_TABLE[state][command];
-      if (!("waits" in row)) continue;
-      lines.push(`${state} --> ${row.waits}: ${command}`);
-      if (row.waits !== state) lines.push(`${row.waits} --> ${state}: refused, or no answer`);
+      if (!("pendingState" in row)) continue;
+      lines.push(`${state} --> ${row.pendingState}: ${command}`);
+      if (row.pendingState !== state) {
+        lines.push(`${row.pendingState} --> ${state}: refused, or no answer`);
+      }
     }
-    const next = OK_TABLE[state];
+    const next = STATE_AFTER_OK[state];
     if (next !== undefined) lines.push(`${state} --> ${next}: ok`);
   }
   lines.push("classDef listening stroke-width:3px");
-  lines.push(`class ${[...LISTENING].sort().join(",")} listening`);
+  lines.push(`class ${[...LISTENING_STATES].sort().join(",")} listening`);
   return [
     "```mermaid",
     "stateDiagram-v2",
@@ -50,13 +52,13 @@ export function stateDiagram(): string {
  * Markdown cells.
  */
 export function commandTable(): string[][] {
-  const resting = PARTICIPANT_STATES.filter((state) => OK_TABLE[state] === undefined);
-  const rows = COMMANDS.map((command) => [
+  const resting = PARTICIPANT_STATES.filter((state) => STATE_AFTER_OK[state] === undefined);
+  const rows = PARTICIPANT_COMMANDS.map((command) => [
     `\`${command}\``,
     ...resting.map((state) => {
       const row = COMMAND_TABLE[state][command];
       if ("refused" in row) return `refused: ${row.refused}`;
-      return OK_TABLE[row.waits] ?? row.waits;
+      return STATE_AFTER_OK[row.pendingState] ?? row.pendingState;
     }),
   ]);
   return [["command", ...resting], ...rows];

@@ -18,7 +18,7 @@ export const BOUND_MS = 300_000;
 type Nothing = undefined | null | false;
 
 /** A condition variable for tests. */
-export class News {
+export class Waiter {
   readonly #state: () => string;
   readonly #boundMs: number;
   readonly #watchers = new Set<() => void>();
@@ -37,7 +37,7 @@ export class News {
   }
 
   /** Lets those who wait look again, but not in the middle of what happens at once. */
-  tell(): void {
+  notify(): void {
     if (this.#isNotified) return;
     this.#isNotified = true;
     queueMicrotask(() => {
@@ -49,7 +49,7 @@ export class News {
   /** Signals the last event. A condition that is still false then fails. */
   end(): void {
     this.#isOver = true;
-    this.tell();
+    this.notify();
   }
 
   /**

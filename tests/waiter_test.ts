@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import { News } from "./waiter.ts";
+import { Waiter } from "./waiter.ts";
 
 Deno.test("a waiter checks immediately, and then after each event", async () => {
-  const waiter = new News();
+  const waiter = new Waiter();
   assert.equal(await waiter.until("a number", () => 0), 0);
   let count = 0;
   const seen: number[] = [];
   const found = waiter.until("five", () => (seen.push(count), count >= 5 ? "five" : null));
   for (const more of [2, 1, 2]) {
     // What happens at once is looked at once, when it has happened.
-    for (let i = 0; i < more; i++) (count++, waiter.tell());
+    for (let i = 0; i < more; i++) (count++, waiter.notify());
     await Promise.resolve();
   }
   assert.equal(await found, "five");
@@ -17,11 +17,11 @@ Deno.test("a waiter checks immediately, and then after each event", async () => 
 });
 
 Deno.test("a failed wait reports the actual state", async () => {
-  const waiter = new News(() => "There is bread", 1);
+  const waiter = new Waiter(() => "There is bread", 1);
   await assert.rejects(waiter.until("cake", () => false), {
     message: "After 1 ms there is no cake. There is bread",
   });
-  const waiting = new News(() => "There is bread");
+  const waiting = new Waiter(() => "There is bread");
   const found = waiting.until("cake", () => undefined);
   waiting.end();
   await assert.rejects(found, { message: "It ended without cake. There is bread" });

@@ -1,7 +1,7 @@
 /** Measures mpcomm as a user runs it: a lab of real processes, with journals and checkers on. */
 
 import { selfCommand } from "../../src/os/self_command.ts";
-import type { RunEvent } from "../../src/report/run_event.ts";
+import type { RunSummary } from "../../src/report/run_event.ts";
 import type { Launcher } from "./launcher.ts";
 import type { Contender, Measurement, Outcome } from "./measurement.ts";
 
@@ -51,7 +51,7 @@ async function measure(
   const { code, stdout } = await new Deno.Command(command, { args, stderr: "inherit" }).output();
   // Of a violated promise there is another exit code.
   if (code !== 0) return "failed";
-  const event = JSON.parse(new TextDecoder().decode(stdout)) as RunEvent;
+  const event = JSON.parse(new TextDecoder().decode(stdout)) as RunSummary;
   const { deliveredPerSecond, ownLatencyMs, messages } = event;
   if (messages !== m.senders * m.messages || event.rounds !== messages) {
     throw new Error(`${m.name}: not all messages were delivered`);

@@ -41,12 +41,12 @@ export class RetryTimer {
   }
 
   /** When the timer is due; -Infinity means immediately. */
-  get at(): Millis {
+  get dueAt(): Millis {
     return this.#dueAt;
   }
 
   /** Returns whether the timer is due, and if so schedules the next retry. */
-  due(now: Millis): boolean {
+  fireIfDue(now: Millis): boolean {
     if (now < this.#dueAt) return false;
     this.#dueAt = now + this.#backoff.next();
     return true;

@@ -7,14 +7,14 @@
  * const queue = new DueQueue<string>();
  * queue.push(20, "late");
  * queue.push(10, "early");
- * console.assert(queue.nextDue === 10 && queue.pop() === "early");
+ * console.assert(queue.nextDueAt === 10 && queue.pop() === "early");
  * ```
  */
 
 import { assert } from "./assert.ts";
 
 interface Entry<Item> {
-  readonly due: number;
+  readonly dueAt: number;
   /** Breaks ties, because a heap is not stable. */
   readonly rank: number;
   readonly item: Item;
@@ -34,8 +34,8 @@ export class DueQueue<Item> {
   }
 
   /** When the first item is due; Infinity if empty. */
-  get nextDue(): number {
-    return this.#heap[0]?.due ?? Infinity;
+  get nextDueAt(): number {
+    return this.#heap[0]?.dueAt ?? Infinity;
   }
 
   /**
@@ -44,7 +44,7 @@ export class DueQueue<Item> {
    */
   push(dueAt: number, item: Item, rank = this.#nextRank++): void {
     assert(!Number.isNaN(dueAt), "an item is due at a point in time");
-    const entry = { due: dueAt, rank, item };
+    const entry = { dueAt, rank, item };
     const heap = this.#heap;
     let index = heap.length;
     while (index > 0) {
@@ -93,5 +93,5 @@ export class DueQueue<Item> {
 }
 
 function isBefore<Item>(a: Entry<Item>, b: Entry<Item>): boolean {
-  return a.due < b.due || (a.due === b.due && a.rank < b.rank);
+  return a.dueAt < b.dueAt || (a.dueAt === b.dueAt && a.rank < b.rank);
 }

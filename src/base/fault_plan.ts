@@ -7,19 +7,19 @@
 
 import type { Millis, ProcessId } from "./process.ts";
 
-export interface PlannedMoment {
+export interface PointFault {
   readonly process: ProcessId;
   readonly atMs: Millis;
 }
 
-export interface PlannedInterval {
+export interface IntervalFault {
   readonly process: ProcessId;
   readonly fromMs: Millis;
   readonly untilMs: Millis;
 }
 
 /** A temporary network partition. */
-export interface PlannedCut {
+export interface PlannedPartition {
   /**
    * At least two disjoint sides, each cut off from the others. A process on no side can reach every
    * process.
@@ -29,30 +29,30 @@ export interface PlannedCut {
   readonly untilMs: Millis;
 }
 
-export type PlannedFault = PlannedMoment | PlannedInterval | PlannedCut;
+export type PlannedFault = PointFault | IntervalFault | PlannedPartition;
 
 /** Each list is sorted by time. */
 export interface FaultPlan {
-  readonly crashes: readonly PlannedMoment[];
+  readonly crashes: readonly PointFault[];
   /** A crashed process restarts as a new process. */
-  readonly restarts: readonly PlannedMoment[];
+  readonly restarts: readonly PointFault[];
   /** Pauses, as by SIGSTOP. */
-  readonly stops: readonly PlannedInterval[];
-  readonly cuts: readonly PlannedCut[];
+  readonly stops: readonly IntervalFault[];
+  readonly cuts: readonly PlannedPartition[];
 }
 
-export const NO_PLAN: FaultPlan = { crashes: [], restarts: [], stops: [], cuts: [] };
+export const EMPTY_FAULT_PLAN: FaultPlan = { crashes: [], restarts: [], stops: [], cuts: [] };
 
 /** Returns the restart that follows a crash, or undefined if the crash is permanent. */
 export function restartAfter(
   restarts: FaultPlan["restarts"],
-  crash: PlannedMoment,
-): PlannedMoment | undefined {
+  crash: PointFault,
+): PointFault | undefined {
   return restarts.find(({ process, atMs }) => process === crash.process && atMs >= crash.atMs);
 }
 
 /** Whether a partition separates two processes. */
-export function separates({ parts }: PlannedCut, a: ProcessId, b: ProcessId): boolean {
+export function separates({ parts }: PlannedPartition, a: ProcessId, b: ProcessId): boolean {
   const sideOfA = parts.find((part) => part.includes(a));
   const sideOfB = parts.find((part) => part.includes(b));
   return sideOfA !== undefined && sideOfB !== undefined && sideOfA !== sideOfB;

@@ -33,7 +33,7 @@ export function isThrottled({ limitedBy }: PathState): boolean {
  * A process that is busy for this fraction of the time counts as CPU-bound. Three processes that
  * send flat out on two cores reach 65 to 82 %, because they wait for each other.
  */
-export const BUSY_RATE = 0.6;
+export const CPU_BOUND_THRESHOLD = 0.6;
 
 /** The path between two processes of a run. */
 export interface RunPath extends PathState {

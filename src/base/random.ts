@@ -20,13 +20,13 @@ const TWO_POW_32 = 2 ** 32;
 const TWO_POW_MINUS_53 = 2 ** -53;
 
 /** Creates a stream's generator from its seed words. */
-export type MakeGenerator = (words: readonly number[]) => Xoshiro128;
+export type GeneratorFactory = (words: readonly number[]) => Xoshiro128;
 
 /** A stream of random numbers fully determined by its seed words. Not for secrets. */
 export class Random {
   /** Forks start from these words, so earlier draws don't affect them. */
   readonly #seedWords: readonly number[];
-  readonly #makeGenerator: MakeGenerator;
+  readonly #makeGenerator: GeneratorFactory;
   readonly #generator: Xoshiro128;
 
   /**

@@ -23,13 +23,13 @@ export function heading(title: string, { colors }: HelpLayout): string {
 }
 
 /** Formats the usage lines, adding the program's name to each. */
-export function usageLines(usage: readonly string[], layout: HelpLayout): string {
+export function formatUsage(usage: readonly string[], layout: HelpLayout): string {
   const lines = usage.map((line, index) => `${index === 0 ? "" : "       "}mpcomm ${line}`);
   return `${heading("Usage", layout)} ${lines.join("\n")}`;
 }
 
 /** Formats a list of commands with their summaries. */
-export function commandList(
+export function formatCommandList(
   names: readonly string[],
   table: CommandTable,
   layout: HelpLayout,
@@ -50,7 +50,7 @@ export function exampleLines(examples: Examples, { colors }: HelpLayout): string
 }
 
 /** Formats the "See also" section. Returns "" for an empty list. */
-export function seeAlso(commandLines: readonly string[], layout: HelpLayout): string {
+export function formatSeeAlso(commandLines: readonly string[], layout: HelpLayout): string {
   const title = "See also";
   const indent = title.length + 2;
   const rows: string[] = [];

@@ -31,7 +31,7 @@ export type RelayMessage =
   | { readonly type: "end" };
 
 /** The file name under which the report is sent. */
-export const REPORT_NAME = "report";
+export const REPORT_FILE_NAME = "report";
 
 /** Formats the value of {@linkcode RELAY_VARIABLE}. */
 export function formatLabTerminal(terminal: LabTerminal): string {
@@ -67,7 +67,7 @@ export function sendToLab(message: RelayMessage): void {
 }
 
 export function sendReportToLab(html: string): void {
-  sendToLab({ type: "file", name: REPORT_NAME });
+  sendToLab({ type: "file", name: REPORT_FILE_NAME });
   sendFrames("data", new TextEncoder().encode(html));
   sendToLab({ type: "end" });
 }

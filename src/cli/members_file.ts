@@ -13,7 +13,7 @@
  */
 
 import { type Address, formatAddress, isUnspecified } from "../base/address.ts";
-import { inContext, readTextFile } from "../os/files.ts";
+import { readTextFile, withErrorLocation } from "../os/files.ts";
 import { readEntries, type Warn } from "./config_files/config_file.ts";
 import { type Entry, FileSchema } from "./config_files/file_schema.ts";
 import { quote } from "./quote.ts";
@@ -33,7 +33,7 @@ export interface GroupMember {
 const MAX_FILE_BYTES = 2 ** 20;
 
 /** The default limit on a group's size. */
-export const MEMBERS_MAX = 200;
+export const DEFAULT_MAX_MEMBERS = 200;
 
 const MEMBERS_SCHEMA = new FileSchema({
   fields: {
@@ -71,7 +71,7 @@ const ADDRESS_PATTERN = /^(?:localhost|\d+(?:\.\d+){3}|\[.*\]|.*:\d+)$/;
  */
 export async function loadMembers(
   path: string,
-  maxMembers = MEMBERS_MAX,
+  maxMembers = DEFAULT_MAX_MEMBERS,
   warn?: Warn,
 ): Promise<readonly GroupMember[]> {
   return await parseMembers(await readTextFile(path, MAX_FILE_BYTES), path, maxMembers, warn);
@@ -88,7 +88,7 @@ export async function loadMembers(
 export async function parseMembers(
   text: string,
   fileName: string,
-  maxMembers = MEMBERS_MAX,
+  maxMembers = DEFAULT_MAX_MEMBERS,
   warn?: Warn,
 ): Promise<readonly GroupMember[]> {
   const members: GroupMember[] = [];
@@ -96,7 +96,7 @@ export async function parseMembers(
   let firstMember: RawMember | undefined;
   const check = (entry: MemberEntry) => validateMember(parseRawMember(entry), new Map());
   for (const entry of await readEntries(text, fileName, MEMBERS_SCHEMA, { check, warn })) {
-    const member = inContext(`${fileName}:${entry.line}`, () => {
+    const member = withErrorLocation(`${fileName}:${entry.line}`, () => {
       const raw = parseRawMember(entry);
       firstMember ??= raw;
       // A line such as `lab1 ada 5000` is ambiguous, so all lines must use the same order.

@@ -5,7 +5,7 @@
 
 import process from "node:process";
 import { counter, gauge, labeled, type Metrics } from "../os/metrics.ts";
-import { BUILD } from "./version.ts";
+import { BUILD_DESCRIPTION } from "./version.ts";
 
 const US_PER_S = 1e6;
 
@@ -26,7 +26,7 @@ export const PROCESS_METRICS: Metrics<unknown> = {
     "gauge",
     "Always 1; the label gives mpcomm's version",
     () => [
-      [BUILD, 1],
+      [BUILD_DESCRIPTION, 1],
     ],
   ),
 };

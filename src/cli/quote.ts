@@ -23,7 +23,7 @@ const CREDENTIALS_IN_ARGUMENT = /\b((?:nats|tls)[:/]{2,}).*@/gis;
 const CREDENTIALS_IN_MESSAGE = /\b((?:nats|tls)[:/]{2,})\S*@/gi;
 
 /** Redacts the credentials of NATS URLs in a message. */
-export function redactLogins(message: string): string {
+export function redactCredentials(message: string): string {
   return message.replace(CREDENTIALS_IN_MESSAGE, "$1…@");
 }
 
@@ -77,7 +77,7 @@ const PARTIAL_ESCAPE = /\x1b(\[[0-9;]{0,16})?$/;
  * Escapes line breaks and all other control characters, as `\n` or `\u001b`, so that text can't
  * manipulate the terminal.
  */
-export function printable(text: string): string {
+export function escapeControls(text: string): string {
   return text.replace(
     UNSAFE,
     (character) => SHORT_ESCAPES[character] ?? escapeCharacter(character),
@@ -103,7 +103,7 @@ export class TerminalSanitizer {
     const end = PARTIAL_ESCAPE.exec(text)?.index ?? text.length;
     this.#partialEscape = text.slice(end);
     const sanitized = text.slice(0, end)
-      .replace(ALLOWED_OR_UNSAFE, (match, allowed?: string) => allowed ?? printable(match));
+      .replace(ALLOWED_OR_UNSAFE, (match, allowed?: string) => allowed ?? escapeControls(match));
     return this.#encoder.encode(sanitized);
   }
 }
@@ -113,7 +113,7 @@ export class TerminalSanitizer {
  * ends with `and 12 others`.
  */
 export function nameList(names: readonly string[], maxNames = 8): string {
-  const listedNames = names.slice(0, maxNames).map(printable);
+  const listedNames = names.slice(0, maxNames).map(escapeControls);
   const omittedCount = names.length - listedNames.length;
   if (omittedCount > 0) {
     return `${listedNames.join(", ")} and ${omittedCount} ${

@@ -59,7 +59,7 @@ export async function createAuthenticator(
     : undefined;
   const seal = labSecret === undefined
     ? await loadSecret(options, terminal, ({ readSecretFile }) => readSecretFile)
-    : (await import("../net/secret_file.ts")).sealFromLine(labSecret);
+    : (await import("../net/secret_file.ts")).cipherFromSecretLine(labSecret);
   return new Authenticator(seal, (reason) => {
     terminal.event({ event: "warning", reason });
     terminal.warn(reason);

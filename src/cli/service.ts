@@ -25,10 +25,10 @@ import { LOG_FORMATS, type Terminal } from "./terminal/terminal.ts";
 import { listenAddress } from "./values/address.ts";
 import { word } from "./values/keywords.ts";
 
-export const serviceOptions = object("Operation", serviceOption());
+export const serviceOptions = object("Operation", serviceOptionFields());
 
 /** The options without their help section, for commands that accept them in only one form. */
-export function serviceOption() {
+export function serviceOptionFields() {
   return {
     metrics: maybe(
       "--metrics",
@@ -40,7 +40,7 @@ export function serviceOption() {
     ),
     logFormat: defaulted(
       "--log-format",
-      word({ metavar: "FORMAT", noun: "log format", known: LOG_FORMATS }),
+      word({ metavar: "FORMAT", noun: "log format", keywords: LOG_FORMATS }),
       "text",
       "How notices, warnings and errors on stderr are written: text, or json for log collectors, " +
         "with one object per line",

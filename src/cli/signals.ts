@@ -22,7 +22,7 @@ export interface SignalOptions {
    * Called on the second signal, just before the exit, to stop anything that must not outlive the
    * program.
    */
-  readonly onSecond?: () => void;
+  readonly onForcedExit?: () => void;
 }
 
 /**
@@ -52,7 +52,7 @@ export class Signals implements Disposable {
   #firstSignal: StopSignal | null = null;
 
   constructor(options: SignalOptions = {}) {
-    this.#onForcedExit = options.onSecond;
+    this.#onForcedExit = options.onForcedExit;
     for (const signal of stopSignals()) {
       const listener = () => this.#handleSignal(signal);
       this.#listeners.set(signal, listener);
@@ -121,7 +121,7 @@ export function catchSignals(options: SignalOptions = {}): Signals {
 }
 
 /** Ignores SIGXFSZ, so that a write beyond `ulimit -f` fails instead of killing the process. */
-export function surviveFileSizeLimit(): Disposable | null {
+export function ignoreSigxfsz(): Disposable | null {
   if (Deno.build.os === "windows") return null;
   const ignore = () => {};
   Deno.addSignalListener("SIGXFSZ", ignore);

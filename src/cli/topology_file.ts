@@ -14,7 +14,7 @@
 import { combineLinks, parseLinkSpec, PERFECT_LINK } from "../net/emulation/link_spec.ts";
 import { BUILT_IN_TOPOLOGIES } from "../net/emulation/topologies.ts";
 import { createTopology, type DirectedLink, type Topology } from "../net/emulation/topology.ts";
-import { fileReason, inContext, readTextFile } from "../os/files.ts";
+import { describeFileError, readTextFile, withErrorLocation } from "../os/files.ts";
 import { readEntries, type Warn } from "./config_files/config_file.ts";
 import { type Entry, FileSchema } from "./config_files/file_schema.ts";
 import { UsageError } from "./exit_codes.ts";
@@ -40,7 +40,7 @@ const LINKS_SCHEMA = new FileSchema<Field>({
     reorder: [],
   },
   columns: ["from", "to", "link"],
-  texts: ["from", "to"],
+  freeTextFields: ["from", "to"],
   lists: ["links", "topology"],
   expected: "REGION REGION LINK, such as eu us delay=40ms",
 });
@@ -58,7 +58,7 @@ export async function loadTopology(nameOrFile: string, warn?: Warn): Promise<Top
   if (builtIn !== undefined) return builtIn;
   await Deno.stat(nameOrFile).catch((error) => {
     if (!(error instanceof Deno.errors.NotFound)) {
-      throw new Error(`${nameOrFile}: ${fileReason(error)}`, { cause: error });
+      throw new Error(`${nameOrFile}: ${describeFileError(error)}`, { cause: error });
     }
     const names = [...BUILT_IN_TOPOLOGIES.keys()].join(", ");
     throw new Error(`No topology ${quote(nameOrFile)}: name a file or one of ${names}`, {
@@ -84,7 +84,7 @@ export async function parseTopology(
   const links = new Map<string, DirectedLink & { readonly line: number }>();
   for (const entry of await readEntries(text, fileName, LINKS_SCHEMA, { check: readLink, warn })) {
     const { line } = entry;
-    const link = inContext(`${fileName}:${line}`, () => readLink(entry));
+    const link = withErrorLocation(`${fileName}:${line}`, () => readLink(entry));
     const pair = `${link.from} ${link.to}`;
     const earlierLink = links.get(pair);
     if (earlierLink !== undefined) {
@@ -92,7 +92,7 @@ export async function parseTopology(
     }
     links.set(pair, { ...link, line });
   }
-  return inContext(fileName, () => createTopology(fileName, links.values()));
+  return withErrorLocation(fileName, () => createTopology(fileName, links.values()));
 }
 
 function readLink(entry: Entry<Field>): DirectedLink {

@@ -17,12 +17,12 @@ const DATE_PATTERN = /^\d{4}-\d\d-\d\d(?= )/;
 /**
  * The commit date, or "" if unknown. The build date isn't used, so that builds are reproducible.
  */
-export const COMMIT_DAY: string = DATE_PATTERN.exec(COMMIT_STAMP)?.[0] ?? "";
+export const COMMIT_DATE: string = DATE_PATTERN.exec(COMMIT_STAMP)?.[0] ?? "";
 
 const COMMIT = COMMIT_STAMP.replace(DATE_PATTERN, "").trimStart();
 
 /** The version and commit for reports and logs, such as `0.1.0 (commit 0123456789ab)`. */
-export const BUILD: string = withNotes(VERSION, [describeCommit(COMMIT)]);
+export const BUILD_DESCRIPTION: string = withNotes(VERSION, [describeCommit(COMMIT)]);
 
 /**
  * The version and commit as one token, such as `0.1.0+0123456789ab`. It identifies the build that a

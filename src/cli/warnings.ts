@@ -110,7 +110,7 @@ export function warnIfExposed(
   authenticator: Authenticator,
   terminal: Terminal,
 ): void {
-  if (authenticator.seal !== null || isLoopback(host)) return;
+  if (authenticator.cipher !== null || isLoopback(host)) return;
   terminal.warn(
     `anyone who can reach ${host} can take part and read the messages: close the group with ` +
       "--secret-file",

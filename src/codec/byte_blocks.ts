@@ -7,12 +7,12 @@
 const BLOCK_BYTES = 256 * 1024;
 
 /** Hands out memory that is never reused. A block is freed with its last slice. */
-export class ByteBlocks {
+export class BumpAllocator {
   #block = new Uint8Array(0);
   #usedBytes = 0;
 
   /** Returns `length` zeroed bytes. */
-  take(length: number): Uint8Array {
+  allocate(length: number): Uint8Array {
     if (this.#usedBytes + length > this.#block.length) {
       this.#block = new Uint8Array(Math.max(BLOCK_BYTES, length));
       this.#usedBytes = 0;
@@ -24,7 +24,7 @@ export class ByteBlocks {
 
   /** Returns a copy that is never overwritten. */
   copy(bytes: Uint8Array): Uint8Array {
-    const copy = this.take(bytes.length);
+    const copy = this.allocate(bytes.length);
     copy.set(bytes);
     return copy;
   }

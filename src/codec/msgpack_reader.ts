@@ -75,7 +75,7 @@ export class MsgpackReader {
   }
 
   /** Consumes the given string of fewer than 32 bytes if it is next, and returns whether it was. */
-  skip(utf8: Uint8Array): boolean {
+  matchString(utf8: Uint8Array): boolean {
     const bytes = this.#bytes;
     const at = this.#position + 1;
     const { length } = utf8;

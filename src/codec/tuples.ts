@@ -99,7 +99,7 @@ export function table<T extends object>(row: Tuple<T>, maxRows: number): Codec<r
 }
 
 /** A codec for one of the given strings, encoded as its index. */
-export function numbered<const Value extends string>(values: readonly Value[]): Codec<Value> {
+export function enumCodec<const Value extends string>(values: readonly Value[]): Codec<Value> {
   const checkIndex = integer(0, values.length - 1);
   return {
     write: (value) => values.indexOf(value),
@@ -130,7 +130,7 @@ export class MessageTuples<M extends { readonly type: string }> {
   }
 
   /** Whether the kind exists and its messages have this many elements. */
-  fits(kind: unknown, elementCount: number): boolean {
+  hasLength(kind: unknown, elementCount: number): boolean {
     return this.#tupleByType.get(this.#typeByKind.get(kind) ?? "")?.length === elementCount;
   }
 

@@ -53,7 +53,7 @@ export function text(min: number, max: number): Check<string> {
  * Also requires that a name arrived as valid UTF-8. The decoder replaces invalid bytes with U+FFFD,
  * which could make two names equal.
  */
-export function inUtf8(check: Check<string>): Check<string> {
+export function requireUtf8(check: Check<string>): Check<string> {
   return (value, field) => {
     const name = check(value, field);
     if (name.includes("\uFFFD")) throw invalidField(field, "valid UTF-8");

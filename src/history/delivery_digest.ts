@@ -30,7 +30,7 @@ export type { DigestDelivery, DigestSummary, SenderSummary };
  * How many recent sequence numbers of each sender are tracked individually. The bitmap takes 8 KiB
  * per sender.
  */
-export const WINDOW = 65_536;
+export const WINDOW_SIZE = 65_536;
 
 export class DeliveryDigest implements Recorder {
   readonly process: ProcessId;
@@ -92,7 +92,7 @@ export class DeliveryDigest implements Recorder {
 /** How a delivery relates to earlier ones of the same sender. */
 type DeliveryKind = "next" | "skip" | "late" | "repeat" | "unplaced";
 
-const WINDOW_MASK = WINDOW - 1;
+const WINDOW_MASK = WINDOW_SIZE - 1;
 
 class SenderTracker {
   #deliveredCount = 0;
@@ -135,7 +135,7 @@ class SenderTracker {
   #deliverOld(seq: number): DeliveryKind {
     const seen = this.#seenBits;
     if (seen === null || this.#hasNoGaps) return this.#countDuplicate();
-    if (seq <= this.#highestSeq - WINDOW) {
+    if (seq <= this.#highestSeq - WINDOW_SIZE) {
       this.#unplacedCount++;
       return "unplaced";
     }
@@ -157,8 +157,8 @@ class SenderTracker {
 
   #skipTo(seq: number): void {
     // If the window doesn't exist yet, every message up to the highest was delivered.
-    const seen = this.#seenBits ??= new Uint32Array(WINDOW / 32).fill(0xffff_ffff);
-    if (seq - this.#highestSeq > WINDOW) seen.fill(0);
+    const seen = this.#seenBits ??= new Uint32Array(WINDOW_SIZE / 32).fill(0xffff_ffff);
+    if (seq - this.#highestSeq > WINDOW_SIZE) seen.fill(0);
     else for (let skipped = this.#highestSeq + 1; skipped < seq; skipped++) clearBit(seen, skipped);
     setBit(seen, seq);
     this.#highestSeq = seq;

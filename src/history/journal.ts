@@ -84,7 +84,7 @@ export class Journal implements Recorder {
     return this.#views;
   }
 
-  view(record: ViewRecord): void {
+  recordView(record: ViewRecord): void {
     this.#views.push(record);
   }
 
@@ -134,7 +134,7 @@ export class Journal implements Recorder {
   }
 
   /** The logical clock at event i; NaN if the order has no clock. */
-  timeAt(i: number): number {
+  logicalTimeAt(i: number): number {
     return this.#columns.time[i]!;
   }
 

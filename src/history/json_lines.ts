@@ -59,7 +59,7 @@ export function* formatJournal(
 function formatEvent(journal: Journal, i: number): string {
   const kind = journal.kindAt(i);
   const sender = kind === "multicast" ? "" : `,"sender":${journal.senderAt(i)}`;
-  const time = formatOptional("time", journal.timeAt(i));
+  const time = formatOptional("time", journal.logicalTimeAt(i));
   const at = formatOptional("at", journal.wallTimeAt(i));
   const size = journal.sizeAt(i) < 0 ? "" : `,"size":${journal.sizeAt(i)}`;
   return `{"event":"${kind}","process":${journal.process}${sender},"seq":${journal.seqAt(i)}` +

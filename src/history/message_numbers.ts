@@ -17,12 +17,12 @@ const ARRAY_SENDER_LIMIT = 1024;
 
 interface SenderTable {
   readonly sender: ProcessId;
-  events: number;
+  eventCount: number;
   highestSeq: number;
   /** The index of this sender's message 0, even if it counts from 1. */
   base: number;
   /** Messages up to this sequence number have the index `base + seq`. */
-  tableSeq: number;
+  maxTableSeq: number;
   /** The indices of the messages beyond the table. */
   overflow: Map<number, number> | null;
 }
@@ -33,7 +33,7 @@ interface SenderTable {
  * Call `register` for every event, `layOut` once, and `add` for every event again. After that,
  * `find` and `messageIds` can be used.
  */
-export class MessageNumbers {
+export class MessageNumbering {
   readonly #tablesInArray: (SenderTable | undefined)[] = [];
   readonly #tablesInMap = new Map<ProcessId, SenderTable>();
   readonly #tables: SenderTable[] = [];
@@ -50,23 +50,26 @@ export class MessageNumbers {
   /** First pass: registers a message. */
   register(sender: ProcessId, seq: number): void {
     const table = this.#findTable(sender) ?? this.#createTable(sender);
-    table.events++;
+    table.eventCount++;
     if (seq > table.highestSeq) table.highestSeq = seq;
   }
 
   /** Between the passes: assigns each sender its range of indices. */
   layOut(): void {
     for (const table of this.#tables) {
-      table.tableSeq = Math.min(table.highestSeq, SLOTS_PER_EVENT * table.events + EXTRA_SLOTS);
+      table.maxTableSeq = Math.min(
+        table.highestSeq,
+        SLOTS_PER_EVENT * table.eventCount + EXTRA_SLOTS,
+      );
       table.base = this.#size;
-      this.#size += table.tableSeq + 1;
+      this.#size += table.maxTableSeq + 1;
     }
   }
 
   /** Second pass: returns the index of a registered message. */
   add(sender: ProcessId, seq: number): number {
     const table = this.#findTable(sender)!;
-    if (seq <= table.tableSeq) return table.base + seq;
+    if (seq <= table.maxTableSeq) return table.base + seq;
     table.overflow ??= new Map();
     let index = table.overflow.get(seq);
     if (index === undefined) table.overflow.set(seq, index = this.#size++);
@@ -77,17 +80,17 @@ export class MessageNumbers {
   find(sender: ProcessId, seq: number): number {
     const table = this.#findTable(sender);
     if (table === undefined) return -1;
-    if (seq <= table.tableSeq) return table.base + seq;
+    if (seq <= table.maxTableSeq) return table.base + seq;
     return table.overflow?.get(seq) ?? -1;
   }
 
   /** Returns the sender and sequence number of each message, by index. */
-  names(): { senders: Uint32Array; seqs: Uint32Array } {
+  messageIds(): { senders: Uint32Array; seqs: Uint32Array } {
     const senders = new Uint32Array(this.#size);
     const seqs = new Uint32Array(this.#size);
     for (const table of this.#tables) {
-      senders.fill(table.sender, table.base, table.base + table.tableSeq + 1);
-      for (let seq = 0; seq <= table.tableSeq; seq++) seqs[table.base + seq] = seq;
+      senders.fill(table.sender, table.base, table.base + table.maxTableSeq + 1);
+      for (let seq = 0; seq <= table.maxTableSeq; seq++) seqs[table.base + seq] = seq;
       for (const [seq, index] of table.overflow ?? []) {
         senders[index] = table.sender;
         seqs[index] = seq;
@@ -103,7 +106,7 @@ export class MessageNumbers {
   }
 
   #createTable(sender: ProcessId): SenderTable {
-    const table = { sender, events: 0, highestSeq: 0, base: 0, tableSeq: 0, overflow: null };
+    const table = { sender, eventCount: 0, highestSeq: 0, base: 0, maxTableSeq: 0, overflow: null };
     if (sender < ARRAY_SENDER_LIMIT) this.#tablesInArray[sender] = table;
     else this.#tablesInMap.set(sender, table);
     this.#tables.push(table);

@@ -8,7 +8,7 @@
 import type { Millis, ProcessId } from "../base/process.ts";
 
 /** The possible outcomes for a copy of a message sent to one process. */
-export const FLIGHT_FATES = [
+export const FLIGHT_OUTCOMES = [
   "arrived",
   "lost",
   "cut",
@@ -22,7 +22,7 @@ export const FLIGHT_FATES = [
  * receiver crashed before reading it. `underway`: still in flight when the run ended. The values
  * are part of the trace file format.
  */
-export type FlightFate = (typeof FLIGHT_FATES)[number];
+export type FlightOutcome = (typeof FLIGHT_OUTCOMES)[number];
 
 /**
  * A copy of a message in transit between two processes. A fragmented message is one flight, which
@@ -42,7 +42,7 @@ export interface Flight {
    * that didn't arrive.
    */
   readonly arrivedAt: Millis | null;
-  readonly fate: FlightFate;
+  readonly outcome: FlightOutcome;
   /** Whether `from` has sent this message to `to` before. */
   readonly isRetransmission: boolean;
   /** Whether the network created this copy. */

@@ -20,7 +20,7 @@ import { EVENT_KINDS, Journal, MULTICAST } from "./journal.ts";
 import { MAX_PROBLEMS, type Problem, readLines } from "./json_lines.ts";
 import { isIntegerIn, isTime, type JsonObject } from "./json_values.ts";
 import { LineParser, parseTruncatedRecord } from "./line_fields.ts";
-import { NUMBER_MAX, type ProcessKeys, tooManyProcesses } from "./process_keys.ts";
+import { MAX_NUMERIC_KEY, type ProcessNumbering, tooManyProcessesError } from "./process_keys.ts";
 import { readView } from "./view_lines.ts";
 
 /** The largest sequence number and size that a journal's columns can hold. */
@@ -34,7 +34,7 @@ const MAX_UNKNOWN_KINDS = 50;
 const MESSAGE_EVENT_PATTERN = /deliver|cast|^sen[dt]/i;
 
 /** The marker at the start of a run in a log. */
-export interface RunMark {
+export interface RunStartMarker {
   /**
    * The run's ID, common to the logs of all its processes. Null if the run was started by an older
    * `mpcomm compare`.
@@ -50,7 +50,7 @@ export interface RunMark {
 /** One run in a log. */
 export interface LogPart {
   /** Null if the log doesn't mark its runs. */
-  readonly mark: RunMark | null;
+  readonly marker: RunStartMarker | null;
   /** Whether the process finished the run; null if the log has no end marker. */
   readonly isComplete: boolean | null;
   /**
@@ -62,7 +62,7 @@ export interface LogPart {
    * Whether some lines were unreadable. A truncated event at the end of a marked run doesn't count,
    * since the missing end marker already shows it.
    */
-  readonly hasHoles: boolean;
+  readonly hasGaps: boolean;
 }
 
 export interface ParsedLog {
@@ -71,26 +71,32 @@ export interface ParsedLog {
   /** The first unreadable lines. */
   readonly problems: readonly Problem[];
   /** The number of unreadable lines. */
-  readonly unreadable: number;
+  readonly unreadableCount: number;
   /** Whether no event names its process, so that the journal belongs to the file's owner. */
   readonly isAnonymous: boolean;
   /** Whether only some events name their process. */
   readonly isMixed: boolean;
   /** The number of events of each ignored kind. */
-  readonly others: ReadonlyMap<string, number>;
+  readonly ignoredKindCounts: ReadonlyMap<string, number>;
 }
 
 interface PartState {
-  mark: RunMark | null;
+  marker: RunStartMarker | null;
   isComplete: boolean | null;
   journals: Map<ProcessId, Journal>;
-  isTorn: boolean;
+  hasTruncatedEvent: boolean;
   /** Whether a line follows the truncated event, or a line is unreadable for another reason. */
   hasHoles: boolean;
 }
 
-function newPart(marker: RunMark | null): PartState {
-  return { mark: marker, isComplete: null, journals: new Map(), isTorn: false, hasHoles: false };
+function newPart(marker: RunStartMarker | null): PartState {
+  return {
+    marker,
+    isComplete: null,
+    journals: new Map(),
+    hasTruncatedEvent: false,
+    hasHoles: false,
+  };
 }
 
 /**
@@ -104,29 +110,36 @@ function newPart(marker: RunMark | null): PartState {
 export async function parseLog(
   bytes: AsyncIterable<Uint8Array>,
   file: string,
-  numbering: ProcessKeys,
+  numbering: ProcessNumbering,
   owner: string,
 ): Promise<ParsedLog> {
   const parser = new LogParser(numbering, owner);
   const problems: Problem[] = [];
   let line = 0;
-  let unreadable = 0;
+  let unreadableCount = 0;
   for await (const { lines } of readLines(bytes)) {
     for (const text of lines) {
       line++;
       if (text !== null && text.trim() === "") continue;
       const reason = parser.read(text);
       if (reason === null) continue;
-      unreadable++;
+      unreadableCount++;
       if (problems.length < MAX_PROBLEMS) problems.push({ file, line, reason });
     }
   }
-  const { others, isAnonymous, isMixed } = parser;
-  return { parts: parser.parts(), problems, unreadable, isAnonymous, isMixed, others };
+  const { ignoredKindCounts, isAnonymous, isMixed } = parser;
+  return {
+    parts: parser.parts(),
+    problems,
+    unreadableCount,
+    isAnonymous,
+    isMixed,
+    ignoredKindCounts,
+  };
 }
 
 class LogParser {
-  readonly others = new Map<string, number>();
+  readonly ignoredKindCounts = new Map<string, number>();
   /** Whether there are events, and none has named a process yet. */
   isAnonymous = false;
   /** Whether any event names its process. */
@@ -135,14 +148,14 @@ class LogParser {
   #hasUnnamedEvent = false;
   /** Whether a view was read. Until then, an event called "view" may mean something else. */
   #hasViews = false;
-  readonly #numbering: ProcessKeys;
+  readonly #numbering: ProcessNumbering;
   readonly #owner: string;
   readonly #lineParser = new LineParser();
   readonly #parts: PartState[] = [newPart(null)];
   /** The process for events that don't name one; null until it is known. */
   #defaultProcess: ProcessId | null = null;
 
-  constructor(numbering: ProcessKeys, owner: string) {
+  constructor(numbering: ProcessNumbering, owner: string) {
     this.#numbering = numbering;
     this.#owner = owner;
   }
@@ -152,12 +165,12 @@ class LogParser {
   }
 
   parts(): LogPart[] {
-    return this.#parts.filter(({ mark, journals }) => mark !== null || journals.size > 0)
-      .map(({ mark, isComplete, journals, isTorn: hasTruncatedEvent, hasHoles }) => ({
-        mark,
+    return this.#parts.filter(({ marker, journals }) => marker !== null || journals.size > 0)
+      .map(({ marker, isComplete, journals, hasTruncatedEvent, hasHoles }) => ({
+        marker,
         isComplete,
         journals: [...journals.values()],
-        hasHoles: hasHoles || (hasTruncatedEvent && mark === null),
+        hasGaps: hasHoles || (hasTruncatedEvent && marker === null),
       }));
   }
 
@@ -168,10 +181,10 @@ class LogParser {
       : this.#parseLine(line);
     // After a start marker, this is already the new part.
     const part = this.#parts.at(-1)!;
-    if (part.isTorn) part.hasHoles = true;
+    if (part.hasTruncatedEvent) part.hasHoles = true;
     else if (reason !== null) {
-      part.isTorn = line !== null && parseTruncatedRecord(line) !== null;
-      part.hasHoles ||= !part.isTorn;
+      part.hasTruncatedEvent = line !== null && parseTruncatedRecord(line) !== null;
+      part.hasHoles ||= !part.hasTruncatedEvent;
     }
     return reason;
   }
@@ -202,9 +215,11 @@ class LogParser {
   }
 
   #countIgnoredKind(kind: string): void {
-    const count = this.others.get(kind) ?? 0;
+    const count = this.ignoredKindCounts.get(kind) ?? 0;
     const limit = MESSAGE_EVENT_PATTERN.test(kind) ? 2 * MAX_UNKNOWN_KINDS : MAX_UNKNOWN_KINDS;
-    if (count > 0 || this.others.size < limit) this.others.set(kind, count + 1);
+    if (count > 0 || this.ignoredKindCounts.size < limit) {
+      this.ignoredKindCounts.set(kind, count + 1);
+    }
   }
 
   #append(kind: number, fields: JsonObject): string | null {
@@ -249,7 +264,7 @@ class LogParser {
     const eventCount = this.#parts.at(-1)!.journals.get(process)?.length ?? 0;
     const view = readView(fields, eventCount, this.#numbering);
     if (view === null) return false;
-    this.#getJournal(this.#resolveProcess(fields.process)).view(view);
+    this.#getJournal(this.#resolveProcess(fields.process)).recordView(view);
     this.#hasViews = true;
     return true;
   }
@@ -298,7 +313,7 @@ class LogParser {
       const mark = parseMarker(fields);
       if (mark === null) return false;
       this.#defaultProcess = this.#numbering.add(mark.process);
-      const { mark: previousMarker, journals, hasHoles } = this.#parts.at(-1)!;
+      const { marker: previousMarker, journals, hasHoles } = this.#parts.at(-1)!;
       const part = newPart(mark);
       // Unreadable lines before the first run count against that run.
       part.hasHoles = hasHoles && previousMarker === null && journals.size === 0;
@@ -306,7 +321,9 @@ class LogParser {
       return true;
     }
     const part = this.#parts.at(-1)!;
-    if (event !== "end" || part.mark === null || typeof fields.complete !== "boolean") return false;
+    if (event !== "end" || part.marker === null || typeof fields.complete !== "boolean") {
+      return false;
+    }
     part.isComplete = fields.complete;
     return true;
   }
@@ -348,10 +365,10 @@ function describeMissingKind(fields: JsonObject): string {
   return `"event" is missing, and ${names} may mean that this isn't a delivery`;
 }
 
-function parseMarker({ run, order, process, peers, name }: JsonObject): RunMark | null {
+function parseMarker({ run, order, process, peers, name }: JsonObject): RunStartMarker | null {
   if (typeof order !== "string" || !isIntegerIn(peers, 1, Infinity)) return null;
   if (!isIntegerIn(process, 0, peers - 1)) return null;
-  if (peers > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
+  if (peers > MAX_LOGGED_PROCESSES) throw tooManyProcessesError();
   return {
     run: typeof run === "string" ? run : null,
     order,
@@ -383,7 +400,7 @@ function describeMissingField(name: string, fields: JsonObject): string {
 function describeBadProcess(name: string, value: unknown): string {
   return `"${name}" is ${
     formatValue(value)
-  }, neither a name nor a whole number from 0 to ${NUMBER_MAX}`;
+  }, neither a name nor a whole number from 0 to ${MAX_NUMERIC_KEY}`;
 }
 
 const MAX_SHOWN_LENGTH = 40;

@@ -10,7 +10,7 @@ import { isIntegerIn } from "./json_values.ts";
 export type ProcessKey = number | string;
 
 /** Returns the error for logs that mention more than {@linkcode MAX_LOGGED_PROCESSES} processes. */
-export function tooManyProcesses(): Error {
+export function tooManyProcessesError(): Error {
   return new Error(
     `more than ${
       MAX_LOGGED_PROCESSES.toLocaleString("en-US")
@@ -20,7 +20,7 @@ export function tooManyProcesses(): Error {
 }
 
 /** The largest numeric identifier, enough for ports and operating system process IDs. */
-export const NUMBER_MAX = 2 ** 32 - 1;
+export const MAX_NUMERIC_KEY = 2 ** 32 - 1;
 const MAX_NAME_LENGTH = 128;
 // Control characters, and separators that count as line breaks.
 const UNPRINTABLE = /[\p{Cc}\u2028\u2029]/u;
@@ -28,7 +28,7 @@ const UNPRINTABLE = /[\p{Cc}\u2028\u2029]/u;
 const INTEGER_PATTERN = /^(0|[1-9]\d{0,9})(\.0)?$/;
 
 /** The processes that a folder's logs mention, indexed in order of first mention. */
-export class ProcessKeys {
+export class ProcessNumbering {
   readonly #indexByKey = new Map<ProcessKey, number>();
   readonly #keys: ProcessKey[] = [];
 
@@ -45,7 +45,7 @@ export class ProcessKeys {
     let index = this.#indexByKey.get(key);
     if (index === undefined) {
       // The limit is doubled because a process may have a second key: the name of its file.
-      if (this.#keys.length === 2 * MAX_LOGGED_PROCESSES) throw tooManyProcesses();
+      if (this.#keys.length === 2 * MAX_LOGGED_PROCESSES) throw tooManyProcessesError();
       index = this.#keys.push(key) - 1;
       this.#indexByKey.set(key, index);
     }
@@ -63,7 +63,7 @@ export class ProcessKeys {
  * write numbers as strings, so "3" is 3.
  */
 export function toKey(value: unknown): ProcessKey | null {
-  if (isIntegerIn(value, 0, NUMBER_MAX)) return value;
+  if (isIntegerIn(value, 0, MAX_NUMERIC_KEY)) return value;
   if (typeof value !== "string") return null;
   // Unicode can encode the same letter in several ways.
   const name = value.trim().normalize("NFKC");

@@ -33,10 +33,10 @@ export interface Run {
 }
 
 /** Where delivery latency is measured: at the last process, or at the sender itself. */
-export type LatencyOf = "last-delivery" | "own-delivery";
+export type LatencyEndpoint = "last-delivery" | "own-delivery";
 
 /** The properties of a run that its journals don't record. */
-export interface RunFacts {
+export interface RunInfo {
   readonly processes: number;
   readonly incomplete: ReadonlySet<ProcessId>;
   /** See {@linkcode Run.cut}. */
@@ -44,7 +44,7 @@ export interface RunFacts {
   /** See {@linkcode Run.returns}. */
   readonly returns?: ReadonlyMap<ProcessId, ProcessId> | undefined;
   /** `last-delivery` only if all processes share one machine's clock. */
-  readonly latencyOf: LatencyOf;
+  readonly latencyOf: LatencyEndpoint;
   /**
    * The number of events written to each process's log, or null if unknown. A log with fewer events
    * was truncated.
@@ -55,7 +55,7 @@ export interface RunFacts {
 }
 
 /** Formats a run's info as one line of JSON. Metadata can't override the other fields. */
-export function formatRunFacts(info: RunFacts): string {
+export function formatRunInfo(info: RunInfo): string {
   return JSON.stringify({
     ...info.metadata,
     processes: info.processes,
@@ -78,10 +78,10 @@ function sortProcesses(processes: ReadonlySet<ProcessId>): ProcessId[] {
  * @throws {SyntaxError} if the text is not a JSON object.
  * @throws {RangeError} if a field is invalid or missing.
  */
-export function parseRunFacts(
+export function parseRunInfo(
   text: string,
-  defaults: Partial<Omit<RunFacts, "metadata">> = {},
-): RunFacts {
+  defaults: Partial<Omit<RunInfo, "metadata">> = {},
+): RunInfo {
   const {
     processes = defaults.processes,
     incomplete = defaults.incomplete && [...defaults.incomplete],

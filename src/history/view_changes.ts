@@ -7,7 +7,7 @@ export interface ViewChanges {
   /** The number of views. */
   readonly count: number;
   /** In chronological order. */
-  readonly departures: readonly Departed[];
+  readonly departures: readonly DepartedProcess[];
   /** The longest time that a view change stalled a process; null if unknown. */
   readonly longestStandstillMs: Millis | null;
   /** The longest that a view change delayed the delivery of a received message; null if unknown. */
@@ -15,7 +15,7 @@ export interface ViewChanges {
 }
 
 /** A process that left the group or was excluded. */
-export interface Departed {
+export interface DepartedProcess {
   readonly process: ProcessId;
   /** Whether it left gracefully, exited or timed out. */
   readonly why: Departure;

@@ -12,7 +12,7 @@
 import type { ProcessId } from "../base/process.ts";
 import type { Departure, ViewRecord } from "../base/view_record.ts";
 import { isIntegerIn, isObject, isTime, type JsonObject } from "./json_values.ts";
-import type { ProcessKeys } from "./process_keys.ts";
+import type { ProcessNumbering } from "./process_keys.ts";
 
 const DEPARTURE_REASONS: readonly unknown[] = ["left", "ended", "silent"] satisfies Departure[];
 
@@ -40,7 +40,7 @@ export function formatView(process: ProcessId, view: ViewRecord): string {
 export function readView(
   fields: JsonObject,
   after: number,
-  numbering: ProcessKeys,
+  numbering: ProcessNumbering,
 ): ViewRecord | null {
   const { number, members, left = [], restored = 0, since = NaN, at = NaN } = fields;
   if (!isIntegerIn(number, 1, Number.MAX_SAFE_INTEGER) || !isIntegerIn(restored, 0, after)) {

@@ -12,7 +12,7 @@ export interface ViewWait {
    * The number of messages that arrived before the view was installed, but were delivered only
    * after the view change had blocked the process.
    */
-  readonly waiting: number;
+  readonly delayedCount: number;
   /**
    * The longest wait among them, measured from the arrival or from the previous view, whichever is
    * later.
@@ -23,7 +23,7 @@ export interface ViewWait {
 /** Returns the delays for each view in a journal. */
 export function measureViewWaits(journal: Journal): ViewWait[] {
   const { views } = journal;
-  const waits = views.map(() => ({ waiting: 0, longestMs: 0 }));
+  const waits = views.map(() => ({ delayedCount: 0, longestMs: 0 }));
   const { kind, sender, seq, at } = journal.columns();
   const arrivals = new Map<number, number>();
   for (let eventIndex = 0; eventIndex < kind.length; eventIndex++) {
@@ -44,7 +44,7 @@ export function measureViewWaits(journal: Journal): ViewWait[] {
       viewIndex--
     ) {
       if (views[viewIndex]!.since > at[eventIndex]!) continue;
-      waits[viewIndex]!.waiting++;
+      waits[viewIndex]!.delayedCount++;
       // Time before the previous view is attributed to that view.
       const since = Math.max(at[arrivalIndex]!, views[viewIndex - 1]?.at ?? -Infinity);
       waits[viewIndex]!.longestMs = Math.max(

@@ -20,10 +20,10 @@ import { isOwnHost } from "./own_addresses.ts";
 import { isIP, resolveAll } from "./resolve.ts";
 
 /** A peer counts as silent if nothing arrives from it within this time of a send. */
-export const SILENCE_MS = 1000;
+export const SILENCE_TIMEOUT_MS = 1000;
 
 /** The interval between lookups of a name that is unresolved, or whose peer is silent. */
-export const LOOK_UP_AGAIN_MS = 2000;
+export const LOOKUP_RETRY_MS = 2000;
 
 /**
  * The interval between lookups of a name whose address answers. The address may have been
@@ -64,13 +64,13 @@ interface Entry extends Destination {
 /** The state of a destination whose host is a name. */
 interface NamedPeer extends Address {
   /** The result of the last successful lookup. */
-  listed: readonly string[];
+  resolvedIps: readonly string[];
   /** The address that answered last, even if the name no longer resolves to it. */
-  chosen: string | null;
+  activeIp: string | null;
   isSilent: boolean;
   /** Whether anything has arrived from `activeIp` since the last check. */
-  isHeard: boolean;
-  checkAt: number;
+  hasReceived: boolean;
+  nextCheckAt: number;
   /** When the last lookup finished; Infinity during a lookup. */
   resolvedAt: number;
   /** The number of checks that found the peer silent. It drives the rotation of addresses. */
@@ -86,15 +86,15 @@ export class AddressBook {
   /** The named entries, indexed by each of their resolved and active IP addresses. */
   readonly #entriesByIp = new Map<string, Set<Entry>>();
 
-  /** Overwrites the socket's `onHeard`, so a socket can have only one address book. */
+  /** Overwrites the socket's `onAccepted`, so a socket can have only one address book. */
   constructor(
-    socket: Pick<DatagramSocket, "address" | "onHeard">,
+    socket: Pick<DatagramSocket, "address" | "onAccepted">,
     system: AddressBookSystem = { resolve: resolveAll, now: () => performance.now() },
   ) {
     this.#family = socket.address.host.includes(":") ? 6 : 4;
     this.#ownPort = socket.address.port;
     this.#system = system;
-    socket.onHeard = (from) => this.#onReceive(from);
+    socket.onAccepted = (from) => this.#onReceive(from);
   }
 
   /** Returns the current destination. Call it for each datagram. */
@@ -102,7 +102,7 @@ export class AddressBook {
     const key = formatAddress(address);
     const entry = this.#entries.get(key) ?? this.#add(key, address);
     const { peer } = entry;
-    if (peer !== null && this.#system.now() >= peer.checkAt) this.#checkSilence(entry, peer);
+    if (peer !== null && this.#system.now() >= peer.nextCheckAt) this.#checkSilence(entry, peer);
     return entry;
   }
 
@@ -111,11 +111,11 @@ export class AddressBook {
     const peer: NamedPeer | null = family !== 0 ? null : {
       host,
       port,
-      listed: [],
-      chosen: null,
+      resolvedIps: [],
+      activeIp: null,
       isSilent: true,
-      isHeard: false,
-      checkAt: -Infinity,
+      hasReceived: false,
+      nextCheckAt: -Infinity,
       resolvedAt: -Infinity,
       round: 0,
     };
@@ -145,29 +145,29 @@ export class AddressBook {
       const peer = entry.peer!;
       if (peer.port !== port) continue;
       if (peer.isSilent) (answeredEntries ??= []).push(entry);
-      else if (peer.chosen === hostname) peer.isHeard = true;
+      else if (peer.activeIp === hostname) peer.hasReceived = true;
     }
     answeredEntries?.forEach((entry) => this.#setActiveIp(entry, entry.peer!, hostname));
   }
 
   #setActiveIp(entry: Entry, peer: NamedPeer, hostname: string): void {
     peer.isSilent = false;
-    peer.isHeard = true;
-    this.#updateAddresses(entry, peer, peer.listed, hostname);
+    peer.hasReceived = true;
+    this.#updateAddresses(entry, peer, peer.resolvedIps, hostname);
   }
 
   #checkSilence(entry: Entry, peer: NamedPeer): void {
     const now = this.#system.now();
-    peer.checkAt = now + SILENCE_MS;
+    peer.nextCheckAt = now + SILENCE_TIMEOUT_MS;
     if (peer.isSilent) peer.round++;
-    peer.isSilent = !peer.isHeard;
-    peer.isHeard = false;
+    peer.isSilent = !peer.hasReceived;
+    peer.hasReceived = false;
     const isReassigned = this.#isReassigned(peer);
     if (isReassigned) peer.isSilent = true;
     if (peer.isSilent) {
-      this.#updateAddresses(entry, peer, peer.listed, isReassigned ? null : peer.chosen);
+      this.#updateAddresses(entry, peer, peer.resolvedIps, isReassigned ? null : peer.activeIp);
     }
-    const intervalMs = peer.isSilent || this.#isShared(peer) ? LOOK_UP_AGAIN_MS : REFRESH_MS;
+    const intervalMs = peer.isSilent || this.#isShared(peer) ? LOOKUP_RETRY_MS : REFRESH_MS;
     if (now - peer.resolvedAt >= intervalMs) void this.#lookUp(entry, peer);
   }
 
@@ -176,10 +176,10 @@ export class AddressBook {
    * may be stale.
    */
   #isShared(peer: NamedPeer): boolean {
-    for (const { peer: otherPeer } of this.#entriesByIp.get(peer.chosen ?? "") ?? []) {
+    for (const { peer: otherPeer } of this.#entriesByIp.get(peer.activeIp ?? "") ?? []) {
       if (
         otherPeer !== peer && otherPeer!.port === peer.port &&
-        otherPeer!.listed.includes(peer.chosen!)
+        otherPeer!.resolvedIps.includes(peer.activeIp!)
       ) {
         return true;
       }
@@ -189,7 +189,7 @@ export class AddressBook {
 
   /** Whether the active address now belongs to another peer, or to this socket. */
   #isReassigned(peer: NamedPeer): boolean {
-    const { chosen: activeIp, listed: resolvedIps, port } = peer;
+    const { activeIp, resolvedIps, port } = peer;
     if (activeIp === null || resolvedIps.includes(activeIp)) return false;
     return this.#isShared(peer) || this.#entries.has(formatAddress({ host: activeIp, port })) ||
       port === this.#ownPort && isOwnHost(activeIp);
@@ -198,10 +198,10 @@ export class AddressBook {
   async #lookUp(entry: Entry, peer: NamedPeer): Promise<void> {
     peer.resolvedAt = Infinity;
     const resolvedIps = await this.#system.resolve(peer.host, { family: this.#family })
-      .catch(() => peer.listed);
+      .catch(() => peer.resolvedIps);
     peer.resolvedAt = this.#system.now();
     const isEvicted = this.#entries.get(formatAddress(peer)) !== entry;
-    if (!isEvicted) this.#updateAddresses(entry, peer, resolvedIps, peer.chosen);
+    if (!isEvicted) this.#updateAddresses(entry, peer, resolvedIps, peer.activeIp);
   }
 
   /** Updates a peer's addresses, the reverse index and the destination. */
@@ -216,8 +216,8 @@ export class AddressBook {
       entries.delete(entry);
       if (entries.size === 0) this.#entriesByIp.delete(hostname);
     }
-    peer.listed = resolvedIps;
-    peer.chosen = activeIp;
+    peer.resolvedIps = resolvedIps;
+    peer.activeIp = activeIp;
     const candidates = candidateAddresses(peer);
     for (const hostname of candidates) {
       this.#entriesByIp.set(hostname, (this.#entriesByIp.get(hostname) ?? new Set()).add(entry));
@@ -230,7 +230,7 @@ export class AddressBook {
 }
 
 function candidateAddresses(
-  { listed: resolvedIps, chosen: activeIp }: NamedPeer,
+  { resolvedIps, activeIp }: NamedPeer,
 ): readonly string[] {
   return activeIp === null || resolvedIps.includes(activeIp)
     ? resolvedIps

@@ -4,7 +4,7 @@
  * user once per host.
  */
 
-import type { DatagramSeal } from "../codec/encryption/datagram_seal.ts";
+import type { DatagramCipher } from "../codec/encryption/datagram_seal.ts";
 import type { Refusal, Refusals } from "../codec/refusals.ts";
 
 export type { Refusal, Refusals };
@@ -44,7 +44,7 @@ export type ByteStream =
 export class RejectedError extends Error {}
 
 /** The server closed the connection without a reason, as a proxy does while its server is down. */
-export class ClosedInHandshake extends RejectedError {}
+export class ClosedInHandshakeError extends RejectedError {}
 
 /** A refusal that is reported to both sides. */
 export type ReportedRefusal = keyof typeof REPORTED_REFUSALS;
@@ -69,9 +69,11 @@ const REWARN_AFTER_MS = 60_000;
 type OccurrenceCounts = Map<string, { count: number; at: number }>;
 
 /** Encryption and authentication with a group's secret. */
-export interface Seal {
+export interface GroupCipher {
   /** Creates the encryption state for one UDP socket. */
-  datagrams(send: (datagram: Uint8Array, to: Deno.NetAddr) => void): DatagramSeal<Deno.NetAddr>;
+  createDatagramCipher(
+    send: (datagram: Uint8Array, to: Deno.NetAddr) => void,
+  ): DatagramCipher<Deno.NetAddr>;
   /**
    * Runs the client's handshake and returns the encrypted stream. `onTampered` is called if a third
    * party injects data, which breaks the stream.
@@ -105,7 +107,7 @@ export function decodeRefusalNotice(datagram: Uint8Array): ReportedRefusal | nul
 
 export class Authenticator {
   /** Null in an open group. */
-  readonly seal: Seal | null;
+  readonly cipher: GroupCipher | null;
   readonly #onWarning: (line: string) => void;
   readonly #refusalCounts = new Map<Refusal, number>();
   /** Our refusals, by host and reason. */
@@ -114,8 +116,8 @@ export class Authenticator {
   readonly #remoteRefusals: OccurrenceCounts = new Map();
 
   /** @param onWarning Called with a one-line warning when a peer seems to be misconfigured. */
-  constructor(cipher: Seal | null = null, onWarning: (line: string) => void = () => {}) {
-    this.seal = cipher;
+  constructor(cipher: GroupCipher | null = null, onWarning: (line: string) => void = () => {}) {
+    this.cipher = cipher;
     this.#onWarning = onWarning;
   }
 
@@ -137,7 +139,7 @@ export class Authenticator {
   }
 
   /** Handles a host's notice that it rejects our traffic. */
-  refusedBy(host: string, reason: ReportedRefusal): void {
+  onRefusedBy(host: string, reason: ReportedRefusal): void {
     const mirroredReason = REPORTED_REFUSALS[reason].mirrored;
     const count = countOccurrence(this.#remoteRefusals, `${host} ${mirroredReason}`);
     if (count === 1 && !this.#localRefusals.has(`${host} ${mirroredReason}`)) {

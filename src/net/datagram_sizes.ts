@@ -6,7 +6,7 @@ import { isLoopback } from "../base/address.ts";
  * Fits every IPv6 path: 1280 bytes (RFC 8200, section 5) minus the IPv6 and UDP headers. Tunnels
  * often carry no more, and firewalls often drop the ICMP message that would report it.
  */
-export const PATH_DATAGRAM_BYTES = 1232;
+export const SAFE_DATAGRAM_BYTES = 1232;
 
 /**
  * Sizes to try, largest first. macOS rejects more than 9216 bytes (`net.inet.udp.maxdgram`). Beyond
@@ -42,7 +42,7 @@ export function largerDatagramBytes(host: string): readonly number[] {
   const mtu = findMtu(host);
   return [...new Set([...COMMON_MTUS.filter((commonMtu) => commonMtu < mtu), mtu])]
     .map((bytes) => bytes - HEADER_BYTES)
-    .filter((bytes) => bytes > PATH_DATAGRAM_BYTES);
+    .filter((bytes) => bytes > SAFE_DATAGRAM_BYTES);
 }
 
 /**
@@ -66,13 +66,13 @@ async function probeLoopback(sizes: readonly number[]): Promise<number> {
   try {
     socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
   } catch {
-    return PATH_DATAGRAM_BYTES; // This machine has no IPv4.
+    return SAFE_DATAGRAM_BYTES; // This machine has no IPv4.
   }
   try {
     for (const size of sizes) {
       if (await canSend(socket, size)) return size;
     }
-    return PATH_DATAGRAM_BYTES;
+    return SAFE_DATAGRAM_BYTES;
   } finally {
     socket.close();
   }

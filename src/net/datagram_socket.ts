@@ -5,7 +5,7 @@
 
 import { setImmediate } from "node:timers";
 import { type Address, unmapHost } from "../base/address.ts";
-import type { DatagramSeal } from "../codec/encryption/datagram_seal.ts";
+import type { DatagramCipher } from "../codec/encryption/datagram_seal.ts";
 import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../codec/encryption/envelope.ts";
 import {
   Authenticator,
@@ -71,7 +71,7 @@ export class DatagramSocket {
   readonly #handler: DatagramHandler;
   readonly #authenticator: Authenticator;
   /** Null in an open group. */
-  readonly #cipher: DatagramSeal<Deno.NetAddr> | null;
+  readonly #cipher: DatagramCipher<Deno.NetAddr> | null;
   readonly #counts: DatagramCounts = { datagrams: 0, bytes: 0, unsent: 0 };
   readonly #receiveLoops: Promise<void>[];
   #extraSockets: readonly Deno.DatagramConn[] = [];
@@ -84,7 +84,7 @@ export class DatagramSocket {
   readonly address: Address;
 
   /** Called with the source of each accepted datagram. The socket's address book sets it. */
-  onHeard: ((from: Deno.NetAddr) => void) | null = null;
+  onAccepted: ((from: Deno.NetAddr) => void) | null = null;
 
   /**
    * Opens a socket on `address`; port 0 means any free port.
@@ -110,8 +110,9 @@ export class DatagramSocket {
     this.#socket = socket;
     this.#handler = handler;
     this.#authenticator = authenticator;
-    this.#cipher = authenticator.seal?.datagrams((datagram, to) => this.#transmit(datagram, to)) ??
-      null;
+    this.#cipher =
+      authenticator.cipher?.createDatagramCipher((datagram, to) => this.#transmit(datagram, to)) ??
+        null;
     const { hostname, port } = socket.addr as Deno.NetAddr;
     this.address = { host: hostname, port };
     this.#receiveLoops = [this.#receiveAll(socket)];
@@ -181,7 +182,7 @@ export class DatagramSocket {
   }
 
   /** Sends a datagram from every port, so that stateful firewalls admit replies to each. */
-  sendFromAll(bytes: Uint8Array, to: Deno.NetAddr): void {
+  sendFromAllPorts(bytes: Uint8Array, to: Deno.NetAddr): void {
     this.send(bytes, to);
     if (this.#isClosed) return;
     for (const socket of this.#extraSockets) {
@@ -233,14 +234,14 @@ export class DatagramSocket {
 
   #handleDatagram(bytes: Uint8Array, from: Deno.NetAddr): void {
     const refusal = decodeRefusalNotice(bytes);
-    if (refusal !== null) return this.#authenticator.refusedBy(unmapHost(from.hostname), refusal);
+    if (refusal !== null) return this.#authenticator.onRefusedBy(unmapHost(from.hostname), refusal);
     const plaintext = this.#cipher !== null
       ? this.#cipher.receive(bytes, from, performance.now())
       : bytes[0] === SEALED_MARKER && bytes.length >= SEALED_OVERHEAD_BYTES
       ? "sealed"
       : bytes;
     if (plaintext instanceof Uint8Array) {
-      this.onHeard?.(from);
+      this.onAccepted?.(from);
       this.#handler.receive(plaintext, from);
     } else if (plaintext !== null) this.#refuse(plaintext, from);
   }

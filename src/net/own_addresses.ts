@@ -10,7 +10,7 @@
 
 import { isLoopback } from "../base/address.ts";
 
-export type Interface = Pick<Deno.NetworkInterfaceInfo, "name" | "family" | "address">;
+export type NetworkInterface = Pick<Deno.NetworkInterfaceInfo, "name" | "family" | "address">;
 
 /** Interfaces to local containers and virtual machines, which other machines can't reach. */
 const VIRTUAL_INTERFACE =
@@ -25,7 +25,7 @@ const LINK_LOCAL = /^(?:169\.254\.|fe[89ab][\da-f]:)/i;
  */
 export function externalHosts(
   family: 0 | 4 | 6 = 0,
-  interfaces: readonly Interface[] = ownInterfaces(),
+  interfaces: readonly NetworkInterface[] = ownInterfaces(),
 ): readonly string[] {
   if (family === 0) {
     const hosts = externalHosts(4, interfaces);
@@ -47,13 +47,13 @@ export function externalHosts(
 /** Whether the host is an address of this machine. */
 export function isOwnHost(
   host: string,
-  interfaces: readonly Interface[] = ownInterfaces(),
+  interfaces: readonly NetworkInterface[] = ownInterfaces(),
 ): boolean {
   return isLoopback(host) || interfaces.some(({ address }) => address === host);
 }
 
 /** Returns an empty list where interfaces can't be read: on some phones, and without permission. */
-function ownInterfaces(): readonly Interface[] {
+function ownInterfaces(): readonly NetworkInterface[] {
   try {
     return Deno.networkInterfaces();
   } catch {

@@ -19,7 +19,7 @@ export interface Frame {
 }
 
 /** The line before the first frame. */
-export const RELAY_MARK = "mpcomm relays from here on";
+export const RELAY_MARKER = "mpcomm relays from here on";
 
 const HEADER_BYTES = 5;
 /** Longer payloads are split. */
@@ -74,7 +74,7 @@ export class FrameDecoder {
   }
 }
 
-const MARKER_LINE = `${RELAY_MARK}\n`;
+const MARKER_LINE = `${RELAY_MARKER}\n`;
 
 /**
  * Yields everything after the marker.

@@ -27,7 +27,7 @@ const MAX_CACHED_NAMES = 2000;
 interface Lookup {
   readonly done: PromiseWithResolvers<void>;
   /** The number of waiting callers. A queued lookup is dropped when the last one times out. */
-  waiting: number;
+  waiterCount: number;
 }
 
 /**
@@ -81,16 +81,16 @@ export class Resolver {
   async #refresh(name: string, timeoutMs: number): Promise<boolean> {
     let lookup = this.#runningLookups.get(name) ?? this.#queuedLookups.get(name);
     if (lookup === undefined) {
-      lookup = { done: Promise.withResolvers(), waiting: 0 };
+      lookup = { done: Promise.withResolvers(), waiterCount: 0 };
       this.#queuedLookups.set(name, lookup);
       this.#startQueued();
     }
     const timeout = Promise.withResolvers<boolean>();
     const timer = setTimeout(() => timeout.resolve(false), timeoutMs);
-    lookup.waiting++;
+    lookup.waiterCount++;
     const isAnswered = await Promise.race([lookup.done.promise.then(() => true), timeout.promise]);
     clearTimeout(timer);
-    if (--lookup.waiting === 0 && this.#queuedLookups.get(name) === lookup) {
+    if (--lookup.waiterCount === 0 && this.#queuedLookups.get(name) === lookup) {
       this.#queuedLookups.delete(name);
     }
     return isAnswered;

@@ -4,7 +4,7 @@
  */
 
 import { TAG_BYTES } from "../codec/encryption/aead.ts";
-import { DatagramSeal, SESSION_BYTES } from "../codec/encryption/datagram_seal.ts";
+import { DatagramCipher, SESSION_BYTES } from "../codec/encryption/datagram_seal.ts";
 import { SEALED_PROLOGUE } from "../codec/encryption/envelope.ts";
 import {
   type ConnectionKeys,
@@ -15,19 +15,19 @@ import {
 import {
   MAX_RECORD_TEXT_BYTES,
   RECORD_HEADER_BYTES,
+  RecordCipher,
   recordLength,
-  RecordSeal,
 } from "../codec/encryption/record_seal.ts";
-import { connectionKey } from "../codec/encryption/secret.ts";
+import { deriveConnectionKey } from "../codec/encryption/secret.ts";
 import { FrameReader } from "../codec/framing.ts";
 import { decodeValue } from "../codec/msgpack.ts";
 import { text } from "../codec/validation.ts";
 import {
-  ClosedInHandshake,
+  ClosedInHandshakeError,
+  type GroupCipher,
   type Refusal,
   RejectedError,
   remoteReason,
-  type Seal,
 } from "./authenticator.ts";
 import type { ByteStream } from "./tcp_connection.ts";
 
@@ -39,15 +39,15 @@ const GREETING_BYTES = PROLOGUE.length + HANDSHAKE_BYTES;
 const EMPTY: Uint8Array = new Uint8Array(0);
 
 /** Creates the encryption for a group's 32-byte secret. */
-export function sealWith(secret: Uint8Array): Seal {
-  const key = connectionKey(secret);
+export function createGroupCipher(secret: Uint8Array): GroupCipher {
+  const key = deriveConnectionKey(secret);
   return {
-    datagrams: (send) =>
-      new DatagramSeal({
+    createDatagramCipher: (send) =>
+      new DatagramCipher({
         secret,
         send,
         session: crypto.getRandomValues(new Uint8Array(SESSION_BYTES)),
-        keyOf: ({ hostname, port }) => `${hostname} ${port}`,
+        addressKey: ({ hostname, port }) => `${hostname} ${port}`,
       }),
     connect: (stream, onTampered) => connect(stream, key, onTampered),
     accept: (stream, onTampered) => accept(stream, key, onTampered),
@@ -62,7 +62,9 @@ async function connect(
   const initiator = new Initiator(key, { prologue: PROLOGUE });
   await writeAll(stream, concat(PROLOGUE, initiator.message));
   const answer = await readGreeting(stream);
-  if (answer === null) throw new ClosedInHandshake("it may have no secret, or be about to end");
+  if (answer === null) {
+    throw new ClosedInHandshakeError("it may have no secret, or be about to end");
+  }
   if (!startsWithPrologue(answer)) throw new RejectedError(parseRefusal(answer));
   if (answer.length < GREETING_BYTES) throw new Error("it closed the connection too early");
   const keys = initiator.finish(answer.subarray(PROLOGUE.length, GREETING_BYTES));
@@ -142,7 +144,7 @@ class SealedStream implements ByteStream {
   readonly localAddr: Deno.NetAddr;
   readonly remoteAddr: Deno.NetAddr;
   readonly #stream: ByteStream;
-  readonly #cipher: RecordSeal;
+  readonly #cipher: RecordCipher;
   /** The received ciphertext is `#buffer[#start .. #end)`. */
   #buffer = new Uint8Array(4096);
   #start = 0;
@@ -160,7 +162,7 @@ class SealedStream implements ByteStream {
     this.#buffer.set(initialBytes);
     this.#end = initialBytes.length;
     this.#stream = stream;
-    this.#cipher = new RecordSeal(keys);
+    this.#cipher = new RecordCipher(keys);
     this.localAddr = stream.localAddr;
     this.remoteAddr = stream.remoteAddr;
   }

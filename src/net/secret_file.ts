@@ -3,8 +3,8 @@
 import { fchmodSync, fstatSync } from "node:fs";
 import { formatSecret, parseSecret, stretchPassphrase } from "../codec/encryption/secret.ts";
 import { readTextFile } from "../os/files.ts";
-import type { Seal } from "./authenticator.ts";
-import { sealWith } from "./sealed_stream.ts";
+import type { GroupCipher } from "./authenticator.ts";
+import { createGroupCipher } from "./sealed_stream.ts";
 
 const MAX_FILE_BYTES = 4096;
 
@@ -13,8 +13,8 @@ const MAX_FILE_BYTES = 4096;
  *
  * @throws {Error} naming the file, if it contains no secret.
  */
-export async function readSecretFile(path: string): Promise<Seal> {
-  return sealWith(await readSecretBytes(path));
+export async function readSecretFile(path: string): Promise<GroupCipher> {
+  return createGroupCipher(await readSecretBytes(path));
 }
 
 /** Like {@linkcode readSecretFile}, but returns the secret as text, to pass to other processes. */
@@ -23,8 +23,8 @@ export async function readSecretLine(path: string): Promise<string> {
 }
 
 /** Creates the encryption for a secret in the format of {@linkcode newSecret}. */
-export function sealFromLine(line: string): Seal {
-  return sealWith(parseSecret(line) as Uint8Array);
+export function cipherFromSecretLine(line: string): GroupCipher {
+  return createGroupCipher(parseSecret(line) as Uint8Array);
 }
 
 async function readSecretBytes(path: string): Promise<Uint8Array> {

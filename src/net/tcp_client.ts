@@ -74,7 +74,7 @@ export async function openTcp(
       signal,
       Math.min(ATTEMPT_DELAY_MS, timeoutMs / hostnames.length),
     );
-    return options.authenticator?.seal
+    return options.authenticator?.cipher
       ? await handshake(conn, options.authenticator, signal)
       : conn;
   } catch (error) {
@@ -88,7 +88,7 @@ export async function openTcp(
  * Whether either end has changed its address since the connection to `address` was opened. If so, a
  * silent connection should be replaced rather than waited for.
  */
-export async function isOutdated(
+export async function hasAddressChanged(
   { local, remote }: Pick<TcpConnection, "local" | "remote">,
   address: Address,
 ): Promise<boolean> {
@@ -196,7 +196,7 @@ async function handshake(
   signal.addEventListener("abort", abort, { once: true });
   try {
     const host = unmapHost(conn.remoteAddr.hostname);
-    const stream = await authenticator.seal!.connect(
+    const stream = await authenticator.cipher!.connect(
       conn,
       () => void authenticator.refuse(host, "changed"),
     );

@@ -25,7 +25,7 @@ import {
   readFrameLength,
 } from "../codec/framing.ts";
 import { decodeValue } from "../codec/msgpack.ts";
-import { PacedDeadline } from "../os/pause.ts";
+import { TransferDeadline } from "../os/pause.ts";
 import type { ByteStream } from "./authenticator.ts";
 import { shortReason } from "./tcp_errors.ts";
 
@@ -148,7 +148,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   }
 
   /** Whether the peer sent an invalid message. */
-  get malformed(): boolean {
+  get isMalformed(): boolean {
     return this.#isMalformed;
   }
 
@@ -401,9 +401,12 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     }
   }
 
-  #startDeadline(timeoutMs: number, failure: string): PacedDeadline | null {
+  #startDeadline(timeoutMs: number, failure: string): TransferDeadline | null {
     if (timeoutMs === Infinity) return null;
-    return new PacedDeadline(timeoutMs, () => this.#closeWith(`${failure} within ${timeoutMs} ms`));
+    return new TransferDeadline(
+      timeoutMs,
+      () => this.#closeWith(`${failure} within ${timeoutMs} ms`),
+    );
   }
 
   #closeWith(reason: string): void {

@@ -4,7 +4,7 @@
 
 import { type Address, unmapHost } from "../base/address.ts";
 import { pause } from "../os/pause.ts";
-import { Authenticator, type Refusal, remoteReason, type Seal } from "./authenticator.ts";
+import { Authenticator, type GroupCipher, type Refusal, remoteReason } from "./authenticator.ts";
 import { bind } from "./bind.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 
@@ -39,7 +39,7 @@ export interface ServerCounters {
 }
 
 /** The part of a listener that a server uses. */
-export interface Acceptor {
+export interface Listener {
   readonly addr: Deno.NetAddr;
   accept(): Promise<Deno.TcpConn>;
   /** Makes a pending accept fail. */
@@ -68,7 +68,7 @@ export class TcpServer {
   readonly address: Address;
   readonly counters: Readonly<ServerCounters>;
   readonly #counters: ServerCounters = { accepted: 0, turnedAway: 0, malformed: 0, failed: 0 };
-  readonly #listener: Acceptor;
+  readonly #listener: Listener;
   readonly #handler: ConnectionHandler;
   readonly #options: ServerOptions;
   readonly #maxConnections: number;
@@ -98,7 +98,7 @@ export class TcpServer {
   }
 
   /** Serves an existing listener. */
-  constructor(listener: Acceptor, handler: ConnectionHandler, options: ServerOptions = {}) {
+  constructor(listener: Listener, handler: ConnectionHandler, options: ServerOptions = {}) {
     this.#listener = listener;
     this.#handler = handler;
     this.#options = options;
@@ -159,7 +159,7 @@ export class TcpServer {
    */
   #evictSilent(incoming: Deno.TcpConn): boolean {
     const isEstablished = ({ connection }: Client) =>
-      connection !== null && (this.#authenticator.seal !== null || connection.hasReceived);
+      connection !== null && (this.#authenticator.cipher !== null || connection.hasReceived);
     const silentClients = [...this.#clients].filter((client) => !isEstablished(client));
     const { hostname } = incoming.remoteAddr;
     const client = silentClients.find(({ conn }) => conn.remoteAddr.hostname === hostname) ??
@@ -184,14 +184,14 @@ export class TcpServer {
       }
       await connection.finish();
       if (connection.isPeerEncrypted) this.#authenticator.refuse(connection.remote.host, "sealed");
-      else if (connection.malformed) this.#counters.malformed++;
+      else if (connection.isMalformed) this.#counters.malformed++;
     }
   }
 
   /** Returns null if the client is rejected. */
   async #authenticate(client: Client): Promise<TcpConnection | null> {
-    const { seal } = this.#authenticator;
-    const stream = seal === null ? client.conn : await this.#handshake(client, seal);
+    const { cipher } = this.#authenticator;
+    const stream = cipher === null ? client.conn : await this.#handshake(client, cipher);
     if (stream !== null && typeof stream !== "string") {
       return new TcpConnection(stream, this.#options);
     }
@@ -200,7 +200,7 @@ export class TcpServer {
   }
 
   /** Runs the server's handshake. Returns null if the connection closes meanwhile. */
-  async #handshake(client: Client, seal: Seal): Promise<ByteStream | Refusal | null> {
+  async #handshake(client: Client, seal: GroupCipher): Promise<ByteStream | Refusal | null> {
     const timer = setTimeout(() => {
       this.#authenticator.refuse(remoteHost(client), "silent");
       closeClient(client);

@@ -5,7 +5,7 @@ import { decodeText } from "./text_source.ts";
 import { unlessTransient } from "./transient_error.ts";
 
 /** Describes a file error without the path, which the caller adds, and without Deno's advice. */
-export function fileReason(error: unknown): string {
+export function describeFileError(error: unknown): string {
   const { AlreadyExists, NotADirectory, NotFound, PermissionDenied } = Deno.errors;
   if (error instanceof NotFound) return "no such file or folder";
   if (error instanceof NotADirectory || error instanceof AlreadyExists) return "not a folder";
@@ -20,9 +20,12 @@ export function makeTemporaryFolder(prefix = "mpcomm-"): string {
     return Deno.makeTempDirSync({ prefix });
   } catch (error) {
     const parent = Deno.env.get("TMPDIR") ?? "the default location";
-    throw new Error(`Cannot make a temporary folder in ${parent} (TMPDIR): ${fileReason(error)}`, {
-      cause: error,
-    });
+    throw new Error(
+      `Cannot make a temporary folder in ${parent} (TMPDIR): ${describeFileError(error)}`,
+      {
+        cause: error,
+      },
+    );
   }
 }
 
@@ -49,9 +52,12 @@ export function makeSocketFolder(nameBytes: number, allowedPath?: RegExp): strin
     return Deno.makeTempDirSync({ dir, prefix: "mpcomm-" });
   } catch (error) {
     const note = isUsable ? "TMPDIR" : "TMPDIR is too long or unusual for a socket";
-    throw new Error(`Cannot make a temporary folder in ${dir} (${note}): ${fileReason(error)}`, {
-      cause: error,
-    });
+    throw new Error(
+      `Cannot make a temporary folder in ${dir} (${note}): ${describeFileError(error)}`,
+      {
+        cause: error,
+      },
+    );
   }
 }
 
@@ -101,7 +107,7 @@ export async function readTextFile(path: string, maxBytes: number): Promise<stri
   try {
     bytes = await readBoundedFile(path, maxBytes);
   } catch (error) {
-    throw new Error(`${path}: ${fileReason(error)}`, { cause: error });
+    throw new Error(`${path}: ${describeFileError(error)}`, { cause: error });
   }
   if (bytes === null) throw new Error(`${path}: longer than ${maxBytes} bytes`);
   try {
@@ -159,7 +165,7 @@ export async function overwrite(path: string, write: () => Promise<void>): Promi
 }
 
 /** Runs a parser and prefixes its errors with `location`. */
-export function inContext<T>(location: string, parse: () => T): T {
+export function withErrorLocation<T>(location: string, parse: () => T): T {
   try {
     return parse();
   } catch (error) {

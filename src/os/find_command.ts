@@ -1,6 +1,6 @@
 /** Resolves a user's command to an executable, as a shell would. */
 
-import { fileReason } from "./files.ts";
+import { describeFileError } from "./files.ts";
 import { isTransient } from "./transient_error.ts";
 
 /** A shell's exit code for a missing command. */
@@ -42,7 +42,7 @@ export async function findCommand(
   let transientError: Error | undefined;
   for (const candidate of candidates) {
     const problem = await checkExecutable(candidate).catch((error) => {
-      transientError ??= new Error(`Cannot read ${candidate}: ${fileReason(error)}`, {
+      transientError ??= new Error(`Cannot read ${candidate}: ${describeFileError(error)}`, {
         cause: error,
       });
       return "missing"; // A later folder may have it.

@@ -32,9 +32,9 @@ const HIGH_BITS = 0x80 * EACH_BYTE | 0;
  * The set of bytes that need no escaping: printable ASCII with two exceptions. Each exception is
  * repeated to fill a word.
  */
-export interface PlainBytes {
-  readonly one: number;
-  readonly other: number;
+export interface UnescapedBytes {
+  readonly firstException: number;
+  readonly secondException: number;
 }
 
 /**
@@ -44,10 +44,10 @@ export interface PlainBytes {
 export function printableAscii(
   firstException = "\x7f",
   secondException = firstException,
-): PlainBytes {
+): UnescapedBytes {
   return {
-    one: firstException.charCodeAt(0) * EACH_BYTE,
-    other: secondException.charCodeAt(0) * EACH_BYTE,
+    firstException: firstException.charCodeAt(0) * EACH_BYTE,
+    secondException: secondException.charCodeAt(0) * EACH_BYTE,
   };
 }
 
@@ -115,7 +115,10 @@ export class LineBuffer {
   }
 
   /** Appends the bytes if none of them needs escaping, and returns whether it did. */
-  plain(source: Uint8Array, { one, other }: PlainBytes): boolean {
+  appendIfUnescaped(
+    source: Uint8Array,
+    { firstException, secondException }: UnescapedBytes,
+  ): boolean {
     const start = this.#length;
     const end = start + source.length;
     this.#reserve(source.length + 4);
@@ -128,7 +131,7 @@ export class LineBuffer {
     for (let offset = start; offset < end; offset += 4) {
       const word = view.getInt32(offset, true);
       flags |= word | word - SPACES | word + EACH_BYTE |
-        (word ^ one) - EACH_BYTE | (word ^ other) - EACH_BYTE;
+        (word ^ firstException) - EACH_BYTE | (word ^ secondException) - EACH_BYTE;
     }
     if ((flags & HIGH_BITS) !== 0) return false;
     this.#length = end;
@@ -149,7 +152,7 @@ export class LineBuffer {
    * Like {@linkcode take}, but without the copy, which would pile up garbage under steady load. The
    * bytes are valid until the next call.
    */
-  lend(): Uint8Array<ArrayBuffer> {
+  borrow(): Uint8Array<ArrayBuffer> {
     const contents = this.#bytes.subarray(0, this.#length);
     const isTooLarge = this.#spare.length > Math.max(MAX_SPARE_BYTES, 16 * contents.length);
     const nextBuffer = isTooLarge ? new Uint8Array(INITIAL_CAPACITY_BYTES) : this.#spare;

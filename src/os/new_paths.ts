@@ -26,7 +26,7 @@ export function makeFolders(folder: string): () => void {
 }
 
 /** Creates a folder if necessary and calls `write`. If that throws, the new folders are removed. */
-export function inFolder(folder: string, write: () => void): void {
+export function withNewFolder(folder: string, write: () => void): void {
   const undo = makeFolders(folder);
   try {
     write();
@@ -40,7 +40,7 @@ export function inFolder(folder: string, write: () => void): void {
  * Call this before opening or creating a file that its users lock. Returns a function that removes
  * the file if it is new, empty and unlocked.
  */
-export function removerIfUnused(path: string): () => void {
+export function prepareFileRollback(path: string): () => void {
   const isNew = isMissing(path);
   return () => {
     if (!isNew) return;

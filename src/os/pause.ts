@@ -36,7 +36,7 @@ const BYTES_PER_MS = 8;
  * time that it needs. Data that arrived while this process was suspended is read before the timeout
  * fires.
  */
-export class PacedDeadline {
+export class TransferDeadline {
   readonly #onTimeout: () => void;
   #expiresAt: Millis;
   #timer: ReturnType<typeof setTimeout> | undefined;

@@ -57,13 +57,13 @@ export function processState(identity: ProcessIdentity): "running" | "exited" | 
  * Returns the boot ID, which is the first word of a scope, or null if the system doesn't provide
  * one.
  */
-export function ownBoot(): string | null {
+export function ownBootId(): string | null {
   return ownIdentity()?.scope.split(" ")[0] ?? null;
 }
 
 /** Whether the process started on another machine, or on this one before it rebooted. */
 export function isFromOtherBoot({ scope }: ProcessIdentity): boolean {
-  const bootId = ownBoot();
+  const bootId = ownBootId();
   return bootId !== null && scope.split(" ")[0] !== bootId;
 }
 

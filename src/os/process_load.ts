@@ -20,7 +20,7 @@ export interface LoadCounts {
 }
 
 /** Returns the counters, or null if the system doesn't provide them. */
-export async function loadCounts(): Promise<LoadCounts | null> {
+export async function readLoadCounts(): Promise<LoadCounts | null> {
   if (Deno.build.os !== "linux") return null;
   const paths = ["/proc/net/udp", "/proc/net/udp6", "/proc/self/schedstat"];
   // A kernel may have no IPv6, or no scheduler statistics.
@@ -78,13 +78,13 @@ export class LoadMeter {
   }
 
   static async start(): Promise<LoadMeter> {
-    return new LoadMeter(await loadCounts());
+    return new LoadMeter(await readLoadCounts());
   }
 
   /** Returns the load on `ports` since the start, or null if the system doesn't provide it. */
   async read(ports: readonly number[]): Promise<ProcessLoad | null> {
     const elapsedMs = performance.now() - this.#startedAt;
-    const after = await loadCounts();
+    const after = await readLoadCounts();
     if (this.#initialCounts === null || after === null) return null;
     return loadBetween(this.#initialCounts, after, ports, elapsedMs);
   }

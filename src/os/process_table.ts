@@ -26,7 +26,7 @@ export type ProcessTable = ReadonlyMap<number, ProcessRow>;
 const PS_ARGS = "-A -o pid= -o stat= -o ppid= -o pgid= -o tpgid= -o rss=";
 
 /** A shell command that lists all processes. It is no error if some exit during the listing. */
-export const LIST_PROCESSES =
+export const LIST_PROCESSES_SCRIPT =
   `if [ -r /proc/self/stat ]; then cat /proc/[0-9]*/stat; else ps ${PS_ARGS}; fi`;
 
 /** The most files of /proc to open concurrently. */

@@ -35,7 +35,7 @@ export interface SelfCommand {
 }
 
 /** Describes how mpcomm is running. */
-export interface RunningForm {
+export interface RuntimeInfo {
   /** Whether this is a `deno compile` executable. */
   readonly standalone: boolean;
   /** The path of the running executable. */
@@ -92,7 +92,7 @@ export function spawnSelf(
   });
 }
 
-function currentRuntimeInfo(): RunningForm {
+function currentRuntimeInfo(): RuntimeInfo {
   return {
     standalone: Deno.build.standalone,
     execPath: Deno.execPath(),

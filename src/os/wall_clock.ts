@@ -11,7 +11,7 @@
  * const clock = new WallClock();
  * const sentAt = clock.now();
  * console.assert(clock.now() >= sentAt);
- * console.assert(clock.aheadMs === 0, "the machine has slept, or its clock was set");
+ * console.assert(clock.forwardJumpsMs === 0, "the machine has slept, or its clock was set");
  * ```
  */
 
@@ -20,16 +20,16 @@ import type { Millis } from "../base/process.ts";
 /** The system clocks that a wall clock reads. */
 export interface MachineClocks {
   /** The monotonic clock. It doesn't advance while the machine sleeps. */
-  steady(): Millis;
+  monotonic(): Millis;
   /** Whole milliseconds since the epoch; cheap. */
-  millis(): Millis;
+  coarse(): Millis;
   /** Fractional milliseconds since the epoch. */
   exact(): Millis;
 }
 
 const SYSTEM_CLOCKS: MachineClocks = {
-  steady: () => performance.now(),
-  millis: () => Date.now(),
+  monotonic: () => performance.now(),
+  coarse: () => Date.now(),
   exact: () => Number(Temporal.Now.instant().epochNanoseconds) / 1e6,
 };
 
@@ -83,7 +83,7 @@ export class WallClock {
   constructor(clocks: MachineClocks = SYSTEM_CLOCKS) {
     this.#clocks = clocks;
     this.#offsetMs = this.#measureOffset().offset;
-    this.#readAt = this.#comparedAt = clocks.steady();
+    this.#readAt = this.#comparedAt = clocks.monotonic();
   }
 
   /**
@@ -91,18 +91,18 @@ export class WallClock {
    * A clock change, a sleep and a suspended virtual machine all look the same. So a lease holder
    * must count a jump as elapsed time, and a node that granted a lease must not.
    */
-  get aheadMs(): Millis {
+  get forwardJumpsMs(): Millis {
     return this.#forwardJumpsMs;
   }
 
   /** The total of the system clock's backward jumps since construction. */
-  get backMs(): Millis {
+  get backwardJumpsMs(): Millis {
     return this.#backwardJumpsMs;
   }
 
   /** Milliseconds since the epoch, with fractions. */
   now(): Millis {
-    return this.at(this.#clocks.steady());
+    return this.at(this.#clocks.monotonic());
   }
 
   /** Like {@linkcode now}, for callers that have just read `performance.now()`. */
@@ -110,7 +110,7 @@ export class WallClock {
     const readAt = Math.max(monotonicMs, this.#readAt);
     if (
       readAt - this.#comparedAt >= RESYNC_INTERVAL_MS ||
-      Math.abs(this.#clocks.millis() - this.#offsetMs - readAt) > COARSE_TOLERANCE_MS
+      Math.abs(this.#clocks.coarse() - this.#offsetMs - readAt) > COARSE_TOLERANCE_MS
     ) this.#resync();
     if (this.#leadMs > 0) {
       this.#leadMs = Math.max(0, this.#leadMs - (readAt - this.#readAt) * SLOWDOWN);
@@ -121,7 +121,7 @@ export class WallClock {
 
   #resync(): void {
     const { offset, uncertainty } = this.#measureOffset();
-    const comparedAt = this.#clocks.steady();
+    const comparedAt = this.#clocks.monotonic();
     const elapsedMs = comparedAt - this.#comparedAt;
     this.#comparedAt = comparedAt;
     const jumpMs = offset - this.#offsetMs;
@@ -141,9 +141,9 @@ export class WallClock {
     let offset = 0;
     let uncertainty = Infinity;
     for (let i = 0; i < MAX_COMPARISONS && uncertainty > TARGET_UNCERTAINTY_MS; i++) {
-      const before = this.#clocks.steady();
+      const before = this.#clocks.monotonic();
       const exact = this.#clocks.exact();
-      const durationMs = this.#clocks.steady() - before;
+      const durationMs = this.#clocks.monotonic() - before;
       if (durationMs < uncertainty) {
         uncertainty = durationMs;
         offset = exact - before - durationMs / 2;

@@ -1,14 +1,14 @@
 /** Decides which properties a run is checked against, and at which violation the page opens. */
 
 import type { NetworkTrace } from "../history/network_trace.ts";
-import type { ReportedSighting, ReportedVerdict } from "./report_data.ts";
+import type { ReportedVerdict, ViolatingDelivery } from "./report_data.ts";
 
 /** Whether the protocol promises a property, and whether the run is required to have it. */
-type PropertyStatus = Pick<ReportedVerdict, "isPromised" | "isDemanded">;
+type PropertyStatus = Pick<ReportedVerdict, "isPromised" | "isRequired">;
 
 /** Whether the property is required, so that a violation fails the run. */
-export function isDemanded(
-  { isPromised, isDemanded: isRequired = isPromised }: PropertyStatus,
+export function isPropertyRequired(
+  { isPromised, isRequired = isPromised }: PropertyStatus,
 ): boolean {
   return isRequired;
 }
@@ -16,7 +16,7 @@ export function isDemanded(
 /** Returns "promised" or "not promised" or, with `--check`, whether the property was checked. */
 export function describePropertyStatus(status: PropertyStatus): string {
   const { isPromised } = status;
-  if (isDemanded(status) === isPromised) return isPromised ? "promised" : "not promised";
+  if (isPropertyRequired(status) === isPromised) return isPromised ? "promised" : "not promised";
   return isPromised ? "promised, not checked" : "checked";
 }
 
@@ -34,25 +34,27 @@ export function hasMembershipChange(
 const FRACTION_BEFORE = 1 / 3;
 
 /** Whether a property's violations are located by event index rather than by delivery index. */
-export function countsEvents(property: string): boolean {
+export function isLocatedByEvent(property: string): boolean {
   return property === "clock";
 }
 
 /** A delivery that violates a property. */
 export interface FirstViolation {
   readonly property: string;
-  readonly sighting: ReportedSighting;
+  readonly sighting: ViolatingDelivery;
 }
 
 /** Returns the first violating delivery, preferring required properties; null if there is none. */
-export function firstViolation(verdicts: readonly ReportedVerdict[]): FirstViolation | null {
-  const violated = verdicts.filter(({ sightings }) => sightings.length > 0);
-  const first = violated.find(isDemanded) ?? violated[0];
-  return first === undefined ? null : { property: first.property, sighting: first.sightings[0]! };
+export function findFirstViolation(verdicts: readonly ReportedVerdict[]): FirstViolation | null {
+  const violated = verdicts.filter(({ violatingDeliveries }) => violatingDeliveries.length > 0);
+  const first = violated.find(isPropertyRequired) ?? violated[0];
+  return first === undefined
+    ? null
+    : { property: first.property, sighting: first.violatingDeliveries[0]! };
 }
 
 /** Returns the start of an excerpt of at most `max` items that contains the item at `position`. */
-export function excerptStart(position: number, total: number, maxLength: number): number {
+export function chooseExcerptStart(position: number, total: number, maxLength: number): number {
   return Math.max(
     0,
     Math.min(position - Math.floor(maxLength * FRACTION_BEFORE), total - maxLength),

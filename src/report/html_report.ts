@@ -15,7 +15,7 @@ const NO_STYLES: TableStyles = {
 };
 
 /** Renders a report as a self-contained HTML file that makes no network requests. */
-export function htmlReport(data: ReportData): string {
+export function renderReportHtml(data: ReportData): string {
   return renderDocument({
     title: `${data.title} - mpcomm`,
     data: { report: JSON.stringify(data) },
@@ -26,7 +26,7 @@ export function htmlReport(data: ReportData): string {
 
 /** Renders the text that is shown when JavaScript is disabled. */
 function renderNoscript(
-  { title, summary, orders, ring, gossip, persistent }: ReportData,
+  { title, summary, runs, ring, gossip, persistent }: ReportData,
 ): string {
   const simulations = [ring, gossip?.swarm ?? null, persistent].filter((simulation) =>
     simulation !== null
@@ -38,13 +38,13 @@ function renderNoscript(
     ...violations,
     "The diagrams need JavaScript, which is disabled.",
   ];
-  const table = orders.length === 0 ? "" : formatRuns(orders.map(({ event }) => event), NO_STYLES);
+  const table = runs.length === 0 ? "" : formatRuns(runs.map(({ summary }) => summary), NO_STYLES);
   const paragraphs = texts.map((text) => `<p>${escapeHtml(text)}</p>`).join("");
   return table === "" ? paragraphs : `${paragraphs}<pre>${escapeHtml(table)}</pre>`;
 }
 
 /** Renders the live page, which connects only to the server that served it. */
-export function htmlLive(): string {
+export function renderLiveHtml(): string {
   return renderDocument({
     title: "mpcomm live",
     data: { live: "{}" },

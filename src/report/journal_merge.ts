@@ -4,7 +4,7 @@ import { DueQueue } from "../base/due_queue.ts";
 import type { ProcessId } from "../base/process.ts";
 import { sumBy } from "../base/sum.ts";
 import type { JournalColumns } from "../history/journal.ts";
-import { MessageNumbers } from "../history/message_numbers.ts";
+import { MessageNumbering } from "../history/message_numbers.ts";
 import type { Run } from "../history/run.ts";
 import { MULTICAST } from "./event_columns.ts";
 import { columnsWithTimes } from "./restored_deliveries.ts";
@@ -23,14 +23,14 @@ interface JournalCursor {
    */
   key: number;
   /** The message whose multicast must be merged first, or -1. */
-  waitsFor: number;
+  awaitedMessage: number;
 }
 
 /** Merges the journals of a run. Each instance can be used only once. */
 export class JournalMerge {
   readonly #usesTimestamps: boolean;
   readonly #cursors: JournalCursor[];
-  readonly #messageNumbers: MessageNumbers;
+  readonly #messageNumbers: MessageNumbering;
   /** By message: 1 while its multicast is in a journal but not merged yet. */
   readonly #isAwaited: Uint8Array;
   /** By message: the key of its multicast, once merged. */
@@ -49,7 +49,7 @@ export class JournalMerge {
       columns: columnsWithTimes(journal),
       next: 0,
       key: 0,
-      waitsFor: -1,
+      awaitedMessage: -1,
     }));
     this.#usesTimestamps = sharesClock &&
       this.#cursors.every(({ columns }) => !columns.at.some(isNaN));
@@ -82,7 +82,7 @@ export class JournalMerge {
     // The cursors are waiting for each other in a cycle. Break it at the earliest one.
     for (;;) {
       const cursor = this.#blocked.pop()!;
-      if (cursor.waitsFor >= 0) return cursor;
+      if (cursor.awaitedMessage >= 0) return cursor;
     }
   }
 
@@ -90,7 +90,7 @@ export class JournalMerge {
   #advance(cursor: JournalCursor): void {
     const { process, columns, next } = cursor;
     cursor.next++;
-    cursor.waitsFor = -1;
+    cursor.awaitedMessage = -1;
     if (columns.kind[next] !== MULTICAST) return;
     const message = this.#messageNumbers.find(process, columns.seq[next]!);
     if (this.#isAwaited[message] === 0) return; // A duplicate multicast; the first one counts.
@@ -99,7 +99,7 @@ export class JournalMerge {
     const waiters = this.#waitersByMessage.get(message) ?? [];
     this.#waitersByMessage.delete(message);
     for (const waiter of waiters) {
-      if (waiter.waitsFor === message) this.#release(waiter, message);
+      if (waiter.awaitedMessage === message) this.#release(waiter, message);
     }
   }
 
@@ -123,7 +123,7 @@ export class JournalMerge {
   }
 
   #release(cursor: JournalCursor, message: number): void {
-    cursor.waitsFor = -1;
+    cursor.awaitedMessage = -1;
     if (!this.#usesTimestamps && message >= 0) {
       cursor.key = Math.max(cursor.key, this.#multicastKeys[message]! + 1);
     }
@@ -131,7 +131,7 @@ export class JournalMerge {
   }
 
   #block(cursor: JournalCursor, message: number): void {
-    cursor.waitsFor = message;
+    cursor.awaitedMessage = message;
     const waiters = this.#waitersByMessage.get(message);
     if (waiters === undefined) this.#waitersByMessage.set(message, [cursor]);
     else waiters.push(cursor);
@@ -139,8 +139,8 @@ export class JournalMerge {
   }
 }
 
-function numberMulticasts(cursors: readonly JournalCursor[]): MessageNumbers {
-  const numbers = new MessageNumbers();
+function numberMulticasts(cursors: readonly JournalCursor[]): MessageNumbering {
+  const numbers = new MessageNumbering();
   forEachMulticast(cursors, (sender, seq) => numbers.register(sender, seq));
   numbers.layOut();
   forEachMulticast(cursors, (sender, seq) => void numbers.add(sender, seq));

@@ -5,15 +5,15 @@
 
 import type { ViewRecord } from "../history/journal.ts";
 import type { ReportData } from "./report_data.ts";
-import type { RunEvent } from "./run_event.ts";
+import type { RunSummary } from "./run_event.ts";
 
 /** An experiment starts, replacing any earlier one. */
-export interface LiveStart {
+export interface LiveExperimentStart {
   readonly type: "begin";
   /** The orders, which run one after the other. */
   readonly orders: readonly string[];
   /** The number of processes to wait for; null to use the currently registered ones. */
-  readonly wanted: number | null;
+  readonly expectedProcesses: number | null;
   /** How many messages each sender multicasts. */
   readonly messagesPerPeer: number;
   /** Only the first `senders` processes multicast; null if all do. */
@@ -33,7 +33,7 @@ export interface LiveMembers {
 }
 
 /** A run starts. */
-export interface LiveOrder {
+export interface LiveRunStart {
   readonly type: "order";
   readonly order: string;
   /** Indexed by process number. */
@@ -59,7 +59,7 @@ export interface LiveRestarted extends LiveMember {
   readonly type: "returned";
   readonly process: number;
   /** The number of its previous incarnation. */
-  readonly formerly: number;
+  readonly previousIncarnation: number;
 }
 
 /**
@@ -100,7 +100,7 @@ export interface LiveEvents {
 /** A run has finished and has been checked. */
 export interface LiveVerdict {
   readonly type: "verdict";
-  readonly run: RunEvent;
+  readonly run: RunSummary;
   /** Problems of individual processes, as sentences without a full stop. */
   readonly problems: readonly string[];
 }
@@ -119,14 +119,14 @@ export interface LiveFailure {
 }
 
 /** The server is shutting down; this is the last message. */
-export interface LiveEnd {
+export interface LiveShutdown {
   readonly type: "end";
 }
 
 export type LiveMessage =
-  | LiveStart
+  | LiveExperimentStart
   | LiveMembers
-  | LiveOrder
+  | LiveRunStart
   | LiveJoined
   | LiveRestarted
   | LiveView
@@ -135,4 +135,4 @@ export type LiveMessage =
   | LiveVerdict
   | LiveReport
   | LiveFailure
-  | LiveEnd;
+  | LiveShutdown;

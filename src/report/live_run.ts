@@ -6,13 +6,13 @@ import { LinearOrder } from "./linear_order.ts";
 import type {
   LiveEvents,
   LiveJoined,
-  LiveOrder,
   LiveProgress,
   LiveRestarted,
+  LiveRunStart,
   LiveView,
 } from "./live_message.ts";
-import type { OrderReport, ReportedProcess, ReportedView } from "./report_data.ts";
-import { reportedViews } from "./reported_views.ts";
+import type { MulticastRunReport, ReportedProcess, ReportedView } from "./report_data.ts";
+import { reconstructViews } from "./reported_views.ts";
 import { REPORTED_PROPERTIES, type ReportedProperty } from "./run_event.ts";
 
 /**
@@ -31,12 +31,12 @@ export interface LiveCounts {
 
 /** A run and its events so far, in the form that the page's sections expect. */
 export interface LiveSnapshot {
-  readonly report: OrderReport;
+  readonly report: MulticastRunReport;
   readonly events: EventColumns;
 }
 
 export class LiveRun {
-  readonly order: LiveOrder;
+  readonly order: LiveRunStart;
   /** By process and kind: how many events were reported. */
   readonly #eventCounts: Uint32Array[];
   #progress: Omit<LiveProgress, "type"> = { multicast: [], delivered: [] };
@@ -48,7 +48,7 @@ export class LiveRun {
   #newestAt = -Infinity;
   #length = 0;
 
-  constructor(order: LiveOrder) {
+  constructor(order: LiveRunStart) {
     this.order = order;
     this.#journals = order.processes.map((_, process) => new Journal(process));
     this.#eventCounts = order.processes.map(() => new Uint32Array(3));
@@ -62,13 +62,13 @@ export class LiveRun {
   }
 
   /** The maximum number of events that each process reports. */
-  get maxEventsEach(): number {
+  get maxEventsPerProcess(): number {
     const { maxEvents, processes } = this.order;
     return maxEvents === 0 ? 0 : Math.max(1, Math.floor(maxEvents / processes.length));
   }
 
   /** The number of distinct clocks among the processes. */
-  get clocks(): number {
+  get clockCount(): number {
     return this.#clockCount.size;
   }
 
@@ -89,18 +89,18 @@ export class LiveRun {
   }
 
   /** Adds a restarted process. */
-  addRestarted({ process, formerly, name, region }: Omit<LiveRestarted, "type">): void {
+  addRestarted({ process, previousIncarnation, name, region }: Omit<LiveRestarted, "type">): void {
     if (process !== this.#journals.length) return;
     this.#journals.push(new Journal(process));
     this.#eventCounts.push(new Uint32Array(3));
     this.#regions.push(region);
     this.#names.push(name);
-    this.#previousIncarnations.set(process, formerly);
+    this.#previousIncarnations.set(process, previousIncarnation);
   }
 
   /** Records that a process installed a view. */
   view({ process, ...record }: Omit<LiveView, "type">): void {
-    this.#journals[process]?.view(record);
+    this.#journals[process]?.recordView(record);
   }
 
   /**
@@ -115,7 +115,9 @@ export class LiveRun {
     const { multicast, delivered } = this.#progress;
     return this.#eventCounts.map((eventCounts, process) => ({
       multicast: Math.max(eventCounts[MULTICAST]!, multicast[process] ?? 0),
-      received: this.#journals[process]!.length < this.maxEventsEach ? eventCounts[RECEIVE]! : null,
+      received: this.#journals[process]!.length < this.maxEventsPerProcess
+        ? eventCounts[RECEIVE]!
+        : null,
       delivered: Math.max(eventCounts[DELIVER]!, delivered[process] ?? 0),
     }));
   }
@@ -147,17 +149,17 @@ export class LiveRun {
     };
     const order = new LinearOrder(run, true);
     const events = order.columns();
-    return { report: this.#buildReport(events.kind.length, reportedViews(run, order)), events };
+    return { report: this.#buildReport(events.kind.length, reconstructViews(run, order)), events };
   }
 
   /** Builds a report that has no verdicts yet. */
-  #buildReport(count: number, views: readonly ReportedView[] | null): OrderReport {
+  #buildReport(count: number, views: readonly ReportedView[] | null): MulticastRunReport {
     const { order } = this.order;
     const inconclusiveProperties = Object.fromEntries(
       REPORTED_PROPERTIES.map((property) => [property, "inconclusive"]),
     ) as Record<ReportedProperty, "inconclusive">;
     return {
-      event: {
+      summary: {
         event: "run",
         order,
         peers: this.#names.length,
@@ -181,7 +183,7 @@ export class LiveRun {
         name,
         region: this.#regions[p] ?? null,
         // A process stops reporting at the limit, so its later events are unknown.
-        isComplete: this.#journals[p]!.length < this.maxEventsEach,
+        isComplete: this.#journals[p]!.length < this.maxEventsPerProcess,
         hasLog: true,
         ...(this.#previousIncarnations.has(p)
           ? { previousIncarnation: this.#previousIncarnations.get(p)! }
@@ -217,6 +219,8 @@ function truncateAt(journal: Journal, until: number): Journal {
     at: columns.at.subarray(0, end),
     size: columns.size.subarray(0, end),
   });
-  for (const view of journal.views) if (view.after <= end && view.at <= until) truncated.view(view);
+  for (const view of journal.views) {
+    if (view.after <= end && view.at <= until) truncated.recordView(view);
+  }
   return truncated;
 }

@@ -3,18 +3,18 @@
  * bottleneck.
  */
 
-import { BUSY_RATE, type PathLimit, type RunPath } from "../base/path_state.ts";
+import { CPU_BOUND_THRESHOLD, type PathLimit, type RunPath } from "../base/path_state.ts";
 import { formatInteger } from "../base/plural.ts";
 import { sum } from "../base/sum.ts";
 import { formatMillis } from "./model/event_text.ts";
 import { formatPercent } from "./model/formats.ts";
-import { type RunEvent, runTitle } from "./run_event.ts";
+import { formatRunTitle, type RunSummary } from "./run_event.ts";
 
 /** The columns of a path, after its endpoints. */
 export const PATH_COLUMNS = ["limited by", "rate", "round trip", "lost", "datagram"] as const;
 
 /** Returns the cells of a path for `PATH_COLUMNS`. */
-export function pathCells(path: RunPath): string[] {
+export function formatPathCells(path: RunPath): string[] {
   const { roundTripMs, bytesPerSecond, lostRate, datagramBytes, limitedBy } = path;
   return [
     limitedBy,
@@ -34,17 +34,17 @@ export function formatRate(bytesPerSecond: number): string {
 }
 
 /** Describes the bottleneck of a run whose processes multicast at full speed. */
-export function describeBottleneck(run: RunEvent): string[] {
+export function describeBottleneck(run: RunSummary): string[] {
   const { paths = [], slowest, deliveredPerSecond } = run;
   if (paths.length === 0 || !deliveredPerSecond) return [];
   return [
-    `${runTitle(run)}: ${
+    `${formatRunTitle(run)}: ${
       slowest === undefined ? describeLimits(run) : describeSlowest(run, slowest)
     }.`,
   ];
 }
 
-function describeSlowest({ paths = [], peers }: RunEvent, slowest: number): string {
+function describeSlowest({ paths = [], peers }: RunSummary, slowest: number): string {
   const isReceiverLimited = paths.some(({ to, limitedBy }) =>
     to === slowest && limitedBy === "receiver"
   );
@@ -53,7 +53,7 @@ function describeSlowest({ paths = [], peers }: RunEvent, slowest: number): stri
     (isReceiverLimited ? "it couldn't keep up" : "the network to it was saturated");
 }
 
-function describeLimits({ paths = [], busyRates = [] }: RunEvent): string {
+function describeLimits({ paths = [], busyRates = [] }: RunSummary): string {
   const count = (limit: PathLimit) => paths.filter(({ limitedBy }) => limitedBy === limit).length;
   const networkLimited = count("path");
   const receiverLimited = count("receiver");
@@ -71,7 +71,7 @@ function describeLimits({ paths = [], busyRates = [] }: RunEvent): string {
   if (count("start") > 0) return "the run ended before the network's capacity was known";
   const knownRates = busyRates.filter((rate) => rate !== null);
   const meanBusyRate = sum(knownRates) / Math.max(1, knownRates.length);
-  return meanBusyRate >= BUSY_RATE
+  return meanBusyRate >= CPU_BOUND_THRESHOLD
     ? `the processors were the limit: the processes were busy for ${
       formatPercent(meanBusyRate)
     } of the time`

@@ -2,8 +2,8 @@
 
 import type { ViewRecord } from "../history/journal.ts";
 import type { NetworkTrace } from "../history/network_trace.ts";
-import type { LatencyOf } from "../history/run.ts";
-import type { ReportedOutcome, RunEvent } from "./run_event.ts";
+import type { LatencyEndpoint } from "../history/run.ts";
+import type { ReportedOutcome, RunSummary } from "./run_event.ts";
 import type { SimulatedRunReport } from "./simulated_run.ts";
 
 /** Increased when newer pages can no longer read older data. */
@@ -17,7 +17,7 @@ export interface ReportData {
   /** The findings, in sentences. */
   readonly summary: readonly string[];
   /** Runs of ordered multicast, side by side. */
-  readonly orders: readonly OrderReport[];
+  readonly runs: readonly MulticastRunReport[];
   /**
    * Simulated runs of the other protocols. Only a protocol's own section knows its additional
    * fields.
@@ -43,8 +43,8 @@ export interface Provenance {
 }
 
 /** One run of one order. */
-export interface OrderReport {
-  readonly event: RunEvent;
+export interface MulticastRunReport {
+  readonly summary: RunSummary;
   readonly verdicts: readonly ReportedVerdict[];
   /** Indexed by process number. */
   readonly processes: readonly ReportedProcess[];
@@ -69,17 +69,17 @@ export interface ReportedVerdict {
    * Whether the run is required to have the property; only present if that differs from
    * `isPromised`.
    */
-  readonly isDemanded?: boolean;
+  readonly isRequired?: boolean;
   /** Describes the violation, without a full stop; null unless the property was violated. */
   readonly sentence: string | null;
   /** Why there is no verdict; null unless the outcome is inconclusive. */
   readonly reason: string | null;
   /** The deliveries that violate the property. */
-  readonly sightings: readonly ReportedSighting[];
+  readonly violatingDeliveries: readonly ViolatingDelivery[];
 }
 
 /** A delivery that violates a property. */
-export interface ReportedSighting {
+export interface ViolatingDelivery {
   readonly process: number;
   /**
    * The position in the process's delivery log, from 0; -1 if it was never delivered. For `clock`,
@@ -99,7 +99,7 @@ export interface ReportedProcess {
   readonly isComplete: boolean;
   readonly hasLog: boolean;
   /** Whether some lines of its log were unreadable, so that missing events prove nothing. */
-  readonly hasHoles?: boolean;
+  readonly isLogDamaged?: boolean;
   /** The number of its previous incarnation; only present if the process was restarted. */
   readonly previousIncarnation?: number;
 }
@@ -113,17 +113,17 @@ export interface ReportedView {
   readonly joined: readonly number[];
   readonly left: ViewRecord["left"];
   /** The installation at each member whose log records it, ordered by process number. */
-  readonly starts: readonly ViewStart[];
+  readonly installations: readonly ViewInstallation[];
 }
 
 /** The installation of a view at one process. Times are relative to the run's first event. */
-export interface ViewStart {
+export interface ViewInstallation {
   readonly process: number;
   readonly at: number;
   /** Whether the process joined with this view. */
   readonly isJoiner: boolean;
   /** When the process stalled for the view change; equal to `at` for a joiner. */
-  readonly since: number;
+  readonly stalledSince: number;
   /** The number of the run's events that precede the installation. */
   readonly position: number;
   /**
@@ -136,7 +136,7 @@ export interface ViewStart {
    * How many messages had arrived before the installation but were delivered only after the stall
    * started, and the longest such wait, measured from the arrival or from the previous view.
    */
-  readonly waiting: number;
+  readonly delayedCount: number;
   readonly longestMs: number;
 }
 
@@ -170,14 +170,14 @@ export interface PackedMatrix {
 }
 
 export interface LatencyReport {
-  readonly of: LatencyOf;
+  readonly of: LatencyEndpoint;
   /**
    * Percentiles 0 to 100 in milliseconds, from multicast to the last delivery; null if not
    * measurable.
    */
-  readonly last: readonly number[] | null;
+  readonly lastDeliveryMs: readonly number[] | null;
   /** The same for the sender's own delivery. */
-  readonly own: readonly number[] | null;
+  readonly ownDeliveryMs: readonly number[] | null;
   /**
    * The number of messages that all processes delivered, and that their senders delivered. Other
    * messages have no latency.
@@ -191,7 +191,7 @@ export interface LatencyReport {
    * process waits for all acknowledgements, as with `lamport`. Null if the links' delays are
    * unknown.
    */
-  readonly floorMs: number | null;
+  readonly lowerBoundMs: number | null;
 }
 
 /** The latencies from one region or process to another. */

@@ -5,10 +5,10 @@ import { DELIVER, type Departure, type Journal, type ViewRecord } from "../histo
 import type { Run } from "../history/run.ts";
 import { measureViewWaits } from "../history/view_waits.ts";
 import type { LinearOrder } from "./linear_order.ts";
-import type { ReportedView, ViewStart } from "./report_data.ts";
+import type { ReportedView, ViewInstallation } from "./report_data.ts";
 
 /** Returns the views in order, or null if the membership never changed. */
-export function reportedViews({ journals }: Run, order: LinearOrder): ReportedView[] | null {
+export function reconstructViews({ journals }: Run, order: LinearOrder): ReportedView[] | null {
   const records = [...journals.values()].flatMap(({ views }) => views);
   // If members disagree on a view, which is a bug, all versions are listed.
   const versions = [...Map.groupBy(records, viewKey).values()]
@@ -33,10 +33,12 @@ export function reportedViews({ journals }: Run, order: LinearOrder): ReportedVi
       members,
       joined,
       left,
-      starts: installationsByView.get(viewKey(version[0]!))!.map(({ start, hasPrevious }) => {
-        const isJoiner = joined.includes(start.process) || (!hasPrevious && number > firstNumber);
-        return { ...start, isJoiner, since: isJoiner ? start.at : start.since };
-      }),
+      installations: installationsByView.get(viewKey(version[0]!))!.map(
+        ({ start, hasPrevious }) => {
+          const isJoiner = joined.includes(start.process) || (!hasPrevious && number > firstNumber);
+          return { ...start, isJoiner, stalledSince: isJoiner ? start.at : start.stalledSince };
+        },
+      ),
     };
   });
 }
@@ -64,7 +66,7 @@ function mergeDepartures(version: readonly ViewRecord[]): ViewRecord["left"] {
 /** The installation of a view at a process. */
 interface RecordedInstallation {
   readonly record: ViewRecord;
-  readonly start: Omit<ViewStart, "isJoiner">;
+  readonly start: Omit<ViewInstallation, "isJoiner">;
   /** Whether the process had also installed the preceding view. */
   readonly hasPrevious: boolean;
 }
@@ -91,7 +93,7 @@ function listInstallations(
       start: {
         process,
         at: record.at - startAt,
-        since: record.since - startAt,
+        stalledSince: record.since - startAt,
         position: position < 0 ? order.length : position,
         delivered,
         // In a run in progress, some events may not have been reported yet.

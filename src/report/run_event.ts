@@ -4,7 +4,7 @@
  */
 
 import type { RunPath } from "../base/path_state.ts";
-import type { LatencyOf } from "../history/run.ts";
+import type { LatencyEndpoint } from "../history/run.ts";
 import type { ViewChanges } from "../history/view_changes.ts";
 
 /** The properties in every report, in this order. */
@@ -40,7 +40,7 @@ export interface ReportedWitness {
 }
 
 /** The summary of one run of one order. */
-export interface RunEvent {
+export interface RunSummary {
   readonly event: "run";
   readonly order: string;
   /** Numbers the runs of this order from 1; only present if the logs contain several. */
@@ -81,7 +81,7 @@ export interface RunEvent {
   readonly demanded?: readonly PromisedProperty[];
   /** Null if nothing was delivered or timed, or if no logs were kept. */
   readonly latencyMs: { readonly p50: number; readonly p99: number; readonly max: number } | null;
-  readonly latencyOf: LatencyOf;
+  readonly latencyOf: LatencyEndpoint;
   /**
    * The number of messages that `latencyMs` covers. Only present if some messages have no latency,
    * because the delivery that `latencyOf` measures never happened.
@@ -110,7 +110,7 @@ export interface RunEvent {
    */
   readonly busyRates?: readonly (number | null)[];
   /** From multicast to the sender's own delivery, to the microsecond; null as above. */
-  readonly ownLatencyMs: RunEvent["latencyMs"];
+  readonly ownLatencyMs: RunSummary["latencyMs"];
   /** Datagrams and bytes sent; null if only logs were checked. */
   readonly datagrams: number | null;
   readonly bytes: number | null;
@@ -123,27 +123,27 @@ export interface RunEvent {
 
 /** Returns all properties that the order promises, including `views` if the run has any. */
 export function promisedProperties(
-  { promised, properties }: RunEvent,
+  { promised, properties }: RunSummary,
 ): readonly PromisedProperty[] {
   return properties.views === undefined ? promised : [...promised, "views"];
 }
 
 /** Returns the number of missing deliveries that are no longer pending. */
-export function permanentlyLost({ lost, undelivered = 0 }: RunEvent): number | null {
+export function permanentlyLost({ lost, undelivered = 0 }: RunSummary): number | null {
   return lost === null ? null : lost - undelivered;
 }
 
 /** Whether missing deliveries may still be pending, because a process didn't finish. */
-export function mayBePending({ properties }: RunEvent): boolean {
+export function mayBePending({ properties }: RunSummary): boolean {
   return properties.agreement === "inconclusive";
 }
 
 /** Whether rounds may be out of order only because deliveries are still pending. */
-export function mayStillAgree(run: RunEvent): boolean {
+export function mayStillAgree(run: RunSummary): boolean {
   return mayBePending(run) && run.properties.total !== "violated";
 }
 
 /** Returns a run's order, with its number if there are several. */
-export function runTitle({ order, run }: Pick<RunEvent, "order" | "run">): string {
+export function formatRunTitle({ order, run }: Pick<RunSummary, "order" | "run">): string {
   return run === undefined ? order : `${order} (${run})`;
 }

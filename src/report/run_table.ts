@@ -2,15 +2,15 @@
 
 import { formatInteger } from "../base/plural.ts";
 import { formatTable } from "../base/table.ts";
-import { describeBottleneck, PATH_COLUMNS, pathCells } from "./path_text.ts";
+import { describeBottleneck, formatPathCells, PATH_COLUMNS } from "./path_text.ts";
 import {
+  formatRunTitle,
   mayBePending,
   mayStillAgree,
   permanentlyLost,
   PROMISED_PROPERTIES,
   promisedProperties,
-  type RunEvent,
-  runTitle,
+  type RunSummary,
 } from "./run_event.ts";
 import { describeViews } from "./view_text.ts";
 
@@ -29,11 +29,11 @@ export interface TableStyles {
  * @param maxWidth Columns that don't fit continue in a second table below.
  */
 export function formatRuns(
-  runs: readonly RunEvent[],
+  runs: readonly RunSummary[],
   styles: TableStyles,
   maxWidth = Infinity,
 ): string {
-  const row = (name: string, cell: (run: RunEvent) => string) => [name, ...runs.map(cell)];
+  const row = (name: string, cell: (run: RunSummary) => string) => [name, ...runs.map(cell)];
   const hasViews = runs.some(({ views }) => views !== undefined);
   const properties = PROMISED_PROPERTIES.filter((property) =>
     runs.some((run) => run.properties[property] !== undefined)
@@ -70,7 +70,7 @@ export function formatRuns(
     rows.push(row("own delivery p99", (run) => formatPreciseMs(run.ownLatencyMs?.p99)));
   }
   if (hasViews) {
-    const longest = (key: "longestStandstillMs" | "longestWaitMs") => (run: RunEvent) =>
+    const longest = (key: "longestStandstillMs" | "longestWaitMs") => (run: RunSummary) =>
       formatMs(run.views?.[key] ?? undefined);
     rows.push(row("longest stall", longest("longestStandstillMs")));
     rows.push(row("longest wait for a view", longest("longestWaitMs")));
@@ -82,7 +82,7 @@ export function formatRuns(
   if (runs.some(({ deliveredPerSecond }) => deliveredPerSecond !== undefined)) {
     rows.push(row("delivered per second", (run) => formatPerSecond(run.deliveredPerSecond)));
   }
-  const table = formatTable(["", ...runs.map(runTitle)], rows, {
+  const table = formatTable(["", ...runs.map(formatRunTitle)], rows, {
     alignRight: runs.map((_, i) => i + 1),
     styleHeader: (text) => styles.bold(text),
     maxWidth,
@@ -106,7 +106,7 @@ const MAX_PATHS_SHOWN = 12;
  * Formats the paths if exactly one run's rate was measured. In a comparison of several, they would
  * be a distraction.
  */
-function formatPaths(runs: readonly RunEvent[], styles: TableStyles, maxWidth: number): string[] {
+function formatPaths(runs: readonly RunSummary[], styles: TableStyles, maxWidth: number): string[] {
   const [run, secondRun] = runs.filter(({ paths, deliveredPerSecond }) =>
     paths !== undefined && deliveredPerSecond !== undefined
   );
@@ -114,9 +114,9 @@ function formatPaths(runs: readonly RunEvent[], styles: TableStyles, maxWidth: n
   const paths = run.paths!;
   const rows = paths.slice(0, MAX_PATHS_SHOWN).map((path) => [
     `${path.from} → ${path.to}`,
-    ...pathCells(path),
+    ...formatPathCells(path),
   ]);
-  const table = formatTable([runTitle(run), ...PATH_COLUMNS], rows, {
+  const table = formatTable([formatRunTitle(run), ...PATH_COLUMNS], rows, {
     alignRight: [2, 3, 4, 5],
     styleHeader: (text) => styles.bold(text),
     maxWidth,
@@ -128,7 +128,7 @@ function formatPaths(runs: readonly RunEvent[], styles: TableStyles, maxWidth: n
   return ["", table, ...omittedNote, ""];
 }
 
-function describeLatency(runs: readonly RunEvent[]): string {
+function describeLatency(runs: readonly RunSummary[]): string {
   return runs.every((run) => run.latencyOf === "last-delivery")
     ? "from multicast to the last process's delivery"
     : "from multicast to the sender's own delivery (clocks on different machines are not compared)";
@@ -138,20 +138,22 @@ function describeLatency(runs: readonly RunEvent[]): string {
  * Explains deliveries that were lost because the machine was too busy. This only matters without an
  * order, because orders retransmit.
  */
-export function describeOverflow(run: RunEvent): string[] {
+export function describeOverflow(run: RunSummary): string[] {
   const { order, overflowed } = run;
   if (order !== "none" || overflowed === undefined || permanentlyLost(run) === 0) return [];
   const dropped = overflowed === 1
     ? "1 datagram was"
     : `${formatInteger(overflowed)} datagrams were`;
   return [
-    `${runTitle(run)}: the machine was too busy: ${dropped} dropped on arrival, because the ` +
+    `${
+      formatRunTitle(run)
+    }: the machine was too busy: ${dropped} dropped on arrival, because the ` +
     "processes couldn't read fast enough. Use fewer processes, or a longer --interval.",
   ];
 }
 
 /** Warns that a clock jumped during the run, if one did. */
-export function describeClockJump(run: RunEvent): string[] {
+export function describeClockJump(run: RunSummary): string[] {
   const { clockJumpMs } = run;
   if (clockJumpMs === undefined) return [];
   const jumpText = clockJumpMs < 1000
@@ -159,25 +161,25 @@ export function describeClockJump(run: RunEvent): string[] {
     : `${formatInteger(Math.round(clockJumpMs / 1000))} s`;
   return [
     `${
-      runTitle(run)
+      formatRunTitle(run)
     }: a machine's clock jumped by ${jumpText}, because it was set or the machine slept. ` +
     "Latencies measured then may be wrong by as much.",
   ];
 }
 
 /** Describes how many messages have a latency, if some weren't delivered everywhere. */
-function describeUncounted(runs: readonly RunEvent[]): string {
+function describeUncounted(runs: readonly RunSummary[]): string {
   const parts = runs.flatMap((run) => {
     const { latencyMessages, messages } = run;
     if (latencyMessages === undefined || messages === null) return [];
     return [
-      `${formatInteger(latencyMessages)} of ${formatInteger(messages)} with ${runTitle(run)}`,
+      `${formatInteger(latencyMessages)} of ${formatInteger(messages)} with ${formatRunTitle(run)}`,
     ];
   });
   return parts.length === 0 ? "" : `, counting only delivered messages: ${parts.join(", ")}`;
 }
 
-/** Highlights a non-zero count, unless `isAllowed`. Returns a dash if the count is unknown. */
+/** Highlights a non-zero count, unless `areOptionsValid`. Returns a dash if the count is unknown. */
 function highlightCount(count: number | null, styles: TableStyles, isAllowed = false): string {
   if (count === null) return "-";
   return count === 0 || isAllowed ? formatInteger(count) : styles.red(formatInteger(count));
@@ -193,7 +195,7 @@ function formatPreciseMs(ms: number | undefined): string {
 }
 
 /** Formats the average cost per message. */
-function formatPerMessage(total: number | null, { messages }: RunEvent, digits: number): string {
+function formatPerMessage(total: number | null, { messages }: RunSummary, digits: number): string {
   if (total === null || messages === null || messages === 0) return "-";
   const cost = total / messages;
   return cost < 1 ? cost.toPrecision(2) : cost.toFixed(digits);

@@ -13,11 +13,11 @@ export interface PropertyVerdict {
   /** Describes the violation, without a full stop; null if the property holds. */
   readonly sentence: string | null;
   /** Where it was violated; null if it holds, or if the location is unknown. */
-  readonly place: ViolationLocation | null;
+  readonly location: ViolationLocation | null;
 }
 
 /** A campaign, and the one run of it that the report shows. */
-export interface ShownRun {
+export interface ReportedRun {
   readonly seed: number;
   /** How many runs the campaign had, and how many of them violated a promised property. */
   readonly runs: number;
@@ -39,7 +39,7 @@ export interface FoundViolation {
 
 /** The verdicts and faults of a simulated run. Times are in milliseconds since its start. */
 export interface SimulatedRunReport {
-  readonly run: ShownRun;
+  readonly run: ReportedRun;
   readonly durationMs: Millis;
   /** When the faults ended. */
   readonly healedAt: Millis;
@@ -55,7 +55,7 @@ export interface SimulatedRunInput {
   readonly violations: readonly FoundViolation[];
   /** Violations of properties that aren't promised with these settings. */
   readonly notPromised?: readonly FoundViolation[];
-  readonly campaign: Omit<ShownRun, "properties">;
+  readonly campaign: Omit<ReportedRun, "properties">;
 }
 
 const MAX_TEXT_LENGTH = 80;
@@ -68,13 +68,13 @@ const MAX_FAULTS = 2000;
  *
  * @param descriptions The description of each promised property.
  */
-export function simulatedRunReport(
+export function buildSimulatedRunReport(
   { spans, healedAt, violations, notPromised = [], campaign }: SimulatedRunInput,
   endAt: Millis,
   descriptions: Readonly<Record<string, string>>,
 ): SimulatedRunReport {
   return {
-    run: { ...campaign, properties: propertyVerdicts(descriptions, violations, notPromised) },
+    run: { ...campaign, properties: buildPropertyVerdicts(descriptions, violations, notPromised) },
     durationMs: roundToMicros(endAt),
     healedAt: roundToMicros(Math.min(healedAt, endAt)),
     ...truncateFaults(spans),
@@ -100,7 +100,7 @@ export function truncateFaults(
  * Combines the properties' descriptions with the violations found. A described property holds
  * unless it has a violation; other properties are listed only if violated.
  */
-export function propertyVerdicts(
+export function buildPropertyVerdicts(
   descriptions: Readonly<Record<string, string>>,
   violations: readonly FoundViolation[],
   notPromised: readonly FoundViolation[],
@@ -117,7 +117,7 @@ export function propertyVerdicts(
       description: descriptions[property] ?? "",
       isPromised: !notPromised.some((violation) => violation.property === property),
       sentence: violation?.witness ?? null,
-      place: violation?.place === undefined ? null : roundLocation(violation.place),
+      location: violation?.place === undefined ? null : roundLocation(violation.place),
     };
   });
 }
@@ -128,7 +128,7 @@ function roundLocation(location: ViolationLocation): ViolationLocation {
 }
 
 /** Describes each violation, or returns "No violations." */
-export function describeViolations({ properties }: ShownRun): string[] {
+export function describeViolations({ properties }: ReportedRun): string[] {
   const violated = properties.flatMap(({ property, sentence, isPromised }) =>
     sentence === null ? [] : [
       `${property} ${isPromised ? "was violated" : "does not hold (not promised)"}: ${sentence}.`,
@@ -149,7 +149,7 @@ export interface Excerpt<T> {
  * Takes at most `max` items from the start or, if `isFocus` matches, around the first match, with a
  * quarter of the items before it.
  */
-export function excerpt<T>(
+export function takeExcerpt<T>(
   items: readonly T[],
   maxItems: number,
   isFocus: (item: T) => boolean = () => false,

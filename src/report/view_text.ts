@@ -1,19 +1,19 @@
 /** Summarizes a run's membership changes in a sentence. */
 
 import { formatInteger } from "../base/plural.ts";
-import type { Departed } from "../history/view_changes.ts";
-import { type RunEvent, runTitle } from "./run_event.ts";
+import type { DepartedProcess } from "../history/view_changes.ts";
+import { formatRunTitle, type RunSummary } from "./run_event.ts";
 
 const MAX_LISTED_DEPARTURES = 6;
 
 /** Describes which processes left the group and which rejoined. Returns nothing if none did. */
-export function describeViews(run: RunEvent): string[] {
+export function describeViews(run: RunSummary): string[] {
   const { views } = run;
   if (views === undefined || views.count === 1) return [];
   const { count, departures } = views;
   if (departures.length === 0) {
     return [
-      `${runTitle(run)}: the group was interrupted ${
+      `${formatRunTitle(run)}: the group was interrupted ${
         formatTimes(count - 1)
       }, and is complete again.`,
     ];
@@ -22,11 +22,13 @@ export function describeViews(run: RunEvent): string[] {
   const omittedCount = departures.length - listed.length;
   if (omittedCount > 0) listed.push(`and so on, ${omittedCount} more times`);
   return [
-    `${runTitle(run)}: the membership changed ${formatTimes(count - 1)}: ${listed.join("; ")}.`,
+    `${formatRunTitle(run)}: the membership changed ${formatTimes(count - 1)}: ${
+      listed.join("; ")
+    }.`,
   ];
 }
 
-function describeDeparture({ process, why, returned }: Departed): string {
+function describeDeparture({ process, why, returned }: DepartedProcess): string {
   const departure = { left: "left", ended: "crashed", silent: "fell silent" }[why];
   const outcome = returned === null
     ? why === "silent" ? " and was excluded" : ""

@@ -11,8 +11,8 @@ Deno.test("a backoff doubles up to its maximum, and starts over after a reset", 
 Deno.test("a retry timer is due immediately, then after each delay", () => {
   const timer = new RetryTimer(2, 5);
   const times = Array.from({ length: 17 }, (_, now) => now);
-  assert.deepEqual(times.filter((now) => timer.due(now)), [0, 2, 6, 11, 16]);
+  assert.deepEqual(times.filter((now) => timer.fireIfDue(now)), [0, 2, 6, 11, 16]);
   timer.restart();
-  assert.ok(timer.due(17));
-  assert.equal(timer.at, 19);
+  assert.ok(timer.fireIfDue(17));
+  assert.equal(timer.dueAt, 19);
 });

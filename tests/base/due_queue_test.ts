@@ -37,7 +37,7 @@ Deno.test("pushes and pops in any mixture match a list that is sorted each time"
         list = [...list, item].sort(compare);
       }
       assert.equal(queue.size, list.length);
-      assert.ok(queue.nextDue === (list[0]?.due ?? Infinity));
+      assert.ok(queue.nextDueAt === (list[0]?.due ?? Infinity));
     }
   }));
 });
@@ -55,7 +55,7 @@ Deno.test("a cleared queue is empty and goes on working", () => {
   queue.push(1, "thrown away");
   queue.clear();
   assert.equal(queue.size, 0);
-  assert.equal(queue.nextDue, Infinity);
+  assert.equal(queue.nextDueAt, Infinity);
   assert.equal(queue.pop(), undefined);
   queue.push(2, "kept");
   assert.equal(queue.pop(), "kept");

@@ -46,8 +46,8 @@ export class VirtualWorld {
 
   /** Runs the next action; returns false if there is none until `end`. */
   #step(end: Millis): boolean {
-    if (this.#queue.size === 0 || this.#queue.nextDue > end) return false;
-    this.now = Math.max(this.now, this.#queue.nextDue);
+    if (this.#queue.size === 0 || this.#queue.nextDueAt > end) return false;
+    this.now = Math.max(this.now, this.#queue.nextDueAt);
     this.#queue.pop()!();
     return true;
   }

@@ -1,5 +1,5 @@
 import type { Streams } from "../../src/cli/terminal/streams.ts";
-import { News } from "../waiter.ts";
+import { Waiter } from "../waiter.ts";
 import type { PrintedEvent } from "./processes.ts";
 
 /** Streams that record their output in order. */
@@ -10,7 +10,7 @@ export class FakeStreams implements Streams {
   err = "";
   /** The output of both streams, as on one terminal. */
   screen = "";
-  readonly #changed = new News(() => `There is:\n${this.screen}`);
+  readonly #changed = new Waiter(() => `There is:\n${this.screen}`);
   readonly stdin: Streams["stdin"];
   readonly stdout: Streams["stdout"];
   readonly stderr: Streams["stderr"];
@@ -47,7 +47,7 @@ export class FakeStreams implements Streams {
 
   /** Wakes up waiting callers, as a write does. */
   touch(): void {
-    this.#changed.tell();
+    this.#changed.notify();
   }
 
   /**

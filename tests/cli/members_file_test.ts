@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { loadMembers, MEMBERS_MAX, parseMembers } from "../../src/cli/members_file.ts";
+import { DEFAULT_MAX_MEMBERS, loadMembers, parseMembers } from "../../src/cli/members_file.ts";
 import { ioTest } from "../permissions.ts";
 import { inFolder } from "./reports.ts";
 
@@ -90,9 +90,9 @@ ioTest("an error in a file is reported with its line", async () => {
 Deno.test("a group has a bounded number of members", async () => {
   const lines = (count: number) =>
     Array.from({ length: count }, (_, i) => `p${i} 127.0.0.1:${i + 1}`).join("\n");
-  assert.equal((await parseMembers(lines(MEMBERS_MAX), "f")).length, MEMBERS_MAX);
-  await assert.rejects(parseMembers(lines(MEMBERS_MAX + 1), "f"), {
-    message: `f:${MEMBERS_MAX + 1}: a group has at most ${MEMBERS_MAX} members`,
+  assert.equal((await parseMembers(lines(DEFAULT_MAX_MEMBERS), "f")).length, DEFAULT_MAX_MEMBERS);
+  await assert.rejects(parseMembers(lines(DEFAULT_MAX_MEMBERS + 1), "f"), {
+    message: `f:${DEFAULT_MAX_MEMBERS + 1}: a group has at most ${DEFAULT_MAX_MEMBERS} members`,
   });
 });
 

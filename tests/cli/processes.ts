@@ -17,8 +17,8 @@
  */
 
 import assert from "node:assert/strict";
-import { promisedProperties, type RunEvent } from "../../src/report/run_event.ts";
-import { BOUND_MS, News } from "../waiter.ts";
+import { promisedProperties, type RunSummary } from "../../src/report/run_event.ts";
+import { BOUND_MS, Waiter } from "../waiter.ts";
 import { mpcommWords } from "./mpcomm.ts";
 
 /** A line of JSON that a process printed. */
@@ -54,7 +54,7 @@ export interface StartOptions {
  * The input and output of a program, wherever it runs. The program is stopped when the test ends.
  */
 export class Program implements AsyncDisposable {
-  readonly #changed: News;
+  readonly #changed: Waiter;
   readonly #child: Child;
   readonly #last: Deno.Signal;
   readonly #stdin: WritableStreamDefaultWriter<Uint8Array>;
@@ -68,7 +68,7 @@ export class Program implements AsyncDisposable {
    * test.
    */
   constructor(command: string, child: Child, last: Deno.Signal = "SIGTERM") {
-    this.#changed = new News(() =>
+    this.#changed = new Waiter(() =>
       `${command}: stdout:\n${this.#stdout}\nstderr:\n${this.#stderr}`
     );
     this.#child = child;
@@ -182,7 +182,7 @@ export class Program implements AsyncDisposable {
       this.#followStdout(),
       readText(this.#child.stderr, (text) => {
         this.#stderr += text;
-        this.#changed.tell();
+        this.#changed.notify();
       }),
     ]);
     await this.closeInput();
@@ -200,7 +200,7 @@ export class Program implements AsyncDisposable {
         const event = parseEvent(line);
         if (event !== null) this.#events.push(event);
       }
-      this.#changed.tell();
+      this.#changed.notify();
     });
   }
 }
@@ -246,12 +246,15 @@ export async function runToEnd(
 }
 
 /** The runs that `compare` or `lab` reported with `--json`. */
-export function runsOf({ events }: Pick<Ending, "events">): RunEvent[] {
-  return events.filter(({ event }) => event === "run") as unknown as RunEvent[];
+export function runsOf({ events }: Pick<Ending, "events">): RunSummary[] {
+  return events.filter(({ event }) => event === "run") as unknown as RunSummary[];
 }
 
 /** Asserts that a run met all guarantees of its order, in all rounds. */
-export function assertClean(run: RunEvent | undefined, rounds: number): asserts run is RunEvent {
+export function assertClean(
+  run: RunSummary | undefined,
+  rounds: number,
+): asserts run is RunSummary {
   assert.ok(run !== undefined, "there is no such run");
   const { lost, duplicated, properties, promised } = run;
   const broken = promisedProperties(run).filter((property) => properties[property] !== "holds");

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { printable, quote, TerminalSanitizer } from "../../src/cli/quote.ts";
+import { escapeControls, quote, TerminalSanitizer } from "../../src/cli/quote.ts";
 import { ANY_CHARACTER } from "../any_character.ts";
 
 Deno.test("untrusted text can't send control sequences to the terminal", () => {
-  assert.equal(printable("a\nb\r\n\tc"), "a\\nb\\r\\n\\tc");
-  assert.equal(printable("\x1b]0;title\x07\x9b2J"), "\\u001b]0;title\\u0007\\u009b2J");
-  assert.equal(printable("gpj\u202etxt.\u2066"), "gpj\\u202etxt.\\u2066");
-  assert.equal(printable("Grüße, 日本, 👋🏽"), "Grüße, 日本, 👋🏽");
+  assert.equal(escapeControls("a\nb\r\n\tc"), "a\\nb\\r\\n\\tc");
+  assert.equal(escapeControls("\x1b]0;title\x07\x9b2J"), "\\u001b]0;title\\u0007\\u009b2J");
+  assert.equal(escapeControls("gpj\u202etxt.\u2066"), "gpj\\u202etxt.\\u2066");
+  assert.equal(escapeControls("Grüße, 日本, 👋🏽"), "Grüße, 日本, 👋🏽");
   fc.assert(fc.property(fc.string({ unit: ANY_CHARACTER }), (text) => {
-    assert.doesNotMatch(printable(text), /[\p{Cc}\u2028\u2029]/u);
+    assert.doesNotMatch(escapeControls(text), /[\p{Cc}\u2028\u2029]/u);
   }));
 });
 

@@ -10,7 +10,7 @@ import { Terminal } from "../../src/cli/terminal/terminal.ts";
 await startUp();
 const [mode] = Deno.args;
 const terminal = new Terminal({ command: "fixture" });
-const signals = catchSignals({ terminal, onSecond: () => terminal.print("second") });
+const signals = catchSignals({ terminal, onForcedExit: () => terminal.print("second") });
 terminal.print("waiting");
 while (mode === "flood" && !signals.stop.aborted) {
   terminal.print("x".repeat(1000));

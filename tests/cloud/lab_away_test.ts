@@ -44,7 +44,7 @@ ioTest(`a run on hosts goes on without the laptop${skipped}`, {
     const runs = runsOf(ending);
     assert.equal(runs.length, 1);
     assertClean(runs[0], 2 * MESSAGES);
-    assert.equal((await readReport(report)).orders.length, 1);
+    assert.equal((await readReport(report)).runs.length, 1);
     assertClean(runsOf(await runHere(["compare", "--logs", out, "--json"]))[0], 2 * MESSAGES);
     await assertClear(hosts.all, REST);
   });

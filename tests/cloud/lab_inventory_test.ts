@@ -55,8 +55,8 @@ ioTest(
       const lamport = runsOf(ending).find(({ order }) => order === "lamport");
       assertClean(lamport, 30);
       assert.ok(lamport.latencyMs!.p50 > 200, `${lamport.latencyMs!.p50} ms around the world`);
-      const { orders } = await readReport(report);
-      const regions = orders[1]!.processes.map(({ region }) => region).toSorted();
+      const { runs } = await readReport(report);
+      const regions = runs[1]!.processes.map(({ region }) => region).toSorted();
       assert.deepEqual(regions, REGIONS.toSorted());
       assertClean(runsOf(await runHere(["compare", "--logs", out, "--json"])).at(-1), 30);
       assert.deepEqual(await Promise.all(hosts.all.map(copyOn)), copies, "nothing is copied again");

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { ownPlatform } from "../../src/lab/cli/hosts/executables.ts";
+import { localPlatform } from "../../src/lab/cli/hosts/executables.ts";
 import { mpcommWords } from "../cli/mpcomm.ts";
 import { Program, RunningProcess, runToEnd } from "../cli/processes.ts";
 import { writeExecutable } from "../executable_file.ts";
@@ -116,7 +116,7 @@ async function realRelease(folder: string, hosts: readonly SshHost[]): Promise<v
   const { code, stderr } = await runToEnd(["--version"]);
   assert.equal(code, 0, stderr);
   await Deno.mkdir(folder);
-  await Deno.symlink(await Deno.realPath(mpcommWords()[0]), `${folder}/mpcomm-${ownPlatform()}`);
+  await Deno.symlink(await Deno.realPath(mpcommWords()[0]), `${folder}/mpcomm-${localPlatform()}`);
   writeExecutable(`${folder}/mpcomm-linux-${OTHER.file}`, SHARED_EXECUTABLE);
   await Promise.all(hosts.slice(1).map(getShared));
 }

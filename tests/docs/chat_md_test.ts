@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { chatCodec, MAX_CHAT_NAME, MAX_LINE_BYTES } from "../../src/chat/wire/chat_messages.ts";
+import {
+  chatCodec,
+  MAX_CHAT_NAME_LENGTH,
+  MAX_LINE_BYTES,
+} from "../../src/chat/wire/chat_messages.ts";
 import { CHAT_LINE, CHAT_STATE } from "./chat_examples.ts";
 import { exampleBytes, limit } from "./protocol_md.ts";
 
@@ -17,5 +21,5 @@ Deno.test("docs/PROTOCOL.md: the state of a chat is what mpcomm writes and reads
 
 Deno.test("docs/PROTOCOL.md: the limits of a chat are those of the program", () => {
   assert.equal(limit("line of a chat"), MAX_LINE_BYTES);
-  assert.equal(limit("name in a chat, in characters"), MAX_CHAT_NAME);
+  assert.equal(limit("name in a chat, in characters"), MAX_CHAT_NAME_LENGTH);
 });

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { COMMANDS } from "../../main.ts";
-import { commandHelp } from "../../src/app/cli/command_help.ts";
+import { formatCommandHelp } from "../../src/app/cli/command_help.ts";
 import { ioTest } from "../permissions.ts";
 import { type Exception, ILLUSTRATIONS, NOT_RUN, PAGES_NOT_RUN } from "./exceptions.ts";
 import { commandLines } from "./page.ts";
@@ -88,7 +88,12 @@ ioTest("commands and options named between other words are those of the program"
       const names = [words.slice(0, 2).join(" "), words[0]!];
       const name = names.find((name) => Object.hasOwn(COMMANDS, name));
       assert.ok(name !== undefined, `${path}: ${words.join(" ")}: no such command`);
-      const help = commandHelp(name, COMMANDS, (await COMMANDS[name]!.load()).command, LAYOUT);
+      const help = formatCommandHelp(
+        name,
+        COMMANDS,
+        (await COMMANDS[name]!.load()).command,
+        LAYOUT,
+      );
       for (const option of words.filter((word) => word.startsWith("--"))) {
         assert.match(help, new RegExp(`^ +(?:-\\w, )?${option}\\b`, "m"), `${path}: ${name}`);
       }

@@ -7,7 +7,7 @@ import { ORDERS } from "../../src/base/process.ts";
 import { CHAT_COMMANDS } from "../../src/chat/cli/chat_input.ts";
 import { parseTopology } from "../../src/cli/topology_file.ts";
 import { promised } from "../../src/multicast/checkers/check_run.ts";
-import { latencyFloor } from "../../src/multicast/report/latency_report.ts";
+import { latencyLowerBound } from "../../src/multicast/report/latency_report.ts";
 import { AWS_2020 } from "../../src/net/emulation/topologies.ts";
 import type { Topology } from "../../src/net/emulation/topology.ts";
 import { ioTest } from "../permissions.ts";
@@ -139,9 +139,9 @@ ioTest("latencies on the pages lie just above what their links allow", async () 
   const delays = three.regions.map((a) =>
     three.regions.map((b) => a === b ? null : three.link(a, b).delayMs)
   );
-  const floor = latencyFloor(delays, [0])!;
+  const floor = latencyLowerBound(delays, [0])!;
   assert.equal(floor, 80, "answer 9");
   assert.ok(lamport! >= floor && lamport! < floor * 1.1, `${lamport} ms above ${floor} ms`);
   const paris = [1, 0, 2].map((a) => [1, 0, 2].map((b) => delays[a]![b]!));
-  assert.equal(latencyFloor(paris, [0]), 60, "answer 11");
+  assert.equal(latencyLowerBound(paris, [0]), 60, "answer 11");
 });

@@ -24,14 +24,14 @@ export const GOSSIP_MESSAGES: Readonly<Record<string, GossipMessage>> = {
   gossip_feedback: { type: "feedback", known: [], fresh: [RUMOR], from: B, updates: [] },
   gossip_receipt: {
     ...{ type: "receipt", origin: "a", run: 0x1234_5678 },
-    arrivals: [{ seq: 1, hops: 1, isByRumor: true, ageMs: 0 }],
+    arrivals: [{ seq: 1, hops: 1, isByMongering: true, ageMs: 0 }],
     ...{ from: B, updates: [] },
   },
   gossip_inquiry: { type: "inquiry", run: 0x1234_5678, seqs: [1, 2], from: A, updates: [] },
   gossip_digest: {
     type: "digest",
-    entries: [{ origin: "a", run: 0x1234_5678, pieces: [[1, 1], [3, 300]] }],
-    isQuestion: true,
+    entries: [{ origin: "a", run: 0x1234_5678, ranges: [[1, 1], [3, 300]] }],
+    isOpening: true,
     from: C,
     updates: [],
   },

@@ -3,8 +3,8 @@ import page from "../../docs/gossip.md" with { type: "text" };
 import { GOSSIP_COMMANDS } from "../../src/gossip/cli/gossip_session.ts";
 import { summarize } from "../../src/gossip/cli/gossip_summary.ts";
 import {
-  KEEP_BYTES,
-  KEEP_RUMORS,
+  DEFAULT_KEEP_BYTES,
+  DEFAULT_KEEP_RUMORS,
   MAX_MEMBERS,
   MAX_RUMOR_BYTES,
 } from "../../src/gossip/host/gossip_host.ts";
@@ -27,17 +27,24 @@ Deno.test("docs/gossip.md: the commands are those of the program", () => {
 Deno.test("docs/gossip.md: the measures are those of the program", () => {
   const nothing = {
     ...{
-      heard: 0,
-      kept: 0,
+      seenCount: 0,
+      storedCount: 0,
       hot: 0,
-      unheard: 0,
+      unconfirmedCount: 0,
       up: 0,
       down: 0,
       meanHops: 0,
       maxHops: 0,
-      measures: [],
+      spreadStats: [],
     },
-    ...{ rumorsSent: 0, duplicates: 0, supplied: 0, messagesSent: 0, peers: [], sought: [] },
+    ...{
+      rumorsSent: 0,
+      duplicates: 0,
+      supplied: 0,
+      messagesSent: 0,
+      peers: [],
+      unansweredContacts: [],
+    },
     ...{ datagrams: 0, frames: 0, bytes: 0, unsent: 0, malformed: 0 },
     refused: {},
   };
@@ -45,11 +52,11 @@ Deno.test("docs/gossip.md: the measures are those of the program", () => {
 });
 
 Deno.test("docs/gossip.md: the limits are those of the program", () => {
-  assert.equal(KEEP_BYTES, 64 * 2 ** 20);
+  assert.equal(DEFAULT_KEEP_BYTES, 64 * 2 ** 20);
   assert.equal(MAX_RUMOR_BYTES, 2 ** 20);
   assert.equal(DEFAULT_MEMBERSHIP.suspicionMs, 5000);
   const said = [
-    `latest ${KEEP_RUMORS.toLocaleString("en-US")} rumors`,
+    `latest ${DEFAULT_KEEP_RUMORS.toLocaleString("en-US")} rumors`,
     `${MAX_MEMBERS} machines at most`,
     `for ${MAX_RUNS.toLocaleString("en-US")} processes`,
   ];
@@ -57,7 +64,7 @@ Deno.test("docs/gossip.md: the limits are those of the program", () => {
 
   const tracker = new RumorTracker();
   for (let seq = 1; seq <= 200; seq++) tracker.track(seq, [], 0);
-  assert.equal(numberIn(/its\s+latest ([\d,]+) rumors/), tracker.measures.length);
+  assert.equal(numberIn(/its\s+latest ([\d,]+) rumors/), tracker.spreadStats.length);
   const large = numberIn(/more than ([\d,]+) characters are offered/);
   const rumor = { origin: "a", run: 1, seq: 1, hops: 1, wantsReceipt: false };
   const isLarge = (length: number) =>

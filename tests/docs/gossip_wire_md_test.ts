@@ -8,7 +8,7 @@ import {
   GossipKind,
   MAX_GOSSIP_BYTES,
   MAX_GOSSIP_ENTRIES,
-  MAX_NODE_NAME,
+  MAX_NODE_NAME_LENGTH,
 } from "../../src/gossip/wire/gossip_messages.ts";
 import { GOSSIP_MESSAGES } from "./gossip_examples.ts";
 import { exampleBytes, limit } from "./protocol_md.ts";
@@ -29,7 +29,7 @@ Deno.test("docs/PROTOCOL.md: the kinds of a gossip network's messages are those 
 
 Deno.test("docs/PROTOCOL.md: the limits of a gossip network are those of the program", () => {
   assert.equal(limit("nodes of a gossip network"), MAX_MEMBERS);
-  assert.equal(limit("name of a node, in characters"), MAX_NODE_NAME);
+  assert.equal(limit("name of a node, in characters"), MAX_NODE_NAME_LENGTH);
   assert.equal(limit("rumor"), MAX_RUMOR_BYTES);
   assert.equal(limit("rumors or entries in a message"), MAX_GOSSIP_ENTRIES);
   assert.equal(limit("message of a gossip network"), MAX_GOSSIP_BYTES);

@@ -93,7 +93,7 @@ export class NaiveClient {
   }
 
   /** Has every process heard from every other? */
-  get ready(): boolean {
+  get isReady(): boolean {
     return this.#heardFrom.size === this.#others.length && this.#ready.size === this.#others.length;
   }
 
@@ -151,7 +151,7 @@ export class NaiveClient {
     this.#repeatAt = now + REPEAT_MS;
     this.#deliver();
     for (const q of this.#others) {
-      if (!this.ready) this.#hello(q, REPLY_WANTED, now, -1);
+      if (!this.isReady) this.#hello(q, REPLY_WANTED, now, -1);
       else if (!this.complete) this.#data(q, REPLY_WANTED);
     }
   }

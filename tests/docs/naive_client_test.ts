@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Millis, ProcessId } from "../../src/base/process.ts";
 import { Random } from "../../src/base/random.ts";
 import { checkRun, promised } from "../../src/multicast/checkers/check_run.ts";
-import { faulty, runOf, VirtualGroup } from "../multicast/protocol/virtual_group.ts";
+import { faultyNetwork, runOf, VirtualGroup } from "../multicast/protocol/virtual_group.ts";
 import { NaiveClient, type NaiveClientOptions } from "./naive_client.ts";
 
 /** The run of a virtual group. */
@@ -19,11 +19,11 @@ class MixedGroup {
   /** @param self The client's number. */
   constructor(order: NaiveClientOptions["order"], self: ProcessId, seed: number, loss: number) {
     this.#self = self;
-    const fate = faulty(seed, { delayMs: [1, 60], loss, duplicate: loss });
+    const fate = faultyNetwork(seed, { delayMs: [1, 60], loss, duplicate: loss });
     this.group = new VirtualGroup({
       size: 3,
       order,
-      fate: (from, to, now, bytes) => {
+      networkModel: (from, to, now, bytes) => {
         const delays = fate(from, to, now, bytes);
         if (to !== self) return delays;
         for (const delay of delays) this.#inbox.push({ at: now + delay, bytes });
@@ -42,7 +42,7 @@ class MixedGroup {
       },
     });
     const place = this.group.members[self]!;
-    place.paused = true; // The client is there in its place.
+    place.isPaused = true; // The client is there in its place.
   }
 
   /** Lets all multicast and stop; returns whether all come to the end. */
@@ -56,7 +56,7 @@ class MixedGroup {
       for (const [p, member] of this.group.members.entries()) {
         const self = p === this.#self ? this.client : member.process;
         member.wakeAt = Infinity;
-        if (self.ready && left[p]! >= 0) {
+        if (self.isReady && left[p]! >= 0) {
           member.wakeAt = nextAt[p]!;
           if (now < nextAt[p]!) continue;
           nextAt[p] = member.wakeAt = now + random.between(1, 20);
@@ -67,7 +67,7 @@ class MixedGroup {
       const arrival = Math.min(...this.#inbox.map(({ at }) => at));
       client.wakeAt = Math.min(client.wakeAt, arrival, Math.max(this.client.deadline, now + 0.1));
       return this.client.complete &&
-        this.group.members.every(({ process }, p) => p === this.#self || process.complete);
+        this.group.members.every(({ process }, p) => p === this.#self || process.areAllFinished);
     }, 120_000);
   }
 
@@ -121,7 +121,7 @@ for (const [order, self] of PARTS) {
           if (p === self) continue;
           for (const entry of delivered) assert.match(entry, /^(\d):(\d+):message \2 of \1$/);
           assert.equal(malformed, 0, "all that the client sends is understood");
-          assert.equal(process.inconsistencies, 0);
+          assert.equal(process.stopMarkerMismatches, 0);
         }
       }
     });

@@ -4,7 +4,7 @@ import type {
   CoordinatorReply,
   CoordinatorRequest,
   DeliveryReply,
-  Receive,
+  ReceiveMessage,
 } from "../../src/persistent/wire/persistent_messages.ts";
 
 const STORE = "8c0f6f1e";
@@ -70,5 +70,5 @@ export const PERSISTENT_FRAMES: Readonly<Record<string, object>> = {
   ...REPLIES,
   ...DELIVERIES,
   ...DELIVERY_REPLIES,
-  receive: { type: "receive", id: "ada", session: SESSION } satisfies Receive,
+  receive: { type: "receive", id: "ada", session: SESSION } satisfies ReceiveMessage,
 };

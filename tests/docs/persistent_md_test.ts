@@ -3,8 +3,11 @@ import page from "../../docs/persistent.md" with { type: "text" };
 import { commandTable, readPage, stateDiagram } from "../../scripts/state_diagram.ts";
 import { PARTICIPANT_COMMANDS } from "../../src/participant/cli/participant_session.ts";
 import { formatMarkerLine, parseMarkerLine } from "../../src/participant/host/log_markers.ts";
-import { MAX_TEXT_BYTES } from "../../src/persistent/protocol/messages.ts";
-import { OK_TABLE, PARTICIPANT_STATES } from "../../src/persistent/protocol/participant_states.ts";
+import { MAX_PAYLOAD_BYTES } from "../../src/persistent/protocol/messages.ts";
+import {
+  PARTICIPANT_STATES,
+  STATE_AFTER_OK,
+} from "../../src/persistent/protocol/participant_states.ts";
 import { formatMessageLine } from "../participant/host/message_line.ts";
 
 Deno.test("docs/persistent.md: picture and table of the states are those of the program", () => {
@@ -19,7 +22,7 @@ Deno.test("docs/persistent.md: every state is in the picture, and those that wai
   for (const state of PARTICIPANT_STATES) {
     assert.match(diagram, new RegExp(`--> ${state}:`), state);
     assert.match(diagram, new RegExp(`^ +${state} --> `, "m"), state);
-    assert.equal(state.endsWith("ing"), OK_TABLE[state] !== undefined, state);
+    assert.equal(state.endsWith("ing"), STATE_AFTER_OK[state] !== undefined, state);
   }
 });
 
@@ -54,5 +57,5 @@ Deno.test("docs/persistent.md: the commands and the longest message are those of
   );
   const all = PARTICIPANT_COMMANDS.usages;
   assert.deepEqual(written.slice(0, all.length), all);
-  assert.ok(page.includes(`at most ${MAX_TEXT_BYTES.toLocaleString("en")} bytes`));
+  assert.ok(page.includes(`at most ${MAX_PAYLOAD_BYTES.toLocaleString("en")} bytes`));
 });

@@ -1,6 +1,6 @@
 /** What the examples of a group of programs in docs/PROTOCOL.md say they are. */
 
-import { MessageKind, writeMessage } from "../../src/member/protocol/program_message.ts";
+import { encodeProgramMessage, MessageKind } from "../../src/member/protocol/program_message.ts";
 import { ReplicaLog, type ReplicaState } from "../../src/member/protocol/replica_log.ts";
 
 const BEN = { id: 0x23456789, name: "ben" };
@@ -8,7 +8,7 @@ const BEN = { id: 0x23456789, name: "ben" };
 const encoder = new TextEncoder();
 
 /** The example of a message. */
-export const PROGRAM_MESSAGE = writeMessage(MessageKind.text, 2, 1, encoder.encode("hi"));
+export const PROGRAM_MESSAGE = encodeProgramMessage(MessageKind.text, 2, 1, encoder.encode("hi"));
 
 /** The example of a state. */
 export const PROGRAM_STATE = makeState();
@@ -18,8 +18,8 @@ export const PROGRAM_EXAMPLES: readonly string[] = ["program_message", "program_
 
 function makeState(): ReplicaState {
   const log = new ReplicaLog(true, true);
-  log.add(BEN, writeMessage(MessageKind.text, 1, 1, encoder.encode("+2")));
+  log.add(BEN, encodeProgramMessage(MessageKind.text, 1, 1, encoder.encode("+2")));
   log.compact({ isJson: true, content: encoder.encode("2") }, log.mark());
-  log.add(BEN, writeMessage(MessageKind.text, 2, 2, encoder.encode("+3")));
+  log.add(BEN, encodeProgramMessage(MessageKind.text, 2, 2, encoder.encode("+3")));
   return log.state;
 }

@@ -7,26 +7,26 @@ import { MAX_MEMBERS } from "../../src/manager/wire/manager_messages.ts";
 import {
   Frame,
   MAX_FRAGMENTS,
-  MAX_GAPS,
+  MAX_GAPS_PER_FRAME,
+  MAX_LOGICAL_TIME,
+  MAX_LOGICAL_TIME_JUMP,
   MAX_MESSAGE_BYTES,
-  MAX_POSITIONS,
+  MAX_POSITIONS_PER_SEGMENT,
   MAX_SEQ,
-  MAX_TIME,
-  MAX_TIME_JUMP,
   SegmentKind,
 } from "../../src/multicast/protocol/frame.ts";
 import { writePositions } from "../../src/multicast/protocol/positions.ts";
 import {
   MAX_INTERVAL_MS,
   MAX_LOG_EVENTS,
-  MAX_MESSAGES,
+  MAX_MESSAGES_PER_PROCESS,
   MAX_PAYLOAD_BYTES,
 } from "../../src/multicast/wire/control_messages.ts";
 import {
   decodeViewMessage,
   encodeViewMessage,
   isViewDatagram,
-  MAX_MEMBER_HOST,
+  MAX_MEMBER_HOST_LENGTH,
 } from "../../src/multicast/wire/view_messages.ts";
 import { Payloads } from "../../src/peer/host/payload.ts";
 import {
@@ -139,7 +139,7 @@ Deno.test("docs/PROTOCOL.md: the example of a payload follows from the text", ()
   const head = "3:17 ";
   const expected = head + line.repeat(3).slice((7 * 3 + 17) % 73).slice(0, 40 - head.length);
   assert.equal(exampleLine("payload"), expected);
-  assert.equal(new TextDecoder().decode(new Payloads(40).make(3, 17)), expected);
+  assert.equal(new TextDecoder().decode(new Payloads(40).create(3, 17)), expected);
 });
 
 Deno.test("docs/PROTOCOL.md: no example goes unchecked", () => {
@@ -160,15 +160,15 @@ Deno.test("docs/PROTOCOL.md: the limits are those of the program", () => {
     ["message", MAX_MESSAGE_BYTES],
     ["message", MAX_PAYLOAD_BYTES],
     ["fragments in `none`", MAX_FRAGMENTS],
-    ["logical time", MAX_TIME],
-    ["clock above the receiver's own", MAX_TIME_JUMP],
+    ["logical time", MAX_LOGICAL_TIME],
+    ["clock above the receiver's own", MAX_LOGICAL_TIME_JUMP],
     ["segments of a process in a run", MAX_SEQ],
-    ["gaps in a datagram", MAX_GAPS],
-    ["positions in a segment", MAX_POSITIONS],
+    ["gaps in a datagram", MAX_GAPS_PER_FRAME],
+    ["positions in a segment", MAX_POSITIONS_PER_SEGMENT],
     ["processes in a run", MAX_GROUP_SIZE],
-    ["host of a member, in characters", MAX_MEMBER_HOST],
+    ["host of a member, in characters", MAX_MEMBER_HOST_LENGTH],
     ["members of a group manager", MAX_MEMBERS],
-    ["messages of a process in a run", MAX_MESSAGES],
+    ["messages of a process in a run", MAX_MESSAGES_PER_PROCESS],
     ["pause between two multicasts", MAX_INTERVAL_MS],
     ["frame over TCP", MAX_FRAME_BYTES],
     ["events in a `log`", MAX_LOG_EVENTS],

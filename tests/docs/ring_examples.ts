@@ -33,7 +33,7 @@ export const RING_DATAGRAMS: Readonly<Record<string, { from: number; message: Ri
     from: 0,
     message: {
       type: "token",
-      to: 0x2345_6789,
+      toIncarnation: 0x2345_6789,
       token: { epoch: 1, sequence: 300, grants: 4, view: VIEW, waiting: [1] },
     },
   },
@@ -53,13 +53,13 @@ export const RING_DATAGRAMS: Readonly<Record<string, { from: number; message: Ri
   },
   ring_propose: {
     from: 2,
-    message: { type: "propose", epoch: 2, incarnation: 0x3456_789a, last: LAST },
+    message: { type: "propose", epoch: 2, incarnation: 0x3456_789a, lastToken: LAST },
   },
   ring_promise: {
     from: 0,
     message: {
       ...{ type: "promise", epoch: 2, incarnation: 0x1234_5678, next: null },
-      ...{ last: LAST, viewNumber: 2 },
+      ...{ lastToken: LAST, viewNumber: 2 },
     },
   },
 };

@@ -6,8 +6,8 @@ import { identifyRing } from "../../src/token_ring/host/ring_machines.ts";
 import { GRANTS_PER_EPOCH, MAX_EPOCH, MAX_NODES } from "../../src/token_ring/protocol/messages.ts";
 import {
   MAX_WAIT_MS,
+  RingDatagramCodec,
   RingDatagramKind,
-  RingDatagrams,
 } from "../../src/token_ring/wire/ring_datagrams.ts";
 import { exampleBytes, limit } from "./protocol_md.ts";
 import {
@@ -22,7 +22,7 @@ for (const [name, { from, message }] of Object.entries(RING_DATAGRAMS)) {
   Deno.test(`docs/PROTOCOL.md: the datagram "${name}" is what mpcomm writes and reads`, () => {
     const bytes = exampleBytes(name);
     const [sender, receiver] = [from, (from + 1) % 3].map((self) =>
-      new RingDatagrams({ group: RING_GROUP, self, size: RING_MACHINES.length })
+      new RingDatagramCodec({ group: RING_GROUP, self, size: RING_MACHINES.length })
     );
     assert.equal(sender!.encode(message).toHex(), bytes.toHex());
     assert.deepEqual(receiver!.decode(bytes), { from, message });

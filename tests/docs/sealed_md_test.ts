@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { DatagramSeal } from "../../src/codec/encryption/datagram_seal.ts";
+import { DatagramCipher } from "../../src/codec/encryption/datagram_seal.ts";
 import { SEALED_PROLOGUE } from "../../src/codec/encryption/envelope.ts";
 import { Initiator, respond } from "../../src/codec/encryption/noise.ts";
-import { RecordSeal } from "../../src/codec/encryption/record_seal.ts";
-import { connectionKey, formatSecret } from "../../src/codec/encryption/secret.ts";
+import { RecordCipher } from "../../src/codec/encryption/record_seal.ts";
+import { deriveConnectionKey, formatSecret } from "../../src/codec/encryption/secret.ts";
 import { NaiveSeal } from "./naive_seal.ts";
 import { exampleBytes, PAGE } from "./protocol_md.ts";
 import { SEALED_CONNECTION, SEALED_DATAGRAMS } from "./sealed_examples.ts";
@@ -16,12 +16,12 @@ type Name = keyof typeof SESSIONS;
 
 Deno.test("docs/PROTOCOL.md: the sealed connection begins as mpcomm's do", () => {
   assert.ok(PAGE.includes(formatSecret(SECRET)));
-  const key = connectionKey(SECRET);
+  const key = deriveConnectionKey(SECRET);
   const prologue = new TextEncoder().encode(SEALED_PROLOGUE);
   const ephemeral = (name: Name) => new Uint8Array(32).fill(SESSIONS[name]);
   const a = new Initiator(key, { prologue, ephemeral: ephemeral("a") });
   const b = respond(key, a.message, { prologue, ephemeral: ephemeral("b") })!;
-  const record = new RecordSeal(a.finish(b.message)!).seal(new TextEncoder().encode("hi"));
+  const record = new RecordCipher(a.finish(b.message)!).seal(new TextEncoder().encode("hi"));
   const greeting = (message: Uint8Array) => prologue.toHex() + message.toHex();
   assert.deepEqual(
     SEALED_CONNECTION.map((name) => exampleBytes(name).toHex()),
@@ -33,10 +33,10 @@ Deno.test("docs/PROTOCOL.md: the sealed datagrams are what mpcomm sends, and rea
   const sent: string[] = [];
   const under: { datagram: Uint8Array; from: Name; to: Name }[] = [];
   const open = (from: Name) =>
-    new DatagramSeal<Name>({
+    new DatagramCipher<Name>({
       secret: SECRET,
       session: new Uint8Array(12).fill(SESSIONS[from]),
-      keyOf: String,
+      addressKey: String,
       send(datagram, to) {
         sent.push(datagram.toHex());
         under.push({ datagram, from, to });
@@ -60,7 +60,7 @@ Deno.test("docs/PROTOCOL.md: who seals as it says is heard again when either sid
   const openClient = () => new NaiveSeal(SECRET, send);
   const openMember = () => {
     const session = crypto.getRandomValues(new Uint8Array(12));
-    return new DatagramSeal<number>({ secret: SECRET, session, keyOf: String, send });
+    return new DatagramCipher<number>({ secret: SECRET, session, addressKey: String, send });
   };
   let [client, member] = [openClient(), openMember()];
   /** What arrives if both say something, and repeat it once. */

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import page from "../../docs/PROTOCOL.md" with { type: "text" };
-import { DeliveryDigest, type DigestSummary, WINDOW } from "../../src/history/delivery_digest.ts";
+import {
+  DeliveryDigest,
+  type DigestSummary,
+  WINDOW_SIZE,
+} from "../../src/history/delivery_digest.ts";
 import { SequenceHash, SetHash } from "../../src/history/message_hash.ts";
 
 type Message = readonly [sender: number, seq: number];
@@ -57,7 +61,7 @@ function seqsOf(sender: number, messages: readonly Message[]): number[] {
 }
 
 Deno.test("what is beyond the window is unplaced only while something is missing", () => {
-  const last = WINDOW + 5;
+  const last = WINDOW_SIZE + 5;
   const [whole] = digestOf([...upTo(0, last), [0, 1]]).senders;
   assert.deepEqual(whole, {
     delivered: last + 1,
@@ -89,7 +93,7 @@ Deno.test("what is beyond the window is unplaced only while something is missing
 });
 
 Deno.test("the window forgets what is skipped when it moves on, however far", () => {
-  for (const jump of [2, WINDOW - 1, WINDOW, WINDOW + 1, 3 * WINDOW]) {
+  for (const jump of [2, WINDOW_SIZE - 1, WINDOW_SIZE, WINDOW_SIZE + 1, 3 * WINDOW_SIZE]) {
     const highest = 10 + jump;
     // The first message after the jump, and its neighbours, which are all new.
     const [counts] = digestOf([...upTo(0, 10), [0, highest], [0, highest - 1], [0, highest + 1]])

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { LosslessDecoder } from "../../src/history/lossless_decoder.ts";
 import { parseLog } from "../../src/history/parse_log.ts";
-import { ProcessKeys } from "../../src/history/process_keys.ts";
+import { ProcessNumbering } from "../../src/history/process_keys.ts";
 
 /** Reverses the decoder. */
 function encode(text: string): number[] {
@@ -50,6 +50,6 @@ Deno.test("two names of a log in another code page are two processes", async () 
   async function* pieces() {
     yield bytes;
   }
-  const { parts } = await parseLog(pieces(), "a.jsonl", new ProcessKeys(), "a");
+  const { parts } = await parseLog(pieces(), "a.jsonl", new ProcessNumbering(), "a");
   assert.equal(parts[0]!.journals.length, 2);
 });

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { Journal } from "../../src/history/journal.ts";
 import { formatJournal, MAX_LINE_LENGTH, MAX_PROBLEMS } from "../../src/history/json_lines.ts";
 import { type ParsedLog, parseLog } from "../../src/history/parse_log.ts";
-import { ProcessKeys } from "../../src/history/process_keys.ts";
+import { ProcessNumbering } from "../../src/history/process_keys.ts";
 
 function encode(text: string): Uint8Array {
   return new TextEncoder().encode(text);
@@ -23,7 +23,7 @@ async function parseBytes(
   bytes: AsyncIterable<Uint8Array>,
   owner = "log",
 ): Promise<Parsed> {
-  const keys = new ProcessKeys();
+  const keys = new ProcessNumbering();
   const { parts, ...others } = await parseLog(bytes, "log.jsonl", keys, owner);
   const journal = parts[0]?.journals[0];
   if (journal === undefined) return { ...others, journal };
@@ -89,11 +89,11 @@ Deno.test("CRLF, blank lines, a byte order mark, odd spacing and more fields are
 });
 
 Deno.test("events of other kinds are counted and ignored", async () => {
-  const { journal, others, problems } = await parse(
+  const { journal, ignoredKindCounts, problems } = await parse(
     '{"event":"listening","address":"127.0.0.1:1"}\n{"event":"locked"}\n' + EXAMPLE,
   );
   assert.deepEqual([journal!.length, problems.length], [3, 0]);
-  assert.deepEqual([...others], [["listening", 1], ["locked", 1]]);
+  assert.deepEqual([...ignoredKindCounts], [["listening", 1], ["locked", 1]]);
 });
 
 const DELIVER = '"event":"deliver","process":0';
@@ -150,16 +150,16 @@ Deno.test("a line that can't be read is named with its reason, and the rest is r
   for (const [line, reason] of UNREADABLE) {
     for (const size of [100, 1_000_000]) {
       const text = EXAMPLE + line + "\n" + EXAMPLE;
-      const { journal, problems, unreadable } = await parse(text, undefined, size);
+      const { journal, problems, unreadableCount } = await parse(text, undefined, size);
       assert.deepEqual(problems, [{ file: "log.jsonl", line: 4, reason }]);
-      assert.deepEqual([journal!.length, unreadable], [6, 1]);
+      assert.deepEqual([journal!.length, unreadableCount], [6, 1]);
     }
   }
 });
 
 Deno.test("a torn last line is named, a whole one without a line break is read", async () => {
   const whole = await parse(EXAMPLE.trimEnd());
-  assert.deepEqual([whole.journal!.length, whole.unreadable], [3, 0]);
+  assert.deepEqual([whole.journal!.length, whole.unreadableCount], [3, 0]);
   const torn = await parse(EXAMPLE.slice(0, -5));
   assert.deepEqual([torn.journal!.length, torn.problems[0]?.line], [2, 3]);
 });
@@ -199,15 +199,15 @@ Deno.test("random bytes never throw, and are counted", async () => {
   await fc.assert(
     fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), fc.nat(3), async (bytes, cut) => {
       const parsed = await parseBytes(chunks(bytes, cut + 1));
-      assert.equal(parsed.problems.length, parsed.unreadable);
+      assert.equal(parsed.problems.length, parsed.unreadableCount);
       assert.equal(parsed.journal, undefined);
     }),
   );
 });
 
 Deno.test("of many bad lines the first are kept and all are counted", async () => {
-  const { problems, unreadable } = await parse("x\n".repeat(5000));
-  assert.deepEqual([problems.length, unreadable], [MAX_PROBLEMS, 5000]);
+  const { problems, unreadableCount } = await parse("x\n".repeat(5000));
+  assert.deepEqual([problems.length, unreadableCount], [MAX_PROBLEMS, 5000]);
 });
 
 Deno.test("a file without line breaks does not fill the memory", async () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { formatRunFacts, parseRunFacts, type RunFacts } from "../../src/history/run.ts";
+import { formatRunInfo, parseRunInfo, type RunInfo } from "../../src/history/run.ts";
 
-const FACTS: RunFacts = {
+const FACTS: RunInfo = {
   processes: 3,
   incomplete: new Set([2, 1]),
   latencyOf: "last-delivery",
@@ -10,17 +10,17 @@ const FACTS: RunFacts = {
 };
 
 Deno.test("the facts of a run round-trip", () => {
-  assert.deepEqual(parseRunFacts(formatRunFacts(FACTS)), {
+  assert.deepEqual(parseRunInfo(formatRunInfo(FACTS)), {
     ...FACTS,
     incomplete: new Set([1, 2]),
   });
   const cut = new Set([2]);
-  assert.deepEqual(parseRunFacts(formatRunFacts({ ...FACTS, cut })).cut, cut);
+  assert.deepEqual(parseRunInfo(formatRunInfo({ ...FACTS, cut })).cut, cut);
 });
 
 Deno.test("metadata does not override the facts", () => {
-  const text = formatRunFacts({ ...FACTS, metadata: { processes: 99 } });
-  assert.equal(parseRunFacts(text).processes, 3);
+  const text = formatRunInfo({ ...FACTS, metadata: { processes: 99 } });
+  assert.equal(parseRunInfo(text).processes, 3);
 });
 
 Deno.test("invalid facts are rejected with the reason", () => {
@@ -45,5 +45,5 @@ Deno.test("invalid facts are rejected with the reason", () => {
       '"events" is not a list of whole numbers, or null for what is unknown',
     ],
   ];
-  for (const [text, reason] of cases) assert.throws(() => parseRunFacts(text), { message: reason });
+  for (const [text, reason] of cases) assert.throws(() => parseRunInfo(text), { message: reason });
 });

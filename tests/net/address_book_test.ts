@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import {
   AddressBook,
-  LOOK_UP_AGAIN_MS,
+  LOOKUP_RETRY_MS,
   MAX_FAN_OUT,
   REFRESH_MS,
-  SILENCE_MS,
+  SILENCE_TIMEOUT_MS,
 } from "../../src/net/address_book.ts";
 import type { DatagramSocket } from "../../src/net/datagram_socket.ts";
 
 const PORT = 7001;
 const STEP_MS = 100;
 /** Long enough to notice a silence and to resolve the name again. */
-const RECOVERY_MS = 2 * SILENCE_MS + LOOK_UP_AGAIN_MS;
+const RECOVERY_MS = 2 * SILENCE_TIMEOUT_MS + LOOKUP_RETRY_MS;
 
 /** A book with a fake clock and name server, and peers that answer what is sent to them. */
 class Network {
@@ -20,9 +20,9 @@ class Network {
   lookups = 0;
   isHanging = false;
   #now = 0;
-  readonly #socket: Pick<DatagramSocket, "address" | "onHeard"> = {
+  readonly #socket: Pick<DatagramSocket, "address" | "onAccepted"> = {
     address: { host: "0.0.0.0", port: PORT },
-    onHeard: null,
+    onAccepted: null,
   };
   readonly #book = new AddressBook(this.#socket, {
     now: () => this.#now,
@@ -40,7 +40,7 @@ class Network {
   }
 
   hear(hostname: string, port = PORT): void {
-    this.#socket.onHeard!({ transport: "udp", hostname, port });
+    this.#socket.onAccepted!({ transport: "udp", hostname, port });
   }
 
   /** Sends heartbeats to the hosts for a time. */
@@ -63,7 +63,7 @@ class Network {
 async function withPeerAt(address: string): Promise<Network> {
   const network = new Network();
   network.place("c", address);
-  await network.run(SILENCE_MS, "c");
+  await network.run(SILENCE_TIMEOUT_MS, "c");
   assert.deepEqual(network.route("c"), [address]);
   return network;
 }
@@ -129,7 +129,7 @@ Deno.test("the many addresses of a name are tried in rotation", async () => {
     await network.run(STEP_MS, "c");
     assert.ok(network.route("c").length <= MAX_FAN_OUT);
     network.answering.add(alive);
-    await network.run(4 * SILENCE_MS, "c");
+    await network.run(4 * SILENCE_TIMEOUT_MS, "c");
     assert.deepEqual(network.route("c"), [alive]);
   }
 });
@@ -138,7 +138,7 @@ Deno.test("a failed lookup keeps the last addresses, and is repeated at a bounde
   const network = await withPeerAt("10.0.0.3");
   network.answering.clear();
   network.names.clear();
-  await network.run(10 * LOOK_UP_AGAIN_MS, "c");
+  await network.run(10 * LOOKUP_RETRY_MS, "c");
   assert.deepEqual(network.route("c"), ["10.0.0.3"]);
   assert.ok(network.lookups > 2 && network.lookups <= 11, `${network.lookups} lookups`);
 });
@@ -147,7 +147,7 @@ Deno.test("a lookup that hangs isn't repeated, and sending goes on", async () =>
   const network = await withPeerAt("10.0.0.3");
   network.answering.clear();
   network.isHanging = true;
-  await network.run(10 * LOOK_UP_AGAIN_MS, "c");
+  await network.run(10 * LOOKUP_RETRY_MS, "c");
   assert.deepEqual([network.route("c"), network.lookups], [["10.0.0.3"], 2]);
 });
 

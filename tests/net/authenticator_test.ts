@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Authenticator } from "../../src/net/authenticator.ts";
 import { type DatagramHandler, DatagramSocket } from "../../src/net/datagram_socket.ts";
-import { sealWith } from "../../src/net/sealed_stream.ts";
+import { createGroupCipher } from "../../src/net/sealed_stream.ts";
 import { connectTcp } from "../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../src/net/tcp_connection.ts";
 import { TcpServer } from "../../src/net/tcp_server.ts";
@@ -16,7 +16,7 @@ function newAuthenticator(
   secret: number | null,
 ): { authenticator: Authenticator; lines: string[] } {
   const lines: string[] = [];
-  const seal = secret === null ? null : sealWith(new Uint8Array(32).fill(secret));
+  const seal = secret === null ? null : createGroupCipher(new Uint8Array(32).fill(secret));
   return { authenticator: new Authenticator(seal, (line) => lines.push(line)), lines };
 }
 
@@ -234,7 +234,7 @@ ioTest("sealed datagrams arrive, also at side ports and from them", async () => 
   await sockets.until("b: hello");
   for (const port of b.openSidePorts()) a.send(bytes(`at ${port}`), { ...addressOf(b), port });
   for (const port of b.sidePorts) await sockets.until(`b: at ${port}`);
-  b.sendFromAll(bytes("from all"), addressOf(a));
+  b.sendFromAllPorts(bytes("from all"), addressOf(a));
   await sockets.until("a: from all");
 });
 
@@ -253,7 +253,7 @@ ioTest("sockets with mismatched secrets warn once, on both sides", async () => {
     };
     await using sockets = new Sockets();
     const seal = (secret: number | null) =>
-      secret === null ? null : sealWith(new Uint8Array(32).fill(secret));
+      secret === null ? null : createGroupCipher(new Uint8Array(32).fill(secret));
     const a = await sockets.open("a", new Authenticator(seal(mine), notify));
     const b = await sockets.open("b", new Authenticator(seal(theirs), notify));
     a.send(bytes("hello"), addressOf(b));

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { loopbackDatagramBytes, PATH_DATAGRAM_BYTES } from "../../src/net/datagram_sizes.ts";
+import { loopbackDatagramBytes, SAFE_DATAGRAM_BYTES } from "../../src/net/datagram_sizes.ts";
 import { ioTest } from "../permissions.ts";
 
 ioTest("loopback accepts datagrams of the probed size", async () => {
   for (const isSealed of [false, true]) {
     const size = await loopbackDatagramBytes(isSealed);
-    assert.ok(size > PATH_DATAGRAM_BYTES);
+    assert.ok(size > SAFE_DATAGRAM_BYTES);
     const address = { transport: "udp", hostname: "127.0.0.1", port: 0 } as const;
     const socket = Deno.listenDatagram(address);
     assert.equal(await socket.send(new Uint8Array(size).fill(7), socket.addr), size);

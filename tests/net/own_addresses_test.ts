@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { externalHosts, type Interface, isOwnHost } from "../../src/net/own_addresses.ts";
+import { externalHosts, isOwnHost, type NetworkInterface } from "../../src/net/own_addresses.ts";
 
-function interfaces(...rows: [name: string, address: string][]): Interface[] {
+function interfaces(...rows: [name: string, address: string][]): NetworkInterface[] {
   return rows.map(([name, address]) => ({
     name,
     address,

@@ -4,7 +4,7 @@ import {
   type Frame,
   FRAME_KINDS,
   FrameDecoder,
-  RELAY_MARK,
+  RELAY_MARKER,
   skipPreamble,
 } from "../../src/net/relay_frames.ts";
 import { joined } from "../codec/hex.ts";
@@ -38,7 +38,7 @@ Deno.test("data passes through a relay unchanged, however it is split", () => {
 });
 
 Deno.test("a shell's preamble is skipped, even if it resembles the marker", async () => {
-  const text = `Welcome\n${RELAY_MARK}mpcomm mpcomm rel${RELAY_MARK}\nx\n${RELAY_MARK}\n`;
+  const text = `Welcome\n${RELAY_MARKER}mpcomm mpcomm rel${RELAY_MARKER}\nx\n${RELAY_MARKER}\n`;
   const stream = new TextEncoder().encode(text);
   for (const size of [1, 7, stream.length]) {
     const parts = Array.from(
@@ -46,7 +46,7 @@ Deno.test("a shell's preamble is skipped, even if it resembles the marker", asyn
       (_, i) => stream.subarray(i * size, (i + 1) * size),
     );
     const behind = await Array.fromAsync(skipPreamble(ReadableStream.from(parts)));
-    assert.equal(new TextDecoder().decode(joined(...behind)), `x\n${RELAY_MARK}\n`);
+    assert.equal(new TextDecoder().decode(joined(...behind)), `x\n${RELAY_MARKER}\n`);
   }
   const endless = ReadableStream.from([new Uint8Array(600_000), new Uint8Array(600_000)]);
   await assert.rejects(Array.fromAsync(skipPreamble(endless)), /No frame arrived/);

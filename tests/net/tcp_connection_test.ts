@@ -59,7 +59,7 @@ ioTest("messages come in order, split anywhere, until the other side closes", as
   both.theirs.close();
   assert.deepEqual(await received, messages);
   assert.equal(both.ours.closeReason, "closed by the other side");
-  assert.equal(both.ours.malformed, false);
+  assert.equal(both.ours.isMalformed, false);
 });
 
 ioTest(
@@ -143,7 +143,7 @@ ioTest(
       await writeAll(both.theirs, joined(encodeFrame("before"), bytes, encodeFrame("after")));
       assert.deepEqual(await receiveAll(both.ours), ["before"], name);
       assert.match(both.ours.closeReason ?? "", reason, name);
-      assert.equal(both.ours.malformed, true, name);
+      assert.equal(both.ours.isMalformed, true, name);
       assert.equal(await both.ours.send("late"), false);
     }
   },
@@ -156,7 +156,7 @@ ioTest("a frame cut off by the end of the connection is malformed", async () => 
     both.theirs.close();
     assert.equal(await both.ours.receive(), undefined);
     assert.equal(both.ours.closeReason, "malformed: it ended in the middle of a frame");
-    assert.equal(both.ours.malformed, true);
+    assert.equal(both.ours.isMalformed, true);
   }
 });
 
@@ -291,7 +291,7 @@ ioTest("a reset by the other side ends the connection like any other end", async
     /^(closed by the other side|connection reset by peer)$/,
   );
   while (await both.ours.send(new Uint8Array(100_000)));
-  assert.equal(both.ours.malformed, false);
+  assert.equal(both.ours.isMalformed, false);
 });
 
 ioTest("a rejected peer gets its answer, and nothing more is received", async () => {
@@ -301,7 +301,7 @@ ioTest("a rejected peer gets its answer, and nothing more is received", async ()
   void both.ours.send("no");
   await both.ours.reject("nonsense isn't a request");
   assert.equal(await both.ours.receive(), undefined);
-  assert.equal(both.ours.malformed, true);
+  assert.equal(both.ours.isMalformed, true);
   assert.equal(both.ours.closeReason, "nonsense isn't a request");
 });
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Address } from "../../src/base/address.ts";
 import { connectTcp } from "../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../src/net/tcp_connection.ts";
-import { type Acceptor, TcpServer } from "../../src/net/tcp_server.ts";
+import { type Listener, TcpServer } from "../../src/net/tcp_server.ts";
 import { ioTest } from "../permissions.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 0 };
@@ -112,7 +112,7 @@ ioTest("closing ends connections and waits for their handlers", async () => {
 ioTest("a failing accept, as when file descriptors run out, doesn't stop the server", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   let failures = 3;
-  const flaky: Acceptor = {
+  const flaky: Listener = {
     addr: listener.addr,
     accept() {
       if (failures === 0) return listener.accept();
@@ -129,7 +129,7 @@ ioTest("a failing accept, as when file descriptors run out, doesn't stop the ser
 
 Deno.test("a server can be closed while accept keeps failing", async () => {
   const failed = Promise.withResolvers<void>();
-  const broken: Acceptor = {
+  const broken: Listener = {
     addr: { transport: "tcp", hostname: "127.0.0.1", port: 1 },
     accept() {
       failed.resolve();

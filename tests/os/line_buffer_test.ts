@@ -39,7 +39,7 @@ Deno.test("texts of any characters and of any length follow one another", () => 
 Deno.test("bytes are appended unchanged if none needs escaping, and otherwise not at all", () => {
   const lines = new LineBuffer();
   const plain = printableAscii("\\");
-  const isPlain = (text: string) => lines.plain(new TextEncoder().encode(text), plain);
+  const isPlain = (text: string) => lines.appendIfUnescaped(new TextEncoder().encode(text), plain);
   assert.ok(isPlain("") && isPlain(" ~!") && isPlain("x".repeat(100_000)));
   for (const text of ["a\\b", "a\n", "\x7f", "\x00", "é", "a\tb"]) assert.ok(!isPlain(text), text);
   assert.ok(isPlain("."));
@@ -56,7 +56,7 @@ Deno.test("each byte is classified the same at every position, whatever its neig
         for (let at = 0; at < length; at++) {
           const bytes = new TextEncoder().encode(neighbor.repeat(length)).with(at, byte);
           lines.text("é".repeat(at));
-          assert.equal(lines.plain(bytes, plain), isPlain, bytes.join());
+          assert.equal(lines.appendIfUnescaped(bytes, plain), isPlain, bytes.join());
           assert.deepEqual(lines.take().slice(2 * at), isPlain ? bytes : new Uint8Array());
         }
       }
@@ -75,12 +75,12 @@ Deno.test("what was taken doesn't change afterwards", () => {
 Deno.test("lent bytes stay unchanged while the next lines are appended", () => {
   const lines = new LineBuffer();
   const decoder = new TextDecoder();
-  let [lent, expected] = [lines.lend(), ""];
+  let [lent, expected] = [lines.borrow(), ""];
   for (const length of [3, 5000, 2 ** 21, 1, 0, 2 ** 21, 7, 7, 7]) {
     const text = String(length).repeat(length).slice(0, length);
     lines.text(text);
     assert.equal(decoder.decode(lent), expected);
-    [lent, expected] = [lines.lend(), text];
+    [lent, expected] = [lines.borrow(), text];
     assert.ok(lines.isEmpty);
   }
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { loadBetween, loadCounts, parseLoadCounts } from "../../src/os/process_load.ts";
+import { loadBetween, parseLoadCounts, readLoadCounts } from "../../src/os/process_load.ts";
 import { ioTest } from "../permissions.ts";
 
 const FILES =
@@ -34,11 +34,11 @@ ioTest(
     const [receiver, sender] = [Deno.listenDatagram(address), Deno.listenDatagram(address)];
     for (const socket of [receiver, sender]) opened.defer(() => socket.close());
     const { port } = receiver.addr as Deno.NetAddr;
-    const before = (await loadCounts())!;
+    const before = (await readLoadCounts())!;
     assert.equal(before.dropped.get(port), 0);
     const datagram = new Uint8Array(60_000);
     for (let i = 0; i < 500; i++) await sender.send(datagram, receiver.addr);
-    assert.ok((await loadCounts())!.dropped.get(port)! > 0);
+    assert.ok((await readLoadCounts())!.dropped.get(port)! > 0);
     assert.ok(before.busyMs > 0);
   },
 );

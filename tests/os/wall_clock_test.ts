@@ -21,14 +21,14 @@ class Machine implements MachineClocks {
     return this.#exact;
   }
 
-  steady(): Millis {
+  monotonic(): Millis {
     const steady = this.#steady;
     this.pass(0.0005 + this.stopMs);
     this.stopMs = 0;
     return steady;
   }
 
-  millis(): Millis {
+  coarse(): Millis {
     return Math.floor(this.exact());
   }
 
@@ -47,14 +47,14 @@ Deno.test("after the machine has slept, the clock shows its time, and for how lo
   const clock = new WallClock(machine);
   machine.pass(70);
   about(clock.now(), machine.time, 0.01);
-  assert.equal(clock.aheadMs, 0);
+  assert.equal(clock.forwardJumpsMs, 0);
   machine.pass(3, 8 * HOUR);
   about(clock.now(), machine.time, 0.01);
-  about(clock.aheadMs, 8 * HOUR, 5);
+  about(clock.forwardJumpsMs, 8 * HOUR, 5);
   machine.pass(0, 40);
   about(clock.now(), machine.time, 0.01);
-  about(clock.aheadMs, 8 * HOUR + 40, 5);
-  assert.equal(clock.backMs, 0);
+  about(clock.forwardJumpsMs, 8 * HOUR + 40, 5);
+  assert.equal(clock.backwardJumpsMs, 0);
 });
 
 Deno.test("a clock that was set back makes time pass more slowly until it has caught up", () => {
@@ -63,14 +63,14 @@ Deno.test("a clock that was set back makes time pass more slowly until it has ca
   const before = clock.now();
   machine.pass(0, -HOUR);
   about(clock.now(), before, 0.1);
-  about(clock.backMs, HOUR, 0.1);
+  about(clock.backwardJumpsMs, HOUR, 0.1);
   for (let i = 0; i < 5; i++) {
     machine.pass(HOUR);
     about(clock.now(), before + (i + 1) * 0.9 * HOUR, 1);
   }
   machine.pass(5 * HOUR + SECOND);
   about(clock.now(), machine.time, 0.01);
-  assert.equal(clock.aheadMs, 0);
+  assert.equal(clock.forwardJumpsMs, 0);
 });
 
 Deno.test("slewing is followed without reporting a jump", () => {
@@ -84,7 +84,7 @@ Deno.test("slewing is followed without reporting a jump", () => {
   }
   machine.pass(10 * HOUR, 10 * HOUR * 1.0005);
   about(clock.now(), machine.time, 0.01);
-  assert.deepEqual([clock.aheadMs, clock.backMs], [0, 0]);
+  assert.deepEqual([clock.forwardJumpsMs, clock.backwardJumpsMs], [0, 0]);
 });
 
 Deno.test("a process that is paused between two readings sees no jump", () => {
@@ -93,7 +93,7 @@ Deno.test("a process that is paused between two readings sees no jump", () => {
   machine.stopMs = 7 * SECOND;
   clock.now();
   about(clock.now(), machine.time, 0.01);
-  assert.deepEqual([clock.aheadMs, clock.backMs], [0, 0]);
+  assert.deepEqual([clock.forwardJumpsMs, clock.backwardJumpsMs], [0, 0]);
 });
 
 Deno.test("the clock never runs backwards, whatever the machine's does", () => {

@@ -10,11 +10,11 @@ import { parseMembers } from "../../src/cli/members_file.ts";
 import { parseTopology } from "../../src/cli/topology_file.ts";
 import { LosslessDecoder } from "../../src/history/lossless_decoder.ts";
 import { parseLog } from "../../src/history/parse_log.ts";
-import { ProcessKeys } from "../../src/history/process_keys.ts";
+import { ProcessNumbering } from "../../src/history/process_keys.ts";
 import { checkLinearizability } from "../../src/judge/checkers/linearizability.ts";
 import { OperationReader } from "../../src/judge/history/parse_operations.ts";
 import { parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
-import { parseState } from "../../src/lab/host/deploy/deployed_state.ts";
+import { parseDeploymentState } from "../../src/lab/host/deploy/deployed_state.ts";
 import { parseStateFile } from "../../src/manager/host/manager_state_file.ts";
 import { findRuns } from "../../src/multicast/history/find_runs.ts";
 import {
@@ -28,7 +28,7 @@ import {
   parseParticipantConfig,
 } from "../../src/persistent/cli/persistent_config.ts";
 import { parseCosts } from "../../src/simulation/cli/reference_costs.ts";
-import { formatRun, parseRun } from "../../src/simulation/host/trace_file.ts";
+import { formatSavedRun, parseSavedRun } from "../../src/simulation/host/trace_file.ts";
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
 import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import type { Parser } from "./parser.ts";
@@ -141,7 +141,7 @@ export const TRACE = `{"healedAt":5000,"left":0,"faults":[
 ]}
 `;
 
-export const SAVED_RUN = formatRun({
+export const SAVED_RUN = formatSavedRun({
   ...{ version: "0.1.0", protocol: "order", seed: 7, options: ["--order=lamport", "--peers=2"] },
   topology: {
     name: "mine",
@@ -277,10 +277,10 @@ export const FILE_PARSERS: readonly Parser[] = [
       'INFO 12:30 {"event":"deliver","sender":1,"seq":1}\n',
     ].map(bytesOf),
     async read(input) {
-      const keys = new ProcessKeys();
-      const log = await parseLog(piecesOf(input), "0.jsonl", keys, "0");
+      const processNumbering = new ProcessNumbering();
+      const log = await parseLog(piecesOf(input), "0.jsonl", processNumbering, "0");
       const logs = [{ file: "0.jsonl", name: "0", ...log }];
-      return findRuns({ directory: "logs", order: null, logs, keys, facts: null });
+      return findRuns({ directory: "logs", order: null, logs, processNumbering, runFile: null });
     },
     refusals: [Error],
     isText: true,
@@ -302,14 +302,14 @@ export const FILE_PARSERS: readonly Parser[] = [
     what: "the facts about a run",
     samples: [bytesOf(FACTS)],
     async read(input) {
-      const keys = new ProcessKeys();
+      const processNumbering = new ProcessNumbering();
       const events = bytesOf('{"event":"deliver","process":0,"sender":1,"seq":1}\n');
-      const log = await parseLog(piecesOf(events), "0.jsonl", keys, "0");
+      const log = await parseLog(piecesOf(events), "0.jsonl", processNumbering, "0");
       const logs = [{ file: "0.jsonl", name: "0", ...log }];
       const text = textOf(input);
       if (text === null) return null;
-      const facts = { file: "run.json", text };
-      return findRuns({ directory: "logs", order: null, logs, keys, facts });
+      const runFile = { file: "run.json", text };
+      return findRuns({ directory: "logs", order: null, logs, processNumbering, runFile });
     },
     refusals: [Error],
     isText: true,
@@ -329,9 +329,9 @@ export const FILE_PARSERS: readonly Parser[] = [
   {
     what: "a saved run",
     samples: [bytesOf(SAVED_RUN)],
-    read: (input) => parseRun(new TextDecoder().decode(input)),
+    read: (input) => parseSavedRun(new TextDecoder().decode(input)),
     refusals: [Error],
-    write: (run: ReturnType<typeof parseRun>) => bytesOf(formatRun(run)),
+    write: (run: ReturnType<typeof parseSavedRun>) => bytesOf(formatSavedRun(run)),
     isText: true,
   },
   {
@@ -387,7 +387,7 @@ export const FILE_PARSERS: readonly Parser[] = [
   {
     what: "the state of a host",
     samples: [bytesOf(DEPLOYED)],
-    read: (input) => parseState(new TextDecoder().decode(input)),
+    read: (input) => parseDeploymentState(new TextDecoder().decode(input)),
     isText: true,
   },
 ];

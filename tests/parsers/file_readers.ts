@@ -11,7 +11,7 @@ import { parseTopology } from "../../src/cli/topology_file.ts";
 import "../../src/cli/config_files/json.ts";
 import { nkeys } from "@nats-io/transport-node";
 import { parseLog } from "../../src/history/parse_log.ts";
-import { ProcessKeys } from "../../src/history/process_keys.ts";
+import { ProcessNumbering } from "../../src/history/process_keys.ts";
 import { asUtf8, decodeText } from "../../src/os/text_source.ts";
 import { formatSecret, parseSecret } from "../../src/codec/encryption/secret.ts";
 import { parseWords } from "../../src/gossip/cli/word_list.ts";
@@ -25,15 +25,19 @@ import {
   parseCoordinatorConfig,
   parseParticipantConfig,
 } from "../../src/persistent/cli/persistent_config.ts";
-import { type LogEntry, LogParser, UnreadableLog } from "../../src/participant/host/log_reader.ts";
+import {
+  type LogEntry,
+  LogParser,
+  UnreadableLogError,
+} from "../../src/participant/host/log_reader.ts";
 import { readLogTail } from "../../src/participant/host/participant_log_line.ts";
 import { LoginFile } from "../../src/coordinator/host/replication/nats_login.ts";
 import { parseCosts } from "../../src/simulation/cli/reference_costs.ts";
-import { parseRun } from "../../src/simulation/host/trace_file.ts";
+import { parseSavedRun } from "../../src/simulation/host/trace_file.ts";
 import { parseStateFile } from "../../src/manager/host/manager_state_file.ts";
 import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
-import { parseClass } from "../../src/tester/cli/class_file.ts";
+import { parseRoster } from "../../src/tester/cli/class_file.ts";
 import { command as testCommand } from "../../src/tester/cli/test_command.ts";
 import { type Syntax, utf8 } from "./file_forms.ts";
 import { COSTS, fileOf, piecesOf, SAVED_RUN, TRACE, VOTE } from "./file_parsers.ts";
@@ -53,7 +57,7 @@ export interface FileReader {
 class Refusal extends Error {}
 
 /** The classes of errors with which readers refuse a file. */
-export const REFUSALS = [Refusal, Error, SyntaxError, RangeError, UsageError, UnreadableLog];
+export const REFUSALS = [Refusal, Error, SyntaxError, RangeError, UsageError, UnreadableLogError];
 
 /** A NATS user's seed that no server knows. */
 const NKEY_SEED = new TextDecoder().decode(nkeys.createUser().getSeed());
@@ -79,14 +83,14 @@ function withoutLines(value: unknown): unknown {
 
 /** What `compare --logs` makes of a log of runs in which every property holds. */
 async function judgeLog(bytes: Uint8Array, facts: Uint8Array | null = null): Promise<unknown> {
-  const keys = new ProcessKeys();
-  const log = await parseLog(asUtf8(piecesOf(bytes)), "0.jsonl", keys, "0");
+  const processNumbering = new ProcessNumbering();
+  const log = await parseLog(asUtf8(piecesOf(bytes)), "0.jsonl", processNumbering, "0");
   const runs = findRuns({
     directory: "logs",
     order: null,
     logs: [{ file: "0.jsonl", name: "0", ...log }],
-    keys,
-    facts: facts && { file: "run.json", text: textOf(facts) },
+    processNumbering,
+    runFile: facts && { file: "run.json", text: textOf(facts) },
   });
   return runs.map((logged) => {
     const { event } = checkLoggedRun(logged);
@@ -168,7 +172,7 @@ export const FILE_READERS: readonly FileReader[] = [
     ],
     async read(bytes) {
       const options = parseOptions(testCommand, ["--grade", "/f"]);
-      return withoutLines(await parseClass(textOf(bytes), "/f", undefined, options, refuse));
+      return withoutLines(await parseRoster(textOf(bytes), "/f", undefined, options, refuse));
     },
   },
   {
@@ -247,7 +251,7 @@ export const FILE_READERS: readonly FileReader[] = [
     async read(bytes) {
       const reader = new OperationReader();
       await reader.read(asUtf8(piecesOf(bytes)), "f");
-      return reader.unreadable > 0 ? refuse("inconclusive") : reader.operations;
+      return reader.problemCount > 0 ? refuse("inconclusive") : reader.operations;
     },
   },
   {
@@ -277,7 +281,7 @@ export const FILE_READERS: readonly FileReader[] = [
     what: "a saved run",
     sources: ["simulation/host/trace_file.ts"],
     samples: [["json", SAVED_RUN.replace("mine", "miné")]],
-    read: (bytes) => parseRun(textOf(bytes)),
+    read: (bytes) => parseSavedRun(textOf(bytes)),
   },
   {
     what: "the costs of a campaign",

@@ -14,7 +14,7 @@
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { firstSeed } from "../seeds.ts";
-import { type CampaignOptions, CURRENT, type WorkerNews } from "./parser_worker.ts";
+import { type CampaignOptions, CURRENT, type WorkerEvent } from "./parser_worker.ts";
 
 /** What the whole may take. */
 const LIMITS = {
@@ -38,8 +38,8 @@ async function run(options: Omit<CampaignOptions, "current">): Promise<boolean> 
     faults++;
     say(`FAULT ${fault}`);
   };
-  worker.onmessage = ({ data }: MessageEvent<WorkerNews>) => {
-    if (data.type === "fault") return complain(data.story);
+  worker.onmessage = ({ data }: MessageEvent<WorkerEvent>) => {
+    if (data.type === "fault") return complain(data.description);
     if (data.type === "end") return ended.resolve();
     if (data.type === "begin") return void (parser = data.what);
     tried += data.inputs;

@@ -25,7 +25,7 @@ export interface CampaignOptions {
 export const CURRENT = ["place of the parser", "number of the input"] as const;
 
 /** What the thread says. */
-export type WorkerNews =
+export type WorkerEvent =
   /** A parser gets its inputs from now on. */
   | { readonly type: "begin"; readonly what: string }
   /** A parser has had all its inputs. */
@@ -36,7 +36,7 @@ export type WorkerNews =
     readonly accepted: number;
     readonly ms: number;
   }
-  | { readonly type: "fault"; readonly story: string }
+  | { readonly type: "fault"; readonly description: string }
   | { readonly type: "end" };
 
 /** The longest that an input of 64 KiB may take. */
@@ -55,7 +55,7 @@ declare const self: DedicatedWorkerGlobalScope;
 
 interface DedicatedWorkerGlobalScope {
   onmessage: ((event: MessageEvent<CampaignOptions>) => void) | null;
-  postMessage(event: WorkerNews): void;
+  postMessage(event: WorkerEvent): void;
 }
 
 self.onmessage = async ({ data: options }) => {
@@ -87,7 +87,10 @@ async function tryParser(
     } catch (error) {
       faults++;
       const { message, cause } = error as Error;
-      self.postMessage({ type: "fault", story: `${message}\n${(cause as Error)?.stack ?? cause}` });
+      self.postMessage({
+        type: "fault",
+        description: `${message}\n${(cause as Error)?.stack ?? cause}`,
+      });
     }
   }
   const ms = cpuMs() - begun;

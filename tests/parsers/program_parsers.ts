@@ -2,28 +2,28 @@
  * The parsers of what programs say to their members and to `mpcomm test`, and of what is said about them.
  */
 
-import { NO_PLAN } from "../../src/base/fault_plan.ts";
+import { EMPTY_FAULT_PLAN } from "../../src/base/fault_plan.ts";
 import { encodeFrame } from "../../src/codec/framing.ts";
 import type { Channel, RequestHandler } from "../../src/member/host/channel.ts";
 import { JsonChannel } from "../../src/member/host/json_channel.ts";
 import { MsgpackChannel } from "../../src/member/host/msgpack_channel.ts";
-import { writeMessage } from "../../src/member/protocol/program_message.ts";
+import { encodeProgramMessage } from "../../src/member/protocol/program_message.ts";
 import { ReplicaLog, type ReplicaState } from "../../src/member/protocol/replica_log.ts";
 import { stateCodec } from "../../src/member/wire/replica_state.ts";
-import { parseClass } from "../../src/tester/cli/class_file.ts";
+import { parseRoster } from "../../src/tester/cli/class_file.ts";
 import type { TestFlags } from "../../src/tester/cli/test_options.ts";
 import { parseLine } from "../../src/tester/wire/node_lines.ts";
 import type { Parser } from "./parser.ts";
 
 const encoder = new TextEncoder();
 
-const NO_CHOICES = { ...NO_PLAN, uniform: false } as TestFlags;
+const NO_CHOICES = { ...EMPTY_FAULT_PLAN, uniform: false } as TestFlags;
 
 /** A state with a snapshot, and two messages since. */
 function makeState(): ReplicaState {
   const log = new ReplicaLog(true, true);
   const say = (id: number, name: string, seq: number, text: string) =>
-    log.add({ id, name }, writeMessage(seq % 2, seq, seq, encoder.encode(text)));
+    log.add({ id, name }, encodeProgramMessage(seq % 2, seq, seq, encoder.encode(text)));
   say(7, "Bén", 1, "one");
   log.compact({ isJson: true, content: encoder.encode('{"count":1}') }, log.mark());
   say(2 ** 32 - 1, "ada", 1, "two");
@@ -46,7 +46,7 @@ function channel(
         multicast: (...message) => asked.push(message),
         snapshot: (snapshot) => asked.push(snapshot),
         leave: () => asked.push("leave"),
-        refuse: (reason) => asked.push(reason),
+        rejectRequest: (reason) => asked.push(reason),
       });
       it.receive(input.subarray(0, input.length >> 1));
       it.receive(input.subarray(input.length >> 1));
@@ -94,7 +94,8 @@ export const PROGRAM_PARSERS: readonly Parser[] = [
       'name;workload;options;command\nAda L.;multicast;--order fifo;"java -cp . Node"\n',
       '[{"name": "ada", "workload": ["echo"], "command": ["sh", "-c", "./a b"]}]',
     ].map((text) => encoder.encode(text)),
-    read: (input) => parseClass(new TextDecoder().decode(input), "file.txt", undefined, NO_CHOICES),
+    read: (input) =>
+      parseRoster(new TextDecoder().decode(input), "file.txt", undefined, NO_CHOICES),
     refusals: [SyntaxError],
     isText: true,
   },

@@ -1,8 +1,8 @@
 /** The parsers of what is sealed, and of the secret. */
 
-import { DatagramSeal, SEAL_RULES } from "../../src/codec/encryption/datagram_seal.ts";
+import { ALL_REPLAY_DEFENCES, DatagramCipher } from "../../src/codec/encryption/datagram_seal.ts";
 import { Initiator, respond } from "../../src/codec/encryption/noise.ts";
-import { RecordSeal } from "../../src/codec/encryption/record_seal.ts";
+import { RecordCipher } from "../../src/codec/encryption/record_seal.ts";
 import { formatSecret, parseSecret } from "../../src/codec/encryption/secret.ts";
 import {
   decodeRefusalNotice,
@@ -15,14 +15,14 @@ const SECRET = new Uint8Array(32).fill(7);
 const TEXT = new TextEncoder().encode("hello");
 
 /** A socket that takes what comes, whether or not its sender is still there. */
-function sealOf(session: number, send = (_: Uint8Array) => {}): DatagramSeal<string> {
+function sealOf(session: number, send = (_: Uint8Array) => {}): DatagramCipher<string> {
   const options = {
     secret: SECRET,
     session: new Uint8Array(12).fill(session),
-    keyOf: String,
+    addressKey: String,
     send,
   };
-  return new DatagramSeal<string>(options, { ...SEAL_RULES, verifiesFreshness: false });
+  return new DatagramCipher<string>(options, { ...ALL_REPLAY_DEFENCES, verifiesFreshness: false });
 }
 
 /** What the first socket sends until it gets a text into the second one. */
@@ -56,8 +56,8 @@ export const SEALED_PARSERS: readonly Parser[] = [
   },
   {
     what: "a sealed record",
-    samples: [new RecordSeal(KEYS).seal(TEXT).subarray(2)],
-    read: (input) => new RecordSeal(KEYS).open(input),
+    samples: [new RecordCipher(KEYS).seal(TEXT).subarray(2)],
+    read: (input) => new RecordCipher(KEYS).open(input),
   },
   {
     what: "a refusal",

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { chatCodec } from "../../src/chat/wire/chat_messages.ts";
 import {
-  decodeOldGreeting,
-  encodeOldGreeting,
-  isOldGreeting,
+  decodeLegacyGreeting,
+  encodeLegacyGreeting,
+  isLegacyGreeting,
 } from "../../src/chat/wire/old_greeting.ts";
 import { encodeFrame, frameBody, FrameReader } from "../../src/codec/framing.ts";
 import { decodeValue, encodeValue } from "../../src/codec/msgpack.ts";
@@ -15,7 +15,12 @@ import {
   decodeManagerReply,
   decodeManagerRequest,
 } from "../../src/manager/wire/manager_messages.ts";
-import { Frame, FrameKind, PATH_KINDS, SegmentKind } from "../../src/multicast/protocol/frame.ts";
+import {
+  Frame,
+  FrameKind,
+  NETWORK_PATH_FRAME_KINDS,
+  SegmentKind,
+} from "../../src/multicast/protocol/frame.ts";
 import {
   decodeSegmentPart,
   decodeStateParts,
@@ -30,19 +35,22 @@ import {
 } from "../../src/multicast/wire/control_messages.ts";
 import { DatagramReader } from "../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter } from "../../src/multicast/wire/datagram_writer.ts";
-import { decodeHere, decodeWatch } from "../../src/multicast/wire/liveness_messages.ts";
+import {
+  decodeWatchReply,
+  decodeWatchRequest,
+} from "../../src/multicast/wire/liveness_messages.ts";
 import {
   decodeMemberReply,
   decodeMemberRequest,
 } from "../../src/multicast/wire/member_requests.ts";
-import { decodeNotice, encodeNotice } from "../../src/multicast/wire/notice_datagram.ts";
-import { decodePorts, encodePorts } from "../../src/multicast/wire/port_datagram.ts";
+import { decodeFeedback, encodeFeedback } from "../../src/multicast/wire/notice_datagram.ts";
+import { decodePortMessage, encodePortMessage } from "../../src/multicast/wire/port_datagram.ts";
 import {
   answerProbe,
+  decodeMtuProbeAnswer,
   decodeProbe,
-  decodeSizeAnswer,
+  encodeMtuProbe,
   encodeProbe,
-  encodeSizeProbe,
 } from "../../src/multicast/wire/probe_datagram.ts";
 import {
   decodeViewMessage,
@@ -57,7 +65,7 @@ import {
 } from "../../src/net/relay_frames.ts";
 import { appendChunk, appendView, journalChunks } from "../../src/peer/host/journal_transfer.ts";
 import type { Checkpoint, Entry } from "../../src/persistent/protocol/replication/entries.ts";
-import { DeliverFrames } from "../../src/persistent/wire/deliver_frames.ts";
+import { DeliverEncoder } from "../../src/persistent/wire/deliver_frames.ts";
 import {
   decodeCoordinatorReply,
   decodeCoordinatorRequest,
@@ -76,14 +84,14 @@ import {
   encodeAnswers,
   encodeEntry,
   encodeMessages,
-  encodePlain,
+  encodeMetadata,
 } from "../../src/persistent/wire/stored_data.ts";
 import { decodeListPart, encodeListPart } from "../../src/token_ring/wire/list_datagrams.ts";
 import {
   decodeRingReply,
   decodeRingRequest,
 } from "../../src/token_ring/wire/ring_control_messages.ts";
-import { RingDatagrams } from "../../src/token_ring/wire/ring_datagrams.ts";
+import { RingDatagramCodec } from "../../src/token_ring/wire/ring_datagrams.ts";
 import type { RingDatagram } from "../../src/token_ring/wire/ring_templates.ts";
 import { joined } from "../codec/hex.ts";
 import { gossip, GOSSIP_BODIES } from "../gossip/wire/gossip_fixture.ts";
@@ -159,12 +167,12 @@ function protectedDatagrams(row: number, firstSeq: number, payloads: number): Ui
   const frame = new Frame(SIZE);
   Object.assign(frame, { from: 1, row, firstSeq });
   for (let i = 0; i < payloads; i++) frame.push(firstSeq + i, 0, new Uint8Array(150).fill(i));
-  frame.clock = frame.sent = firstSeq + payloads - 1;
+  frame.clock = frame.lastSentSeq = firstSeq + payloads - 1;
   return written(frame);
 }
 
 function parityDatagrams(stripe: number, clock: number): Uint8Array[] {
-  const fields = { kind: FrameKind.parity, from: 1, clock, stripe, parity: 0 };
+  const fields = { kind: FrameKind.parity, from: 1, clock, stripe, parityIndex: 0 };
   return written(Object.assign(new Frame(SIZE), fields));
 }
 
@@ -194,16 +202,18 @@ const FRAMES: Parser = {
     ...datagramsOf(dataFrame({ segments: [[5, 3, Uint8Array.of(0, 0, 0, 2, 0, 0, 0, 1)]] })),
     ...SECOND_ROW.slice(-1),
     ...SECOND_PARITY,
-    encodeNotice({ run: RUN, from: 2, about: "pace", value: 1_500_000 }),
-    encodeNotice({ run: RUN, from: 1, about: "lost", value: 12 }),
-    answerProbe(encodeSizeProbe(RUN, 2, 60))!,
+    encodeFeedback({ run: RUN, from: 2, kind: "pace", value: 1_500_000 }),
+    encodeFeedback({ run: RUN, from: 1, kind: "lost", value: 12 }),
+    answerProbe(encodeMtuProbe(RUN, 2, 60))!,
   ],
   read(input) {
     const reader = new DatagramReader(RUN, SELF, SIZE, SegmentKind.order);
     const frame = new Frame(SIZE);
     for (const datagram of BEFORE) assert.equal(reader.read(datagram, frame), "frame");
     if (reader.read(input, frame) !== "frame") return null;
-    if (!PATH_KINDS.includes(frame.kind)) assertInRange(frame, SELF, SIZE, SegmentKind.order);
+    if (!NETWORK_PATH_FRAME_KINDS.includes(frame.kind)) {
+      assertInRange(frame, SELF, SIZE, SegmentKind.order);
+    }
     return frame;
   },
 };
@@ -237,7 +247,7 @@ const VIEW_MESSAGES: readonly ViewMessageBody[] = [
   { type: "ask" },
 ];
 
-const STATE = { delivered: new Map([[7, 3], [8, 70_000]]), application: text("lines") };
+const STATE = { deliveredCounts: new Map([[7, 3], [8, 70_000]]), applicationState: text("lines") };
 const SEGMENT = { sender: 1, seq: 70_000, kind: 0, payload: text("segment") };
 
 // --- a journal on its way
@@ -254,7 +264,7 @@ const VIEW = {
 
 // --- persistent multicast
 
-const deliverFrames = new DeliverFrames();
+const deliverFrames = new DeliverEncoder();
 
 function writeDelivery(message: DeliveryMessage): Uint8Array {
   if (message.type !== "deliver") return encoded(message);
@@ -274,12 +284,12 @@ const TOKENS = { ...RING_MESSAGES.token, token: { ...TOKEN, waiting: [] } };
 /** What each node writes, and what node 0 reads. */
 const ringNodes = Array.from(
   { length: RING_SIZE },
-  (_, self) => new RingDatagrams({ group: GROUP, self, size: RING_SIZE }),
+  (_, self) => new RingDatagramCodec({ group: GROUP, self, size: RING_SIZE }),
 );
 const LAST_TOKEN = ringNodes[1]!.encode(TOKENS);
 
 const LIST_PART = encodeListPart({
-  ...{ group: GROUP, from: 1, leaseMs: 1500, isQuestion: true, size: 3, first: 1 },
+  ...{ group: GROUP, from: 1, leaseMs: 1500, wantsReply: true, size: 3, firstIndex: 1 },
   machines: [
     { name: "a", address: { host: "10.0.0.7", port: 7001 } },
     { name: "é", address: { host: "2001:db8::1", port: 7001 } },
@@ -339,23 +349,23 @@ export const WIRE_PARSERS: readonly Parser[] = [
   FRAMES,
   {
     what: "a notice",
-    samples: FRAMES.samples.filter((sample) => decodeNotice(sample) !== null),
-    read: decodeNotice,
-    write: encodeNotice,
+    samples: FRAMES.samples.filter((sample) => decodeFeedback(sample) !== null),
+    read: decodeFeedback,
+    write: encodeFeedback,
   },
   {
     what: "a list of ports",
     samples: [null, [41_000, 41_001]].map((ports) =>
-      encodePorts({ run: RUN, from: 2, port: 7001, ports })
+      encodePortMessage({ run: RUN, from: 2, port: 7001, ports })
     ),
-    read: decodePorts,
-    write: encodePorts,
+    read: decodePortMessage,
+    write: encodePortMessage,
   },
   {
     what: "a probe",
-    samples: [encodeProbe("c0ffee", 7, 40), answerProbe(encodeSizeProbe(RUN, 2, 60))!],
+    samples: [encodeProbe("c0ffee", 7, 40), answerProbe(encodeMtuProbe(RUN, 2, 60))!],
     read(input) {
-      decodeSizeAnswer(input, RUN);
+      decodeMtuProbeAnswer(input, RUN);
       const answer = answerProbe(input);
       assert.ok(
         answer === null || (answer.length === input.length && answerProbe(answer) === null),
@@ -398,8 +408,8 @@ export const WIRE_PARSERS: readonly Parser[] = [
   },
   messages("a request to the group manager", decodeManagerRequest, manager.requests),
   messages("a group manager's reply", decodeManagerReply, manager.replies),
-  messages("a request for a heartbeat", decodeWatch, [{ type: "watch", group: 7, id: 1 }]),
-  messages("a heartbeat", decodeHere, [
+  messages("a request for a heartbeat", decodeWatchRequest, [{ type: "watch", group: 7, id: 1 }]),
+  messages("a heartbeat", decodeWatchReply, [
     { type: "here" },
     { type: "here", identity: { scope: "boot", pid: 7, startTicks: 9 } },
   ]),
@@ -447,12 +457,12 @@ export const WIRE_PARSERS: readonly Parser[] = [
   },
   {
     what: "a greeting of an earlier chat",
-    samples: [encodeOldGreeting({
+    samples: [encodeLegacyGreeting({
       ...{ group: 7, name: "ada", id: 9, host: "127.0.0.1", port: 7001 },
       ...{ state: "inside", chat: 3, size: 2 },
     })],
-    read: (input) => isOldGreeting(input) ? decodeOldGreeting(input) : null,
-    write: encodeOldGreeting,
+    read: (input) => isLegacyGreeting(input) ? decodeLegacyGreeting(input) : null,
+    write: encodeLegacyGreeting,
   },
   {
     what: "a gossip message",
@@ -477,7 +487,7 @@ export const WIRE_PARSERS: readonly Parser[] = [
   ),
   stored("a page of answers", decodeAnswers, encodeAnswers, ENTRY.answers),
   stored("an entry of a replicated store", decodeEntry, encodeEntry, ENTRY),
-  stored("a store's history", decodeHistory, encodePlain, {
+  stored("a store's history", decodeHistory, encodeMetadata, {
     ...persistent.history,
     changed: ["ada"],
   }),
@@ -486,8 +496,8 @@ export const WIRE_PARSERS: readonly Parser[] = [
     id: "ada",
     session: "s",
   }]),
-  stored("a checkpoint", decodeCheckpoint, encodePlain, CHECKPOINT),
-  stored("a coordinator's pong", decodePong, encodePlain, { term: "t", index: 3, time: 0.5 }),
+  stored("a checkpoint", decodeCheckpoint, encodeMetadata, CHECKPOINT),
+  stored("a coordinator's pong", decodePong, encodeMetadata, { term: "t", index: 3, time: 0.5 }),
   {
     what: "a token ring's datagram",
     samples: [

@@ -5,8 +5,8 @@ import { Journal } from "../../src/history/journal.ts";
 import type { Run } from "../../src/history/run.ts";
 import { LinearOrder } from "../../src/report/linear_order.ts";
 import { createScene, type Scene } from "../../src/report/model/scene.ts";
-import type { OrderReport } from "../../src/report/report_data.ts";
-import { reportedViews } from "../../src/report/reported_views.ts";
+import type { MulticastRunReport } from "../../src/report/report_data.ts";
+import { reconstructViews } from "../../src/report/reported_views.ts";
 
 /** The time of the first event. */
 const START = 1000;
@@ -30,7 +30,7 @@ export function journalOf(
         restored: 0,
         after: journal.length,
       };
-      journal.view({ ...record, ...rest, since: START + since, at: START + at });
+      journal.recordView({ ...record, ...rest, since: START + since, at: START + at });
       continue;
     }
     const [, kind, sender, seq, at] = /^([mrd])(\d+):(\d+)(?: (\d+))?$/.exec(event)!;
@@ -89,7 +89,7 @@ export function sceneOf(run: Run): Scene {
   const order = new LinearOrder(run, true);
   const events = order.columns();
   const report = {
-    event: { order: "lamport", latencyOf: "last-delivery", messages: 4 },
+    summary: { order: "lamport", latencyOf: "last-delivery", messages: 4 },
     processes: Array.from({ length: run.processes }, (_, process) => ({
       name: `p${process}`,
       ...(run.returns?.has(process) ? { previousIncarnation: run.returns.get(process)! } : {}),
@@ -97,7 +97,7 @@ export function sceneOf(run: Run): Scene {
     verdicts: [],
     log: { total: order.length, first: 0, count: order.length, startAt: order.startAt },
     trace: null,
-    views: reportedViews(run, order) ?? undefined,
+    views: reconstructViews(run, order) ?? undefined,
   };
-  return createScene(report as unknown as OrderReport, events);
+  return createScene(report as unknown as MulticastRunReport, events);
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { ORDERS } from "../../src/base/process.ts";
-import { htmlReport } from "../../src/report/html_report.ts";
+import { renderReportHtml } from "../../src/report/html_report.ts";
 import type { ReportData } from "../../src/report/report_data.ts";
 import { simulatedReport } from "./page/simulated_report.ts";
 
@@ -12,7 +12,7 @@ const EMPTY: ReportData = {
   title: HOSTILE,
   provenance: { version: "1.2.3", command: null, facts: [] },
   summary: [HOSTILE],
-  orders: [],
+  runs: [],
   ring: null,
   gossip: null,
   persistent: null,
@@ -25,7 +25,7 @@ function contents(html: string, tag: string): string[] {
 }
 
 Deno.test("no text in a report can close its data element or start a script", () => {
-  const html = htmlReport(EMPTY);
+  const html = renderReportHtml(EMPTY);
   assert.ok(!html.includes("alert(1)</script>"));
   const [data, script, ...others] = contents(html, "script");
   assert.deepEqual(JSON.parse(data!), EMPTY);
@@ -35,7 +35,7 @@ Deno.test("no text in a report can close its data element or start a script", ()
 });
 
 Deno.test("only the page's own script may run, and nothing may be loaded", () => {
-  const html = htmlReport(EMPTY);
+  const html = renderReportHtml(EMPTY);
   const policy = html.match(/Content-Security-Policy" content="([^"]*)"/)![1]!.split("; ");
   const hash = createHash("sha256").update(contents(html, "script")[1]!).digest("base64");
   assert.ok(policy.includes("default-src 'none'"));
@@ -45,8 +45,8 @@ Deno.test("only the page's own script may run, and nothing may be loaded", () =>
 
 Deno.test("a report of five orders, 6 processes and 50 messages each is below 2 MB", async () => {
   const report = await simulatedReport({ orders: ORDERS, processes: 6, messages: 50 });
-  assert.equal(report.orders.length, 5);
-  const html = htmlReport(report);
+  assert.equal(report.runs.length, 5);
+  const html = renderReportHtml(report);
   assert.ok(html.length < 2e6, `${html.length} bytes`);
   // The table is available without scripts.
   assert.match(contents(html, "noscript")[0]!, /rounds out of order +\d+/);

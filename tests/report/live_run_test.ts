@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { DELIVER, MULTICAST, RECEIVE } from "../../src/report/event_columns.ts";
-import type { LiveEvents, LiveOrder } from "../../src/report/live_message.ts";
+import type { LiveEvents, LiveRunStart } from "../../src/report/live_message.ts";
 import { LiveRun } from "../../src/report/live_run.ts";
 
-const ORDER: LiveOrder = {
+const ORDER: LiveRunStart = {
   type: "order",
   order: "fifo",
   processes: [{ name: "ada", region: null }, { name: "bob", region: "eu-west-1" }],
@@ -54,15 +54,15 @@ Deno.test("a snapshot lists the processes, and has no verdicts", () => {
   const run = new LiveRun(ORDER);
   run.join({ process: 0, region: "us-east-1", clock: 0 });
   run.join({ process: 1, region: null, clock: 0 });
-  assert.equal(run.clocks, 1);
+  assert.equal(run.clockCount, 1);
   run.add(batch(0, [MULTICAST, 0, 1, 10]));
   const { report, events } = run.snapshot(true);
   assert.deepEqual(
     report.processes.map(({ name, region }) => [name, region]),
     [["ada", "us-east-1"], ["bob", "eu-west-1"]],
   );
-  assert.equal(report.event.order, "fifo");
-  assert.deepEqual(new Set(Object.values(report.event.properties)), new Set(["inconclusive"]));
+  assert.equal(report.summary.order, "fifo");
+  assert.deepEqual(new Set(Object.values(report.summary.properties)), new Set(["inconclusive"]));
   assert.equal(report.log?.total, events.kind.length);
 });
 
@@ -75,7 +75,7 @@ Deno.test("events of an unknown process are ignored", () => {
 
 Deno.test("counts come from progress messages once events stop at the limit", () => {
   const run = new LiveRun({ ...ORDER, maxEvents: 5 });
-  assert.equal(run.maxEventsEach, 2);
+  assert.equal(run.maxEventsPerProcess, 2);
   run.add(batch(0, [MULTICAST, 0, 1, 10]));
   run.progress({ multicast: [1, 0], delivered: [0, 0] });
   run.add(batch(1, [RECEIVE, 0, 1, 30], [DELIVER, 0, 1, 30]));
@@ -104,11 +104,11 @@ Deno.test("without logs, counts come from progress messages and receipts are unk
 
 Deno.test("distinct clocks are counted", () => {
   const run = new LiveRun(ORDER);
-  assert.equal(run.clocks, 0);
+  assert.equal(run.clockCount, 0);
   [3, 3].forEach((clock, process) => run.join({ process, region: null, clock }));
-  assert.equal(run.clocks, 1);
+  assert.equal(run.clockCount, 1);
   run.join({ process: 1, region: null, clock: 4 });
-  assert.equal(run.clocks, 2);
+  assert.equal(run.clockCount, 2);
 });
 
 Deno.test("unknown times are tolerated", () => {
@@ -162,8 +162,8 @@ Deno.test("installed views and restarted processes appear in the snapshot", () =
   assert.equal(run.snapshot(false).report.views, undefined, "it is as new as the newest event");
   assert.deepEqual(run.snapshot(true).report.views!.map(({ members }) => members), [[0, 1], [0]]);
 
-  run.addRestarted({ process: 2, formerly: 1, name: "bob", region: null });
-  run.addRestarted({ process: 7, formerly: 1, name: "eve", region: null });
+  run.addRestarted({ process: 2, previousIncarnation: 1, name: "bob", region: null });
+  run.addRestarted({ process: 7, previousIncarnation: 1, name: "eve", region: null });
   run.add({ ...batch(2, [DELIVER, 0, 1, 0]), at: [null] });
   run.view({
     ...view,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { findBottleneck, type PathLimit, type RunPath } from "../../src/base/path_state.ts";
-import { describeBottleneck, formatRate, pathCells } from "../../src/report/path_text.ts";
-import type { RunEvent } from "../../src/report/run_event.ts";
+import { describeBottleneck, formatPathCells, formatRate } from "../../src/report/path_text.ts";
+import type { RunSummary } from "../../src/report/run_event.ts";
 
 const PATH = {
   from: 0,
@@ -22,8 +22,8 @@ function paths(limits: Readonly<Record<string, PathLimit>>): RunPath[] {
 }
 
 Deno.test("a path's numbers have a readable precision", () => {
-  assert.deepEqual(pathCells(PATH), ["path", "12.3 MB/s", "73.0 ms", "1.2 %", "1,400 B"]);
-  assert.deepEqual(pathCells({ ...PATH, roundTripMs: null, lostRate: 0 }).slice(2, 4), [
+  assert.deepEqual(formatPathCells(PATH), ["path", "12.3 MB/s", "73.0 ms", "1.2 %", "1,400 B"]);
+  assert.deepEqual(formatPathCells({ ...PATH, roundTripMs: null, lostRate: 0 }).slice(2, 4), [
     "–",
     "0 %",
   ]);
@@ -52,11 +52,16 @@ Deno.test("a member is the slowest if all others wait for it, and for no other",
 });
 
 Deno.test("a sentence describes the bottleneck of a run", () => {
-  const describe = (limits: Readonly<Record<string, PathLimit>>, more: Partial<RunEvent> = {}) => {
+  const describe = (
+    limits: Readonly<Record<string, PathLimit>>,
+    more: Partial<RunSummary> = {},
+  ) => {
     const known = paths(limits);
     const slowest = findBottleneck(known);
     const run = { order: "fifo", paths: known, deliveredPerSecond: 5, ...more };
-    return describeBottleneck({ ...run, ...(slowest === null ? {} : { slowest }) } as RunEvent)[0];
+    return describeBottleneck(
+      { ...run, ...(slowest === null ? {} : { slowest }) } as RunSummary,
+    )[0];
   };
   assert.equal(
     describe({ "0>2": "receiver", "1>2": "path" }),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { LinearOrder } from "../../src/report/linear_order.ts";
-import { reportedViews } from "../../src/report/reported_views.ts";
+import { reconstructViews } from "../../src/report/reported_views.ts";
 import { CHANGED, journalOf } from "./changed_group.ts";
 
 function viewsOf(...journals: readonly ReturnType<typeof journalOf>[]) {
@@ -9,74 +9,77 @@ function viewsOf(...journals: readonly ReturnType<typeof journalOf>[]) {
     journals: new Map(journals.map((journal) => [journal.process, journal])),
     incomplete: new Set<number>(),
   };
-  return reportedViews(run, new LinearOrder(run, true));
+  return reconstructViews(run, new LinearOrder(run, true));
 }
 
 Deno.test("views record who joined and left, and the cost to each member", () => {
   const order = new LinearOrder(CHANGED, true);
-  const [first, second, third, ...others] = reportedViews(CHANGED, order)!;
+  const [first, second, third, ...others] = reconstructViews(CHANGED, order)!;
   assert.deepEqual(others, []);
-  assert.deepEqual(first!.starts.map(({ process, at }) => [process, at]), [[0, 0], [1, 0], [2, 0]]);
+  assert.deepEqual(first!.installations.map(({ process, at }) => [process, at]), [[0, 0], [1, 0], [
+    2,
+    0,
+  ]]);
   assert.deepEqual([second!.members, second!.joined], [[0, 1], []]);
   assert.deepEqual(second!.left, [{ process: 2, why: "ended" }]);
   // Message 2:1 had arrived at process 1, but no process could deliver it.
-  assert.deepEqual(second!.starts.map(({ position: _, ...start }) => start), [
+  assert.deepEqual(second!.installations.map(({ position: _, ...start }) => start), [
     {
       process: 0,
       isJoiner: false,
       at: 60,
-      since: 40,
+      stalledSince: 40,
       delivered: 1,
       restored: 0,
-      waiting: 1,
+      delayedCount: 1,
       longestMs: 30,
     },
     {
       process: 1,
       isJoiner: false,
       at: 62,
-      since: 42,
+      stalledSince: 42,
       delivered: 1,
       restored: 0,
-      waiting: 1,
+      delayedCount: 1,
       longestMs: 27,
     },
   ]);
   assert.deepEqual([third!.members, third!.joined, third!.left], [[0, 1, 3], [3], []]);
-  assert.deepEqual(third!.starts.map(({ position: _, ...start }) => start), [
+  assert.deepEqual(third!.installations.map(({ position: _, ...start }) => start), [
     {
       process: 0,
       isJoiner: false,
       at: 100,
-      since: 95,
+      stalledSince: 95,
       delivered: 2,
       restored: 0,
-      waiting: 0,
+      delayedCount: 0,
       longestMs: 0,
     },
     {
       process: 1,
       isJoiner: false,
       at: 101,
-      since: 96,
+      stalledSince: 96,
       delivered: 2,
       restored: 0,
-      waiting: 0,
+      delayedCount: 0,
       longestMs: 0,
     },
     {
       process: 3,
       isJoiner: true,
       at: 105,
-      since: 105,
+      stalledSince: 105,
       delivered: 2,
       restored: 2,
-      waiting: 0,
+      delayedCount: 0,
       longestMs: 0,
     },
   ]);
   const { process, sender, seq } = order.columns();
-  for (const { process: member, position } of third!.starts) {
+  for (const { process: member, position } of third!.installations) {
     assert.deepEqual([process[position], sender[position], seq[position]], [member, 0, 3]);
   }
 });
@@ -121,7 +124,7 @@ Deno.test("a process that missed the view that admitted it joins with the next o
   )!;
   assert.deepEqual(views.map(({ joined }) => joined), [[], [], [2], []]);
   assert.deepEqual(
-    views[3]!.starts.map(({ isJoiner, since, at }) => [isJoiner, at - since]),
+    views[3]!.installations.map(({ isJoiner, stalledSince, at }) => [isJoiner, at - stalledSince]),
     [
       [false, 5],
       [true, 0],

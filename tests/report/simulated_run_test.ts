@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import {
+  buildPropertyVerdicts,
   describeViolations,
-  excerpt,
-  propertyVerdicts,
+  takeExcerpt,
   timeOrNull,
   truncateFaults,
   truncateText,
@@ -11,7 +11,7 @@ import {
 const PLACE = { message: "4", processes: [1], at: null } as const;
 
 Deno.test("a property holds unless a violation says otherwise", () => {
-  const properties = propertyVerdicts(
+  const properties = buildPropertyVerdicts(
     { safe: "Nothing bad happens", live: "Something good does" },
     [{ property: "live", witness: "nothing happened", place: PLACE }, {
       property: "defect",
@@ -25,33 +25,33 @@ Deno.test("a property holds unless a violation says otherwise", () => {
       description: "Nothing bad happens",
       isPromised: true,
       sentence: null,
-      place: null,
+      location: null,
     },
     {
       property: "live",
       description: "Something good does",
       isPromised: true,
       sentence: "nothing happened",
-      place: PLACE,
+      location: PLACE,
     },
     {
       property: "defect",
       description: "",
       isPromised: true,
       sentence: "node 1 spins",
-      place: null,
+      location: null,
     },
   ]);
 });
 
 Deno.test("a violation's time is rounded to microseconds", () => {
   const place = { ...PLACE, at: 105.0004 };
-  const [property] = propertyVerdicts({}, [{ property: "live", witness: "", place }], []);
-  assert.equal(property?.place?.at, 105);
+  const [property] = buildPropertyVerdicts({}, [{ property: "live", witness: "", place }], []);
+  assert.equal(property?.location?.at, 105);
 });
 
 Deno.test("an unpromised property is marked as such", () => {
-  const properties = propertyVerdicts({ everywhere: "All have all" }, [], [
+  const properties = buildPropertyVerdicts({ everywhere: "All have all" }, [], [
     { property: "everywhere", witness: "node 2 has nothing" },
   ]);
   assert.equal(properties[0]?.isPromised, false);
@@ -61,9 +61,9 @@ Deno.test("an unpromised property is marked as such", () => {
 Deno.test("violations are described in sentences", () => {
   const run = { seed: 1, runs: 1, failedRuns: 1, counts: [] };
   const meanings = { safe: "Nothing bad happens", live: "Something good does" };
-  const held = propertyVerdicts(meanings, [], []);
+  const held = buildPropertyVerdicts(meanings, [], []);
   assert.deepEqual(describeViolations({ ...run, properties: held }), ["No violations."]);
-  const properties = propertyVerdicts(
+  const properties = buildPropertyVerdicts(
     meanings,
     [{ property: "safe", witness: "it fell" }],
     [{ property: "live", witness: "it stood" }],
@@ -76,13 +76,13 @@ Deno.test("violations are described in sentences", () => {
 
 Deno.test("an excerpt is contiguous, and records where it starts", () => {
   const all = Array.from({ length: 100 }, (_, i) => i);
-  assert.deepEqual(excerpt(all, 100), { items: all, total: 100, first: 0 });
-  assert.deepEqual(excerpt(all, 4), { items: [0, 1, 2, 3], total: 100, first: 0 });
+  assert.deepEqual(takeExcerpt(all, 100), { items: all, total: 100, first: 0 });
+  assert.deepEqual(takeExcerpt(all, 4), { items: [0, 1, 2, 3], total: 100, first: 0 });
   const around = { items: [49, 50, 51, 52], total: 100, first: 49 };
-  assert.deepEqual(excerpt(all, 4, (item) => item >= 50), around);
+  assert.deepEqual(takeExcerpt(all, 4, (item) => item >= 50), around);
   const last = { items: [96, 97, 98, 99], total: 100, first: 96 };
-  assert.deepEqual(excerpt(all, 4, (item) => item === 99), last);
-  assert.deepEqual(excerpt(all, 4, () => false).first, 0);
+  assert.deepEqual(takeExcerpt(all, 4, (item) => item === 99), last);
+  assert.deepEqual(takeExcerpt(all, 4, () => false).first, 0);
 });
 
 Deno.test("times are rounded to microseconds, and Infinity becomes null", () => {

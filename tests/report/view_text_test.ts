@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
-import type { Departed } from "../../src/history/view_changes.ts";
-import type { RunEvent } from "../../src/report/run_event.ts";
+import type { DepartedProcess } from "../../src/history/view_changes.ts";
+import type { RunSummary } from "../../src/report/run_event.ts";
 import { describeViews } from "../../src/report/view_text.ts";
 
-function describe(count: number, departures: readonly Departed[]): string[] {
+function describe(count: number, departures: readonly DepartedProcess[]): string[] {
   const views = { count, departures, longestStandstillMs: null, longestWaitMs: null };
-  return describeViews({ order: "lamport", views } as unknown as RunEvent);
+  return describeViews({ order: "lamport", views } as unknown as RunSummary);
 }
 
-const crash: Departed = { process: 2, why: "ended", view: 2, returned: null };
+const crash: DepartedProcess = { process: 2, why: "ended", view: 2, returned: null };
 
 Deno.test("the summary says which processes left, why, and which rejoined", () => {
-  assert.deepEqual(describeViews({ order: "lamport" } as RunEvent), []);
+  assert.deepEqual(describeViews({ order: "lamport" } as RunSummary), []);
   assert.deepEqual(describe(2, [crash]), [
     "lamport: the membership changed once: process 2 crashed.",
   ]);

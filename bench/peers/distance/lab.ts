@@ -3,7 +3,7 @@
 import { AWS_2020 } from "../../../src/net/emulation/topologies.ts";
 import { regionOf } from "../../../src/net/emulation/topology.ts";
 import { selfCommand } from "../../../src/os/self_command.ts";
-import { promisedProperties, type RunEvent } from "../../../src/report/run_event.ts";
+import { promisedProperties, type RunSummary } from "../../../src/report/run_event.ts";
 import { complain } from "../output.ts";
 
 /** All of them multicast. */
@@ -58,7 +58,7 @@ async function runLab(
   messages: number,
   intervalMs: number,
   limitSeconds: number,
-): Promise<RunEvent> {
+): Promise<RunSummary> {
   const { command, args } = selfCommand([
     ...["lab", "--json", "--quiet", "--order", "lamport", "--peers", String(MEMBERS)],
     ...["--messages", String(messages), "--payload", String(payloadBytes)],
@@ -79,7 +79,7 @@ async function runLab(
  *
  * @throws {Error} if it didn't keep them.
  */
-export function judged(event: RunEvent): RunEvent {
+export function judged(event: RunSummary): RunSummary {
   const { paths, slowest, busyRates, overflowed } = event;
   complain(`  ${JSON.stringify({ paths, slowest, busyRates, overflowed })}`);
   const violated = promisedProperties(event).find((name) => event.properties[name] === "violated");

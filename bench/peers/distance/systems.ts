@@ -3,7 +3,7 @@
 import { fileURLToPath } from "node:url";
 import { AWS_2020 } from "../../../src/net/emulation/topologies.ts";
 import { regionOf } from "../../../src/net/emulation/topology.ts";
-import type { RunEvent } from "../../../src/report/run_event.ts";
+import type { RunSummary } from "../../../src/report/run_event.ts";
 import { startCorosync } from "../machines/corosync.ts";
 import type { Group, Load } from "../machines/group.ts";
 import { startJgroups } from "../machines/jgroups.ts";
@@ -82,12 +82,12 @@ async function mpcommRate(machines: Machines, _folder: string, load: Load): Prom
 export async function runMpcomm(
   machines: Machines,
   { members, payloadBytes, seconds }: Load,
-): Promise<RunEvent> {
+): Promise<RunSummary> {
   const { compare } = await startPeers(machines, members);
   const event = await compare(...[
     ...["--json", "--messages", String(ENDLESS), "--payload", String(payloadBytes)],
     ...["--interval", "0ms", "--timeout", `${seconds}s`],
-  ]).until<RunEvent>("run");
+  ]).until<RunSummary>("run");
   return judged(event);
 }
 

@@ -5,19 +5,19 @@ import { formatMessage, text } from "@optique/core/message";
 import { getDocPage } from "@optique/core/parser";
 import type { Command, CommandTable } from "../../cli/command.ts";
 import {
-  commandList,
   exampleLines,
+  formatCommandList,
+  formatSeeAlso,
+  formatUsage,
   heading,
   type HelpLayout,
   joinBlocks,
   pageWidth,
-  seeAlso,
-  usageLines,
 } from "../../cli/help_page.ts";
 import { relatedTopics } from "./topics.ts";
 
 /** Returns a command's help page. `table` is used to find its subcommands. */
-export function commandHelp(
+export function formatCommandHelp(
   name: string,
   table: CommandTable,
   command: Command,
@@ -26,12 +26,12 @@ export function commandHelp(
   const maxWidth = pageWidth(layout);
   const subcommands = Object.keys(table).filter((candidate) => candidate.startsWith(`${name} `));
   return joinBlocks([
-    usageLines(command.usage, layout),
+    formatUsage(command.usage, layout),
     ...command.description.map((paragraph) => formatMessage([text(paragraph)], { maxWidth })),
-    subcommands.length > 0 ? commandList(subcommands, table, layout) : "",
+    subcommands.length > 0 ? formatCommandList(subcommands, table, layout) : "",
     formatOptionList(command, maxWidth, layout),
     [heading("Examples", layout), ...exampleLines(command.examples, layout)].join("\n"),
-    seeAlso(relatedTopics(name).map((topic) => `mpcomm help ${topic}`), layout),
+    formatSeeAlso(relatedTopics(name).map((topic) => `mpcomm help ${topic}`), layout),
   ]);
 }
 

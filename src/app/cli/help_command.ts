@@ -46,14 +46,14 @@ async function loadPage(
   table: CommandTable,
 ): Promise<(layout: HelpLayout) => string> {
   if (topic === undefined) {
-    const { programHelp } = await import("./program_help.ts");
-    return (layout) => programHelp(table, layout);
+    const { formatProgramHelp } = await import("./program_help.ts");
+    return (layout) => formatProgramHelp(table, layout);
   }
   const entry = findTopic(topic);
   if (entry !== undefined) {
-    const { topicHelp } = await import("./topic_help.ts");
+    const { formatTopicHelp } = await import("./topic_help.ts");
     const topicContent = await entry.load();
-    return (layout) => topicHelp(topicContent, entry.commands, layout);
+    return (layout) => formatTopicHelp(topicContent, entry.commands, layout);
   }
   const hint = didYouMean(topic, [...Object.keys(TOPICS), ...Object.keys(table)]);
   throw new UsageError(`unknown command or topic ${quote(topic)}${hint || " (see 'mpcomm help')"}`);

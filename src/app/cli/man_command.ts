@@ -2,8 +2,8 @@
 
 import type { Command } from "../../cli/command.ts";
 import { type OutputOptions, outputOptions } from "../../cli/options.ts";
-import { COMMIT_DAY, VERSION } from "../../cli/version.ts";
-import { manPage } from "./man_page.ts";
+import { COMMIT_DATE, VERSION } from "../../cli/version.ts";
+import { renderManPage } from "./man_page.ts";
 
 const parser = outputOptions;
 
@@ -22,7 +22,7 @@ export const command: Command<OutputOptions> = {
     "man --json": "the same in JSON",
   },
   async run(_options, terminal, table) {
-    const page = await manPage(table, { version: VERSION, day: COMMIT_DAY });
+    const page = await renderManPage(table, { version: VERSION, commitDate: COMMIT_DATE });
     terminal.event({ event: "man", page });
     if (!terminal.json) terminal.write(page);
     return 0;

@@ -7,7 +7,7 @@ import { formatUsageTerm } from "@optique/core/usage";
 import type { Command, CommandTable, Examples } from "../../cli/command.ts";
 import { EXIT_CODES } from "../../cli/exit_codes.ts";
 import { SECRET_VARIABLE } from "../../cli/secret_option.ts";
-import type { Block, Item } from "../../cli/topics/topic.ts";
+import type { Block, TermDefinition } from "../../cli/topics/topic.ts";
 import { CERTIFICATE_VARIABLES } from "../../os/runtime_variables.ts";
 import { DATA_VARIABLE } from "../../tester/protocol/messages.ts";
 import { FENCE_VARIABLE } from "../../token_ring/host/guard/guard_entry.ts";
@@ -21,7 +21,7 @@ import {
   section,
   subsection,
   synopsis,
-  tagged,
+  taggedParagraph,
   verbatim,
 } from "./roff.ts";
 import { relatedTopics, type TopicEntry, TOPICS } from "./topics.ts";
@@ -33,7 +33,7 @@ const MAX_TERM_COLUMNS = 19;
 const OUTPUT_SECTION_TITLE = "Output";
 
 /** Environment variables that a user may set or read. */
-export const VARIABLES: readonly Item[] = [
+export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
   ["NO_COLOR", "If it is set and not empty, output has no colours, as with --no-color."],
   ["TERM", "If it is dumb, input is read as plain lines, without line editing."],
   [
@@ -98,7 +98,7 @@ export const VARIABLES: readonly Item[] = [
 ];
 
 /** Files that mpcomm writes or reads by default. */
-const FILES: readonly Item[] = [
+const FILES: readonly TermDefinition[] = [
   ["./coordinator.db", "The SQLite store of a coordinator, unless --store names another file."],
   [
     "~/.local/state/mpcomm/tokenring/RING-NAME.json",
@@ -115,13 +115,13 @@ const FILES: readonly Item[] = [
 export interface BuildInfo {
   readonly version: string;
   /** In ISO 8601, or empty if unknown. */
-  readonly day: string;
+  readonly commitDate: string;
 }
 
 /** Returns the roff source of mpcomm(1). */
-export async function manPage(
+export async function renderManPage(
   commands: CommandTable,
-  { version, day }: BuildInfo,
+  { version, commitDate }: BuildInfo,
 ): Promise<string> {
   const loadedCommands = await Promise.all(
     Object.entries(commands).map(async ([name, { load }]) => ({
@@ -132,7 +132,7 @@ export async function manPage(
   const parts = [
     pageTitle("MPCOMM", {
       section: 1,
-      date: day,
+      date: commitDate,
       source: `mpcomm ${version}`,
       manual: "User Commands",
     }),
@@ -148,7 +148,7 @@ export async function manPage(
       "tokenring ... lock exits with the code of the command that it runs, or with codes of " +
         "its own.",
     ),
-    ...listSection("Environment", VARIABLES),
+    ...listSection("Environment", ENVIRONMENT_VARIABLES),
     paragraph("Other variables whose names begin with MPCOMM_ are for internal use."),
     ...listSection("Files", FILES),
     section("Copyright"),
@@ -211,7 +211,7 @@ function optionPart({ term, description, default: fallback }: DocEntry): string 
   const defaultNote = fallback === undefined
     ? ""
     : ` (default: ${formatMessage(fallback, { quotes: false })})`;
-  return tagged(synopsis(termText), `${text}${defaultNote}.`);
+  return taggedParagraph(synopsis(termText), `${text}${defaultNote}.`);
 }
 
 function commonOptions(command: Command | undefined): readonly string[] {
@@ -263,12 +263,12 @@ function blockParts(block: Block): readonly string[] {
   }
 }
 
-function listSection(title: string, items: readonly Item[]): readonly string[] {
+function listSection(title: string, items: readonly TermDefinition[]): readonly string[] {
   return [section(title), ...itemParts(items)];
 }
 
-function itemParts(items: readonly Item[]): readonly string[] {
+function itemParts(items: readonly TermDefinition[]): readonly string[] {
   const longestTermLength = Math.max(...items.map(([term]) => term.length));
   const columns = Math.min(longestTermLength, MAX_TERM_COLUMNS) + 2;
-  return items.map(([term, text]) => tagged(bold(term), text, columns));
+  return items.map(([term, text]) => taggedParagraph(bold(term), text, columns));
 }

@@ -164,10 +164,10 @@ async function runCommand(
 ): Promise<number> {
   const { command } = await entry.load();
   if (asksForHelp(args)) {
-    const { commandHelp } = await import("./command_help.ts");
+    const { formatCommandHelp } = await import("./command_help.ts");
     printHelp(
       createHelpTerminal(terminalOptions, args),
-      (layout) => commandHelp(name, table, command, layout),
+      (layout) => formatCommandHelp(name, table, command, layout),
     );
     return EXIT_SUCCESS;
   }
@@ -195,8 +195,11 @@ async function runWithoutCommand(
     throw new UsageError("no command: start with 'mpcomm lab', or see 'mpcomm --help'");
   }
   if (HELP_OPTIONS.includes(arg)) {
-    const { programHelp } = await import("./program_help.ts");
-    printHelp(createHelpTerminal(terminalOptions, args), (layout) => programHelp(table, layout));
+    const { formatProgramHelp } = await import("./program_help.ts");
+    printHelp(
+      createHelpTerminal(terminalOptions, args),
+      (layout) => formatProgramHelp(table, layout),
+    );
     return EXIT_SUCCESS;
   }
   if (arg === "--version") {

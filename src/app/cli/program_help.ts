@@ -3,20 +3,20 @@
 import type { CommandTable } from "../../cli/command.ts";
 import { EXIT_CODES } from "../../cli/exit_codes.ts";
 import {
-  commandList,
+  formatCommandList,
+  formatUsage,
   heading,
   type HelpLayout,
   joinBlocks,
-  usageLines,
 } from "../../cli/help_page.ts";
 import { TOPICS } from "./topics.ts";
 
 /** Returns the page that lists the commands, topics, options and exit codes. */
-export function programHelp(table: CommandTable, layout: HelpLayout): string {
+export function formatProgramHelp(table: CommandTable, layout: HelpLayout): string {
   return joinBlocks([
     "Run, compare and check group-communication protocols. Start with: mpcomm lab",
-    usageLines(["COMMAND [OPTIONS]", "COMMAND --help", "help TOPIC"], layout),
-    commandList(Object.keys(table), table, layout),
+    formatUsage(["COMMAND [OPTIONS]", "COMMAND --help", "help TOPIC"], layout),
+    formatCommandList(Object.keys(table), table, layout),
     formatTopicList(layout),
     [
       heading("Options", layout),

@@ -104,7 +104,7 @@ export function rawParagraph(lines: readonly string[]): string {
  * @param columns The width of the term column; the formatter's default if omitted. A longer term
  * gets its own line.
  */
-export function tagged(term: string, text: string, columns?: number): string {
+export function taggedParagraph(term: string, text: string, columns?: number): string {
   return `.TP${columns === undefined ? "" : ` ${columns}`}\n${term}\n${wrapText(text)}`;
 }
 

@@ -7,8 +7,8 @@ import type { Order } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { loggedReport } from "../../compare/cli/logged_report.ts";
-import { protectLogs, resolvePath } from "../../multicast/cli/protect_logs.ts";
+import { buildReportFromLogs } from "../../compare/cli/logged_report.ts";
+import { checkNotInputLog, resolvePath } from "../../multicast/cli/protect_logs.ts";
 import {
   type CheckedLog,
   checkLoggedRun,
@@ -19,9 +19,9 @@ import {
 } from "../../multicast/cli/run_verdicts.ts";
 import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts";
 import { exportShiviz, SHIVIZ_HEADER } from "../../multicast/report/shiviz.ts";
-import { fileReason, overwrite } from "../../os/files.ts";
+import { describeFileError, overwrite } from "../../os/files.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
-import { runTitle } from "../../report/run_event.ts";
+import { formatRunTitle } from "../../report/run_event.ts";
 
 const SHIVIZ_FILE = { prefix: SHIVIZ_HEADER, name: "a file for ShiViz" };
 
@@ -40,11 +40,11 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
   const out = options.out ?? (shiviz === undefined ? `${folder}/report.html` : undefined);
   const folders = loggedRuns.map(({ directory }) => directory);
   if (out !== undefined) {
-    await protectLogs(out, "--out", folders);
+    await checkNotInputLog(out, "--out", folders);
     await checkOutputFile(out, "--out");
   }
   if (shiviz !== undefined) {
-    await protectLogs(shiviz, "--shiviz", folders);
+    await checkNotInputLog(shiviz, "--shiviz", folders);
     await checkOutputFile(shiviz, "--shiviz", SHIVIZ_FILE);
   }
   if (
@@ -63,11 +63,16 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
     for (const [i, run] of runs.entries()) {
       terminal.progress(`Checking ${run.order}: ${i + 1} of ${runs.length}`);
       const log = checkLoggedRun(run);
-      reportUncheckable(run, runTitle(log.event), terminal);
+      reportUncheckable(run, formatRunTitle(log.event), terminal);
       checkedLogs.push(log);
     }
     terminal.progress("");
-    const data = await loggedReport(checkedLogs, terminal, options, () => isComplete = false);
+    const data = await buildReportFromLogs(
+      checkedLogs,
+      terminal,
+      options,
+      () => isComplete = false,
+    );
     await writeReport(out, data, terminal);
   }
   if (shivizExport !== null) await writeShiviz(shivizExport, terminal);
@@ -81,7 +86,7 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
  * counts.
  */
 function isFullyRead(run: LoggedRun): boolean {
-  return !isUnusable(run) && run.damaged.size === 0 && run.unseen === null;
+  return !isUnusable(run) && run.damaged.size === 0 && run.unobservedReason === null;
 }
 
 async function readLoggedRuns({ dir, order }: ReportOptions): Promise<LoggedRun[]> {
@@ -126,7 +131,7 @@ async function writeShiviz(
   try {
     await overwrite(file, () => Deno.writeTextFile(file, text));
   } catch (error) {
-    throw new Error(`Cannot write ${file}: ${fileReason(error)}`, { cause: error });
+    throw new Error(`Cannot write ${file}: ${describeFileError(error)}`, { cause: error });
   }
   terminal.event({ event: "shiviz", file, runs: parts });
   terminal.print(`For ShiViz: ${file}`);

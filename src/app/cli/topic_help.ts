@@ -2,21 +2,21 @@
 
 import {
   exampleLines,
+  formatSeeAlso,
   heading,
   type HelpLayout,
   joinBlocks,
   pageWidth,
-  seeAlso,
 } from "../../cli/help_page.ts";
 import { wrapWords } from "../../cli/terminal/text_layout.ts";
-import type { Block, Item, Topic } from "../../cli/topics/topic.ts";
+import type { Block, TermDefinition, Topic } from "../../cli/topics/topic.ts";
 
 const INDENT = 2;
 /** A term that is wider than this gets its own line, with its text below. */
 const MAX_TERM_COLUMNS = 18;
 
 /** Returns a topic's help page. `commands` are listed under "See also". */
-export function topicHelp(
+export function formatTopicHelp(
   topic: Topic,
   commands: readonly string[],
   layout: HelpLayout,
@@ -27,7 +27,7 @@ export function topicHelp(
     ...joinHeadings(topic.blocks).map((blocks) =>
       blocks.map((block) => formatBlock(block, layout)).join("\n")
     ),
-    seeAlso(commands.map((command) => `mpcomm ${command} --help`), layout),
+    formatSeeAlso(commands.map((command) => `mpcomm ${command} --help`), layout),
   ]);
 }
 
@@ -58,7 +58,7 @@ function formatBlock(block: Block, layout: HelpLayout): string {
   }
 }
 
-function formatItems(items: readonly Item[], width: number, colors: boolean): string {
+function formatItems(items: readonly TermDefinition[], width: number, colors: boolean): string {
   const longestTermLength = Math.max(...items.map(([term]) => term.length));
   const textColumn = INDENT + Math.min(longestTermLength, MAX_TERM_COLUMNS) + 2;
   return items.map(([term, text]) => {

@@ -17,6 +17,6 @@ export {
 export { HEARTBEAT_TIMEOUT_MS } from "../../persistent/protocol/limits.ts";
 export {
   MAX_MEMBERS as MAX_PARTICIPANTS,
-  MAX_TEXT_BYTES,
+  MAX_PAYLOAD_BYTES,
 } from "../../persistent/protocol/messages.ts";
 export { MAX_NODES as MAX_RING_NODES } from "../../token_ring/protocol/messages.ts";

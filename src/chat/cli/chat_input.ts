@@ -7,18 +7,24 @@ import type { ChatOutput } from "./chat_output.ts";
 /** The part of a chat session that commands act on. */
 interface CommandTarget {
   readonly output: ChatOutput;
-  generate(isOn: boolean): void;
-  who(): void;
+  setGenerating(isOn: boolean): void;
+  listMembers(): void;
   end(): void;
 }
 
 /** The commands, without their slash. */
 export const CHAT_COMMANDS: SessionCommands<CommandTarget> = new SessionCommands({
-  start: { does: "send random words at random times", run: (session) => session.generate(true) },
-  stop: { does: "stop sending them", run: (session) => session.generate(false) },
-  who: { does: "list the members, and how far away they are", run: (session) => session.who() },
-  help: { does: "list these commands", run: ({ output }) => output.help(CHAT_COMMANDS) },
-  quit: { does: "say goodbye and exit", run: (session) => session.end() },
+  start: {
+    description: "send random words at random times",
+    run: (session) => session.setGenerating(true),
+  },
+  stop: { description: "stop sending them", run: (session) => session.setGenerating(false) },
+  who: {
+    description: "list the members, and how far away they are",
+    run: (session) => session.listMembers(),
+  },
+  help: { description: "list these commands", run: ({ output }) => output.help(CHAT_COMMANDS) },
+  quit: { description: "say goodbye and exit", run: (session) => session.end() },
 });
 
 export type ChatInput =
@@ -41,7 +47,7 @@ export function parseChatInput(line: string): ChatInput {
     if (args.length === 0) return { type: "command", command };
     return { type: "invalid", reason: `/${command} takes no arguments; not sent` };
   }
-  const suggestion = CHAT_COMMANDS.similar(command);
+  const suggestion = CHAT_COMMANDS.findSimilarName(command);
   const hint = suggestion === undefined
     ? "/help lists the commands; to begin a line with /, type //"
     : `did you mean /${suggestion}?`;

@@ -2,11 +2,11 @@
 
 import { formatAddress } from "../../base/address.ts";
 import { type PathLimit, roundPath } from "../../base/path_state.ts";
-import { nameList, printable } from "../../cli/quote.ts";
+import { escapeControls, nameList } from "../../cli/quote.ts";
 import type { SessionCommands } from "../../cli/terminal/session_commands.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import { formatRate } from "../../cli/values/quantities.ts";
-import type { FormerMember, Presence } from "../../multicast/host/named_group_host.ts";
+import type { FormerMember, MemberStatus } from "../../multicast/host/named_group_host.ts";
 import type { ChatEvent } from "../host/chat_host.ts";
 
 /** The width of `HH:MM:SS `. */
@@ -53,7 +53,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
       case "earlier": {
         const { sender, seq, text } = event;
         this.event({ event: "earlier", sender, seq, text });
-        return this.notice(`Earlier, ${printable(sender)}: ${printable(text)}`);
+        return this.notice(`Earlier, ${escapeControls(sender)}: ${escapeControls(text)}`);
       }
       case "silent":
       case "heard": // No notice: the `view` or `blocked` event that follows prints one.
@@ -85,32 +85,32 @@ export class ChatOutput extends SessionOutput implements Disposable {
    * Announces that the user is leaving, with `inFlight` lines still to be delivered. If the chat
    * starts after this call, the start is not announced.
    */
-  leaving(inFlight: number): void {
+  reportLeaving(inFlight: number): void {
     this.#hasStarted = true;
     const pendingNote = inFlight === 0 ? "" : `; lines still to be delivered: ${inFlight}`;
     this.notice(`Saying goodbye${pendingNote}`);
   }
 
   /** Reports how many of the user's lines no other member has seen. */
-  undelivered(lines: number): void {
+  reportUndelivered(lines: number): void {
     this.event({ event: "undelivered", lines });
     const subject = lines === 1 ? "your last line was" : `your last ${lines} lines were`;
     this.complain(`${subject} not delivered to anybody else`);
   }
 
   /** Prints the reply to a command. A terminal shows it even with `--quiet`. */
-  answer(text: string): void {
+  printReply(text: string): void {
     if (this.interactive) this.terminal.result(this.#withMarker(this.terminal.dim("* "), text));
     else this.terminal.notice(text);
   }
 
   complain(text: string): void {
     if (!this.interactive) this.terminal.warn(text);
-    else this.terminal.result(this.#withMarker(this.terminal.red("! "), printable(text)));
+    else this.terminal.result(this.#withMarker(this.terminal.red("! "), escapeControls(text)));
   }
 
   /** Prints the reply to `/who`. */
-  who(statuses: readonly Presence[]): void {
+  printMembers(statuses: readonly MemberStatus[]): void {
     const members = statuses.map(({ name, state, self, path }) => ({
       name,
       state,
@@ -118,20 +118,20 @@ export class ChatOutput extends SessionOutput implements Disposable {
       ...(path === undefined ? {} : { path: roundPath(path) }),
     }));
     this.event({ event: "who", members });
-    this.answer(describeMembers(statuses));
+    this.printReply(describeMembers(statuses));
   }
 
   /** Reports the rate of generated lines; 0 means off. */
-  generating(perSecond: number): void {
+  reportGenerating(perSecond: number): void {
     this.event({ event: "generating", perSecond });
-    this.answer(
+    this.printReply(
       perSecond === 0 ? "Not generating lines" : `Generating lines, ${formatRate(perSecond)}`,
     );
   }
 
   override help(commands: SessionCommands<never>): void {
-    for (const line of commands.help) this.answer(`/${line}`);
-    this.answer("Everything else is sent to everyone; to begin a line with /, type //");
+    for (const line of commands.help) this.printReply(`/${line}`);
+    this.printReply("Everything else is sent to everyone; to begin a line with /, type //");
   }
 
   /** Cancels the pending notice. */
@@ -205,14 +205,14 @@ export class ChatOutput extends SessionOutput implements Disposable {
   }
 }
 
-const STATE_LABELS: Readonly<Record<Exclude<Presence["state"], "here">, string>> = {
+const STATE_LABELS: Readonly<Record<Exclude<MemberStatus["state"], "here">, string>> = {
   silent: "silent",
   left: "has left",
   missing: "missing",
 };
 
 /** Formats the members for `/who`: `alice (you), bob (73 ms), carol (silent)`. */
-function describeMembers(statuses: readonly Presence[]): string {
+function describeMembers(statuses: readonly MemberStatus[]): string {
   return statuses.map(({ name, state, self, path }) => {
     const details = self ? ["you"] : state === "here" ? describePath(path) : [STATE_LABELS[state]];
     return nameList([name]) + (details.length === 0 ? "" : ` (${details.join(", ")})`);
@@ -220,7 +220,7 @@ function describeMembers(statuses: readonly Presence[]): string {
 }
 
 /** Describes the path to a member: its round-trip time, and any loss or bottleneck. */
-function describePath(path: Presence["path"]): string[] {
+function describePath(path: MemberStatus["path"]): string[] {
   if (path === undefined) return [];
   const { roundTripMs, lostRate, limitedBy } = path;
   return [

@@ -7,7 +7,7 @@ import { CHAT_COMMANDS, parseChatInput } from "./chat_input.ts";
 import type { ChatOutput } from "./chat_output.ts";
 
 /** The part of a chat member that a session uses. */
-export type ChatMemberPort = Pick<ChatHost, "say" | "who" | "inFlight">;
+export type ChatMember = Pick<ChatHost, "sendLine" | "memberStatuses" | "inFlight">;
 
 /** The maximum length of a line in UTF-8. */
 const MAX_LINE_BYTES = 65_536;
@@ -43,7 +43,7 @@ export class ChatSession {
   #hasEnded = false;
   /** Typed or pasted lines that wait for room in the send queue. */
   readonly #backlog: string[] = [];
-  #member: ChatMemberPort | null = null;
+  #member: ChatMember | null = null;
 
   constructor(options: ChatSessionOptions) {
     const { output, isWitness = false, generatePerSecond, createGenerator } = options;
@@ -63,17 +63,17 @@ export class ChatSession {
   }
 
   /** The reason why the chat rejected this member, if it did. */
-  get refusal(): string | null {
+  get rejectionReason(): string | null {
     return this.#rejectionReason;
   }
 
-  attach(member: ChatMemberPort): void {
+  attach(member: ChatMember): void {
     this.#member = member;
     this.#maybeStartGenerator();
   }
 
   handleEvent(event: ChatEvent): void {
-    if (event.type === "warning" && event.isTaken) {
+    if (event.type === "warning" && event.isNameTaken) {
       this.#rejectionReason = event.reason;
       return this.end();
     }
@@ -87,7 +87,7 @@ export class ChatSession {
    * Handles a line that the user typed. Text is queued while the send queue is full; commands run
    * immediately.
    */
-  type(line: string): void {
+  handleTypedLine(line: string): void {
     const inFlightBefore = this.#inFlight;
     const mustWait = this.#backlog.length > 0 && parseChatInput(line).type === "text";
     if (mustWait || !this.#handleLine(line)) {
@@ -98,7 +98,7 @@ export class ChatSession {
   }
 
   /** The number of typed lines that the chat has not accepted yet. */
-  get backlog(): number {
+  get backlogLength(): number {
     return this.#backlog.length;
   }
 
@@ -106,7 +106,7 @@ export class ChatSession {
    * Handles a line from a script, waiting for room in the send queue if necessary. `/quit` waits
    * for the chat to start if there are unsent lines.
    */
-  async feed(line: string, stop: AbortSignal): Promise<void> {
+  async handleScriptLine(line: string, stop: AbortSignal): Promise<void> {
     const { type, command } = { command: null, ...parseChatInput(line) };
     const isQuit = type === "command" && command === "quit";
     for (;;) {
@@ -116,16 +116,16 @@ export class ChatSession {
     }
   }
 
-  generate(isOn: boolean): void {
+  setGenerating(isOn: boolean): void {
     if (this.#isWitness) return this.output.complain("a witness can't send lines");
     this.#isGenerating = isOn;
     if (!isOn) this.#generator.stop();
     this.#maybeStartGenerator();
-    this.output.generating(isOn ? this.#linesPerSecond : 0);
+    this.output.reportGenerating(isOn ? this.#linesPerSecond : 0);
   }
 
-  who(): void {
-    this.output.who(this.#member?.who ?? []);
+  listMembers(): void {
+    this.output.printMembers(this.#member?.memberStatuses ?? []);
   }
 
   /** Ends the session, like `/quit`. */
@@ -187,7 +187,7 @@ export class ChatSession {
   #multicast(text: string): boolean {
     if (this.#member === null) return false;
     try {
-      this.#member.say(text);
+      this.#member.sendLine(text);
       return true;
     } catch (error) {
       if (error instanceof RangeError) return false;

@@ -12,8 +12,8 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeMalformed, hintIfAlone } from "../../cli/warnings.ts";
 import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
 import {
-  listedGroup,
-  registeredGroup,
+  createManagerSource,
+  loadStaticSource,
   warnAboutAddress,
 } from "../../multicast/cli/group_source.ts";
 import type { GroupSource } from "../../multicast/host/named_group_host.ts";
@@ -46,8 +46,8 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
   const { signals } = prompt;
   const warn = (text: string) => terminal.warn(text);
   const group = "peers" in options
-    ? await listedGroup("--peers", options.peers, options.name, warn, options.advertise)
-    : registeredGroup(options);
+    ? await loadStaticSource("--peers", options.peers, options.name, warn, options.advertise)
+    : createManagerSource(options);
   const authenticator = await createAuthenticator(options, terminal);
   const { name, listen, witness } = options;
   using output = new ChatOutput(terminal, name);
@@ -63,15 +63,16 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
     if (event.type !== "listening") return;
     warnAboutAddress(event.address.host, { name, group, authenticator, listen }, terminal);
   });
-  const isAlone = () => !host.who.some(({ state, self }) => state !== "missing" && !self);
+  const isAlone = () =>
+    !host.memberStatuses.some(({ state, self }) => state !== "missing" && !self);
   using _hint = hintIfAlone(group.kind === "static" ? group.members : [], isAlone, terminal);
   try {
     session.attach(host);
     serve(terminal, authenticator, GROUP_METRICS, () => host.stats);
     await prompt.open({
       output,
-      feed: (line) => session.feed(line, signals.stop),
-      type: (line) => session.type(line),
+      feed: (line) => session.handleScriptLine(line, signals.stop),
+      onTypedLine: (line) => session.handleTypedLine(line),
       onQuit: () => session.end(),
       needsTerminal: !witness,
     });
@@ -79,17 +80,17 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
     terminal.checkInput();
     session.end();
     prompt.close();
-    if (session.refusal === null) await leaveChat(host, signals, output);
+    if (session.rejectionReason === null) await leaveChat(host, signals, output);
     else await host.leave();
   } finally {
     prompt.close();
     await host.close();
   }
-  const { malformed } = host;
-  const undeliveredCount = host.unseen + session.backlog;
-  if (undeliveredCount > 0) output.undelivered(undeliveredCount);
-  if (session.refusal !== null) throw new Error(session.refusal);
-  if (malformed > 0) terminal.warn(describeMalformed(malformed));
+  const { malformedCount } = host;
+  const undeliveredCount = host.unreplicatedCount + session.backlogLength;
+  if (undeliveredCount > 0) output.reportUndelivered(undeliveredCount);
+  if (session.rejectionReason !== null) throw new Error(session.rejectionReason);
+  if (malformedCount > 0) terminal.warn(describeMalformed(malformedCount));
   return signals.exitCode(undeliveredCount > 0 ? 1 : 0);
 }
 
@@ -130,7 +131,7 @@ function createRandom(
  * otherwise that takes a second signal. SIGHUP (a closed terminal window) never does.
  */
 async function leaveChat(host: ChatHost, signals: Signals, output: ChatOutput): Promise<void> {
-  output.leaving(host.inFlight);
+  output.reportLeaving(host.inFlight);
   const noticeTimer = setTimeout(() => {
     output.notice("The others haven't answered yet; press Ctrl-C to quit immediately");
   }, SLOW_LEAVE_NOTICE_MS);

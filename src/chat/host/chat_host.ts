@@ -6,18 +6,21 @@ import {
   NamedGroupHost,
   type NamedGroupHostOptions,
 } from "../../multicast/host/named_group_host.ts";
-import type { Contact, Presence } from "../../multicast/protocol/discovery/named_group_events.ts";
+import type {
+  Contact,
+  MemberStatus,
+} from "../../multicast/protocol/discovery/named_group_events.ts";
 import { ChatGroup } from "../protocol/chat_group.ts";
-import type { ChatNews } from "../protocol/chat_messages.ts";
+import type { ChatGroupEvent } from "../protocol/chat_messages.ts";
 import { chatCodec } from "../wire/chat_messages.ts";
 import {
-  decodeOldGreeting,
-  encodeOldGreeting,
-  isOldGreeting,
-  type OldGreeting,
+  decodeLegacyGreeting,
+  encodeLegacyGreeting,
+  isLegacyGreeting,
+  type LegacyGreeting,
 } from "../wire/old_greeting.ts";
 
-export type ChatEvent = { readonly type: "listening"; readonly address: Address } | ChatNews;
+export type ChatEvent = { readonly type: "listening"; readonly address: Address } | ChatGroupEvent;
 
 export interface ChatHostOptions
   extends
@@ -53,7 +56,7 @@ export class ChatHost {
       onListening: (address) => onEvent({ type: "listening", address }),
       onWarning: (reason) => onEvent({ type: "warning", reason }),
       onStart: (contacts, host) => chat.#start(contacts, host),
-      receiveOther: (bytes) => isOldGreeting(bytes) && chat.#receiveLegacyGreeting(bytes),
+      receiveLegacy: (bytes) => isLegacyGreeting(bytes) && chat.#receiveLegacyGreeting(bytes),
     });
     return chat;
   }
@@ -69,13 +72,13 @@ export class ChatHost {
     return this.#host.address;
   }
 
-  get malformed(): number {
-    return this.#host.malformed;
+  get malformedCount(): number {
+    return this.#host.malformedCount;
   }
 
   /** The current members in join order, followed by known non-members. */
-  get who(): readonly Presence[] {
-    return this.#host.who;
+  get memberStatuses(): readonly MemberStatus[] {
+    return this.#host.memberStatuses;
   }
 
   get stats(): NamedGroupHost<ChatGroup>["stats"] {
@@ -84,12 +87,12 @@ export class ChatHost {
 
   /** The number of this member's lines that haven't been delivered yet. */
   get inFlight(): number {
-    return this.#host.group.inFlight;
+    return this.#host.group.inFlightCount;
   }
 
   /** The number of this member's latest lines that no other member is known to have seen. */
-  get unseen(): number {
-    return this.#host.group.unseen;
+  get unreplicatedCount(): number {
+    return this.#host.group.unreplicatedCount;
   }
 
   /**
@@ -98,9 +101,9 @@ export class ChatHost {
    * @throws {RangeError} if the line is longer than 64 KiB or the queue is full.
    * @throws {Error} if the member is leaving or has left.
    */
-  say(text: string): void {
+  sendLine(text: string): void {
     if (this.#host.isClosed) throw new Error("A member that has left can't send lines");
-    this.#host.act((group) => group.say(text));
+    this.#host.act((group) => group.sendLine(text));
   }
 
   /** See {@linkcode NamedGroupHost.leave}. */
@@ -125,18 +128,18 @@ export class ChatHost {
     const { name, id, host, port } = this.#host.group.self;
     this.#host.send(
       to,
-      encodeOldGreeting({ group, state: "gone", name, id, host, port, chat: 0, size: 0 }),
+      encodeLegacyGreeting({ group, state: "gone", name, id, host, port, chat: 0, size: 0 }),
     );
   }
 
   /** Handles a legacy greeting by warning both sides that they are incompatible. */
   #receiveLegacyGreeting(bytes: Uint8Array): true {
-    const greeting = decodeOldGreeting(bytes);
+    const greeting = decodeLegacyGreeting(bytes);
     if (greeting === null) {
       this.#host.countMalformed();
       return true;
     }
-    const { state, name, group }: OldGreeting = greeting;
+    const { state, name, group }: LegacyGreeting = greeting;
     // Current versions send the `gone` greeting too, so it doesn't indicate a legacy peer.
     if (state === "gone") return true;
     // A greeting with a different group number makes a legacy peer warn its user.

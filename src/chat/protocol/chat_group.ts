@@ -9,7 +9,7 @@ import type {
   NamedGroupOutbox,
 } from "../../multicast/protocol/discovery/named_group_options.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
-import type { ChatCodec, ChatNews, ChatState, SentLine } from "./chat_messages.ts";
+import type { ChatCodec, ChatGroupEvent, ChatState, SentLine } from "./chat_messages.ts";
 
 /**
  * The limits of a transcript.
@@ -28,13 +28,13 @@ const MAX_EARLIER_LINES = 30;
 const MAX_QUEUED_LINES = 1000;
 
 export interface ChatGroupOptions
-  extends Pick<NamedGroupOptions, "self" | "list" | "kind" | "fragmentBytes" | "random"> {
+  extends Pick<NamedGroupOptions, "self" | "listId" | "kind" | "fragmentBytes" | "random"> {
   readonly codec: ChatCodec;
 }
 
 /** Sends datagrams and reports events. The methods must not call back into the chat. */
 export interface ChatOutbox extends NamedGroupOutbox {
-  onEvent(event: ChatNews): void;
+  onEvent(event: ChatGroupEvent): void;
 }
 
 /** One process's part in a chat. */
@@ -47,9 +47,9 @@ export class ChatGroup extends NamedGroup {
         ...options,
         noun: "chat",
         order: "lamport",
-        isStrict: false, // Nothing is lost if two chats merge.
+        preventsSplitBrain: false, // Nothing is lost if two chats merge.
         stateTimeoutMs: STATE_TIMEOUT_MS,
-        maxQueued: MAX_QUEUED_LINES,
+        maxQueuedMessages: MAX_QUEUED_LINES,
       },
       new ChatApplication(options.self.id, codec, outbox),
       outbox,
@@ -64,8 +64,8 @@ export class ChatGroup extends NamedGroup {
    * @throws {RangeError} The line is too long, or the queue is full.
    * @throws {Error} This process is leaving.
    */
-  say(text: string): void {
-    this.multicast(this.#codec.encodeLine({ seq: this.sent + 1, text }));
+  sendLine(text: string): void {
+    this.multicast(this.#codec.encodeLine({ seq: this.sentCount + 1, text }));
   }
 }
 
@@ -77,7 +77,7 @@ class ChatApplication implements Application {
   readonly #transcript = new Transcript();
   #hasJoined = false;
   /** The events for missed lines, which are held back until the view has been reported. */
-  #missedEvents: readonly ChatNews[] = [];
+  #missedEvents: readonly ChatGroupEvent[] = [];
 
   /**
    * Two chats can always merge: members resend their lines, and nothing depends on the transcript.
@@ -98,29 +98,29 @@ class ChatApplication implements Application {
     return line.seq;
   }
 
-  save(): Uint8Array {
+  saveState(): Uint8Array {
     return this.#codec.encodeState(this.#transcript.state);
   }
 
-  restore(bytes: Uint8Array): RestoreResult | null {
+  restoreState(bytes: Uint8Array): RestoreResult | null {
     const state = this.#codec.decodeState(bytes);
     if (state === null) return null;
-    const ownCount = state.counts.get(this.#self) ?? 0;
-    const toResend = this.#transcript.linesAfter(this.#self, ownCount)
+    const ownMessageCount = state.counts.get(this.#self) ?? 0;
+    const toResend = this.#transcript.linesAfter(this.#self, ownMessageCount)
       .map((line) => this.#codec.encodeLine(line));
-    const { lines, lost } = this.#transcript.restore(state);
+    const { lines, lostCount } = this.#transcript.restore(state);
     if (!this.#hasJoined) {
       this.#missedEvents = lines.slice(-MAX_EARLIER_LINES).map((line) =>
         toLineEvent("earlier", line)
       );
-      return { ownCount, toResend };
+      return { ownMessageCount, toResend };
     }
-    const reason = `${lost} lines that you missed are no longer available`;
+    const reason = `${lostCount} lines that you missed are no longer available`;
     this.#missedEvents = [
-      ...lost === 0 ? [] : [{ type: "warning", reason } as const],
+      ...lostCount === 0 ? [] : [{ type: "warning", reason } as const],
       ...lines.map((line) => toLineEvent("deliver", line)),
     ];
-    return { ownCount, toResend };
+    return { ownMessageCount, toResend };
   }
 
   describeUnmerged(): never {
@@ -140,7 +140,7 @@ class ChatApplication implements Application {
 interface MissedLines {
   readonly lines: readonly SentLine[];
   /** The number of earlier missed lines that are no longer kept. */
-  readonly lost: number;
+  readonly lostCount: number;
 }
 
 /** The recent lines of a chat, for joiners and rejoining members, with a count per sender. */
@@ -154,7 +154,7 @@ class Transcript {
   readonly #deliveredCounts = new Map<number, number>();
 
   /** Returns the number of the sender's delivered lines. */
-  countOf(sender: number): number {
+  deliveredCount(sender: number): number {
     return this.#deliveredCounts.get(sender) ?? 0;
   }
 
@@ -163,7 +163,7 @@ class Transcript {
    * learned of the delivery.
    */
   append(line: SentLine): boolean {
-    if (line.seq <= this.countOf(line.sender)) return false;
+    if (line.seq <= this.deliveredCount(line.sender)) return false;
     this.#deliveredCounts.set(line.sender, line.seq);
     this.#lines.push(line);
     this.#characterCount += line.text.length;
@@ -188,16 +188,16 @@ class Transcript {
   restore({ lines, counts }: ChatState): MissedLines {
     let count = 0;
     for (const [sender, sentCount] of counts) {
-      count += Math.max(0, sentCount - this.countOf(sender));
+      count += Math.max(0, sentCount - this.deliveredCount(sender));
     }
     const missed = lines.filter((line) => this.append(line));
     for (const [sender, sentCount] of counts) {
-      this.#deliveredCounts.set(sender, Math.max(sentCount, this.countOf(sender)));
+      this.#deliveredCounts.set(sender, Math.max(sentCount, this.deliveredCount(sender)));
     }
-    return { lines: missed, lost: Math.max(0, count - missed.length) };
+    return { lines: missed, lostCount: Math.max(0, count - missed.length) };
   }
 }
 
-function toLineEvent(type: "deliver" | "earlier", { name, seq, text }: SentLine): ChatNews {
+function toLineEvent(type: "deliver" | "earlier", { name, seq, text }: SentLine): ChatGroupEvent {
   return { type, sender: name, seq, text };
 }

@@ -37,7 +37,7 @@ export interface ChatCodec {
   decodeState(bytes: Uint8Array): ChatState | null;
 }
 
-export type ChatNews =
+export type ChatGroupEvent =
   | NamedGroupEvent
   /** A line, delivered in the same order at all members. */
   | {

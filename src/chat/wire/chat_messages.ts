@@ -6,7 +6,7 @@
 
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import { table, Tuple } from "../../codec/tuples.ts";
-import { type Check, integer, inUtf8, invalidField, text } from "../../codec/validation.ts";
+import { type Check, integer, invalidField, requireUtf8, text } from "../../codec/validation.ts";
 import { MAX_SEQ } from "../../multicast/protocol/frame.ts";
 import type { ChatCodec, ChatLine, ChatState, SentLine } from "../protocol/chat_messages.ts";
 
@@ -14,7 +14,7 @@ import type { ChatCodec, ChatLine, ChatState, SentLine } from "../protocol/chat_
 export const MAX_LINE_BYTES = 65_536;
 
 /** The maximum length of a member's name, in UTF-16 code units. */
-export const MAX_CHAT_NAME = 64;
+export const MAX_CHAT_NAME_LENGTH = 64;
 
 /** The type tag, which is the first element of an encoded line. */
 const LINE_KIND = 0;
@@ -34,7 +34,7 @@ const line = new Tuple<ChatLine>({ seq: positiveInteger, text: lineText });
 const sentLines = table(
   new Tuple<SentLine>({
     sender: positiveInteger,
-    name: inUtf8(text(1, MAX_CHAT_NAME)),
+    name: requireUtf8(text(1, MAX_CHAT_NAME_LENGTH)),
     seq: positiveInteger,
     text: lineText,
   }),

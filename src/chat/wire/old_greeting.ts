@@ -5,13 +5,13 @@
 
 import { MAX_GROUP_SIZE } from "../../base/process.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
-import { DATAGRAM_VERSION, numbered, Tuple } from "../../codec/tuples.ts";
-import { integer, inUtf8, text } from "../../codec/validation.ts";
+import { DATAGRAM_VERSION, enumCodec, Tuple } from "../../codec/tuples.ts";
+import { integer, requireUtf8, text } from "../../codec/validation.ts";
 import { MAX_SEQ } from "../../multicast/protocol/frame.ts";
 
 const GREETING_KIND = 8;
 
-export interface OldGreeting {
+export interface LegacyGreeting {
   /** A hash of the member list, from 1 to 2^32 - 1. */
   readonly group: number;
   readonly name: string;
@@ -27,13 +27,13 @@ export interface OldGreeting {
   readonly size: number;
 }
 
-const greetingTuple = new Tuple<OldGreeting>({
+const greetingTuple = new Tuple<LegacyGreeting>({
   group: integer(1, MAX_SEQ),
-  name: inUtf8(text(1, 64)),
+  name: requireUtf8(text(1, 64)),
   id: integer(1, MAX_SEQ),
   host: text(1, 64),
   port: integer(1, 65_535),
-  state: numbered(["outside", "inside", "gone", "barred", "released", "taken", "stuck"]),
+  state: enumCodec(["outside", "inside", "gone", "barred", "released", "taken", "stuck"]),
   chat: integer(0, MAX_SEQ),
   size: integer(0, MAX_GROUP_SIZE),
 });
@@ -41,16 +41,16 @@ const greetingTuple = new Tuple<OldGreeting>({
 /** The fields follow the format version and the kind. */
 const FIRST_FIELD_INDEX = 2;
 
-export function isOldGreeting(bytes: Uint8Array): boolean {
+export function isLegacyGreeting(bytes: Uint8Array): boolean {
   return bytes[0] === 0x9a && bytes[1] === DATAGRAM_VERSION && bytes[2] === GREETING_KIND;
 }
 
-export function encodeOldGreeting(greeting: OldGreeting): Uint8Array {
+export function encodeLegacyGreeting(greeting: LegacyGreeting): Uint8Array {
   return encodeValue(greetingTuple.write(greeting, [DATAGRAM_VERSION, GREETING_KIND])).slice();
 }
 
 /** Decodes a datagram for which {@linkcode isOldGreeting} holds; null if it is malformed. */
-export function decodeOldGreeting(bytes: Uint8Array): OldGreeting | null {
+export function decodeLegacyGreeting(bytes: Uint8Array): LegacyGreeting | null {
   try {
     return greetingTuple.read(decodeValue(bytes) as unknown[], FIRST_FIELD_INDEX);
   } catch {

@@ -28,9 +28,9 @@ import {
 /** Reports ignored input, as a one-line message that starts with the file name and line. */
 export type Warn = (message: string) => void;
 
-export interface Layout {
+export interface TableLayout {
   readonly separator: Separator;
-  readonly names: readonly string[];
+  readonly columnNames: readonly string[];
   /** Whether a header line gives the separator and the names. Otherwise they are guessed. */
   readonly hasHeader: boolean;
   /** Whether the file's other rows, if any, use this separator too. */
@@ -55,7 +55,7 @@ const COMMENT_LINE_PATTERN = /^(?:([\s,;|+-]*)#|\s*\/\/)/;
 export function stripComment<Field extends string>(
   rawLine: string,
   line: number,
-  layout: Layout,
+  layout: TableLayout,
   schema: FileSchema<Field>,
 ): StrippedLine {
   const match = COMMENT_LINE_PATTERN.exec(rawLine);
@@ -116,7 +116,7 @@ function hashStartsEntry<Field extends string>(
   rawLine: string,
   line: number,
   { 1: before }: RegExpExecArray,
-  layout: Layout,
+  layout: TableLayout,
   schema: FileSchema<Field>,
 ): boolean {
   if (before === undefined || !schema.allowsLeadingHash) return false;
@@ -138,7 +138,7 @@ function mayBeEntry<Field extends string>(
   rawLine: string,
   line: number,
   { 0: start, 1: before = "" }: RegExpExecArray,
-  { separator, hasHeader, isEntry }: Layout,
+  { separator, hasHeader, isEntry }: TableLayout,
   schema: FileSchema<Field>,
 ): boolean {
   const rest = rawLine.slice(start.length);
@@ -161,32 +161,40 @@ function mayBeEntry<Field extends string>(
 /** Whether a row's comment may really be the end of a value, or the row's last cells. */
 function mayTruncateData<Field extends string>(
   { untrimmed, comment }: Row,
-  layout: Layout,
+  layout: TableLayout,
   schema: FileSchema<Field>,
 ): boolean {
-  const { separator, names, hasHeader } = layout;
-  if (lacksSpaceAfterHash(comment) && schema.isRestVerbatim) return true;
+  const { separator, columnNames, hasHeader } = layout;
+  if (lacksSpaceAfterHash(comment) && schema.isLastColumnVerbatim) return true;
   if (!hasHeader || separator === " ") return false;
   if (/^#\d/.test(comment)) return true;
-  if (comment !== "" && schema.isText(columnAt(untrimmed, untrimmed.length, layout))) return true;
+  if (comment !== "" && schema.isFreeText(columnAt(untrimmed, untrimmed.length, layout))) {
+    return true;
+  }
   return nonEmptyCells(comment, separator).length > 1 &&
-    splitCells(untrimmed + comment, separator).length === names.length;
+    splitCells(untrimmed + comment, separator).length === columnNames.length;
 }
 
 /** Whether a `#` is a number sign: it precedes a digit, in a free-text or ignored column. */
 function isNumberSignInText<Field extends string>(
   rawLine: string,
   position: number,
-  layout: Layout,
+  layout: TableLayout,
   schema: FileSchema<Field>,
 ): boolean {
   if (layout.separator === " " || !/\d/.test(rawLine[position + 1] ?? "")) return false;
   const name = columnAt(rawLine, position, layout);
-  return schema.isText(name) || (name !== "" && schema.findField(name) === undefined);
+  return schema.isFreeText(name) || (name !== "" && schema.findField(name) === undefined);
 }
 
 /** Returns the name of the column at a position, or "" if it is unnamed. */
-function columnAt(rawLine: string, position: number, { separator, names }: Layout): string {
+function columnAt(
+  rawLine: string,
+  position: number,
+  { separator, columnNames }: TableLayout,
+): string {
   const before = rawLine.slice(0, position + 1);
-  return names[splitCells(separator === "\t" ? before : trim(before), separator).length - 1] ?? "";
+  return columnNames[
+    splitCells(separator === "\t" ? before : trim(before), separator).length - 1
+  ] ?? "";
 }

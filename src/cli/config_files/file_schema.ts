@@ -31,9 +31,9 @@ export interface FileSchemaOptions<Field extends string> {
    * Whether the last column is kept verbatim, with quotes and separators, as a command line must
    * be.
    */
-  readonly isRestVerbatim?: boolean;
+  readonly isLastColumnVerbatim?: boolean;
   /** The free-text fields, in which `#` may be data: `Team #3`. */
-  readonly texts?: readonly NoInfer<Field>[];
+  readonly freeTextFields?: readonly NoInfer<Field>[];
   /**
    * Whether free text may start a line with `#`. In other files names are often numbers, so
    * `#3,10.0.0.3:5000` is a commented-out entry.
@@ -100,8 +100,8 @@ const COMMENT_COLUMNS = new Set([
 export class FileSchema<Field extends string> {
   readonly columns: readonly Field[];
   readonly expected: string;
-  readonly isRestVerbatim: boolean;
-  readonly texts: readonly Field[];
+  readonly isLastColumnVerbatim: boolean;
+  readonly freeTextFields: readonly Field[];
   readonly allowsLeadingHash: boolean;
   readonly #fieldList: string;
   readonly #allowsUnknownFields: boolean;
@@ -113,8 +113,8 @@ export class FileSchema<Field extends string> {
     const { fields, columns, lists, expected, allowsUnknownFields = false } = options;
     this.columns = columns;
     this.expected = expected;
-    this.isRestVerbatim = options.isRestVerbatim ?? false;
-    this.texts = options.texts ?? [];
+    this.isLastColumnVerbatim = options.isLastColumnVerbatim ?? false;
+    this.freeTextFields = options.freeTextFields ?? [];
     this.allowsLeadingHash = options.allowsLeadingHash ?? false;
     this.#fieldList = Object.keys(fields).join(", ");
     this.#allowsUnknownFields = allowsUnknownFields;
@@ -132,13 +132,13 @@ export class FileSchema<Field extends string> {
   }
 
   /** Whether this name or alias refers to a free-text field. */
-  isText(alias: string): boolean {
+  isFreeText(alias: string): boolean {
     const field = this.findField(alias);
-    return field !== undefined && this.texts.includes(field);
+    return field !== undefined && this.freeTextFields.includes(field);
   }
 
   /** Whether this is a name for the whole list. */
-  isList(alias: string): boolean {
+  isListName(alias: string): boolean {
     return this.#listNames.has(normalizeName(alias));
   }
 

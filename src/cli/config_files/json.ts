@@ -24,16 +24,16 @@ export function* parseJsonEntries<Field extends string>(
   fileName: string,
   schema: FileSchema<Field>,
 ): Generator<RawEntry> {
-  const file = new JsonFile(text, fileName, schema.isRestVerbatim ? commandLine : undefined);
+  const file = new JsonFile(text, fileName, schema.isLastColumnVerbatim ? commandLine : undefined);
   const list = file.findList(file.root, schema);
   if (list.type === "Array") {
-    for (const { value } of list.elements) yield file.entry(value, schema);
+    for (const { value } of list.elements) yield file.parseEntry(value, schema);
   } else if (list.type === "Object") {
     for (const member of list.members) {
       const { name, value } = member;
       const fields = value.type === "Object"
         ? file.fields(value)
-        : [{ name: schema.columns[1]!, value: file.scalar(value), line: value.loc.start.line }];
+        : [{ name: schema.columns[1]!, value: file.valueText(value), line: value.loc.start.line }];
       const entry = { line: name.loc.start.line, text: file.excerpt(member), fields };
       yield withKey({ ...entry, key: scalarText(name) ?? "" }, schema);
     }
@@ -93,7 +93,7 @@ class JsonFile {
     const entryLikeMembers = root.members.filter(({ value }) =>
       isContainer(value) || /^\S+:\d+\/?$/.test(scalarText(value) ?? "")
     );
-    const list = entryLikeMembers.find(({ name }) => schema.isList(scalarText(name) ?? ""));
+    const list = entryLikeMembers.find(({ name }) => schema.isListName(scalarText(name) ?? ""));
     if (list === undefined || !isContainer(list.value)) return root;
     const extraMember = entryLikeMembers.find((member) => member !== list);
     if (extraMember === undefined) return list.value;
@@ -104,15 +104,15 @@ class JsonFile {
   }
 
   /** Parses an element of the list: an object, an array of values, or a line of text. */
-  entry<Field extends string>(node: ValueNode, schema: FileSchema<Field>): RawEntry {
+  parseEntry<Field extends string>(node: ValueNode, schema: FileSchema<Field>): RawEntry {
     const { line } = node.loc.start;
     const text = this.excerpt(node);
     if (node.type === "Object") return { line, text, fields: this.fields(node) };
     const row = node.type !== "Array"
-      ? this.scalar(node)
-      : schema.isRestVerbatim
-      ? node.elements.map(({ value }) => this.scalar(value)).join(" ")
-      : this.scalar(node).replaceAll(",", " ");
+      ? this.valueText(node)
+      : schema.isLastColumnVerbatim
+      ? node.elements.map(({ value }) => this.valueText(value)).join(" ")
+      : this.valueText(node).replaceAll(",", " ");
     return { line, text, fields: parseHeaderlessRow({ line, text: row }, schema) };
   }
 
@@ -122,14 +122,14 @@ class JsonFile {
     return node.members.flatMap(({ name, value }) =>
       value.type === "Object" ? this.fields(value, depth + 1) : [{
         name: scalarText(name) ?? "",
-        value: this.scalar(value),
+        value: this.valueText(value),
         line: name.loc.start.line,
       }]
     );
   }
 
   /** Converts a value, or an array of values, to a string. */
-  scalar(node: ValueNode): string {
+  valueText(node: ValueNode): string {
     const values = node.type === "Array" ? node.elements.map(({ value }) => value) : [node];
     const texts = values.map((value) => {
       const text = scalarText(value);

@@ -8,7 +8,7 @@ import {
 } from "./comments.ts";
 import type { FileSchema, RawEntry, RawField } from "./file_schema.ts";
 import { findHashes, nonEmptyCells, parseRow, type Row, splitLines, unquote } from "./rows.ts";
-import { NAMED, parseHeaderlessRow, parseNamedField } from "./table.ts";
+import { NAMED_LINE, parseHeaderlessRow, parseNamedField } from "./table.ts";
 
 /** The comments of INI and properties files, other than `#`. */
 const INI_COMMENT = /^(?:;|!|\/\/)\s/;
@@ -31,13 +31,13 @@ export function parseSettings<Field extends string>(
   const namedFields = parseNamedSettings(rows, schema);
   const fields = namedFields ?? parsePositionalSettings(rows, fileName, schema);
   const textLines = new Set(
-    fields.filter(({ name }) => schema.isText(name)).map(({ line }) => line),
+    fields.filter(({ name }) => schema.isFreeText(name)).map(({ line }) => line),
   );
   const truncatedRows = rows.filter(({ line, comment }) =>
     textLines.has(line) && lacksSpaceAfterHash(comment)
   );
   // Among bare values, `#42` may be a value. Skipping it would shift all later ones.
-  const commentedOutValues = namedFields !== null || schema.texts.length === 0
+  const commentedOutValues = namedFields !== null || schema.freeTextFields.length === 0
     ? []
     : allRows.filter(({ text, comment }) => text === "" && /^#\d\S*\s*$/.test(comment));
   for (const row of [...commentedOutValues, ...truncatedRows]) {
@@ -91,7 +91,7 @@ function parseSetting<Field extends string>(
   { text, line }: Row,
   schema: FileSchema<Field>,
 ): RawField | null {
-  for (const pattern of [NAMED, /^(\S+\s+\S+)\s+(\S[^]*)$/, /^(\S+)\s+(\S[^]*)$/]) {
+  for (const pattern of [NAMED_LINE, /^(\S+\s+\S+)\s+(\S[^]*)$/, /^(\S+)\s+(\S[^]*)$/]) {
     const field = parseNamedField(text, line, schema, pattern);
     if (field !== null) return { ...field, value: unescapeProperty(field.value) };
   }

@@ -4,7 +4,7 @@
  */
 
 import { quote } from "../quote.ts";
-import { describeAmbiguousComment, type Layout, stripComment, type Warn } from "./comments.ts";
+import { describeAmbiguousComment, stripComment, type TableLayout, type Warn } from "./comments.ts";
 import type { FileSchema, RawEntry, RawField } from "./file_schema.ts";
 import {
   findHashes,
@@ -68,9 +68,9 @@ export function* parseTable<Field extends string>(
   for (const [i, rawLine] of lines.entries()) {
     if (i + 1 === header?.line || !HAS_CONTENT.test(rawLine)) continue;
     const separator = header?.separator ?? guessSeparator(rawLine, schema);
-    const layout: Layout = {
+    const layout: TableLayout = {
       separator,
-      names: header?.names ?? schema.columns,
+      columnNames: header?.names ?? schema.columns,
       hasHeader: header !== null,
       isSeparatorShared: separators.size === 0 || separators.has(separator),
       isEntry,
@@ -89,7 +89,7 @@ export function* parseTable<Field extends string>(
     }
   }
   if (header !== null) return yield* rows.map(toEntry);
-  const hasHeading = rows[0] !== undefined && schema.isList(rows[0].text);
+  const hasHeading = rows[0] !== undefined && schema.isListName(rows[0].text);
   yield* parseBlocks(hasHeading ? rows.slice(1) : rows, schema);
 }
 
@@ -152,7 +152,7 @@ function* parseBlocks<Field extends string>(
     const isListItem = text !== row.text;
     const headingMatch = BLOCK_HEADING.exec(text);
     const key = headingMatch?.[1] ?? headingMatch?.[2];
-    const field = key === undefined ? parseNamedField(text, row.line, schema, NAMED) : null;
+    const field = key === undefined ? parseNamedField(text, row.line, schema, NAMED_LINE) : null;
     if (openBlock !== null && field !== null && !isListItem) {
       openBlock.fields.push(field);
       continue;
@@ -160,7 +160,7 @@ function* parseBlocks<Field extends string>(
     if (openBlock !== null) yield withKey(openBlock, schema);
     openBlock = null;
     if (key !== undefined) {
-      if (!schema.isList(key)) openBlock = { ...row, key: unquote(key), fields: [] };
+      if (!schema.isListName(key)) openBlock = { ...row, key: unquote(key), fields: [] };
     } else if (field !== null && isListItem) {
       openBlock = { ...row, key: "", fields: [field] };
     } else {
@@ -188,7 +188,7 @@ export function withKey<Field extends string>(
 
 /** Matches a cell such as `port=5000`. A whole line may also have the form `port: 5000`. */
 const NAMED_CELL = /^([^=]+)=(?!""$)(.+)$/;
-export const NAMED = /^([^=:]+)[=:](.*)$/;
+export const NAMED_LINE = /^([^=:]+)[=:](.*)$/;
 
 /** Parses a named field. Returns null if the text doesn't match or the name is unknown. */
 export function parseNamedField<Field extends string>(
@@ -273,12 +273,14 @@ function parseRowUnderHeader<Field extends string>(
   const cells = rowCells(row, separator);
   const headings = names.filter((name) => name !== "");
   const values = cells.filter((cell) => cell !== "");
-  if ((schema.isRestVerbatim ? cells : values).length < 2) return parseHeaderlessRow(row, schema);
+  if ((schema.isLastColumnVerbatim ? cells : values).length < 2) {
+    return parseHeaderlessRow(row, schema);
+  }
   // Repeated tabs may only be there to align the columns.
   const isAligned = separator === "\t" && cells.length !== names.length &&
     values.length === headings.length;
   const [columns, columnValues] = isAligned ? [headings, values] : [names, cells];
-  if (schema.isRestVerbatim && !isAligned) {
+  if (schema.isLastColumnVerbatim && !isAligned) {
     const text = separator === "\t" ? row.untrimmed : row.text;
     return verbatimFields(names, splitFirstCells(text, separator, names.length), row.line);
   }
@@ -300,7 +302,7 @@ export function parseHeaderlessRow<Field extends string>(
 ): readonly RawField[] {
   const { columns } = schema;
   const separator = detectSeparator(text, columns.length);
-  if (schema.isRestVerbatim) {
+  if (schema.isLastColumnVerbatim) {
     // If all cells are quoted, a spreadsheet added the last cell's quotes too.
     const cellSeparator = /^"[^\t]*"(?:\t"[^\t]*")+$/.test(text) ? "\t" : separator;
     return verbatimFields(columns, splitFirstCells(text, cellSeparator, columns.length), line);

@@ -24,7 +24,7 @@ export const BYTE_DECODER: StreamDecoder = {
  * The default maximum line length in UTF-16 code units; the excess is dropped. It fits a command
  * with a text of 1 MiB plus a few characters, so that an oversized text can be detected.
  */
-export const LINE_LENGTH_MAX = 2 ** 20 + 16;
+export const MAX_LINE_LENGTH = 2 ** 20 + 16;
 
 /** A buffered line reader. An aborted read is resumed by the next call, so no input is lost. */
 export class LineReader {
@@ -46,7 +46,7 @@ export class LineReader {
   /** The reader must be the source's only consumer. */
   constructor(
     source: ByteSource,
-    maxLength = LINE_LENGTH_MAX,
+    maxLength = MAX_LINE_LENGTH,
     decoder: StreamDecoder = new TextDecoder(),
   ) {
     this.#mayEndInCr = decoder !== BYTE_DECODER; // Raw bytes are passed on unchanged.

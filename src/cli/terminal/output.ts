@@ -37,7 +37,7 @@ export class Output {
   #pendingError: { readonly error: unknown } | null = null;
 
   /** Returns the single instance for these streams. */
-  static to(streams: Streams): Output {
+  static forStreams(streams: Streams): Output {
     const output = outputs.get(streams) ?? new Output(streams);
     outputs.set(streams, output);
     return output;
@@ -98,7 +98,7 @@ export class Output {
     const bytes = typeof text === "string" ? this.#encoder.encode(text) : text;
     if (sink.write !== undefined) {
       // With a common destination, writes to both streams can be batched together.
-      return this.#getQueue(sink).put(this.#isMerged ? this.#streams.stdout : sink, bytes);
+      return this.#getQueue(sink).enqueue(this.#isMerged ? this.#streams.stdout : sink, bytes);
     }
     try {
       if (!writeFully(sink, bytes)) this.#closeSink(sink);
@@ -112,7 +112,7 @@ export class Output {
   runInOrder(action: () => void): void {
     const { stdout } = this.#streams;
     if (stdout.write === undefined) action();
-    else this.#getQueue(stdout).call(action);
+    else this.#getQueue(stdout).runInOrder(action);
   }
 
   /** Returns the number of bytes queued for the sink. */

@@ -59,7 +59,7 @@ export class OutputQueue {
   }
 
   /** Appends a copy of the bytes. */
-  put(sink: ByteSink, bytes: Uint8Array): void {
+  enqueue(sink: ByteSink, bytes: Uint8Array): void {
     const last = this.#entries.at(-1);
     const isSameSink = typeof last === "object" && last.sink === sink;
     if (isSameSink && last.length + bytes.length <= last.bytes.length) {
@@ -80,7 +80,7 @@ export class OutputQueue {
   }
 
   /** Runs an action after everything queued so far, or immediately if the queue is idle. */
-  call(action: () => void): void {
+  runInOrder(action: () => void): void {
     if (this.#isWriting) this.#entries.push(action);
     else action();
   }

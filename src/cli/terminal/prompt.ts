@@ -4,7 +4,7 @@
  */
 
 import { UsageError } from "../exit_codes.ts";
-import { printable } from "../quote.ts";
+import { escapeControls } from "../quote.ts";
 import { catchSignals, type Signals } from "../signals.ts";
 import { LineEditor } from "./line_editor.ts";
 import type { SessionOutput } from "./session_output.ts";
@@ -17,7 +17,7 @@ export interface PromptOptions {
   /** Executes a line. The next line of a script waits until it is done. */
   readonly feed: (line: string) => void | Promise<void>;
   /** Replaces `feed` for lines that the user types. It is responsible for echoing them. */
-  readonly type?: (line: string) => void;
+  readonly onTypedLine?: (line: string) => void;
   /** Called when the user or the parent lab closes the input. Defaults to the command `quit`. */
   readonly onQuit?: () => void;
   /** Called at the end of a script, which doesn't make the node quit. */
@@ -40,7 +40,7 @@ export class Prompt implements Disposable {
 
   constructor(terminal: Terminal) {
     this.#terminal = terminal;
-    this.signals = catchSignals({ terminal, onSecond: () => this.close() });
+    this.signals = catchSignals({ terminal, onForcedExit: () => this.close() });
   }
 
   /**
@@ -81,7 +81,7 @@ export class Prompt implements Disposable {
   }
 
   async #openEditor(options: PromptOptions): Promise<LineEditor> {
-    const { output, feed, type, onQuit = () => feed("quit") } = options;
+    const { output, feed, onTypedLine, onQuit = () => feed("quit") } = options;
     const { default: process } = await import("node:process");
     const terminal = this.#terminal;
     const prompt = `${output.self}> `;
@@ -90,9 +90,9 @@ export class Prompt implements Disposable {
       prompt,
       paint: () => output.paint(prompt, output.self),
       onLine: (line) => {
-        if (type !== undefined) return type(line);
+        if (onTypedLine !== undefined) return onTypedLine(line);
         // The editor has erased the line, so echo it above its answer.
-        if (line.trim() !== "") terminal.print(terminal.dim(`${prompt}${printable(line)}`));
+        if (line.trim() !== "") terminal.print(terminal.dim(`${prompt}${escapeControls(line)}`));
         void feed(line);
       },
       onInterrupt: () => this.signals.interrupt(),

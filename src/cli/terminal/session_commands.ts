@@ -10,9 +10,9 @@ import type { SessionOutput } from "./session_output.ts";
 
 export interface SessionCommand<Session> {
   /** The arguments as the help shows them; absent if the command takes none. */
-  readonly takes?: string;
+  readonly argumentSyntax?: string;
   /** The description in the help. */
-  readonly does?: string;
+  readonly description?: string;
   /**
    * Runs the command with everything after its name, including spaces. Throws a UsageError to
    * reject it.
@@ -37,7 +37,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
   get usages(): readonly string[] {
     return Array.from(
       this.#commands,
-      ([name, { takes: argumentSyntax }]) =>
+      ([name, { argumentSyntax }]) =>
         argumentSyntax === undefined ? name : `${name} ${argumentSyntax}`,
     );
   }
@@ -48,7 +48,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
     const columns = Math.max(...usages.map((usage) => usage.length)) + 2;
     return Array.from(
       this.#commands.values(),
-      ({ does: description }, i) => usages[i]!.padEnd(columns) + description,
+      ({ description }, i) => usages[i]!.padEnd(columns) + description,
     );
   }
 
@@ -57,7 +57,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
   }
 
   /** Returns the closest command to a misspelt name, if any. */
-  similar(word: string): string | undefined {
+  findSimilarName(word: string): string | undefined {
     return findSimilar(word, [...this.#commands.keys()], { maxDistance: 2 })[0];
   }
 
@@ -69,7 +69,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
     const command = this.find(name);
     if (command === undefined) return session.output.refuse(word, this.describeUnknown(word));
     try {
-      if (command.takes === undefined && rest.trim() !== "") {
+      if (command.argumentSyntax === undefined && rest.trim() !== "") {
         throw new UsageError(`${name} takes no arguments`);
       }
       await command.run(session, rest);
@@ -81,7 +81,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
 
   /** Returns the error message for an unknown command. */
   describeUnknown(word: string): string {
-    const suggestion = this.similar(word);
+    const suggestion = this.findSimilarName(word);
     const hint = suggestion === undefined || suggestion === word
       ? `use ${this.usages.join(", ")}`
       : `did you mean ${suggestion}?`;

@@ -1,7 +1,7 @@
 /** The output of an interactive session: a reply to each command, and notices. */
 
 import { LineBuffer } from "../../os/line_buffer.ts";
-import { printable } from "../quote.ts";
+import { escapeControls } from "../quote.ts";
 import { NameColors } from "./name_colors.ts";
 import type { Terminal } from "./terminal.ts";
 import { wrapWords } from "./text_layout.ts";
@@ -40,7 +40,7 @@ export class SessionOutput {
   refuse(command: string, reason: string): void {
     this.#refusedCount++;
     this.event({ event: "error", command, reason });
-    this.terminal.error(`${printable(command)}: ${reason}`);
+    this.terminal.error(`${escapeControls(command)}: ${reason}`);
   }
 
   /** Prints the reply to `help`. */
@@ -68,8 +68,8 @@ export class SessionOutput {
 
   /** Formats a chat line that starts at column `indent`. */
   protected formatChatLine(name: string, text: string, indent = 0): string {
-    const nameLabel = `${printable(name)}:`;
-    const line = this.wrap(`${nameLabel} ${printable(text)}`, indent);
+    const nameLabel = `${escapeControls(name)}:`;
+    const line = this.wrap(`${nameLabel} ${escapeControls(text)}`, indent);
     return this.interactive ? this.paint(nameLabel, name) + line.slice(nameLabel.length) : line;
   }
 
@@ -80,6 +80,6 @@ export class SessionOutput {
 
   /** Prints the buffered lines. */
   protected flush(): void {
-    if (!this.lines.isEmpty) this.terminal.write(this.lines.lend());
+    if (!this.lines.isEmpty) this.terminal.write(this.lines.borrow());
   }
 }

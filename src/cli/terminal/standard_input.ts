@@ -12,7 +12,7 @@ import { isInBackground as isOneInBackground, listProcesses } from "../../os/pro
 export const LAB_VARIABLE = "MPCOMM_LAB";
 
 /** The value of {@linkcode LAB_VARIABLE} if the lab forwards Enter. */
-export const LAB_TYPED = "typed";
+export const LAB_FORWARDS_ENTER = "typed";
 
 /**
  * Overrides the command name in error messages. A lab sets it for its processes, because the user
@@ -31,7 +31,7 @@ const enterPressed = Promise.withResolvers<void>();
  *
  * @param onInterrupt Called when the lab forwards Ctrl-C.
  */
-export async function stopAtEndOfInput(onInterrupt = () => {}): Promise<void> {
+export async function waitForEndOfLabInput(onInterrupt = () => {}): Promise<void> {
   if (ownVariable(LAB_VARIABLE) === undefined) await new Promise(() => {});
   const buffer = new Uint8Array(64);
   try {
@@ -51,8 +51,8 @@ export async function stopAtEndOfInput(onInterrupt = () => {}): Promise<void> {
  * Resolves when Enter is pressed at the parent lab. Returns null if no lab forwards Enter. Requires
  * a pending call of {@linkcode stopAtEndOfInput}.
  */
-export function labEnter(): Promise<void> | null {
-  return Deno.env.get(LAB_VARIABLE) === LAB_TYPED ? enterPressed.promise : null;
+export function waitForLabEnter(): Promise<void> | null {
+  return Deno.env.get(LAB_VARIABLE) === LAB_FORWARDS_ENTER ? enterPressed.promise : null;
 }
 
 /**

@@ -4,7 +4,7 @@ import type { ByteSource } from "./line_reader.ts";
 import type { ByteSink } from "./write_fully.ts";
 
 /** Used if the terminal doesn't report its width. */
-export const WIDTH_DEFAULT = 80;
+export const DEFAULT_WIDTH = 80;
 
 export interface MaybeTerminal {
   isTerminal(): boolean;
@@ -29,7 +29,7 @@ export interface Streams {
   readonly isMerged?: () => boolean | undefined;
 }
 
-export const OWN_STREAMS: Streams = {
+export const STANDARD_STREAMS: Streams = {
   stdin: Deno.stdin,
   stdout: Deno.stdout,
   stderr: Deno.stderr,
@@ -37,7 +37,7 @@ export const OWN_STREAMS: Streams = {
     try {
       return Deno.consoleSize().columns;
     } catch {
-      return WIDTH_DEFAULT; // Deno can't measure the terminal through these streams.
+      return DEFAULT_WIDTH; // Deno can't measure the terminal through these streams.
     }
   },
   isMerged() {

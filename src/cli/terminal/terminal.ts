@@ -18,10 +18,10 @@
 import { styleText } from "node:util";
 import type { Millis } from "../../base/process.ts";
 import { relayedStreams } from "../lab_relay.ts";
-import { oneLine, redactLogins } from "../quote.ts";
+import { oneLine, redactCredentials } from "../quote.ts";
 import { type ByteSource, LineReader, unlessAborted } from "./line_reader.ts";
 import { Output } from "./output.ts";
-import { type MaybeTerminal, OWN_STREAMS, type Streams, WIDTH_DEFAULT } from "./streams.ts";
+import { DEFAULT_WIDTH, type MaybeTerminal, STANDARD_STREAMS, type Streams } from "./streams.ts";
 import type { ByteSink } from "./write_fully.ts";
 
 /** The formats of stderr: plain text, or one JSON object per message. */
@@ -112,8 +112,8 @@ export class Terminal {
     this.quiet = options.quiet ?? false;
     this.#color = options.color ?? true;
     this.#logFormat = options.logFormat ?? "text";
-    this.#streams = options.streams ?? relayedStreams() ?? OWN_STREAMS;
-    this.#output = Output.to(this.#streams);
+    this.#streams = options.streams ?? relayedStreams() ?? STANDARD_STREAMS;
+    this.#output = Output.forStreams(this.#streams);
   }
 
   /** See {@linkcode Output.closed}. */
@@ -159,7 +159,9 @@ export class Terminal {
    */
   get interactive(): boolean {
     const { stdin, stdout } = this.#streams;
-    if (this.json || this.#streams === OWN_STREAMS && Deno.env.get("TERM") === "dumb") return false;
+    if (this.json || this.#streams === STANDARD_STREAMS && Deno.env.get("TERM") === "dumb") {
+      return false;
+    }
     return stdin.isTerminal() && stdout.isTerminal();
   }
 
@@ -182,8 +184,8 @@ export class Terminal {
 
   /** The terminal's width in columns, or 80 if text doesn't go to a terminal. */
   get width(): number {
-    if (!this.#textStream.isTerminal()) return WIDTH_DEFAULT;
-    return this.#streams.columns?.() || WIDTH_DEFAULT;
+    if (!this.#textStream.isTerminal()) return DEFAULT_WIDTH;
+    return this.#streams.columns?.() || DEFAULT_WIDTH;
   }
 
   /** The maximum width of a table: that of the terminal, or unlimited for a file. */
@@ -335,7 +337,7 @@ export class Terminal {
 
   #printProblem(level: "warn" | "error", text: string): void {
     const { stderr } = this.#streams;
-    const line = redactLogins(oneLine(text));
+    const line = redactCredentials(oneLine(text));
     if (this.#isJsonLog(stderr)) return this.#printLine(stderr, line, level);
     const name = this.#style(stderr, level === "warn" ? "yellow" : "red", `${this.#command}:`);
     this.#printLine(stderr, `${name} ${level === "warn" ? "warning: " : ""}${line}`);

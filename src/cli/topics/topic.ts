@@ -6,12 +6,12 @@
 import type { Examples } from "../command.ts";
 
 /** A term, such as an option, and its explanation. */
-export type Item = readonly [term: string, text: string];
+export type TermDefinition = readonly [term: string, text: string];
 
 export type Block =
   | { readonly type: "heading"; readonly text: string }
   | { readonly type: "paragraph"; readonly text: string }
-  | { readonly type: "items"; readonly items: readonly Item[] }
+  | { readonly type: "items"; readonly items: readonly TermDefinition[] }
   /** Preformatted lines. */
   | { readonly type: "lines"; readonly lines: readonly string[] }
   | { readonly type: "examples"; readonly examples: Examples };
@@ -31,7 +31,7 @@ export function paragraph(text: string): Block {
   return { type: "paragraph", text };
 }
 
-export function items(...items: readonly Item[]): Block {
+export function items(...items: readonly TermDefinition[]): Block {
   return { type: "items", items };
 }
 
@@ -44,6 +44,6 @@ export function examples(examples: Examples): Block {
 }
 
 /** Returns a topic's list of references. */
-export function papers(...papers: readonly Item[]): readonly Block[] {
+export function papers(...papers: readonly TermDefinition[]): readonly Block[] {
   return [heading("Papers"), items(...papers)];
 }

@@ -6,9 +6,9 @@
 import type { ValueParser } from "@optique/core/valueparser";
 import type {
   FaultPlan,
-  PlannedCut,
-  PlannedInterval,
-  PlannedMoment,
+  IntervalFault,
+  PlannedPartition,
+  PointFault,
 } from "../../base/fault_plan.ts";
 import type { ProcessId } from "../../base/process.ts";
 import { formatDuration, parseDuration, parseDurationRange } from "../../os/parse_quantity.ts";
@@ -31,40 +31,40 @@ export const PLAN_OPTIONS = {
 } as const satisfies Record<keyof FaultPlan, string>;
 
 /** A value parser for faults at a point in time: `2@3s`, or `2,3@3s,4@5s`. */
-export function plannedMoments(): ValueParser<"sync", readonly PlannedMoment[]> {
+export function pointFaults(): ValueParser<"sync", readonly PointFault[]> {
   return valueParser({
     metavar: "PROCESS@TIME,...",
     example: "2@3s",
-    parse: parseMoments,
+    parse: parsePointFaults,
     format: (moments) =>
       moments.map(({ process, atMs }) => `${process}@${formatDuration(atMs)}`).join(","),
   });
 }
 
 /** A value parser for faults that last for an interval: `2@3s-5s`. */
-export function plannedIntervals(): ValueParser<"sync", readonly PlannedInterval[]> {
+export function intervalFaults(): ValueParser<"sync", readonly IntervalFault[]> {
   return valueParser({
     metavar: "PROCESS@FROM-UNTIL,...",
     example: "2@3s-5s",
-    parse: parseIntervals,
+    parse: parseIntervalFaults,
     format: (intervals) =>
       intervals.map((interval) => `${interval.process}@${formatInterval(interval)}`).join(","),
   });
 }
 
 /** A value parser for partitions: `0,1/2,3,4@2s-8s`. */
-export function plannedCuts(): ValueParser<"sync", readonly PlannedCut[]> {
+export function plannedPartitions(): ValueParser<"sync", readonly PlannedPartition[]> {
   return valueParser({
     metavar: "PART/PART@FROM-UNTIL,...",
     example: "0,1/2,3,4@2s-8s",
-    parse: parseCuts,
+    parse: parsePartitions,
     format: (cuts) =>
       cuts.map((cut) => `${cut.parts.map(String).join("/")}@${formatInterval(cut)}`).join(","),
   });
 }
 
 /** @throws {SyntaxError} quoting the text, if it is malformed. */
-export function parseMoments(text: string): readonly PlannedMoment[] {
+export function parsePointFaults(text: string): readonly PointFault[] {
   const moments = splitFaults(text, "2@3s").flatMap(([processText, timeText]) => {
     const atMs = parseDuration(timeText);
     return parseProcessList(processText).map((process) => ({ process, atMs }));
@@ -73,7 +73,7 @@ export function parseMoments(text: string): readonly PlannedMoment[] {
 }
 
 /** @throws {SyntaxError} quoting the text, if it is malformed. */
-export function parseIntervals(text: string): readonly PlannedInterval[] {
+export function parseIntervalFaults(text: string): readonly IntervalFault[] {
   const intervals = splitFaults(text, "2@3s-5s").flatMap(([processText, timeText]) => {
     const interval = parseInterval(timeText);
     return parseProcessList(processText).map((process) => ({ process, ...interval }));
@@ -82,7 +82,7 @@ export function parseIntervals(text: string): readonly PlannedInterval[] {
 }
 
 /** @throws {SyntaxError} quoting the text, if it is malformed or puts a process on two sides. */
-export function parseCuts(text: string): readonly PlannedCut[] {
+export function parsePartitions(text: string): readonly PlannedPartition[] {
   const example = "0,1/2,3,4@2s-8s";
   const cuts = splitFaults(text, example).map(([processText, timeText]) => {
     const parts = processText.split("/").map(parseProcessList);
@@ -171,12 +171,12 @@ function parseProcessList(text: string): readonly ProcessId[] {
   });
 }
 
-function parseInterval(text: string): Omit<PlannedInterval, "process"> {
+function parseInterval(text: string): Omit<IntervalFault, "process"> {
   const { minMs: fromMs, maxMs: untilMs } = parseDurationRange(text);
   if (fromMs < untilMs) return { fromMs, untilMs };
   throw new SyntaxError(`${quote(text)} is a single point in time: write a range such as 3s-5s`);
 }
 
-function formatInterval({ fromMs, untilMs }: Omit<PlannedInterval, "process">): string {
+function formatInterval({ fromMs, untilMs }: Omit<IntervalFault, "process">): string {
   return `${formatDuration(fromMs)}-${formatDuration(untilMs)}`;
 }

@@ -15,7 +15,7 @@ export interface KeywordSet<Word extends string> {
   readonly metavar: NonEmptyString;
   /** What error messages call a keyword, such as `partition mode`. */
   readonly noun: string;
-  readonly known: readonly Word[];
+  readonly keywords: readonly Word[];
 }
 
 /**
@@ -25,23 +25,25 @@ export interface KeywordSet<Word extends string> {
  */
 export function parseKeyword<Word extends string>(
   text: string,
-  { noun, known }: Omit<KeywordSet<Word>, "metavar">,
+  { noun, keywords }: Omit<KeywordSet<Word>, "metavar">,
   maxDistance = 3,
 ): Word {
-  const word = known.find((keyword) => keyword === text);
+  const word = keywords.find((keyword) => keyword === text);
   if (word !== undefined) return word;
-  const [suggestion] = findSimilar(text, known, { maxDistance });
-  const hint = suggestion === undefined ? `use ${known.join(", ")}` : `did you mean ${suggestion}?`;
+  const [suggestion] = findSimilar(text, keywords, { maxDistance });
+  const hint = suggestion === undefined
+    ? `use ${keywords.join(", ")}`
+    : `did you mean ${suggestion}?`;
   throw new SyntaxError(`There is no ${noun} ${quote(text)}: ${hint}`);
 }
 
 export function word<Word extends string>(keywordSet: KeywordSet<Word>): ValueParser<"sync", Word> {
   return valueParser({
     metavar: keywordSet.metavar,
-    example: keywordSet.known[0]!,
+    example: keywordSet.keywords[0]!,
     parse: (text) => parseKeyword(text, keywordSet),
     format: String,
-    complete: () => keywordSet.known,
+    complete: () => keywordSet.keywords,
   });
 }
 
@@ -51,10 +53,10 @@ export function keywordList<Word extends string>(
 ): ValueParser<"sync", readonly Word[]> {
   return valueParser({
     metavar: `${keywordSet.metavar},...`,
-    example: keywordSet.known[0]!,
+    example: keywordSet.keywords[0]!,
     parse: (text) => [...new Set(text.split(",").map((item) => parseKeyword(item, keywordSet)))],
     format: (words) => words.join(","),
-    complete: (prefix) => completeList(prefix, keywordSet.known),
+    complete: (prefix) => completeList(prefix, keywordSet.keywords),
   });
 }
 

@@ -8,7 +8,7 @@ import { valueParser } from "./value_parser.ts";
 
 function parseOrderName(text: string): Order {
   if (text === "") throw new SyntaxError(`An order is empty: use ${ORDERS.join(", ")}`);
-  return parseKeyword(text, { noun: "order", known: ORDERS }, 2);
+  return parseKeyword(text, { noun: "order", keywords: ORDERS }, 2);
 }
 
 /**

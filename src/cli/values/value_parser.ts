@@ -6,7 +6,7 @@ import type { Suggestion } from "@optique/core/parser";
 import type { ValueParser } from "@optique/core/valueparser";
 
 /** How to parse, format and complete one type of value. */
-export interface ValueKind<T> {
+export interface ValueParserSpec<T> {
   /** The placeholder for the value in the help, such as `HOST:PORT`. */
   readonly metavar: NonEmptyString;
   /** Any valid input. */
@@ -24,7 +24,7 @@ export function anyText(metavar: NonEmptyString): ValueParser<"sync", string> {
 }
 
 /** Creates an Optique value parser. Only RangeErrors and SyntaxErrors become usage messages. */
-export function valueParser<T>(spec: ValueKind<T>): ValueParser<"sync", T> {
+export function valueParser<T>(spec: ValueParserSpec<T>): ValueParser<"sync", T> {
   return {
     mode: "sync",
     metavar: spec.metavar,

@@ -19,7 +19,7 @@
 
 import { hkdfSync } from "node:crypto";
 import type { Millis } from "../../base/process.ts";
-import { ByteBlocks } from "../byte_blocks.ts";
+import { BumpAllocator } from "../byte_blocks.ts";
 import type { Refusal } from "../refusals.ts";
 import { KEY_BYTES, open, sealInto, TAG_BYTES } from "./aead.ts";
 import { SEALED_MARKER } from "./envelope.ts";
@@ -82,26 +82,29 @@ const TOKENS_PER_MS = 5;
 /** An answer that takes longer than this may come from a process that has since exited. */
 const CHALLENGE_TIMEOUT_MS: Millis = 10_000;
 
-export interface DatagramSealOptions<Address> {
+export interface DatagramCipherOptions<Address> {
   /** 32 bytes. */
   readonly secret: Uint8Array;
   /** 12 random bytes, unique to this socket. */
   readonly session: Uint8Array;
   /** Returns a unique key for an address. */
-  readonly keyOf: (address: Address) => string;
+  readonly addressKey: (address: Address) => string;
   /** Sends a sealed datagram. */
   readonly send: (datagram: Uint8Array, to: Address) => void;
 }
 
 /** Defences against replayed and reflected datagrams. Simulations disable them to plant bugs. */
-export interface SealRules {
+export interface ReplayDefences {
   /** Accept datagrams only from senders that have proved their freshness. */
   readonly verifiesFreshness: boolean;
   /** Reject this socket's own datagrams. */
   readonly rejectsReflections: boolean;
 }
 
-export const SEAL_RULES: SealRules = { verifiesFreshness: true, rejectsReflections: true };
+export const ALL_REPLAY_DEFENCES: ReplayDefences = {
+  verifiesFreshness: true,
+  rejectsReflections: true,
+};
 
 /** Another socket's session. */
 interface PeerSession {
@@ -110,14 +113,14 @@ interface PeerSession {
   /** The replay window; null until the session is verified. */
   window: ReplayWindow | null;
   /** The sequence number of the peer's last `ask`; detects replays while there is no window. */
-  askedWith: number;
+  lastAskSeq: number;
 }
 
 /** An `ask`, `answer` or `confirm`. */
 interface HandshakeMessage<Address> {
   readonly kind: DatagramKind;
   readonly sender: PeerSession;
-  readonly number: number;
+  readonly seq: number;
   readonly text: Uint8Array;
   readonly from: Address;
 }
@@ -126,13 +129,13 @@ interface Destination<Address> {
   readonly address: Address;
   /** The session at that address; null until the handshake completes. */
   session: Uint8Array | null;
-  askAt: Millis;
-  waiting: { readonly datagram: Uint8Array; readonly isBroadcast: boolean; readonly at: Millis }[];
+  nextAskAt: Millis;
+  queue: { readonly datagram: Uint8Array; readonly isBroadcast: boolean; readonly at: Millis }[];
 }
 
 /** The encryption state of one socket. */
-export class DatagramSeal<Address> {
-  readonly #options: DatagramSealOptions<Address>;
+export class DatagramCipher<Address> {
+  readonly #options: DatagramCipherOptions<Address>;
   readonly #key: Uint8Array;
   readonly #ownSessionId: string;
   #lastSeq = 0;
@@ -152,13 +155,13 @@ export class DatagramSeal<Address> {
    * verified peer would reject older numbers.
    */
   #broadcastCache = new WeakMap<Uint8Array, Uint8Array>();
-  readonly #allocator = new ByteBlocks();
-  readonly #defences: SealRules;
+  readonly #allocator = new BumpAllocator();
+  readonly #defences: ReplayDefences;
   /** The token bucket for unknown sessions. */
   #tokens = MAX_TOKENS;
   #refilledAt: Millis = 0;
 
-  constructor(options: DatagramSealOptions<Address>, defences = SEAL_RULES) {
+  constructor(options: DatagramCipherOptions<Address>, defences = ALL_REPLAY_DEFENCES) {
     this.#defences = defences;
     this.#options = options;
     this.#key = deriveKey(options.secret, options.session);
@@ -178,8 +181,8 @@ export class DatagramSeal<Address> {
       if (isBroadcast) return this.#sealBroadcast(datagram);
       return this.#seal(DatagramKind.text, destination.session, datagram);
     }
-    destination.waiting.push({ datagram, isBroadcast, at: now });
-    if (destination.waiting.length > MAX_QUEUED_DATAGRAMS) destination.waiting.shift();
+    destination.queue.push({ datagram, isBroadcast, at: now });
+    if (destination.queue.length > MAX_QUEUED_DATAGRAMS) destination.queue.shift();
     this.#ask(destination, now);
     return null;
   }
@@ -211,7 +214,7 @@ export class DatagramSeal<Address> {
       kind <= DatagramKind.ask && matchesAt(header, RECEIVER_OFFSET, ANY_SESSION);
     if (kind !== DatagramKind.text) {
       return isForMe &&
-          this.#handleHandshake({ kind, sender, number: seq, text: plaintext, from }, now)
+          this.#handleHandshake({ kind, sender, seq, text: plaintext, from }, now)
         ? null
         : "repeated";
     }
@@ -224,8 +227,8 @@ export class DatagramSeal<Address> {
 
   /** Starts a handshake with an address, unless one was started recently. */
   #ask(destination: Destination<Address>, now: Millis): void {
-    if (now < destination.askAt) return;
-    destination.askAt = now + ASK_RETRY_MS;
+    if (now < destination.nextAskAt) return;
+    destination.nextAskAt = now + ASK_RETRY_MS;
     this.#sendChallenge(this.#seal(DatagramKind.ask, ANY_SESSION, EMPTY), destination.address, now);
   }
 
@@ -234,15 +237,15 @@ export class DatagramSeal<Address> {
    * fresh.
    */
   #handleHandshake(
-    { kind, sender, number: seq, text, from }: HandshakeMessage<Address>,
+    { kind, sender, seq, text, from }: HandshakeMessage<Address>,
     now: Millis,
   ): boolean {
-    const isFresh = sender.window?.accept(seq) ?? seq > sender.askedWith;
+    const isFresh = sender.window?.accept(seq) ?? seq > sender.lastAskSeq;
     if (!isFresh) return false;
     const echo = new Uint8Array(SEQ_BYTES);
     writeSeq(echo, 0, seq);
     if (kind === DatagramKind.ask) {
-      sender.askedWith = seq;
+      sender.lastAskSeq = seq;
       this.#sendChallenge(this.#seal(DatagramKind.answer, sender.session, echo), from, now);
       return true;
     }
@@ -264,7 +267,7 @@ export class DatagramSeal<Address> {
     const destination = this.#getDestination(address);
     destination.session = sender.session;
     this.#broadcastCache = new WeakMap();
-    for (const { datagram, isBroadcast, at } of destination.waiting.splice(0)) {
+    for (const { datagram, isBroadcast, at } of destination.queue.splice(0)) {
       if (now < at + QUEUE_TIMEOUT_MS) {
         send(this.seal(datagram, address, now, isBroadcast)!, address);
       }
@@ -282,7 +285,7 @@ export class DatagramSeal<Address> {
   }
 
   #seal(kind: DatagramKind, receiver: Uint8Array, text: Uint8Array): Uint8Array {
-    const sealed = this.#allocator.take(HEADER_BYTES + text.length + TAG_BYTES);
+    const sealed = this.#allocator.allocate(HEADER_BYTES + text.length + TAG_BYTES);
     sealed[0] = SEALED_MARKER;
     sealed[1] = kind;
     sealed.set(this.#options.session, 2);
@@ -303,7 +306,7 @@ export class DatagramSeal<Address> {
   }
 
   #getDestination(address: Address): Destination<Address> {
-    const key = this.#options.keyOf(address);
+    const key = this.#options.addressKey(address);
     let destination = this.#destinations.get(key);
     if (destination === undefined) {
       destination = newDestination(address);
@@ -317,7 +320,7 @@ export class DatagramSeal<Address> {
    * destinations.
    */
   #getSource(address: Address): Destination<Address> {
-    const key = this.#options.keyOf(address);
+    const key = this.#options.addressKey(address);
     const existing = this.#destinations.get(key) ?? this.#sources.get(key);
     if (existing !== undefined) return existing;
     const source = newDestination(address);
@@ -337,11 +340,11 @@ export class DatagramSeal<Address> {
 const EMPTY = new Uint8Array(0);
 
 function newDestination<Address>(address: Address): Destination<Address> {
-  return { address, session: null, askAt: -Infinity, waiting: [] };
+  return { address, session: null, nextAskAt: -Infinity, queue: [] };
 }
 
 function newPeerSession(secret: Uint8Array, session: Uint8Array): PeerSession {
-  return { session, key: deriveKey(secret, session), window: null, askedWith: 0 };
+  return { session, key: deriveKey(secret, session), window: null, lastAskSeq: 0 };
 }
 
 /** Adds an entry, and evicts the oldest if the map is full. */

@@ -25,7 +25,7 @@ export function recordLength(bytes: Uint8Array, offset: number): number {
  * Seals and opens the records of one end. Their nonces are counters, so replayed or reordered
  * records are rejected.
  */
-export class RecordSeal {
+export class RecordCipher {
   readonly #keys: ConnectionKeys;
   #sendNonce = 0;
   #receiveNonce = 0;

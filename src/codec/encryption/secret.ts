@@ -60,6 +60,6 @@ export function stretchPassphrase(passphrase: string): Uint8Array {
 }
 
 /** Derives the key for connections, which is independent of the datagram keys. */
-export function connectionKey(secret: Uint8Array): Uint8Array {
+export function deriveConnectionKey(secret: Uint8Array): Uint8Array {
   return new Uint8Array(hkdfSync("sha256", secret, "", "mpcomm connections 1", KEY_BYTES));
 }

@@ -4,24 +4,24 @@ import { gauge, labeled, type Metrics } from "../../os/metrics.ts";
 
 export interface CompareStats {
   /** The number of eligible processes at the latest poll. */
-  readonly registered: number;
+  readonly registeredCount: number;
   readonly isRunning: boolean;
   /**
    * `kept`: all promised properties held. `failed`: not fully checked. The keys are metric labels.
    */
-  readonly runs: Readonly<Record<"kept" | "violated" | "failed", number>>;
+  readonly runsByOutcome: Readonly<Record<"kept" | "violated" | "failed", number>>;
 }
 
 export const COMPARE_METRICS: Metrics<CompareStats> = {
   mpcomm_compare_processes: gauge(
     "Registered processes that are in the current run or eligible for the next",
-    ({ registered }) => registered,
+    ({ registeredCount }) => registeredCount,
   ),
   mpcomm_compare_running: gauge("1 during a run", ({ isRunning }) => Number(isRunning)),
   mpcomm_compare_runs_total: labeled(
     "outcome",
     "counter",
     "Runs by outcome: all promises kept, one violated, or failed and not fully checked",
-    ({ runs }) => Object.entries(runs),
+    ({ runsByOutcome }) => Object.entries(runsByOutcome),
   ),
 };

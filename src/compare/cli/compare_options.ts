@@ -6,7 +6,7 @@ import type { InferValue } from "@optique/core/parser";
 import { ORDERS } from "../../base/process.ts";
 import { defaulted, maybe, outputOptions, required } from "../../cli/options.ts";
 import { secretOption } from "../../cli/secret_option.ts";
-import { serviceOption } from "../../cli/service.ts";
+import { serviceOptionFields } from "../../cli/service.ts";
 import { connectAddress } from "../../cli/values/address.ts";
 import { keywordList, names } from "../../cli/values/keywords.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
@@ -44,7 +44,7 @@ const runOptions = object("Start a run", {
   ...faultOptions(),
   ...liveOptions(),
   ...secretOption(),
-  ...serviceOption(),
+  ...serviceOptionFields(),
 });
 
 const logsOptions = object("Check logs", {
@@ -57,7 +57,7 @@ const logsOptions = object("Check logs", {
   ),
   check: maybe(
     "--check",
-    keywordList({ metavar: "PROPERTY", noun: "property", known: PROMISED_PROPERTIES }),
+    keywordList({ metavar: "PROPERTY", noun: "property", keywords: PROMISED_PROPERTIES }),
     "The properties to check, instead of those that the order promises",
   ),
   report: maybe("--report", file(), "Write an HTML report with diagrams of the run"),

@@ -86,7 +86,7 @@ export function experimentOptions() {
     ),
     log: defaulted(
       "--log",
-      word({ metavar: "LOG", noun: "kind of log", known: LOG_MODES }),
+      word({ metavar: "LOG", noun: "kind of log", keywords: LOG_MODES }),
       "full",
       "What processes record of a run: full, or none for runs that don't fit in memory; those " +
         "are checked by counts and fingerprints, as far as possible",

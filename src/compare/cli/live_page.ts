@@ -3,17 +3,17 @@
 import { isLoopback } from "../../base/address.ts";
 import { isRelayed, sendToLab } from "../../cli/lab_relay.ts";
 import { untilAborted } from "../../cli/signals.ts";
-import { isInBackground, labEnter } from "../../cli/terminal/standard_input.ts";
+import { isInBackground, waitForLabEnter } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { printViewerHint, warnIfExposed } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { htmlLive, htmlReport } from "../../report/html_report.ts";
+import { renderLiveHtml, renderReportHtml } from "../../report/html_report.ts";
 import type { LiveMember, LiveMessage } from "../../report/live_message.ts";
 import type { ReportData } from "../../report/report_data.ts";
-import type { RunEvent } from "../../report/run_event.ts";
+import type { RunSummary } from "../../report/run_event.ts";
 import type { RunProgress } from "../host/comparison.ts";
 import { LiveServer } from "../host/live_server.ts";
-import type { RunViewer, SeenEvents } from "../host/peer_link.ts";
+import type { JournalSlice, RunViewer } from "../host/peer_link.ts";
 import type { LiveOptions } from "./experiment_options.ts";
 
 /** The maximum number of events per run on the live page. The report has more. */
@@ -26,7 +26,7 @@ const CLOSE_TIMEOUT_MS = 5000;
 const INTERRUPTED_CLOSE_TIMEOUT_MS = 3000;
 
 /** A run that is about to be shown. */
-export interface FollowedRun {
+export interface LiveRun {
   readonly order: string;
   readonly processes: readonly LiveMember[];
   /** The total number of messages that will be multicast. */
@@ -61,11 +61,11 @@ export class LivePage {
     terminal: Terminal,
   ): Promise<LivePage> {
     const address = liveListen ?? { host: "127.0.0.1", port: 0 };
-    const server = await LiveServer.open(address, htmlLive(), {
-      requiresToken: authenticator.seal !== null,
+    const server = await LiveServer.open(address, renderLiveHtml(), {
+      requiresToken: authenticator.cipher !== null,
     });
     if (liveListen !== undefined) warnIfExposed(liveListen.host, authenticator, terminal);
-    if (authenticator.seal !== null && !isLoopback(address.host)) {
+    if (authenticator.cipher !== null && !isLoopback(address.host)) {
       terminal.warn(
         "the live page isn't encrypted: others on the network can read its link, and open it",
       );
@@ -88,13 +88,13 @@ export class LivePage {
    * Enter. Only the first call waits.
    */
   async waitForViewer(stop: AbortSignal): Promise<void> {
-    if (this.#hasWaited || this.#viewerTimeoutMs === 0 || this.#server.feed.readers > 0) return;
+    if (this.#hasWaited || this.#viewerTimeoutMs === 0 || this.#server.feed.readerCount > 0) return;
     this.#hasWaited = true;
     const isInteractive = this.#terminal.isStdinTerminal && !await isInBackground();
     const waitController = new AbortController();
     const timeout = AbortSignal.timeout(this.#viewerTimeoutMs);
     const waitSignal = AbortSignal.any([stop, timeout, waitController.signal]);
-    const enterPressed = labEnter() ??
+    const enterPressed = waitForLabEnter() ??
       (isInteractive ? untilEnter(this.#terminal, waitSignal) : null);
     this.#terminal.print(
       enterPressed === null
@@ -114,7 +114,7 @@ export class LivePage {
 
   startExperiment(experiment: {
     readonly orders: readonly string[];
-    readonly wanted: number | null;
+    readonly expectedProcesses: number | null;
     readonly messagesPerPeer: number;
     readonly senders: number | null;
   }): void {
@@ -123,7 +123,7 @@ export class LivePage {
   }
 
   /** Publishes the members that have registered so far. */
-  members(members: readonly LiveMember[]): void {
+  publishMembers(members: readonly LiveMember[]): void {
     const message = {
       type: "members",
       members: members.map(({ name, region }) => ({ name, region })),
@@ -135,7 +135,7 @@ export class LivePage {
   }
 
   /** Publishes the start of a run, and returns the receiver for its events. */
-  order({ order, processes, messages, log }: FollowedRun): RunViewer {
+  startRun({ order, processes, messages, log }: LiveRun): RunViewer {
     this.#withdrawRun();
     const startAt = Date.now();
     this.#retain({
@@ -153,9 +153,9 @@ export class LivePage {
         const clock = machines.indexOf(machine);
         this.#runMessageIds.push(this.#publish({ type: "joined", process, region, clock }));
       },
-      onReturned: (process, formerly, { name, region }) => {
+      onRestarted: (process, previousIncarnation, { name, region }) => {
         this.#runMessageIds.push(
-          this.#publish({ type: "returned", process, formerly, name, region }),
+          this.#publish({ type: "returned", process, previousIncarnation, name, region }),
         );
       },
       onEvents: (process, events) => this.#publishEvents(process, events, startAt),
@@ -170,7 +170,7 @@ export class LivePage {
     };
   }
 
-  progress({ processes, slowest }: RunProgress): void {
+  publishProgress({ processes, slowest }: RunProgress): void {
     const now = performance.now();
     if (now < this.#nextProgressAt) return;
     this.#nextProgressAt = now + PROGRESS_INTERVAL_MS;
@@ -183,22 +183,22 @@ export class LivePage {
   }
 
   /** Publishes the verdict of a finished run. */
-  verdict(run: RunEvent, problems: readonly string[]): void {
+  publishVerdict(run: RunSummary, problems: readonly string[]): void {
     this.#retain({ type: "verdict", run, problems });
   }
 
   /** Publishes the report of a finished experiment. The last report ends the feed. */
-  report(report: ReportData, isLast: boolean): void {
+  publishReport(report: ReportData, isLast: boolean): void {
     this.#withdrawExperiment();
     this.#retain({ type: "report", report });
     if (!isLast) return;
     this.#end();
     // New viewers get the report as a file that they can save.
-    this.#server.setPage(htmlReport(report));
+    this.#server.setPage(renderReportHtml(report));
   }
 
   /** Publishes a failure, unless the last report has been published. */
-  failure(reason: string): void {
+  publishFailure(reason: string): void {
     if (this.#hasEnded) return;
     this.#withdrawExperiment();
     this.#retain({ type: "failure", reason });
@@ -220,7 +220,7 @@ export class LivePage {
     await this.#server.close(stop.aborted ? INTERRUPTED_CLOSE_TIMEOUT_MS : CLOSE_TIMEOUT_MS);
   }
 
-  #publishEvents(process: number, events: SeenEvents, startAt: number): void {
+  #publishEvents(process: number, events: JournalSlice, startAt: number): void {
     const nanToNull = (value: number) => Number.isNaN(value) ? null : value;
     this.#runMessageIds.push(this.#publish({
       type: "events",

@@ -1,15 +1,19 @@
 /** Builds a report from runs that were read from a folder. */
 
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { BUILD } from "../../cli/version.ts";
-import { mostMulticast } from "../../multicast/checkers/measures.ts";
-import { multicastReport, reportRun } from "../../multicast/cli/multicast_report.ts";
-import { type CheckedLog, isUnusable, loggedEvent } from "../../multicast/cli/run_verdicts.ts";
+import { BUILD_DESCRIPTION } from "../../cli/version.ts";
+import { maxMulticastCount } from "../../multicast/checkers/measures.ts";
+import { buildMulticastReport, buildRunReport } from "../../multicast/cli/multicast_report.ts";
+import {
+  buildLoggedRunSummary,
+  type CheckedLog,
+  isUnusable,
+} from "../../multicast/cli/run_verdicts.ts";
 import { readTrace, type RunNotes, TRACE_FILE } from "../../multicast/host/log_directory.ts";
 import { reportedLinks } from "../../multicast/report/latency_report.ts";
 import { commandLine, optionArgs } from "../../os/shell_quote.ts";
-import type { OrderReport, Provenance, ReportData } from "../../report/report_data.ts";
-import type { RunEvent } from "../../report/run_event.ts";
+import type { MulticastRunReport, Provenance, ReportData } from "../../report/report_data.ts";
+import type { RunSummary } from "../../report/run_event.ts";
 
 /** The log folder, its order, and the path of the report. */
 export interface LogSource {
@@ -24,16 +28,17 @@ export interface LogSource {
  * @param source The arguments with which `mpcomm report` would build it.
  * @param onUnreadable Called if a `network.json` can't be read and is omitted from the report.
  */
-export async function loggedReport(
+export async function buildReportFromLogs(
   runs: readonly CheckedLog[],
   terminal: Terminal,
   source: LogSource,
   onUnreadable: () => void = () => {},
 ): Promise<ReportData> {
-  const runReports: OrderReport[] = [];
+  const runReports: MulticastRunReport[] = [];
   const origins: (string | null)[] = [];
   for (const checkedLog of runs) {
-    const { directory, run, damaged, latencyOf, notes, uncheckable, logNames } = checkedLog.logged;
+    const { directory, run, damaged: damagedLogs, latencyOf, notes, uncheckableReason, logNames } =
+      checkedLog.logged;
     const trace = await readTrace(directory, run.processes).catch((error: Error) => {
       terminal.event({
         event: "problem",
@@ -48,18 +53,18 @@ export async function loggedReport(
     const { delays, origin } = reportedLinks(run, latencyOf, notes.delaysMs);
     origins.push(origin);
     runReports.push(
-      await reportRun({
-        event: summarizeLoggedRun(checkedLog),
-        judgement: checkedLog.judgement,
+      await buildRunReport({
+        summary: summarizeLoggedRun(checkedLog),
+        checkResult: checkedLog.checkResult,
         // Unusable logs don't show which processes finished either.
         ...(isUnusable(checkedLog.logged)
-          ? { run: { ...run, incomplete: new Set() }, damaged: new Set() }
-          : { run, damaged }),
+          ? { run: { ...run, incomplete: new Set() }, damagedLogs: new Set() }
+          : { run, damagedLogs }),
         names: notes.names,
         logNames,
         regions: notes.regions,
         problems: [
-          ...isUnusable(checkedLog.logged) ? [`nothing can be checked: ${uncheckable}`] : [],
+          ...isUnusable(checkedLog.logged) ? [`nothing can be checked: ${uncheckableReason}`] : [],
           ...notes.problems,
         ],
         delays,
@@ -67,7 +72,7 @@ export async function loggedReport(
       }),
     );
   }
-  return multicastReport(
+  return buildMulticastReport(
     runReports,
     buildProvenance(runs, source),
     origins.find((origin) => origin !== null) ?? null,
@@ -76,10 +81,10 @@ export async function loggedReport(
 }
 
 /** Returns the run's summary, including the notes in `run.json`. */
-function summarizeLoggedRun({ logged, judgement: checkResult, event }: CheckedLog): RunEvent {
+function summarizeLoggedRun({ logged, checkResult, event }: CheckedLog): RunSummary {
   const { messagesPerPeer, senders, datagrams, bytes, isUnpaced } = logged.notes;
-  return loggedEvent(logged, checkResult, {
-    messagesPerPeer: messagesPerPeer ?? mostMulticast(logged.run),
+  return buildLoggedRunSummary(logged, checkResult, {
+    messagesPerPeer: messagesPerPeer ?? maxMulticastCount(logged.run),
     ...(senders === null ? {} : { senders }),
     ...(datagrams === null || bytes === null ? {} : { traffic: { datagrams, bytes } }),
     measuresRate: isUnpaced,
@@ -103,7 +108,7 @@ function buildProvenance(
     allNotes.map((notes) => notes[key]).find((value) => value !== null) ?? null;
   const [command, ...otherCommands] = new Set(allNotes.map((notes) => notes.command));
   const facts = allNotes.find(({ facts }) => facts.length > 0)?.facts ?? [];
-  const version = findFirstNote("version") ?? BUILD;
+  const version = findFirstNote("version") ?? BUILD_DESCRIPTION;
   const isReproducible = command !== null && command !== undefined && otherCommands.length === 0 &&
     producesSameOrders(command, runs);
   if (isReproducible) return { version, command, facts };

@@ -45,7 +45,7 @@ export class PeerWaiter {
   }
 
   /** How many processes should take part; undefined for all that are registered. */
-  get wanted(): number | undefined {
+  get expectedCount(): number | undefined {
     return this.#options.names?.length ?? this.#options.peers;
   }
 
@@ -55,7 +55,7 @@ export class PeerWaiter {
    */
   async wait(): Promise<readonly Member[] | null> {
     const deadline = performance.now() + this.#options.timeoutMs;
-    const { wanted: expectedCount } = this;
+    const { expectedCount } = this;
     let count = 0;
     // If members are already registered at the first poll, don't wait for more.
     let settledAt = 0;
@@ -87,7 +87,7 @@ export class PeerWaiter {
     }
   }
 
-  async now(): Promise<readonly Member[]> {
+  async listEligible(): Promise<readonly Member[]> {
     return this.#filterEligible(
       await listMembers(this.#options.manager, { authenticator: this.#authenticator }),
     );
@@ -122,7 +122,9 @@ export class PeerWaiter {
     const { manager, names } = this.#options;
     const missing = names?.filter((name) => !members.some((member) => member.name === name));
     this.#terminal.error(
-      `only ${members.length} of ${this.wanted ?? 1} processes registered in time with the ` +
+      `only ${members.length} of ${
+        this.expectedCount ?? 1
+      } processes registered in time with the ` +
         `manager at ${formatAddress(manager)}` +
         (missing === undefined ? "" : `; missing: ${nameList(missing)}`),
     );

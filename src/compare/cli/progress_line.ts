@@ -35,7 +35,9 @@ export class ProgressLine {
     this.#lastProgressAt = now();
   }
 
-  describe({ multicast, delivered, awaited, slowest }: Omit<RunProgress, "processes">): string {
+  describe(
+    { multicast, delivered, waiterCounts, slowest }: Omit<RunProgress, "processes">,
+  ): string {
     if (delivered !== this.#lastDeliveredCount) {
       this.#lastDeliveredCount = delivered;
       this.#lastProgressAt = this.#now();
@@ -43,10 +45,10 @@ export class ProgressLine {
     const line =
       `${this.#order}: ${multicast} of ${this.#totalMulticasts} multicast, ${delivered} of ` +
       `${this.#totalDeliveries} delivered`;
-    if (this.#now() - this.#lastProgressAt < STALL_MS || awaited.size === 0) {
+    if (this.#now() - this.#lastProgressAt < STALL_MS || waiterCounts.size === 0) {
       return slowest === null ? line : `${line}, slowest: process ${slowest}`;
     }
-    const mostAwaited = [...awaited].sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(
+    const mostAwaited = [...waiterCounts].sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(
       0,
       MAX_NAMED_PROCESSES,
     );

@@ -3,34 +3,34 @@
  * Without `--messages`, it prompts for one round after another.
  */
 
-import { NO_PLAN } from "../../base/fault_plan.ts";
+import { EMPTY_FAULT_PLAN } from "../../base/fault_plan.ts";
 import type { Order } from "../../base/process.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED, UsageError } from "../../cli/exit_codes.ts";
 import { isRelayed } from "../../cli/lab_relay.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
-import { stopAtEndOfInput } from "../../cli/terminal/standard_input.ts";
+import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { parseWholeNumber } from "../../cli/values/numbers.ts";
 import { describeMalformed, warnAboutLoopbackMembers } from "../../cli/warnings.ts";
 import { listMembers } from "../../manager/host/manager_client.ts";
 import { checkDigests } from "../../multicast/checkers/check_digests.ts";
-import { checkRun, firstBroken, promised } from "../../multicast/checkers/check_run.ts";
+import { checkRun, firstViolatedVerdict, promised } from "../../multicast/checkers/check_run.ts";
 import { checkPlanFits, firstFaultOption, pickPlan } from "../../multicast/cli/fault_options.ts";
-import { CUT_SHORT } from "../../multicast/cli/multicast_report.ts";
-import { prepareFolder } from "../../multicast/cli/protect_logs.ts";
+import { INTERRUPTED_PROBLEM } from "../../multicast/cli/multicast_report.ts";
+import { prepareLogFolder } from "../../multicast/cli/protect_logs.ts";
 import {
+  buildRunSummary,
   explainVerdicts,
-  runEvent,
   type RunResult,
   withCorruption,
 } from "../../multicast/cli/run_verdicts.ts";
 import { summarizeRuns } from "../../multicast/report/run_summary.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
-import { describeSize } from "../../report/model/formats.ts";
-import type { RunEvent } from "../../report/run_event.ts";
+import { describeRunSize } from "../../report/model/formats.ts";
+import type { RunSummary } from "../../report/run_event.ts";
 import { formatRuns } from "../../report/run_table.ts";
 import { type ComparedRun, Comparison, type RunProgress } from "../host/comparison.ts";
 import { findOutdated } from "../host/group_run.ts";
@@ -51,11 +51,11 @@ const INTERRUPTED_REASON = "it was interrupted";
 export async function runCompare(options: CompareRunOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
   if (!isRelayed()) { // When relayed, the lab has checked the output paths on its own machine.
-    if (options.out !== undefined) await prepareFolder(options.out, options.order, terminal);
+    if (options.out !== undefined) await prepareLogFolder(options.out, options.order, terminal);
     if (options.report !== undefined) await checkOutputFile(options.report);
   }
   // If the lab has been killed, the results are no longer needed.
-  void stopAtEndOfInput(() => signals.interrupt()).then(() => void terminal.exit(EXIT_FAILURE));
+  void waitForEndOfLabInput(() => signals.interrupt()).then(() => void terminal.exit(EXIT_FAILURE));
   const authenticator = await createAuthenticator(options, terminal);
   const live = options.live ? await openLivePage(options, authenticator, terminal) : null;
   const server = new ComparisonServer(options, authenticator, terminal, signals.stop, live);
@@ -67,7 +67,7 @@ export async function runCompare(options: CompareRunOptions, terminal: Terminal)
     await live?.keepServing(signals.stop);
     return exitCode;
   } catch (error) {
-    live?.failure((error as Error).message);
+    live?.publishFailure((error as Error).message);
     throw error;
   } finally {
     await live?.close(signals.stop);
@@ -84,7 +84,7 @@ async function openLivePage(
   return await LivePageClass.open(options, authenticator, terminal);
 }
 
-const OUTCOME_BY_EXIT_CODE: Readonly<Record<number, keyof CompareStats["runs"]>> = {
+const OUTCOME_BY_EXIT_CODE: Readonly<Record<number, keyof CompareStats["runsByOutcome"]>> = {
   [EXIT_SUCCESS]: "kept",
   [EXIT_VIOLATED]: "violated",
 };
@@ -121,16 +121,16 @@ class ComparisonServer {
       stop,
       (members) => {
         this.#registeredCount = members.length;
-        live?.members(members);
+        live?.publishMembers(members);
       },
     );
   }
 
   get stats(): CompareStats {
     return {
-      registered: this.#registeredCount,
+      registeredCount: this.#registeredCount,
       isRunning: this.#isRunning,
-      runs: this.#runsByOutcome,
+      runsByOutcome: this.#runsByOutcome,
     };
   }
 
@@ -158,7 +158,7 @@ class ComparisonServer {
         exitCode = Math.max(exitCode, await this.runOnce(messages, { isLast: false }));
       } catch (error) { // The manager may be back for the next round.
         this.#terminal.error((error as Error).message);
-        this.#live?.failure((error as Error).message);
+        this.#live?.publishFailure((error as Error).message);
         exitCode = Math.max(exitCode, EXIT_FAILURE);
       }
     }
@@ -169,7 +169,7 @@ class ComparisonServer {
   async runOnce(messages: number, { isLast }: { readonly isLast: boolean }): Promise<number> {
     this.#live?.startExperiment({
       orders: this.#options.order,
-      wanted: this.#peerWaiter.wanted ?? null,
+      expectedProcesses: this.#peerWaiter.expectedCount ?? null,
       messagesPerPeer: messages,
       senders: this.#options.senders ?? null,
     });
@@ -178,12 +178,14 @@ class ComparisonServer {
     const members = await this.#peerWaiter.wait();
     if (members === null) {
       const isInterrupted = this.#stop.aborted;
-      this.#live?.failure(isInterrupted ? INTERRUPTED_REASON : "too few processes registered");
+      this.#live?.publishFailure(
+        isInterrupted ? INTERRUPTED_REASON : "too few processes registered",
+      );
       return EXIT_FAILURE;
     }
     const { names, seed = crypto.getRandomValues(new Uint32Array(1))[0]! } = this.#options;
     const paths = await roundPaths(this.#options, this.#roundCount + 1);
-    const expectedCount = this.#peerWaiter.wanted ?? members.length;
+    const expectedCount = this.#peerWaiter.expectedCount ?? members.length;
     const comparison = await Comparison.connect(
       members,
       expectedCount,
@@ -195,7 +197,7 @@ class ComparisonServer {
     this.#announce(comparison.size, messages, seed);
     await warnAboutLoopbackMembers(comparison.members, this.#options.manager, this.#terminal);
     const savedRuns = this.#createSavedRuns(comparison, messages, seed, paths);
-    const summaries: RunEvent[] = [];
+    const summaries: RunSummary[] = [];
     let exitCode = 0;
     let interruption: string | null = null;
     try {
@@ -214,7 +216,7 @@ class ComparisonServer {
           await savedRuns.add({
             order,
             compared: comparedRun,
-            judgement: checkResult,
+            checkResult,
             event,
             isCutShort,
           });
@@ -224,7 +226,10 @@ class ComparisonServer {
         }
         summaries.push(event);
         const problems = comparedRun.problems.map(describeProblem);
-        this.#live?.verdict(event, [...isCutShort ? [CUT_SHORT] : [], ...problems]);
+        this.#live?.publishVerdict(event, [
+          ...isCutShort ? [INTERRUPTED_PROBLEM] : [],
+          ...problems,
+        ]);
         const outcome = runExitCode(order, comparedRun, checkResult);
         this.#runsByOutcome[OUTCOME_BY_EXIT_CODE[outcome] ?? "failed"]++;
         exitCode = Math.max(exitCode, outcome);
@@ -240,20 +245,20 @@ class ComparisonServer {
 
   /** Prints the results of all orders, and writes the report. */
   async #printResults(
-    summaries: readonly RunEvent[],
+    summaries: readonly RunSummary[],
     savedRuns: SavedRuns,
     isLast: boolean,
     interruption: string | null,
   ): Promise<void> {
     if (summaries.length === 0) {
       if (interruption !== null) this.#terminal.print(interruption);
-      this.#live?.failure(INTERRUPTED_REASON);
+      this.#live?.publishFailure(INTERRUPTED_REASON);
       return;
     }
     this.#terminal.result(formatRuns(summaries, this.#terminal, this.#terminal.tableWidth));
     if (interruption !== null) this.#terminal.print(interruption);
     else for (const sentence of summarizeRuns(summaries)) this.#terminal.print(sentence);
-    this.#live?.report(savedRuns.data(), isLast);
+    this.#live?.publishReport(savedRuns.buildReport(), isLast);
     await savedRuns.finish(this.#terminal);
   }
 
@@ -288,14 +293,16 @@ class ComparisonServer {
         faults: this.#options,
       },
       manager: this.#options.manager,
-      isShown: this.#live !== null,
+      hasLivePage: this.#live !== null,
     });
   }
 
   /** Prints the size of the experiment. */
   #announce(size: number, messages: number, seed: number): void {
-    this.#terminal.print(`${describeSize(size, messages, this.#countSenders(size))}, seed ${seed}`);
-    if (size === 1 && this.#peerWaiter.wanted === undefined) {
+    this.#terminal.print(
+      `${describeRunSize(size, messages, this.#countSenders(size))}, seed ${seed}`,
+    );
+    if (size === 1 && this.#peerWaiter.expectedCount === undefined) {
       this.#terminal.warn(
         "only one process takes part, which proves nothing: it has no others to disagree with. " +
           "Start more, or wait for them with --peers N",
@@ -351,19 +358,19 @@ class ComparisonServer {
       log: log === "full",
       timeoutMs,
       failureTimeoutMs,
-      plan: warmUp === null ? pickPlan(this.#options) : NO_PLAN,
+      plan: warmUp === null ? pickPlan(this.#options) : EMPTY_FAULT_PLAN,
     };
     const progress = new ProgressLine(warmUp ?? order, comparison.size, senders * messages);
     const onProgress = (state: RunProgress) => {
       this.#terminal.progress(progress.describe(state));
-      this.#live?.progress(state);
+      this.#live?.publishProgress(state);
     };
     const printer = new RunEventPrinter(
       order,
       comparison.members.map(({ name }) => name),
       this.#terminal,
     );
-    const viewer = this.#live?.order({
+    const viewer = this.#live?.startRun({
       order,
       processes: comparison.members,
       messages: senders * messages,
@@ -376,7 +383,7 @@ class ComparisonServer {
         onProgress,
         ...(warmUp === null ? { onEvent: (event, atMs) => printer.print(event, atMs) } : {}),
         viewer,
-        registered: () =>
+        listRegistered: () =>
           listMembers(this.#options.manager, {
             signal: this.#stop,
             authenticator: this.#authenticator,
@@ -392,7 +399,7 @@ class ComparisonServer {
   #warnIfOutdated({ problems }: ComparedRun, order: Order, { members }: Comparison): void {
     const outdatedName = findOutdated(members);
     if (outdatedName === null || order === "none" || this.#options.log === "none") return;
-    if (problems.some(({ culprit }) => culprit)) {
+    if (problems.some(({ isCulprit }) => isCulprit)) {
       this.#terminal.warn(`${order}: ${describeOutdated(outdatedName)}`);
     }
   }
@@ -402,13 +409,13 @@ class ComparisonServer {
     comparedRun: ComparedRun,
     order: Order,
     messages: number,
-  ): { judgement: RunResult; event: RunEvent } {
+  ): { judgement: RunResult; event: RunSummary } {
     const { run, digests, latencyOf, traffic, malformed, corrupted, problems } = comparedRun;
-    const { clockJumpMs, overflowed, paths, busyRates } = comparedRun;
+    const { clockJumpMs, overflowDrops, paths, busyRates } = comparedRun;
     const senders = this.#countSenders(run.processes);
     const sendersField = senders === run.processes ? {} : { senders };
     const checkResult = withCorruption(checkCompared(order, comparedRun), corrupted);
-    const event = runEvent({
+    const event = buildRunSummary({
       order,
       peers: run.processes,
       messagesPerPeer: messages,
@@ -417,17 +424,17 @@ class ComparisonServer {
       latencyOf,
       traffic,
       clockJumpMs,
-      overflowed,
+      overflowed: overflowDrops,
       paths,
       busyRates,
       measuresRate: this.#options.interval.maxMs === 0,
     }, checkResult);
     this.#terminal.event({ ...event });
     for (const problem of problems) {
-      const { process, name, reason, culprit } = problem;
+      const { process, name, reason, isCulprit } = problem;
       this.#terminal.event({ event: "problem", order, process, name, reason });
       const text = `${order}: ${describeProblem(problem)}`;
-      if (culprit) this.#terminal.error(text);
+      if (isCulprit) this.#terminal.error(text);
       else this.#terminal.warn(text);
     }
     if (malformed > 0) {
@@ -444,7 +451,7 @@ class ComparisonServer {
   }
 
   async #quitAll(): Promise<void> {
-    const members = await this.#peerWaiter.now();
+    const members = await this.#peerWaiter.listEligible();
     const comparison = await Comparison.connect(
       members,
       members.length,
@@ -463,13 +470,16 @@ function describeOutdated(outdatedName: string): string {
 }
 
 /** Checks a run by its digests if it has them, and otherwise by its journals. */
-function checkCompared(order: Order, { run, digests, latencyOf, ended }: ComparedRun): RunResult {
+function checkCompared(
+  order: Order,
+  { run, digests, latencyOf, exitedProcesses }: ComparedRun,
+): RunResult {
   if (digests !== null) return checkDigests({ ...run, digests });
-  return checkRun(run, { order, latencyOf, ended });
+  return checkRun(run, { order, latencyOf, exited: exitedProcesses });
 }
 
 function runExitCode(order: Order, { run, problems }: ComparedRun, checkResult: RunResult): number {
-  if (firstBroken(promised(order), checkResult) !== null) return EXIT_VIOLATED;
+  if (firstViolatedVerdict(promised(order), checkResult) !== null) return EXIT_VIOLATED;
   // A planned crash isn't a failure, but at least one process has to finish.
   const noneFinished = run.incomplete.size === run.processes;
   return noneFinished || problems.length > 0 ? EXIT_FAILURE : 0;

@@ -2,9 +2,9 @@
 
 import { EXIT_FAILURE, EXIT_VIOLATED, inputError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { firstBroken, promised } from "../../multicast/checkers/check_run.ts";
+import { firstViolatedVerdict, promised } from "../../multicast/checkers/check_run.ts";
 import type { Property } from "../../multicast/checkers/verdict.ts";
-import { protectLogs } from "../../multicast/cli/protect_logs.ts";
+import { checkNotInputLog } from "../../multicast/cli/protect_logs.ts";
 import {
   type CheckedLog,
   checkLoggedRun,
@@ -16,7 +16,7 @@ import {
 } from "../../multicast/cli/run_verdicts.ts";
 import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
-import { runTitle } from "../../report/run_event.ts";
+import { formatRunTitle } from "../../report/run_event.ts";
 import { formatRuns } from "../../report/run_table.ts";
 import type { CompareLogsOptions } from "./compare_options.ts";
 
@@ -29,7 +29,7 @@ export async function runCompareLogs(
   if (report !== undefined) await checkOutputFile(report);
   const allRuns = await readLoggedRuns(options);
   if (report !== undefined) {
-    await protectLogs(report, "--report", allRuns.map(({ directory }) => directory));
+    await checkNotInputLog(report, "--report", allRuns.map(({ directory }) => directory));
   }
   const runs = filterKnownOrders(allRuns, options.logs, terminal);
   const checkedLogs: CheckedLog[] = [];
@@ -38,9 +38,9 @@ export async function runCompareLogs(
     reportSkipped(loggedRun, terminal);
     const log = checkLoggedRun(loggedRun, check);
     checkedLogs.push(log);
-    const { judgement: checkResult, event } = log;
+    const { checkResult, event } = log;
     terminal.event({ ...event });
-    const title = runTitle(event);
+    const title = formatRunTitle(event);
     if (reportUncheckable(loggedRun, title, terminal)) exitCode = Math.max(exitCode, EXIT_FAILURE);
     else {
       explainVerdicts(loggedRun.order, checkResult, terminal, { title, demanded: check });
@@ -54,10 +54,10 @@ export async function runCompareLogs(
   }
   terminal.result(formatRuns(checkedLogs.map(({ event }) => event), terminal, terminal.tableWidth));
   if (report !== undefined) {
-    const { loggedReport } = await import("./logged_report.ts");
+    const { buildReportFromLogs } = await import("./logged_report.ts");
     const { logs, order } = options;
     const source = { dir: logs, order: order?.[0], out: report };
-    const data = await loggedReport(checkedLogs, terminal, source, () => {
+    const data = await buildReportFromLogs(checkedLogs, terminal, source, () => {
       exitCode = Math.max(exitCode, EXIT_FAILURE);
     });
     await writeReport(report, data, terminal);
@@ -66,11 +66,11 @@ export async function runCompareLogs(
 }
 
 function hasOnlyDeliveries({ logged: loggedRun, event }: CheckedLog): boolean {
-  return loggedRun.uncheckable === null && event.rounds > 0 && event.messagesPerPeer === 0;
+  return loggedRun.uncheckableReason === null && event.rounds > 0 && event.messagesPerPeer === 0;
 }
 
 function runExitCode(requiredProperties: readonly Property[], checkResult: RunResult): number {
-  if (firstBroken(requiredProperties, checkResult) !== null) return EXIT_VIOLATED;
+  if (firstViolatedVerdict(requiredProperties, checkResult) !== null) return EXIT_VIOLATED;
   const isInconclusive = requiredProperties.some((property) =>
     checkResult.verdicts[property].outcome === "inconclusive"
   );

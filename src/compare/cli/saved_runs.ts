@@ -4,23 +4,27 @@ import { type Address, formatAddress } from "../../base/address.ts";
 import type { Order } from "../../base/process.ts";
 import { isRelayed, sendFolderToLab } from "../../cli/lab_relay.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { BUILD } from "../../cli/version.ts";
-import { CUT_SHORT, multicastReport, reportRun } from "../../multicast/cli/multicast_report.ts";
+import { BUILD_DESCRIPTION } from "../../cli/version.ts";
+import {
+  buildMulticastReport,
+  buildRunReport,
+  INTERRUPTED_PROBLEM,
+} from "../../multicast/cli/multicast_report.ts";
 import type { RunResult } from "../../multicast/cli/run_verdicts.ts";
-import { FACTS_FILE, type RunNotes } from "../../multicast/host/log_directory.ts";
+import { RUN_METADATA_FILE, type RunNotes } from "../../multicast/host/log_directory.ts";
 import {
   type Journal,
   type NetworkTrace,
   roundFolder,
-  type RunFacts,
+  type RunInfo,
   writeRun,
 } from "../../multicast/host/run_folder.ts";
 import { reportedLinks } from "../../multicast/report/latency_report.ts";
 import { makeTemporaryFolder } from "../../os/files.ts";
 import { commandLine, optionArgs } from "../../os/shell_quote.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
-import type { OrderReport, ReportData } from "../../report/report_data.ts";
-import type { RunEvent } from "../../report/run_event.ts";
+import type { MulticastRunReport, ReportData } from "../../report/report_data.ts";
+import type { RunSummary } from "../../report/run_event.ts";
 import type { ComparedRun } from "../host/comparison.ts";
 import type { Problem } from "../host/peer_link.ts";
 import { type Experiment, experimentArgs, experimentFacts } from "./format_experiment.ts";
@@ -38,15 +42,15 @@ export interface SavedRunsOptions extends OutputPaths {
   readonly experiment: Experiment;
   readonly manager: Address;
   /** Whether the live page needs a report, even if no report file is written. */
-  readonly isShown?: boolean;
+  readonly hasLivePage?: boolean;
 }
 
 /** A run and its check results. */
 export interface CheckedRun {
   readonly order: Order;
   readonly compared: ComparedRun;
-  readonly judgement: RunResult;
-  readonly event: RunEvent;
+  readonly checkResult: RunResult;
+  readonly event: RunSummary;
   /** Whether the user interrupted the run. */
   readonly isCutShort?: boolean;
 }
@@ -79,7 +83,7 @@ async function roundReportPath(firstPath: string, round: number): Promise<string
 export class SavedRuns {
   readonly #options: SavedRunsOptions;
   readonly #date = formatDate(new Date());
-  readonly #runReports: OrderReport[] = [];
+  readonly #runReports: MulticastRunReport[] = [];
   #linksOrigin: string | null = null;
 
   constructor(options: SavedRunsOptions) {
@@ -89,10 +93,10 @@ export class SavedRuns {
   /** Writes the logs of a run if requested, and builds its section of the report. */
   async add(checkedRun: CheckedRun): Promise<void> {
     const { order, compared, isCutShort = false } = checkedRun;
-    const { out, report, isShown = false } = this.#options;
+    const { out, report, hasLivePage = false } = this.#options;
     const { run, latencyOf, trace } = compared;
-    const problems = [...isCutShort ? [CUT_SHORT] : [], ...describeCulprits(compared)];
-    if (report !== undefined || isShown) await this.#addToReport(checkedRun, problems);
+    const problems = [...isCutShort ? [INTERRUPTED_PROBLEM] : [], ...describeCulprits(compared)];
+    if (report !== undefined || hasLivePage) await this.#addToReport(checkedRun, problems);
     if (out === undefined) return;
     const { processes, incomplete, cut, returns } = run;
     const facts = { processes, incomplete, cut, returns, latencyOf };
@@ -101,16 +105,16 @@ export class SavedRuns {
   }
 
   async #addToReport(
-    { compared, judgement: checkResult, event }: CheckedRun,
+    { compared, checkResult, event: summary }: CheckedRun,
     problems: readonly string[],
   ): Promise<void> {
     const { run, names, latencyOf, regions, delays, trace } = compared;
     const links = reportedLinks(run, latencyOf, delays);
     this.#linksOrigin ??= links.origin;
     this.#runReports.push(
-      await reportRun({
-        event,
-        judgement: checkResult,
+      await buildRunReport({
+        summary,
+        checkResult,
         run,
         names,
         regions,
@@ -122,13 +126,13 @@ export class SavedRuns {
   }
 
   /** Returns the report on the runs so far. */
-  data(): ReportData {
+  buildReport(): ReportData {
     const provenance = {
-      version: BUILD,
+      version: BUILD_DESCRIPTION,
       command: this.#formatCommand(),
       facts: this.#buildFacts(),
     };
-    return multicastReport(this.#runReports, provenance, this.#linksOrigin);
+    return buildMulticastReport(this.#runReports, provenance, this.#linksOrigin);
   }
 
   /**
@@ -138,7 +142,7 @@ export class SavedRuns {
    */
   async finish(terminal: Terminal): Promise<void> {
     const { report } = this.#options;
-    if (report !== undefined) await writeReport(report, this.data(), terminal);
+    if (report !== undefined) await writeReport(report, this.buildReport(), terminal);
   }
 
   /** Returns the run's options for its metadata. */
@@ -148,8 +152,17 @@ export class SavedRuns {
   }
 
   #buildNotes(compared: ComparedRun): Partial<RunNotes> {
-    const { run, names, regions, delays, traffic, clockJumpMs, overflowed, corrupted, ended } =
-      compared;
+    const {
+      run,
+      names,
+      regions,
+      delays,
+      traffic,
+      clockJumpMs,
+      overflowDrops,
+      corrupted,
+      exitedProcesses,
+    } = compared;
     const { paths, busyRates } = compared;
     const { experiment } = this.#options;
     const { messages, senders = run.processes, interval } = experiment;
@@ -162,12 +175,12 @@ export class SavedRuns {
       delaysMs: delays,
       ...traffic,
       ...(clockJumpMs === 0 ? {} : { clockJumpMs }),
-      ...(overflowed === 0 ? {} : { overflowed }),
+      ...(overflowDrops === 0 ? {} : { overflowed: overflowDrops }),
       ...(paths.length === 0 ? {} : { paths }),
       ...(busyRates.every((rate) => rate === null) ? {} : { busyRates }),
       ...(corrupted.size === 0 ? {} : { corrupted: [...corrupted] }),
-      ...(ended.size === 0 ? {} : { ended: [...ended] }),
-      version: BUILD,
+      ...(exitedProcesses.size === 0 ? {} : { ended: [...exitedProcesses] }),
+      version: BUILD_DESCRIPTION,
       command: this.#formatCommand(),
       facts: this.#buildFacts(),
     };
@@ -199,13 +212,17 @@ async function writeLogs(
   out: string,
   order: Order,
   journals: Iterable<Journal>,
-  facts: RunFacts,
+  facts: RunInfo,
   trace: NetworkTrace | null = null,
 ): Promise<void> {
   if (!isRelayed()) return void await writeRun(out, order, journals, facts, trace);
   const folder = makeTemporaryFolder();
   try {
-    await sendFolderToLab(await writeRun(folder, order, journals, facts, trace), order, FACTS_FILE);
+    await sendFolderToLab(
+      await writeRun(folder, order, journals, facts, trace),
+      order,
+      RUN_METADATA_FILE,
+    );
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -213,7 +230,7 @@ async function writeLogs(
 
 /** Describes the problems of the processes that blocked the others. */
 function describeCulprits({ problems }: ComparedRun): string[] {
-  return problems.filter(({ culprit }) => culprit).map(describeProblem);
+  return problems.filter(({ isCulprit }) => isCulprit).map(describeProblem);
 }
 
 export function describeProblem({ process, name, reason }: Problem): string {

@@ -5,11 +5,11 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import { sumBy } from "../../base/sum.ts";
 import type { DigestSummary } from "../../history/delivery_digest.ts";
 import type { NetworkTrace } from "../../history/network_trace.ts";
-import type { LatencyOf, Run } from "../../history/run.ts";
-import { crashedIn, faultTrace } from "../../multicast/history/fault_trace.ts";
+import type { LatencyEndpoint, Run } from "../../history/run.ts";
+import { crashedProcesses, faultTrace } from "../../multicast/history/fault_trace.ts";
 import type { LinkDelays } from "../../multicast/history/run_notes.ts";
 import { combinePaths } from "../../multicast/history/run_paths.ts";
-import type { End } from "../../multicast/wire/control_messages.ts";
+import type { EndReply } from "../../multicast/wire/control_messages.ts";
 import type { GroupRun } from "./group_run.ts";
 import type { PeerLink, Problem } from "./peer_link.ts";
 
@@ -20,7 +20,7 @@ export interface ComparedRun {
   readonly names: readonly string[];
   /** Digests replace the journals if no logs were kept; otherwise null. */
   readonly digests: ReadonlyMap<ProcessId, DigestSummary> | null;
-  readonly latencyOf: LatencyOf;
+  readonly latencyOf: LatencyEndpoint;
   /** The region each process reports, by number; null if it has none. */
   readonly regions: readonly (string | null)[];
   /** The delays of emulated links; null if there are none. */
@@ -31,7 +31,7 @@ export interface ComparedRun {
   /** The largest jump of a machine's clock during the run; 0 if there was none. */
   readonly clockJumpMs: Millis;
   /** Datagrams dropped because a process was too busy to read them. */
-  readonly overflowed: number;
+  readonly overflowDrops: number;
   /** The paths between the processes, as they measured them. */
   readonly paths: readonly RunPath[];
   /** The share of the run in which each process was busy, by number; null if unknown. */
@@ -40,7 +40,7 @@ export interface ComparedRun {
   readonly corrupted: ReadonlyMap<ProcessId, number>;
   readonly retransmitted: number;
   /** The processes that exited during the run. */
-  readonly ended: ReadonlySet<ProcessId>;
+  readonly exitedProcesses: ReadonlySet<ProcessId>;
   /** The crashes, pauses and partitions, with their times; null if there were none. */
   readonly trace: NetworkTrace | null;
   readonly problems: readonly Problem[];
@@ -50,15 +50,15 @@ export interface ComparedRun {
 export function collectRun(group: GroupRun, hasLogs: boolean): ComparedRun {
   const { links, returns, faults } = group;
   const members = links.map(({ contact }) => contact.member);
-  const finalReports = links.flatMap(({ process, end }) =>
-    end === null ? [] : [{ process, ...end }]
+  const finalReports = links.flatMap(({ process, finalReport }) =>
+    finalReport === null ? [] : [{ process, ...finalReport }]
   );
-  const sum = (getCount: (end: End) => number) => sumBy(finalReports, getCount);
+  const sum = (getCount: (end: EndReply) => number) => sumBy(finalReports, getCount);
   // A process that never took part has no clock to compare.
-  const machines = new Set(links.flatMap(({ machine }) => machine === "" ? [] : [machine]));
+  const machines = new Set(links.flatMap(({ machineId }) => machineId === "" ? [] : [machineId]));
   // Finds the truncated journals. A process that crashes as planned sends its whole journal first.
-  const truncatedLinks = links.filter(({ end, hasJournal, isCrashPlanned }) =>
-    hasLogs && end === null && hasJournal && !isCrashPlanned
+  const truncatedLinks = links.filter(({ finalReport, hasJournal, isCrashPlanned }) =>
+    hasLogs && finalReport === null && hasJournal && !isCrashPlanned
   );
   const replacedProcesses = new Set(returns.values());
   return {
@@ -69,7 +69,7 @@ export function collectRun(group: GroupRun, hasLogs: boolean): ComparedRun {
           .map(({ process, journal }) => [process, journal]),
       ),
       incomplete: new Set(
-        links.filter(({ end }) => !end?.complete).map(({ process }) => process),
+        links.filter(({ finalReport }) => !finalReport?.complete).map(({ process }) => process),
       ),
       ...(truncatedLinks.length === 0
         ? {}
@@ -90,18 +90,18 @@ export function collectRun(group: GroupRun, hasLogs: boolean): ComparedRun {
       : { datagrams: sum((end) => end.datagrams), bytes: sum((end) => end.bytes) },
     malformed: sum((end) => end.malformed),
     clockJumpMs: Math.max(0, ...finalReports.map((end) => end.clockJumpMs ?? 0)),
-    overflowed: sum(({ dropped = 0 }) => dropped),
+    overflowDrops: sum(({ dropped = 0 }) => dropped),
     paths: combinePaths(finalReports, links.length),
-    busyRates: links.map(({ end }) => end?.busyRate ?? null),
+    busyRates: links.map(({ finalReport }) => finalReport?.busyRate ?? null),
     corrupted: new Map(
       finalReports.filter(({ corrupted }) => corrupted > 0)
         .map(({ process, corrupted }) => [process, corrupted]),
     ),
     retransmitted: sum((end) => end.retransmitted),
-    ended: crashedIn(faults.all),
-    trace: faultTrace(faults.all),
+    exitedProcesses: crashedProcesses(faults.recorded),
+    trace: faultTrace(faults.recorded),
     problems: links.filter(({ process }) => !replacedProcesses.has(process))
-      .flatMap((link) => link.problem(members, group.isExcluded(link)) ?? []),
+      .flatMap((link) => link.findProblem(members, group.isExcluded(link)) ?? []),
   };
 }
 

@@ -10,7 +10,7 @@ import type { Member } from "../../manager/wire/manager_messages.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { pause } from "../../os/pause.ts";
 import { collectRun, type ComparedRun } from "./compared_run.ts";
-import { type Contact, contact } from "./contact.ts";
+import { connectToMember, type MemberConnection } from "./contact.ts";
 import { GroupRun } from "./group_run.ts";
 import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";
 
@@ -21,12 +21,15 @@ const POLL_INTERVAL_MS: Millis = 150;
 
 /** The processes of a group, with a control connection to each. */
 export class Comparison {
-  #contacts: readonly Contact[];
+  #contacts: readonly MemberConnection[];
   readonly #authenticator: Authenticator | undefined;
   /** The names of the processes that crashed as planned, and are expected back for the next run. */
   #awaitedNames: ReadonlySet<string> = new Set();
 
-  private constructor(contacts: readonly Contact[], authenticator: Authenticator | undefined) {
+  private constructor(
+    contacts: readonly MemberConnection[],
+    authenticator: Authenticator | undefined,
+  ) {
     this.#contacts = contacts;
     this.#authenticator = authenticator;
   }
@@ -51,13 +54,13 @@ export class Comparison {
       );
     }
     const contacts = await Promise.all(
-      members.map((member) => contact(member, signal, authenticator)),
+      members.map((member) => connectToMember(member, signal, authenticator)),
     );
     const reachableContacts = contacts.filter(({ connection }) => connection !== null);
     const unreachableContacts = contacts.filter(({ connection }) => connection === null);
     const chosenContacts = [...reachableContacts, ...unreachableContacts].slice(0, maxCount);
     for (const { connection } of reachableContacts.slice(maxCount)) connection!.close();
-    const rank = ({ member }: Contact) => names.indexOf(member.name);
+    const rank = ({ member }: MemberConnection) => names.indexOf(member.name);
     chosenContacts.sort((a, b) =>
       rank(a) - rank(b) || COLLATOR.compare(a.member.name, b.member.name)
     );
@@ -91,14 +94,14 @@ export class Comparison {
    * Reconnects to processes that were restarted since the last run. Waits only for those that
    * crashed as planned.
    */
-  async #reconnect(timeoutMs: Millis, { registered, signal }: RunObserver): Promise<void> {
+  async #reconnect(timeoutMs: Millis, { listRegistered, signal }: RunObserver): Promise<void> {
     const deadline = performance.now() + timeoutMs;
-    while (registered !== undefined && !signal.aborted && this.#contacts.some(isDisconnected)) {
-      const members = await registered().catch(() => []);
+    while (listRegistered !== undefined && !signal.aborted && this.#contacts.some(isDisconnected)) {
+      const members = await listRegistered().catch(() => []);
       this.#contacts = await Promise.all(this.#contacts.map(async (oldContact) => {
         const member = members.find(({ name }) => name === oldContact.member.name);
         if (!isDisconnected(oldContact) || member === undefined) return oldContact;
-        const newContact = await contact(member, signal, this.#authenticator);
+        const newContact = await connectToMember(member, signal, this.#authenticator);
         return newContact.connection === null ? oldContact : newContact;
       }));
       const isAwaitingRestart = this.#contacts.some((candidate) =>
@@ -121,7 +124,7 @@ export class Comparison {
   }
 }
 
-function isDisconnected({ connection }: Contact): boolean {
+function isDisconnected({ connection }: MemberConnection): boolean {
   return connection !== null && connection.closeReason !== null;
 }
 

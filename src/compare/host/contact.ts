@@ -6,17 +6,17 @@ import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 
 /** A member, and either a connection to it or the connection error. */
-export interface Contact {
+export interface MemberConnection {
   readonly member: Member;
   readonly connection: TcpConnection | null;
   readonly failure: string | null;
 }
 
-export async function contact(
+export async function connectToMember(
   member: Member,
   signal: AbortSignal,
   authenticator?: Authenticator,
-): Promise<Contact> {
+): Promise<MemberConnection> {
   try {
     const connection = await connectTcp(`process ${member.name}`, member.control, {
       signal,

@@ -12,17 +12,17 @@ import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../base/process.
 import type { ViewRecord } from "../../base/view_record.ts";
 import type { TracedFault } from "../../history/network_trace.ts";
 import type { Member } from "../../manager/wire/manager_messages.ts";
-import { crashedIn, linksBetween } from "../../multicast/history/fault_trace.ts";
-import { FaultPlayer, isPlanned, plannedMs } from "../../multicast/host/fault_player.ts";
+import { crashedProcesses, linksBetween } from "../../multicast/history/fault_trace.ts";
+import { FaultInjector, hasFaults, minRunDurationMs } from "../../multicast/host/fault_player.ts";
 import { isQuorum } from "../../multicast/protocol/views/view.ts";
 import {
   MAX_LIVE_EVENTS,
-  MAX_SILENCE_MS,
-  type Start,
+  SERVER_TIMEOUT_MS,
+  type StartRequest,
 } from "../../multicast/wire/control_messages.ts";
 import { pause } from "../../os/pause.ts";
 import { WallClock } from "../../os/wall_clock.ts";
-import { type Contact, contact } from "./contact.ts";
+import { connectToMember, type MemberConnection } from "./contact.ts";
 import { PeerLink } from "./peer_link.ts";
 import { type GroupRunEvent, ViewTracker } from "./run_events.ts";
 import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";
@@ -34,7 +34,7 @@ const GRACE_MS: Millis = 2000;
 const NO_QUORUM_GRACE_MS: Millis = 10_000;
 
 /** The interval of the comparison server's heartbeats to the processes. */
-const HEARTBEAT_MS: Millis = MAX_SILENCE_MS / 5;
+const HEARTBEAT_MS: Millis = SERVER_TIMEOUT_MS / 5;
 
 /** The interval for polling the manager for restarted processes. */
 const POLL_INTERVAL_MS: Millis = 150;
@@ -74,7 +74,7 @@ interface Slot {
   /** The number of messages that the occupant multicasts. */
   messages: number;
   /** Non-null if the occupant is dead and may be replaced; says whether that was planned. */
-  open: "planned" | "unplanned" | null;
+  vacancy: "planned" | "unplanned" | null;
   /** When to report that the planned replacement is overdue. */
   overdueAt: Millis;
 }
@@ -83,10 +83,10 @@ export class GroupRun {
   readonly #spec: RunSpec;
   readonly #observer: RunObserver;
   readonly #hasViewChanges: boolean;
-  readonly #startTemplate: Omit<Start, "process" | "members" | "messages">;
+  readonly #startTemplate: Omit<StartRequest, "process" | "members" | "messages">;
   readonly #maxViewerEvents: number;
   readonly #limits: { processes: number; maxEvents: number };
-  readonly #faultInjector: FaultPlayer;
+  readonly #faultInjector: FaultInjector;
   readonly #views: ViewTracker;
   readonly #abortController = new AbortController();
   readonly #completion = Promise.withResolvers<void>();
@@ -112,19 +112,19 @@ export class GroupRun {
   readonly returns = new Map<ProcessId, ProcessId>();
   readonly faults = new FaultRecorder();
 
-  constructor(contacts: readonly Contact[], spec: RunSpec, observer: RunObserver) {
+  constructor(contacts: readonly MemberConnection[], spec: RunSpec, observer: RunObserver) {
     const { timeoutMs: _, senders, messages, plan, failureTimeoutMs, ...load } = spec;
     const processes = contacts.length;
     this.#spec = spec;
     this.#observer = observer;
     const members = contacts.map(({ member }) => member);
     this.#hasViewChanges = hasViewChanges(members, spec);
-    this.#peersAwaitStop = this.#hasViewChanges && isPlanned(plan);
+    this.#peersAwaitStop = this.#hasViewChanges && hasFaults(plan);
     this.links = contacts.map((entry, process) => new PeerLink(process, entry));
     this.#slots = this.links.map((link, slot) => ({
       link,
       messages: slot < senders ? messages : 0,
-      open: null,
+      vacancy: null,
       overdueAt: Infinity,
     }));
     this.#views = new ViewTracker([...this.links.keys()]);
@@ -136,7 +136,7 @@ export class GroupRun {
       ? 0
       : Math.max(1, Math.floor(viewer.maxEvents / processes));
     // Streamed events survive a crash of their process, but streaming would lower a measured rate.
-    const measuresRate = load.intervalMaxMs === 0 && !isPlanned(plan);
+    const measuresRate = load.intervalMaxMs === 0 && !hasFaults(plan);
     const streamedEvents = this.#hasViewChanges && !measuresRate
       ? maxEvents
       : this.#maxViewerEvents;
@@ -144,7 +144,7 @@ export class GroupRun {
       type: "start",
       ...load,
       ...(streamedEvents === 0 ? {} : { liveEvents: Math.min(streamedEvents, MAX_LIVE_EVENTS) }),
-      silenceMs: MAX_SILENCE_MS,
+      silenceMs: SERVER_TIMEOUT_MS,
       run: createRunId(),
       // `patienceMs` is the wire name of the failure timeout.
       ...(this.#hasViewChanges
@@ -153,23 +153,23 @@ export class GroupRun {
         ? { probes: true }
         : {}),
     };
-    this.#faultInjector = new FaultPlayer(plan, {
+    this.#faultInjector = new FaultInjector(plan, {
       crash: (slot) => this.#crash(this.#slots[slot]!.link),
       restart: (slot) => {
-        this.#slots[slot]!.open = "planned";
+        this.#slots[slot]!.vacancy = "planned";
         this.#slots[slot]!.overdueAt = performance.now() + RESTART_OVERDUE_MS;
       },
       stop: (slot, ms) => this.#pause(this.#slots[slot]!.link, ms),
       cut: (parts, ms) => {
         const processParts = this.#partition(parts, ms);
-        this.faults.cut(processParts, ms);
+        this.faults.recordPartition(processParts, ms);
         this.#emit({ type: "cut", parts: processParts, ms });
       },
     });
   }
 
   /** The current occupants of the slots. */
-  get contacts(): readonly Contact[] {
+  get contacts(): readonly MemberConnection[] {
     return this.#slots.map(({ link }) => link.contact);
   }
 
@@ -199,7 +199,7 @@ export class GroupRun {
     for (const link of this.links) link.send({ type: "release" });
   }
 
-  #startProcess({ link, messages }: Slot, joinOptions: Pick<Start, "joins"> = {}): void {
+  #startProcess({ link, messages }: Slot, joinOptions: Pick<StartRequest, "joins"> = {}): void {
     const members = this.links.map(({ contact: { member: { name, udp, region } } }) => ({
       name,
       udp,
@@ -215,13 +215,13 @@ export class GroupRun {
       ...joinOptions,
     };
     link.run(start, {
-      cut: this.#abortController.signal,
+      abortSignal: this.#abortController.signal,
       limits: this.#limits,
-      plays: this.#peersAwaitStop,
+      requiresFaultInjection: this.#peersAwaitStop,
       onChange: () => this.#update(),
       onView: (view) => this.#handleView(view),
       viewer: this.#observer.viewer ?? null,
-      shownEvents: this.#maxViewerEvents,
+      maxViewerEvents: this.#maxViewerEvents,
     }).catch(this.#completion.reject);
   }
 
@@ -229,18 +229,18 @@ export class GroupRun {
   #update(): void {
     this.#observer.onProgress(this.#buildProgress());
     if (!this.#abortController.signal.aborted) { // After an abort, closed connections aren't crashes.
-      for (const { process, hasVanished, hasStarted, lastEventAt } of this.links) {
-        if (hasVanished && hasStarted) this.faults.crashed(process, lastEventAt);
+      for (const { process, isDisconnected, hasStarted, lastEventAt } of this.links) {
+        if (isDisconnected && hasStarted) this.faults.recordCrash(process, lastEventAt);
       }
     }
     if (this.#hasViewChanges) { for (const slot of this.#slots) this.#detectDeath(slot); }
     if (this.links.every(({ isActive }) => !isActive)) {
-      if (this.#hasViewChanges && this.links.every(({ hasVanished }) => hasVanished)) {
+      if (this.#hasViewChanges && this.links.every(({ isDisconnected }) => isDisconnected)) {
         this.#reportQuorumLoss();
       }
       return this.#completion.resolve();
     }
-    const liveLinks = this.links.filter(({ isGone }) => !isGone);
+    const liveLinks = this.links.filter(({ hasFailed }) => !hasFailed);
     if (liveLinks.every(({ isReady }) => isReady)) this.#faultInjector.start();
     if (this.#hasViewChanges) {
       this.#reportNoQuorum(liveLinks);
@@ -253,17 +253,19 @@ export class GroupRun {
   }
 
   #buildProgress(): RunProgress {
-    const awaited = new Map<ProcessId, number>();
+    const waiterCounts = new Map<ProcessId, number>();
     let multicast = 0;
     let delivered = 0;
     for (const { progress, isActive } of this.links) {
       multicast += progress?.multicast ?? 0;
       delivered += progress?.delivered ?? 0;
       if (!isActive) continue;
-      for (const p of progress?.waitingFor ?? []) awaited.set(p, (awaited.get(p) ?? 0) + 1);
+      for (const p of progress?.waitingFor ?? []) {
+        waiterCounts.set(p, (waiterCounts.get(p) ?? 0) + 1);
+      }
     }
     const processes = this.links.map(({ progress }) => progress ?? { multicast: 0, delivered: 0 });
-    return { multicast, delivered, processes, awaited, slowest: this.#findSlowest() };
+    return { multicast, delivered, processes, waiterCounts, slowest: this.#findSlowest() };
   }
 
   /** Returns the process that the others report as the bottleneck. */
@@ -287,24 +289,30 @@ export class GroupRun {
   /** Returns whether the group has recovered from all planned faults. */
   #hasRecovered(liveLinks: readonly PeerLink[]): boolean {
     return this.#faultInjector.elapsedMs >=
-        plannedMs(this.#spec.plan, this.#spec.failureTimeoutMs) &&
-      this.#slots.every(({ open }) => open !== "planned") &&
+        minRunDurationMs(this.#spec.plan, this.#spec.failureTimeoutMs) &&
+      this.#slots.every(({ vacancy }) => vacancy !== "planned") &&
       liveLinks.every((link) =>
-        link.isReady && !this.isExcluded(link) && link.blockedBy.length === 0
+        link.isReady && !this.isExcluded(link) && link.unreachableMembers.length === 0
       );
   }
 
   /** Returns the grace period if no process can finish any more; otherwise null. */
   #gracePeriod(): Millis | null {
-    if (!this.#hasViewChanges) return this.links.some(({ isGone }) => isGone) ? GRACE_MS : null;
+    if (!this.#hasViewChanges) {
+      return this.links.some(({ hasFailed }) => hasFailed) ? GRACE_MS : null;
+    }
     if (this.#hasLostQuorum) return GRACE_MS;
-    if (this.#faultInjector.isActive || this.#slots.some(({ open }) => open === "planned")) {
+    if (this.#faultInjector.isActive || this.#slots.some(({ vacancy }) => vacancy === "planned")) {
       return null;
     }
     const activeMembers = this.links.filter((link) => link.isActive && !this.isExcluded(link));
     // Finished processes don't admit joiners.
-    if (activeMembers.length === 0 && this.links.some(({ end }) => end?.complete)) return GRACE_MS;
-    return activeMembers.every(({ blockedBy }) => blockedBy.length > 0) ? NO_QUORUM_GRACE_MS : null;
+    if (activeMembers.length === 0 && this.links.some(({ finalReport }) => finalReport?.complete)) {
+      return GRACE_MS;
+    }
+    return activeMembers.every(({ unreachableMembers }) => unreachableMembers.length > 0)
+      ? NO_QUORUM_GRACE_MS
+      : null;
   }
 
   /**
@@ -313,7 +321,7 @@ export class GroupRun {
    */
   get #hasLostQuorum(): boolean {
     const { members } = this.#views;
-    const exitedCount = members.filter((process) => this.links[process]!.hasVanished).length;
+    const exitedCount = members.filter((process) => this.links[process]!.isDisconnected).length;
     return !isQuorum(members.length, members.length - exitedCount, exitedCount);
   }
 
@@ -332,7 +340,7 @@ export class GroupRun {
   }
 
   #abort(): void {
-    if (this.#hasViewChanges && this.links.every(({ end }) => end === null)) {
+    if (this.#hasViewChanges && this.links.every(({ finalReport }) => finalReport === null)) {
       this.#reportQuorumLoss();
     }
     this.#abortController.abort();
@@ -352,13 +360,13 @@ export class GroupRun {
     if (!link.isActive) return;
     link.isCrashPlanned = true;
     link.send({ type: "crash" });
-    this.faults.killed(link.process);
+    this.faults.recordKill(link.process);
     this.#emit({ type: "crash", process: link.process });
   }
 
   #pause(link: PeerLink, ms: Millis): void {
     link.send({ type: "pause", ms });
-    this.faults.stopped(link.process, ms);
+    this.faults.recordPause(link.process, ms);
     this.#emit({ type: "stop", process: link.process, ms });
   }
 
@@ -380,8 +388,8 @@ export class GroupRun {
     if (event === null) return;
     // The members may report a process as silent when this server knows that it has exited.
     const left = event.left.map(({ process, why }) => {
-      const { hasVanished, isCrashPlanned } = this.links[process]!;
-      const hasExited = why === "silent" && (hasVanished || isCrashPlanned);
+      const { isDisconnected, isCrashPlanned } = this.links[process]!;
+      const hasExited = why === "silent" && (isDisconnected || isCrashPlanned);
       return { process, why: hasExited ? "ended" as const : why };
     });
     this.#emit({ ...event, left });
@@ -389,15 +397,17 @@ export class GroupRun {
 
   /** Reports the processes that have no quorum. */
   #reportNoQuorum(liveLinks: readonly PeerLink[]): void {
-    const linksWithoutQuorum = liveLinks.filter(({ isActive, blockedBy }) =>
-      isActive && blockedBy.length > 0
+    const linksWithoutQuorum = liveLinks.filter(({ isActive, unreachableMembers }) =>
+      isActive && unreachableMembers.length > 0
     );
     const key = linksWithoutQuorum.map(({ process }) => process).join();
     if (key === this.#lastNoQuorumKey) return;
     this.#lastNoQuorumKey = key;
     clearTimeout(this.#noQuorumTimer);
     this.#noQuorumTimer = setTimeout(() => {
-      const without = new Set(linksWithoutQuorum.flatMap(({ blockedBy }) => blockedBy));
+      const without = new Set(
+        linksWithoutQuorum.flatMap(({ unreachableMembers }) => unreachableMembers),
+      );
       const processes = linksWithoutQuorum.map(({ process }) => process);
       this.#emit({ type: "halted", processes, without: [...without].sort((a, b) => a - b) });
     }, NO_QUORUM_BATCH_MS);
@@ -406,9 +416,9 @@ export class GroupRun {
   // --- restarts
 
   #detectDeath(slot: Slot): void {
-    const { link, open } = slot;
-    if (!link.hasVanished || link.isCrashPlanned || open !== null) return;
-    slot.open = "unplanned";
+    const { link, vacancy } = slot;
+    if (!link.isDisconnected || link.isCrashPlanned || vacancy !== null) return;
+    slot.vacancy = "unplanned";
     this.#emit({ type: "gone", process: link.process, reason: link.failure! });
   }
 
@@ -416,9 +426,11 @@ export class GroupRun {
   async #admitRestarted(): Promise<void> {
     const { signal } = this.#abortController;
     for (; !signal.aborted; await pause(POLL_INTERVAL_MS, signal)) {
-      const vacantSlots = this.#slots.filter(({ link, open }) => open !== null && link.hasVanished);
+      const vacantSlots = this.#slots.filter(({ link, vacancy }) =>
+        vacancy !== null && link.isDisconnected
+      );
       if (vacantSlots.length === 0) continue;
-      const members = await this.#observer.registered?.().catch(() => []) ?? [];
+      const members = await this.#observer.listRegistered?.().catch(() => []) ?? [];
       for (const slot of vacantSlots) {
         this.#reportOverdue(slot);
         const { name } = slot.link.contact.member;
@@ -428,7 +440,7 @@ export class GroupRun {
           this.#reportOutdated(slot.link.process);
           continue;
         }
-        const newContact = await contact(member, signal, this.#observer.authenticator);
+        const newContact = await connectToMember(member, signal, this.#observer.authenticator);
         if (newContact.connection === null) continue; // This is still the dead process's registration.
         if (this.#mayJoin) this.#admit(slot, newContact);
         else newContact.connection.close();
@@ -451,25 +463,25 @@ export class GroupRun {
   /** Whether the group admits joiners, which it does only until a process has finished. */
   get #mayJoin(): boolean {
     return !this.#abortController.signal.aborted && this.links.length < MAX_GROUP_SIZE &&
-      this.links.every(({ end }) => end === null);
+      this.links.every(({ finalReport }) => finalReport === null);
   }
 
-  #admit(slot: Slot, newContact: Contact): void {
+  #admit(slot: Slot, newContact: MemberConnection): void {
     const previousLink = slot.link;
     const link = new PeerLink(this.links.length, newContact);
     this.links.push(link);
     this.returns.set(link.process, previousLink.process);
     slot.link = link;
-    slot.open = null;
+    slot.vacancy = null;
     slot.overdueAt = Infinity;
     // The replacement multicasts the messages that its predecessor didn't.
     slot.messages = Math.max(0, slot.messages - previousLink.multicastCount);
     this.#limits.processes++;
     this.#limits.maxEvents += 2 * slot.messages;
-    this.#observer.viewer?.onReturned(link.process, previousLink.process, newContact.member);
+    this.#observer.viewer?.onRestarted(link.process, previousLink.process, newContact.member);
     this.#emit({ type: "restart", process: link.process, formerly: previousLink.process });
     this.#startProcess(slot, { joins: true });
-    for (const { parts, ms } of this.#faultInjector.cuts) this.#partition(parts, ms);
+    for (const { parts, ms } of this.#faultInjector.activeCuts) this.#partition(parts, ms);
   }
 }
 
@@ -485,12 +497,12 @@ class FaultRecorder {
   readonly #recorded: TracedFault[] = [];
   readonly #killedAt = new Map<ProcessId, Millis>();
 
-  get all(): readonly TracedFault[] {
+  get recorded(): readonly TracedFault[] {
     return this.#recorded;
   }
 
   /** Records when a process was asked to crash. The crash follows shortly afterwards. */
-  killed(process: ProcessId): void {
+  recordKill(process: ProcessId): void {
     this.#killedAt.set(process, this.#clock.now());
   }
 
@@ -498,17 +510,17 @@ class FaultRecorder {
    * Records that a process has exited, no earlier than its last event. Further calls have no
    * effect.
    */
-  crashed(process: ProcessId, lastEventAt: Millis): void {
-    if (crashedIn(this.#recorded).has(process)) return;
+  recordCrash(process: ProcessId, lastEventAt: Millis): void {
+    if (crashedProcesses(this.#recorded).has(process)) return;
     const at = Math.max(lastEventAt, this.#killedAt.get(process) ?? this.#clock.now());
     this.#recorded.push({ kind: "crash", process, links: [], at, end: null });
   }
 
-  stopped(process: ProcessId, ms: Millis): void {
+  recordPause(process: ProcessId, ms: Millis): void {
     this.#record({ kind: "pause", process }, ms);
   }
 
-  cut(parts: readonly (readonly ProcessId[])[], ms: Millis): void {
+  recordPartition(parts: readonly (readonly ProcessId[])[], ms: Millis): void {
     this.#record({ kind: "partition", links: linksBetween(parts) }, ms);
   }
 

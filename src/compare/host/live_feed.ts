@@ -39,7 +39,7 @@ export class LiveFeed {
     this.#stallMs = stallMs;
   }
 
-  get readers(): number {
+  get readerCount(): number {
     return this.#readers.size;
   }
 
@@ -50,7 +50,7 @@ export class LiveFeed {
 
   /** Resolves when the reader count satisfies `predicate`. */
   async untilReaders(predicate: (count: number) => boolean): Promise<void> {
-    while (!predicate(this.readers)) await this.#changed.promise;
+    while (!predicate(this.readerCount)) await this.#changed.promise;
   }
 
   /** Appends a JSON-serializable message, and returns its ID. */
@@ -80,8 +80,8 @@ export class LiveFeed {
   read(lastId: string | null): ReadableStream<Uint8Array<ArrayBuffer>> {
     const reader: Reader = {
       position: this.#positionAfter(lastId),
-      rest: new TextEncoder().encode(`retry: ${RECONNECT_DELAY_MS}\n\n`),
-      stall: undefined,
+      unsentBytes: new TextEncoder().encode(`retry: ${RECONNECT_DELAY_MS}\n\n`),
+      stallTimer: undefined,
     };
     this.#readers.add(reader);
     this.#firstReader.resolve();
@@ -94,7 +94,7 @@ export class LiveFeed {
 
   /** Called when the reader has consumed its previous chunk. */
   async #pull(reader: Reader, controller: ReadableStreamDefaultController): Promise<void> {
-    clearTimeout(reader.stall);
+    clearTimeout(reader.stallTimer);
     while (this.#readers.has(reader) && !this.#loadNextMessage(reader)) {
       if (this.#hasEnded) {
         this.#removeReader(reader);
@@ -104,9 +104,9 @@ export class LiveFeed {
       await this.#changed.promise;
     }
     if (!this.#readers.has(reader)) return;
-    controller.enqueue(reader.rest.slice(0, CHUNK_BYTES));
-    reader.rest = reader.rest.subarray(CHUNK_BYTES);
-    reader.stall = setTimeout(() => {
+    controller.enqueue(reader.unsentBytes.slice(0, CHUNK_BYTES));
+    reader.unsentBytes = reader.unsentBytes.subarray(CHUNK_BYTES);
+    reader.stallTimer = setTimeout(() => {
       this.#removeReader(reader);
       controller.error(new Error("The reader has stalled"));
     }, this.#stallMs);
@@ -117,15 +117,15 @@ export class LiveFeed {
    * send.
    */
   #loadNextMessage(reader: Reader): boolean {
-    while (reader.rest.length === 0 && reader.position < this.#messages.length) {
-      reader.rest = this.#messages[reader.position++] ?? reader.rest;
+    while (reader.unsentBytes.length === 0 && reader.position < this.#messages.length) {
+      reader.unsentBytes = this.#messages[reader.position++] ?? reader.unsentBytes;
     }
-    return reader.rest.length > 0;
+    return reader.unsentBytes.length > 0;
   }
 
   #removeReader(reader: Reader): void {
     if (!this.#readers.delete(reader)) return;
-    clearTimeout(reader.stall);
+    clearTimeout(reader.stallTimer);
     this.#wakeWaiters();
   }
 
@@ -144,6 +144,6 @@ interface Reader {
   /** The ID of the next message. */
   position: number;
   /** The unsent part of the current message. */
-  rest: Uint8Array<ArrayBuffer>;
-  stall: ReturnType<typeof setTimeout> | undefined;
+  unsentBytes: Uint8Array<ArrayBuffer>;
+  stallTimer: ReturnType<typeof setTimeout> | undefined;
 }

@@ -132,7 +132,7 @@ export class LiveServer {
   }
 
   #openEventStream(request: Request): Response {
-    if (this.feed.readers >= MAX_VIEWERS) {
+    if (this.feed.readerCount >= MAX_VIEWERS) {
       return errorResponse(503, "Too many people are watching already");
     }
     const body = this.feed.read(request.headers.get("last-event-id"));

@@ -11,12 +11,12 @@ import {
   type ControlReply,
   type ControlRequest,
   decodeControlReply,
-  type End,
-  type Progress,
-  type Start,
+  type EndReply,
+  type ProgressReply,
+  type StartRequest,
 } from "../../multicast/wire/control_messages.ts";
 import { appendChunk, appendView, type JournalLimits } from "../../peer/host/journal_transfer.ts";
-import type { Contact } from "./contact.ts";
+import type { MemberConnection } from "./contact.ts";
 
 /** A process that was asked for its journal is abandoned after this much silence. */
 const FINISH_TIMEOUT_MS: Millis = 5000;
@@ -27,50 +27,50 @@ export interface Problem {
   /** The problem, without the process's name: "is gone (connection reset)". */
   readonly reason: string;
   /** Whether the process caused the problem, rather than only waiting for others. */
-  readonly culprit: boolean;
+  readonly isCulprit: boolean;
 }
 
 /** The options of {@linkcode PeerLink.run}. */
 export interface PeerRunOptions {
   /** Cuts the run short. */
-  readonly cut: AbortSignal;
+  readonly abortSignal: AbortSignal;
   /** The limits for the process's journal, which grow when others join. */
   readonly limits: JournalLimits;
   /** Whether the process must support fault injection. */
-  readonly plays: boolean;
+  readonly requiresFaultInjection: boolean;
   /** Called after each message from the process. */
   readonly onChange: () => void;
   /** Called when the process reports a new view. */
   readonly onView: (view: ViewRecord) => void;
   readonly viewer: RunViewer | null;
   /** The number of this process's events that the viewer gets. */
-  readonly shownEvents: number;
+  readonly maxViewerEvents: number;
 }
 
 /** One process in one run, as seen by the comparison server. */
 export class PeerLink {
   readonly process: ProcessId;
-  readonly contact: Contact;
+  readonly contact: MemberConnection;
 
   /** Equal for processes that share a clock; empty until the process accepts the run. */
-  machine = "";
+  machineId = "";
   /** The region that the process reports. */
   region: string | null = null;
   /** The minimum delays of the process's emulated links; null without emulation. */
   delaysMs: readonly (Millis | null)[] | null = null;
-  progress: Progress | null = null;
+  progress: ProgressReply | null = null;
   /** The process's final report; null until it arrives. */
-  end: End | null = null;
+  finalReport: EndReply | null = null;
   /** The part of the journal received so far. */
   journal: Journal;
   isCrashPlanned = false;
   /** Whether the connection failed or was lost. */
-  hasVanished = false;
+  isDisconnected = false;
   #failure: string | null = null;
   #hasStarted = false;
   #expectsHeartbeats = false;
 
-  constructor(process: ProcessId, contact: Contact) {
+  constructor(process: ProcessId, contact: MemberConnection) {
     this.process = process;
     this.contact = contact;
     this.journal = new Journal(process);
@@ -82,7 +82,7 @@ export class PeerLink {
   }
 
   /** Whether the process dropped out before the end. */
-  get isGone(): boolean {
+  get hasFailed(): boolean {
     return this.#failure !== null;
   }
 
@@ -93,23 +93,24 @@ export class PeerLink {
 
   /** Whether the process is in a formed group. */
   get isReady(): boolean {
-    return this.end !== null || (this.progress !== null && this.progress.state !== "handshake");
+    return this.finalReport !== null ||
+      (this.progress !== null && this.progress.state !== "handshake");
   }
 
   /** The unreachable members, while the process has no quorum; otherwise empty. */
-  get blockedBy(): readonly ProcessId[] {
+  get unreachableMembers(): readonly ProcessId[] {
     return this.progress?.haltedBy ?? [];
   }
 
   /** The most recently reported paths. Not every progress report has them. */
-  get #lastPaths(): Pick<Progress, "paths"> {
+  get #lastPaths(): Pick<ProgressReply, "paths"> {
     const { paths } = this.progress ?? {};
     return paths === undefined ? {} : { paths };
   }
 
   /** Whether the process is still taking part. */
   get isActive(): boolean {
-    return this.end === null && this.#failure === null;
+    return this.finalReport === null && this.#failure === null;
   }
 
   /** The reported number of multicasts. */
@@ -125,7 +126,7 @@ export class PeerLink {
 
   /** Whether the process has sent any results. */
   get hasJournal(): boolean {
-    return this.end !== null || this.journal.length > 0;
+    return this.finalReport !== null || this.journal.length > 0;
   }
 
   /** Sends a request, if there is a connection. */
@@ -138,13 +139,13 @@ export class PeerLink {
   }
 
   /** Starts the run, and handles the process's replies until it ends. */
-  async run(start: Start, options: PeerRunOptions): Promise<void> {
-    const { cut, limits, onChange } = options;
+  async run(start: StartRequest, options: PeerRunOptions): Promise<void> {
+    const { abortSignal, limits, onChange } = options;
     this.journal = Journal.withCapacity(this.process, start.log ? limits.maxEvents : 0);
     const { connection, failure } = this.contact;
     if (connection === null) {
       this.#failure = `can't be reached: ${failure}`;
-      this.hasVanished = true;
+      this.isDisconnected = true;
       onChange();
       return;
     }
@@ -157,10 +158,10 @@ export class PeerLink {
         connection.close();
       }, FINISH_TIMEOUT_MS);
     };
-    cut.addEventListener("abort", finish);
-    if (cut.aborted) finish();
+    abortSignal.addEventListener("abort", finish);
+    if (abortSignal.aborted) finish();
     try {
-      while (this.end === null && this.#failure === null) {
+      while (this.finalReport === null && this.#failure === null) {
         const message = await connection.receive();
         silenceTimer?.refresh();
         this.#handleReply(message, start, options);
@@ -168,15 +169,15 @@ export class PeerLink {
       }
     } finally {
       clearTimeout(silenceTimer);
-      cut.removeEventListener("abort", finish);
+      abortSignal.removeEventListener("abort", finish);
     }
   }
 
-  #handleReply(message: unknown, start: Start, options: PeerRunOptions): void {
+  #handleReply(message: unknown, start: StartRequest, options: PeerRunOptions): void {
     const { limits, viewer } = options;
     if (message === undefined) {
       this.#failure ??= `is gone (${this.contact.connection!.closeReason})`;
-      this.hasVanished = true;
+      this.isDisconnected = true;
       return;
     }
     try {
@@ -185,11 +186,11 @@ export class PeerLink {
         case "accepted":
           this.#hasStarted = true;
           this.#expectsHeartbeats = reply.hearsAlive === true;
-          this.machine = reply.machine;
+          this.machineId = reply.machine;
           this.region = reply.region;
           this.delaysMs = reply.delaysMs;
           viewer?.onJoined(this.process, reply.region, reply.machine);
-          if (!options.plays || reply.plays === true) return;
+          if (!options.requiresFaultInjection || reply.plays === true) return;
           this.#failure = "doesn't support the planned faults";
           this.contact.connection!.close();
           return;
@@ -201,7 +202,7 @@ export class PeerLink {
           if (!this.#hasStarted || !start.log) return;
           const from = this.journal.length;
           appendChunk(this.journal, reply, limits);
-          const to = Math.min(this.journal.length, options.shownEvents);
+          const to = Math.min(this.journal.length, options.maxViewerEvents);
           if (from < to) {
             viewer?.onEvents(this.process, sliceColumns(this.journal.columns(), from, to));
           }
@@ -211,13 +212,13 @@ export class PeerLink {
           if (!this.#hasStarted || !start.log) return;
           appendView(this.journal, reply, limits);
           options.onView(reply);
-          if (reply.after <= options.shownEvents) viewer?.onView(this.process, reply);
+          if (reply.after <= options.maxViewerEvents) viewer?.onView(this.process, reply);
           return;
         case "end":
           // Ignore the end of an earlier run that was cut short and abandoned.
           if (!this.#hasStarted) return;
           if (!start.log) checkDigest(reply, limits.processes);
-          this.end = reply;
+          this.finalReport = reply;
           return;
         case "refused":
           this.#failure = `refused to take part: ${reply.reason}`;
@@ -236,24 +237,29 @@ export class PeerLink {
    *
    * @param isExcluded Whether the group continued without the process.
    */
-  problem(members: readonly Member[], isExcluded: boolean): Problem | null {
+  findProblem(members: readonly Member[], isExcluded: boolean): Problem | null {
     const { process, contact: { member: { name } } } = this;
-    if (this.isCrashPlanned && this.isGone) return null;
-    if (this.#failure !== null) return { process, name, reason: this.#failure, culprit: true };
-    if (this.end === null || this.end.complete) return null;
+    if (this.isCrashPlanned && this.hasFailed) return null;
+    if (this.#failure !== null) return { process, name, reason: this.#failure, isCulprit: true };
+    if (this.finalReport === null || this.finalReport.complete) return null;
     if (isExcluded) {
-      return { process, name, reason: "was outside the group when the run ended", culprit: false };
+      return {
+        process,
+        name,
+        reason: "was outside the group when the run ended",
+        isCulprit: false,
+      };
     }
-    const awaited = [...new Set([...this.end.waitingFor, ...this.blockedBy])].map((p) =>
-      `process ${p} (${members[p]?.name ?? "?"})`
-    );
+    const awaited = [...new Set([...this.finalReport.waitingFor, ...this.unreachableMembers])].map((
+      p,
+    ) => `process ${p} (${members[p]?.name ?? "?"})`);
     const reason = awaited.length === 0 ? "did not finish" : `waits for ${awaited.join(", ")}`;
-    return { process, name, reason, culprit: false };
+    return { process, name, reason, isCulprit: false };
   }
 }
 
 /** @throws {TypeError} if there is no digest, or it is for another number of processes. */
-function checkDigest({ digest }: End, processes: number): void {
+function checkDigest({ digest }: EndReply, processes: number): void {
   if (digest === null) throw new TypeError("In message end: missing digest; is the peer outdated?");
   const { senders, firstSkip, firstRepeat, firstEarly } = digest;
   const matchesGroup = senders.length === processes &&
@@ -265,7 +271,7 @@ function sliceColumns(
   { kind, sender, seq, time, at }: JournalColumns,
   from: number,
   to: number,
-): SeenEvents {
+): JournalSlice {
   return {
     kind: kind.subarray(from, to),
     sender: sender.subarray(from, to),
@@ -282,9 +288,9 @@ export interface RunViewer {
   /** Called when a process joins, with the region and machine it reports. */
   readonly onJoined: (process: ProcessId, region: string | null, machine: string) => void;
   /** Called when a process has been restarted, before it joins. */
-  readonly onReturned: (process: ProcessId, previousProcess: ProcessId, member: Member) => void;
+  readonly onRestarted: (process: ProcessId, previousProcess: ProcessId, member: Member) => void;
   /** Called with a process's events since the last call. */
-  readonly onEvents: (process: ProcessId, events: SeenEvents) => void;
+  readonly onEvents: (process: ProcessId, events: JournalSlice) => void;
   /** Called when a process installs a view, after its preceding events. */
   readonly onView: (process: ProcessId, view: ViewRecord) => void;
 }
@@ -293,4 +299,6 @@ export interface RunViewer {
  * A slice of a process's journal columns; see `history/journal.ts`. The arrays are views, and must
  * not be retained.
  */
-export type SeenEvents = Readonly<Pick<JournalColumns, "kind" | "sender" | "seq" | "time" | "at">>;
+export type JournalSlice = Readonly<
+  Pick<JournalColumns, "kind" | "sender" | "seq" | "time" | "at">
+>;

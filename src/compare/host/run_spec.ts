@@ -3,12 +3,12 @@
 import type { FaultPlan } from "../../base/fault_plan.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Member } from "../../manager/wire/manager_messages.ts";
-import type { Load, Progress } from "../../multicast/wire/control_messages.ts";
+import type { ProgressReply, RunWorkload } from "../../multicast/wire/control_messages.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { RunViewer } from "./peer_link.ts";
 import type { GroupRunEvent } from "./run_events.ts";
 
-export interface RunSpec extends Load {
+export interface RunSpec extends RunWorkload {
   /** The number of senders, which are the first processes; the others only listen. */
   readonly senders: number;
   /** The run is cut short after this time. */
@@ -22,9 +22,9 @@ export interface RunProgress {
   readonly multicast: number;
   readonly delivered: number;
   /** How many messages each process has multicast and delivered, by number. */
-  readonly processes: readonly Readonly<Pick<Progress, "multicast" | "delivered">>[];
+  readonly processes: readonly Readonly<Pick<ProgressReply, "multicast" | "delivered">>[];
   /** For each awaited process, the number of processes waiting for it. */
-  readonly awaited: ReadonlyMap<ProcessId, number>;
+  readonly waiterCounts: ReadonlyMap<ProcessId, number>;
   /** The process that limits all others, if any. */
   readonly slowest: ProcessId | null;
 }
@@ -40,5 +40,5 @@ export interface RunObserver {
   /** Authenticates the connections to restarted processes. */
   readonly authenticator?: Authenticator | undefined;
   /** Lists the registered members, to find restarted processes. */
-  readonly registered?: () => Promise<readonly Member[]>;
+  readonly listRegistered?: () => Promise<readonly Member[]>;
 }

@@ -10,14 +10,14 @@ import { secretOptions } from "../../cli/secret_option.ts";
 import { connectAddresses } from "../../cli/values/address.ts";
 import { file } from "../../cli/values/path.ts";
 import type { CoordinatorBackupOptions } from "./run_copy.ts";
-import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
+import { DEFAULT_STORE, storeLocationParser } from "./store_option.ts";
 
 const parser = merge(
   object("Arguments", { file: argument(file(), { description: [text("The backup to write")] }) }),
   object("Options", {
     store: maybe(
       "--store",
-      storeLocation(),
+      storeLocationParser(),
       `The store to back up: a file, or nats://HOST:PORT,... (default: ${DEFAULT_STORE})`,
     ),
     coordinator: maybe(

@@ -7,16 +7,16 @@ import { maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.t
 import { secretOptions } from "../../cli/secret_option.ts";
 import { connectAddresses } from "../../cli/values/address.ts";
 import type { CoordinatorCheckOptions } from "./run_check.ts";
-import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
+import { DEFAULT_STORE, storeLocationParser } from "./store_option.ts";
 
 const parser = merge(
   object("Arguments", {
-    argument: maybeArgument(storeLocation(), "The same as --store"),
+    argument: maybeArgument(storeLocationParser(), "The same as --store"),
   }),
   object("Options", {
     store: maybe(
       "--store",
-      storeLocation(),
+      storeLocationParser(),
       `The store or backup to check: a file, or nats://HOST:PORT,... (default: ${DEFAULT_STORE})`,
     ),
     coordinator: maybe(

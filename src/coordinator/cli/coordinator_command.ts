@@ -11,7 +11,7 @@ import { word } from "../../cli/values/keywords.ts";
 import { seconds } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
 import type { CoordinatorOptions } from "./run_coordinator.ts";
-import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
+import { DEFAULT_STORE, storeLocationParser } from "./store_option.ts";
 
 const parser = merge(
   object("Arguments", {
@@ -30,7 +30,7 @@ const parser = merge(
     td: maybe("--td", seconds(), "The persistence threshold in seconds, such as 60, 0.5 or 2m"),
     store: defaulted(
       "--store",
-      storeLocation(),
+      storeLocationParser(),
       DEFAULT_STORE,
       "Where messages and members are stored: a file, created if it doesn't exist; " +
         "nats://HOST:PORT,HOST:PORT,... for NATS JetStream, which several coordinators " +
@@ -38,7 +38,7 @@ const parser = merge(
     ),
     acknowledge: maybe(
       "--acknowledge",
-      word({ metavar: "LEVEL", noun: "level", known: ["disk", "majority"] }),
+      word({ metavar: "LEVEL", noun: "level", keywords: ["disk", "majority"] }),
       "Refuse to run unless acknowledged messages are on disk, or at least on a majority of the " +
         "NATS servers (default: accept the store's level, and report it)",
     ),

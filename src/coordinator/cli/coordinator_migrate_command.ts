@@ -4,12 +4,20 @@ import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
 import { outputOptions, required, toggle } from "../../cli/options.ts";
 import type { CoordinatorMigrateOptions } from "./run_copy.ts";
-import { storeLocation } from "./store_option.ts";
+import { storeLocationParser } from "./store_option.ts";
 
 const parser = merge(
   object("Options", {
-    from: required("--from", storeLocation(), "The store to copy: a file, or nats://HOST:PORT,..."),
-    to: required("--to", storeLocation(), "Where to copy it: nats://HOST:PORT,..., or a file"),
+    from: required(
+      "--from",
+      storeLocationParser(),
+      "The store to copy: a file, or nats://HOST:PORT,...",
+    ),
+    to: required(
+      "--to",
+      storeLocationParser(),
+      "Where to copy it: nats://HOST:PORT,..., or a file",
+    ),
     fresh: toggle(["--fresh"], "Replace a store that is already there, instead of refusing"),
   }),
   outputOptions,

@@ -2,7 +2,7 @@
 
 import { formatAddress } from "../../base/address.ts";
 import { formatTable } from "../../base/table.ts";
-import { printable } from "../../cli/quote.ts";
+import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
@@ -135,9 +135,9 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
   );
   if (acknowledgement?.servers !== undefined) {
     const servers = acknowledgement.servers.map(({ name, state }) => `${name} (${state})`);
-    terminal.result(printable(capitalize(describeAcknowledgement(acknowledgement))));
+    terminal.result(escapeControls(capitalize(describeAcknowledgement(acknowledgement))));
     terminal.result(
-      printable(`The coordinator at ${leader} leads; servers: ${servers.join(", ")}`),
+      escapeControls(`The coordinator at ${leader} leads; servers: ${servers.join(", ")}`),
     );
   }
   const refusals = describeRefusals(status.refused);

@@ -8,10 +8,12 @@ import type { Command } from "../../cli/command.ts";
 import { outputOptions, required } from "../../cli/options.ts";
 import { createAuthenticator, secretOptions } from "../../cli/secret_option.ts";
 import { connectAddresses } from "../../cli/values/address.ts";
-import { memberId } from "../../persistent/cli/persistent_config.ts";
+import { memberIdParser } from "../../persistent/cli/persistent_config.ts";
 
 const parser = merge(
-  object("Arguments", { id: argument(memberId(), { description: [text("The member's ID")] }) }),
+  object("Arguments", {
+    id: argument(memberIdParser(), { description: [text("The member's ID")] }),
+  }),
   object("Options", {
     coordinator: required(
       "--coordinator",

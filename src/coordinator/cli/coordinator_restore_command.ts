@@ -7,14 +7,14 @@ import type { Command } from "../../cli/command.ts";
 import { defaulted, outputOptions, toggle } from "../../cli/options.ts";
 import { file } from "../../cli/values/path.ts";
 import type { CoordinatorRestoreOptions } from "./run_copy.ts";
-import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
+import { DEFAULT_STORE, storeLocationParser } from "./store_option.ts";
 
 const parser = merge(
   object("Arguments", { file: argument(file(), { description: [text("The backup to read")] }) }),
   object("Options", {
     store: defaulted(
       "--store",
-      storeLocation(),
+      storeLocationParser(),
       DEFAULT_STORE,
       "The store to write: a file, or nats://HOST:PORT,...",
     ),

@@ -8,14 +8,14 @@ import { TransientError } from "../../os/transient_error.ts";
 import { CoordinatorClient } from "../../persistent/host/coordinator_client.ts";
 import type { CoordinatorStatus } from "../host/coordinator_events.ts";
 import { FileSource } from "../host/copy/file_source.ts";
-import { DamagedSource, type StoreHead, type StoreSource } from "../host/copy/store_copy.ts";
+import { DamagedSourceError, type StoreHead, type StoreSource } from "../host/copy/store_copy.ts";
 import { ReplicatedStore } from "../host/copy/stream_source.ts";
 import { JetStream } from "../host/replication/jet_stream.ts";
 import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import { UnusableStoreError } from "../host/replication/nats_errors.ts";
-import { repairCommand } from "../host/sqlite/sqlite_errors.ts";
+import { formatRepairCommand } from "../host/sqlite/sqlite_errors.ts";
 import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
-import { serverError, whyInUse, withServerErrors } from "./open_replica.ts";
+import { describeIfInUse, toServerError, withServerErrors } from "./open_replica.ts";
 import { totalTimeoutMs } from "./run_status.ts";
 import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 
@@ -36,7 +36,7 @@ export interface CopySource extends AsyncDisposable {
 
 export interface SourceOptions {
   /** Whether the store's coordinators may be running. */
-  readonly mayRun: boolean;
+  readonly mayBeInUse: boolean;
   readonly signal: AbortSignal;
   readonly terminal: Terminal;
 }
@@ -58,13 +58,13 @@ export async function openSource(
     inputError(
       error,
       option,
-      error instanceof DamagedSource
-        ? `${text}: ${error.message}; ${repairCommand(text)} saves the rest`
+      error instanceof DamagedSourceError
+        ? `${text}: ${error.message}; ${formatRepairCommand(text)} saves the rest`
         : undefined,
     );
   if (text === IN_MEMORY) throw wrapError(new Error(IN_MEMORY_ERROR));
   try {
-    const file = FileSource.open(text, options.mayRun);
+    const file = FileSource.open(text, options.mayBeInUse);
     return {
       name: text,
       path: text,
@@ -81,7 +81,7 @@ export async function openSource(
 async function openReplicated(
   option: string,
   natsLocation: NatsLocation,
-  { mayRun, signal, terminal }: SourceOptions,
+  { mayBeInUse, signal, terminal }: SourceOptions,
 ): Promise<CopySource> {
   const name = formatNatsUrl(natsLocation);
   await using cleanup = new AsyncDisposableStack();
@@ -94,7 +94,7 @@ async function openReplicated(
   const store = new ReplicatedStore(jetStream, signal);
   await withServerErrors(option, natsLocation, async () => {
     if (!await store.isUsed()) throw new UsageError(`${option}: there is no store at ${name}`);
-    if (!mayRun) await refuseIfInUse(store);
+    if (!mayBeInUse) await refuseIfInUse(store);
   });
   cleanup.move();
   return {
@@ -103,14 +103,14 @@ async function openReplicated(
     lostUpTo: null,
     async read(sink) {
       const state = await store.copyTo(sink, (problem) => terminal.warn(`${name}: ${problem}`));
-      if (!mayRun) await refuseIfInUse(store); // A coordinator may have started in the meantime.
+      if (!mayBeInUse) await refuseIfInUse(store); // A coordinator may have started in the meantime.
       return state;
     },
     wrapError: (error) =>
-      serverError(
+      toServerError(
         option,
         natsLocation,
-        error instanceof DamagedSource
+        error instanceof DamagedSourceError
           ? new UnusableStoreError(`${error.message}; ${REPAIR_STREAM_HINT} saves the rest`)
           : error,
       ),
@@ -120,7 +120,7 @@ async function openReplicated(
 
 /** @throws {UnusableStoreError} with a transient cause if the store has a live leader. */
 export async function refuseIfInUse(store: ReplicatedStore): Promise<void> {
-  const reason = await whyInUse(store);
+  const reason = await describeIfInUse(store);
   if (reason !== null) throw new UnusableStoreError(reason, { cause: new TransientError(reason) });
 }
 
@@ -137,7 +137,7 @@ export async function openSourceOfCoordinator(
   const status = await fetchStoreLocation(coordinators, secret, terminal, signal);
   const { location } = status;
   const advice = "run this on the coordinator's machine, or name the store with --store";
-  const source = await openSource("--coordinator", location, { mayRun: true, signal, terminal })
+  const source = await openSource("--coordinator", location, { mayBeInUse: true, signal, terminal })
     .catch((error: Error) => {
       const reason = error.message.replace(/^--coordinator: /, "");
       // A NATS login problem can be fixed on this machine, as its error explains.

@@ -22,7 +22,7 @@ import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import { fileIdentity } from "../host/sqlite/sqlite_open.ts";
 import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
 import { type CopySource, refuseIfInUse } from "./copy_sources.ts";
-import { serverError, withServerErrors } from "./open_replica.ts";
+import { toServerError, withServerErrors } from "./open_replica.ts";
 import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 
 export interface CopyTarget extends AsyncDisposable {
@@ -160,7 +160,7 @@ async function openReplicated(
       return copy;
     },
     abandon: () => {}, // An incomplete copy stays, so that no coordinator starts with an empty store.
-    wrapError: (error) => serverError(option, location, error),
+    wrapError: (error) => toServerError(option, location, error),
     [Symbol.asyncDispose]: () => jetStream.close(),
   };
 }

@@ -22,15 +22,15 @@ import type { CoordinatorConfig } from "../../persistent/cli/persistent_config.t
 import type { Acknowledgement, CoordinatorEvent } from "../host/coordinator_events.ts";
 import { ReplicatedStore } from "../host/copy/stream_source.ts";
 import {
-  findAcknowledgement,
-  isUncertain,
-  predictAcknowledgement,
+  detectDurability,
+  isDurabilityUncertain,
+  predictDurability,
 } from "../host/replication/acknowledgement.ts";
 import { JetStream } from "../host/replication/jet_stream.ts";
 import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import { UnusableStoreError } from "../host/replication/nats_errors.ts";
 import { ReplicaHost } from "../host/replication/replica_host.ts";
-import { whyStuckWhenFull } from "../host/replication/stream_config.ts";
+import { describeFullStreamRisks } from "../host/replication/stream_config.ts";
 import { formatNatsUrl } from "./store_option.ts";
 
 /** The NATS manual uses port 8222 for the monitoring endpoint of a server at 4222. */
@@ -56,14 +56,14 @@ export interface StartupContext {
   readonly stop: AbortSignal;
   readonly onEvent: (event: CoordinatorEvent) => void;
   /** Throws if the durability of acknowledgements is too low. */
-  readonly check: (acknowledgement: Acknowledgement) => void;
+  readonly checkDurability: (acknowledgement: Acknowledgement) => void;
 }
 
 /** Waits for the servers and starts listening. Returns null if `stop` aborts first. */
 export async function openReplica(
   location: NatsLocation,
   options: ReplicaOptions,
-  { config, authenticator, terminal, stop, onEvent, check }: StartupContext,
+  { config, authenticator, terminal, stop, onEvent, checkDurability }: StartupContext,
 ): Promise<ReplicaHost | null> {
   let lastWarning = "";
   const withRetries = async <T>(operation: () => Promise<T>): Promise<T | null> => {
@@ -85,15 +85,15 @@ export async function openReplica(
   const monitors = options.monitor ?? defaultMonitors(location);
   const needsDisk = options.acknowledge === "disk";
   const detectAndCheckDurability = async (
-    detect: typeof findAcknowledgement,
+    detect: typeof detectDurability,
   ): Promise<Acknowledgement | null> => {
     let detected = await withRetries(() => detect(jetStream, monitors));
     const deadline = performance.now() + (needsDisk ? SERVER_EXIT_DETECTION_MS : 0);
-    while (detected !== null && isUncertain(detected) && performance.now() < deadline) {
+    while (detected !== null && isDurabilityUncertain(detected) && performance.now() < deadline) {
       await pause(RETRY_MS, stop);
       detected = await withRetries(() => detect(jetStream, monitors));
     }
-    if (detected !== null) check(detected);
+    if (detected !== null) checkDurability(detected);
     return detected;
   };
 
@@ -101,11 +101,11 @@ export async function openReplica(
   if (isNew === null) return null;
   // Every stream guarantees at least `majority`, so only `disk` needs a prediction.
   let acknowledgement: Acknowledgement | null = { means: "majority" };
-  if (!isNew) acknowledgement = await detectAndCheckDurability(findAcknowledgement);
-  else if (needsDisk) acknowledgement = await detectAndCheckDurability(predictAcknowledgement);
+  if (!isNew) acknowledgement = await detectAndCheckDurability(detectDurability);
+  else if (needsDisk) acknowledgement = await detectAndCheckDurability(predictDurability);
   if (acknowledgement === null) return null;
   const isLocal = location.servers.every(({ host }) => isLoopback(host));
-  if (authenticator.seal !== null && !jetStream.isEncrypted && !isLocal) {
+  if (authenticator.cipher !== null && !jetStream.isEncrypted && !isLocal) {
     terminal.warn("the secret doesn't encrypt the traffic to the NATS servers: give them TLS");
   }
   const advertise = (listening: Address) =>
@@ -126,7 +126,7 @@ export async function openReplica(
     await withRetries(() => refuseIfInUse(jetStream).then(() => jetStream.destroy()));
   }
   await withRetries(() => jetStream.create());
-  if (isNew) acknowledgement = await detectAndCheckDurability(findAcknowledgement);
+  if (isNew) acknowledgement = await detectAndCheckDurability(detectDurability);
   const stream = await withRetries(() => jetStream.describe());
   if (acknowledgement === null || stop.aborted) return null;
   for (const warning of fullStoreWarnings(stream, acknowledgement)) terminal.warn(warning);
@@ -152,7 +152,7 @@ async function validateStore(jetStream: JetStream, isFresh: boolean): Promise<bo
 function fullStoreWarnings(stream: StreamInfo | null, { servers = [] }: Acknowledgement): string[] {
   if (stream === null) return [];
   const { config } = stream;
-  const warnings = whyStuckWhenFull(config.name, { ...config });
+  const warnings = describeFullStreamRisks(config.name, { ...config });
   const unmonitored = servers.find(({ state, syncs }) => state !== "away" && syncs === null);
   if (unmonitored !== undefined && servers.length > 1 && config.max_bytes <= 0) {
     warnings.push(
@@ -173,12 +173,12 @@ export async function withServerErrors<T>(
   try {
     return await operation();
   } catch (error) {
-    throw serverError(option, location, error as Error);
+    throw toServerError(option, location, error as Error);
   }
 }
 
 /** Adds the servers' URL to an error. */
-export function serverError(option: string, location: NatsLocation, error: Error): Error {
+export function toServerError(option: string, location: NatsLocation, error: Error): Error {
   if (error instanceof UsageError) return error;
   const message = `${formatNatsUrl(location)}: ${error.message}`;
   return error instanceof UnusableStoreError
@@ -187,7 +187,7 @@ export function serverError(option: string, location: NatsLocation, error: Error
 }
 
 /** Returns why the store must not be touched if a coordinator is serving it, otherwise null. */
-export async function whyInUse(store: ReplicatedStore): Promise<string | null> {
+export async function describeIfInUse(store: ReplicatedStore): Promise<string | null> {
   const leader = await store.leader();
   if (leader === null) return null;
   return `the coordinator at ${formatAddress(leader.address)} is using this store: ` +
@@ -195,7 +195,7 @@ export async function whyInUse(store: ReplicatedStore): Promise<string | null> {
 }
 
 async function refuseIfInUse(jetStream: JetStream): Promise<void> {
-  const reason = await whyInUse(new ReplicatedStore(jetStream));
+  const reason = await describeIfInUse(new ReplicatedStore(jetStream));
   // Not transient: a service manager that retried would erase the store at the next failover.
   if (reason !== null) throw new UsageError(`--fresh: ${reason}`);
 }

@@ -16,11 +16,11 @@ import { type CopyOptions, SourceError } from "../host/copy/store_copy.ts";
 import { ReplicatedStore } from "../host/copy/stream_source.ts";
 import { checkFile } from "../host/repair/file_check.ts";
 import { repairFile } from "../host/repair/file_repair.ts";
-import { type CheckOutcome, checkOutcome } from "../host/repair/findings.ts";
+import { type CheckOutcome, toCheckOutcome } from "../host/repair/findings.ts";
 import { checkStream, repairStream } from "../host/repair/stream_check.ts";
 import { JetStream } from "../host/replication/jet_stream.ts";
 import type { NatsLocation } from "../host/replication/nats_connection.ts";
-import { fileError } from "../host/sqlite/sqlite_errors.ts";
+import { toFileError } from "../host/sqlite/sqlite_errors.ts";
 import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
 import { reportCheck } from "./check_report.ts";
 import { fetchStoreLocation, matchesStatus, refuseIfInUse } from "./copy_sources.ts";
@@ -85,9 +85,9 @@ async function checkFileStore(
   try {
     return isRepair
       ? await repairFile(path, copyOptions)
-      : checkOutcome((await checkFile(path, copyOptions)).findings);
+      : toCheckOutcome((await checkFile(path, copyOptions)).findings);
   } catch (error) {
-    throw inputError(fileError(error instanceof SourceError ? error.cause : error, path));
+    throw inputError(toFileError(error instanceof SourceError ? error.cause : error, path));
   }
 }
 
@@ -100,7 +100,7 @@ function checkNatsStore(
   return withServerErrors(option, location, async () => {
     const jetStream = await JetStream.connect(location);
     try {
-      if (!isRepair) return checkOutcome(await checkStream(jetStream, copyOptions));
+      if (!isRepair) return toCheckOutcome(await checkStream(jetStream, copyOptions));
       await refuseIfInUse(new ReplicatedStore(jetStream, copyOptions.signal));
       return await repairStream(jetStream, copyOptions);
     } finally {

@@ -8,7 +8,7 @@ import type { OutputOptions } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import { serve, type ServiceOptions } from "../../cli/service.ts";
-import { catchSignals, surviveFileSizeLimit } from "../../cli/signals.ts";
+import { catchSignals, ignoreSigxfsz } from "../../cli/signals.ts";
 import { isInBackground } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";
@@ -24,7 +24,7 @@ import {
   loadCoordinatorConfig,
 } from "../../persistent/cli/persistent_config.ts";
 import { CoordinatorClient } from "../../persistent/host/coordinator_client.ts";
-import { ACKNOWLEDGEMENTS } from "../../persistent/protocol/messages.ts";
+import { DURABILITY_LEVELS } from "../../persistent/protocol/messages.ts";
 import type {
   Acknowledgement,
   CoordinatorEvent,
@@ -61,24 +61,25 @@ export async function runCoordinator(
   terminal: Terminal,
 ): Promise<number> {
   using signals = catchSignals({ terminal });
-  using _fileSizeLimit = surviveFileSizeLimit();
+  using _fileSizeLimit = ignoreSigxfsz();
   const config = await resolveConfig(options);
   const natsLocation = parseNatsUrl("--store", options.store);
   const authenticator = await createAuthenticator(options, terminal);
-  const check = (acknowledgement: Acknowledgement) => requireDurability(options, acknowledgement);
+  const checkDurability = (acknowledgement: Acknowledgement) =>
+    requireDurability(options, acknowledgement);
   const fatalError = Promise.withResolvers<never>();
   let storeFailure: string | null = null;
   const onEvent = (event: CoordinatorEvent) => {
     if (event.type === "store") storeFailure = event.failure;
     reportEvent(event, config.tdMs, terminal);
     try {
-      if (event.type === "acknowledgement") check(event.acknowledgement);
+      if (event.type === "acknowledgement") checkDurability(event.acknowledgement);
     } catch (error) {
       // Not a usage error, because the same options were accepted at the start.
       fatalError.reject(new Error((error as Error).message, { cause: error }));
     }
   };
-  const context = { config, authenticator, terminal, stop: signals.stop, onEvent, check };
+  const context = { config, authenticator, terminal, stop: signals.stop, onEvent, checkDurability };
   const host = natsLocation === null
     ? await listenWithFileStore(options, context)
     : await (await import("./open_replica.ts")).openReplica(natsLocation, options, context);
@@ -87,7 +88,7 @@ export async function runCoordinator(
     const store = natsLocation === null ? options.store : formatNatsUrl(natsLocation);
     printStartup(host, store, config, options.advertise, terminal);
     warnIfExposed(host.address.host, authenticator, terminal);
-    if (!(host instanceof CoordinatorHost)) host.begin();
+    if (!(host instanceof CoordinatorHost)) host.start();
     serve(terminal, authenticator, COORDINATOR_METRICS, () => host.stats);
     const quit = runCommands(host, authenticator, terminal, signals.stop);
     await Promise.race([signals.untilStopped(), quit, host.failed, fatalError.promise]);
@@ -121,7 +122,7 @@ function requireDurability(
   { acknowledge }: CoordinatorOptions,
   acknowledgement: Acknowledgement,
 ): void {
-  const levels: readonly (string | undefined)[] = ACKNOWLEDGEMENTS;
+  const levels: readonly (string | undefined)[] = DURABILITY_LEVELS;
   if (levels.indexOf(acknowledgement.means) >= levels.indexOf(acknowledge)) return;
   const message = `--acknowledge: ${acknowledge} was asked for, but ${
     describeAcknowledgement(acknowledgement)
@@ -133,12 +134,12 @@ function requireDurability(
 
 async function listenWithFileStore(
   { store, fresh, monitor }: CoordinatorOptions,
-  { config: { listen, tdMs }, authenticator, onEvent, check }: StartupContext,
+  { config: { listen, tdMs }, authenticator, onEvent, checkDurability }: StartupContext,
 ): Promise<CoordinatorHost> {
   if (monitor !== undefined) {
     throw new UsageError(`--monitor: only works with --store nats://HOST:PORT`);
   }
-  if (store === IN_MEMORY) check({ means: "memory" });
+  if (store === IN_MEMORY) checkDurability({ means: "memory" });
   const openLog = () => {
     try {
       return SqliteMessageLog.open(store, { fresh });
@@ -229,7 +230,7 @@ async function fetchStatus(
 ): Promise<CoordinatorStatus> {
   if (host instanceof CoordinatorHost) return host.status();
   return await new CoordinatorClient(localAddress(host.address), authenticator).status({
-    isOnce: true,
+    isSingleAttempt: true,
   });
 }
 

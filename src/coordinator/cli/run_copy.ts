@@ -7,7 +7,7 @@ import type { Address } from "../../base/address.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import type { SecretOptions } from "../../cli/secret_option.ts";
-import { catchSignals, surviveFileSizeLimit } from "../../cli/signals.ts";
+import { catchSignals, ignoreSigxfsz } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeRange } from "../../persistent/protocol/messages.ts";
 import { type CopyResult, SourceError, withRestore } from "../host/copy/store_copy.ts";
@@ -40,7 +40,7 @@ interface CopyPlan {
   openSource(signal: AbortSignal): Promise<CopySource>;
   openTarget(source: CopySource, signal: AbortSignal): Promise<CopyTarget>;
   /** Returns the message for a successful copy. */
-  summary(from: string, to: string, contents: string): string;
+  formatSummary(from: string, to: string, contents: string): string;
 }
 
 /** Writes a backup, and returns the exit code. */
@@ -51,10 +51,10 @@ export function runBackup(options: CoordinatorBackupOptions, terminal: Terminal)
     command: "backup",
     openSource: (signal) =>
       coordinator === undefined
-        ? openSource("--store", store, { mayRun: true, signal, terminal })
+        ? openSource("--store", store, { mayBeInUse: true, signal, terminal })
         : openSourceOfCoordinator(coordinator, options, terminal, signal),
     openTarget: (source) => Promise.resolve(openBackupTarget(file, source, fresh)),
-    summary: (from, to, contents) => `Backed up ${from} to ${to} (${contents})`,
+    formatSummary: (from, to, contents) => `Backed up ${from} to ${to} (${contents})`,
   }, terminal);
 }
 
@@ -67,10 +67,10 @@ export function runRestore(
   requireFile(file);
   return runPlan({
     command: "restore",
-    openSource: (signal) => openSource(undefined, file, { mayRun: false, signal, terminal }),
+    openSource: (signal) => openSource(undefined, file, { mayBeInUse: false, signal, terminal }),
     openTarget: (source, signal) =>
       openTarget("--store", store, { source, isFresh: fresh, signal }),
-    summary: (from, to, contents) =>
+    formatSummary: (from, to, contents) =>
       `Restored ${from} to ${to} (${contents}). Start coordinators with --store ${to}`,
   }, terminal);
 }
@@ -86,9 +86,9 @@ export function runMigration(
   }
   return runPlan({
     command: "migrate",
-    openSource: (signal) => openSource("--from", from, { mayRun: false, signal, terminal }),
+    openSource: (signal) => openSource("--from", from, { mayBeInUse: false, signal, terminal }),
     openTarget: (source, signal) => openTarget("--to", to, { source, isFresh: fresh, signal }),
-    summary: (from, to, contents) =>
+    formatSummary: (from, to, contents) =>
       `Copied ${from} to ${to} (${contents}). From now on, start coordinators only with --store ${to}`,
   }, terminal);
 }
@@ -100,8 +100,8 @@ function requireFile(path: string): void {
 
 async function runPlan(plan: CopyPlan, terminal: Terminal): Promise<number> {
   let target: CopyTarget | undefined;
-  using signals = catchSignals({ terminal, onSecond: () => target?.abandon() });
-  using _fileSizeLimit = surviveFileSizeLimit();
+  using signals = catchSignals({ terminal, onForcedExit: () => target?.abandon() });
+  using _fileSizeLimit = ignoreSigxfsz();
   await using resources = new AsyncDisposableStack();
   try {
     const source = resources.use(await plan.openSource(signals.stop));
@@ -175,7 +175,7 @@ function reportCopy(
     ...(restore === undefined ? {} : { lostUpTo: restore.upTo }),
   });
   const contents = `members: ${members.length}, messages: ${messages}`;
-  terminal.print(plan.summary(source.name, target.name, contents));
+  terminal.print(plan.formatSummary(source.name, target.name, contents));
   if (restore === undefined) return;
   terminal.print(
     restore.upTo > lastSeq

@@ -52,7 +52,8 @@ export async function runCoordinatorStatus(
   const client = new CoordinatorClient(options.coordinator, authenticator);
   const timeoutMs = totalTimeoutMs(options.coordinator);
   if (options.watch) {
-    const fetchStatus = (signal: AbortSignal) => client.status({ timeoutMs, isOnce: true, signal });
+    const fetchStatus = (signal: AbortSignal) =>
+      client.status({ timeoutMs, isSingleAttempt: true, signal });
     return await watchStatus(fetchStatus, options.interval ?? DEFAULT_WATCH_INTERVAL_MS, terminal);
   }
   reportStatus(await client.status({ timeoutMs }), terminal);

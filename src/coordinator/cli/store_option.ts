@@ -22,7 +22,7 @@ const SCHEME = /^([a-z][a-z\d+.-]+):\/\//i;
  * The value parser for a file or URL. A URL is parsed later, so that no parser error shows its
  * password.
  */
-export function storeLocation(): ValueParser<"sync", string> {
+export function storeLocationParser(): ValueParser<"sync", string> {
   return { ...file(), metavar: "STORE" };
 }
 

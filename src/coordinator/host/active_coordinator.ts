@@ -32,9 +32,9 @@ export const PUSH_OPTIONS = {
   windowMessages: 4096,
   /** Longer than a member needs to log one batch of messages. */
   pushPauseMs: 1,
-  busyPauseTimes: 5,
+  busyPauseFactor: 5,
   /** A page is one frame. Members up to four windows behind are served from memory. */
-  limits: { pageMessages: 512, keptMessages: 16_384 },
+  limits: { pageMessages: 512, cachedMessages: 16_384 },
 } as const;
 
 /**
@@ -61,9 +61,9 @@ export interface ActiveCoordinatorOptions<Core> {
   ): Pick<CoordinatorStatus, "store" | "lastSeq" | "kept"> & Pick<HistoryLog, "history">;
   /** Calls `onConfirmed` once no other coordinator can have newer state. */
   confirm(core: Core, onConfirmed: () => void): void;
-  whyUnconfirmed?(): string;
+  describeConfirmationTimeout?(): string;
   /** Returns the store-specific fields of the status. */
-  describe(): Pick<CoordinatorStatus, "acknowledgement" | "leader" | "location">;
+  storeStatusFields(): Pick<CoordinatorStatus, "acknowledgement" | "leader" | "location">;
   onTurn?(): void;
   onEvent(event: CoordinatorEvent): void;
   /** Called on a fatal error. */
@@ -160,13 +160,13 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
       uptimeMs: Math.round(now - this.#startedAt),
       rates: {
         storedPerSecond: this.#storeRate.perSecond(now, lastSeq),
-        deliveredPerSecond: this.#deliveryRate.perSecond(now, this.core.delivered),
+        deliveredPerSecond: this.#deliveryRate.perSecond(now, this.core.deliveredCount),
       },
       members: this.core.members(now),
       refused: authenticator?.refused,
       acceptsMove: true,
       acceptsReceive: true,
-      ...this.#options.describe(),
+      ...this.#options.storeStatusFields(),
     };
   }
 
@@ -193,7 +193,7 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     this.core.request(connection, request, this.#readAt ??= this.#options.now());
   }
 
-  endOfRead(isOnlyClient: boolean): void {
+  onEndOfRead(isOnlyClient: boolean): void {
     this.#readAt = null;
     if (isOnlyClient || this.#requestsInTurn >= REQUESTS_PER_TURN) this.endTurn();
     else this.wake();
@@ -201,10 +201,10 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
 
   async confirmedStatus(): Promise<CoordinatorStatus | string | null> {
     if (this.#isClosed) return null;
-    const { confirm, whyUnconfirmed } = this.#options;
+    const { confirm, describeConfirmationTimeout } = this.#options;
     const { promise, resolve } = Promise.withResolvers<CoordinatorStatus | string | null>();
-    const timer = whyUnconfirmed &&
-      setTimeout(() => resolve(whyUnconfirmed()), CONFIRMATION_TIMEOUT_MS);
+    const timer = describeConfirmationTimeout &&
+      setTimeout(() => resolve(describeConfirmationTimeout()), CONFIRMATION_TIMEOUT_MS);
     this.#pendingStatusRequests.add(resolve);
     this.endTurn(); // Commit first, so that the status reports only durable state.
     confirm(this.core, () => resolve(this.status()));
@@ -215,7 +215,7 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     return answer;
   }
 
-  granted(request: Request): void {
+  onGranted(request: Request): void {
     // A move is reported when the member is connected again.
     if (request.type === "msend" || request.type === "move") return;
     this.#options.onEvent({ type: request.type, id: request.id });
@@ -337,7 +337,7 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     if (deadline <= now) this.wake();
     else this.#timer.set(Math.max(deadline, now + 1), now);
     this.#storeRate.sample(now, this.#log.lastSeq);
-    this.#deliveryRate.sample(now, this.core.delivered);
+    this.#deliveryRate.sample(now, this.core.deliveredCount);
   }
 
   /** Reports a lost member once, however many attempts fail. */

@@ -14,7 +14,7 @@ import type {
   CoordinatorStatus,
   RunningCoordinator,
 } from "./coordinator_events.ts";
-import { MachineClock, readBoot } from "./machine_clock.ts";
+import { bootIdOrRandom, MachineClock } from "./machine_clock.ts";
 import { listenForRequests } from "./request_connections.ts";
 import type { SqliteMessageLog } from "./sqlite/sqlite_message_log.ts";
 import { lossSince, MarkerWriter, readMarker } from "./sqlite/store_marker.ts";
@@ -63,7 +63,7 @@ export class CoordinatorHost implements RunningCoordinator {
   static async listen(address: Address, options: CoordinatorHostOptions): Promise<CoordinatorHost> {
     await using cleanup = new AsyncDisposableStack();
     if (typeof options.log !== "function") cleanup.use(options.log);
-    const bootId = await readBoot();
+    const bootId = await bootIdOrRandom();
     const server = await listenForRequests(
       address,
       // `host` is initialized before any connection is accepted, because nothing is awaited in
@@ -115,7 +115,10 @@ export class CoordinatorHost implements RunningCoordinator {
         new Coordinator({ tdMs, log, epoch, ...PUSH_OPTIONS }, outbox, clock.now()),
       log: () => log,
       confirm: (_, onConfirmed) => onConfirmed(),
-      describe: () => ({ acknowledgement: this.acknowledgement, location: options.location }),
+      storeStatusFields: () => ({
+        acknowledgement: this.acknowledgement,
+        location: options.location,
+      }),
       onTurn: () => {
         this.#marker?.update(log);
         this.#reportFailure();
@@ -143,9 +146,14 @@ export class CoordinatorHost implements RunningCoordinator {
   }
 
   get stats(): CoordinatorStats {
-    const { delivered } = this.#activeCoordinator.core;
+    const { deliveredCount } = this.#activeCoordinator.core;
     const storeFailure = this.#storeFailure;
-    return { ...this.#server.counters, status: this.status(), delivered, storeFailure };
+    return {
+      ...this.#server.counters,
+      status: this.status(),
+      delivered: deliveredCount,
+      storeFailure,
+    };
   }
 
   /** Answers the pending requests, then closes the connections and the store. */

@@ -17,14 +17,14 @@ import {
 } from "../../persistent/protocol/messages.ts";
 import { isOutbound } from "../../persistent/protocol/outbound_address.ts";
 import type { LogPosition } from "../../persistent/protocol/store_history.ts";
-import { DeliverFrames } from "../../persistent/wire/deliver_frames.ts";
+import { DeliverEncoder } from "../../persistent/wire/deliver_frames.ts";
 import {
   type CoordinatorReply,
   decodeDeliveryReply,
   decodeReceive,
   type DeliveryMessage,
-  type Open,
-  type Receive,
+  type OpenMessage,
+  type ReceiveMessage,
 } from "../../persistent/wire/persistent_messages.ts";
 import { IncomingConnections } from "./incoming_connections.ts";
 
@@ -38,7 +38,7 @@ const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
 const HEARTBEAT_MS = 1000;
 
 /** The recipient and start position of a connection. */
-type OpenParams = Omit<Open, "type" | "alive">;
+type OpenParams = Omit<OpenMessage, "type" | "alive">;
 
 /** A connection attempt, which lasts until the participant has answered `open`. */
 interface ConnectionAttempt {
@@ -89,7 +89,7 @@ export class DeliveryConnections {
   /** The latest pending attempt for each member. */
   readonly #attempts = new Map<MemberId, ConnectionAttempt>();
   readonly #incoming = new IncomingConnections();
-  readonly #frameEncoder = new DeliverFrames();
+  readonly #frameEncoder = new DeliverEncoder();
   /** Members at the same position are given the same array, so it is encoded only once. */
   readonly #frameCache = new WeakMap<readonly Message[], Uint8Array[]>();
   readonly #closeController = new AbortController();
@@ -129,7 +129,7 @@ export class DeliveryConnections {
   async accept(connection: TcpConnection, message: unknown): Promise<void> {
     const refuse = (reason: string) =>
       void connection.send({ type: "error", request: "", reason } satisfies CoordinatorReply);
-    let receive: Receive;
+    let receive: ReceiveMessage;
     try {
       receive = decodeReceive(message);
     } catch (error) {

@@ -6,12 +6,12 @@
 import { addAbortListener } from "node:events";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { waitAtMost } from "../../os/pause.ts";
-import type { Receive } from "../../persistent/wire/persistent_messages.ts";
+import type { ReceiveMessage } from "../../persistent/wire/persistent_messages.ts";
 
 /** How long a connection waits to be claimed. That takes one turn, unless the store is slow. */
 const CLAIM_TIMEOUT_MS = 5000;
 
-type Session = Pick<Receive, "id" | "session">;
+type Session = Pick<ReceiveMessage, "id" | "session">;
 
 /** A connection that a participant has opened. */
 class Offer {

@@ -27,7 +27,7 @@ const ROUNDING_MS: Millis = 1000;
  * Returns how far the wall clock was set ahead between two readings, or 0 if that is unknown. Errs
  * on the high side, because an underestimate would shorten td for offline members.
  */
-export function setAheadMs(previous: ClockReading, current: ClockReading): Millis {
+export function clockAdjustmentMs(previous: ClockReading, current: ClockReading): Millis {
   if (previous.boot !== current.boot) return 0;
   const aheadMs = current.at - previous.at - (current.upMs - previous.upMs);
   return aheadMs > 2 * ROUNDING_MS ? aheadMs + ROUNDING_MS : 0;
@@ -66,21 +66,21 @@ export class MachineClock {
   /** Returns the milliseconds since the epoch. The result never decreases. */
   now(): Millis {
     const now = this.#clock.now();
-    if (this.#clock.aheadMs !== this.#jumpedMs) this.#notify(now);
+    if (this.#clock.forwardJumpsMs !== this.#jumpedMs) this.#notify(now);
     return now;
   }
 
   #notify(at: Millis): void {
     const reading = { at, upMs: Deno.osUptime() * 1000, boot: this.#bootId };
-    const aheadMs = setAheadMs(this.#lastReading ?? reading, reading);
-    this.#jumpedMs = this.#clock.aheadMs;
+    const aheadMs = clockAdjustmentMs(this.#lastReading ?? reading, reading);
+    this.#jumpedMs = this.#clock.forwardJumpsMs;
     this.#lastReading = reading;
     this.#onReading(reading, aheadMs);
   }
 }
 
 /** Returns the machine's boot ID, or a random ID if it is unavailable. */
-export async function readBoot(): Promise<string> {
+export async function bootIdOrRandom(): Promise<string> {
   try {
     const bootId = (await readBootId()).trim();
     if (bootId !== "") return bootId;

@@ -50,32 +50,32 @@ export interface RequestHandler {
    * @param isOnlyClient No other client appears to be active, so waiting for a larger batch is
    * pointless.
    */
-  endOfRead(isOnlyClient: boolean): void;
+  onEndOfRead(isOnlyClient: boolean): void;
   /**
    * Returns the current status, or the reason why it is unavailable, or null if this coordinator is
    * no longer the leader.
    */
   confirmedStatus(): Promise<CoordinatorStatus | string | null>;
   /** Called when a membership request has succeeded. */
-  granted(request: Request): void;
+  onGranted(request: Request): void;
 }
 
 interface Client {
-  readonly number: number;
+  readonly id: number;
   readonly connection: TcpConnection;
   /** Pending requests other than `msend`, in order. */
-  readonly changes: Request[];
+  readonly membershipRequests: Request[];
   /** The number of pending requests, and the bytes read since that number was last zero. */
-  waiting: number;
-  waitingBytes: number;
+  pendingCount: number;
+  pendingBytes: number;
   /** Called when no requests are pending. */
   onAnswered: (() => void) | null;
   /**
    * The number of replies since the client last drained them, and the completion of the latest
    * write.
    */
-  unread: number;
-  written: Promise<boolean>;
+  unreadReplies: number;
+  lastWrite: Promise<boolean>;
 }
 
 /**
@@ -120,11 +120,11 @@ export class RequestConnections {
     if (client !== this.#replyingTo || this.#replies.isFull) this.flush();
     this.#replyingTo = client;
     this.#replies.add(reply);
-    client.waiting--;
-    client.unread++;
-    if (client.changes[0]?.request !== reply.request) return;
-    const request = client.changes.shift()!;
-    if (reply.type === "ok") this.#handler.granted(request);
+    client.pendingCount--;
+    client.unreadReplies++;
+    if (client.membershipRequests[0]?.request !== reply.request) return;
+    const request = client.membershipRequests.shift()!;
+    if (reply.type === "ok") this.#handler.onGranted(request);
   }
 
   /** Sends the buffered replies. */
@@ -132,8 +132,8 @@ export class RequestConnections {
     const client = this.#replyingTo;
     if (client === null) return;
     this.#replyingTo = null;
-    client.written = client.connection.sendFrame(this.#replies.take());
-    if (client.waiting === 0) this.#release(client);
+    client.lastWrite = client.connection.sendFrame(this.#replies.take());
+    if (client.pendingCount === 0) this.#release(client);
   }
 
   /** Closes all connections after their queued replies have been written. */
@@ -151,16 +151,16 @@ export class RequestConnections {
    */
   async serve(connection: TcpConnection, initialFrames: Uint8Array | undefined): Promise<void> {
     const client: Client = {
-      number: ++this.#lastClientId,
+      id: ++this.#lastClientId,
       connection,
-      changes: [],
+      membershipRequests: [],
       onAnswered: null,
-      waiting: 0,
-      waitingBytes: 0,
-      unread: 0,
-      written: Promise.resolve(true),
+      pendingCount: 0,
+      pendingBytes: 0,
+      unreadReplies: 0,
+      lastWrite: Promise.resolve(true),
     };
-    this.#clients.set(client.number, client);
+    this.#clients.set(client.id, client);
     try {
       for (;; initialFrames = undefined) {
         const frames = initialFrames ?? await connection.receiveFrames();
@@ -178,14 +178,14 @@ export class RequestConnections {
         }
         this.#finishRead(client, frames.length);
         if (this.#pendingBytes > MAX_PENDING_BYTES) await this.#waitForReplies(client);
-        if (client.unread < MAX_UNREAD_REPLIES) continue;
-        client.unread = 0;
-        await client.written;
+        if (client.unreadReplies < MAX_UNREAD_REPLIES) continue;
+        client.unreadReplies = 0;
+        await client.lastWrite;
       }
       await this.#waitForReplies(client);
     } finally {
       this.#release(client);
-      this.#clients.delete(client.number);
+      this.#clients.delete(client.id);
     }
   }
 
@@ -207,9 +207,9 @@ export class RequestConnections {
   /** Returns false for anything that the protocol core doesn't handle. */
   #handleRequest(client: Client, request: CoordinatorRequest | CoordinatorReply): boolean {
     if (!("id" in request)) return false;
-    client.waiting++;
-    if (request.type !== "msend") client.changes.push(request);
-    this.#handler.request(client.number, request);
+    client.pendingCount++;
+    if (request.type !== "msend") client.membershipRequests.push(request);
+    this.#handler.request(client.id, request);
     return true;
   }
 
@@ -222,7 +222,7 @@ export class RequestConnections {
     request: CoordinatorRequest | CoordinatorReply | null,
   ) {
     const { connection } = client;
-    this.#handler.endOfRead(true);
+    this.#handler.onEndOfRead(true);
     await this.#waitForReplies(client);
     if (request?.type === "status") {
       const status = await this.#handler.confirmedStatus();
@@ -230,8 +230,8 @@ export class RequestConnections {
       const reply: CoordinatorReply = typeof status === "string"
         ? noLeaderReply(status)
         : { type: "status", ...status };
-      client.written = connection.send(reply);
-      client.unread++;
+      client.lastWrite = connection.send(reply);
+      client.unreadReplies++;
       return true;
     }
     if (request !== null) void connection.send(request);
@@ -240,23 +240,23 @@ export class RequestConnections {
   }
 
   #finishRead(client: Client, bytes: number): void {
-    if (client.waiting === 0) return;
-    client.waitingBytes += bytes;
+    if (client.pendingCount === 0) return;
+    client.pendingBytes += bytes;
     this.#pendingBytes += bytes;
     const isOnlyClient = client === this.#lastReadClient || this.#clients.size === 1;
     this.#lastReadClient = client;
-    this.#handler.endOfRead(isOnlyClient);
+    this.#handler.onEndOfRead(isOnlyClient);
   }
 
   /** Resolves when all of a client's requests have been answered, or never will be. */
   #waitForReplies(client: Client): Promise<void> {
-    if (client.waiting === 0 || this.#isClosed) return Promise.resolve();
+    if (client.pendingCount === 0 || this.#isClosed) return Promise.resolve();
     return new Promise((resolve) => client.onAnswered = resolve);
   }
 
   #release(client: Client): void {
-    this.#pendingBytes -= client.waitingBytes;
-    client.waitingBytes = 0;
+    this.#pendingBytes -= client.pendingBytes;
+    client.pendingBytes = 0;
     client.onAnswered?.();
     client.onAnswered = null;
   }

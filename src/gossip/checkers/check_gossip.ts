@@ -3,25 +3,25 @@
 import type { GossipHistory } from "../history/gossip_history.ts";
 import { checkExchanges } from "./exchanges.ts";
 import { checkFirewalls } from "./firewalls.ts";
-import { checkPace } from "./latency.ts";
-import { checkMeasured } from "./measures.ts";
-import { checkMembers, checkPeers } from "./members.ts";
-import { checkBounded, checkIntact, checkOnce, checkSilent } from "./rumors.ts";
+import { checkLatencyBounds } from "./latency.ts";
+import { checkReachCounts } from "./measures.ts";
+import { checkMembers, checkPeerEvents } from "./members.ts";
+import { checkAtMostOnce, checkIntegrity, checkQuiescence, checkSendLimits } from "./rumors.ts";
 import { checkSchedule } from "./schedule.ts";
-import { checkEverywhere, checkKept } from "./stores.ts";
+import { checkEventualDelivery, checkStoreContents } from "./stores.ts";
 import type { GossipViolation } from "./violation.ts";
 
 const CHECKS = [
-  checkOnce,
-  checkIntact,
-  checkKept,
-  checkPeers,
+  checkAtMostOnce,
+  checkIntegrity,
+  checkStoreContents,
+  checkPeerEvents,
   checkMembers,
-  checkEverywhere,
-  checkSilent,
-  checkBounded,
-  checkMeasured,
-  checkPace,
+  checkEventualDelivery,
+  checkQuiescence,
+  checkSendLimits,
+  checkReachCounts,
+  checkLatencyBounds,
   checkFirewalls,
   checkExchanges,
   checkSchedule,

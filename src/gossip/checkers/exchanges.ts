@@ -10,10 +10,10 @@ import type {
   ExchangeMessage,
   ExchangeStep,
   Rumor,
-  Supply,
+  SupplyMessage,
 } from "../history/exchange_steps.ts";
 import { type GossipHistory, rumorKey } from "../history/gossip_history.ts";
-import { HeardRumors } from "../history/heard_rumors.ts";
+import { SeenRumorsModel } from "../history/heard_rumors.ts";
 import type { GossipViolation } from "./violation.ts";
 
 /**
@@ -23,7 +23,7 @@ import type { GossipViolation } from "./violation.ts";
  */
 export function checkExchanges({ exchanges, limits }: GossipHistory): GossipViolation | null {
   for (const { node, steps } of exchanges) {
-    const seenRumors = new HeardRumors(limits.maxPieces);
+    const seenRumors = new SeenRumorsModel(limits.maxRanges);
     for (const step of steps) {
       if (step.step === "heard") {
         seenRumors.add({ origin: 0, run: step.rumor.run, seq: step.rumor.seq });
@@ -40,13 +40,13 @@ export function checkExchanges({ exchanges, limits }: GossipHistory): GossipViol
 
 function checkStep(
   step: ExchangeStep,
-  seenRumors: HeardRumors,
+  seenRumors: SeenRumorsModel,
   limits: ExchangeLimits,
 ): string | null {
   switch (step.step) {
     case "opened": {
       const { message } = step.sent;
-      if (message.type === "digest" && message.isQuestion) return checkDigest(message, seenRumors);
+      if (message.type === "digest" && message.isOpening) return checkDigest(message, seenRumors);
       return "started an exchange with something other than a question";
     }
     case "digest": {
@@ -55,7 +55,7 @@ function checkStep(
         return "didn't answer a digest with a supply";
       }
       const missingRumors = step.kept.filter((rumor) => !isListed(step.message, rumor));
-      const needsMore = step.message.isQuestion && !hasAllListed(seenRumors, step.message);
+      const needsMore = step.message.isOpening && !hasAllListed(seenRumors, step.message);
       return checkSupply(firstSent.message, missingRumors, limits) ??
         checkReply(laterSent, needsMore ? step.from : null, seenRumors);
     }
@@ -71,11 +71,11 @@ function checkStep(
   }
 }
 
-function checkDigest(digest: Digest, seenRumors: HeardRumors): string | null {
+function checkDigest(digest: Digest, seenRumors: SeenRumorsModel): string | null {
   if (!hasAllListed(seenRumors, digest)) return "sent a digest with a rumor that it hadn't heard";
   let listedCount = 0;
-  for (const { pieces } of digest.entries) {
-    for (const [first, last] of pieces) listedCount += last - first + 1;
+  for (const { ranges } of digest.entries) {
+    for (const [first, last] of ranges) listedCount += last - first + 1;
   }
   return listedCount === seenRumors.size
     ? null
@@ -87,14 +87,14 @@ function checkDigest(digest: Digest, seenRumors: HeardRumors): string | null {
  * first.
  */
 function checkSupply(
-  { rumors, isMore }: Supply,
+  { rumors, isMore }: SupplyMessage,
   missingRumors: readonly Rumor[],
-  { supplyRumors, supplyUnits }: ExchangeLimits,
+  { maxSupplyRumors, maxSupplyUnits }: ExchangeLimits,
 ): string | null {
   let totalUnits = 0;
   const expectedRumors = missingRumors.filter(({ text }, i) => {
     totalUnits += text.length;
-    return i === 0 || (i < supplyRumors && totalUnits <= supplyUnits);
+    return i === 0 || (i < maxSupplyRumors && totalUnits <= maxSupplyUnits);
   });
   if (rumors.length !== expectedRumors.length) {
     return `supplied ${rumors.length} rumors instead of ${expectedRumors.length}, where ${missingRumors.length} ` +
@@ -115,26 +115,26 @@ function checkSupply(
 function checkReply(
   sent: readonly ExchangeMessage[],
   partner: string | null,
-  seenRumors: HeardRumors,
+  seenRumors: SeenRumorsModel,
 ): string | null {
   if (partner === null) return sent.length === 0 ? null : "prolonged an exchange without need";
   const [reply] = sent;
   if (sent.length !== 1 || reply?.message.type !== "digest" || reply.to !== partner) {
     return "didn't ask its partner for the rumors that it was missing";
   }
-  if (reply.message.isQuestion) return "replied with a question, which may go on forever";
+  if (reply.message.isOpening) return "replied with a question, which may go on forever";
   return checkDigest(reply.message, seenRumors);
 }
 
 function isListed({ entries }: Digest, { run, seq }: Rumor): boolean {
   return entries.some((entry) =>
-    entry.run === run && entry.pieces.some(([first, last]) => first <= seq && seq <= last)
+    entry.run === run && entry.ranges.some(([first, last]) => first <= seq && seq <= last)
   );
 }
 
-function hasAllListed(seenRumors: HeardRumors, { entries }: Digest): boolean {
-  for (const { run, pieces } of entries) {
-    for (const [first, last] of pieces) {
+function hasAllListed(seenRumors: SeenRumorsModel, { entries }: Digest): boolean {
+  for (const { run, ranges } of entries) {
+    for (const [first, last] of ranges) {
       for (let seq = first; seq <= last; seq++) {
         if (!seenRumors.has(runRumorKey(run, seq))) return false;
       }

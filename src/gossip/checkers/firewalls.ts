@@ -10,24 +10,24 @@ import type { GossipViolation } from "./violation.ts";
  * allowed once.
  */
 export function checkFirewalls({ events, firewalls }: GossipHistory): GossipViolation | null {
-  for (const { description, isolated, at: raisedAt, recoveredAt } of firewalls) {
+  for (const { description, isolatedNode, at: raisedAt, recoveredAt } of firewalls) {
     const reportedPairs = new Set<string>();
     for (const event of events) {
       if (event.event !== "peer" || event.isUp) continue;
-      const { node, other, at } = event;
+      const { node, peerNode, at } = event;
       if (at < raisedAt || at >= recoveredAt) continue;
-      const involvesIsolatedNode = node === isolated || other === isolated;
-      const key = `${node} ${other}`;
+      const involvesIsolatedNode = node === isolatedNode || peerNode === isolatedNode;
+      const key = `${node} ${peerNode}`;
       if (involvesIsolatedNode && !reportedPairs.has(key)) {
         reportedPairs.add(key);
         continue;
       }
-      const witness = `node ${node} reported node ${other} as down at ${formatTime(at)}, ` +
+      const witness = `node ${node} reported node ${peerNode} as down at ${formatTime(at)}, ` +
         `${
           involvesIsolatedNode ? "for the second time" : "although others reached it"
         }; the only fault ` +
         `since ${formatTime(raisedAt)} was ${description}`;
-      const place = { message: null, processes: [node, other], at };
+      const place = { message: null, processes: [node, peerNode], at };
       return { property: "reachable", witness, place };
     }
   }

@@ -9,14 +9,14 @@ import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts
  * Checks that each rumor and membership change after the network settled reached all nodes within
  * its latency bound.
  */
-export function checkPace(history: GossipHistory): GossipViolation | null {
+export function checkLatencyBounds(history: GossipHistory): GossipViolation | null {
   const { limits, endAt } = history;
   for (const propagation of measurePropagation(history)) {
-    const { what, node, rumor, at, knownAt, missing, isLost } = propagation;
-    const limitMs = limits.paceMs[what];
+    const { kind, node, rumor, at, knownAt, uninformed, isLost } = propagation;
+    const limitMs = limits.latencyBoundsMs[kind];
     const isLate = Math.min(knownAt, endAt) - at > limitMs;
     if (!isLate && !(isLost && limitMs < Infinity)) continue;
-    const uninformedNodes = [...missing.values()];
+    const uninformedNodes = [...uninformed.values()];
     const outcome = isLost
       ? "its node left before any other had it"
       : (knownAt === Infinity
@@ -32,7 +32,7 @@ export function checkPace(history: GossipHistory): GossipViolation | null {
   return null;
 }
 
-function describeTrigger({ what, node, rumor }: Propagation): string {
+function describeTrigger({ kind, node, rumor }: Propagation): string {
   if (rumor !== null) return `${formatRumor(rumor)} was said`;
-  return what === "up" ? `node ${node} started` : `node ${node} exited`;
+  return kind === "up" ? `node ${node} started` : `node ${node} exited`;
 }

@@ -3,9 +3,9 @@
 import type { ProcessId } from "../../base/process.ts";
 import {
   type GossipHistory,
+  type HistoryRumorId,
+  type RumorCreated,
   rumorKey,
-  type RumorSaid,
-  type SaidRumor,
 } from "../history/gossip_history.ts";
 import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts";
 
@@ -13,19 +13,19 @@ import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts
  * Checks that no process counts more nodes than a rumor has reached. Without faults and lost
  * receipts, it must count all of them.
  */
-export function checkMeasured(history: GossipHistory): GossipViolation | null {
+export function checkReachCounts(history: GossipHistory): GossipViolation | null {
   const { finalStates, events, endAt, limits } = history;
   const receiverSets = receiversByRumor(history);
   const stableNodeIds = stableNodes(history);
   for (const [node, state] of finalStates.entries()) {
-    if (state === null || state.reached.length === 0) continue;
-    const createdRumors = events.filter((event): event is RumorSaid =>
+    if (state === null || state.reachCounts.length === 0) continue;
+    const createdRumors = events.filter((event): event is RumorCreated =>
       event.event === "said" && event.run === state.run
-    ).slice(-state.reached.length);
+    ).slice(-state.reachCounts.length);
     for (const [i, { seq, at }] of createdRumors.entries()) {
-      const rumor: SaidRumor = { origin: node, run: state.run, seq };
+      const rumor: HistoryRumorId = { origin: node, run: state.run, seq };
       const receivers = receiverSets.get(rumorKey(rumor)) ?? new Set();
-      const reached = state.reached[i]!;
+      const reached = state.reachCounts[i]!;
       // A process that has just started doesn't have the membership list yet.
       const isReliable = limits.areReceiptsReliable && at >= history.settledAt &&
         stableNodeIds.has(node);

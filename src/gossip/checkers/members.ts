@@ -35,14 +35,14 @@ function findFalseEvent({ events, settledAt }: GossipHistory): GossipViolation |
       downNodes.add(node);
       pendingExitCounts.set(node, pendingExitCounts.get(node)! - 1);
     } else if (event.event === "peer") {
-      const { other, isUp } = event;
+      const { peerNode, isUp } = event;
       // A node that leaves gracefully is reported down before it exits.
       const isExplained = isUp
-        ? startedNodes.has(other) || startedNodes.has(node)
-        : downNodes.has(other) || (pendingExitCounts.get(other) ?? 0) > 0;
+        ? startedNodes.has(peerNode) || startedNodes.has(node)
+        : downNodes.has(peerNode) || (pendingExitCounts.get(peerNode) ?? 0) > 0;
       if (isExplained) continue;
       const witness = `although there had been no faults since ${formatTime(settledAt)}, ` +
-        `node ${node} reported node ${other} as ${isUp ? "up" : "down"} at ${formatTime(at)}`;
+        `node ${node} reported node ${peerNode} as ${isUp ? "up" : "down"} at ${formatTime(at)}`;
       return violationAt(node, at, witness);
     }
   }
@@ -53,8 +53,8 @@ function findListMismatch({ finalStates, endAt }: GossipHistory): GossipViolatio
   const upNodes = [...finalStates.keys()].filter((node) => finalStates[node] !== null);
   for (const [node, state] of finalStates.entries()) {
     if (state === null) continue;
-    const missingNodes = upNodes.filter((other) => !state.up.includes(other));
-    const extraNodes = state.up.filter((other) => !upNodes.includes(other));
+    const missingNodes = upNodes.filter((other) => !state.upNodes.includes(other));
+    const extraNodes = state.upNodes.filter((other) => !upNodes.includes(other));
     const witnessPrefix = `at the end, node ${node}`;
     if (missingNodes.length > 0) {
       return violationAt(
@@ -82,19 +82,19 @@ function violationAt(node: ProcessId, at: Millis, witness: string): GossipViolat
  * Checks that each process gets alternating up and down events for each other node, starting with
  * up, and no event about itself.
  */
-export function checkPeers({ events }: GossipHistory): GossipViolation | null {
+export function checkPeerEvents({ events }: GossipHistory): GossipViolation | null {
   const upPairs = new Set<string>();
   for (const event of events) {
     if (event.event !== "peer") continue;
-    const { node, other, isUp, at } = event;
-    const key = `${processKey(event)} ${other}`;
-    if (node !== other && upPairs.has(key) !== isUp) {
+    const { node, peerNode, isUp, at } = event;
+    const key = `${processKey(event)} ${peerNode}`;
+    if (node !== peerNode && upPairs.has(key) !== isUp) {
       if (isUp) upPairs.add(key);
       else upPairs.delete(key);
       continue;
     }
-    const subject = node === other ? "itself" : `node ${other}`;
-    const repeatNote = node === other ? "" : ", as it already was";
+    const subject = node === peerNode ? "itself" : `node ${peerNode}`;
+    const repeatNote = node === peerNode ? "" : ", as it already was";
     const witness = `node ${node} was notified at ${formatTime(at)} that ${subject} is ` +
       `${isUp ? "up" : "down"}${repeatNote}`;
     return { property: "peers", witness, place: { message: null, processes: [node], at } };

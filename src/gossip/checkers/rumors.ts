@@ -7,16 +7,16 @@ import type { Millis } from "../../base/process.ts";
 import { formatTime } from "../../history/violation_location.ts";
 import {
   type GossipHistory,
-  type RumorHeard,
+  type RumorCreated,
+  type RumorDelivered,
   rumorKey,
-  type RumorSaid,
   type RumorSendCount,
 } from "../history/gossip_history.ts";
 import { measurePropagation } from "../history/propagation.ts";
 import { formatRumor, type GossipViolation, processKey, rumorLocation } from "./violation.ts";
 
 /** Checks that each process delivers each rumor at most once. */
-export function checkOnce({ events }: GossipHistory): GossipViolation | null {
+export function checkAtMostOnce({ events }: GossipHistory): GossipViolation | null {
   const deliveredAt = new Map<string, number>();
   for (const event of events) {
     if (event.event !== "heard") continue;
@@ -37,9 +37,9 @@ export function checkOnce({ events }: GossipHistory): GossipViolation | null {
  * Checks that each delivered rumor was created earlier with the same text, and that processes
  * deliver their own rumors.
  */
-export function checkIntact({ events }: GossipHistory): GossipViolation | null {
-  const createdRumors = new Map<string, RumorSaid>();
-  const undeliveredOwnRumors = new Map<string, RumorSaid>();
+export function checkIntegrity({ events }: GossipHistory): GossipViolation | null {
+  const createdRumors = new Map<string, RumorCreated>();
+  const undeliveredOwnRumors = new Map<string, RumorCreated>();
   for (const event of events) {
     if (event.event === "said") {
       const key = rumorKey({ origin: event.node, run: event.run, seq: event.seq });
@@ -65,8 +65,8 @@ export function checkIntact({ events }: GossipHistory): GossipViolation | null {
 }
 
 function checkDelivery(
-  { rumor, text, node, at, by }: RumorHeard,
-  creation?: RumorSaid,
+  { rumor, text, node, at, by }: RumorDelivered,
+  creation?: RumorCreated,
 ): string | null {
   const witnessPrefix = `node ${node} heard ${formatRumor(rumor)} at ${formatTime(at)}`;
   if (creation === undefined) return `${witnessPrefix}, which no node had said`;
@@ -79,25 +79,25 @@ function checkDelivery(
  * Checks that no process has a hot rumor at the end, and that no rumor was sent after the network
  * became quiescent. Skips a run that ended before the network settled.
  */
-export function checkSilent(
-  { finalStates, sendCounts, settledAt, quietAt, endAt }: GossipHistory,
+export function checkQuiescence(
+  { finalStates, sendCounts, settledAt, quiescentAt, endAt }: GossipHistory,
 ): GossipViolation | null {
   if (settledAt === Infinity) return null;
   for (const [node, state] of finalStates.entries()) {
-    if (state === null || state.hot === 0) continue;
-    const rumors = state.hot === 1 ? "1 rumor" : `${state.hot} rumors`;
+    if (state === null || state.hotCount === 0) continue;
+    const rumors = state.hotCount === 1 ? "1 rumor" : `${state.hotCount} rumors`;
     const witness = `node ${node} was still spreading ${rumors} at the end, at ` +
       formatTime(endAt);
     const place = { message: null, processes: [node], at: endAt };
     return { property: "silent", witness, place };
   }
-  const lateSend = sendCounts.find(({ lastAt }) => lastAt > quietAt);
+  const lateSend = sendCounts.find(({ lastAt }) => lastAt > quiescentAt);
   if (lateSend === undefined) return null;
   const witness =
     `node ${lateSend.node} sent ${formatRumor(lateSend.rumor)} at ${
       formatTime(lateSend.lastAt)
     }, though all ` +
-    `nodes had every rumor from ${formatTime(quietAt)} on`;
+    `nodes had every rumor from ${formatTime(quiescentAt)} on`;
   const place = rumorLocation(lateSend.rumor, [lateSend.node], lateSend.lastAt);
   return { property: "silent", witness, place };
 }
@@ -106,21 +106,22 @@ export function checkSilent(
  * Checks how often each process sent each rumor, and the total for each rumor created after the
  * network settled.
  */
-export function checkBounded(history: GossipHistory): GossipViolation | null {
+export function checkSendLimits(history: GossipHistory): GossipViolation | null {
   const { sendCounts, limits } = history;
-  const excessiveSends = sendCounts.find(({ times }) => times > limits.maxSends);
+  const excessiveSends = sendCounts.find(({ sendCount }) => sendCount > limits.maxSends);
   if (excessiveSends !== undefined) {
     const witness =
       `node ${excessiveSends.node} sent ${
         formatRumor(excessiveSends.rumor)
-      } ${excessiveSends.times} times, but at most ` +
+      } ${excessiveSends.sendCount} times, but at most ` +
       `${limits.maxSends} are allowed`;
     const place = rumorLocation(excessiveSends.rumor, [excessiveSends.node], excessiveSends.lastAt);
     return { property: "bounded", witness, place };
   }
-  for (const { rumor, times } of totalSends(history)) {
-    if (times <= limits.maxTotalSends) continue;
-    const witness = `all nodes together sent ${formatRumor(rumor)} ${times} times, but at most ` +
+  for (const { rumor, sendCount } of totalSends(history)) {
+    if (sendCount <= limits.maxTotalSends) continue;
+    const witness =
+      `all nodes together sent ${formatRumor(rumor)} ${sendCount} times, but at most ` +
       `${limits.maxTotalSends} are allowed`;
     return { property: "bounded", witness, place: rumorLocation(rumor, [], null) };
   }
@@ -131,11 +132,11 @@ export function checkBounded(history: GossipHistory): GossipViolation | null {
  * Returns the total sends of each rumor created after the network settled. Excludes rumors that may
  * have been sent to a node whose exit hadn't been detected yet.
  */
-function totalSends(history: GossipHistory): Iterable<Pick<RumorSendCount, "rumor" | "times">> {
+function totalSends(history: GossipHistory): Iterable<Pick<RumorSendCount, "rumor" | "sendCount">> {
   const { sendCounts, events, settledAt } = history;
   const totalByRumor = new Map<
     string,
-    { readonly rumor: RumorSendCount["rumor"]; times: number }
+    { readonly rumor: RumorSendCount["rumor"]; sendCount: number }
   >();
   const createdAt = new Map<string, Millis>();
   /** A leaving node repeats its unconfirmed rumors until another node answers. */
@@ -144,15 +145,15 @@ function totalSends(history: GossipHistory): Iterable<Pick<RumorSendCount, "rumo
     if (event.event === "ended" && event.isGraceful) departedRuns.add(event.run);
     if (event.event !== "said" || event.at < settledAt) continue;
     const rumor = { origin: event.node, run: event.run, seq: event.seq };
-    totalByRumor.set(rumorKey(rumor), { rumor, times: 0 });
+    totalByRumor.set(rumorKey(rumor), { rumor, sendCount: 0 });
     createdAt.set(rumorKey(rumor), event.at);
   }
-  const departures = measurePropagation(history).filter(({ what }) => what === "down");
-  for (const { rumor, run, times, lastAt } of sendCounts) {
+  const departures = measurePropagation(history).filter(({ kind }) => kind === "down");
+  for (const { rumor, run, sendCount, lastAt } of sendCounts) {
     const key = rumorKey(rumor);
     const total = totalByRumor.get(key);
     if (total === undefined || departedRuns.has(run)) continue;
-    total.times += times;
+    total.sendCount += sendCount;
     if (departures.some(({ at, knownAt }) => lastAt >= at && createdAt.get(key)! <= knownAt)) {
       totalByRumor.delete(key);
     }

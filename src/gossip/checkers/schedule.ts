@@ -45,7 +45,7 @@ export function checkSchedule({ exchanges, limits }: GossipHistory): GossipViola
 /** An exchange that must start. */
 interface DueExchange {
   readonly reason: string;
-  readonly by: Millis;
+  readonly deadline: Millis;
   /** How many exchanges must start by the deadline. */
   count: number;
   /** If set, only an exchange with a peer that came up after this time counts. */
@@ -71,7 +71,7 @@ class RequiredExchanges {
 
   /** Describes the exchange that is overdue at this step, if any. */
   check(step: ExchangeStep): string | null {
-    const { intervalMs, soonMs, lateMs } = this.#limits;
+    const { intervalMs, earlyExchangeMs, maxTimerDelayMs } = this.#limits;
     if (intervalMs === null) return null;
     const now = step.localAt;
     if (step.step === "resumed") {
@@ -80,17 +80,22 @@ class RequiredExchanges {
     }
     // Allow for two late timers, since a retry and an exchange that are due together fire one after
     // the other.
-    const isOverdue = ({ by, count }: DueExchange) =>
-      now > by + 2 * (lateMs + ROUNDING_MS) && count > 0;
+    const isOverdue = ({ deadline, count }: DueExchange) =>
+      now > deadline + 2 * (maxTimerDelayMs + ROUNDING_MS) && count > 0;
     const overdue = this.#dueExchanges.find(isOverdue) ?? this.#retry;
     if (overdue !== null && isOverdue(overdue)) {
-      return `hadn't started the exchange that was due ${formatTime(now - overdue.by)} earlier, ` +
+      return `hadn't started the exchange that was due ${
+        formatTime(now - overdue.deadline)
+      } earlier, ` +
         overdue.reason;
     }
     switch (step.step) {
       case "opened":
         this.#onExchangeStarted(step.sent.to, now);
-        this.#expect("at its interval", now + MAX_INTERVAL_FACTOR * Math.max(intervalMs, soonMs));
+        this.#expect(
+          "at its interval",
+          now + MAX_INTERVAL_FACTOR * Math.max(intervalMs, earlyExchangeMs),
+        );
         break;
       case "supply":
         this.#unansweredDigests = 0;
@@ -113,14 +118,14 @@ class RequiredExchanges {
   }
 
   #onPeerUp(address: string, now: Millis): void {
-    const { soonMs, lateMs } = this.#limits;
+    const { earlyExchangeMs, maxTimerDelayMs } = this.#limits;
     this.#upAt.set(address, now);
     // One exchange serves all peers that come up while it is pending.
-    const pendingMs = soonMs + 2 * (lateMs + ROUNDING_MS);
+    const pendingMs = earlyExchangeMs + 2 * (maxTimerDelayMs + ROUNDING_MS);
     const upSince = now - pendingMs <= this.#resumedAt ? -Infinity : now - pendingMs;
     this.#dueExchanges.push({
       reason: "with a peer that came up",
-      by: now + soonMs,
+      deadline: now + earlyExchangeMs,
       count: 1,
       upSince,
     });
@@ -136,20 +141,26 @@ class RequiredExchanges {
   }
 
   #onDigestSent(now: Millis): void {
-    const { answerMs, retries } = this.#limits;
+    const { answerTimeoutMs, maxRetries } = this.#limits;
     const reason = "because its digest got no answer";
-    const isRetried = ++this.#unansweredDigests <= retries && this.#peerCount > 0;
-    this.#retry = isRetried ? { reason, by: now + answerMs, count: 1, upSince: null } : null;
+    const isRetried = ++this.#unansweredDigests <= maxRetries && this.#peerCount > 0;
+    this.#retry = isRetried
+      ? { reason, deadline: now + answerTimeoutMs, count: 1, upSince: null }
+      : null;
   }
 
   #expectEarly(reason: string, now: Millis): void {
-    const { soonMs, lateMs } = this.#limits;
-    this.#expect(reason, now + soonMs);
-    this.#expect(reason, now + soonMs + MAX_INTERVAL_FACTOR * soonMs + 2 * lateMs, EARLY_EXCHANGES);
+    const { earlyExchangeMs, maxTimerDelayMs } = this.#limits;
+    this.#expect(reason, now + earlyExchangeMs);
+    this.#expect(
+      reason,
+      now + earlyExchangeMs + MAX_INTERVAL_FACTOR * earlyExchangeMs + 2 * maxTimerDelayMs,
+      EARLY_EXCHANGES,
+    );
   }
 
   #expect(reason: string, deadline: Millis, count = 1): void {
-    if (this.#peerCount > 0) this.#dueExchanges.push({ reason, by: deadline, count, upSince: null });
+    if (this.#peerCount > 0) this.#dueExchanges.push({ reason, deadline, count, upSince: null });
   }
 
   /** A process that is paused or has no peers can't start an exchange. */
@@ -201,18 +212,18 @@ class PermittedExchanges {
         // An exchange that found no partner may be retried with the first peer that comes up.
         this.#earlyCredits = Math.max(
           this.#earlyCredits,
-          this.#peerCount === 1 ? 1 + this.#limits.retries : 1,
+          this.#peerCount === 1 ? 1 + this.#limits.maxRetries : 1,
         );
     }
     return null;
   }
 
   #onExchangeStarted(now: Millis): string | null {
-    const { intervalMs, answerMs } = this.#limits;
+    const { intervalMs, answerTimeoutMs } = this.#limits;
     if (intervalMs === null) return "started an exchange although anti-entropy is off";
     if (this.#retriesLeft > 0 && now + ROUNDING_MS >= this.#retryAt) {
       this.#retriesLeft--;
-      this.#retryAt = now + answerMs;
+      this.#retryAt = now + answerTimeoutMs;
       return null;
     }
     const gapMs = now - this.#startedAt;
@@ -226,7 +237,7 @@ class PermittedExchanges {
   }
 
   #onDigestSent(now: Millis): void {
-    this.#retriesLeft = this.#limits.retries;
-    this.#retryAt = now + this.#limits.answerMs;
+    this.#retriesLeft = this.#limits.maxRetries;
+    this.#retryAt = now + this.#limits.answerTimeoutMs;
   }
 }

@@ -6,11 +6,11 @@ import {
   type GossipHistory,
   type GossipLimits,
   type GossipNodeState,
-  type RumorHeard,
+  type HistoryRumorId,
+  type RumorDelivered,
   rumorKey,
-  type SaidRumor,
 } from "../history/gossip_history.ts";
-import { HeardRumors } from "../history/heard_rumors.ts";
+import { SeenRumorsModel } from "../history/heard_rumors.ts";
 import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts";
 
 /** An upper bound on a stored rumor's overhead, besides two bytes per UTF-16 unit of text. */
@@ -20,24 +20,24 @@ const MAX_OVERHEAD_BYTES = 1000;
  * Checks that each store holds its process's latest rumors, in order and up to its limits, and that
  * no process tracks more gaps than allowed.
  */
-export function checkKept(history: GossipHistory): GossipViolation | null {
+export function checkStoreContents(history: GossipHistory): GossipViolation | null {
   return findStoreError(history) ?? findDeliveryInSkippedGap(history);
 }
 
 /** Finds a rumor that was delivered although its gap should have been skipped. */
 function findDeliveryInSkippedGap(
-  { events, limits: { maxPieces } }: GossipHistory,
+  { events, limits: { maxRanges } }: GossipHistory,
 ): GossipViolation | null {
-  if (maxPieces === Infinity) return null;
-  const seenByRun = new Map<number, HeardRumors>();
+  if (maxRanges === Infinity) return null;
+  const seenByRun = new Map<number, SeenRumorsModel>();
   for (const event of events) {
     if (event.event !== "heard") continue;
     const { node, run, rumor, at } = event;
-    const seenRumors = seenByRun.getOrInsertComputed(run, () => new HeardRumors(maxPieces));
+    const seenRumors = seenByRun.getOrInsertComputed(run, () => new SeenRumorsModel(maxRanges));
     if (seenRumors.has(rumorKey(rumor))) {
       const witness =
         `node ${node} heard ${formatRumor(rumor)}, though it should have skipped the gap that ` +
-        `contained it: it may track only ${maxPieces} ranges`;
+        `contained it: it may track only ${maxRanges} ranges`;
       return { property: "kept", witness, place: rumorLocation(rumor, [node], at) };
     }
     seenRumors.add(rumor);
@@ -66,18 +66,18 @@ function findStoreError(history: GossipHistory): GossipViolation | null {
 /** An error in a store, and the rumor concerned. */
 interface StoreError {
   readonly witness: string;
-  readonly rumor: SaidRumor | null;
+  readonly rumor: HistoryRumorId | null;
 }
 
 function checkStore(
   node: ProcessId,
-  { kept }: GossipNodeState,
-  deliveries: readonly RumorHeard[],
+  { storedRumors }: GossipNodeState,
+  deliveries: readonly RumorDelivered[],
   { keepRumors, keepBytes }: GossipLimits,
 ): StoreError | null {
-  const evictedCount = deliveries.length - kept.length;
+  const evictedCount = deliveries.length - storedRumors.length;
   const witnessPrefix = `at the end, the list of node ${node}`;
-  for (const [index, rumor] of kept.entries()) {
+  for (const [index, rumor] of storedRumors.entries()) {
     const expected = deliveries[evictedCount + index];
     if (expected !== undefined && rumorKey(expected.rumor) === rumorKey(rumor)) continue;
     const witness = `${witnessPrefix} had ${formatRumor(rumor)} at position ${index + 1}, where ` +
@@ -85,14 +85,15 @@ function checkStore(
     return { witness, rumor };
   }
   const bytes = sumBy(deliveries.slice(evictedCount), ({ text }) => 2 * text.length);
-  if (kept.length > keepRumors || bytes > keepBytes) {
+  if (storedRumors.length > keepRumors || bytes > keepBytes) {
     const witness =
-      `${witnessPrefix} had ${kept.length} rumors of ${bytes} bytes, which is too many`;
+      `${witnessPrefix} had ${storedRumors.length} rumors of ${bytes} bytes, which is too many`;
     return { witness, rumor: null };
   }
   const lastEvicted = deliveries[evictedCount - 1];
-  if (lastEvicted === undefined || kept.length === keepRumors) return null;
-  const maxBytes = bytes + 2 * lastEvicted.text.length + MAX_OVERHEAD_BYTES * (kept.length + 1);
+  if (lastEvicted === undefined || storedRumors.length === keepRumors) return null;
+  const maxBytes = bytes + 2 * lastEvicted.text.length +
+    MAX_OVERHEAD_BYTES * (storedRumors.length + 1);
   if (maxBytes > keepBytes) return null;
   const witness = `${witnessPrefix} was missing ${
     formatRumor(lastEvicted.rumor)
@@ -105,15 +106,17 @@ function checkStore(
  * includes each process's own rumors, unless its store was too small. Skips a run that ended before
  * the network settled.
  */
-export function checkEverywhere(history: GossipHistory): GossipViolation | null {
+export function checkEventualDelivery(history: GossipHistory): GossipViolation | null {
   if (history.settledAt === Infinity) return null;
   const seenByRun = seenRumorsByRun(history);
   const upNodes = [...history.finalStates.entries()].filter(isUp);
-  const missing: { readonly rumor: SaidRumor; readonly nodes: ProcessId[] }[] = [];
+  const missing: { readonly rumor: HistoryRumorId; readonly nodes: ProcessId[] }[] = [];
   const rumors = storedRumors(upNodes.map(([, state]) => state));
   let missCount = 0;
   for (const [key, rumor] of rumors) {
-    const nodes = upNodes.filter(([, { run }]) => !seenByRun.get(run)?.has(key)).map(([node]) => node);
+    const nodes = upNodes.filter(([, { run }]) => !seenByRun.get(run)?.has(key)).map(([node]) =>
+      node
+    );
     if (nodes.length > 0) missing.push({ rumor, nodes });
     missCount += nodes.length;
   }
@@ -123,7 +126,9 @@ export function checkEverywhere(history: GossipHistory): GossipViolation | null 
   const residue = missCount / (rumors.size * Math.max(1, upNodes.length - 1));
   const witness =
     `at the end, ${formatRumor(firstMissing.rumor)} was in some node's list, but node ` +
-    `${firstMissing.nodes.join(", ")} hadn't heard it; ${missing.length} of ${rumors.size} rumors ` +
+    `${
+      firstMissing.nodes.join(", ")
+    } hadn't heard it; ${missing.length} of ${rumors.size} rumors ` +
     `weren't everywhere, which is a residue of ${(100 * residue).toFixed(2)} %`;
   const place = rumorLocation(firstMissing.rumor, firstMissing.nodes, history.endAt);
   return { property: "everywhere", witness, place };
@@ -136,18 +141,20 @@ function isUp(
 }
 
 /** Returns the rumors in all the stores. */
-function storedRumors(upNodes: readonly GossipNodeState[]): Map<string, SaidRumor> {
+function storedRumors(upNodes: readonly GossipNodeState[]): Map<string, HistoryRumorId> {
   return new Map(
-    upNodes.flatMap(({ kept }) => kept.map((rumor) => [rumorKey(rumor), rumor] as const)),
+    upNodes.flatMap(({ storedRumors }) =>
+      storedRumors.map((rumor) => [rumorKey(rumor), rumor] as const)
+    ),
   );
 }
 
 /** Returns the rumors that count as seen at each process. */
-function seenRumorsByRun({ events, limits }: GossipHistory): Map<number, HeardRumors> {
-  const seenByRun = new Map<number, HeardRumors>();
+function seenRumorsByRun({ events, limits }: GossipHistory): Map<number, SeenRumorsModel> {
+  const seenByRun = new Map<number, SeenRumorsModel>();
   for (const event of events) {
     if (event.event !== "heard") continue;
-    seenByRun.getOrInsertComputed(event.run, () => new HeardRumors(limits.maxPieces)).add(
+    seenByRun.getOrInsertComputed(event.run, () => new SeenRumorsModel(limits.maxRanges)).add(
       event.rumor,
     );
   }
@@ -155,8 +162,8 @@ function seenRumorsByRun({ events, limits }: GossipHistory): Map<number, HeardRu
 }
 
 /** Returns each process's deliveries by rumor, in order of first delivery. */
-function deliveriesByRun({ events }: GossipHistory): Map<number, Map<string, RumorHeard>> {
-  const deliveries = new Map<number, Map<string, RumorHeard>>();
+function deliveriesByRun({ events }: GossipHistory): Map<number, Map<string, RumorDelivered>> {
+  const deliveries = new Map<number, Map<string, RumorDelivered>>();
   for (const event of events) {
     if (event.event !== "heard") continue;
     deliveries.getOrInsertComputed(event.run, () => new Map()).getOrInsert(

@@ -4,9 +4,9 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import type { ViolationLocation } from "../../history/violation_location.ts";
 import {
   type GossipProperty,
-  type NodeRun,
+  type HistoryRumorId,
+  type NodeIncarnation,
   rumorKey,
-  type SaidRumor,
 } from "../history/gossip_history.ts";
 
 export interface GossipViolation {
@@ -17,11 +17,11 @@ export interface GossipViolation {
   readonly place: ViolationLocation;
 }
 
-export function formatRumor({ origin, run, seq }: SaidRumor): string {
+export function formatRumor({ origin, run, seq }: HistoryRumorId): string {
   return `rumor ${seq} of node ${origin} (process ${run})`;
 }
 
-export function processKey({ node, run }: NodeRun): string {
+export function processKey({ node, run }: NodeIncarnation): string {
   return `${node}.${run}`;
 }
 
@@ -30,7 +30,7 @@ export function processKey({ node, run }: NodeRun): string {
  * created.
  */
 export function rumorLocation(
-  rumor: SaidRumor,
+  rumor: HistoryRumorId,
   processes: readonly ProcessId[],
   at: Millis | null,
 ): ViolationLocation {

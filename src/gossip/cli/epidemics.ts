@@ -5,12 +5,12 @@
 
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { NumberRange } from "../../cli/values/numbers.ts";
-import { BUILD } from "../../cli/version.ts";
+import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
 import type { Provenance } from "../../report/report_data.ts";
 import type { CampaignOptions } from "../../simulation/cli/campaign.ts";
-import { reportData } from "../../simulation/cli/simulation_report.ts";
+import { createReportData } from "../../simulation/cli/simulation_report.ts";
 import { runInSlices, Yielder } from "../../simulation/cli/yielder.ts";
 import {
   epidemicCurves,
@@ -35,7 +35,7 @@ interface PaperRowComparison {
   readonly deviations: Readonly<Record<PaperMeasure, Deviation>>;
 }
 
-export class Epidemics {
+export class EpidemicRunner {
   readonly seed: number;
   readonly #reportPath: string | undefined;
   readonly #terminal: Terminal;
@@ -109,7 +109,7 @@ export class Epidemics {
    *
    * @param args The arguments after `mpcomm simulate gossip` that reproduce it.
    */
-  async report(
+  async writeReport(
     title: string,
     epidemic: EpidemicReport,
     args: readonly string[],
@@ -118,9 +118,13 @@ export class Epidemics {
     if (this.#reportPath === undefined) return;
     const commonArgs = ["--seed", String(this.seed), "--report", this.#reportPath];
     const command = commandLine(["mpcomm", "simulate", "gossip", ...args, ...commonArgs]);
-    const data = reportData({
+    const data = createReportData({
       title,
-      provenance: { version: BUILD, command, facts: [...facts, ["Seed", String(this.seed)]] },
+      provenance: {
+        version: BUILD_DESCRIPTION,
+        command,
+        facts: [...facts, ["Seed", String(this.seed)]],
+      },
       summary: epidemic.summary === null ? [] : [epidemic.summary],
       gossip: { epidemic, swarm: null },
     });

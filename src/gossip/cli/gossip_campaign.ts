@@ -2,11 +2,11 @@
 
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
-import { datagramRows } from "../../simulation/cli/campaign_printer.ts";
+import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
 import {
+  findSimulatorViolations,
   type FinishedRun,
   type SimulationVerdict,
-  simulatorViolations,
 } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
@@ -15,17 +15,17 @@ import { GOSSIP_COVERAGE_POINTS } from "../protocol/coverage.ts";
 import { gossipSwarmReport } from "../report/gossip_swarm_report.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import { GOSSIP_COSTS } from "../simulator/gossip_costs.ts";
-import { type GossipFaultCounts, noGossipFaultCounts } from "../simulator/gossip_faults.ts";
+import { type GossipFaultCounts, zeroGossipFaultCounts } from "../simulator/gossip_faults.ts";
 import { GossipSimulation, type GossipSimulationResult } from "../simulator/gossip_simulation.ts";
 import type { GossipSimulationOptions } from "../simulator/gossip_simulation_options.ts";
 import { drawGossipRun } from "../simulator/gossip_swarm.ts";
 import {
-  checkProbes,
+  checkProbeTimeout,
+  defaultGossipRun,
   GOSSIP_KNOBS,
-  GOSSIP_SIZES,
+  GOSSIP_SHRINK_MINIMUMS,
   type GossipSwarmOptions,
-  plainGossipRun,
-  withBounds,
+  withDerivedDeadlines,
 } from "./gossip_knobs.ts";
 
 type GossipRun = FinishedRun<GossipSimulationOptions, GossipSimulationResult>;
@@ -48,9 +48,9 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
     ],
     commandLine: {
       knobs: GOSSIP_KNOBS,
-      sizes: GOSSIP_SIZES,
+      shrinkMinimums: GOSSIP_SHRINK_MINIMUMS,
       describe: ({ nodes }) => `${nodes} nodes`,
-      check: checkProbes,
+      check: checkProbeTimeout,
       otherOptions: ({ reaction }) => ({ swarm: true, plain: true, [reaction]: true }),
       plan(overrides) {
         const clearedOptions = { ...GOSSIP_KNOBS.unsetAll(), feedback: false, blind: false };
@@ -60,10 +60,13 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
     isDefault: !plain && chosenReaction === null && !GOSSIP_KNOBS.isAnySet(options),
     costs: GOSSIP_COSTS,
     source: { module: import.meta.url, data: options },
-    run(seed) {
-      const base = plain ? plainGossipRun(seed) : drawGossipRun(seed);
+    getRunOptions(seed) {
+      const base = plain ? defaultGossipRun(seed) : drawGossipRun(seed);
       const overrides = GOSSIP_KNOBS.apply(base, options);
-      const run = withBounds({ ...overrides, reaction: chosenReaction ?? overrides.reaction });
+      const run = withDerivedDeadlines({
+        ...overrides,
+        reaction: chosenReaction ?? overrides.reaction,
+      });
       return {
         ...run,
         recoveryMs: options["--recovery"] ?? run.recoveryMs,
@@ -76,15 +79,17 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
       const verdict = checkGossipRun(run, result);
       // Without `--anti-entropy`, the seed may have turned anti-entropy off. A residue is then
       // expected, and isn't reported.
-      return options["--anti-entropy"] === undefined ? { ...verdict, notDemanded: [] } : verdict;
+      return options["--anti-entropy"] === undefined
+        ? { ...verdict, optionalViolations: [] }
+        : verdict;
     },
     writeArtifacts: (keptRuns, terminal) => reportCampaign(keptRuns, GOSSIP_REPORTER, terminal),
     coveragePoints: Object.values(GOSSIP_COVERAGE_POINTS),
-    zeroCounts: noGossipFaultCounts(),
-    rows: faultCountRows,
-    fields: ({ faults, notPromised }) => ({
+    zeroCounts: zeroGossipFaultCounts(),
+    listCountRows: faultCountRows,
+    extraJsonFields: ({ faults, optionalViolationCounts }) => ({
       residue: computeResidue(faults),
-      notPromised: Object.fromEntries(notPromised),
+      notPromised: Object.fromEntries(optionalViolationCounts),
     }),
     hadNoFaults: ({ lost, cut, crashed, paused, left, duplicated }) =>
       lost + cut + crashed + paused + left + duplicated === 0,
@@ -104,7 +109,7 @@ function faultCountRows(counts: GossipFaultCounts): [string, number][] {
     ...(residue === null
       ? []
       : [["residue of mongering, percent", Math.round(1e4 * residue) / 100] as [string, number]]),
-    ...datagramRows(counts),
+    ...listDatagramRows(counts),
     ["messages sent over TCP", counts.overTcp],
     ["  lost", counts.overTcpLost],
     ["partitions and cut links", counts.partitions],
@@ -138,14 +143,14 @@ export function checkGossipRun(
   const isPromised = ({ property }: FoundViolation) =>
     property !== "everywhere" || antiEntropyMs !== null;
   return {
-    violations: [...allViolations.filter(isPromised), ...simulatorViolations({ defect })],
-    notDemanded: allViolations.filter((violation) => !isPromised(violation)),
+    violations: [...allViolations.filter(isPromised), ...findSimulatorViolations({ defect })],
+    optionalViolations: allViolations.filter((violation) => !isPromised(violation)),
   };
 }
 
 export const GOSSIP_REPORTER: RunReporter<GossipRun> = {
   title: ({ options: { nodes, seed } }) => `A gossip network of ${nodes} nodes, seed ${seed}`,
-  part: ({ options, result, verdict }, campaign) => ({
+  createPart: ({ options, result, verdict }, campaign) => ({
     gossip: {
       epidemic: null,
       swarm: gossipSwarmReport({
@@ -153,7 +158,7 @@ export const GOSSIP_REPORTER: RunReporter<GossipRun> = {
         spans: result.spans,
         healedAt: options.faultPeriodMs,
         violations: verdict.violations,
-        notPromised: verdict.notDemanded,
+        notPromised: verdict.optionalViolations,
         campaign,
       }),
     },

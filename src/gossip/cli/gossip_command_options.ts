@@ -11,10 +11,10 @@ import { linkOption } from "../../cli/values/link.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
 import { duration, durationOrOff, formatBounds } from "../../cli/values/quantities.ts";
-import { K_MAX, mongeringOptions } from "./mongering_options.ts";
+import { MAX_K, mongeringOptions } from "./mongering_options.ts";
 
 const GENERATE_BOUNDS = { minMs: 10, maxMs: 86_400_000 };
-const K_BOUNDS = { min: 1, max: K_MAX };
+const K_BOUNDS = { min: 1, max: MAX_K };
 const FANOUT_BOUNDS = { min: 1, max: 100 };
 const INTERVAL_BOUNDS = { minMs: 10, maxMs: 60_000 };
 const ANTI_ENTROPY_BOUNDS = { minMs: 100, maxMs: 3_600_000 };

@@ -22,7 +22,7 @@ import {
   GOSSIP_NETWORK_KNOBS,
   GOSSIP_PHASE_KNOBS,
   type GossipSimulationOptions,
-  K_MAX,
+  MAX_K,
 } from "../simulator/gossip_simulation_options.ts";
 import { mongeringOptions } from "./mongering_options.ts";
 
@@ -50,7 +50,7 @@ const epidemic = object("Epidemic", {
   ...mongeringOptions,
   k: defaulted(
     "--k",
-    numberRange("K", { min: 1, max: K_MAX }),
+    numberRange("K", { min: 1, max: MAX_K }),
     { first: 1, last: 5 },
     "How long nodes keep spreading the rumor: with a larger K, fewer nodes are missed, but " +
       "more is sent; a number or a range",
@@ -69,7 +69,7 @@ const epidemic = object("Epidemic", {
 const comparison = object("Comparison", {
   against: required(
     "--against",
-    word({ metavar: "PAPER", noun: "paper", known: ["demers"] }),
+    word({ metavar: "PAPER", noun: "paper", keywords: ["demers"] }),
     "The paper to compare with: demers",
   ),
   trials: maybe(
@@ -144,11 +144,11 @@ export const GOSSIP_KNOBS = new KnobSet<GossipSimulationOptions>(
 );
 
 /** The knobs that determine the size of a run, with the smallest value that shrinking tries. */
-export const GOSSIP_SIZES = { "--nodes": 2, "--fault-period": 100, "--load": 0 };
+export const GOSSIP_SHRINK_MINIMUMS = { "--nodes": 2, "--fault-period": 100, "--load": 0 };
 
 /** Returns the run in which every knob has its default. */
-export function plainGossipRun(seed: number): GossipSimulationOptions {
-  return withBounds({
+export function defaultGossipRun(seed: number): GossipSimulationOptions {
+  return withDerivedDeadlines({
     seed,
     ...settingDefaults(GOSSIP_NETWORK_KNOBS),
     ...settingDefaults(GOSSIP_LOAD_KNOBS),
@@ -160,7 +160,7 @@ export function plainGossipRun(seed: number): GossipSimulationOptions {
 }
 
 /** Returns the run with the deadlines that its settings imply. */
-export function withBounds(run: GossipSimulationOptions): GossipSimulationOptions {
+export function withDerivedDeadlines(run: GossipSimulationOptions): GossipSimulationOptions {
   return { ...run, recoveryMs: recoveryBoundMs(run), livenessMs: spreadBoundMs(run) };
 }
 
@@ -169,7 +169,7 @@ export function withBounds(run: GossipSimulationOptions): GossipSimulationOption
  *
  * @throws {UsageError} if the timeout exceeds the interval.
  */
-export function checkProbes(
+export function checkProbeTimeout(
   { "--probe-interval": interval, "--probe-timeout": timeout }: {
     readonly "--probe-interval"?: number | undefined;
     readonly "--probe-timeout"?: number | undefined;

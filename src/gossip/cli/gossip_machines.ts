@@ -22,7 +22,7 @@ export interface GossipMachines {
 }
 
 /** A node, and the peers that it adds at start-up. */
-export interface GossipStart {
+export interface SelfAndPeers {
   readonly self: GroupMember;
   readonly peers: readonly string[];
 }
@@ -79,7 +79,7 @@ export async function chooseSelfAndPeers(
   { machines: path, name, peers }: GossipOptions,
   terminal: Terminal,
   prompt: Prompt,
-): Promise<GossipStart | null> {
+): Promise<SelfAndPeers | null> {
   const names = machines.map((machine) => machine.name);
   const findMachine = (name: string): GroupMember => {
     const self = machines.find((machine) => machine.name === name);

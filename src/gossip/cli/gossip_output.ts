@@ -4,14 +4,14 @@
  */
 
 import { type Address, formatAddress } from "../../base/address.ts";
-import { nameList, printable } from "../../cli/quote.ts";
+import { escapeControls, nameList } from "../../cli/quote.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
 import {
   formatRumorId,
   type GossipEvent,
-  type GossipReport,
+  type GossipNodeReport,
   type MemberRecord,
   type Rumor,
 } from "../host/gossip_host.ts";
@@ -27,7 +27,7 @@ export class GossipOutput extends SessionOutput {
   }
 
   /** Prints the node's address, and what to do next. */
-  listening(address: Address, initialPeers: readonly string[]): void {
+  printListening(address: Address, initialPeers: readonly string[]): void {
     const formattedAddress = formatAddress(address);
     this.event({ event: "listening", address: formattedAddress, name: this.self });
     const hint = initialPeers.length === 0
@@ -36,7 +36,7 @@ export class GossipOutput extends SessionOutput {
     this.notice(`${this.self} at ${formattedAddress}: ${hint}`);
   }
 
-  report(event: GossipEvent): void {
+  printEvent(event: GossipEvent): void {
     if (event.type === "rumor") {
       this.event({ event: "rumor", ...rumorToJson(event.rumor) });
       return this.#printRumor(event.rumor);
@@ -45,7 +45,7 @@ export class GossipOutput extends SessionOutput {
     const state = isUp ? "up" : "down";
     this.event({ event: "peer", name, state });
     this.colors.assign([name]);
-    this.notice(`${this.paint(printable(name), name)} is ${state}`);
+    this.notice(`${this.paint(escapeControls(name), name)} is ${state}`);
   }
 
   /** Answers `list`. */
@@ -57,16 +57,17 @@ export class GossipOutput extends SessionOutput {
   }
 
   /** Answers `status`. */
-  status(printEvent: GossipReport): void {
-    const { peers, up, down, kept, hot, messagesSent, datagrams, frames, bytes } = printEvent;
-    const { unsent, malformed, sought, refused } = printEvent;
+  status(printEvent: GossipNodeReport): void {
+    const { peers, up, down, storedCount, hot, messagesSent, datagrams, frames, bytes } =
+      printEvent;
+    const { unsent, malformed, unansweredContacts, refused } = printEvent;
     this.ok("status", "", {
       name: this.self,
       up,
       down,
       peers: peers.map(({ name, address, state }) => ({ name, address, state })),
-      sought,
-      kept,
+      sought: unansweredContacts,
+      kept: storedCount,
       hot,
       ...summarize(printEvent),
       messages: messagesSent,
@@ -81,10 +82,12 @@ export class GossipOutput extends SessionOutput {
     const downNames = peers.filter((peer) => !isUp(peer)).map(({ name }) => name);
     this.#printLine(`Up: ${nameList([this.self, ...upNames])}`);
     if (downNames.length > 0) this.#printLine(`Down: ${nameList(downNames)}`);
-    if (sought.length > 0) this.#printLine(`No answer: ${formatContacts(sought)}`);
+    if (unansweredContacts.length > 0) {
+      this.#printLine(`No answer: ${formatContacts(unansweredContacts)}`);
+    }
     const rejections = describeRefusals(refused);
     if (rejections !== null) this.#printLine(`Messages ${rejections}`);
-    this.#printLine(`Kept: ${kept}, of which ${hot} are still spreading`);
+    this.#printLine(`Kept: ${storedCount}, of which ${hot} are still spreading`);
     for (const line of describeSummary(summarize(printEvent))) this.#printLine(line);
     const unsentNote = unsent === 0 ? "" : `, ${unsent} couldn't be sent`;
     const malformedNote = malformed === 0 ? "" : `; malformed messages received: ${malformed}`;
@@ -92,9 +95,9 @@ export class GossipOutput extends SessionOutput {
   }
 
   /** Prints the final summary. */
-  summary(printEvent: GossipReport): void {
+  summary(printEvent: GossipNodeReport): void {
     const summary = summarize(printEvent);
-    this.event({ event: "summary", ...summary, unheard: printEvent.unheard });
+    this.event({ event: "summary", ...summary, unheard: printEvent.unconfirmedCount });
     for (const line of describeSummary(summary)) this.notice(line);
   }
 
@@ -121,7 +124,7 @@ export function isUp({ state }: MemberRecord): boolean {
 }
 
 /** Formats names with their addresses. */
-function formatContacts(contacts: GossipReport["sought"]): string {
+function formatContacts(contacts: GossipNodeReport["unansweredContacts"]): string {
   return nameList(contacts.map(({ name, address }) => `${name} (${address})`));
 }
 

@@ -12,42 +12,42 @@ import { assertCanAdd, type GossipMachines } from "./gossip_machines.ts";
 import { type GossipOutput, isUp } from "./gossip_output.ts";
 
 /** The part of a node that a session uses. */
-export type GossipPort = Pick<GossipHost, "join" | "say" | "rumors" | "report">;
+export type SessionNode = Pick<GossipHost, "join" | "say" | "rumors" | "report">;
 
 export const GOSSIP_COMMANDS: SessionCommands<GossipSession> = new SessionCommands({
   add: {
-    takes: "NAME",
-    does: "connect to this node from the file",
+    argumentSyntax: "NAME",
+    description: "connect to this node from the file",
     run: (session, rest) => session.add(rest),
   },
   say: {
-    takes: "TEXT",
-    does: "spread a rumor to all nodes",
+    argumentSyntax: "TEXT",
+    description: "spread a rumor to all nodes",
     run: (session, rest) => session.say(rest.slice(1)),
   },
   list: {
-    does: "show the rumors that are kept, oldest first",
+    description: "show the rumors that are kept, oldest first",
     run: (session) => session.list(),
   },
   status: {
-    does: "show which nodes are up, and what spreading costs",
+    description: "show which nodes are up, and what spreading costs",
     run: (session) => session.status(),
   },
-  help: { does: "show the commands", run: ({ output }) => output.help(GOSSIP_COMMANDS) },
-  quit: { does: "notify the other nodes and exit", run: (session) => session.goodbye() },
+  help: { description: "show the commands", run: ({ output }) => output.help(GOSSIP_COMMANDS) },
+  quit: { description: "notify the other nodes and exit", run: (session) => session.requestQuit() },
 }, { ignoresCase: true });
 
 export class GossipSession {
   readonly output: GossipOutput;
   #machinesFile: GossipMachines;
-  readonly #node: GossipPort;
+  readonly #node: SessionNode;
   readonly #addedNames = new Set<string>();
   /** Nodes whose address in the file has changed, and that haven't been contacted there yet. */
   readonly #movedAddresses = new Map<string, GroupMember["address"]>();
   readonly #quitResolvers = Promise.withResolvers<void>();
   #hasQuit = false;
 
-  constructor(file: GossipMachines, node: GossipPort, output: GossipOutput) {
+  constructor(file: GossipMachines, node: SessionNode, output: GossipOutput) {
     this.#machinesFile = file;
     this.#node = node;
     this.output = output;
@@ -60,7 +60,7 @@ export class GossipSession {
 
   /** Prints an event of the node. */
   handleEvent(event: GossipEvent): void {
-    this.output.report(event);
+    this.output.printEvent(event);
   }
 
   /** Adds the initial peers, which have already been validated. */
@@ -138,7 +138,7 @@ export class GossipSession {
   }
 
   /** Resolves {@linkcode quit}, so that the node is closed. */
-  goodbye(): void {
+  requestQuit(): void {
     this.#hasQuit = true;
     this.output.ok("quit", "goodbye");
     this.#quitResolvers.resolve();

@@ -1,7 +1,7 @@
 /** The measures for comparing gossip settings, from one node's point of view. */
 
 import { sum } from "../../base/sum.ts";
-import type { GossipReport } from "../host/gossip_host.ts";
+import type { GossipNodeReport } from "../host/gossip_host.ts";
 
 export interface MeanAndMax {
   readonly mean: number;
@@ -42,24 +42,32 @@ export interface GossipSummary {
   readonly lastHops: MeanAndMax | null;
 }
 
-export function summarize(report: GossipReport): GossipSummary {
-  const { heard, rumorsSent, duplicates, supplied, messagesSent, meanHops, maxHops, measures } =
-    report;
-  const tracked = measures.filter(({ others }) => others > 0);
-  const others = sum(tracked.map(({ others }) => others));
+export function summarize(report: GossipNodeReport): GossipSummary {
+  const {
+    seenCount,
+    rumorsSent,
+    duplicates,
+    supplied,
+    messagesSent,
+    meanHops,
+    maxHops,
+    spreadStats,
+  } = report;
+  const tracked = spreadStats.filter(({ peerCount }) => peerCount > 0);
+  const others = sum(tracked.map(({ peerCount }) => peerCount));
   const delaysMs = tracked.flatMap(({ lastMs }) => lastMs === null ? [] : [lastMs]);
   const hops = tracked.flatMap(({ reached, lastHops }) => reached === 0 ? [] : [lastHops]);
   return {
-    rumors: heard,
+    rumors: seenCount,
     sent: rumorsSent,
     duplicates,
     supplied,
-    traffic: ratio(rumorsSent, heard),
-    messagesPerRumor: ratio(messagesSent, heard),
+    traffic: ratio(rumorsSent, seenCount),
+    messagesPerRumor: ratio(messagesSent, seenCount),
     hops: maxHops === 0 ? null : { mean: roundToFourDigits(meanHops), max: maxHops },
     followed: tracked.length,
     residue: ratio(sum(tracked.map(({ missed }) => missed)), others),
-    missing: ratio(sum(tracked.map(({ others, reached }) => others - reached)), others),
+    missing: ratio(sum(tracked.map(({ peerCount, reached }) => peerCount - reached)), others),
     lastMs: meanAndMax(delaysMs),
     lastHops: meanAndMax(hops),
   };

@@ -6,7 +6,7 @@ import { createParser } from "../../simulation/cli/knobs.ts";
 import type { MongeringOptions } from "../simulator/epidemic.ts";
 import { GOSSIP_NETWORK_KNOBS } from "../simulator/gossip_simulation_options.ts";
 
-export { K_MAX } from "../simulator/gossip_simulation_options.ts";
+export { MAX_K } from "../simulator/gossip_simulation_options.ts";
 
 const { mode, stop } = GOSSIP_NETWORK_KNOBS;
 

@@ -20,7 +20,7 @@ import {
   requiredTrials,
 } from "../simulator/demers_1987.ts";
 import type { EpidemicOptions } from "../simulator/epidemic.ts";
-import { Epidemics } from "./epidemics.ts";
+import { EpidemicRunner } from "./epidemics.ts";
 import { selectedReaction } from "./mongering_options.ts";
 
 interface SeedAndReportOptions {
@@ -51,7 +51,7 @@ export async function runEpidemics(
   using signals = catchSignals({ terminal });
   const { nodes, mode, stop, fanout, trials } = options;
   const reaction = selectedReaction(options);
-  const runner = new Epidemics(options, terminal, signals.stop);
+  const runner = new EpidemicRunner(options, terminal, signals.stop);
   const trialsText = plural(trials, "trial", "trials");
   terminal.print(
     `Simulating a rumor among ${
@@ -66,7 +66,7 @@ export async function runEpidemics(
     return signals.exitCode(0);
   }
   terminal.result(formatRows(table.rows, terminal));
-  await runner.report(
+  await runner.writeReport(
     `A rumor among ${grouped(nodes)} nodes (${table.title})`,
     { nodes, tables: [table], summary: null },
     [
@@ -122,7 +122,7 @@ export async function compareEpidemics(
   const { report, against, trials } = options;
   if (report !== undefined) await checkOutputFile(report);
   using signals = catchSignals({ terminal });
-  const runner = new Epidemics(options, terminal, signals.stop);
+  const runner = new EpidemicRunner(options, terminal, signals.stop);
   terminal.print(
     `Simulating the tables of Demers et al. 1987, section 1.4, ${PAPER_NODES} nodes, from seed ` +
       runner.seed,
@@ -152,7 +152,7 @@ export async function compareEpidemics(
   }`;
   terminal.result(`\n${summaryText}`);
   if (tables.length > 0) {
-    await runner.report(
+    await runner.writeReport(
       "Epidemics compared with the tables of Demers et al. 1987",
       { nodes: PAPER_NODES, tables, summary: summaryText },
       ["--against", against, ...(trials === undefined ? [] : ["--trials", String(trials)])],

@@ -21,7 +21,7 @@ import { SYSTEM_CLOCK } from "../../net/emulation/link_clock.ts";
 import { pause } from "../../os/pause.ts";
 import { GossipHost, type GossipHostOptions } from "../host/gossip_host.ts";
 import type { GossipOptions } from "./gossip_command_options.ts";
-import { chooseSelfAndPeers, type GossipStart, loadGossipMachines } from "./gossip_machines.ts";
+import { chooseSelfAndPeers, loadGossipMachines, type SelfAndPeers } from "./gossip_machines.ts";
 import { GOSSIP_METRICS } from "./gossip_metrics.ts";
 import { GossipOutput } from "./gossip_output.ts";
 import { GossipSession } from "./gossip_session.ts";
@@ -67,7 +67,7 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     warnIfExposed(node.address.host, authenticator, terminal);
     const usesFileAddress = options.listen === undefined && options.advertise === undefined;
     if (usesFileAddress) warnIfBoundToLoopback(node.address.host, start.self, machines, terminal);
-    output.listening(node.address, start.peers);
+    output.printListening(node.address, start.peers);
     serve(terminal, authenticator, GOSSIP_METRICS, () => node.report);
     session.addInitialPeers(start.peers);
     if (options.generate !== undefined) generator.start(1000 / options.generate);
@@ -87,16 +87,16 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
 
 function printSummary(node: GossipHost, output: GossipOutput, terminal: Terminal): void {
   output.summary(node.report);
-  const { malformed, unheard } = node.report;
-  if (unheard > 0) {
-    terminal.warn(`No other node has confirmed ${unheard} of the rumors said here`);
+  const { malformed, unconfirmedCount } = node.report;
+  if (unconfirmedCount > 0) {
+    terminal.warn(`No other node has confirmed ${unconfirmedCount} of the rumors said here`);
   }
   if (malformed > 0) terminal.warn(describeMalformed(malformed));
 }
 
 function openNode(
   { mode, blind, stop, k, fanout, interval, antiEntropy, link, listen, advertise }: GossipOptions,
-  { self }: GossipStart,
+  { self }: SelfAndPeers,
   authenticator: Authenticator,
   onEvent: GossipHostOptions["onEvent"],
 ): Promise<GossipHost> {

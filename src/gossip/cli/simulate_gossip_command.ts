@@ -6,7 +6,12 @@ import { UsageError } from "../../cli/exit_codes.ts";
 import { runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
-import { checkProbes, parser, type SimulateGossipOptions, swarmParser } from "./gossip_knobs.ts";
+import {
+  checkProbeTimeout,
+  parser,
+  type SimulateGossipOptions,
+  swarmParser,
+} from "./gossip_knobs.ts";
 import { checkReaction } from "./mongering_options.ts";
 
 export const command: Command<SimulateGossipOptions> = {
@@ -49,7 +54,7 @@ export const command: Command<SimulateGossipOptions> = {
     checkReaction(options);
     if ("swarm" in options) {
       checkDelays(options);
-      checkProbes(options);
+      checkProbeTimeout(options);
     } else if (options.fanout >= options.nodes) {
       const partners = options.nodes - 1;
       throw new UsageError(

@@ -4,14 +4,14 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { Digest, Rumor, Supply } from "../protocol/messages.ts";
+import type { Digest, Rumor, SupplyMessage } from "../protocol/messages.ts";
 
-export type { Digest, Rumor, Supply };
+export type { Digest, Rumor, SupplyMessage };
 
 /** A digest or a supply, with the address of its receiver. */
 export interface ExchangeMessage {
   readonly to: string;
-  readonly message: Digest | Supply;
+  readonly message: Digest | SupplyMessage;
 }
 
 export type ExchangeAction =
@@ -28,7 +28,7 @@ export type ExchangeAction =
   | {
     readonly step: "supply";
     readonly from: string;
-    readonly message: Supply;
+    readonly message: SupplyMessage;
     /** Whether any of the rumors was new. */
     readonly isAnyNew: boolean;
     readonly sent: readonly ExchangeMessage[];
@@ -58,14 +58,14 @@ export interface ExchangeLog {
 export interface ExchangeLimits {
   /** The mean time between two exchanges; null if anti-entropy is off. */
   readonly intervalMs: Millis | null;
-  readonly supplyRumors: number;
+  readonly maxSupplyRumors: number;
   /** The maximum number of UTF-16 units in a supply of several rumors. */
-  readonly supplyUnits: number;
+  readonly maxSupplyUnits: number;
   /** An exchange that is triggered ahead of schedule starts within this time. */
-  readonly soonMs: Millis;
+  readonly earlyExchangeMs: Millis;
   /** A digest without an answer is repeated after this time. */
-  readonly answerMs: Millis;
+  readonly answerTimeoutMs: Millis;
   /** How often an unanswered digest is repeated. */
-  readonly retries: number;
-  readonly lateMs: Millis;
+  readonly maxRetries: number;
+  readonly maxTimerDelayMs: Millis;
 }

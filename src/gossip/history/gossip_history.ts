@@ -6,19 +6,19 @@ import type { ExchangeLimits, ExchangeLog } from "./exchange_steps.ts";
 /**
  * Identifies a rumor by its origin node, that node's incarnation (`run`), and a sequence number.
  */
-export interface SaidRumor {
+export interface HistoryRumorId {
   readonly origin: ProcessId;
   readonly run: number;
   readonly seq: number;
 }
 
 /** One incarnation of a node, from start to exit. `run` numbers it uniquely in the simulation. */
-export interface NodeRun {
+export interface NodeIncarnation {
   readonly node: ProcessId;
   readonly run: number;
 }
 
-interface ProcessEvent extends NodeRun {
+interface ProcessEvent extends NodeIncarnation {
   readonly at: Millis;
 }
 
@@ -34,16 +34,16 @@ interface ProcessExited extends ProcessEvent {
 }
 
 /** A process created its `seq`th rumor. */
-export interface RumorSaid extends ProcessEvent {
+export interface RumorCreated extends ProcessEvent {
   readonly event: "said";
   readonly seq: number;
   readonly text: string;
 }
 
 /** A process delivered a rumor: its own, or one received by rumor mongering or anti-entropy. */
-export interface RumorHeard extends ProcessEvent {
+export interface RumorDelivered extends ProcessEvent {
   readonly event: "heard";
-  readonly rumor: SaidRumor;
+  readonly rumor: HistoryRumorId;
   readonly text: string;
   readonly by: "self" | "rumor" | "supply";
 }
@@ -51,19 +51,24 @@ export interface RumorHeard extends ProcessEvent {
 /** A process reported another node as up or down. */
 interface PeerChanged extends ProcessEvent {
   readonly event: "peer";
-  readonly other: ProcessId;
+  readonly peerNode: ProcessId;
   readonly isUp: boolean;
 }
 
-export type GossipEvent = ProcessStarted | ProcessExited | RumorSaid | RumorHeard | PeerChanged;
+export type GossipEvent =
+  | ProcessStarted
+  | ProcessExited
+  | RumorCreated
+  | RumorDelivered
+  | PeerChanged;
 
 /**
  * How often a process sent a rumor by rumor mongering. A large rumor counts when it is offered, not
  * when it is sent on request.
  */
-export interface RumorSendCount extends NodeRun {
-  readonly rumor: SaidRumor;
-  readonly times: number;
+export interface RumorSendCount extends NodeIncarnation {
+  readonly rumor: HistoryRumorId;
+  readonly sendCount: number;
   readonly lastAt: Millis;
 }
 
@@ -71,13 +76,13 @@ export interface RumorSendCount extends NodeRun {
 export interface GossipNodeState {
   readonly run: number;
   /** Oldest first. */
-  readonly kept: readonly SaidRumor[];
+  readonly storedRumors: readonly HistoryRumorId[];
   /** For each of its latest rumors, how many other nodes have sent a receipt; oldest first. */
-  readonly reached: readonly number[];
+  readonly reachCounts: readonly number[];
   /** How many rumors the process was still spreading. */
-  readonly hot: number;
+  readonly hotCount: number;
   /** The nodes that it considered up, including itself. */
-  readonly up: readonly ProcessId[];
+  readonly upNodes: readonly ProcessId[];
 }
 
 /** Limits for all processes. */
@@ -90,7 +95,7 @@ export interface GossipLimits {
    * The maximum number of sequence ranges tracked per origin process; Infinity if the limit is
    * never reached.
    */
-  readonly maxPieces: number;
+  readonly maxRanges: number;
   /** How often a process may send a rumor. */
   readonly maxSends: number;
   /** How often all processes together may send a rumor that was created after the faults. */
@@ -101,7 +106,7 @@ export interface GossipLimits {
    * Without faults, the time limits for all nodes to learn of a rumor, of a node going down, and of
    * a node coming up.
    */
-  readonly paceMs: Readonly<Record<"rumor" | "down" | "up", Millis>>;
+  readonly latencyBoundsMs: Readonly<Record<"rumor" | "down" | "up", Millis>>;
   readonly exchange: ExchangeLimits;
 }
 
@@ -110,7 +115,7 @@ export interface FirewallPeriod {
   /** A noun phrase, for violation messages. */
   readonly description: string;
   /** The node that the firewall separates from all others, if any. */
-  readonly isolated: ProcessId | null;
+  readonly isolatedNode: ProcessId | null;
   readonly at: Millis;
   /**
    * When the firewall was gone and the nodes had found each other again; Infinity if they never
@@ -134,14 +139,14 @@ export interface GossipHistory {
    */
   readonly settledAt: Millis;
   /** When all nodes had all rumors and no rumor was hot; Infinity if that never happened. */
-  readonly quietAt: Millis;
+  readonly quiescentAt: Millis;
   readonly endAt: Millis;
   readonly limits: GossipLimits;
   /** Each node's final state; null for a node that was down. */
   readonly finalStates: readonly (GossipNodeState | null)[];
 }
 
-export function rumorKey({ origin, run, seq }: SaidRumor): string {
+export function rumorKey({ origin, run, seq }: HistoryRumorId): string {
   return `${origin}.${run}.${seq}`;
 }
 

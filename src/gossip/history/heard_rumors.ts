@@ -3,9 +3,9 @@
  * counts as seen once an origin has too many gaps.
  */
 
-import { rumorKey, type SaidRumor } from "./gossip_history.ts";
+import { type HistoryRumorId, rumorKey } from "./gossip_history.ts";
 
-export class HeardRumors {
+export class SeenRumorsModel {
   readonly #maxRanges: number;
   readonly #seenKeys = new Set<string>();
   /** The sequence numbers seen from each process, ascending; empty if gaps are unlimited. */
@@ -26,7 +26,7 @@ export class HeardRumors {
     return this.#seenKeys.has(key);
   }
 
-  add(rumor: SaidRumor): void {
+  add(rumor: HistoryRumorId): void {
     this.#seenKeys.add(rumorKey(rumor));
     if (this.#maxRanges === Infinity) return;
     const seqs = this.#seqsByRun.getOrInsertComputed(rumor.run, () => []);

@@ -4,20 +4,25 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import { type GossipHistory, type NodeRun, rumorKey, type SaidRumor } from "./gossip_history.ts";
+import {
+  type GossipHistory,
+  type HistoryRumorId,
+  type NodeIncarnation,
+  rumorKey,
+} from "./gossip_history.ts";
 
 /** The spread of one rumor or membership change. */
 export interface Propagation {
-  readonly what: "rumor" | "down" | "up";
+  readonly kind: "rumor" | "down" | "up";
   /** The node that created the rumor, went down or came up. */
   readonly node: ProcessId;
   /** Null for a membership change. */
-  readonly rumor: SaidRumor | null;
+  readonly rumor: HistoryRumorId | null;
   readonly at: Millis;
   /** When the last node learned of it; Infinity if some node never did. */
   knownAt: Millis;
   /** The processes that haven't learned of it yet: maps each one's `run` to its node. */
-  readonly missing: Map<number, ProcessId>;
+  readonly uninformed: Map<number, ProcessId>;
   /** Whether any other process has received it. */
   hasSpread: boolean;
   /** Whether its origin left before any other node had received it. */
@@ -28,7 +33,7 @@ export interface Propagation {
 interface Observer {
   readonly node: ProcessId;
   readonly run: number;
-  readonly sees: Set<ProcessId>;
+  readonly upPeers: Set<ProcessId>;
 }
 
 /**
@@ -56,7 +61,7 @@ class PropagationTracker {
     const { node, run, at } = event;
     switch (event.event) {
       case "began":
-        this.#observers.set(run, { node, run, sees: new Set() });
+        this.#observers.set(run, { node, run, upPeers: new Set() });
         return isSettled ? this.#onNodeUp(node, run, at) : undefined;
       case "ended":
         this.#observers.delete(run);
@@ -75,11 +80,11 @@ class PropagationTracker {
         return this.#markInformed(propagation, run, at);
       }
       case "peer":
-        return this.#observePeer(run, event.other, event.isUp, at);
+        return this.#observePeer(run, event.peerNode, event.isUp, at);
     }
   }
 
-  #onRumorCreated(rumor: SaidRumor, at: Millis): void {
+  #onRumorCreated(rumor: HistoryRumorId, at: Millis): void {
     const propagation = this.#add("rumor", rumor.origin, rumor, at, [...this.#observers.values()]);
     this.#byRumor.set(rumorKey(rumor), propagation);
   }
@@ -89,7 +94,7 @@ class PropagationTracker {
     const previousChange = this.#latestChanges.get(node);
     if (previousChange?.knownAt === Infinity) this.#propagations.delete(previousChange);
     const otherObservers = [...this.#observers.values()].filter((observer) => observer.run !== run);
-    const uninformedObservers = otherObservers.filter(({ sees: upPeers }) => !upPeers.has(node));
+    const uninformedObservers = otherObservers.filter(({ upPeers }) => !upPeers.has(node));
     // The new process must also learn of the others.
     const newObserver = otherObservers.length > 0 ? [this.#observers.get(run)!] : [];
     this.#latestChanges.set(
@@ -107,7 +112,7 @@ class PropagationTracker {
         node,
         null,
         at,
-        otherObservers.filter(({ sees: upPeers }) => upPeers.has(node)),
+        otherObservers.filter(({ upPeers }) => upPeers.has(node)),
       ),
     );
   }
@@ -115,40 +120,42 @@ class PropagationTracker {
   #observePeer(run: number, other: ProcessId, isUp: boolean, at: Millis): void {
     const observer = this.#observers.get(run);
     if (observer === undefined) return;
-    if (isUp) observer.sees.add(other);
-    else observer.sees.delete(other);
+    if (isUp) observer.upPeers.add(other);
+    else observer.upPeers.delete(other);
     const change = this.#latestChanges.get(other);
-    if (change !== undefined && (change.what === "up") === isUp) {
+    if (change !== undefined && (change.kind === "up") === isUp) {
       this.#markInformed(change, run, at);
     }
     const ownChange = this.#latestChanges.get(observer.node);
-    if (ownChange?.what === "up" && this.#knowsAllPeers(observer)) {
+    if (ownChange?.kind === "up" && this.#knowsAllPeers(observer)) {
       this.#markInformed(ownChange, run, at);
     }
   }
 
-  #knowsAllPeers({ node, sees: upPeers }: Observer): boolean {
+  #knowsAllPeers({ node, upPeers }: Observer): boolean {
     return this.#observers.values().every((other) =>
       other.node === node || upPeers.has(other.node)
     );
   }
 
   #add(
-    what: Propagation["what"],
+    kind: Propagation["kind"],
     node: ProcessId,
-    rumor: SaidRumor | null,
+    rumor: HistoryRumorId | null,
     at: Millis,
     uninformedObservers: readonly Observer[],
   ): Propagation {
-    const missing = new Map(uninformedObservers.map((observer) => [observer.run, observer.node]));
-    const knownAt = missing.size === 0 ? at : Infinity;
+    const uninformed = new Map(
+      uninformedObservers.map((observer) => [observer.run, observer.node]),
+    );
+    const knownAt = uninformed.size === 0 ? at : Infinity;
     const propagation = {
-      what,
+      kind,
       node,
       rumor,
       at,
       knownAt,
-      missing,
+      uninformed,
       hasSpread: rumor === null,
       isLost: false,
     };
@@ -157,7 +164,7 @@ class PropagationTracker {
   }
 
   #markInformed(propagation: Propagation, run: number, at: Millis): void {
-    if (propagation.missing.delete(run) && propagation.missing.size === 0) {
+    if (propagation.uninformed.delete(run) && propagation.uninformed.size === 0) {
       propagation.knownAt = at;
     }
   }
@@ -165,12 +172,12 @@ class PropagationTracker {
   /** Stops waiting for a process that has exited. */
   #stopWaitingFor(
     propagation: Propagation,
-    { run, at }: NodeRun & { at: Millis },
+    { run, at }: NodeIncarnation & { at: Millis },
     isGraceful: boolean,
   ): void {
     const isLost = !propagation.hasSpread && propagation.rumor?.run === run;
     if (isLost && !isGraceful) this.#propagations.delete(propagation);
     this.#markInformed(propagation, run, at);
-    propagation.isLost ||= isLost && propagation.missing.size > 0;
+    propagation.isLost ||= isLost && propagation.uninformed.size > 0;
   }
 }

@@ -94,9 +94,9 @@ export class GossipConnections {
   }
 
   /** Sends the queued messages for at most `timeoutMs`, and then closes. */
-  async finish(timeoutMs: Millis): Promise<void> {
+  async drainAndClose(timeoutMs: Millis): Promise<void> {
     const pool = [...this.#pool.values()];
-    await waitAtMost(timeoutMs, Promise.all(pool.map((entry) => entry.finish())));
+    await waitAtMost(timeoutMs, Promise.all(pool.map((entry) => entry.drain())));
     this.close();
   }
 
@@ -154,7 +154,7 @@ class PooledConnection {
   }
 
   /** Resolves when all queued messages have been written or dropped. */
-  async finish(): Promise<void> {
+  async drain(): Promise<void> {
     await this.#lastWrite;
   }
 

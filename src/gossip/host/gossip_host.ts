@@ -34,10 +34,10 @@ export { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../protocol/messages.ts";
 export type { MemberRecord, Rumor } from "../protocol/messages.ts";
 
 /** The default number of bytes of rumors kept for other nodes. */
-export const KEEP_BYTES = 64 * 1024 * 1024;
+export const DEFAULT_KEEP_BYTES = 64 * 1024 * 1024;
 
 /** The default number of rumors kept for other nodes. */
-export const KEEP_RUMORS = 100_000;
+export const DEFAULT_KEEP_RUMORS = 100_000;
 
 /** A leaving node stops waiting if no further rumor is confirmed within this time. */
 const LEAVE_TIMEOUT_MS: Millis = 10_000;
@@ -77,11 +77,11 @@ export type GossipEvent =
   | { readonly type: "peer"; readonly name: NodeName; readonly isUp: boolean };
 
 /** A node's status and traffic. */
-export interface GossipReport extends GossipStatus, GossipTraffic {
+export interface GossipNodeReport extends GossipStatus, GossipTraffic {
   /** The other known nodes, sorted by name. */
   readonly peers: readonly MemberRecord[];
   /** The contacts named by the user that don't answer. */
-  readonly sought: readonly Contact[];
+  readonly unansweredContacts: readonly Contact[];
   /** Counts of the traffic that the authenticator has rejected. */
   readonly refused: Refusals;
 }
@@ -129,8 +129,8 @@ export class GossipHost implements GossipOutbox {
     this.#node = new GossipNode(
       {
         ...DEFAULT_MEMBERSHIP,
-        keepBytes: KEEP_BYTES,
-        keepRumors: KEEP_RUMORS,
+        keepBytes: DEFAULT_KEEP_BYTES,
+        keepRumors: DEFAULT_KEEP_RUMORS,
         ...nodeOptions,
         address: formatAddress(chooseAdvertisedAddress(options, transport.address)),
         run,
@@ -152,14 +152,14 @@ export class GossipHost implements GossipOutbox {
     return this.#failure.promise;
   }
 
-  get report(): GossipReport {
+  get report(): GossipNodeReport {
     const peers = this.#node.members.filter(({ name }) => name !== this.#options.name)
       .sort((a, b) => a.name < b.name ? -1 : 1);
     return {
       ...this.#node.status,
       ...this.#transport.traffic,
       peers,
-      sought: this.#node.unansweredContacts,
+      unansweredContacts: this.#node.unansweredContacts,
       refused: this.#options.authenticator?.refused ?? {},
     };
   }
@@ -189,7 +189,7 @@ export class GossipHost implements GossipOutbox {
       this.#applyInput((now) => this.#node.leave(now));
       await this.#waitForLeave();
       this.#stop();
-      await this.#transport.finish(LEAVE_TIMEOUT_MS);
+      await this.#transport.drainAndClose(LEAVE_TIMEOUT_MS);
     }
     await this.close();
   }
@@ -198,9 +198,9 @@ export class GossipHost implements GossipOutbox {
     const done = new AbortController();
     const left = this.#leaveFinished.promise.then(() => done.abort());
     for (let previousUnconfirmed = Infinity; !done.signal.aborted;) {
-      const { unheard } = this.#node.status;
-      if (unheard >= previousUnconfirmed) return;
-      previousUnconfirmed = unheard;
+      const { unconfirmedCount } = this.#node.status;
+      if (unconfirmedCount >= previousUnconfirmed) return;
+      previousUnconfirmed = unconfirmedCount;
       await Promise.race([left, pause(LEAVE_TIMEOUT_MS, done.signal)]);
     }
   }
@@ -251,15 +251,15 @@ export class GossipHost implements GossipOutbox {
     if (!this.#isClosed) this.#transport.send(address, message);
   }
 
-  check(address: string): void {
-    if (!this.#isClosed) this.#transport.check(address);
+  checkPort(address: string): void {
+    if (!this.#isClosed) this.#transport.checkPort(address);
   }
 
-  heard(rumor: Rumor): void {
+  deliver(rumor: Rumor): void {
     this.#events.add(() => this.#options.onEvent({ type: "rumor", rumor }));
   }
 
-  peer(name: NodeName, isUp: boolean): void {
+  peerChanged(name: NodeName, isUp: boolean): void {
     this.#events.add(() => this.#options.onEvent({ type: "peer", name, isUp }));
   }
 

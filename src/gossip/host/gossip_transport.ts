@@ -6,7 +6,7 @@
 import { type Address, formatAddress, readAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { PATH_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
+import { SAFE_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
 import { DatagramSocket } from "../../net/datagram_socket.ts";
 import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
@@ -134,7 +134,7 @@ export class GossipTransport {
     this.#connections = new GossipConnections(authenticator);
     this.#handler = handler;
     this.#socket = socket;
-    this.#maxUdpBytes = Math.min(MAX_UDP_BYTES, socket.payloadCapacity(PATH_DATAGRAM_BYTES));
+    this.#maxUdpBytes = Math.min(MAX_UDP_BYTES, socket.payloadCapacity(SAFE_DATAGRAM_BYTES));
     this.#server = server;
     const seed = crypto.getRandomValues(new Uint32Array(1))[0]!;
     this.#sender = new EmulatedSender(socket, link, seed);
@@ -173,7 +173,7 @@ export class GossipTransport {
   /**
    * Tries a TCP connection to `HOST:PORT`, and reports to the handler if it is accepted or refused.
    */
-  check(address: string): void {
+  checkPort(address: string): void {
     const to = readAddress(address);
     if (to !== null) this.#portChecker.check(to);
   }
@@ -184,9 +184,9 @@ export class GossipTransport {
   }
 
   /** Sends the queued messages for at most `timeoutMs`, and then closes. */
-  async finish(timeoutMs: Millis): Promise<void> {
+  async drainAndClose(timeoutMs: Millis): Promise<void> {
     const sent = waitAtMost(timeoutMs, this.#sender.drained());
-    await Promise.all([sent, this.#connections.finish(timeoutMs)]);
+    await Promise.all([sent, this.#connections.drainAndClose(timeoutMs)]);
     await this.close();
   }
 

@@ -11,7 +11,7 @@
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
-import type { Digest, Rumor, RumorMessage, Supply } from "./messages.ts";
+import type { Digest, Rumor, RumorMessage, SupplyMessage } from "./messages.ts";
 import type { RumorStore } from "./rumor_store.ts";
 import { DigestIndex, type SeenRumors } from "./seen_rumors.ts";
 
@@ -107,7 +107,7 @@ export class AntiEntropy {
    */
   takeDuePartner(now: Millis): string | "random" | null {
     if (now >= this.#answerDeadline && this.#attempts < MAX_ATTEMPTS) {
-      GOSSIP_COVERAGE_POINTS.askedAnother.hit();
+      GOSSIP_COVERAGE_POINTS.exchangeRetried.hit();
       this.#expectAnswer(now);
       return "random";
     }
@@ -126,19 +126,24 @@ export class AntiEntropy {
 
   /** Returns the digest that opens an exchange. */
   openingDigest(): Digest {
-    return { type: "digest", entries: this.#seen.digest(), isQuestion: true };
+    return { type: "digest", entries: this.#seen.digest(), isOpening: true };
   }
 
   /** Answers a digest, even if there is nothing to supply. */
-  answer({ entries, isQuestion }: Digest, now: Millis, send: SendToPartner): void {
+  answerDigest({ entries, isOpening }: Digest, now: Millis, send: SendToPartner): void {
     send(this.#buildSupply(new DigestIndex(entries)));
-    if (!isQuestion || !this.#seen.isMissingAnyOf(entries)) return;
-    GOSSIP_COVERAGE_POINTS.askedBack.hit();
+    if (!isOpening || !this.#seen.isMissingAnyOf(entries)) return;
+    GOSSIP_COVERAGE_POINTS.digestReturned.hit();
     this.#sendOwnDigest(now, send);
   }
 
   /** Handles a supply whose rumors have been stored. `isAnyNew` is whether any of them was new. */
-  supplied({ isMore }: Supply, isAnyNew: boolean, now: Millis, send: SendToPartner): void {
+  receiveSupply(
+    { isMore }: SupplyMessage,
+    isAnyNew: boolean,
+    now: Millis,
+    send: SendToPartner,
+  ): void {
     this.#answerDeadline = Infinity;
     // If some rumors were missing, others may be missing too, as after a partition.
     if (isAnyNew) this.scheduleEarly(now);
@@ -157,11 +162,11 @@ export class AntiEntropy {
   }
 
   #replyDigest(): Digest {
-    return { ...this.openingDigest(), isQuestion: false };
+    return { ...this.openingDigest(), isOpening: false };
   }
 
   /** Returns the rumors that are missing from a digest, oldest first. */
-  #buildSupply(partnerDigest: DigestIndex): Supply {
+  #buildSupply(partnerDigest: DigestIndex): SupplyMessage {
     const rumors: Rumor[] = [];
     let textLength = 0;
     for (const rumor of this.#store.all) {
@@ -169,7 +174,7 @@ export class AntiEntropy {
       const isFull = textLength + rumor.text.length > MAX_SUPPLY_TEXT_LENGTH ||
         rumors.length >= this.#maxSupplyRumors;
       if (isFull && rumors.length > 0) {
-        GOSSIP_COVERAGE_POINTS.supplyCut.hit();
+        GOSSIP_COVERAGE_POINTS.supplyTruncated.hit();
         return { type: "supply", rumors, isMore: true };
       }
       rumors.push(rumor);

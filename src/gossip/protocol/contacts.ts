@@ -22,8 +22,8 @@ interface JoinRequest {
   readonly name: NodeName;
   readonly address: string;
   /** Where a node of that name was last up. */
-  seenAt: string;
-  at: Millis;
+  lastSeenAddress: string;
+  dueAt: Millis;
   backoffMs: Millis;
   attemptsLeft: number;
 }
@@ -38,7 +38,7 @@ export class Contacts {
   /** When the next request is due. */
   get deadline(): Millis {
     let at = Infinity;
-    for (const request of this.#requests.values()) at = Math.min(at, request.at);
+    for (const request of this.#requests.values()) at = Math.min(at, request.dueAt);
     return at;
   }
 
@@ -50,7 +50,7 @@ export class Contacts {
   /** The contacts named by the user that haven't answered yet, or have gone down. */
   get unanswered(): Contact[] {
     return this.#requests.values()
-      .filter(({ attemptsLeft, at }) => attemptsLeft === Infinity && at < Infinity)
+      .filter(({ attemptsLeft, dueAt }) => attemptsLeft === Infinity && dueAt < Infinity)
       .map(({ name, address }) => ({ name, address })).toArray();
   }
 
@@ -68,47 +68,47 @@ export class Contacts {
     this.#requests.set(key, {
       name,
       address,
-      seenAt: address,
-      at: now,
+      lastSeenAddress: address,
+      dueAt: now,
       backoffMs: MIN_BACKOFF_MS,
       attemptsLeft,
     });
   }
 
   /** Records that a node of this name is up at this address. */
-  seenAt(name: NodeName, address: string): void {
+  recordAddress(name: NodeName, address: string): void {
     for (const request of this.#requests.values()) {
-      if (request.name === name) request.seenAt = address;
+      if (request.name === name) request.lastSeenAddress = address;
     }
   }
 
-  answered(name: NodeName): void {
+  markAnswered(name: NodeName): void {
     for (const [key, request] of this.#requests) {
       if (request.name !== name) continue;
-      if (request.attemptsLeft === Infinity) request.at = Infinity;
+      if (request.attemptsLeft === Infinity) request.dueAt = Infinity;
       else this.#requests.delete(key);
     }
   }
 
   /** Resumes the requests to a contact that has died or left. */
-  wentDown(name: NodeName, now: Millis): void {
+  markDown(name: NodeName, now: Millis): void {
     for (const request of this.#requests.values()) {
-      if (request.name !== name || request.at !== Infinity) continue;
+      if (request.name !== name || request.dueAt !== Infinity) continue;
       GOSSIP_COVERAGE_POINTS.contactRetried.hit();
-      request.at = now + MAX_BACKOFF_MS;
+      request.dueAt = now + MAX_BACKOFF_MS;
       request.backoffMs = MAX_BACKOFF_MS;
     }
   }
 
   /** Returns the contacts that are due for a request, and schedules their retries. */
-  take(now: Millis): Contact[] {
+  takeDue(now: Millis): Contact[] {
     const dueContacts: Contact[] = [];
     for (const [key, request] of this.#requests) {
-      if (request.at > now) continue;
-      const { name, address, seenAt: recordAddress } = request;
+      if (request.dueAt > now) continue;
+      const { name, address, lastSeenAddress: recordAddress } = request;
       dueContacts.push({ name, address });
       if (recordAddress !== address) dueContacts.push({ name, address: recordAddress });
-      request.at = now + request.backoffMs;
+      request.dueAt = now + request.backoffMs;
       request.backoffMs = Math.min(2 * request.backoffMs, MAX_BACKOFF_MS);
       if (--request.attemptsLeft <= 0) this.#requests.delete(key);
     }

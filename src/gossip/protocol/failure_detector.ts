@@ -9,7 +9,7 @@
  * connections and no other member reaches it either, it is declared dead sooner (`refusals.ts`). So
  * a killed process is detected quickly, while a slow one gets plenty of time.
  *
- * Findings go to the outbox's `accuse`. Every change of a member's record, from any source, must be
+ * Findings go to the outbox's `reportFailure`. Every change of a member's record, from any source, must be
  * passed to `changed`.
  */
 
@@ -26,9 +26,9 @@ import {
   type Nack,
   type NodeName,
   type PingRequest,
-  REFUSAL_PROBE,
+  PORT_CHECK_PROBE,
 } from "./messages.ts";
-import { Refusals } from "./refusals.ts";
+import { RefusalVerifier } from "./refusals.ts";
 import { Suspicions } from "./suspicions.ts";
 
 /** An unanswered ping is repeated after this fraction of the probe timeout. */
@@ -37,18 +37,18 @@ const PING_REPEAT_FRACTION = 1 / 2;
 /** The maximum number of members asked to probe a suspect, halfway through its suspicion. */
 const SUSPECT_PROBE_FANOUT = 32;
 
-export interface DetectorOutbox extends Pick<GossipOutbox, "check"> {
+export interface DetectorOutbox extends Pick<GossipOutbox, "checkPort"> {
   send(address: string, body: MembershipMessage): void;
   /** Piggybacks this record on the next message. */
-  attach(record: MemberRecord): void;
+  piggyback(record: MemberRecord): void;
   /** Reports a member as suspect or dead. */
-  accuse(record: MemberRecord, now: Millis): void;
+  reportFailure(record: MemberRecord, now: Millis): void;
 }
 
 /** The probe of one protocol period. */
 interface Probe {
   readonly target: NodeName;
-  readonly number: number;
+  readonly id: number;
   /** When to repeat the ping. */
   pingAt: Millis;
   /** When to start the indirect probes. */
@@ -63,7 +63,7 @@ export class FailureDetector {
   readonly #outbox: DetectorOutbox;
   readonly #probeOrder: ProbeOrder;
   readonly #suspicions: Suspicions;
-  readonly #refusals: Refusals;
+  readonly #refusals: RefusalVerifier;
   readonly #relays = new PingRelays();
   /** Null if there was no member to probe in this period. */
   #probe: Probe | null = null;
@@ -82,7 +82,7 @@ export class FailureDetector {
     this.#outbox = outbox;
     this.#probeOrder = new ProbeOrder(table, random);
     this.#suspicions = new Suspicions(options.suspicionMs, options.probeTimeoutMs);
-    this.#refusals = new Refusals(table, outbox, options.probeTimeoutMs);
+    this.#refusals = new RefusalVerifier(table, outbox, options.probeTimeoutMs);
     // Keeps nodes that start together from probing in step.
     this.#periodEndsAt = now + random.float() * options.probeIntervalMs;
   }
@@ -96,12 +96,12 @@ export class FailureDetector {
   }
 
   /** Handles a change of a member's record. */
-  changed(record: MemberRecord, change: MemberChange, now: Millis): void {
+  memberChanged(record: MemberRecord, change: MemberChange, now: Millis): void {
     const { name, state } = record;
     if (change === "up") this.#probeOrder.add(name);
     if (state === "suspect") this.#suspicions.start(name, now);
     else this.#suspicions.end(name);
-    this.#refusals.changed(record);
+    this.#refusals.memberChanged(record);
   }
 
   /**
@@ -109,13 +109,13 @@ export class FailureDetector {
    * its port has refused this node too.
    */
   reportedDead(name: NodeName, now: Millis): void {
-    if (!this.#refusals.reported(name, now)) this.#suspicions.startNotifying(name, now);
+    if (!this.#refusals.recordDeathReport(name, now)) this.#suspicions.startNotifying(name, now);
   }
 
   /** Any message from a member answers its probe. */
-  heardFrom(name: NodeName): void {
+  receivedFrom(name: NodeName): void {
     if (this.#probe?.target === name) this.#probe.isAnswered = true;
-    this.#refusals.reached(name);
+    this.#refusals.markReached(name);
   }
 
   /** Pings the target for the node at `address`. */
@@ -124,25 +124,25 @@ export class FailureDetector {
     const probeId = ++this.#lastProbeId;
     const record = this.#table.get(target);
     this.#relays.add(probeId, message, address);
-    if (record?.state === "suspect") this.#outbox.attach(record);
+    if (record?.state === "suspect") this.#outbox.piggyback(record);
     this.#outbox.send(message.address, { type: "ping", target, probe: probeId });
-    if (message.probe === REFUSAL_PROBE && record?.address === message.address) {
-      this.#refusals.requested(record, address);
+    if (message.probe === PORT_CHECK_PROBE && record?.address === message.address) {
+      this.#refusals.checkPortFor(record, address);
     }
   }
 
   /** Handles an ack for a direct, indirect or relayed ping. */
   receiveAck({ target, probe: probeId }: Ack): void {
     const probe = this.#probe;
-    if (probe?.target === target && probe.number === probeId) this.heardFrom(target);
+    if (probe?.target === target && probe.id === probeId) this.receivedFrom(target);
     // The ack may mean only that the target's TCP port accepted, so it stays a suspect.
-    if (probeId === REFUSAL_PROBE) this.#refusals.reached(target);
+    if (probeId === PORT_CHECK_PROBE) this.#refusals.markReached(target);
     const relay = this.#relays.take(probeId, target);
     if (relay === undefined) return;
-    GOSSIP_COVERAGE_POINTS.relayed.hit();
+    GOSSIP_COVERAGE_POINTS.pingRelayed.hit();
     // If the target has just refuted a suspicion, this informs the requester.
     const record = this.#table.get(target);
-    if (record !== undefined) this.#outbox.attach(record);
+    if (record !== undefined) this.#outbox.piggyback(record);
     this.#outbox.send(relay.address, { type: "ack", target, probe: relay.probe });
   }
 
@@ -170,11 +170,11 @@ export class FailureDetector {
 
   tick(now: Millis): void {
     for (const name of this.#suspicions.expired(now)) {
-      GOSSIP_COVERAGE_POINTS.expired.hit();
+      GOSSIP_COVERAGE_POINTS.suspicionExpired.hit();
       this.#reportFailure(name, "dead", now);
     }
     for (const name of this.#refusals.tick(now)) {
-      GOSSIP_COVERAGE_POINTS.refused.hit();
+      GOSSIP_COVERAGE_POINTS.refusalConfirmed.hit();
       this.#reportFailure(name, "dead", now);
     }
     for (const name of this.#suspicions.takeDueNotifications(now)) this.#notifySuspect(name);
@@ -202,7 +202,7 @@ export class FailureDetector {
     const record = this.#probeOrder.take();
     this.#probe = record === undefined ? null : {
       target: record.name,
-      number: ++this.#lastProbeId,
+      id: ++this.#lastProbeId,
       pingAt: now,
       indirectAt: now + probeTimeoutMs,
       isIndirectSent: false,
@@ -221,17 +221,17 @@ export class FailureDetector {
     }
     if (now >= probe.pingAt) {
       probe.pingAt = now + PING_REPEAT_FRACTION * this.#options.probeTimeoutMs;
-      if (record.state === "suspect") this.#outbox.attach(record);
-      this.#outbox.send(record.address, { type: "ping", target: record.name, probe: probe.number });
+      if (record.state === "suspect") this.#outbox.piggyback(record);
+      this.#outbox.send(record.address, { type: "ping", target: record.name, probe: probe.id });
     }
     if (now >= probe.indirectAt && !probe.isIndirectSent) {
       probe.isIndirectSent = true;
-      this.#probeIndirectly(record, probe.number);
+      this.#probeIndirectly(record, probe.id);
     }
   }
 
   #probeIndirectly({ name: target, address }: MemberRecord, probeId: number): void {
-    this.#outbox.check(address);
+    this.#outbox.checkPort(address);
     for (const helper of this.#table.sample(this.#options.indirectProbes, target)) {
       this.#outbox.send(helper.address, { type: "ping-request", target, address, probe: probeId });
     }
@@ -241,8 +241,8 @@ export class FailureDetector {
   #notifySuspect(name: NodeName): void {
     const record = this.#table.get(name);
     if (record === undefined) return;
-    this.#outbox.check(record.address);
-    this.#outbox.attach(record);
+    this.#outbox.checkPort(record.address);
+    this.#outbox.piggyback(record);
     this.#outbox.send(record.address, { type: "ping", target: name, probe: 0 });
   }
 
@@ -251,14 +251,14 @@ export class FailureDetector {
     const record = this.#table.get(target)!;
     const { address } = record;
     for (const helper of this.#table.sample(SUSPECT_PROBE_FANOUT, target)) {
-      this.#outbox.attach(record);
+      this.#outbox.piggyback(record);
       this.#outbox.send(helper.address, { type: "ping-request", target, address, probe: 0 });
     }
   }
 
   #reportFailure(name: NodeName, state: MemberState, now: Millis): void {
     const record = this.#table.get(name);
-    if (record !== undefined) this.#outbox.accuse({ ...record, state }, now);
+    if (record !== undefined) this.#outbox.reportFailure({ ...record, state }, now);
   }
 }
 

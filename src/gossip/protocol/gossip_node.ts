@@ -41,10 +41,10 @@ import {
   type Receipt,
   type Rumor,
   type RumorId,
-  type Supply,
+  type SupplyMessage,
 } from "./messages.ts";
-import { Arrivals, type GossipCounts, type RumorMeasure, RumorTracker } from "./receipts.ts";
-import { RumorPacker, WantedRumors } from "./rumor_packer.ts";
+import { ArrivalLog, type GossipCounts, type RumorSpreadStats, RumorTracker } from "./receipts.ts";
+import { RequestedRumors, RumorPacker } from "./rumor_packer.ts";
 import { type RumorKey, RumorStore, toRumorKey } from "./rumor_store.ts";
 import { MAX_RUNS, SeenRumors } from "./seen_rumors.ts";
 
@@ -53,16 +53,16 @@ export interface GossipStatus extends GossipCounts {
   readonly up: number;
   readonly down: number;
   /** Rumors seen, including the node's own; how many of them are stored, and how many are hot. */
-  readonly heard: number;
-  readonly kept: number;
+  readonly seenCount: number;
+  readonly storedCount: number;
   readonly hot: number;
   /** The node's own rumors that no other node has confirmed. */
-  readonly unheard: number;
+  readonly unconfirmedCount: number;
   /** The mean and the maximum hop count of the rumors received from other nodes. */
   readonly meanHops: number;
   readonly maxHops: number;
   /** The spread of the node's latest rumors according to receipts, oldest first. */
-  readonly measures: readonly RumorMeasure[];
+  readonly spreadStats: readonly RumorSpreadStats[];
 }
 
 export class GossipNode {
@@ -75,9 +75,9 @@ export class GossipNode {
   readonly #seen: SeenRumors;
   readonly #store: RumorStore;
   readonly #packer = new RumorPacker();
-  readonly #requestedRumors = new WantedRumors();
+  readonly #requestedRumors = new RequestedRumors();
   readonly #tracker = new RumorTracker();
-  readonly #arrivals = new Arrivals();
+  readonly #arrivals = new ArrivalLog();
   readonly #counts: GossipCounts = { rumorsSent: 0, duplicates: 0, supplied: 0, messagesSent: 0 };
   #lastSeq = 0;
   #seenCount = 0;
@@ -102,13 +102,13 @@ export class GossipNode {
     now: Millis,
     rules: GossipRules = GOSSIP_RULES,
   ) {
-    const { keepRumors, keepBytes, antiEntropyMs, maxPieces, maxSupplied } = options;
+    const { keepRumors, keepBytes, antiEntropyMs, maxRanges, maxSupplyRumors } = options;
     this.#options = options;
     this.#givesFeedback = options.reaction === "feedback";
     this.#outbox = outbox;
     this.#rules = rules;
     this.#now = now;
-    this.#seen = new SeenRumors(MAX_RUNS, maxPieces);
+    this.#seen = new SeenRumors(MAX_RUNS, maxRanges);
     this.#store = new RumorStore(keepRumors, keepBytes);
     const firstRoundAt = now + options.intervalMs * random.float();
     this.#hotRumors = new HotRumors(options, rules, random.fork(1), firstRoundAt, () => {
@@ -121,14 +121,14 @@ export class GossipNode {
       intervalMs,
       random.fork(2),
       now,
-      maxSupplied,
+      maxSupplyRumors,
     );
     this.#membership = new Membership(
       options,
       {
         send: (address, body) => this.#send(address, body),
-        check: (address) => outbox.check(address),
-        peer: (name, isUp, address) => this.#peerChanged(name, isUp, address),
+        checkPort: (address) => outbox.checkPort(address),
+        peerChanged: (name, isUp, address) => this.#peerChanged(name, isUp, address),
         displaced: (address) => outbox.displaced(address),
         left: () => outbox.left(),
       },
@@ -153,13 +153,13 @@ export class GossipNode {
       ...this.#counts,
       up,
       down: peers.length - up,
-      heard: this.#seenCount,
-      kept: this.#store.size,
+      seenCount: this.#seenCount,
+      storedCount: this.#store.size,
       hot: this.#hotRumors.count,
-      unheard: this.#unconfirmed.count,
+      unconfirmedCount: this.#unconfirmed.count,
       meanHops: receivedCount === 0 ? 0 : this.#hopsSum / receivedCount,
       maxHops: this.#maxHops,
-      measures: this.#tracker.measures,
+      spreadStats: this.#tracker.spreadStats,
     };
   }
 
@@ -231,10 +231,10 @@ export class GossipNode {
 
   #flushUnconfirmed(): void {
     const isAlone = !this.#hasContact && this.members.length === 1;
-    const action = this.#unconfirmed.due(this.#now, isAlone);
+    const action = this.#unconfirmed.nextAction(this.#now, isAlone);
     if (action === "leave") this.#membership.leave(this.#now);
     if (action !== "repeat") return;
-    const rumors = this.#unconfirmed.next((key) => this.#store.get(key) !== undefined)
+    const rumors = this.#unconfirmed.nextBatch((key) => this.#store.get(key) !== undefined)
       .map((key) => ({ ...this.#store.get(key)!, hops: 1 }));
     for (const { address } of this.#membership.sample(this.#options.fanout)) {
       this.#sendAll(rumors, address);
@@ -260,13 +260,13 @@ export class GossipNode {
       case "receipt":
         return this.#receiveReceipt(message, message.from.name);
       case "inquiry": {
-        const receipt = this.#arrivals.answer(message.from.name, message, now);
+        const receipt = this.#arrivals.answerInquiry(message.from.name, message, now);
         if (receipt !== null) this.#send(address, receipt);
         return;
       }
       case "digest":
         if (!this.#rules.hasAntiEntropy) return;
-        return this.#antiEntropy.answer(
+        return this.#antiEntropy.answerDigest(
           message,
           now,
           (body) => this.#sendExchangeMessage(address, body),
@@ -334,7 +334,7 @@ export class GossipNode {
       const rumor = this.#store.get(key);
       if (rumor === undefined) continue;
       rumors.push({ ...rumor, hops: rumor.hops + 1 });
-      this.#hotRumors.sent(key);
+      this.#hotRumors.recordSent(key);
     }
     this.#sendAll(rumors, address);
   }
@@ -381,7 +381,7 @@ export class GossipNode {
     for (const rumor of rumors) {
       if (this.#seen.has(rumor)) known.push(toRumorId(rumor));
       // A rumor that was already requested from another node is left out of the feedback.
-      else if (this.#requestedRumors.want(toRumorKey(rumor), this.#now)) {
+      else if (this.#requestedRumors.tryRequest(toRumorKey(rumor), this.#now)) {
         fresh.push(toRumorId(rumor));
       }
     }
@@ -396,18 +396,18 @@ export class GossipNode {
       return rumor !== undefined && !this.#packer.isLarge(rumor);
     });
     for (const id of known) {
-      this.#hotRumors.answered(toRumorKey(id), true);
+      this.#hotRumors.recordFeedback(toRumorKey(id), true);
       this.#unconfirmed.confirm(toRumorKey(id), this.#now);
     }
     for (const id of fresh) {
-      this.#hotRumors.answered(toRumorKey(id), false);
+      this.#hotRumors.recordFeedback(toRumorKey(id), false);
       const rumor = this.#store.get(toRumorKey(id));
       if (rumor === undefined || !this.#packer.isLarge(rumor)) {
         this.#unconfirmed.confirm(toRumorKey(id), this.#now);
         continue;
       }
       this.#counts.rumorsSent++;
-      this.#unconfirmed.answered(this.#now);
+      this.#unconfirmed.extendTimeout(this.#now);
       this.#send(address, { type: "push", rumors: [{ ...rumor, hops: rumor.hops + 1 }] });
     }
   }
@@ -416,11 +416,11 @@ export class GossipNode {
     if (origin !== this.#options.name || run !== this.#options.run) return;
     for (const arrival of arrivals) {
       this.#unconfirmed.confirm(toRumorKey({ origin, run, seq: arrival.seq }), this.#now);
-      this.#tracker.received(from, arrival, this.#now);
+      this.#tracker.recordReceipt(from, arrival, this.#now);
     }
   }
 
-  #receiveSupply(message: Supply, address: string): void {
+  #receiveSupply(message: SupplyMessage, address: string): void {
     let isAnyNew = false;
     for (const rumor of message.rumors) {
       if (!this.#accept(rumor, false)) continue;
@@ -429,7 +429,7 @@ export class GossipNode {
     }
     this.#sendReceipts();
     const reply = (body: GossipBody) => this.#send(address, body);
-    this.#antiEntropy.supplied(message, isAnyNew, this.#now, reply);
+    this.#antiEntropy.receiveSupply(message, isAnyNew, this.#now, reply);
   }
 
   /** Stores a received rumor. Returns whether it was new. */
@@ -439,7 +439,7 @@ export class GossipNode {
       if (isByMongering) this.#arrivals.recordDuplicate(rumor, this.#now);
       return false;
     }
-    this.#requestedRumors.received(toRumorKey(rumor));
+    this.#requestedRumors.markReceived(toRumorKey(rumor));
     this.#storeAndDeliver(rumor);
     this.#hopsSum += rumor.hops;
     this.#maxHops = Math.max(this.#maxHops, rumor.hops);
@@ -450,12 +450,12 @@ export class GossipNode {
   #storeAndDeliver(rumor: Rumor): void {
     this.#seenCount++;
     for (const evictedKey of this.#store.add(rumor)) this.#hotRumors.forget(evictedKey);
-    this.#outbox.heard(rumor);
+    this.#outbox.deliver(rumor);
   }
 
   /** Sends the receipts for new arrivals to those origins that are up. */
   #sendReceipts(): void {
-    for (const receipt of this.#arrivals.take()) this.#sendIfUp(receipt.origin, receipt);
+    for (const receipt of this.#arrivals.takeReceipts()) this.#sendIfUp(receipt.origin, receipt);
   }
 
   /** Requests missing receipts. */
@@ -488,7 +488,7 @@ export class GossipNode {
 
   #peerChanged(name: NodeName, isUp: boolean, address: string): void {
     if (isUp) this.#antiEntropy.peerUp(address, this.#now);
-    this.#outbox.peer(name, isUp, address);
+    this.#outbox.peerChanged(name, isUp, address);
   }
 
   #livePeerNames(): NodeName[] {
@@ -535,7 +535,7 @@ export class PullLimiter {
       this.#pulledAt.delete(pulledAddress);
     }
     if (this.#pulledAt.has(address) || this.#pulledAt.size >= MAX_PULLED_NODES) return false;
-    GOSSIP_COVERAGE_POINTS.pulled.hit();
+    GOSSIP_COVERAGE_POINTS.pulledBack.hit();
     this.#pulledAt.set(address, now);
     return true;
   }

@@ -64,21 +64,21 @@ export const DEFAULT_MEMBERSHIP: MembershipOptions = {
  */
 export interface NodeLimits {
   /** See `MAX_RANGES` in `seen_rumors.ts`. */
-  readonly maxPieces?: number;
+  readonly maxRanges?: number;
   /** How many other nodes to remember, up or down. */
-  readonly maxOthers?: number;
+  readonly maxPeers?: number;
   /** See `MAX_QUEUED` in `update_queue.ts`. */
-  readonly maxNews?: number;
+  readonly maxQueuedUpdates?: number;
   /** See `MAX_BATCH` in `hot_rumors.ts`. */
-  readonly maxTold?: number;
+  readonly maxBatchRumors?: number;
   /** See `MAX_HOT_MS` in `hot_rumors.ts`. */
-  readonly hotMaxMs?: Millis;
+  readonly maxHotMs?: Millis;
   /** See `MAX_SUPPLY_RUMORS` in `anti_entropy.ts`. */
-  readonly maxSupplied?: number;
-  /** See `RETRY_MS` in `dead_member_retries.ts`. */
-  readonly retryMs?: Millis;
+  readonly maxSupplyRumors?: number;
+  /** See `DEFAULT_DEAD_RETRY_MS` in `dead_member_retries.ts`. */
+  readonly deadRetryMs?: Millis;
   /** See `MAX_SYNC_MS` in `membership.ts`. */
-  readonly exchangeMaxMs?: Millis;
+  readonly maxSyncMs?: Millis;
 }
 
 export interface GossipOptions extends MongeringOptions, MembershipOptions, NodeLimits {
@@ -140,14 +140,14 @@ export interface GossipOutbox {
    * Tries a TCP connection to this address. The host then calls `accepted` or `refused`, or neither
    * if there is no answer.
    */
-  check(address: string): void;
+  checkPort(address: string): void;
   /**
    * Delivers a rumor that is new to this node. Called once for each, including the node's own (with
    * 0 hops).
    */
-  heard(rumor: Rumor): void;
+  deliver(rumor: Rumor): void;
   /** A node has come up or gone down. */
-  peer(name: NodeName, isUp: boolean, address: string): void;
+  peerChanged(name: NodeName, isUp: boolean, address: string): void;
   /** Another process, at this address, has our name and started later, so this node must stop. */
   displaced(address: string): void;
   /** The node has finished its graceful leave. */

@@ -51,7 +51,7 @@ export class GracefulLeave {
   }
 
   /** Returns the members to notify now. */
-  take(now: Millis): MemberRecord[] {
+  takeDueMembers(now: Millis): MemberRecord[] {
     if (now < this.#nextRoundAt || this.#roundsLeft === 0) return [];
     this.#roundsLeft--;
     this.#nextRoundAt = now + this.#intervalMs;
@@ -94,7 +94,7 @@ export class UnconfirmedRumors {
   /**
    * Returns the next batch to repeat: the unconfirmed rumors that are still stored, oldest first.
    */
-  next(isStored: (key: RumorKey) => boolean): readonly RumorKey[] {
+  nextBatch(isStored: (key: RumorKey) => boolean): readonly RumorKey[] {
     return [...this.#unconfirmed.values().filter(isStored).take(MAX_BATCH)];
   }
 
@@ -118,11 +118,11 @@ export class UnconfirmedRumors {
 
   /** Records that another node has the rumor. */
   confirm(key: RumorKey, now: Millis): void {
-    if (this.#forget(key)) this.answered(now);
+    if (this.#forget(key)) this.extendTimeout(now);
   }
 
   /** Restarts the timeout, because a node is answering. */
-  answered(now: Millis): void {
+  extendTimeout(now: Millis): void {
     if (this.#timeoutAt < Infinity) this.#timeoutAt = now + this.#timeoutMs;
   }
 
@@ -137,7 +137,7 @@ export class UnconfirmedRumors {
    *
    * @param isAlone Whether the node has no other member and no contact.
    */
-  due(now: Millis, isAlone: boolean): "repeat" | "leave" | "nothing" {
+  nextAction(now: Millis, isAlone: boolean): "repeat" | "leave" | "nothing" {
     if (this.#timeoutAt === Infinity) return "nothing";
     if (this.#unconfirmed.size === 0 || isAlone) return this.#finishFlush();
     if (now >= this.#timeoutAt) {

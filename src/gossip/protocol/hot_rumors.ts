@@ -23,7 +23,7 @@ const MAX_HOT_MS: Millis = 60_000;
 const MAX_BATCH = 200;
 
 export interface HotRumorsOptions
-  extends MongeringOptions, Pick<NodeLimits, "maxTold" | "hotMaxMs"> {
+  extends MongeringOptions, Pick<NodeLimits, "maxBatchRumors" | "maxHotMs"> {
   /** The time between rounds. */
   readonly intervalMs: Millis;
 }
@@ -55,8 +55,8 @@ export class HotRumors {
     this.#rules = rules;
     this.#mongering = new RumorMongering<RumorKey>(options, random, rules);
     this.#onAllCooled = onAllCooled;
-    this.#maxBatch = options.maxTold ?? MAX_BATCH;
-    this.#maxHotMs = options.hotMaxMs ?? MAX_HOT_MS;
+    this.#maxBatch = options.maxBatchRumors ?? MAX_BATCH;
+    this.#maxHotMs = options.maxHotMs ?? MAX_HOT_MS;
     this.#roundAt = this.pulls ? firstRoundAt : Infinity;
   }
 
@@ -125,14 +125,14 @@ export class HotRumors {
   }
 
   /** Records that the rumor was sent to one partner. */
-  sent(key: RumorKey): void {
-    this.#mongering.sent(key);
+  recordSent(key: RumorKey): void {
+    this.#mongering.recordSent(key);
     this.#coolIfDone(key);
   }
 
   /** Records a partner's feedback. */
-  answered(key: RumorKey, wasKnown: boolean): void {
-    this.#mongering.answered(key, wasKnown);
+  recordFeedback(key: RumorKey, wasKnown: boolean): void {
+    this.#mongering.recordFeedback(key, wasKnown);
     this.#coolIfDone(key);
   }
 

@@ -35,11 +35,11 @@ export class LagFreeClock {
    * Returns the lag-free time for the host's time `now`, which must never decrease. Also records
    * that the host called at `now`, which is how lag is measured.
    */
-  at(now: Millis): Millis {
+  toLagFreeTime(now: Millis): Millis {
     const lagMs = now - Math.max(this.#expectedAt, this.#lastCallAt);
     this.#lastCallAt = now;
     if (lagMs > this.#toleranceMs) {
-      GOSSIP_COVERAGE_POINTS.late.hit();
+      GOSSIP_COVERAGE_POINTS.pauseDetected.hit();
       this.#lagMs += lagMs;
       // Don't extend the catch-up period after another lag, or timeouts might never be handled.
       if (this.#expectedAt !== this.#catchUpUntil) this.#catchUpUntil = now + this.#catchUpMs;
@@ -48,7 +48,7 @@ export class LagFreeClock {
   }
 
   /** Returns whether the process is still reading pending messages after a lag. */
-  isReading(now: Millis): boolean {
+  isCatchingUp(now: Millis): boolean {
     return now < this.#catchUpUntil;
   }
 
@@ -64,7 +64,7 @@ export class LagFreeClock {
   }
 
   /** Records when the host is expected to call next, on its own clock. */
-  expect(toLagFreeTime: Millis): void {
+  expectCallAt(toLagFreeTime: Millis): void {
     this.#expectedAt = toLagFreeTime;
   }
 }

@@ -20,7 +20,7 @@ const NEVER: Millis = -1;
 const DISPUTED_BATCH = 3;
 const DISPUTED_RETRY_MS: Millis = 200;
 
-export class LostMembers {
+export class DeadMemberRetries {
   readonly #table: MemberTable;
   readonly #random: Random;
   readonly #retryMs: Millis;
@@ -46,7 +46,7 @@ export class LostMembers {
 
   /** Schedules an early retry of a dead member that another node considers alive. */
   dispute(name: NodeName, now: Millis): void {
-    GOSSIP_COVERAGE_POINTS.disputed.hit();
+    GOSSIP_COVERAGE_POINTS.deathDisputed.hit();
     this.#disputed.add(name);
     this.#disputedRetryAt = Math.min(
       this.#disputedRetryAt,
@@ -55,7 +55,7 @@ export class LostMembers {
   }
 
   /** Returns the members to retry now. */
-  take(now: Millis): MemberRecord[] {
+  takeDue(now: Millis): MemberRecord[] {
     const dueMembers: MemberRecord[] = [];
     if (now >= this.#disputedRetryAt) dueMembers.push(...this.#takeDisputed(now));
     if (now >= this.#retryAt) {

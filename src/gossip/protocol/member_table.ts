@@ -25,7 +25,7 @@ const STATE_RANK: Readonly<Record<MemberState, number>> = {
 /** A member, and its index among the members that are up (-1 if it is down). */
 interface Entry {
   record: MemberRecord;
-  index: number;
+  upIndex: number;
 }
 
 /** Returns whether this state counts as up. Suspects do. */
@@ -81,7 +81,7 @@ export class MemberTable {
 
   /** Returns whether a node is alive or suspect. */
   isUp(name: NodeName): boolean {
-    return (this.#entries.get(name)?.index ?? -1) >= 0;
+    return (this.#entries.get(name)?.upIndex ?? -1) >= 0;
   }
 
   /** Stores a record if it is newer than the known one. */
@@ -89,7 +89,7 @@ export class MemberTable {
     const entry = this.#entries.get(record.name);
     if (entry === undefined) return this.#add(record);
     if (!isNewer(record, entry.record)) return "nothing";
-    const wasUp = entry.index >= 0;
+    const wasUp = entry.upIndex >= 0;
     const isUp = isUpState(record.state);
     entry.record = record;
     if (isUp === wasUp) return "changed";
@@ -113,7 +113,7 @@ export class MemberTable {
   #add(record: MemberRecord): MemberChange {
     const isUp = isUpState(record.state);
     if (this.#entries.size >= this.#capacity && !(isUp && this.#evictOne())) return "nothing";
-    const entry = { record, index: -1 };
+    const entry = { record, upIndex: -1 };
     this.#entries.set(record.name, entry);
     if (isUp) this.#markUp(entry);
     else this.#down.set(record.name, entry);
@@ -123,7 +123,7 @@ export class MemberTable {
   /** Evicts the member that has been down longest. Returns whether there was one. */
   #evictOne(): boolean {
     for (const name of this.#down.keys()) {
-      GOSSIP_COVERAGE_POINTS.memberForgotten.hit();
+      GOSSIP_COVERAGE_POINTS.memberEvicted.hit();
       this.#down.delete(name);
       return this.#entries.delete(name);
     }
@@ -132,14 +132,14 @@ export class MemberTable {
 
   #markUp(entry: Entry): void {
     this.#down.delete(entry.record.name);
-    entry.index = this.#up.length;
+    entry.upIndex = this.#up.length;
     this.#up.push(entry);
   }
 
   #markDown(entry: Entry): void {
-    this.#swap(entry.index, this.#up.length - 1);
+    this.#swap(entry.upIndex, this.#up.length - 1);
     this.#up.pop();
-    entry.index = -1;
+    entry.upIndex = -1;
     this.#down.set(entry.record.name, entry);
   }
 
@@ -148,7 +148,7 @@ export class MemberTable {
     const b = this.#up[j]!;
     this.#up[i] = b;
     this.#up[j] = a;
-    a.index = j;
-    b.index = i;
+    a.upIndex = j;
+    b.upIndex = i;
   }
 }

@@ -30,7 +30,7 @@ import type {
 } from "./gossip_options.ts";
 import { GracefulLeave } from "./graceful_leave.ts";
 import { LagFreeClock } from "./lag_free_clock.ts";
-import { LostMembers } from "./lost_members.ts";
+import { DeadMemberRetries } from "./lost_members.ts";
 import { isNewer, isUpState, MemberTable } from "./member_table.ts";
 import type {
   Envelope,
@@ -70,7 +70,7 @@ const MAX_SYNC_MS: Millis = 30_000;
  * because some are meant for that receiver.
  */
 export interface MembershipOutbox
-  extends Pick<GossipOutbox, "check" | "peer" | "displaced" | "left"> {
+  extends Pick<GossipOutbox, "checkPort" | "peerChanged" | "displaced" | "left"> {
   send(address: string, body: MembershipMessage): void;
 }
 
@@ -83,7 +83,7 @@ export class Membership {
   readonly #updates: UpdateQueue;
   readonly #detector: FailureDetector;
   readonly #contacts = new Contacts();
-  readonly #deadRetries: LostMembers;
+  readonly #deadRetries: DeadMemberRetries;
   readonly #pushIntervalMs: Millis;
   readonly #resendIntervalMs: Millis;
   readonly #claimantTimeoutMs: Millis;
@@ -117,31 +117,31 @@ export class Membership {
     this.#clock = new LagFreeClock(probeTimeoutMs / 5, probeTimeoutMs / 5, now);
     this.#lagFreeNow = now;
     this.#ownRecord = new OwnRecord(options);
-    this.#table = new MemberTable(random, options.maxOthers);
+    this.#table = new MemberTable(random, options.maxPeers);
     this.#updates = new UpdateQueue(
       UPDATE_LIFETIME_IN_INTERVALS * probeIntervalMs,
-      options.maxNews,
+      options.maxQueuedUpdates,
     );
     this.#detector = new FailureDetector(
       options,
       this.#table,
       {
         send: (address, body) => outbox.send(address, body),
-        check: (address) => outbox.check(address),
-        attach: (record) => this.#updates.addNext(record),
-        accuse: (record, time) => this.#applyRecord(record, time),
+        checkPort: (address) => outbox.checkPort(address),
+        piggyback: (record) => this.#updates.addToNextMessage(record),
+        reportFailure: (record, time) => this.#applyRecord(record, time),
       },
       random,
       now,
     );
-    this.#deadRetries = new LostMembers(this.#table, random, now, options.retryMs);
-    this.#syncBackoff = new Backoff(MIN_SYNC_MS, options.exchangeMaxMs ?? MAX_SYNC_MS);
+    this.#deadRetries = new DeadMemberRetries(this.#table, random, now, options.deadRetryMs);
+    this.#syncBackoff = new Backoff(MIN_SYNC_MS, options.maxSyncMs ?? MAX_SYNC_MS);
     this.#pushIntervalMs = probeIntervalMs / PUSHES_PER_INTERVAL;
     this.#resendIntervalMs = probeTimeoutMs / 2;
     this.#claimantTimeoutMs = CLAIMANT_TIMEOUT_IN_INTERVALS * probeIntervalMs;
     this.#probeTimeoutMs = probeTimeoutMs;
     this.#syncAt = now + random.between(0.5, 1) * MIN_SYNC_MS;
-    this.#clock.expect(this.deadline);
+    this.#clock.expectCallAt(this.deadline);
   }
 
   /** This node's own record. */
@@ -242,11 +242,11 @@ export class Membership {
 
   tick(now: Millis): void {
     this.#step(now, (time) => {
-      if (this.#clock.isReading(now)) return;
+      if (this.#clock.isCatchingUp(now)) return;
       if (this.#gracefulLeave !== null) return this.#advanceLeave(time);
       this.#detector.tick(time);
-      for (const contact of this.#contacts.take(time)) this.#sendJoin(contact);
-      for (const record of this.#deadRetries.take(time)) this.#sendJoin(record);
+      for (const contact of this.#contacts.takeDue(time)) this.#sendJoin(contact);
+      for (const record of this.#deadRetries.takeDue(time)) this.#sendJoin(record);
       if (this.#claimant !== null) this.#probeClaimant(this.#claimant, time);
       if (time >= this.#pushAt) this.#pushUpdates(time);
       if (time >= this.#syncAt) this.#sync(time);
@@ -262,9 +262,9 @@ export class Membership {
 
   #step(now: Millis, action: (time: Millis) => void): void {
     if (this.#isStopped) return;
-    this.#lagFreeNow = this.#clock.at(now);
+    this.#lagFreeNow = this.#clock.toLagFreeTime(now);
     action(this.#lagFreeNow);
-    this.#clock.expect(this.deadline);
+    this.#clock.expectCallAt(this.deadline);
   }
 
   #handle(message: MembershipMessage & Envelope, now: Millis): void {
@@ -308,7 +308,7 @@ export class Membership {
   /** Merges another member's full list. */
   #receiveWelcome(members: readonly MemberRecord[], from: MemberRecord, now: Millis): void {
     // If the sender has left since, keep asking: it may restart with an empty list.
-    if (this.#table.isUp(from.name)) this.#contacts.answered(from.name);
+    if (this.#table.isUp(from.name)) this.#contacts.markAnswered(from.name);
     // A joiner's first list isn't new to the others, so it isn't disseminated.
     const isJoiner = this.#table.sample(1, from.name).length === 0;
     const { upCount } = this.#table;
@@ -340,7 +340,7 @@ export class Membership {
     if (storedRecord === undefined) return; // The table is full.
     const isThisProcess = storedRecord.incarnation === from.incarnation &&
       storedRecord.address === from.address;
-    if (isThisProcess) this.#detector.heardFrom(from.name);
+    if (isThisProcess) this.#detector.receivedFrom(from.name);
     if (!isThisProcess || storedRecord.state !== from.state) {
       return this.#sendCorrection(from, storedRecord, now);
     }
@@ -363,7 +363,7 @@ export class Membership {
     }
     this.#correctedAt.delete(from.name);
     this.#correctedAt.set(from.name, now);
-    this.#updates.addNext(storedRecord);
+    this.#updates.addToNextMessage(storedRecord);
     this.#outbox.send(from.address, { type: "ping", target: from.name, probe: 0 });
   }
 
@@ -384,11 +384,11 @@ export class Membership {
     const change = this.#table.put(record);
     if (change === "nothing") return;
     if (shouldDisseminate) this.#disseminate(record, now);
-    this.#detector.changed(record, change, now);
-    if (isUpState(state)) this.#contacts.seenAt(name, address);
-    if (change === "down") this.#contacts.wentDown(name, now);
+    this.#detector.memberChanged(record, change, now);
+    if (isUpState(state)) this.#contacts.recordAddress(name, address);
+    if (change === "down") this.#contacts.markDown(name, now);
     if (change === "up" || change === "down") {
-      this.#outbox.peer(name, isUpState(state), address);
+      this.#outbox.peerChanged(name, isUpState(state), address);
     }
   }
 
@@ -428,10 +428,10 @@ export class Membership {
   }
 
   #probeClaimant(claimant: NameClaimant, now: Millis): void {
-    if (claimant.isSilent(now)) return this.#reclaimName(claimant, now);
+    if (claimant.hasTimedOut(now)) return this.#reclaimName(claimant, now);
     if (!claimant.takeProbe(now)) return;
     const { name, address } = claimant.record;
-    this.#outbox.check(address);
+    this.#outbox.checkPort(address);
     this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
   }
 
@@ -475,7 +475,7 @@ export class Membership {
   #sendJoin({ name, address }: Contact): void {
     const storedRecord = this.#table.get(name);
     if (storedRecord?.state === "dead" || storedRecord?.state === "left") {
-      this.#updates.addNext(storedRecord);
+      this.#updates.addToNextMessage(storedRecord);
     }
     this.#outbox.send(address, { type: "join" });
   }
@@ -494,7 +494,7 @@ export class Membership {
       this.#outbox.left();
       return;
     }
-    for (const { name, address } of gracefulLeave.take(now)) {
+    for (const { name, address } of gracefulLeave.takeDueMembers(now)) {
       this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
     }
   }

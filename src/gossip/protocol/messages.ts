@@ -90,7 +90,7 @@ export interface Arrival {
   readonly seq: number;
   readonly hops: number;
   /** Whether it arrived by rumor mongering rather than by anti-entropy. */
-  readonly isByRumor: boolean;
+  readonly isByMongering: boolean;
   /** The time since its arrival, in whole milliseconds. */
   readonly ageMs: Millis;
 }
@@ -117,7 +117,7 @@ export interface DigestEntry {
   readonly origin: NodeName;
   readonly run: number;
   /** Inclusive ranges of sequence numbers, ascending and not adjacent. */
-  readonly pieces: readonly (readonly [first: number, last: number])[];
+  readonly ranges: readonly (readonly [first: number, last: number])[];
 }
 
 /** A summary of the rumors that the sender has seen. */
@@ -125,11 +125,11 @@ export interface Digest {
   readonly type: "digest";
   readonly entries: readonly DigestEntry[];
   /** Whether this digest opens an exchange, so that the receiver may answer with its own. */
-  readonly isQuestion: boolean;
+  readonly isOpening: boolean;
 }
 
 /** The rumors that were missing from the receiver's digest. */
-export interface Supply {
+export interface SupplyMessage {
   readonly type: "supply";
   readonly rumors: readonly Rumor[];
   /** Whether more are missing, which another digest would fetch. */
@@ -151,7 +151,7 @@ export interface Ping {
  * receiver should try the port too. The value also shows that the sender understands `nack`.
  * Ordinary probe numbers never get this high.
  */
-export const REFUSAL_PROBE = Number.MAX_SAFE_INTEGER;
+export const PORT_CHECK_PROBE = Number.MAX_SAFE_INTEGER;
 
 /** An indirect probe: asks the receiver to ping the target and relay the ack. */
 export interface PingRequest {
@@ -194,7 +194,7 @@ export type RumorMessage =
   | Receipt
   | Inquiry
   | Digest
-  | Supply;
+  | SupplyMessage;
 
 /** Any message without its envelope. */
 export type GossipBody = RumorMessage | MembershipMessage;

@@ -16,7 +16,7 @@ import type { MemberRecord } from "./messages.ts";
  * - `displaced`: another process reportedly has our name, and a better claim to it.
  * - `contested`: another process reportedly has our name, but our claim is better.
  */
-export type Reconciliation = "agreed" | "renewed" | "displaced" | "contested";
+export type ReconcileOutcome = "agreed" | "renewed" | "displaced" | "contested";
 
 export class OwnRecord {
   #record: MemberRecord;
@@ -30,7 +30,7 @@ export class OwnRecord {
   }
 
   /** Checks a reported record of our name, and refutes it if necessary (SWIM, section 4.2). */
-  reconcile(reported: MemberRecord): Reconciliation {
+  reconcile(reported: MemberRecord): ReconcileOutcome {
     const hasOurAddress = reported.address === this.#record.address;
     if (!hasOurAddress && isUpState(reported.state)) {
       return isNewer({ ...reported, state: this.#record.state }, this.#record)
@@ -82,7 +82,7 @@ export class NameClaimant {
     return Math.min(this.#probeAt, this.#timeoutAt);
   }
 
-  isSilent(now: Millis): boolean {
+  hasTimedOut(now: Millis): boolean {
     return now >= this.#timeoutAt;
   }
 

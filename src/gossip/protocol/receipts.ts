@@ -11,9 +11,9 @@ import type { Arrival, Inquiry, NodeName, Receipt, Rumor, RumorId } from "./mess
 import { type RumorKey, toRumorKey } from "./rumor_store.ts";
 
 /** The spread of one of this node's own rumors. */
-export interface RumorMeasure {
+export interface RumorSpreadStats {
   /** How many other nodes were up when the rumor was created. */
-  readonly others: number;
+  readonly peerCount: number;
   /** How many of them have it. */
   readonly reached: number;
   /**
@@ -42,14 +42,14 @@ export interface GossipCounts {
 
 interface TrackedRumor {
   readonly createdAt: Millis;
-  readonly others: ReadonlySet<NodeName>;
-  readonly byRumor: Set<NodeName>;
-  readonly bySupply: Set<NodeName>;
+  readonly peers: ReadonlySet<NodeName>;
+  readonly reachedByMongering: Set<NodeName>;
+  readonly reachedByAntiEntropy: Set<NodeName>;
   lastMs: Millis | null;
   lastHops: number;
   /** When to ask for missing receipts next. */
-  askAt: Millis;
-  asked: number;
+  nextInquiryAt: Millis;
+  inquiryCount: number;
 }
 
 /**
@@ -77,13 +77,13 @@ export class RumorTracker {
   track(seq: number, peers: Iterable<NodeName>, now: Millis): void {
     this.#tracked.set(seq, {
       createdAt: now,
-      others: new Set(peers),
-      byRumor: new Set(),
-      bySupply: new Set(),
+      peers: new Set(peers),
+      reachedByMongering: new Set(),
+      reachedByAntiEntropy: new Set(),
       lastMs: null,
       lastHops: 0,
-      askAt: now + FIRST_INQUIRY_DELAY_MS,
-      asked: 0,
+      nextInquiryAt: now + FIRST_INQUIRY_DELAY_MS,
+      inquiryCount: 0,
     });
     this.#deadline = Math.min(this.#deadline, now + FIRST_INQUIRY_DELAY_MS);
     if (this.#tracked.size > MAX_TRACKED) this.#tracked.delete(this.#tracked.keys().next().value!);
@@ -94,52 +94,52 @@ export class RumorTracker {
     const inquiries = new Map<NodeName, number[]>();
     this.#deadline = Infinity;
     for (const [seq, tracked] of this.#tracked) {
-      const { others, byRumor: reachedByMongering, bySupply: reachedByAntiEntropy } = tracked;
-      if (tracked.askAt <= now) {
-        tracked.asked++;
-        const backoffMs = FIRST_INQUIRY_DELAY_MS * 2 ** tracked.asked;
-        const isDone = tracked.asked === MAX_INQUIRIES ||
-          reachedByMongering.size + reachedByAntiEntropy.size === others.size;
-        tracked.askAt = isDone ? Infinity : now + backoffMs;
-        for (const name of others) {
+      const { peers, reachedByMongering, reachedByAntiEntropy } = tracked;
+      if (tracked.nextInquiryAt <= now) {
+        tracked.inquiryCount++;
+        const backoffMs = FIRST_INQUIRY_DELAY_MS * 2 ** tracked.inquiryCount;
+        const isDone = tracked.inquiryCount === MAX_INQUIRIES ||
+          reachedByMongering.size + reachedByAntiEntropy.size === peers.size;
+        tracked.nextInquiryAt = isDone ? Infinity : now + backoffMs;
+        for (const name of peers) {
           if (reachedByMongering.has(name) || reachedByAntiEntropy.has(name)) continue;
-          GOSSIP_COVERAGE_POINTS.inquired.hit();
+          GOSSIP_COVERAGE_POINTS.receiptRequested.hit();
           inquiries.getOrInsertComputed(name, () => []).push(seq);
         }
       }
-      this.#deadline = Math.min(this.#deadline, tracked.askAt);
+      this.#deadline = Math.min(this.#deadline, tracked.nextInquiryAt);
     }
     return inquiries;
   }
 
   /** Records a receipt. Ignores nodes that joined after the rumor was created. */
-  received(from: NodeName, { seq, hops, isByRumor, ageMs }: Arrival, now: Millis): void {
+  recordReceipt(from: NodeName, { seq, hops, isByMongering, ageMs }: Arrival, now: Millis): void {
     const tracked = this.#tracked.get(seq);
-    if (tracked === undefined || !tracked.others.has(from)) return;
-    if (tracked.byRumor.has(from)) return;
-    if (tracked.bySupply.has(from)) {
-      if (!isByRumor) return;
+    if (tracked === undefined || !tracked.peers.has(from)) return;
+    if (tracked.reachedByMongering.has(from)) return;
+    if (tracked.reachedByAntiEntropy.has(from)) {
+      if (!isByMongering) return;
       // Rumor mongering reached the node too, after anti-entropy.
-      tracked.bySupply.delete(from);
-      tracked.byRumor.add(from);
+      tracked.reachedByAntiEntropy.delete(from);
+      tracked.reachedByMongering.add(from);
       return;
     }
-    (isByRumor ? tracked.byRumor : tracked.bySupply).add(from);
+    (isByMongering ? tracked.reachedByMongering : tracked.reachedByAntiEntropy).add(from);
     const delayMs = Math.max(0, now - ageMs - tracked.createdAt);
     tracked.lastMs = Math.max(tracked.lastMs ?? 0, delayMs);
     tracked.lastHops = Math.max(tracked.lastHops, hops);
   }
 
   /** The spread of each tracked rumor, oldest first. */
-  get measures(): RumorMeasure[] {
+  get spreadStats(): RumorSpreadStats[] {
     return Array.from(
       this.#tracked.values(),
       (
-        { others, byRumor: reachedByMongering, bySupply: reachedByAntiEntropy, lastMs, lastHops },
+        { peers, reachedByMongering, reachedByAntiEntropy, lastMs, lastHops },
       ) => ({
-        others: others.size,
+        peerCount: peers.size,
         reached: reachedByMongering.size + reachedByAntiEntropy.size,
-        missed: others.size - reachedByMongering.size,
+        missed: peers.size - reachedByMongering.size,
         lastMs,
         lastHops,
       }),
@@ -153,21 +153,21 @@ const MAX_STORED_ARRIVALS = 10_000;
 type StoredArrival = Omit<Arrival, "ageMs"> & { readonly at: Millis };
 
 /** Records how rumors reached this node, and creates the receipts for their origins. */
-export class Arrivals {
+export class ArrivalLog {
   /** Oldest first. */
   readonly #arrivals = new Map<RumorKey, StoredArrival>();
   /** By origin and process. */
   readonly #pendingReceipts = new Map<string, Receipt & { readonly arrivals: Arrival[] }>();
 
   /** Records a rumor's first arrival. */
-  recordFirst(rumor: Rumor, isByRumor: boolean, now: Millis): void {
+  recordFirst(rumor: Rumor, isByMongering: boolean, now: Millis): void {
     if (!rumor.wantsReceipt) return;
     const { origin, run, seq, hops } = rumor;
-    this.#arrivals.set(toRumorKey(rumor), { seq, hops, isByRumor, at: now });
+    this.#arrivals.set(toRumorKey(rumor), { seq, hops, isByMongering, at: now });
     if (this.#arrivals.size > MAX_STORED_ARRIVALS) {
       this.#arrivals.delete(this.#arrivals.keys().next().value!);
     }
-    this.#addToReceipt(origin, run, { seq, hops, isByRumor, ageMs: 0 });
+    this.#addToReceipt(origin, run, { seq, hops, isByMongering, ageMs: 0 });
   }
 
   /**
@@ -176,11 +176,11 @@ export class Arrivals {
    */
   recordDuplicate(rumor: RumorId, now: Millis): void {
     const storedArrival = this.#arrivals.get(toRumorKey(rumor));
-    if (storedArrival === undefined || storedArrival.isByRumor) return;
-    this.#arrivals.set(toRumorKey(rumor), { ...storedArrival, isByRumor: true });
+    if (storedArrival === undefined || storedArrival.isByMongering) return;
+    this.#arrivals.set(toRumorKey(rumor), { ...storedArrival, isByMongering: true });
     const { at, seq, hops } = storedArrival;
     const ageMs = Math.max(0, Math.round(now - at));
-    this.#addToReceipt(rumor.origin, rumor.run, { seq, hops, isByRumor: true, ageMs });
+    this.#addToReceipt(rumor.origin, rumor.run, { seq, hops, isByMongering: true, ageMs });
   }
 
   #addToReceipt(origin: NodeName, run: number, arrival: Arrival): void {
@@ -191,7 +191,7 @@ export class Arrivals {
   }
 
   /** Returns and clears the pending receipts, one per origin process. */
-  take(): readonly Receipt[] {
+  takeReceipts(): readonly Receipt[] {
     if (this.#pendingReceipts.size === 0) return [];
     const receipts = [...this.#pendingReceipts.values()];
     this.#pendingReceipts.clear();
@@ -199,7 +199,7 @@ export class Arrivals {
   }
 
   /** Returns the answer to an inquiry, or null if none of the rumors is remembered. */
-  answer(origin: NodeName, { run, seqs }: Inquiry, now: Millis): Receipt | null {
+  answerInquiry(origin: NodeName, { run, seqs }: Inquiry, now: Millis): Receipt | null {
     const arrivals = seqs.flatMap((seq): Arrival[] => {
       const storedArrival = this.#arrivals.get(toRumorKey({ origin, run, seq }));
       if (storedArrival === undefined) return [];

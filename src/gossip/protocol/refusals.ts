@@ -28,7 +28,7 @@ import {
   type MemberRecord,
   type MembershipMessage,
   type NodeName,
-  REFUSAL_PROBE,
+  PORT_CHECK_PROBE,
 } from "./messages.ts";
 
 /**
@@ -40,7 +40,7 @@ const PINGS_PER_TIMEOUT = 4;
 /** A refusal corroborates another node's report for this many probe timeouts. */
 const REFUSAL_VALIDITY_IN_TIMEOUTS = 8;
 
-export interface RefusalOutbox extends Pick<GossipOutbox, "check"> {
+export interface RefusalOutbox extends Pick<GossipOutbox, "checkPort"> {
   send(address: string, body: MembershipMessage): void;
 }
 
@@ -51,7 +51,7 @@ interface Verification {
   /**
    * The members that were asked and haven't answered; null if another node leads the verification.
    */
-  readonly awaited: Set<NodeName> | null;
+  readonly pendingMembers: Set<NodeName> | null;
   hasNack: boolean;
   pings: number;
   /** When to ping or decide next; Infinity if only an answer can change anything. */
@@ -65,7 +65,7 @@ interface PortCheckRequest {
   readonly requesters: Set<string>;
 }
 
-export class Refusals {
+export class RefusalVerifier {
   readonly #table: MemberTable;
   readonly #outbox: RefusalOutbox;
   readonly #timeoutMs: Millis;
@@ -111,7 +111,7 @@ export class Refusals {
     }
     if (!isTrusted) return;
     for (const record of silentMembers) {
-      if (this.#verifications.get(record.name)?.awaited) continue;
+      if (this.#verifications.get(record.name)?.pendingMembers) continue;
       const otherNames = this.#table.upNames.filter((name) => name !== record.name);
       this.#startVerification(record, new Set(otherNames), now);
     }
@@ -120,7 +120,7 @@ export class Refusals {
   /** Handles an accepted connection: a process is listening there, though it may be stopped. */
   accepted(address: string): void {
     for (const { record, requesters } of this.#takeRequests(address)) {
-      this.#answer(requesters, { type: "ack", target: record.name, probe: REFUSAL_PROBE });
+      this.#answer(requesters, { type: "ack", target: record.name, probe: PORT_CHECK_PROBE });
     }
     for (const [name, { record }] of this.#verifications) {
       if (record.address === address) this.#verifications.delete(name);
@@ -129,20 +129,20 @@ export class Refusals {
   }
 
   /** Tries a member's port on behalf of `requester`, whose own connection was refused. */
-  requested(record: MemberRecord, requester: string): void {
+  checkPortFor(record: MemberRecord, requester: string): void {
     const existing = this.#requests.get(record.name);
     const requesters = existing?.record.address === record.address
       ? existing.requesters
       : new Set<string>();
     if (requesters.size < MAX_MEMBERS) requesters.add(requester);
     this.#requests.set(record.name, { record, requesters });
-    this.#outbox.check(record.address);
+    this.#outbox.checkPort(record.address);
   }
 
   /** Records that another member was refused by the target too. */
   receiveNack(target: NodeName, from: NodeName, now: Millis): void {
     const verification = this.#verifications.get(target);
-    if (!verification?.awaited?.delete(from) || !this.#isFresh(verification, now)) return;
+    if (!verification?.pendingMembers?.delete(from) || !this.#isFresh(verification, now)) return;
     verification.hasNack = true;
     if (verification.dueAt === Infinity) verification.dueAt = now;
   }
@@ -151,7 +151,7 @@ export class Refusals {
    * Records another node's report that this suspect is dead. Returns whether the suspect has
    * recently refused this node too.
    */
-  reported(name: NodeName, now: Millis): boolean {
+  recordDeathReport(name: NodeName, now: Millis): boolean {
     const verification = this.#verifications.get(name);
     if (verification !== undefined && !this.#isFresh(verification, now)) {
       this.#verifications.delete(name);
@@ -165,14 +165,14 @@ export class Refusals {
   }
 
   /** Records that the member has answered this node or another. */
-  reached(name: NodeName): void {
+  markReached(name: NodeName): void {
     this.#requests.delete(name);
     this.#recordDeathReport.delete(name);
     if (this.#endVerification(name)) GOSSIP_COVERAGE_POINTS.refusalDisproved.hit();
   }
 
   /** Handles a change of a member's record. */
-  changed({ name, address, incarnation, state }: MemberRecord): void {
+  memberChanged({ name, address, incarnation, state }: MemberRecord): void {
     this.#recordDeathReport.delete(name);
     const existing = this.#verifications.get(name)?.record;
     const isSameProcess = existing?.incarnation === incarnation && existing.address === address;
@@ -183,7 +183,7 @@ export class Refusals {
 
   /** Retries a distrusted address: the firewall may be gone, or a new process may be listening. */
   recheck(address: string): void {
-    if (this.#distrustedAddresses.has(address)) this.#outbox.check(address);
+    if (this.#distrustedAddresses.has(address)) this.#outbox.checkPort(address);
   }
 
   /** Advances the verifications. Returns the members found dead. */
@@ -191,7 +191,7 @@ export class Refusals {
     if (now < this.deadline) return [];
     const verifications = [...this.#verifications.values()];
     const doAllRefuse =
-      verifications.filter(({ awaited: pendingMembers }) => pendingMembers !== null).length ===
+      verifications.filter(({ pendingMembers }) => pendingMembers !== null).length ===
         this.#table.upCount;
     const deadNames: NodeName[] = [];
     for (const verification of verifications) {
@@ -209,7 +209,7 @@ export class Refusals {
     const verification = {
       record,
       refusedAt: now,
-      awaited: pendingMembers,
+      pendingMembers,
       hasNack: false,
       pings: 0,
       dueAt: now,
@@ -228,7 +228,7 @@ export class Refusals {
   }
 
   #advance(verification: Verification, now: Millis): void {
-    const { record: { name: target, address }, awaited: pendingMembers, refusedAt } = verification;
+    const { record: { name: target, address }, pendingMembers, refusedAt } = verification;
     const endsAt = refusedAt + 2 * this.#timeoutMs;
     if (pendingMembers === null || now >= endsAt) {
       verification.dueAt = Infinity;
@@ -241,7 +241,7 @@ export class Refusals {
     for (const name of pendingMembers) {
       if (!this.#table.isUp(name)) pendingMembers.delete(name);
       else {
-        const request = { type: "ping-request", target, address, probe: REFUSAL_PROBE } as const;
+        const request = { type: "ping-request", target, address, probe: PORT_CHECK_PROBE } as const;
         this.#outbox.send(this.#table.get(name)!.address, request);
       }
     }
@@ -249,7 +249,7 @@ export class Refusals {
 
   /** Applies the rule at the top of this file. */
   #isDead(verification: Verification, doAllRefuse: boolean, now: Millis): boolean {
-    const { record, refusedAt, awaited: pendingMembers, hasNack } = verification;
+    const { record, refusedAt, pendingMembers, hasNack } = verification;
     const timeouts = pendingMembers === null || pendingMembers.size === 0 ? 1 : 2;
     const isConfirmed = hasNack || this.#recordDeathReport.has(record.name) || doAllRefuse;
     return isConfirmed && now >= refusedAt + timeouts * this.#timeoutMs;

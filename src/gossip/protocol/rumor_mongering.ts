@@ -14,11 +14,11 @@
  * const options = { mode: "push", reaction: "feedback", stop: "counter", k: 2 } as const;
  * const mongering = new RumorMongering<string>(options, new Random(1));
  * mongering.learn("the bridge is closed");
- * mongering.answered("the bridge is closed", true);
- * mongering.answered("the bridge is closed", false); // It was new: the count restarts.
- * mongering.answered("the bridge is closed", true);
+ * mongering.recordFeedback("the bridge is closed", true);
+ * mongering.recordFeedback("the bridge is closed", false); // It was new: the count restarts.
+ * mongering.recordFeedback("the bridge is closed", true);
  * console.assert(mongering.isHot("the bridge is closed"));
- * mongering.answered("the bridge is closed", true);
+ * mongering.recordFeedback("the bridge is closed", true);
  * console.assert(mongering.isIdle);
  * ```
  */
@@ -81,7 +81,7 @@ export class RumorMongering<Rumor> {
   }
 
   /** Records that the rumor was sent to one partner. This only counts in blind mode. */
-  sent(rumor: Rumor): void {
+  recordSent(rumor: Rumor): void {
     if (this.#options.reaction === "blind") this.#countContact(rumor);
   }
 
@@ -89,7 +89,7 @@ export class RumorMongering<Rumor> {
    * Records a partner's feedback, which is ignored in blind mode. The count restarts if the rumor
    * was new to the partner.
    */
-  answered(rumor: Rumor, wasKnown: boolean): void {
+  recordFeedback(rumor: Rumor, wasKnown: boolean): void {
     if (this.#options.reaction !== "feedback") return;
     if (wasKnown) this.#countContact(rumor);
     else if (this.isHot(rumor)) this.#contactCounts!.set(rumor, 0);

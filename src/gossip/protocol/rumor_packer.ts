@@ -79,21 +79,23 @@ export const REQUEST_TIMEOUT_MS: Millis = 3000;
 const MAX_REQUESTS = 1000;
 
 /** The large rumors that were requested and haven't arrived yet. */
-export class WantedRumors {
+export class RequestedRumors {
   /** The timeout of each request, oldest first. */
   readonly #timeoutAt = new Map<RumorKey, Millis>();
 
   /** Returns whether to request an offered rumor, and if so records the request. */
-  want(key: RumorKey, now: Millis): boolean {
+  tryRequest(key: RumorKey, now: Millis): boolean {
     if ((this.#timeoutAt.get(key) ?? -Infinity) > now) return false;
     const wasRequested = this.#timeoutAt.delete(key);
     if (wasRequested) GOSSIP_COVERAGE_POINTS.requestedAgain.hit();
     this.#timeoutAt.set(key, now + REQUEST_TIMEOUT_MS);
-    if (this.#timeoutAt.size > MAX_REQUESTS) this.received(this.#timeoutAt.keys().next().value!);
+    if (this.#timeoutAt.size > MAX_REQUESTS) {
+      this.markReceived(this.#timeoutAt.keys().next().value!);
+    }
     return true;
   }
 
-  received(key: RumorKey): void {
+  markReceived(key: RumorKey): void {
     this.#timeoutAt.delete(key);
   }
 }

@@ -66,7 +66,7 @@ export class RumorStore {
     }
     for (const key of this.#rumors.keys()) {
       if (this.#rumors.size <= this.#maxRumors && this.#bytes <= this.#maxBytes) break;
-      GOSSIP_COVERAGE_POINTS.listFull.hit();
+      GOSSIP_COVERAGE_POINTS.storeFull.hit();
       evictedKeys.push(this.#evict(key));
     }
     return evictedKeys;

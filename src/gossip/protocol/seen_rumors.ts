@@ -26,7 +26,7 @@ interface SeenRun {
   readonly origin: NodeName;
   readonly run: number;
   /** Ascending, and not adjacent. */
-  readonly pieces: SeqRange[];
+  readonly ranges: SeqRange[];
 }
 
 export class SeenRumors {
@@ -42,31 +42,31 @@ export class SeenRumors {
 
   has({ origin, run, seq }: RumorId): boolean {
     const seen = this.#runs.get(runKey(origin, run));
-    return seen !== undefined && contains(seen.pieces, seq);
+    return seen !== undefined && contains(seen.ranges, seq);
   }
 
   /** Adds a rumor. Returns whether it is new. */
   add({ origin, run, seq }: RumorId): boolean {
     const key = runKey(origin, run);
-    const seen = this.#runs.get(key) ?? { origin, run, pieces: [] };
+    const seen = this.#runs.get(key) ?? { origin, run, ranges: [] };
     this.#runs.delete(key);
     this.#runs.set(key, seen);
     if (this.#runs.size > this.#maxRuns) this.#forgetOldest();
-    return insert(seen.pieces, seq, this.#maxRanges);
+    return insert(seen.ranges, seq, this.#maxRanges);
   }
 
   digest(): DigestEntry[] {
-    return Array.from(this.#runs.values(), ({ origin, run, pieces: ranges }) => ({
+    return Array.from(this.#runs.values(), ({ origin, run, ranges }) => ({
       origin,
       run,
-      pieces: ranges.map(([first, last]): SeqRange => [first, last]),
+      ranges: ranges.map(([first, last]): SeqRange => [first, last]),
     }));
   }
 
   /** Returns whether this digest has any rumor that this node hasn't seen. */
   isMissingAnyOf(entries: readonly DigestEntry[]): boolean {
-    return entries.some(({ origin, run, pieces: ranges }) => {
-      const seen = this.#runs.get(runKey(origin, run))?.pieces ?? [];
+    return entries.some(({ origin, run, ranges }) => {
+      const seen = this.#runs.get(runKey(origin, run))?.ranges ?? [];
       return ranges.some((range) => !covers(seen, range));
     });
   }
@@ -82,7 +82,7 @@ export class DigestIndex {
   readonly #ranges = new Map<string, readonly SeqRange[]>();
 
   constructor(entries: readonly DigestEntry[]) {
-    for (const { origin, run, pieces: ranges } of entries) {
+    for (const { origin, run, ranges } of entries) {
       this.#ranges.set(runKey(origin, run), ranges);
     }
   }

@@ -20,7 +20,7 @@ interface Suspicion {
    * When to ask other members; null until this node's own probe has failed, and Infinity after
    * asking.
    */
-  askAt: Millis | null;
+  indirectProbeAt: Millis | null;
 }
 
 export class Suspicions {
@@ -37,7 +37,7 @@ export class Suspicions {
   /** When the next timer is due. */
   get deadline(): Millis {
     let at = Infinity;
-    for (const { expiresAt, notifyAt, askAt: indirectProbeAt } of this.#suspects.values()) {
+    for (const { expiresAt, notifyAt, indirectProbeAt } of this.#suspects.values()) {
       at = Math.min(at, expiresAt, notifyAt, indirectProbeAt ?? Infinity);
     }
     return at;
@@ -53,7 +53,7 @@ export class Suspicions {
       startedAt: now,
       expiresAt: now + this.#timeoutMs,
       notifyAt: Infinity,
-      askAt: null,
+      indirectProbeAt: null,
     });
   }
 
@@ -66,7 +66,7 @@ export class Suspicions {
   confirm(name: NodeName, now: Millis): void {
     const suspicion = this.#suspects.get(name);
     if (suspicion === undefined) return;
-    suspicion.askAt ??= Math.max(now, suspicion.startedAt + this.#timeoutMs / 2);
+    suspicion.indirectProbeAt ??= Math.max(now, suspicion.startedAt + this.#timeoutMs / 2);
     this.startNotifying(name, now);
   }
 
@@ -89,10 +89,10 @@ export class Suspicions {
 
   /** Returns the suspects to probe through other members now. Each is returned once. */
   takeDueIndirectProbes(now: Millis): NodeName[] {
-    const names = this.#select(({ askAt: indirectProbeAt }) =>
+    const names = this.#select(({ indirectProbeAt }) =>
       indirectProbeAt !== null && indirectProbeAt <= now
     );
-    for (const name of names) this.#suspects.get(name)!.askAt = Infinity;
+    for (const name of names) this.#suspects.get(name)!.indirectProbeAt = Infinity;
     return names;
   }
 

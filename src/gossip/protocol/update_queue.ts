@@ -39,7 +39,7 @@ export function epidemicRounds(memberCount: number): number {
 interface Update {
   readonly record: MemberRecord;
   /** The update stays queued until then, however often it has been transmitted. */
-  readonly until: Millis;
+  readonly keepUntil: Millis;
 }
 
 /** The updates to disseminate, at most one per node. */
@@ -70,11 +70,11 @@ export class UpdateQueue {
   add(record: MemberRecord, now: Millis): void {
     this.#remove(record.name);
     if (this.#transmits.size >= this.#maxQueued) this.#dropMostTransmitted();
-    this.#put({ record, until: now + this.#minLifetimeMs }, 0);
+    this.#put({ record, keepUntil: now + this.#minLifetimeMs }, 0);
   }
 
   /** Adds a record to the next message only, because it concerns that message's receiver. */
-  addNext(record: MemberRecord): void {
+  addToNextMessage(record: MemberRecord): void {
     if (this.#nextMessageRecords.length < MAX_UPDATES_PER_MESSAGE) {
       this.#nextMessageRecords.push(record);
     }
@@ -99,7 +99,9 @@ export class UpdateQueue {
     for (const update of this.#leastTransmitted(MAX_UPDATES_PER_MESSAGE - records.length)) {
       records.push(update.record);
       const transmits = this.#remove(update.record.name) + 1;
-      if (transmits < limit || now < update.until) this.#put(update, Math.min(transmits, limit));
+      if (transmits < limit || now < update.keepUntil) {
+        this.#put(update, Math.min(transmits, limit));
+      }
     }
     return records;
   }

@@ -3,11 +3,11 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { sumBy } from "../../base/sum.ts";
 import {
-  excerpt,
+  buildSimulatedRunReport,
   roundToMicros,
   type SimulatedRunInput,
   type SimulatedRunReport,
-  simulatedRunReport,
+  takeExcerpt,
   timeOrNull,
   truncateText,
 } from "../../report/simulated_run.ts";
@@ -24,7 +24,7 @@ export interface GossipSwarmReport extends SimulatedRunReport {
   /** When the nodes had discovered each other; null if they never did. */
   readonly settledAt: Millis | null;
   /** When all nodes had every rumor and the network went quiet; null if that never happened. */
-  readonly stillAt: Millis | null;
+  readonly quietAt: Millis | null;
   readonly incarnations: readonly NodeIncarnation[];
   /** In order of creation. If there are too many, this is an even sample of the whole run. */
   readonly rumors: readonly RumorSpread[];
@@ -59,7 +59,7 @@ export interface RumorSpread {
    */
   readonly steps: readonly (readonly [at: Millis, heard: number, up: number])[];
   /** When each process (including the origin) received the rumor, and whether by anti-entropy. */
-  readonly hearings: readonly (readonly [node: ProcessId, at: Millis, isSupplied?: true])[];
+  readonly deliveries: readonly (readonly [node: ProcessId, at: Millis, isSupplied?: true])[];
   /**
    * When the rumor first reached half of the running processes, and all of them; null if it never
    * did.
@@ -69,9 +69,9 @@ export interface RumorSpread {
 }
 
 /** The maximum total of `steps` and `hearings` entries over all rumors. */
-export const SPREAD_STEPS_MAX = 20_000;
+export const MAX_SPREAD_STEPS = 20_000;
 
-export const PEER_UPDATES_MAX = 2000;
+export const MAX_PEER_UPDATES = 2000;
 
 export interface GossipReportInput extends SimulatedRunInput {
   readonly history: GossipHistory;
@@ -83,10 +83,10 @@ export function gossipSwarmReport(input: GossipReportInput): GossipSwarmReport {
   const spreads = collectSpreads(events);
   const rumors = sampleToFit(spreads);
   return {
-    ...simulatedRunReport(input, endAt, GOSSIP_PROPERTY_DESCRIPTIONS),
+    ...buildSimulatedRunReport(input, endAt, GOSSIP_PROPERTY_DESCRIPTIONS),
     nodes: Array.from({ length: nodes }, (_, node) => `n${node}`),
     settledAt: timeOrNull(history.settledAt),
-    stillAt: timeOrNull(history.quietAt),
+    quietAt: timeOrNull(history.quiescentAt),
     incarnations: collectIncarnations(history),
     rumors,
     rumorsOmitted: spreads.length - rumors.length,
@@ -98,10 +98,12 @@ function collectPeerUpdates(
   { history: { events }, violations }: GossipReportInput,
 ): readonly PeerUpdate[] {
   const updates = events.flatMap((event): PeerUpdate[] =>
-    event.event === "peer" ? [[roundToMicros(event.at), event.node, event.other, event.isUp]] : []
+    event.event === "peer"
+      ? [[roundToMicros(event.at), event.node, event.peerNode, event.isUp]]
+      : []
   );
   const violatedAt = violations.find(({ place }) => typeof place?.at === "number")?.place?.at;
-  return excerpt(updates, PEER_UPDATES_MAX, ([at]) => at >= (violatedAt ?? Infinity)).items;
+  return takeExcerpt(updates, MAX_PEER_UPDATES, ([at]) => at >= (violatedAt ?? Infinity)).items;
 }
 
 function collectIncarnations({ events, endAt }: GossipHistory): NodeIncarnation[] {
@@ -120,7 +122,7 @@ type MutableSpread =
   & { -readonly [Key in keyof RumorSpread]: RumorSpread[Key] }
   & {
     readonly steps: [Millis, number, number][];
-    readonly hearings: [ProcessId, Millis, true?][];
+    readonly deliveries: [ProcessId, Millis, true?][];
     readonly heardBy: Set<number>;
   };
 
@@ -151,7 +153,7 @@ function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
           text: truncateText(event.text),
           startedAt: roundToMicros(at),
           steps: [],
-          hearings: [],
+          deliveries: [],
           halfAt: null,
           allAt: null,
           heardBy: new Set(),
@@ -160,7 +162,7 @@ function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
       case "heard": {
         const rumor = rumors.get(rumorKey(event.rumor));
         if (rumor === undefined) break; // An unknown rumor, which the checker reports.
-        rumor.hearings.push(
+        rumor.deliveries.push(
           event.by === "supply" ? [node, roundToMicros(at), true] : [node, roundToMicros(at)],
         );
         if (runningProcesses.has(run)) rumor.heardBy.add(run);
@@ -185,13 +187,13 @@ function recordStep(rumor: MutableSpread, at: Millis, runningCount: number): voi
   if (heard > 0 && heard === runningCount) rumor.allAt ??= at;
 }
 
-/** Keeps every Nth rumor, with N as small as `SPREAD_STEPS_MAX` allows. */
+/** Keeps every Nth rumor, with N as small as `MAX_SPREAD_STEPS` allows. */
 function sampleToFit(rumors: readonly RumorSpread[]): RumorSpread[] {
   const countEntries = (sample: readonly RumorSpread[]) =>
-    sumBy(sample, ({ steps, hearings: deliveries }) => steps.length + deliveries.length);
-  for (let stride = Math.max(1, Math.ceil(countEntries(rumors) / SPREAD_STEPS_MAX));; stride++) {
+    sumBy(sample, ({ steps, deliveries }) => steps.length + deliveries.length);
+  for (let stride = Math.max(1, Math.ceil(countEntries(rumors) / MAX_SPREAD_STEPS));; stride++) {
     const sample = rumors.filter((_, i) => i % stride === 0);
-    if (countEntries(sample) <= SPREAD_STEPS_MAX) return sample;
+    if (countEntries(sample) <= MAX_SPREAD_STEPS) return sample;
     if (stride >= rumors.length) return [];
   }
 }

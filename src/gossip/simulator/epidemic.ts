@@ -146,7 +146,7 @@ export class Epidemic {
 
   #contactPartners(node: number): void {
     this.#sampler.draw(node);
-    const { drawn: partners } = this.#sampler;
+    const { partners } = this.#sampler;
     for (let i = 0; i < partners.length; i++) {
       const partner = partners[i]!;
       if (this.#isPushing && !this.#nodes[node]!.isIdle) this.#push(node, partner);
@@ -168,7 +168,7 @@ export class Epidemic {
   /** Returns whether the partner knew the rumor when the cycle started. */
   #send(from: number, to: number): boolean {
     this.#sendCount++;
-    this.#nodes[from]!.sent(RUMOR);
+    this.#nodes[from]!.recordSent(RUMOR);
     const receivedAt = this.#receivedAt[to]!;
     if (receivedAt === NEVER) {
       this.#receivedAt[to] = this.#cycle;
@@ -179,14 +179,14 @@ export class Epidemic {
 
   #deliverPushFeedback(): void {
     for (const feedback of this.#pushFeedback) {
-      this.#nodes[feedback >> 1]!.answered(RUMOR, feedback % 2 === 1);
+      this.#nodes[feedback >> 1]!.recordFeedback(RUMOR, feedback % 2 === 1);
     }
     this.#pushFeedback = [];
   }
 
   #deliverPullFeedback(): void {
     for (const node of this.#pulledNodes) {
-      this.#nodes[node]!.answered(RUMOR, this.#pullOutcomes[node] === PULL_REDUNDANT);
+      this.#nodes[node]!.recordFeedback(RUMOR, this.#pullOutcomes[node] === PULL_REDUNDANT);
       this.#pullOutcomes[node] = 0;
     }
     this.#pulledNodes = [];
@@ -215,7 +215,7 @@ export class PartnerSampler {
   readonly #lastDrawnIn: Uint32Array;
   #drawCount = 0;
   /** The result of the last draw, with one entry for each partner. */
-  readonly drawn: Uint32Array;
+  readonly partners: Uint32Array;
 
   constructor(nodes: number, fanout: number, random: Random) {
     assert(nodes <= MAX_NODES, "the number of nodes allows exact draws");
@@ -223,17 +223,17 @@ export class PartnerSampler {
     this.#nodes = nodes;
     this.#random = random;
     this.#lastDrawnIn = new Uint32Array(fanout === 1 ? 0 : nodes);
-    this.drawn = new Uint32Array(fanout);
+    this.partners = new Uint32Array(fanout);
   }
 
   /** Draws the partners of a node into {@linkcode PartnerSampler.partners}. */
   draw(self: number): void {
     const otherCount = this.#nodes - 1;
-    const fanout = this.drawn.length;
-    if (fanout === 1) this.drawn[0] = this.#below(otherCount);
+    const fanout = this.partners.length;
+    if (fanout === 1) this.partners[0] = this.#below(otherCount);
     else this.#drawDistinct(otherCount, fanout);
     // The draw excluded the last node, so use that node wherever `self` was drawn.
-    for (let i = 0; i < fanout; i++) if (this.drawn[i] === self) this.drawn[i] = otherCount;
+    for (let i = 0; i < fanout; i++) if (this.partners[i] === self) this.partners[i] = otherCount;
   }
 
   /**
@@ -247,7 +247,7 @@ export class PartnerSampler {
       const candidate = this.#below(last + 1);
       const partner = this.#lastDrawnIn[candidate] === draw ? last : candidate;
       this.#lastDrawnIn[partner] = draw;
-      this.drawn[i] = partner;
+      this.partners[i] = partner;
     }
   }
 

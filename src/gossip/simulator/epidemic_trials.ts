@@ -74,13 +74,13 @@ export class EpidemicStatistics {
 }
 
 /** The curve uses only the first trials, which are enough to show the typical spread. */
-export const CURVE_TRIALS_MAX = 1000;
+export const MAX_CURVE_TRIALS = 1000;
 
 /**
  * The curve keeps at most this many cycles per trial, because nodes that never lose interest run
  * very long.
  */
-export const CURVE_CYCLES_MAX = 500;
+export const MAX_CURVE_CYCLES = 500;
 
 /** The state after one cycle, over all recorded trials. A finished trial keeps its last state. */
 export interface CurvePoint {
@@ -109,13 +109,13 @@ export class EpidemicCurve {
   }
 
   startTrial(): void {
-    this.#current = this.#trials.length < CURVE_TRIALS_MAX ? { heard: [], spreading: [] } : null;
+    this.#current = this.#trials.length < MAX_CURVE_TRIALS ? { heard: [], spreading: [] } : null;
     if (this.#current !== null) this.#trials.push(this.#current);
   }
 
   /** Adds the next cycle of the current trial. */
   add(heard: number, spreading: number): void {
-    if (this.#current === null || this.#current.heard.length > CURVE_CYCLES_MAX) return;
+    if (this.#current === null || this.#current.heard.length > MAX_CURVE_CYCLES) return;
     this.#current.heard.push(heard);
     this.#current.spreading.push(spreading);
   }

@@ -2,21 +2,21 @@
 
 import type { ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import { chooseSome, type Link } from "../../simulation/simulator/fault_schedule.ts";
-import type { Blocking } from "./gossip_network.ts";
+import { type Link, sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
+import type { BlockingMode } from "./gossip_network.ts";
 
 /** A firewall around one node. */
 export interface Firewall {
   readonly node: ProcessId;
   readonly links: readonly Link[];
-  readonly blocking: Blocking;
+  readonly blocking: BlockingMode;
   /** Whether the firewall separates the node from all others. */
   readonly isIsolating: boolean;
   /** A noun phrase, for violation messages. */
   readonly description: string;
 }
 
-const BLOCKING_DESCRIPTIONS: Readonly<Record<Blocking, string>> = {
+const BLOCKING_DESCRIPTIONS: Readonly<Record<BlockingMode, string>> = {
   drop: "drops everything",
   reject: "rejects everything",
   "reject-tcp": "rejects TCP",
@@ -29,10 +29,10 @@ const BLOCKING_DESCRIPTIONS: Readonly<Record<Blocking, string>> = {
 export function drawFirewall(nodes: readonly ProcessId[], random: Random): Firewall {
   const oneOf = <T>(choices: readonly T[]) => choices[random.below(choices.length)]!;
   const blockedCount = Math.max(1, oneOf([1, nodes.length - 2, nodes.length - 1]));
-  const chosenNodes = chooseSome(nodes.length, 1 + blockedCount, random).map((i) => nodes[i]!);
+  const chosenNodes = sampleProcesses(nodes.length, 1 + blockedCount, random).map((i) => nodes[i]!);
   const node = chosenNodes[0]!;
   const blockedPeers = chosenNodes.slice(1).sort((a, b) => a - b);
-  const blocking = oneOf<Blocking>(["drop", "reject", "reject", "reject-tcp"]);
+  const blocking = oneOf<BlockingMode>(["drop", "reject", "reject", "reject-tcp"]);
   const inboundLinks = blockedPeers.map((from) => ({ from, to: node }));
   const outboundLinks = blockedPeers.map((to) => ({ from: node, to }));
   const { links, direction } = oneOf([

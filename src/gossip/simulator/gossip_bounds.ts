@@ -9,7 +9,7 @@ import type { Millis } from "../../base/process.ts";
 import type { ExchangeLimits } from "../history/exchange_steps.ts";
 import { REPEATS_ON_LEAVING } from "../protocol/graceful_leave.ts";
 import { REQUEST_TIMEOUT_MS } from "../protocol/rumor_packer.ts";
-import { BROKEN_MAX_MS } from "./gossip_network.ts";
+import { MAX_CONNECTION_OUTAGE_MS } from "./gossip_network.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
 /**
@@ -18,7 +18,7 @@ import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
  */
 const DEFAULT_MAX_HOT_MS: Millis = 60_000;
 const DEFAULT_LIST_EXCHANGE_MS: Millis = 30_000;
-export const RETRY_MS: Millis = 3000;
+export const DEFAULT_DEAD_RETRY_MS: Millis = 3000;
 
 /** The longest interval between two join requests to a contact. */
 const MAX_JOIN_RETRY_MS: Millis = 5000;
@@ -43,8 +43,8 @@ type Run = GossipSimulationOptions;
  * mean once in half a billion draws.
  */
 function maxDelayMs({ faults }: Run): Millis {
-  const { delayMinMs, delayMeanMs, lateMaxMs } = faults;
-  return delayMinMs + 20 * (delayMeanMs - delayMinMs) + lateMaxMs;
+  const { delayMinMs, delayMeanMs, timerDelayMaxMs } = faults;
+  return delayMinMs + 20 * (delayMeanMs - delayMinMs) + timerDelayMaxMs;
 }
 
 /**
@@ -57,17 +57,18 @@ function maxDelayMs({ faults }: Run): Millis {
  * membership updates.
  */
 export function recoveryBoundMs(run: Run): Millis {
-  const { nodes, probeIntervalMs, suspicionMs, retryMs = RETRY_MS, maxOthers } = run;
+  const { nodes, probeIntervalMs, suspicionMs, deadRetryMs = DEFAULT_DEAD_RETRY_MS, maxPeers } =
+    run;
   const probeCount = Math.min(2 * nodes, FAILURE_EXPONENT) + 5;
   const retriesMs = Math.max(
-    RETRIES_TO_REUNITE * 1.25 * Math.max(retryMs, RETRY_MS),
+    RETRIES_TO_REUNITE * 1.25 * Math.max(deadRetryMs, DEFAULT_DEAD_RETRY_MS),
     joinBoundMs(run),
   );
   // A node that didn't fit into a full table is learned again at the next exchange of the member
   // list.
-  const exchangeMs = maxOthers === undefined
+  const exchangeMs = maxPeers === undefined
     ? 0
-    : 1.25 * (run.exchangeMaxMs ?? DEFAULT_LIST_EXCHANGE_MS);
+    : 1.25 * (run.maxSyncMs ?? DEFAULT_LIST_EXCHANGE_MS);
   const rediscoveryMs = retriesMs + EXCHANGES_TO_SPREAD * exchangeMs;
   return CLOCK_MARGIN * (suspicionMs + probeCount * probeIntervalMs + rediscoveryMs) +
     6 * maxDelayMs(run);
@@ -87,7 +88,8 @@ export function spreadBoundMs(run: Run): Millis {
   const spreadIntervals = 10 + 2 * Math.ceil(Math.log2(nodes)) + FAILURE_EXPONENT / 2;
   const intervals = mayDropRumors(run) ? FAILURE_EXPONENT * nodes : spreadIntervals;
   const exchangesMs = CLOCK_MARGIN * 1.5 * intervals * (antiEntropyMs ?? 10_000);
-  const brokenMs = maxConsecutiveFailures(run.faults.brokenConnectionRate) * BROKEN_MAX_MS;
+  const brokenMs = maxConsecutiveFailures(run.faults.brokenConnectionRate) *
+    MAX_CONNECTION_OUTAGE_MS;
   return exchangesMs + brokenMs + 12 * maxDelayMs(run) + 1000;
 }
 
@@ -118,15 +120,15 @@ export function propagationBoundsMs(run: Run): Readonly<Record<"rumor" | "down" 
  * Returns the limits that anti-entropy must respect. The numbers aren't imported from the protocol,
  * so that the checkers notice if they change.
  */
-export function exchangeLimits({ antiEntropyMs, maxSupplied, faults }: Run): ExchangeLimits {
+export function exchangeLimits({ antiEntropyMs, maxSupplyRumors, faults }: Run): ExchangeLimits {
   return {
     intervalMs: antiEntropyMs,
-    supplyRumors: maxSupplied ?? 500,
-    supplyUnits: 128 * 1024,
-    soonMs: 1000,
-    answerMs: 1000,
-    retries: 3,
-    lateMs: (1 + faults.driftRate) * faults.lateMaxMs,
+    maxSupplyRumors: maxSupplyRumors ?? 500,
+    maxSupplyUnits: 128 * 1024,
+    earlyExchangeMs: 1000,
+    answerTimeoutMs: 1000,
+    maxRetries: 3,
+    maxTimerDelayMs: (1 + faults.driftRate) * faults.timerDelayMaxMs,
   };
 }
 
@@ -148,8 +150,8 @@ function maxConsecutiveFailures(rate: number): number {
 }
 
 /** Returns whether rumor lists are so short that they may have to drop rumors. */
-export function mayDropRumors({ keepRumors, keepBytes, maxPieces = Infinity }: Run): boolean {
-  return keepRumors < 10_000 || keepBytes < 32 * 1024 * 1024 || maxPieces < Infinity;
+export function mayDropRumors({ keepRumors, keepBytes, maxRanges = Infinity }: Run): boolean {
+  return keepRumors < 10_000 || keepBytes < 32 * 1024 * 1024 || maxRanges < Infinity;
 }
 
 /**
@@ -159,13 +161,13 @@ export function mayDropRumors({ keepRumors, keepBytes, maxPieces = Infinity }: R
  * with a coin, each contact is the last with a probability of 1 in `k`.
  */
 export function quiescenceBoundMs(run: Run): Millis {
-  const { k, fanout, intervalMs, mixedRate, maxTold, hotMaxMs = DEFAULT_MAX_HOT_MS } = run;
+  const { k, fanout, intervalMs, mixedRate, maxBatchRumors, maxHotMs = DEFAULT_MAX_HOT_MS } = run;
   // In a mixed network, blind nodes send no feedback until they learn that others use it. With a
   // limit per message, excess rumors are queued. Either way, the rounds are unbounded.
-  const rounds = mixedRate > 0 || maxTold !== undefined
+  const rounds = mixedRate > 0 || maxBatchRumors !== undefined
     ? Infinity
     : 40 + (FAILURE_EXPONENT * k) / fanout;
-  const hotMs = Math.min(hotMaxMs + 2 * intervalMs, rounds * intervalMs);
+  const hotMs = Math.min(maxHotMs + 2 * intervalMs, rounds * intervalMs);
   return CLOCK_MARGIN * hotMs + 4 * maxDelayMs(run) + 1000;
 }
 
@@ -174,9 +176,9 @@ export function quiescenceBoundMs(run: Run): Millis {
  * is hot, in answer to each pull, and while the process leaves.
  */
 export function maxSendsPerNode(run: Run): number {
-  const { nodes, mode, mixedRate, fanout, intervalMs, faults, hotMaxMs = DEFAULT_MAX_HOT_MS } = run;
-  const { pauseMaxMs, clogMaxMs, lateMaxMs } = faults;
-  const maxSpreadingMs = hotMaxMs + pauseMaxMs + clogMaxMs + lateMaxMs;
+  const { nodes, mode, mixedRate, fanout, intervalMs, faults, maxHotMs = DEFAULT_MAX_HOT_MS } = run;
+  const { pauseMaxMs, clogMaxMs, timerDelayMaxMs } = faults;
+  const maxSpreadingMs = maxHotMs + pauseMaxMs + clogMaxMs + timerDelayMaxMs;
   const rounds = 2 + (CLOCK_MARGIN * maxSpreadingMs) / intervalMs;
   const pulls = mode === "push" && mixedRate === 0 ? 0 : 2 * (nodes - 1); // Pull requests may be duplicated.
   return Math.ceil(fanout * (rounds * (1 + pulls) + REPEATS_ON_LEAVING));

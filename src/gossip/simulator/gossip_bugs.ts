@@ -224,7 +224,7 @@ const BUGS: readonly GossipBug[] = [
       "a node never replies with its own digest, so an exchange repairs only one side, and only " +
       "as much as fits into one message",
     caughtBy: "exchanges",
-    makeNode: withDroppedSends((message) => message.type === "digest" && !message.isQuestion),
+    makeNode: withDroppedSends((message) => message.type === "digest" && !message.isOpening),
   },
   {
     // correct: exchanges happen at the configured interval.
@@ -288,7 +288,7 @@ function withoutGaps(message: GossipMessage): GossipMessage {
   if (message.type !== "digest") return message;
   const entries = message.entries.map((entry) => ({
     ...entry,
-    pieces: [[1, entry.pieces.at(-1)?.[1] ?? 1] as const],
+    ranges: [[1, entry.ranges.at(-1)?.[1] ?? 1] as const],
   }));
   return { ...message, entries };
 }
@@ -313,7 +313,7 @@ class ReportsEveryWelcome extends GossipNode {
   override receive(message: GossipMessage, now: Millis): void {
     super.receive(message, now);
     const { name, address } = message.from;
-    if (message.type === "welcome") this.#outbox.peer(name, true, address);
+    if (message.type === "welcome") this.#outbox.peerChanged(name, true, address);
   }
 }
 

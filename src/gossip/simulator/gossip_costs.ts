@@ -68,7 +68,7 @@ export function gossipCosts(
 }
 
 function medianSpreadMs(propagations: readonly Propagation[]): number | null {
-  const durations = propagations.filter(({ what }) => what === "rumor").map(({ at, knownAt }) =>
+  const durations = propagations.filter(({ kind }) => kind === "rumor").map(({ at, knownAt }) =>
     knownAt - at
   );
   return durations.sort((a, b) => a - b)[Math.floor(durations.length / 2)] ?? null;
@@ -76,9 +76,9 @@ function medianSpreadMs(propagations: readonly Propagation[]): number | null {
 
 function lastPropagationMs(
   propagations: readonly Propagation[],
-  kind: Propagation["what"],
+  kind: Propagation["kind"],
 ): number | null {
-  const last = propagations.findLast((propagation) => propagation.what === kind);
+  const last = propagations.findLast((propagation) => propagation.kind === kind);
   return last === undefined ? null : last.knownAt - last.at;
 }
 
@@ -115,7 +115,7 @@ function sendsPerNode(
   }
   let totalSends = 0;
   for (const sends of sendCounts) {
-    if (rumorKeys.has(`${sends.rumor.run}.${sends.rumor.seq}`)) totalSends += sends.times;
+    if (rumorKeys.has(`${sends.rumor.run}.${sends.rumor.seq}`)) totalSends += sends.sendCount;
   }
   return rumorKeys.size === 0 ? null : totalSends / rumorKeys.size / upCount;
 }

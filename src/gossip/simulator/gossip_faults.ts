@@ -4,18 +4,18 @@ import {
   DELIVERY_KNOBS,
   DISORDER_KNOBS,
   MACHINE_KNOBS,
-  noFaultCounts,
   PARTITION_KNOBS,
   PROCESS_KNOBS,
+  zeroFaultCounts,
 } from "../../simulation/simulator/faults.ts";
 import {
   count,
   fault,
+  FAULT_COUNT,
   faultDefaults,
   type FaultValues,
   setting,
   SHARE,
-  TIMES,
 } from "../../simulation/simulator/knob.ts";
 import { type GossipHistory, rumorKey } from "../history/gossip_history.ts";
 
@@ -46,7 +46,7 @@ export const GOSSIP_FAULT_KNOBS = {
     "Share of partitions, cuts and splits that reject connections instead of dropping them",
   ),
   crashes: { ...PROCESS_KNOBS.crashes, help: "How often a node crashes" },
-  outages: fault("--outages", TIMES, 0, "How often several nodes crash together"),
+  outages: fault("--outages", FAULT_COUNT, 0, "How often several nodes crash together"),
   outageShare: fault("--outage-share", SHARE, 0.3, "Share of nodes that crash in an outage"),
   leaves: MACHINE_KNOBS.leaves,
   downMaxMs: {
@@ -55,7 +55,12 @@ export const GOSSIP_FAULT_KNOBS = {
     help: "Longest time until a node that crashed or left is restarted, without its former state",
   },
   /** Seed nodes, through which others join, are exempt. */
-  gone: fault("--gone", count(0, 200), 0, "Number of nodes that crash or leave permanently"),
+  permanentDepartures: fault(
+    "--gone",
+    count(0, 200),
+    0,
+    "Number of nodes that crash or leave permanently",
+  ),
   silentRate: fault(
     "--silent-crashes",
     SHARE,
@@ -76,7 +81,7 @@ export const GOSSIP_FAULT_KNOBS = {
     0,
     "Number of extra nodes that join at some time, and soon leave permanently",
   ),
-  setBackRate: fault(
+  clockSetBackRate: fault(
     "--clock-set-back",
     SHARE,
     0,
@@ -142,7 +147,7 @@ export const GOSSIP_FAULT_KNOBS = {
     "Number of nodes that are started later than the others",
   ),
   driftRate: MACHINE_KNOBS.driftRate,
-  lateMaxMs: MACHINE_KNOBS.lateMaxMs,
+  timerDelayMaxMs: MACHINE_KNOBS.timerDelayMaxMs,
 };
 
 export type GossipFaults = FaultValues<typeof GOSSIP_FAULT_KNOBS>;
@@ -153,9 +158,9 @@ export const NO_GOSSIP_FAULTS: GossipFaults = faultDefaults(GOSSIP_FAULT_KNOBS);
  * Returns the counts of a run's faults and other events, all zero. The field names are part of the
  * JSON output.
  */
-export function noGossipFaultCounts() {
+export function zeroGossipFaultCounts() {
   return {
-    ...noFaultCounts(),
+    ...zeroFaultCounts(),
     /** Messages too large for a datagram, sent over a connection. */
     overTcp: 0,
     /** TCP messages that weren't delivered, because there was no route or no process. */
@@ -191,14 +196,14 @@ export function noGossipFaultCounts() {
   };
 }
 
-export type GossipFaultCounts = ReturnType<typeof noGossipFaultCounts>;
+export type GossipFaultCounts = ReturnType<typeof zeroGossipFaultCounts>;
 
 /**
  * Measures how far mongering alone spread the rumors that were started after the faults: how many
  * processes they should reach, and how many of those mongering missed (Demers et al. 1987, section
  * 1.4).
  */
-export function countReach(
+export function measureMongeringReach(
   { events, settledAt, finalStates }: GossipHistory,
 ): Pick<GossipFaultCounts, "toReach" | "unreached"> {
   const otherNodeCount = finalStates.filter((state) => state !== null).length - 1;

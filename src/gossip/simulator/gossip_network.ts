@@ -6,14 +6,14 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import {
-  drawBrokenPair,
+  drawLinkCut,
   type Fault,
   type Link,
   scheduleFaults,
 } from "../../simulation/simulator/fault_schedule.ts";
 import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
-import { NO_FAULTS, noFaultCounts } from "../../simulation/simulator/faults.ts";
-import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
+import { NO_FAULTS, zeroFaultCounts } from "../../simulation/simulator/faults.ts";
+import { ReorderDetector, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { GossipFaultCounts } from "./gossip_faults.ts";
@@ -33,7 +33,7 @@ const RANDOM_STREAMS = {
  * How a blocked link behaves. Rejecting allows connections in the other direction, as a stateful
  * firewall does. A rejected datagram is simply lost.
  */
-export type Blocking = "drop" | "reject" | "reject-tcp";
+export type BlockingMode = "drop" | "reject" | "reject-tcp";
 
 /** Larger messages use connections. */
 const MAX_DATAGRAM_BYTES = 1200;
@@ -45,7 +45,7 @@ const CONNECTION_BYTES_PER_MS = 10_000;
 const TRIPS_TO_CONNECT = 2;
 
 /** The longest time for which all connections of a node break. */
-export const BROKEN_MAX_MS: Millis = 500;
+export const MAX_CONNECTION_OUTAGE_MS: Millis = 500;
 
 export class GossipNetwork {
   readonly #options: GossipSimulationOptions;
@@ -65,7 +65,7 @@ export class GossipNetwork {
   readonly #rejections: Uint8Array;
   /** Until when each sender's connections break. */
   readonly #brokenUntil = new Map<ProcessId, Millis>();
-  readonly #arrivals: ArrivalOrder;
+  readonly #arrivals: ReorderDetector;
   #inFlightCount = 0;
   #isHealed = false;
   /** While true, even the residual loss is off. */
@@ -84,7 +84,7 @@ export class GossipNetwork {
     this.#time = time;
     this.#counts = counts;
     this.#spans = spans;
-    this.#arrivals = new ArrivalOrder(size);
+    this.#arrivals = new ReorderDetector(size);
     this.#datagrams = new SimulatedNetwork({
       size,
       links: null,
@@ -102,8 +102,8 @@ export class GossipNetwork {
       size,
       links: null,
       random: randomStream(options, RANDOM_STREAMS.connections),
-      faults: { ...faults, lossRate: 0, duplicateRate: 0, reorderRate: 0, strangerRate: 0 },
-      counts: noFaultCounts(),
+      faults: { ...faults, lossRate: 0, duplicateRate: 0, reorderRate: 0, attackerRate: 0 },
+      counts: zeroFaultCounts(),
     });
   }
 
@@ -113,7 +113,7 @@ export class GossipNetwork {
   }
 
   /** Called when a process has started on a machine. */
-  begun(node: ProcessId): void {
+  processStarted(node: ProcessId): void {
     this.#datagrams.processStarted(node);
   }
 
@@ -167,7 +167,7 @@ export class GossipNetwork {
     }
     if (nodes < 2) return;
     for (let i = 0; i < faults.linkCuts; i++) {
-      const links = drawBrokenPair(nodes, random);
+      const links = drawLinkCut(nodes, random);
       const durationMs = random.between(0, faults.partitionMaxMs);
       this.#time.at(random.between(0, faultPeriodMs), () => {
         this.#cutUntil(links, this.#time.nowMs + durationMs);
@@ -205,17 +205,21 @@ export class GossipNetwork {
    * Blocks these links, in a random way unless `blocking` is given. Returns a function that
    * unblocks them.
    */
-  block(links: readonly Link[], blocking: Blocking = this.#drawBlocking()): () => void {
+  block(links: readonly Link[], blocking: BlockingMode = this.#drawBlocking()): () => void {
     this.#updateLinks(links, blocking, "cut");
-    return () => this.#updateLinks(links, blocking, "join");
+    return () => this.#updateLinks(links, blocking, "restoreLink");
   }
 
-  #drawBlocking(): Blocking {
+  #drawBlocking(): BlockingMode {
     const { rejectRate } = this.#options.faults;
     return rejectRate > 0 && this.#rejectRandom.chance(rejectRate) ? "reject" : "drop";
   }
 
-  #updateLinks(links: readonly Link[], blocking: Blocking, operation: "cut" | "join"): void {
+  #updateLinks(
+    links: readonly Link[],
+    blocking: BlockingMode,
+    operation: "cut" | "restoreLink",
+  ): void {
     for (const { from, to } of links) {
       if (blocking !== "reject-tcp") this.#datagrams[operation](from, to);
       if (blocking === "drop") {
@@ -234,7 +238,7 @@ export class GossipNetwork {
     const { nowMs } = this.#time;
     if (nowMs < (this.#brokenUntil.get(from) ?? 0)) return true;
     if (!this.#breakRandom.chance(this.#options.faults.brokenConnectionRate)) return false;
-    this.#brokenUntil.set(from, nowMs + this.#breakRandom.between(0, BROKEN_MAX_MS));
+    this.#brokenUntil.set(from, nowMs + this.#breakRandom.between(0, MAX_CONNECTION_OUTAGE_MS));
     return true;
   }
 
@@ -246,10 +250,10 @@ export class GossipNetwork {
       this.#counts.lost++;
       return;
     }
-    const sendIndex = this.#arrivals.sent();
+    const sendIndex = this.#arrivals.nextNumber();
     this.#datagrams.transmit(from, to, this.#nowUs, (arrivalUs) => {
       this.#deliverAfter(arrivalUs / 1000 - this.#time.nowMs, () => {
-        if (this.#arrivals.isOvertaken(sendIndex, from, to)) this.#counts.reordered++;
+        if (this.#arrivals.recordArrival(sendIndex, from, to)) this.#counts.reordered++;
         onArrival();
       });
     });

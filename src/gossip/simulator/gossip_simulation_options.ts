@@ -42,20 +42,20 @@ export type GossipFactory = (
 export type GossipSettings = Omit<GossipOptions, "name" | "address" | "run" | "incarnation">;
 
 /** The largest `k` that the commands accept. */
-export const K_MAX = 1000;
+export const MAX_K = 1000;
 
 /** The protocol's settings and limits. */
 const NODE_KNOBS = {
   stop: setting(
     "--stop",
-    oneOf({ metavar: "RULE", noun: "rule", known: ["counter", "coin"] }),
+    oneOf({ metavar: "RULE", noun: "rule", keywords: ["counter", "coin"] }),
     "counter",
     "Lose interest after k such contacts in a row (counter), or with a chance of 1 in k at each " +
       "of them (coin)",
   ),
   k: setting(
     "--k",
-    count(1, K_MAX, "K"),
+    count(1, MAX_K, "K"),
     5,
     "How long nodes keep spreading a rumor: with a larger K, fewer nodes are missed, but more " +
       "is sent",
@@ -105,43 +105,43 @@ const NODE_KNOBS = {
     64 * MIB_BYTES,
     "Largest amount of memory for these rumors",
   ),
-  maxPieces: optional(
+  maxRanges: optional(
     ["--max-ranges", "--max-pieces"],
     count(1, 1000),
     "How many contiguous ranges of received rumors a node tracks for each origin; beyond that, it " +
       "abandons the oldest gap (default: 1000)",
   ),
-  maxOthers: optional(
+  maxPeers: optional(
     ["--max-peers", "--max-others"],
     count(1, 999),
     "How many other nodes a node remembers, alive or dead (default: 999)",
   ),
-  maxNews: optional(
+  maxQueuedUpdates: optional(
     ["--max-updates", "--max-news"],
     count(1, 128),
     "How many membership updates a node sends at a time (default: 128)",
   ),
-  maxTold: optional(
+  maxBatchRumors: optional(
     ["--max-sent", "--max-told"],
     count(1, 200),
     "How many rumors a node sends to another at a time (default: 200)",
   ),
-  maxSupplied: optional(
+  maxSupplyRumors: optional(
     "--max-supplied",
     count(1, 500),
     "How many missing rumors a node sends to another at a time in anti-entropy (default: 500)",
   ),
-  hotMaxMs: optional(
+  maxHotMs: optional(
     "--hot-max",
     POSITIVE_DURATION,
     "Longest time that a node spreads a rumor (default: 1m)",
   ),
-  retryMs: optional(
+  deadRetryMs: optional(
     "--retry",
     POSITIVE_DURATION,
     "How often a node tries to reach some of the nodes that seem dead (default: 3s)",
   ),
-  exchangeMaxMs: optional(
+  maxSyncMs: optional(
     "--exchange-max",
     POSITIVE_DURATION,
     "Longest time until a node requests another node's full member list (default: 30s)",
@@ -165,7 +165,7 @@ export const GOSSIP_NETWORK_KNOBS = {
   ),
   mode: setting(
     "--mode",
-    oneOf({ metavar: "MODE", noun: "mode", known: GOSSIP_MODES }),
+    oneOf({ metavar: "MODE", noun: "mode", keywords: GOSSIP_MODES }),
     "push",
     "Nodes send the rumors that they know (push), or ask others for rumors (pull), or both " +
       "(push-pull)",
@@ -181,7 +181,7 @@ export const GOSSIP_NETWORK_KNOBS = {
 
 /** The rumors that users start. */
 export const GOSSIP_LOAD_KNOBS = {
-  sayMeanMs: setting(
+  meanRumorIntervalMs: setting(
     "--say-mean",
     POSITIVE_DURATION,
     2000,

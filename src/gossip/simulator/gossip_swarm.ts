@@ -51,7 +51,7 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
     ...drawLimits(),
     hasFounder: chance(0.3),
     lateNodes: chance(0.3) ? random.below(nodes) : 0,
-    sayMeanMs: nodes * between(80, 500),
+    meanRumorIntervalMs: nodes * between(80, 500),
     burstRate: chance(0.3) ? between(0, 0.3) : 0,
     burstMax: chance(0.3) ? 100 : 20,
     largeRate: chance(0.4) ? between(0, 0.3) : 0,
@@ -88,7 +88,7 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
   function drawAntiEntropy(): Partial<GossipSimulationOptions> {
     return {
       ...(chance(0.03) ? { antiEntropyMs: null } : {}),
-      ...(chance(0.15) && run.burstRate === 0 ? { maxSupplied: 1 + random.below(10) } : {}),
+      ...(chance(0.15) && run.burstRate === 0 ? { maxSupplyRumors: 1 + random.below(10) } : {}),
       ...(chance(0.1) && run.burstRate === 0 ? { largeMaxChars: 150_000 } : {}),
     };
   }
@@ -97,15 +97,15 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
   function drawLimits(): NodeLimits {
     const hasDefaultHotLimit = chance(0.7);
     return {
-      hotMaxMs: hasDefaultHotLimit ? 60_000 : between(500, 5000),
-      retryMs: between(200, 3000),
-      exchangeMaxMs: between(1000, hasSmallPeerTable ? 5000 : 30_000),
-      ...(hasSmallPeerTable ? { maxOthers: nodes - 1 } : {}),
-      ...(chance(0.15) ? { maxPieces: 1 + random.below(5) } : {}),
-      ...(chance(0.2) ? { maxNews: 1 + random.below(nodes) } : {}),
-      // Rumors above this limit are queued, which may take up to `hotMaxMs`.
-      ...(hasDefaultHotLimit ? {} : { maxTold: 1 + random.below(20) }),
-      ...(chance(0.2) ? { maxSupplied: 20 + random.below(100) } : {}),
+      maxHotMs: hasDefaultHotLimit ? 60_000 : between(500, 5000),
+      deadRetryMs: between(200, 3000),
+      maxSyncMs: between(1000, hasSmallPeerTable ? 5000 : 30_000),
+      ...(hasSmallPeerTable ? { maxPeers: nodes - 1 } : {}),
+      ...(chance(0.15) ? { maxRanges: 1 + random.below(5) } : {}),
+      ...(chance(0.2) ? { maxQueuedUpdates: 1 + random.below(nodes) } : {}),
+      // Rumors above this limit are queued, which may take up to `maxHotMs`.
+      ...(hasDefaultHotLimit ? {} : { maxBatchRumors: 1 + random.below(20) }),
+      ...(chance(0.2) ? { maxSupplyRumors: 20 + random.below(100) } : {}),
     };
   }
 
@@ -120,7 +120,7 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
       brokenConnectionRate: chance(0.4) ? between(0, 0.3) : 0,
       duplicateRate: chance(0.5) ? between(0, 0.5) : 0,
       reorderRate: chance(0.5) ? between(0, 0.3) : 0,
-      strangerRate: drawAttackerRate(seed),
+      attackerRate: drawAttackerRate(seed),
       clogs: drawCountOrZero(6),
       clogMaxMs: 5000,
       partitions: drawCountOrZero(3),
@@ -135,11 +135,11 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
       outageShare: 0.3,
       leaves: drawCountOrZero(3),
       downMaxMs: chance(0.5) ? between(1, 1000) : between(1000, 5000),
-      gone: drawCountOrZero(2),
+      permanentDepartures: drawCountOrZero(2),
       silentRate: chance(0.2) ? between(0, 1) : chance(0.5) ? 1 : 0,
       nameConflicts: chance(0.15) ? 1 : 0,
       transientNodes: hasSmallPeerTable ? 1 + random.below(5) : 0,
-      setBackRate: chance(0.3) ? between(0, 1) : 0,
+      clockSetBackRate: chance(0.3) ? between(0, 1) : 0,
       moveRate: chance(0.3) ? between(0, 1) : 0,
       seedMoveRate: 0,
       ipChangeRate: 0,
@@ -148,7 +148,7 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
       splits: chance(0.15) ? 1 : 0,
       detectionTests: chance(0.8) ? 1 : 0,
       driftRate: chance() ? 0.01 : 0,
-      lateMaxMs: chance(0.3) ? between(0, 20) : 0,
+      timerDelayMaxMs: chance(0.3) ? between(0, 20) : 0,
     };
   }
 }

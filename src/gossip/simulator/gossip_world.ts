@@ -5,7 +5,7 @@ import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { Untimed } from "../../simulation/simulator/world_simulation.ts";
 import type { ExchangeLog } from "../history/exchange_steps.ts";
-import type { GossipEvent, NodeRun } from "../history/gossip_history.ts";
+import type { GossipEvent, NodeIncarnation } from "../history/gossip_history.ts";
 import type { GossipMessage, RumorId } from "../protocol/messages.ts";
 import type { GossipFaultCounts } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
@@ -19,13 +19,13 @@ export interface GossipWorld {
   readonly exchanges: ExchangeLog[];
   readonly isFaultPeriod: boolean;
   addressOf(node: ProcessId): string;
-  seedMoved(seed: ProcessId): void;
-  newRun(): number;
+  onSeedMoved(seed: ProcessId): void;
+  nextRunNumber(): number;
   observe(observation: Untimed<GossipEvent>): void;
-  recordSend(sender: NodeRun, id: RumorId): void;
-  begun(node: ProcessId): void;
+  recordSend(sender: NodeIncarnation, id: RumorId): void;
+  processStarted(node: ProcessId): void;
   transmit(from: ProcessId, address: string, message: GossipMessage): void;
-  check(from: ProcessId, address: string): void;
+  probeConnection(from: ProcessId, address: string): void;
   onExit(self: ProcessId): void;
-  defect(description: string): void;
+  reportDefect(description: string): void;
 }

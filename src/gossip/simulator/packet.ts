@@ -22,14 +22,14 @@ export interface Packet {
 }
 
 /** Wraps a message, and encodes it if `seq` is a multiple of `ENCODE_INTERVAL`. */
-export function pack(message: GossipMessage, seq: number): Packet {
+export function toPacket(message: GossipMessage, seq: number): Packet {
   if (seq % ENCODE_INTERVAL !== 0) return { content: message, bytes: estimateSize(message) };
   const content = encodeGossip(message);
   return { content, bytes: content.length };
 }
 
 /** Returns the message; null if it is malformed. */
-export function unpack({ content }: Packet): GossipMessage | null {
+export function fromPacket({ content }: Packet): GossipMessage | null {
   return content instanceof Uint8Array ? decodeGossip(content) : content;
 }
 
@@ -51,7 +51,7 @@ function estimateBodySize(message: GossipMessage): number {
     case "inquiry":
       return ENTRY_BYTES * message.seqs.length;
     case "digest":
-      return sumBy(message.entries, ({ pieces }) => ENTRY_BYTES * pieces.length);
+      return sumBy(message.entries, ({ ranges }) => ENTRY_BYTES * ranges.length);
     case "welcome":
       return RECORD_BYTES * message.members.length;
     default:

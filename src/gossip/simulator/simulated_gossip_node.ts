@@ -15,8 +15,8 @@ import type {
   ExchangeMessage,
   ExchangeStep,
 } from "../history/exchange_steps.ts";
-import type { NodeRun, RumorHeard, SaidRumor } from "../history/gossip_history.ts";
-import { HeardRumors } from "../history/heard_rumors.ts";
+import type { HistoryRumorId, NodeIncarnation, RumorDelivered } from "../history/gossip_history.ts";
+import { SeenRumorsModel } from "../history/heard_rumors.ts";
 import { GossipNode, type GossipStatus } from "../protocol/gossip_node.ts";
 import {
   GOSSIP_MODES,
@@ -27,7 +27,7 @@ import type { GossipMessage, Rumor, RumorId } from "../protocol/messages.ts";
 import { RumorPacker } from "../protocol/rumor_packer.ts";
 import type { GossipFactory, GossipSimulationOptions } from "./gossip_simulation_options.ts";
 import type { GossipWorld } from "./gossip_world.ts";
-import { type Packet, unpack } from "./packet.ts";
+import { fromPacket, type Packet } from "./packet.ts";
 
 const PACKER = new RumorPacker();
 
@@ -57,7 +57,7 @@ export function parseNodeId(nameOrAddress: string): ProcessId {
 }
 
 /** Converts a rumor's ID to the form that the history uses. */
-export function toHistoryRumor({ origin, run, seq }: RumorId): SaidRumor {
+export function toHistoryRumor({ origin, run, seq }: RumorId): HistoryRumorId {
   return { origin: parseNodeId(origin), run, seq };
 }
 
@@ -74,11 +74,11 @@ export interface NodeStart {
 interface Process extends MachineProcess<GossipNode> {
   readonly run: number;
   /** All rumors that the process has received, including its own. */
-  readonly heard: HeardRumors;
+  readonly seenRumors: SeenRumorsModel;
   readonly exchanges: ExchangeRecorder;
   readonly startedAt: Millis;
   /** The number of rumors that its user has started. */
-  said: number;
+  createdCount: number;
   /** Whether other nodes acknowledge its rumors, so that it can wait for them before it leaves. */
   readonly awaitsAcks: boolean;
 }
@@ -94,7 +94,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   #incarnation = 0;
   #isMachineUp = true;
   /** How rumors arrive in the current turn. */
-  #arrivalKind: RumorHeard["by"] | "nothing" = "nothing";
+  #arrivalKind: RumorDelivered["by"] | "nothing" = "nothing";
 
   constructor(world: GossipWorld, random: Random, self: ProcessId, start: NodeStart) {
     super(world, random, self, 1 + random.between(-0.5, 0.5) * world.options.faults.driftRate);
@@ -107,7 +107,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   }
 
   /** The process's identity; null if no process is running. */
-  get run(): NodeRun | null {
+  get run(): NodeIncarnation | null {
     return this.process === null ? null : { node: this.self, run: this.process.run };
   }
 
@@ -116,17 +116,17 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   }
 
   /** The rumors that the process keeps. */
-  get kept(): readonly Rumor[] {
+  get storedRumors(): readonly Rumor[] {
     return this.process?.node.rumors ?? [];
   }
 
   /** All rumors that the process has received. */
-  get heard(): HeardRumors | null {
-    return this.process?.heard ?? null;
+  get seenRumors(): SeenRumorsModel | null {
+    return this.process?.seenRumors ?? null;
   }
 
   /** The nodes that the process considers up, including itself, in numerical order. */
-  get up(): ProcessId[] {
+  get upNodes(): ProcessId[] {
     const members = this.process?.node.members ?? [];
     return members.filter(({ state }) => state === "alive" || state === "suspect")
       .map(({ name }) => parseNodeId(name)).sort((a, b) => a - b);
@@ -138,13 +138,13 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     this.#isMachineUp = true;
     const { self } = this;
     const { options } = this.world;
-    const run = this.world.newRun();
+    const run = this.world.nextRunNumber();
     const { now } = this.clock;
-    const { setBackRate } = options.faults;
+    const { clockSetBackRate } = options.faults;
     const { conflictsWith } = this.#start;
     const isFirstStart = this.#incarnation === 0;
     if (conflictsWith !== null) this.#incarnation = conflictsWith.#incarnation + 1;
-    else if (!isFirstStart && this.random.chance(setBackRate)) {
+    else if (!isFirstStart && this.random.chance(clockSetBackRate)) {
       this.#incarnation = Math.floor(this.random.float() * this.#incarnation);
     } else this.#incarnation = Math.max(Math.floor(now), this.#incarnation + 1);
     if (!isFirstStart) this.#maybeMove();
@@ -162,14 +162,14 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     );
     const awaitsAcks = options.wantsReceipts ||
       (options.mixedRate === 0 && options.reaction === "feedback");
-    const seenRumors = new HeardRumors(options.maxPieces ?? Infinity);
+    const seenRumors = new SeenRumorsModel(options.maxRanges ?? Infinity);
     this.registerProcess({
       node,
       run,
-      heard: seenRumors,
+      seenRumors,
       exchanges,
       startedAt: this.world.time.nowMs,
-      said: 0,
+      createdCount: 0,
       awaitsAcks,
       tickAt: Infinity,
       isLeaving: false,
@@ -195,7 +195,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const occurs = (rate: number) => rate > 0 && world.isFaultPeriod && random.chance(rate);
     if (this.#start.mayMove ? random.chance(faults.moveRate) : occurs(faults.seedMoveRate)) {
       this.#moveCount++;
-      if (!this.#start.mayMove) world.seedMoved(this.self);
+      if (!this.#start.mayMove) world.onSeedMoved(this.self);
     } else if (occurs(faults.ipChangeRate)) {
       const at = world.time.nowMs;
       const knownAt = Math.min(faultPeriodMs, at + random.between(0, DNS_REFRESH_MS));
@@ -211,7 +211,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   }
 
   /** Called when the machines file has a new address for `seed`. */
-  fileChanged(seed: ProcessId): void {
+  onMachinesFileChanged(seed: ProcessId): void {
     const { process, world } = this;
     if (process === null || this.#start.contact !== seed) return;
     world.time.after(this.random.between(0, FILE_RELOAD_MS), () => {
@@ -228,7 +228,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   }
 
   /** Records that the process is no longer expected to start anti-entropy. */
-  endLog(): void {
+  stopExchangeLog(): void {
     if (this.isPaused) this.process?.exchanges.add({ step: "resumed" });
     this.process?.exchanges.add({ step: "stopped" });
   }
@@ -236,7 +236,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   /**
    * Whether the machine is up, in which case it refuses connections while no process is running.
    */
-  get isOn(): boolean {
+  get isMachineUp(): boolean {
     return this.#isMachineUp;
   }
 
@@ -251,7 +251,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   leave(): void {
     if (!this.isUp) return;
     this.process!.isLeaving = true;
-    this.endLog();
+    this.stopExchangeLog();
     this.handleInput((gossip, now) => gossip.leave(now));
   }
 
@@ -260,10 +260,10 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   /** Receives a message for this address. Returns false if no process is there. */
   receive(packet: Packet, address: string): boolean {
     if (this.process === null || address !== this.address) return false;
-    if (!this.hasRoom(packet.bytes)) return true;
-    const message = unpack(packet);
+    if (!this.reserveBuffer(packet.bytes)) return true;
+    const message = fromPacket(packet);
     const { exchanges } = this.process;
-    if (message === null) this.world.defect("a message is malformed");
+    if (message === null) this.world.reportDefect("a message is malformed");
     else {
       this.#receiveAs(
         arrivalKind(message),
@@ -286,7 +286,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     this.#receiveAs("self", (gossip, now) => {
       if (process.isLeaving) return;
       const { run } = process;
-      const seq = ++process.said;
+      const seq = ++process.createdCount;
       this.world.counts.said++;
       this.world.observe({ event: "said", node: this.self, run, seq, text });
       gossip.say(text, now);
@@ -295,7 +295,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
 
   /** Passes input to the protocol, and attributes any resulting rumors to `by`. */
   #receiveAs(
-    by: RumorHeard["by"] | "nothing",
+    by: RumorDelivered["by"] | "nothing",
     input: (gossip: GossipNode, now: Millis) => void,
   ): void {
     this.handleInput((gossip, now) => {
@@ -311,20 +311,20 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const emit = (action: () => void) => {
       if (this.process !== null && this.process.run !== run) return;
       // A node may produce output during its construction, but not between turns.
-      if (!this.isInTurn && this.process !== null) {
-        this.world.defect("the protocol produced output outside a turn");
+      if (!this.isInProtocol && this.process !== null) {
+        this.world.reportDefect("the protocol produced output outside a turn");
       }
       action();
     };
     const nodeRun = { node: this.self, run };
     return {
       send: (address, message) => emit(() => this.#send(nodeRun, address, message)),
-      check: (address) => emit(() => this.world.check(this.self, address)),
-      heard: (rumor) => emit(() => this.#onRumor(nodeRun, rumor)),
-      peer: (name, isUp, address) =>
+      checkPort: (address) => emit(() => this.world.probeConnection(this.self, address)),
+      deliver: (rumor) => emit(() => this.#onRumor(nodeRun, rumor)),
+      peerChanged: (name, isUp, address) =>
         emit(() => {
           exchanges.add({ step: "peer", address, isUp });
-          this.world.observe({ event: "peer", ...nodeRun, other: parseNodeId(name), isUp });
+          this.world.observe({ event: "peer", ...nodeRun, peerNode: parseNodeId(name), isUp });
         }),
       displaced: (address) => emit(() => this.#onDisplaced(address)),
       left: () => emit(() => this.removeProcess("leave")),
@@ -334,13 +334,13 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   /** Stops the process, because another one has the same name. */
   #onDisplaced(address: string): void {
     if (this.world.options.faults.nameConflicts === 0) {
-      return this.world.defect(`node ${this.self} was displaced by ${address}`);
+      return this.world.reportDefect(`node ${this.self} was displaced by ${address}`);
     }
     this.world.counts.displaced++;
     this.removeProcess("crash");
   }
 
-  #send(nodeRun: NodeRun, address: string, message: GossipMessage): void {
+  #send(nodeRun: NodeIncarnation, address: string, message: GossipMessage): void {
     if (message.type === "offer") {
       for (const rumor of message.rumors) this.world.recordSend(nodeRun, rumor);
     } else if (message.type === "push") {
@@ -348,19 +348,19 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
         if (!PACKER.isLarge(rumor)) this.world.recordSend(nodeRun, rumor);
       }
     }
-    this.process?.exchanges.sent(address, message);
+    this.process?.exchanges.recordSend(address, message);
     this.world.transmit(this.self, address, message);
   }
 
-  #onRumor(nodeRun: NodeRun, rumor: Rumor): void {
+  #onRumor(nodeRun: NodeIncarnation, rumor: Rumor): void {
     const by = this.#arrivalKind;
     if (by === "nothing") {
-      this.world.defect(`node ${this.self} reported a rumor that it hadn't received`);
+      this.world.reportDefect(`node ${this.self} reported a rumor that it hadn't received`);
       return;
     }
     const rumorId = toHistoryRumor(rumor);
-    this.process!.heard.add(rumorId);
-    this.process!.exchanges.heard(rumor);
+    this.process!.seenRumors.add(rumorId);
+    this.process!.exchanges.recordDelivery(rumor);
     this.world.observe({ event: "heard", ...nodeRun, rumor: rumorId, text: rumor.text, by });
   }
 
@@ -371,12 +371,12 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
 
   /** Called after every turn. */
   protected override setTimer(): void {
-    this.process?.exchanges.turnEnded(this.process.node);
+    this.process?.exchanges.onTurnEnd(this.process.node);
     super.setTimer();
   }
 
   protected override removeProcess(cause: "crash" | "leave"): void {
-    this.endLog();
+    this.stopExchangeLog();
     const { run, awaitsAcks } = this.process!;
     super.removeProcess(cause);
     const isGraceful = cause === "leave" && awaitsAcks;
@@ -385,7 +385,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   }
 }
 
-function arrivalKind({ type }: GossipMessage): RumorHeard["by"] | "nothing" {
+function arrivalKind({ type }: GossipMessage): RumorDelivered["by"] | "nothing" {
   return type === "push" ? "rumor" : type === "supply" ? "supply" : "nothing";
 }
 
@@ -423,13 +423,13 @@ class ExchangeRecorder implements ExchangeLog {
   }
 
   /** Records that the process has received a rumor. */
-  heard(rumor: Rumor): void {
+  recordDelivery(rumor: Rumor): void {
     this.#deliveryCount++;
     this.add({ step: "heard", rumor });
   }
 
   /** Records an outgoing message, if it belongs to anti-entropy. */
-  sent(to: string, message: GossipMessage): void {
+  recordSend(to: string, message: GossipMessage): void {
     if (message.type !== "digest" && message.type !== "supply") return;
     if (this.#replies === null) this.add({ step: "opened", sent: { to, message } });
     else this.#replies.push({ to, message });
@@ -457,7 +457,7 @@ class ExchangeRecorder implements ExchangeLog {
   /**
    * Records whether the process stopped spreading rumors in this turn (one call into the protocol).
    */
-  turnEnded(gossip: GossipNode): void {
+  onTurnEnd(gossip: GossipNode): void {
     const isHot = gossip.hotCount > 0;
     if (this.#wasHot && !isHot) this.add({ step: "cooled" });
     this.#wasHot = isHot;

@@ -32,9 +32,9 @@ export class SimulatedGossipUser {
     this.#node = node;
   }
 
-  /** Starts rumors at random intervals until `endMs`. */
+  /** Starts rumors at random intervals until `maxFinishMs`. */
   sendUntil(endMs: Millis): void {
-    const pauseMs = this.#random.exponential(this.#options.sayMeanMs);
+    const pauseMs = this.#random.exponential(this.#options.meanRumorIntervalMs);
     if (this.#time.nowMs + pauseMs >= endMs) return;
     this.#time.after(pauseMs, () => {
       this.send();

@@ -18,8 +18,8 @@ import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import {
   type Codec,
   DATAGRAM_VERSION,
+  enumCodec,
   MessageTuples,
-  numbered,
   table,
   Tuple,
 } from "../../codec/tuples.ts";
@@ -62,7 +62,7 @@ export const MAX_GOSSIP_BYTES = 4 * 1024 * 1024;
 export const MAX_GOSSIP_ENTRIES = 10_000;
 
 /** The maximum length of a node's name, in characters. */
-export const MAX_NODE_NAME = 64;
+export const MAX_NODE_NAME_LENGTH = 64;
 
 /** The hop count saturates at this value. */
 export const MAX_HOPS = 0xffff_ffff;
@@ -111,11 +111,14 @@ const positive = integer(1, Number.MAX_SAFE_INTEGER);
  * Excludes control, format and separator characters, and U+FFFD, which replaces invalid UTF-8 and
  * could make two names equal. The `u` flag makes the length count code points.
  */
-const NAME_PATTERN = new RegExp(`^[^\\uFFFD\\p{Cc}\\p{Cf}\\p{Cs}\\p{Z}]{1,${MAX_NODE_NAME}}$`, "u");
+const NAME_PATTERN = new RegExp(
+  `^[^\\uFFFD\\p{Cc}\\p{Cf}\\p{Cs}\\p{Z}]{1,${MAX_NODE_NAME_LENGTH}}$`,
+  "u",
+);
 
 const name: Check<string> = (value, field) => {
   if (typeof value === "string" && NAME_PATTERN.test(value)) return value;
-  throw invalidField(field, `a name of 1 to ${MAX_NODE_NAME} characters`);
+  throw invalidField(field, `a name of 1 to ${MAX_NODE_NAME_LENGTH} characters`);
 };
 
 const address: Check<string> = (value, field) => {
@@ -137,7 +140,7 @@ const hops: Codec<number> = {
 /**
  * The ranges' bounds in a flat array: at least one range, ascending, with a gap between any two.
  */
-const ranges: Codec<DigestEntry["pieces"]> = {
+const ranges: Codec<DigestEntry["ranges"]> = {
   write: (seqRanges) => seqRanges.flat(),
   read(value, field) {
     const numbers = array(positive, Infinity)(value, field);
@@ -159,7 +162,7 @@ const member = new Tuple<MemberRecord>({
   name,
   address,
   incarnation: count,
-  state: numbered(["alive", "suspect", "dead", "left"]),
+  state: enumCodec(["alive", "suspect", "dead", "left"]),
 });
 const members = table(member, MAX_MEMBERS);
 const rumors = table(
@@ -168,11 +171,11 @@ const rumors = table(
 );
 const ids = table(new Tuple<RumorId>(id), MAX_GOSSIP_ENTRIES);
 const arrivals = table(
-  new Tuple<Arrival>({ seq: positive, hops, isByRumor: boolean, ageMs: count }),
+  new Tuple<Arrival>({ seq: positive, hops, isByMongering: boolean, ageMs: count }),
   MAX_GOSSIP_ENTRIES,
 );
 const entries = table(
-  new Tuple<DigestEntry>({ origin: name, run: count, pieces: ranges }),
+  new Tuple<DigestEntry>({ origin: name, run: count, ranges }),
   MAX_GOSSIP_ENTRIES,
 );
 
@@ -185,7 +188,7 @@ const bodies = new MessageTuples<GossipBody>(GossipKind, {
   feedback: { known: ids, fresh: ids },
   receipt: { origin: name, run: count, arrivals },
   inquiry: { run: count, seqs: array(positive, MAX_GOSSIP_ENTRIES) },
-  digest: { entries, isQuestion: boolean },
+  digest: { entries, isOpening: boolean },
   supply: { rumors, isMore: boolean },
   join: {},
   welcome: { members },

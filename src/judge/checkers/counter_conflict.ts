@@ -8,7 +8,7 @@
 
 import type { Operation } from "../history/operation.ts";
 import {
-  describeEarlier,
+  describeEarlierOperation,
   describeOperation,
   formatInterval,
   formatTime,
@@ -16,7 +16,7 @@ import {
 } from "./describe_operation.ts";
 import { findFirstTrue } from "./lower_bound.ts";
 import type { Conflict } from "./register_conflict.ts";
-import { ADD, ANY, MISS, PUT, READ, type Step, type Steps, SWAP } from "./steps.ts";
+import { ADD, ANY, type KeyHistory, MISS, PUT, READ, type Step, SWAP } from "./steps.ts";
 
 /** Up to this many additions are listed individually. For more, only their sum is given. */
 const MAX_LISTED_ADDS = 3;
@@ -27,7 +27,7 @@ const MAX_EXAMPLES = 10;
  * Returns the first operation with an impossible result, and an explanation; null if there is no
  * violation of this kind.
  */
-export function findCounterConflict(history: Steps): Conflict | null {
+export function findCounterConflict(history: KeyHistory): Conflict | null {
   const { steps, values } = history;
   if (steps.some(({ kind }) => kind === MISS || kind === PUT || kind === SWAP)) return null;
   const adds = steps.filter(({ kind }) => kind === ADD);
@@ -36,12 +36,12 @@ export function findCounterConflict(history: Steps): Conflict | null {
   const reads = steps.filter((step) => step.end < Infinity && observedSum(step) !== ANY)
     .sort((one, other) => one.end - other.end);
   for (const read of reads) {
-    const sum = values.amountOf(observedSum(read));
+    const sum = values.numericValue(observedSum(read));
     // If this step is an addition that returned the sum, its own amount is part of that sum.
     const positive = Math.max(read.amount, 0);
     const negative = Math.min(read.amount, 0);
-    const certainSums = sumsByEnd.before(read.start);
-    const possibleSums = sumsByStart.until(read.end);
+    const certainSums = sumsByEnd.sumBefore(read.start);
+    const possibleSums = sumsByStart.sumUpTo(read.end);
     const lowerBound = certainSums.positive + positive + possibleSums.negative;
     const upperBound = possibleSums.positive + certainSums.negative + negative;
     if (sum >= lowerBound && sum <= upperBound) continue;
@@ -73,13 +73,13 @@ export function findCounterConflict(history: Steps): Conflict | null {
   return adds.every(({ amount }) => amount >= 0) ? findDecrease(reads, history) : null;
 }
 
-function observedSum({ kind, a, b }: Step): number {
-  return kind === READ ? a : b;
+function observedSum({ kind, expectedValue, newValue }: Step): number {
+  return kind === READ ? expectedValue : newValue;
 }
 
 function describeTooLow(adds: readonly Operation[], lowerBound: number, read: Operation): string {
   if (adds.length <= MAX_LISTED_ADDS && adds.length > 0) {
-    return `${adds.map(describeEarlier).join(" and ")} by ${
+    return `${adds.map(describeEarlierOperation).join(" and ")} by ${
       formatTime(Math.max(...adds.map(({ end }) => end)))
     }`;
   }
@@ -99,8 +99,8 @@ function describeTooHigh(adds: readonly Operation[], upperBound: number, read: O
  * Finds a sum that is lower than an earlier one although nothing was subtracted, or two additions
  * that returned the same sum.
  */
-function findDecrease(reads: readonly Step[], { values }: Steps): Conflict | null {
-  const amount = (step: Step) => values.amountOf(observedSum(step));
+function findDecrease(reads: readonly Step[], { values }: KeyHistory): Conflict | null {
+  const amount = (step: Step) => values.numericValue(observedSum(step));
   const byStart = [...reads].sort((one, other) => one.start - other.start);
   let highest: Step | null = null;
   let endedCount = 0;
@@ -114,8 +114,8 @@ function findDecrease(reads: readonly Step[], { values }: Steps): Conflict | nul
     const { operation } = read;
     const earlier = highest.operation;
     const earlierText = earlier.op === "get"
-      ? describeEarlier(earlier)
-      : `${describeEarlier(earlier)} and got ${amount(highest)}`;
+      ? describeEarlierOperation(earlier)
+      : `${describeEarlierOperation(earlier)} and got ${amount(highest)}`;
     return {
       sentence: `${describeOperation(operation)} ${
         formatInterval(operation)
@@ -126,8 +126,8 @@ function findDecrease(reads: readonly Step[], { values }: Steps): Conflict | nul
   const bySum = new Map<number, Step>();
   for (const read of reads) {
     if (read.kind !== ADD || read.amount === 0) continue;
-    const duplicate = bySum.get(read.b);
-    bySum.set(read.b, read);
+    const duplicate = bySum.get(read.newValue);
+    bySum.set(read.newValue, read);
     if (duplicate === undefined) continue;
     const one = duplicate.operation;
     const other = read.operation;
@@ -161,11 +161,11 @@ class PrefixSums {
     }
   }
 
-  before(time: number) {
+  sumBefore(time: number) {
     return this.#sums[findFirstTrue(this.#times.length, (i) => this.#times[i]! >= time)]!;
   }
 
-  until(time: number) {
+  sumUpTo(time: number) {
     return this.#sums[findFirstTrue(this.#times.length, (i) => this.#times[i]! > time)]!;
   }
 }

@@ -56,7 +56,7 @@ export function describeOperation(operation: Operation): string {
 }
 
 /** Describes an earlier operation, without its key: "c1 had written 2". */
-export function describeEarlier(
+export function describeEarlierOperation(
   { client, op, value = null, old = null, result }: Operation,
 ): string {
   const clientName = formatValue(client);

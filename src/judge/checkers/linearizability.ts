@@ -29,7 +29,7 @@ import { findCounterConflict } from "./counter_conflict.ts";
 import { type Conflict, findRegisterConflict } from "./register_conflict.ts";
 import { type Budget, hasOrder } from "./search.ts";
 import { findSmallestConflict } from "./smallest_conflict.ts";
-import { type Steps, toSteps } from "./steps.ts";
+import { type KeyHistory, toKeyHistory } from "./steps.ts";
 
 /** Why the operations on a key aren't linearizable. */
 export interface Violation extends Conflict {
@@ -59,15 +59,15 @@ export function checkLinearizability(
   operations: Iterable<Operation>,
   { effort = DEFAULT_BUDGET }: { readonly effort?: number } = {},
 ): LinearizabilityVerdict {
-  const totalBudget: Budget = { left: effort };
+  const totalBudget: Budget = { remaining: effort };
   const violated: { key: string; conflict: Conflict | null }[] = [];
   let undecided: string[] = [];
   const operationsByKey = groupByKey(operations);
   const checkKey = (key: string, limit: number): void => {
-    const steps = toSteps(operationsByKey.get(key)!);
-    const keyBudget: Budget = { left: limit };
+    const steps = toKeyHistory(operationsByKey.get(key)!);
+    const keyBudget: Budget = { remaining: limit };
     const isKeyLinearizable = hasOrder(steps, keyBudget);
-    totalBudget.left -= limit - keyBudget.left;
+    totalBudget.remaining -= limit - keyBudget.remaining;
     if (isKeyLinearizable === true) return;
     const conflict = findSimpleConflict(steps);
     if (isKeyLinearizable === false || conflict !== null) violated.push({ key, conflict });
@@ -80,7 +80,7 @@ export function checkLinearizability(
   undecided = [];
   hardKeys.forEach((key, i) => {
     // A key's unused budget goes to the remaining keys.
-    const budgetShare = totalBudget.left / (hardKeys.length - i);
+    const budgetShare = totalBudget.remaining / (hardKeys.length - i);
     if (budgetShare > FIRST_PASS_BUDGET) checkKey(key, budgetShare);
     else undecided.push(key);
   });
@@ -102,7 +102,7 @@ function groupByKey(operations: Iterable<Operation>): Map<string, Operation[]> {
   return operationsByKey;
 }
 
-function findSimpleConflict(steps: Steps): Conflict | null {
+function findSimpleConflict(steps: KeyHistory): Conflict | null {
   return steps.hasAdds ? findCounterConflict(steps) : findRegisterConflict(steps);
 }
 
@@ -117,8 +117,8 @@ function explainViolations(
     .slice(0, Math.max(1, MAX_EXPLAINED_VIOLATIONS - simpleViolations.length));
   const searchedViolations = unexplained.map(({ key }) => ({
     key,
-    ...findSmallestConflict(toSteps(operationsByKey.get(key)!), {
-      left: DEFAULT_BUDGET / MAX_EXPLAINED_VIOLATIONS,
+    ...findSmallestConflict(toKeyHistory(operationsByKey.get(key)!), {
+      remaining: DEFAULT_BUDGET / MAX_EXPLAINED_VIOLATIONS,
     }),
   }));
   const latestStart = ({ operations }: Violation) =>

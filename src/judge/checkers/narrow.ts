@@ -14,7 +14,7 @@
  * None of this holds for keys with additions, whose values can arise in many ways.
  */
 
-import { ANY, MISS, type Step, type Steps } from "./steps.ts";
+import { ANY, type KeyHistory, MISS, type Step } from "./steps.ts";
 
 /**
  * Each round may show that another unanswered `cas` did or didn't happen. Any number of rounds is
@@ -25,7 +25,7 @@ const MAX_ROUNDS = 8;
 /**
  * Returns the steps with narrowed intervals, sorted by start, or null if one of them is impossible.
  */
-export function narrow(history: Steps): readonly Step[] | null {
+export function narrowIntervals(history: KeyHistory): readonly Step[] | null {
   let { steps } = history;
   if (history.hasAdds) return steps;
   for (let round = 0; round < MAX_ROUNDS; round++) {
@@ -42,7 +42,7 @@ function countUnanswered(steps: readonly Step[]): number {
   return steps.reduce((count, { end }) => end === Infinity ? count + 1 : count, 0);
 }
 
-function narrowOnce(steps: readonly Step[], { values, initial }: Steps): Step[] | null {
+function narrowOnce(steps: readonly Step[], { values, initial }: KeyHistory): Step[] | null {
   const { size } = values;
   /**
    * For each value, the number of its writers, and when the last one started. The initial value
@@ -55,31 +55,33 @@ function narrowOnce(steps: readonly Step[], { values, initial }: Steps): Step[] 
   const isRead = new Uint8Array(size);
   const firstReadEnd = new Float64Array(size).fill(Infinity);
   let hasMisses = false;
-  for (const { kind, a, b, start, end } of steps) {
-    if (b !== ANY) {
-      writerCounts[b]!++;
-      lastWriteStart[b] = start;
+  for (const { kind, expectedValue, newValue, start, end } of steps) {
+    if (newValue !== ANY) {
+      writerCounts[newValue]!++;
+      lastWriteStart[newValue] = start;
     }
     if (kind === MISS) hasMisses = true;
-    else if (a !== ANY) {
-      isRead[a] = 1;
-      firstReadEnd[a] = Math.min(firstReadEnd[a]!, end);
+    else if (expectedValue !== ANY) {
+      isRead[expectedValue] = 1;
+      firstReadEnd[expectedValue] = Math.min(firstReadEnd[expectedValue]!, end);
     }
   }
   const narrowed: Step[] = [];
   for (const step of steps) {
-    const { kind, a, b } = step;
+    const { kind, expectedValue, newValue } = step;
     let { start, end } = step;
-    if (b !== ANY) {
-      if (end === Infinity && !isRead[b] && !hasMisses) continue;
-      if (writerCounts[b] === 1) end = Math.min(end, firstReadEnd[b]!);
+    if (newValue !== ANY) {
+      if (end === Infinity && !isRead[newValue] && !hasMisses) continue;
+      if (writerCounts[newValue] === 1) end = Math.min(end, firstReadEnd[newValue]!);
     }
-    if (a !== ANY && kind !== MISS) {
-      if (writerCounts[a] === 0) {
+    if (expectedValue !== ANY && kind !== MISS) {
+      if (writerCounts[expectedValue] === 0) {
         if (end < Infinity) return null;
         continue;
       }
-      if (writerCounts[a] === 1) start = Math.max(start, lastWriteStart[a]!);
+      if (writerCounts[expectedValue] === 1) {
+        start = Math.max(start, lastWriteStart[expectedValue]!);
+      }
     }
     if (start > end) return null;
     narrowed.push(start === step.start && end === step.end ? step : { ...step, start, end });
@@ -87,10 +89,10 @@ function narrowOnce(steps: readonly Step[], { values, initial }: Steps): Step[] 
   return narrowed;
 }
 
-function mergeUnobservedValues(steps: readonly Step[], { values }: Steps): Step[] {
+function mergeUnobservedValues(steps: readonly Step[], { values }: KeyHistory): Step[] {
   const isExpected = new Uint8Array(values.size);
-  for (const { a } of steps) if (a !== ANY) isExpected[a] = 1;
+  for (const { expectedValue } of steps) if (expectedValue !== ANY) isExpected[expectedValue] = 1;
   return steps.map((step) =>
-    step.b === ANY || isExpected[step.b] ? step : { ...step, b: values.size }
+    step.newValue === ANY || isExpected[step.newValue] ? step : { ...step, newValue: values.size }
   );
 }

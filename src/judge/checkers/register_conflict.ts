@@ -12,15 +12,15 @@
 
 import type { Operation } from "../history/operation.ts";
 import {
-  describeEarlier,
+  describeEarlierOperation,
   describeOperation,
   formatInterval,
   formatTime,
   formatValue,
 } from "./describe_operation.ts";
 import { findFirstTrue } from "./lower_bound.ts";
-import { narrow } from "./narrow.ts";
-import { ANY, MISS, type Step, type Steps } from "./steps.ts";
+import { narrowIntervals } from "./narrow.ts";
+import { ANY, type KeyHistory, MISS, type Step } from "./steps.ts";
 
 /** Operations that no linearization explains. */
 export interface Conflict {
@@ -34,28 +34,28 @@ export interface Conflict {
  * Returns the first operation with an impossible result, and an explanation; null if there is no
  * violation of this kind.
  */
-export function findRegisterConflict(history: Steps): Conflict | null {
+export function findRegisterConflict(history: KeyHistory): Conflict | null {
   // If narrowing finds an impossible step, the recorded intervals show it too.
-  const steps = narrow(history) ?? history.steps;
+  const steps = narrowIntervals(history) ?? history.steps;
   const writes = new Map<number, ValueWrites>();
   for (const step of steps) {
-    if (step.b === ANY) continue;
-    if (!writes.has(step.b)) writes.set(step.b, new ValueWrites());
-    writes.get(step.b)!.add(step);
+    if (step.newValue === ANY) continue;
+    if (!writes.has(step.newValue)) writes.set(step.newValue, new ValueWrites());
+    writes.get(step.newValue)!.add(step);
   }
   const otherValues = new OtherValueIndex(steps);
   let firstViolation: Step | null = null;
   for (const step of steps) {
-    if (step.a === ANY || step.kind === MISS || step.end === Infinity) continue;
+    if (step.expectedValue === ANY || step.kind === MISS || step.end === Infinity) continue;
     if (firstViolation !== null && firstViolation.end <= step.end) continue;
-    const lastWriteEnd = writes.get(step.a)?.lastEnd(step.end) ?? -Infinity;
-    const isWritten = lastWriteEnd > -Infinity || step.a === history.initial;
-    if (!isWritten || otherValues.firstEnd(step.a, lastWriteEnd) < step.start) {
+    const lastWriteEnd = writes.get(step.expectedValue)?.lastEnd(step.end) ?? -Infinity;
+    const isWritten = lastWriteEnd > -Infinity || step.expectedValue === history.initial;
+    if (!isWritten || otherValues.firstEnd(step.expectedValue, lastWriteEnd) < step.start) {
       firstViolation = step;
     }
   }
   if (firstViolation === null) return null;
-  const valueWrites = writes.get(firstViolation.a);
+  const valueWrites = writes.get(firstViolation.expectedValue);
   return explainStale(
     firstViolation,
     steps,
@@ -128,8 +128,8 @@ class OtherValueIndex {
 }
 
 /** Returns the register's value after a step, or ANY if the step doesn't determine it. */
-function valueAfter({ kind, a, b }: Step): number {
-  return b !== ANY ? b : kind === MISS ? ANY : a;
+function valueAfter({ kind, expectedValue, newValue }: Step): number {
+  return newValue !== ANY ? newValue : kind === MISS ? ANY : expectedValue;
 }
 
 /** Returns the number of steps that started by this time. */
@@ -155,11 +155,11 @@ function explainStale(
   const writer = writes?.steps.findLast(({ start }) => start <= lastEnd)?.operation;
   const interveningSteps = steps.filter((step) =>
     step.start > lastEnd && step.end < staleRead.start &&
-    ![ANY, staleRead.a].includes(valueAfter(step))
+    ![ANY, staleRead.expectedValue].includes(valueAfter(step))
   );
   if (interveningSteps.length === 0 || (writer === undefined && observed !== null)) return null;
   // Cite the latest step, and prefer a write to a read.
-  const interveningWrites = interveningSteps.filter(({ b }) => b !== ANY);
+  const interveningWrites = interveningSteps.filter(({ newValue }) => newValue !== ANY);
   const lastStep = (interveningWrites.length > 0 ? interveningWrites : interveningSteps).reduce((
     one,
     other,
@@ -171,7 +171,7 @@ function explainStale(
   return {
     sentence:
       `${describeOperation(operation)} ${formatInterval(operation)}, but ${
-        describeEarlier(lastStep.operation)
+        describeEarlierOperation(lastStep.operation)
       } by ${formatTime(lastStep.end)}, ` +
       `and nobody ${restoringAction} ${period}`,
     operations: [...writer ? [writer] : [], lastStep.operation, operation],
@@ -181,7 +181,7 @@ function explainStale(
 /** Explains a read of a value that hadn't been written yet. */
 function explainUnwritten(
   { operation, end }: Step,
-  { steps, failed }: Steps,
+  { steps, failed }: KeyHistory,
   writes: ValueWrites | undefined,
 ): Conflict {
   const observed = observedValue(operation);

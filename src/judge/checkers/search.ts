@@ -28,21 +28,21 @@
  */
 
 import { findFirstTrue } from "./lower_bound.ts";
-import { narrow } from "./narrow.ts";
-import { ADD, ANY, MISS, READ, type Step, type Steps, SWAP } from "./steps.ts";
+import { narrowIntervals } from "./narrow.ts";
+import { ADD, ANY, type KeyHistory, MISS, READ, type Step, SWAP } from "./steps.ts";
 
 /** The remaining work budget, counted in examined steps and in characters of memoized states. */
 export interface Budget {
-  left: number;
+  remaining: number;
 }
 
 /** Sorting a step costs as much as examining this many. */
 const SORT_COST = 8;
 
 /** Returns whether a linearization exists, or null if the budget runs out first. */
-export function hasOrder(history: Steps, budget: Budget): boolean | null {
-  budget.left -= history.steps.length;
-  const steps = narrow(history);
+export function hasOrder(history: KeyHistory, budget: Budget): boolean | null {
+  budget.remaining -= history.steps.length;
+  const steps = narrowIntervals(history);
   return steps !== null && new LinearizationSearch(steps, history, budget).run();
 }
 
@@ -50,25 +50,25 @@ export function hasOrder(history: Steps, budget: Budget): boolean | null {
 interface ChoicePoint {
   readonly value: number;
   /** The number of steps taken before it. */
-  readonly taken: number;
+  readonly takenCount: number;
   /** The highest index among those steps. */
-  readonly highest: number;
+  readonly highestIndex: number;
   /** The number of taken steps at which to check for a closed part again. */
   recheckAt: number;
   /** The steps that may be next, and how many of them have been tried. */
   readonly options: readonly number[];
-  tried: number;
+  triedCount: number;
 }
 
 /** A class of equivalent unanswered steps. They are taken in the order of their starts. */
 interface UnansweredClass {
   readonly step: Step;
   readonly starts: number[];
-  taken: number;
+  takenCount: number;
 }
 
 class LinearizationSearch {
-  readonly #history: Steps;
+  readonly #history: KeyHistory;
   readonly #budget: Budget;
   /** The answered steps, which must all be taken. */
   readonly #steps: readonly Step[];
@@ -118,7 +118,7 @@ class LinearizationSearch {
   #round = 0;
   readonly #candidates: number[] = [];
 
-  constructor(steps: readonly Step[], history: Steps, budget: Budget) {
+  constructor(steps: readonly Step[], history: KeyHistory, budget: Budget) {
     this.#history = history;
     this.#budget = budget;
     this.#value = history.initial;
@@ -138,8 +138,8 @@ class LinearizationSearch {
     this.#readerCounts = new Int32Array(values);
     this.#lastSeenInPart = new Float64Array(values);
     const classes = new Map<string, number>();
-    const classify = ({ kind, a, b, amount }: Step) => {
-      const key = `${kind} ${a} ${b} ${amount}`;
+    const classify = ({ kind, expectedValue, newValue, amount }: Step) => {
+      const key = `${kind} ${expectedValue} ${newValue} ${amount}`;
       let stepClass = classes.get(key);
       if (stepClass === undefined) {
         classes.set(key, stepClass = classes.size);
@@ -150,7 +150,7 @@ class LinearizationSearch {
     answered.forEach((step, i) => {
       const at = i + 1;
       this.#kinds[at] = step.kind;
-      this.#expected[at] = step.a;
+      this.#expected[at] = step.expectedValue;
       this.#starts[at] = step.start;
       this.#ends[at] = step.end;
       this.#classes[at] = isReadOnly(step.kind) ? 0 : classify(step);
@@ -169,7 +169,7 @@ class LinearizationSearch {
       if (step.end < Infinity) continue;
       const stepClass = classify(step);
       if (this.#unanswered[stepClass] === null) {
-        this.#unanswered[stepClass] = { step, starts: [], taken: 0 };
+        this.#unanswered[stepClass] = { step, starts: [], takenCount: 0 };
         this.#unansweredClasses.push(stepClass);
       }
       this.#unanswered[stepClass]!.starts.push(step.start);
@@ -186,7 +186,7 @@ class LinearizationSearch {
       const isStuck = !this.#takeReads();
       if (this.#remainingCount === 0) return true;
       if (!isStuck && this.#lastUnansweredStep() === 0) this.#dropClosedChoices();
-      if (this.#budget.left < 0) return null;
+      if (this.#budget.remaining < 0) return null;
       const options = isStuck ? [] : this.#listOptions();
       if (options.length > 1 && !this.#hasFailedBefore()) this.#choose(options);
       else if (options.length === 1) this.#take(options[0]!);
@@ -222,19 +222,21 @@ class LinearizationSearch {
       } else if (kind !== MISS) this.#addCandidate(at);
     }
     for (const stepClass of this.#unansweredClasses) {
-      const { starts, taken } = this.#unanswered[stepClass]!;
+      const { starts, takenCount } = this.#unanswered[stepClass]!;
       // Past the last step the start is undefined, and the comparison is false.
-      if (starts[taken]! <= firstEnd && this.#candidateRoundByClass[stepClass] !== this.#round) {
+      if (
+        starts[takenCount]! <= firstEnd && this.#candidateRoundByClass[stepClass] !== this.#round
+      ) {
         this.#setBest(stepClass, ~stepClass);
       }
     }
-    this.#budget.left -= examinedCount + this.#unansweredClasses.length;
+    this.#budget.remaining -= examinedCount + this.#unansweredClasses.length;
     return true;
   }
 
   #hasCounterPassed(expected: number): boolean {
     const { values } = this.#history;
-    return (values.amountOf(this.#value) - values.amountOf(expected)) * this.#direction > 0;
+    return (values.numericValue(this.#value) - values.numericValue(expected)) * this.#direction > 0;
   }
 
   /** Adds a candidate, unless an equivalent one ends sooner. */
@@ -263,7 +265,7 @@ class LinearizationSearch {
       if (this.#mayFollowUnansweredStep(stepId)) options.push(stepId);
     }
     if (options.length < 2) return options;
-    this.#budget.left -= SORT_COST * options.length;
+    this.#budget.remaining -= SORT_COST * options.length;
     return options.sort((one, other) => {
       const end = this.#sortKey(one);
       const otherEnd = this.#sortKey(other);
@@ -275,9 +277,9 @@ class LinearizationSearch {
   #mayFollowUnansweredStep(stepId: number): boolean {
     const last = this.#lastUnansweredStep();
     if (last === 0) return true;
-    const { kind, b } = this.#stepAt(stepId);
+    const { kind, newValue } = this.#stepAt(stepId);
     if (!this.#history.hasAdds) return kind === SWAP;
-    return !this.#isCounter || (stepId < 0 ? stepId <= last : b !== ANY);
+    return !this.#isCounter || (stepId < 0 ? stepId <= last : newValue !== ANY);
   }
 
   /** Returns the last taken step if it was unanswered; otherwise 0. */
@@ -297,19 +299,19 @@ class LinearizationSearch {
 
   /** Returns the value after a step, or ANY if the step can't be next. */
   #valueAfter(step: Step): number {
-    const { kind, a, b, amount } = step;
+    const { kind, expectedValue, newValue, amount } = step;
     const value = this.#value;
     if (kind === ADD) {
       const { values } = this.#history;
-      const sum = values.amountOf(value) + amount;
+      const sum = values.numericValue(value) + amount;
       if (Number.isNaN(sum)) return ANY;
-      const after = values.numberOf(sum);
-      return b === ANY || b === after ? after : ANY;
+      const after = values.intern(sum);
+      return newValue === ANY || newValue === after ? after : ANY;
     }
-    if (kind === SWAP && a !== value) return ANY;
-    if (this.#history.hasAdds || b === value) return b;
+    if (kind === SWAP && expectedValue !== value) return ANY;
+    if (this.#history.hasAdds || newValue === value) return newValue;
     const readers = this.#readerCounts[value]! - (kind === SWAP && step.end < Infinity ? 1 : 0);
-    return readers > 0 && this.#writerCounts[value] === 0 ? ANY : b;
+    return readers > 0 && this.#writerCounts[value] === 0 ? ANY : newValue;
   }
 
   #take(stepId: number): void {
@@ -317,7 +319,7 @@ class LinearizationSearch {
     this.#value = this.#valueAfter(step);
     if (stepId > 0) this.#remove(stepId);
     else {
-      this.#unanswered[~stepId]!.taken++;
+      this.#unanswered[~stepId]!.takenCount++;
       this.#updateCounts(step, -1);
       this.#takenSteps.push(stepId);
     }
@@ -338,7 +340,7 @@ class LinearizationSearch {
     const stepId = this.#takenSteps.pop()!;
     this.#updateCounts(this.#stepAt(stepId), 1);
     if (stepId < 0) {
-      this.#unanswered[~stepId]!.taken--;
+      this.#unanswered[~stepId]!.takenCount--;
       return;
     }
     this.#next[this.#previous[stepId]!] = stepId;
@@ -346,10 +348,12 @@ class LinearizationSearch {
     this.#remainingCount++;
   }
 
-  #updateCounts({ kind, a, b, end }: Step, change: 1 | -1): void {
+  #updateCounts({ kind, expectedValue, newValue, end }: Step, change: 1 | -1): void {
     if (this.#history.hasAdds) return;
-    if (b !== ANY) this.#writerCounts[b]! += change;
-    if (a !== ANY && kind !== MISS && end < Infinity) this.#readerCounts[a]! += change;
+    if (newValue !== ANY) this.#writerCounts[newValue]! += change;
+    if (expectedValue !== ANY && kind !== MISS && end < Infinity) {
+      this.#readerCounts[expectedValue]! += change;
+    }
   }
 
   /** Drops the choice points that never need to be revisited. */
@@ -357,7 +361,7 @@ class LinearizationSearch {
     for (let choice = this.#choices.at(-1); choice !== undefined; choice = this.#choices.at(-1)) {
       const taken = this.#takenSteps.length;
       if (taken < choice.recheckAt) return;
-      choice.recheckAt = taken + Math.ceil((taken - choice.taken) / 4);
+      choice.recheckAt = taken + Math.ceil((taken - choice.takenCount) / 4);
       // If the steps since this choice aren't closed, neither are those since an earlier one.
       if (this.#history.hasAdds) {
         if (!this.#isCounter || !this.#isCounterClosed(choice)) return;
@@ -372,19 +376,22 @@ class LinearizationSearch {
     const partId = ++this.#partId;
     lastSeenInPart[choice.value] = partId;
     let lastEnd = -Infinity;
-    for (let i = choice.taken; i < this.#takenSteps.length; i++) {
-      const { b, end } = this.#stepAt(this.#takenSteps[i]!);
-      if (b === ANY) continue;
-      lastSeenInPart[b] = partId;
+    for (let i = choice.takenCount; i < this.#takenSteps.length; i++) {
+      const { newValue, end } = this.#stepAt(this.#takenSteps[i]!);
+      if (newValue === ANY) continue;
+      lastSeenInPart[newValue] = partId;
       lastEnd = Math.max(lastEnd, end);
     }
     for (const stepClass of this.#unansweredClasses) {
-      const { step: { a }, starts, taken } = this.#unanswered[stepClass]!;
-      if (a !== ANY && lastSeenInPart[a] === partId && taken < starts.length) return false;
+      const { step: { expectedValue }, starts, takenCount } = this.#unanswered[stepClass]!;
+      if (
+        expectedValue !== ANY && lastSeenInPart[expectedValue] === partId &&
+        takenCount < starts.length
+      ) return false;
     }
     const nextEnd = this.#writeEnds[this.#firstAfter(lastEnd)]!;
     for (let at = this.#next[0]!; at !== 0 && this.#starts[at]! <= nextEnd; at = this.#next[at]!) {
-      this.#budget.left--;
+      this.#budget.remaining--;
       const a = this.#expected[at]!;
       if (a === ANY) continue;
       if (
@@ -403,11 +410,11 @@ class LinearizationSearch {
     if (value === this.#value) return true;
     if (this.#writerCounts[value] === 0) return false;
     for (const stepClass of this.#unansweredClasses) {
-      if (this.#unanswered[stepClass]!.step.b === value) return true;
+      if (this.#unanswered[stepClass]!.step.newValue === value) return true;
     }
     for (let at = this.#next[0]!; at !== 0 && this.#starts[at]! <= end; at = this.#next[at]!) {
-      this.#budget.left--;
-      if (this.#steps[at - 1]!.b === value) return true;
+      this.#budget.remaining--;
+      if (this.#steps[at - 1]!.newValue === value) return true;
     }
     return false;
   }
@@ -415,13 +422,13 @@ class LinearizationSearch {
   /** Like `#isClosed`, for a counter. */
   #isCounterClosed(choice: ChoicePoint): boolean {
     let lastEnd = -Infinity;
-    for (let i = choice.taken; i < this.#takenSteps.length; i++) {
+    for (let i = choice.takenCount; i < this.#takenSteps.length; i++) {
       const { kind, end } = this.#stepAt(this.#takenSteps[i]!);
       if (kind === ADD) lastEnd = Math.max(lastEnd, end);
     }
     for (let at = this.#next[0]!; at !== 0 && this.#starts[at]! <= lastEnd; at = this.#next[at]!) {
-      this.#budget.left--;
-      if (this.#kinds[at] === READ || this.#steps[at - 1]!.b !== ANY) return false;
+      this.#budget.remaining--;
+      if (this.#kinds[at] === READ || this.#steps[at - 1]!.newValue !== ANY) return false;
     }
     return true;
   }
@@ -434,11 +441,11 @@ class LinearizationSearch {
   #choose(options: readonly number[]): void {
     this.#choices.push({
       value: this.#value,
-      taken: this.#takenSteps.length,
-      highest: this.#highestTakenIndex,
+      takenCount: this.#takenSteps.length,
+      highestIndex: this.#highestTakenIndex,
       recheckAt: 0,
       options,
-      tried: 1,
+      triedCount: 1,
     });
     this.#take(options[0]!);
   }
@@ -446,17 +453,17 @@ class LinearizationSearch {
   /** Backtracks to the last choice with an untried option, and takes that option. */
   #backtrack(): boolean {
     for (let choice = this.#choices.at(-1); choice !== undefined; choice = this.#choices.at(-1)) {
-      while (this.#takenSteps.length > choice.taken) this.#undoLastStep();
+      while (this.#takenSteps.length > choice.takenCount) this.#undoLastStep();
       this.#value = choice.value;
-      this.#highestTakenIndex = choice.highest;
+      this.#highestTakenIndex = choice.highestIndex;
       choice.recheckAt = 0;
-      if (choice.tried < choice.options.length) {
-        this.#take(choice.options[choice.tried++]!);
+      if (choice.triedCount < choice.options.length) {
+        this.#take(choice.options[choice.triedCount++]!);
         return true;
       }
       this.#choices.pop();
       const state = this.#stateKey();
-      this.#budget.left -= state.length; // Memory is charged too: each character counts as a step.
+      this.#budget.remaining -= state.length; // Memory is charged too: each character counts as a step.
       this.#failedStates.add(state);
     }
     return false;
@@ -478,7 +485,7 @@ class LinearizationSearch {
     }
     keyParts.push(0);
     for (const stepClass of this.#unansweredClasses) {
-      keyParts.push(this.#unanswered[stepClass]!.taken);
+      keyParts.push(this.#unanswered[stepClass]!.takenCount);
     }
     return keyParts.join();
   }

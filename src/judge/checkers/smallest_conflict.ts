@@ -14,7 +14,7 @@ import { describeOperation, formatInterval, formatValue } from "./describe_opera
 import { findFirstTrue } from "./lower_bound.ts";
 import type { Conflict } from "./register_conflict.ts";
 import { type Budget, hasOrder } from "./search.ts";
-import { ADD, ANY, MISS, READ, type Step, type Steps, SWAP } from "./steps.ts";
+import { ADD, ANY, type KeyHistory, MISS, READ, type Step, SWAP } from "./steps.ts";
 
 /** A longer list of operations wouldn't explain anything. */
 const MAX_CONFLICT_OPERATIONS = 12;
@@ -23,7 +23,7 @@ const MAX_CONFLICT_OPERATIONS = 12;
  * Explains why a history isn't linearizable. If the budget runs out, the explanation may not be
  * minimal.
  */
-export function findSmallestConflict(history: Steps, budget: Budget): Conflict {
+export function findSmallestConflict(history: KeyHistory, budget: Budget): Conflict {
   const answered = history.steps.filter(({ end }) => end < Infinity)
     .sort((one, other) => one.end - other.end);
   const isViolated = (answeredSteps: readonly Step[]) =>
@@ -32,7 +32,7 @@ export function findSmallestConflict(history: Steps, budget: Budget): Conflict {
   const necessarySteps = [answered[count - 1]!];
   let candidates = answered.slice(0, count - 1).reverse();
   while (
-    necessarySteps.length < MAX_CONFLICT_OPERATIONS && budget.left > 0 &&
+    necessarySteps.length < MAX_CONFLICT_OPERATIONS && budget.remaining > 0 &&
     !isViolated(necessarySteps)
   ) {
     const length = findFirstTrue(
@@ -55,12 +55,12 @@ export function findSmallestConflict(history: Steps, budget: Budget): Conflict {
  * Names the origin of observed values that only one `cas` wrote, which matters even if that `cas`
  * was unanswered.
  */
-function explainSources({ steps }: Steps, necessarySteps: readonly Step[]): string {
+function explainSources({ steps }: KeyHistory, necessarySteps: readonly Step[]): string {
   const isObserved = (value: number) =>
-    necessarySteps.some(({ kind, a }) => kind !== MISS && a === value);
+    necessarySteps.some(({ kind, expectedValue }) => kind !== MISS && expectedValue === value);
   return steps.filter((step) =>
-    step.kind === SWAP && isObserved(step.b) && !necessarySteps.includes(step) &&
-    steps.every((other) => other === step || other.b !== step.b)
+    step.kind === SWAP && isObserved(step.newValue) && !necessarySteps.includes(step) &&
+    steps.every((other) => other === step || other.newValue !== step.newValue)
   ).map(({ operation }) =>
     `; ${formatValue(operation.value)} only came about when ${describeOperation(operation)}`
   )
@@ -76,12 +76,12 @@ function explainOperations(operations: readonly Operation[]): string {
 }
 
 /** Returns the history as if only these steps had been answered. */
-function keepAnswers(history: Steps, answeredSteps: readonly Step[]): Steps {
+function keepAnswers(history: KeyHistory, answeredSteps: readonly Step[]): KeyHistory {
   const answeredSet = new Set(answeredSteps);
   const steps = history.steps.flatMap((step) => {
     if (answeredSet.has(step) || step.end === Infinity) return [step];
     if (step.kind === READ || step.kind === MISS) return [];
-    return [{ ...step, end: Infinity, b: step.kind === ADD ? ANY : step.b }];
+    return [{ ...step, end: Infinity, newValue: step.kind === ADD ? ANY : step.newValue }];
   });
   return { ...history, steps };
 }

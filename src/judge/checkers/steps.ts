@@ -25,8 +25,8 @@ export const ANY = -1;
 export interface Step {
   readonly operation: Operation;
   readonly kind: typeof READ | typeof MISS | typeof PUT | typeof SWAP | typeof ADD;
-  readonly a: number;
-  readonly b: number;
+  readonly expectedValue: number;
+  readonly newValue: number;
   readonly amount: number;
   /**
    * The interval in which the step took effect. If `end` is infinite, it may have had no effect.
@@ -36,7 +36,7 @@ export interface Step {
 }
 
 /** The operations on one key. */
-export interface Steps {
+export interface KeyHistory {
   /** Sorted by start. */
   readonly steps: readonly Step[];
   readonly values: ValueTable;
@@ -59,7 +59,7 @@ export class ValueTable {
   }
 
   /** Returns the number of a value. Equal values have the same number. */
-  numberOf(value: unknown): number {
+  intern(value: unknown): number {
     if (typeof value !== "object" || value === null) {
       return this.#getOrAddId(this.#primitiveIds, value, value);
     }
@@ -68,7 +68,7 @@ export class ValueTable {
   }
 
   /** Returns a value's numeric amount, or NaN if nothing can be added to it. */
-  amountOf(number: number): number {
+  numericValue(number: number): number {
     const value = this.#values[number];
     return value === null ? 0 : typeof value === "number" ? value : NaN;
   }
@@ -87,7 +87,7 @@ export class ValueTable {
 /** An integer as a string, as it comes out of an HTTP response. */
 const INTEGER_PATTERN = /^-?(0|[1-9]\d{0,15})$/;
 
-export function toSteps(operations: readonly Operation[]): Steps {
+export function toKeyHistory(operations: readonly Operation[]): KeyHistory {
   let hasAdds = false;
   let isRegister = false;
   for (const { op } of operations) {
@@ -96,10 +96,10 @@ export function toSteps(operations: readonly Operation[]): Steps {
   }
   const values = new ValueTable();
   const numberOf = (value: unknown = null) => {
-    if (isRegister && !hasAdds) return values.numberOf(value);
+    if (isRegister && !hasAdds) return values.intern(value);
     // An untouched counter reads as 0 in some stores, and as absent in others.
-    if (value === null && !isRegister) return values.numberOf(0);
-    return values.numberOf(
+    if (value === null && !isRegister) return values.intern(0);
+    return values.intern(
       typeof value === "string" && INTEGER_PATTERN.test(value) ? Number(value) : value,
     );
   };
@@ -158,5 +158,5 @@ function toStep(operation: Operation, numberOf: (value: unknown) => number): Ste
       kind = READ;
       newValue = ANY;
   }
-  return { operation, kind, a: expectedValue, b: newValue, amount, start, end };
+  return { operation, kind, expectedValue, newValue, amount, start, end };
 }

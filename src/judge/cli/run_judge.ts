@@ -22,7 +22,7 @@ const EXIT_CODES: Readonly<Record<Outcome, number>> = {
 /** Checks the history in the files, and returns the exit code. */
 export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Promise<number> {
   const history = await readHistory(files, terminal);
-  const { operations, cutLines } = history;
+  const { operations, truncatedLines } = history;
   terminal.progress(`Checking ${plural(operations.length, "operation")}`);
   const verdict = checkLinearizability(operations);
   terminal.progress("");
@@ -41,7 +41,9 @@ export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Pro
     ...counts,
     outcome,
     reason: inconclusiveReason,
-    ...(cutLines.length === 0 ? {} : { cut: cutLines.map(({ file, line }) => ({ file, line })) }),
+    ...(truncatedLines.length === 0
+      ? {}
+      : { cut: truncatedLines.map(({ file, line }) => ({ file, line })) }),
     violatedKeys: verdict.violatedKeys.length,
     undecidedKeys: verdict.undecidedKeys.length,
     violations: verdict.violations.map((violation) => ({
@@ -57,7 +59,7 @@ export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Pro
       `${counts.failed.toLocaleString("en-US")} failed.`,
   );
   terminal.result(formatVerdict(outcome, inconclusiveReason, verdict, terminal));
-  for (const { file, line } of cutLines) {
+  for (const { file, line } of truncatedLines) {
     terminal.result(
       `${file}:${line}: the last line is cut off, so the verdict doesn't cover all of it.`,
     );
@@ -75,11 +77,11 @@ async function readHistory(files: readonly string[], terminal: Terminal): Promis
 
 /** Returns why the files are insufficient for a verdict, or null if they are sufficient. */
 function findInconclusiveReason(
-  { operations, unreadable, cutLines }: OperationReader,
+  { operations, problemCount, truncatedLines }: OperationReader,
   { outcome, undecidedKeys }: LinearizabilityVerdict,
 ): string | null {
-  if (unreadable > 0) {
-    return `${plural(unreadable, "line")} can't be read, and may be the missing piece`;
+  if (problemCount > 0) {
+    return `${plural(problemCount, "line")} can't be read, and may be the missing piece`;
   }
   if (operations.length === 0) return "there are no operations";
   if (operations.every(({ end, failed }) => end === Infinity || failed)) {
@@ -89,7 +91,8 @@ function findInconclusiveReason(
     return "some keys or values are in UTF-8 and others aren't: save all files in UTF-8";
   }
   // An operation without an answer can explain a result, but can't contradict one.
-  const truncatedCount = cutLines.filter(({ mayExplain }) => mayExplain).length;
+  const truncatedCount =
+    truncatedLines.filter(({ mayExplainViolation }) => mayExplainViolation).length;
   if (truncatedCount > 0 && outcome === "violated") {
     return `${
       plural(truncatedCount, "file")

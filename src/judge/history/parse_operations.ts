@@ -33,7 +33,7 @@ export interface TruncatedLine {
   readonly file: string;
   readonly line: number;
   /** Whether the missing part could explain an apparent violation. */
-  readonly mayExplain: boolean;
+  readonly mayExplainViolation: boolean;
 }
 
 /** Reads the files of one history, one after the other. */
@@ -42,9 +42,9 @@ export class OperationReader {
   /** The first unreadable lines. */
   readonly problems: Problem[] = [];
   /** The total number of unreadable lines. */
-  unreadable = 0;
+  problemCount = 0;
   /** At most one per file. */
-  readonly cutLines: TruncatedLine[] = [];
+  readonly truncatedLines: TruncatedLine[] = [];
   /** Maps each request that has no response yet to its index in `operations`. */
   readonly #pendingRequests = new Map<string, number>();
   /**
@@ -71,7 +71,7 @@ export class OperationReader {
   }
 
   #addProblem(problem: Problem): void {
-    this.unreadable++;
+    this.problemCount++;
     if (this.problems.length < MAX_PROBLEMS) this.problems.push(problem);
   }
 
@@ -143,10 +143,10 @@ export class OperationReader {
     }
     // A response may have been followed by `"failed":true`, and an unknown request may be any
     // write.
-    this.cutLines.push({
+    this.truncatedLines.push({
       file,
       line,
-      mayExplain: answeredOperation !== null || (pendingRequest === null && !isRead),
+      mayExplainViolation: answeredOperation !== null || (pendingRequest === null && !isRead),
     });
     return true;
   }

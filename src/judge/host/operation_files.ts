@@ -1,6 +1,6 @@
 /** Reads the operation logs of a store's clients. */
 
-import { fileReason, openToRead } from "../../os/files.ts";
+import { describeFileError, openToRead } from "../../os/files.ts";
 import { asUtf8 } from "../../os/text_source.ts";
 import type { Operation } from "../history/operation.ts";
 import { OperationReader } from "../history/parse_operations.ts";
@@ -24,7 +24,7 @@ export async function readOperations(
       const { readable } = await openToRead(file);
       await reader.read(asUtf8(readable), file);
     } catch (error) {
-      throw new Error(`${file}: ${fileReason(error)}`, { cause: error });
+      throw new Error(`${file}: ${describeFileError(error)}`, { cause: error });
     }
   }
   return reader;

@@ -29,7 +29,7 @@ export const VERBS = {
 const VERB_PARSER = word({
   metavar: "VERB",
   noun: "verb",
-  known: Object.keys(VERBS) as (keyof typeof VERBS)[],
+  keywords: Object.keys(VERBS) as (keyof typeof VERBS)[],
 });
 /** Logs and the report always go to the run's results folder. */
 const { out: _out, report: _report, ...experiment } = experimentOptions();

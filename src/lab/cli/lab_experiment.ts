@@ -6,7 +6,7 @@ import { ORDERS, type ProcessId } from "../../base/process.ts";
 import type { Signals } from "../../cli/signals.ts";
 import {
   isInBackground,
-  LAB_TYPED,
+  LAB_FORWARDS_ENTER,
   LAB_VARIABLE,
   TITLE_VARIABLE,
 } from "../../cli/terminal/standard_input.ts";
@@ -23,7 +23,7 @@ import {
   firstFaultOption,
   messagesToOutlast,
 } from "../../multicast/cli/fault_options.ts";
-import { prepareFolder } from "../../multicast/cli/protect_logs.ts";
+import { prepareLogFolder } from "../../multicast/cli/protect_logs.ts";
 import { formatLinkOverride, type LinkSpec } from "../../net/emulation/link_spec.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
@@ -48,7 +48,7 @@ export async function resolveLabOptions(
   const hasFaultPlan = firstFaultOption(options) !== null;
   const order = options.order ?? (hasFaultPlan ? ["lamport"] : ORDERS);
   const messages = options.messages ?? messagesToOutlast(options) ?? DEFAULT_MESSAGES;
-  if (out !== undefined) await prepareFolder(out, order, terminal);
+  if (out !== undefined) await prepareLogFolder(out, order, terminal);
   if (report !== undefined) await checkOutputFile(report);
   const seed = options.seed ?? crypto.getRandomValues(new Uint32Array(1))[0]!;
   return { ...options, peers, seed, messages, order, faults: options };
@@ -66,7 +66,7 @@ export function countCrashes({ crashes, order }: ResolvedLabOptions, process: Pr
  * Formats the override for all links in the syntax of `--link`, or returns null if there is no
  * override.
  */
-export function linkOverride({ link, loss }: Pick<LabOptions, "link" | "loss">): string | null {
+export function formatLinkOption({ link, loss }: Pick<LabOptions, "link" | "loss">): string | null {
   const override: Partial<LinkSpec> = {
     ...link,
     ...(loss === undefined ? {} : { lossRate: loss }),
@@ -116,7 +116,7 @@ export function labEnvironment(
   inventory: string | null = null,
 ): Readonly<Record<string, string>> {
   return {
-    [LAB_VARIABLE]: isInteractive ? LAB_TYPED : "1",
+    [LAB_VARIABLE]: isInteractive ? LAB_FORWARDS_ENTER : "1",
     [TITLE_VARIABLE]: "mpcomm lab",
     [PROVENANCE_VARIABLE]: formatLabProvenance(
       buildLabProvenance(options, locationPhrase, inventory),
@@ -131,7 +131,7 @@ function buildLabProvenance(
   inventory: string | null,
 ): LabProvenance {
   const { peers, topology, report } = options;
-  const link = linkOverride(options);
+  const link = formatLinkOption(options);
   const args = [
     "mpcomm",
     "lab",

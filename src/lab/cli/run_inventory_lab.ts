@@ -35,7 +35,7 @@ import {
   untilEnter,
 } from "./lab_experiment.ts";
 import type { LabOptions } from "./lab_options.ts";
-import { checkForward, checkLiveAddress, forwardLive } from "./relay/live_forward.ts";
+import { checkForward, checkLiveAddress, forwardLivePage } from "./relay/live_forward.ts";
 import { ReceivedFiles } from "./relay/received_files.ts";
 import { readRelay, type RelayTargets } from "./relay/relay_reader.ts";
 
@@ -63,13 +63,13 @@ export async function runInventoryLab(
     processes.kill();
     labHosts.kill();
   };
-  using signals = catchSignals({ terminal, onSecond: killAll });
+  using signals = catchSignals({ terminal, onForcedExit: killAll });
   signals.stop.addEventListener("abort", () => terminal.print("Stopping"), { once: true });
   await using labHosts = new LabHosts(options, terminal, signals.stop);
   const supervisedHosts = new SupervisedHosts(labHosts, secret, terminal, signals.stop);
   const lab = new InventoryLab(options, {
     labHosts,
-    supervised: supervisedHosts,
+    supervisedHosts,
     processes,
     signals,
     isInteractive,
@@ -83,14 +83,14 @@ export async function runInventoryLab(
     printFailures(error, terminal);
     return signals.exitCode(EXIT_FAILURE);
   } finally {
-    await processes.end();
+    await processes.stopAll();
     await supervisedHosts.close();
   }
 }
 
 interface LabContext {
   readonly labHosts: LabHosts;
-  readonly supervised: SupervisedHosts;
+  readonly supervisedHosts: SupervisedHosts;
   readonly processes: LabProcesses;
   readonly signals: Signals;
   /** Whether the user can press Enter. */
@@ -112,7 +112,7 @@ class InventoryLab {
 
   /** Returns the exit code. */
   async run(givenInventory: Inventory, executables: Executables): Promise<number> {
-    const { labHosts, supervised: supervisedHosts, processes, signals } = this.#context;
+    const { labHosts, supervisedHosts, processes, signals } = this.#context;
     const { live } = this.#options;
     await labHosts.open();
     const inventory = await resolveAliases(givenInventory, labHosts);
@@ -123,7 +123,7 @@ class InventoryLab {
       (host, ssh, executable) =>
         supervisedHosts.createLauncher(host, ssh, remotePath(ssh, executable)),
     );
-    const installedHosts = new Map(hosts.map((host) => [host, labHosts.at(host)]));
+    const installedHosts = new Map(hosts.map((host) => [host, labHosts.getReadyHost(host)]));
     await checkNetwork(inventory, installedHosts, signals.stop, this.#terminal);
     if (signals.stop.aborted) return signals.exitCode(0);
     await startManager(inventory, labHosts, processes);
@@ -150,11 +150,11 @@ class InventoryLab {
     { manager: { manager }, compare, peers }: Inventory,
     onStartSignal: () => void,
   ): Promise<number> {
-    const { labHosts, supervised: supervisedHosts, processes, signals: { stop }, isInteractive } =
+    const { labHosts, supervisedHosts, processes, signals: { stop }, isInteractive } =
       this.#context;
-    const { ssh, launcher } = labHosts.at(compare);
+    const { ssh, launcher } = labHosts.getReadyHost(compare);
     const { live, liveListen } = this.#options;
-    const pageAddress = live ? await forwardLive(ssh.ports, liveListen?.port ?? 0) : undefined;
+    const pageAddress = live ? await forwardLivePage(ssh.ports, liveListen?.port ?? 0) : undefined;
     if (pageAddress !== undefined) supervisedHosts.rememberForward(compare, pageAddress.port);
     // Name the peers explicitly: peers of an earlier manager at the same address may have
     // registered too.
@@ -175,7 +175,7 @@ class InventoryLab {
     const reader: OutputReader = (stdout, onActivity) => readRelay(stdout, targets, onActivity);
     const { isStdoutTerminal, isStderrTerminal, width } = this.#terminal;
     const display = { stdout: isStdoutTerminal, stderr: isStderrTerminal, columns: width };
-    const exitCode = await processes.relayToEnd(args, reader, {
+    const exitCode = await processes.relayToCompletion(args, reader, {
       signal: stop,
       enter: isInteractive ? untilEnter(this.#terminal, stop) : null,
       launcher,

@@ -16,8 +16,8 @@ import {
   acceptsEnter,
   compareArgs,
   countCrashes,
+  formatLinkOption,
   labEnvironment,
-  linkOverride,
   type ResolvedLabOptions,
   resolveLabOptions,
   runExperiment,
@@ -42,7 +42,7 @@ export async function runLab(givenOptions: LabOptions, terminal: Terminal): Prom
     ...(secret === null ? {} : { [LAB_SECRET_VARIABLE]: secret }),
     ...(startListener === null ? {} : { [START_PORT_VARIABLE]: String(startListener.port) }),
   });
-  using signals = catchSignals({ terminal, onSecond: () => processes.kill() });
+  using signals = catchSignals({ terminal, onForcedExit: () => processes.kill() });
   signals.stop.addEventListener("abort", () => terminal.print("Stopping"), { once: true });
   try {
     terminal.print(describeExperiment(options, topology));
@@ -53,10 +53,10 @@ export async function runLab(givenOptions: LabOptions, terminal: Terminal): Prom
       void startListener?.signaled.then(onStartSignal);
       const enter = isInteractive ? untilEnter(terminal, signals.stop) : null;
       // If a peer dies, the comparison server reports it and checks the remaining logs.
-      return await processes.runToEnd(args, { signal: signals.stop, enter });
+      return await processes.runToCompletion(args, { signal: signals.stop, enter });
     });
   } finally {
-    await processes.end();
+    await processes.stopAll();
   }
 }
 
@@ -76,7 +76,7 @@ async function startPeers(
   processes: LabProcesses,
   terminal: Terminal,
 ): Promise<void> {
-  const link = linkOverride(options);
+  const link = formatLinkOption(options);
   let startedCount = 0;
   await Promise.all(Array.from({ length: options.peers }, async (_, process) => {
     const crashCount = countCrashes(options, process);
@@ -111,7 +111,7 @@ function describeExperiment({ peers, loss, link }: LocalLabOptions, topology: To
     (_, process) => regionOf(topology, process),
   );
   const regions = usedRegions.length === 1 ? "" : `: ${nameList(usedRegions, usedRegions.length)}`;
-  const override = linkOverride({ link, loss });
+  const override = formatLinkOption({ link, loss });
   if (peers === 1) return "Starting 1 process on this machine.";
   return `Starting ${peers} processes on this machine, with the ` +
     `network of ${topology.name} between them${regions}` +

@@ -33,7 +33,7 @@ export async function findLine<T>(
 type Decoder = ReadableWritablePair<string, Uint8Array>;
 
 /** Returns the tail of a process's output. */
-export async function collect(stream: ReadableStream<Uint8Array>): Promise<string> {
+export async function readTail(stream: ReadableStream<Uint8Array>): Promise<string> {
   let text = "";
   await readLines(stream, (line) => text = `${text}${line}\n`.slice(-MAX_LINE_LENGTH));
   return text;
@@ -47,7 +47,7 @@ const ANSI_STYLE_PATTERN = /\x1b\[[\d;]*m/g;
  * Returns the last non-empty line, without the command's name. For a stack trace, returns the line
  * with the error message.
  */
-export function lastLine(text: string): string | null {
+export function extractErrorLine(text: string): string | null {
   const lines = text.replaceAll(ANSI_STYLE_PATTERN, "").split("\n").map((line) => line.trim());
   const line = /^at \S/.test(lines.findLast((line) => line !== "") ?? "")
     ? lines.findLast((line) => line.startsWith("error: ")) ?? ""

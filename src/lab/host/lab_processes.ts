@@ -1,7 +1,7 @@
 /** Starts and stops the child processes of a lab. */
 
 import type { Millis } from "../../base/process.ts";
-import { collect, findLine, lastLine } from "./child_output.ts";
+import { extractErrorLine, findLine, readTail } from "./child_output.ts";
 import {
   type LabChild,
   type Launcher,
@@ -25,13 +25,13 @@ const DRAIN_TIMEOUT_MS: Millis = 30_000;
 /** Exit codes of crashed processes: SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGKILL and SIGSEGV. */
 const CRASH_EXIT_CODES: ReadonlySet<number> = new Set([132, 133, 134, 135, 137, 139]);
 
-export type Received = "nothing" | "partial" | "all";
+export type OutputCompleteness = "nothing" | "partial" | "all";
 
 /** Reads the output of a process, and calls `onActivity` whenever data arrives. */
 export type OutputReader = (
   stdout: ReadableStream<Uint8Array>,
   onActivity: () => void,
-) => Promise<Received>;
+) => Promise<OutputCompleteness>;
 
 /** The options for running a process to completion. */
 export interface RunOptions {
@@ -81,12 +81,13 @@ export class LabProcesses {
     launcher: Launcher,
   ): Promise<{ readonly address: string; readonly child: LabChild }> {
     const child = this.#spawn([...args, "--json"], launcher, "piped");
-    const stderr = collect(child.stderr);
+    const stderr = readTail(child.stderr);
     const address = await findLine(child.stdout, parseListeningAddress);
     if (address !== null) return { address, child };
     const { code } = await child.status;
     const errorOutput = await stderr;
-    const reason = await launcher.failure(code, errorOutput) ?? lastLine(errorOutput);
+    const reason = await launcher.explainTransportError(code, errorOutput) ??
+      extractErrorLine(errorOutput);
     throw new Error(reason ?? `mpcomm ${args[0]} exited immediately`);
   }
 
@@ -112,7 +113,7 @@ export class LabProcesses {
   }
 
   /** Runs a process to completion with inherited output, and returns its exit code. */
-  async runToEnd(args: readonly string[], options: RunOptions): Promise<number> {
+  async runToCompletion(args: readonly string[], options: RunOptions): Promise<number> {
     const child = this.#spawn(
       args,
       options.launcher ?? LOCAL_LAUNCHER,
@@ -128,7 +129,7 @@ export class LabProcesses {
    *
    * @throws {Error} with a one-line message, if the output is incomplete.
    */
-  async relayToEnd(
+  async relayToCompletion(
     args: readonly string[],
     reader: OutputReader,
     options: RunOptions,
@@ -141,7 +142,7 @@ export class LabProcesses {
     } = options;
     const child = this.#spawn(args, launcher, "piped", environment);
     using interrupter = new Interrupter(options, child);
-    const stderr = collect(child.stderr);
+    const stderr = readTail(child.stderr);
     const received = await reader(child.stdout, () => interrupter.extendTimeout()).catch(
       (error) => {
         signalChild(child, "SIGKILL");
@@ -155,19 +156,21 @@ export class LabProcesses {
         `no output for ${drainTimeoutMs / 1000} s: the rest of it is lost`,
       );
     }
-    const failure = await launcher.failure(code, errorOutput);
+    const failure = await launcher.explainTransportError(code, errorOutput);
     if (failure !== null) throw new Error(failure);
     if (received === "partial") throw new Error("its output is incomplete");
     const hadNoOutput = received === "nothing" && !signal.aborted;
     // If mpcomm exited normally, ignore any messages from the remote shell.
     if (hadNoOutput || CRASH_EXIT_CODES.has(code)) {
-      throw new Error(lastLine(errorOutput) ?? `mpcomm ${args[0]} ended with exit code ${code}`);
+      throw new Error(
+        extractErrorLine(errorOutput) ?? `mpcomm ${args[0]} ended with exit code ${code}`,
+      );
     }
     return code;
   }
 
   /** Stops all running processes gracefully. */
-  async end(): Promise<void> {
+  async stopAll(): Promise<void> {
     this.#isStopping = true;
     await Promise.all(
       this.#children.map(async ({ child, launcher }) => {

@@ -30,7 +30,7 @@ export interface Launcher {
    * Returns the error if the exit code and stderr come from ssh rather than from the process;
    * otherwise null.
    */
-  failure(code: number, stderr: string): Promise<string | null>;
+  explainTransportError(code: number, stderr: string): Promise<string | null>;
 }
 
 export const LOCAL_LAUNCHER: Launcher = {
@@ -45,7 +45,7 @@ export const LOCAL_LAUNCHER: Launcher = {
   },
   terminate,
   interrupt: terminate,
-  failure: () => Promise.resolve(null),
+  explainTransportError: () => Promise.resolve(null),
 };
 
 function terminate(child: LabChild): void {

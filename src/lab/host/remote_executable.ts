@@ -7,7 +7,7 @@
 
 import { SECURE_FOLDER } from "../../os/secure_folder.ts";
 import { commandLine, shellQuote } from "../../os/shell_quote.ts";
-import { execScript, type RemoteExecutable, type RemoteLauncher } from "./remote_launcher.ts";
+import { buildExecScript, type RemoteExecutable, type RemoteLauncher } from "./remote_launcher.ts";
 import type { SshHost } from "./ssh/ssh_host.ts";
 
 /** An executable on this machine. */
@@ -66,7 +66,7 @@ why=$(mpcomm_secure ${commandLine([file.slice(0, lastSlash), file.slice(lastSlas
 /**
  * Returns whether the executable is installed intact, in a folder that no other user can modify.
  */
-export async function isThere(
+export async function isInstalled(
   host: SshHost,
   { sha256 }: Executable,
   target: RemoteExecutable,
@@ -91,7 +91,7 @@ export async function installFromCache(
   target: RemoteLauncher,
 ): Promise<boolean> {
   const cached = { ...target, file: remotePath(host, executable) };
-  if (cached.file === target.file || !await isThere(host, executable, cached)) return false;
+  if (cached.file === target.file || !await isInstalled(host, executable, cached)) return false;
   const from = shellQuote(cached.file);
   const to = shellQuote(target.file);
   const folder = shellQuote(target.file.slice(0, target.file.lastIndexOf("/")));
@@ -139,7 +139,7 @@ mv -f "$new" "$folder/mpcomm"`,
  * @throws {Error} with a one-line message, if it can't be run or isn't mpcomm.
  */
 export async function verifyExecutable(host: SshHost, executable: RemoteExecutable): Promise<void> {
-  const script = `${execScript(executable, ["--version"])} </dev/null`;
+  const script = `${buildExecScript(executable, ["--version"])} </dev/null`;
   const output = await host.run(script).catch(rethrowWithHint);
   if (!/^mpcomm \d.*$/m.test(output)) throw new Error("the copied file is not mpcomm");
 }

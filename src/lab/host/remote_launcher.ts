@@ -5,7 +5,7 @@
  * processes stop with the lab, and deployed processes run until the user stops them.
  */
 
-import { RELAY_MARK } from "../../net/relay_frames.ts";
+import { RELAY_MARKER } from "../../net/relay_frames.ts";
 import { OWN_HOST_VARIABLE } from "../../net/tcp_client.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { closeInput, forwardInterrupt, type Launcher } from "./launcher.ts";
@@ -35,14 +35,14 @@ export interface RemoteLauncher extends Launcher, RemoteExecutable {
 export const SECRET_OPTION = "--secret-file";
 
 /** Explains a process's error if it rejects {@linkcode SECRET_OPTION}; otherwise returns null. */
-export function explainTooOld(error: string): string | null {
+export function explainOutdatedExecutable(error: string): string | null {
   if (!error.startsWith(`unknown option "${SECRET_OPTION}"`)) return null;
   return "its mpcomm is too old for a closed group: use the executables of this version " +
     "(--executables)";
 }
 
 /** Returns a script that execs the executable, with `extraEnvironment` added to its variables. */
-export function execScript(
+export function buildExecScript(
   { file, environment }: RemoteExecutable,
   args: readonly string[],
   extraEnvironment: Readonly<Record<string, string>> = {},
@@ -59,7 +59,7 @@ export function execScript(
  * @param address The host's advertised address, which the host itself may be unable to reach.
  */
 export function sshLauncher(
-  ssh: Pick<SshHost, "spawn" | "failure">,
+  ssh: Pick<SshHost, "spawn" | "explainTransportError">,
   { file, environment }: RemoteExecutable,
   address: string,
 ): RemoteLauncher {
@@ -68,9 +68,9 @@ export function sshLauncher(
     ...executable,
     // The marker line separates the login shell's output from mpcomm's.
     spawn: (args, extraEnvironment) =>
-      ssh.spawn(`echo '${RELAY_MARK}'; ${execScript(executable, args, extraEnvironment)}`),
+      ssh.spawn(`echo '${RELAY_MARKER}'; ${buildExecScript(executable, args, extraEnvironment)}`),
     terminate: (child) => void closeInput(child),
     interrupt: forwardInterrupt,
-    failure: (code, stderr) => ssh.failure(code, stderr),
+    explainTransportError: (code, stderr) => ssh.explainTransportError(code, stderr),
   };
 }

@@ -11,7 +11,7 @@ export type Role = (typeof ROLES)[number];
 export type Transport = "tcp" | "udp";
 
 /** A directed network path between two hosts, which are identified by index. */
-export interface Path {
+export interface NetworkPath {
   readonly from: number;
   readonly to: number;
   readonly transport: Transport;
@@ -31,7 +31,7 @@ export interface Path {
  * - `unknown`: the sender can't resolve the name;
  * - `elsewhere`: a different host or program is at the address.
  */
-export type Outcome =
+export type PathOutcome =
   | "reached"
   | "small"
   | "closed"
@@ -47,7 +47,7 @@ export interface PathUpdate {
    * The outcomes of the probe's own attempts. The field names are part of the probe's output
    * format.
    */
-  readonly ends?: readonly (readonly [path: number, outcome: Outcome])[];
+  readonly ends?: readonly (readonly [path: number, outcome: PathOutcome])[];
   /** The datagrams that the probe received. */
   readonly arrived?: readonly (readonly [path: number, isLarge: boolean])[];
   /** The number of rounds that the probe has sent so far. */

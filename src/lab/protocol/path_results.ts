@@ -1,19 +1,19 @@
 /** Combines the probes' updates into an outcome for each path. */
 
-import type { Outcome, Path, PathUpdate } from "./messages.ts";
+import type { NetworkPath, PathOutcome, PathUpdate } from "./messages.ts";
 
 export class PathResults {
-  readonly #paths: readonly Path[];
-  readonly #outcomes: Outcome[];
+  readonly #paths: readonly NetworkPath[];
+  readonly #outcomes: PathOutcome[];
   #finalCount = 0;
 
-  constructor(paths: readonly Path[]) {
+  constructor(paths: readonly NetworkPath[]) {
     this.#paths = paths;
     this.#outcomes = paths.map(() => "closed");
   }
 
   /** The number of paths whose outcome is final. */
-  get settled(): number {
+  get finalCount(): number {
     return this.#finalCount;
   }
 
@@ -21,7 +21,7 @@ export class PathResults {
     return this.#finalCount === this.#paths.length;
   }
 
-  get all(): readonly (readonly [Path, Outcome])[] {
+  get outcomes(): readonly (readonly [NetworkPath, PathOutcome])[] {
     return this.#paths.map((path, i) => [path, this.#outcomes[i]!]);
   }
 
@@ -47,7 +47,7 @@ export class PathResults {
    * Returns whether the outcome changed. `reached` is final, but may replace a failure: a datagram
    * can arrive after a failed attempt.
    */
-  #setOutcome(path: number, outcome: Outcome): boolean {
+  #setOutcome(path: number, outcome: PathOutcome): boolean {
     const previous = this.#outcomes[path]!;
     if (previous === outcome || previous === "reached") return false;
     this.#outcomes[path] = outcome;
@@ -58,6 +58,6 @@ export class PathResults {
 }
 
 /** Returns whether the outcome may still improve. */
-function isProvisional(outcome: Outcome): boolean {
+function isProvisional(outcome: PathOutcome): boolean {
   return outcome === "closed" || outcome === "small" || outcome === "elsewhere";
 }

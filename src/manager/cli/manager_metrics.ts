@@ -6,7 +6,7 @@ import { type ManagerStats } from "../host/manager_server.ts";
 
 export const MANAGER_METRICS: Metrics<ManagerStats> = {
   ...SERVER_METRICS,
-  mpcomm_manager_members: gauge("Registered processes", ({ members }) => members),
+  mpcomm_manager_members: gauge("Registered processes", ({ memberCount }) => memberCount),
   mpcomm_manager_changes_total: labeled(
     "change",
     "counter",
@@ -15,7 +15,7 @@ export const MANAGER_METRICS: Metrics<ManagerStats> = {
   ),
   mpcomm_manager_lost: gauge(
     "Members of groups of programs that are silent, but may be alive",
-    ({ lost }) => lost,
+    ({ lostCount }) => lostCount,
   ),
   mpcomm_manager_state_unsaved: gauge(
     "1 while the state file can't be written",

@@ -7,7 +7,7 @@ import type { OutputOptions } from "../../cli/options.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import { serve, type ServiceOptions } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
-import { stopAtEndOfInput } from "../../cli/terminal/standard_input.ts";
+import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import {
   advertisedField,
@@ -41,7 +41,7 @@ const DEFAULT_PORT = 5678;
 export async function runManager(options: ManagerOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
   const authenticator = await createAuthenticator(options, terminal);
-  const host = authenticator.seal === null ? "127.0.0.1" : "0.0.0.0";
+  const host = authenticator.cipher === null ? "127.0.0.1" : "0.0.0.0";
   const listenAddress = options.listen ?? { host, port: DEFAULT_PORT };
   const manager = await listen(listenAddress, {
     authenticator,
@@ -59,17 +59,17 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
       ...advertisedField(manager.address, options.advertise),
     });
     terminal.print(`Group manager at ${address}; Ctrl-C stops it`);
-    const { lost } = manager.stats;
-    if (lost > 0) {
+    const { lostCount } = manager.stats;
+    if (lostCount > 0) {
       terminal.print(
-        `Members of groups of programs that may still be alive: ${lost}; mpcomm manager list ` +
+        `Members of groups of programs that may still be alive: ${lostCount}; mpcomm manager list ` +
           "shows them",
       );
     }
     printReachability(manager.address, terminal, options.advertise);
     warnIfExposed(manager.address.host, authenticator, terminal);
     serve(terminal, authenticator, MANAGER_METRICS, () => manager.stats);
-    await Promise.race([signals.untilStopped(), stopAtEndOfInput()]);
+    await Promise.race([signals.untilStopped(), waitForEndOfLabInput()]);
   } finally {
     await manager.close();
   }
@@ -91,7 +91,7 @@ async function openStateFile(
   const path = state ?? defaultStatePath({ host: await resolveHost(host).catch(() => host), port });
   return new ManagerStateFile({
     path,
-    isChosen: state !== undefined,
+    isExplicit: state !== undefined,
     isFresh: fresh,
     onWarning: (reason) => terminal.warn(reason),
   });

@@ -34,7 +34,7 @@ export async function withReachableAddresses(
 ): Promise<Registrant> {
   const { udp, control } = registrant;
   if (!isUnspecified(udp.host)) return registrant;
-  const host = await findOutwardHost(manager, udp.host.includes(":") ? 6 : 4);
+  const host = await findExternalHost(manager, udp.host.includes(":") ? 6 : 4);
   if (host === null) return registrant;
   const withHost = (address: Address) =>
     isUnspecified(address.host) ? { ...address, host } : address;
@@ -42,7 +42,7 @@ export async function withReachableAddresses(
 }
 
 /** Returns the address at which other machines can reach a local manager, or null if they can't. */
-export async function findOutwardHost(manager: Address, family: 4 | 6): Promise<string | null> {
+export async function findExternalHost(manager: Address, family: 4 | 6): Promise<string | null> {
   for (const host of externalHosts(family)) {
     const isOpen = await openTcp("manager", { host, port: manager.port }, { timeoutMs: 1000 })
       .then((connection) => (connection.close(), true), () => false);
@@ -55,7 +55,7 @@ export async function findOutwardHost(manager: Address, family: 4 | 6): Promise<
  * Returns advice for the user if the manager's reply shows that others can't reach the registered
  * address; otherwise null.
  */
-export function unreachableAdvice(
+export function explainUnreachable(
   { host, port }: Address,
   manager: Address,
   { reachedAt, seenAt }: ObservedAddresses,

@@ -1,7 +1,11 @@
 /** The client of the group manager: keeps a process registered, and reads the list of members. */
 
 import { type Address, formatAddress, isLoopback } from "../../base/address.ts";
-import { type Authenticator, ClosedInHandshake, RejectedError } from "../../net/authenticator.ts";
+import {
+  type Authenticator,
+  ClosedInHandshakeError,
+  RejectedError,
+} from "../../net/authenticator.ts";
 import { explainWrongServer } from "../../net/identify_server.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
@@ -15,12 +19,12 @@ import {
   type ManagerRequest,
   type Member,
   type Registrant,
-  type Report,
+  type ViewReport,
 } from "../wire/manager_messages.ts";
 import {
-  findOutwardHost,
+  explainUnreachable,
+  findExternalHost,
   isLocalManager,
-  unreachableAdvice,
   withReachableAddresses,
 } from "./advertised_address.ts";
 
@@ -62,7 +66,7 @@ export async function askManager(
     ...(signal && { signal }),
   }).catch((error: Error) => {
     const { message, cause } = error;
-    throw cause instanceof RejectedError && !(cause instanceof ClosedInHandshake)
+    throw cause instanceof RejectedError && !(cause instanceof ClosedInHandshakeError)
       ? error
       : new ManagerUnavailableError(message, { cause });
   });
@@ -91,7 +95,7 @@ export async function askManager(
 }
 
 /** The options for waiting for a manager that is down, or whose name doesn't resolve yet. */
-export interface Retry {
+export interface RetryOptions {
   /** Cancels the wait; its reason is thrown. */
   readonly signal: AbortSignal;
   /** Called for the first failure only. */
@@ -105,7 +109,7 @@ export interface Retry {
  */
 export async function retryWhileUnavailable<Result>(
   attempt: () => Promise<Result>,
-  retry: Retry | undefined,
+  retry: RetryOptions | undefined,
 ): Promise<Result> {
   for (let failures = 1;; failures++) {
     retry?.signal.throwIfAborted();
@@ -144,7 +148,7 @@ export interface MemberList {
  *
  * @throws {Error} like {@linkcode askManager}.
  */
-export async function readList(
+export async function fetchMemberList(
   manager: Address,
   options: RequestOptions & { readonly group?: string | undefined } = {},
 ): Promise<MemberList> {
@@ -165,14 +169,14 @@ export async function listLostInGroups(
   manager: Address,
   options: RequestOptions = {},
 ): Promise<readonly LostMember[]> {
-  const fullList = await readList(manager, options);
+  const fullList = await fetchMemberList(manager, options);
   const groups = [...fullList.members, ...fullList.lost].flatMap(({ name }) =>
     parseGroupName(name) ?? []
   );
   const lostMembers: LostMember[] = [];
   for (const group of new Set(groups)) {
     // Only a group's own list has its superseded members.
-    const { lost } = await readList(manager, { ...options, group });
+    const { lost } = await fetchMemberList(manager, { ...options, group });
     lostMembers.push(...lost.filter(({ name }) => parseGroupName(name) === group));
   }
   return lostMembers;
@@ -215,7 +219,7 @@ export async function forgetMember(
   const startedAt = performance.now();
   for (;;) {
     const waitedMs = performance.now() - startedAt;
-    const { members, isForGroup } = await readList(manager, { ...options, group });
+    const { members, isForGroup } = await fetchMemberList(manager, { ...options, group });
     if (!isForGroup) return "unsupported";
     const outcome = await askToForget(manager, { by: "operator", name: qualifiedName }, options);
     const silentMs = members.find((member) => member.name === qualifiedName)?.silentMs ?? Infinity;
@@ -233,7 +237,7 @@ export async function listMembers(
   manager: Address,
   options: RequestOptions = {},
 ): Promise<readonly Member[]> {
-  return (await readList(manager, options)).members;
+  return (await fetchMemberList(manager, options)).members;
 }
 
 /**
@@ -247,7 +251,7 @@ export async function listMembers(
 export async function defaultListenAddress(
   manager: Address,
   options: Pick<RequestOptions, "timeoutMs" | "authenticator"> & {
-    readonly retry?: Retry | undefined;
+    readonly retry?: RetryOptions | undefined;
   } = {},
 ): Promise<Address> {
   const { timeoutMs = 5000, authenticator, retry } = options;
@@ -256,7 +260,7 @@ export async function defaultListenAddress(
       listMembers(manager, { timeoutMs, authenticator, signal: retry.signal });
     await retryWhileUnavailable(requestList, retry);
   }
-  const isPublic = authenticator?.seal && await findOutwardHost(manager, 4) !== null;
+  const isPublic = authenticator?.cipher && await findExternalHost(manager, 4) !== null;
   const localAddress = { host: isPublic ? "0.0.0.0" : "127.0.0.1", port: 0 };
   if (isLoopback(manager.host)) return localAddress;
   const connection = await connectTcp("manager", manager, { timeoutMs, isServer: true });
@@ -310,14 +314,14 @@ export interface RegistrationOptions extends Pick<RequestOptions, "authenticator
    *
    * @default {1000}
    */
-  readonly closeMs?: number;
+  readonly closeTimeoutMs?: number;
   /** Called when the state changes, and on each new registration. */
   readonly onState?: (state: RegistrationState) => void;
   /**
    * Called once with advice for the user, if the registered address is unreachable from the other
    * members' machines.
    */
-  readonly onHidden?: (advice: string) => void;
+  readonly onUnreachable?: (advice: string) => void;
 }
 
 /** A process's entry in the manager's list, renewed until it is closed. */
@@ -386,12 +390,12 @@ export class Registration {
   }
 
   /** Whether the process's program group had installed a view before the first registration. */
-  get hasExisted(): boolean {
+  get groupHasExisted(): boolean {
     return this.#groupHasExisted ?? false;
   }
 
   /** Sends the view now and with every renewal; null means that the process has left its view. */
-  report(view: ReportedView | null): void {
+  reportView(view: ReportedView | null): void {
     this.#isInView = view !== null;
     if (view === null) return;
     this.#view = view;
@@ -413,8 +417,11 @@ export class Registration {
   }
 
   async #close(): Promise<void> {
-    const { closeMs = 1000 } = this.#options;
-    const timer = setTimeout(() => this.#abortController.abort(new Error("closed here")), closeMs);
+    const { closeTimeoutMs = 1000 } = this.#options;
+    const timer = setTimeout(
+      () => this.#abortController.abort(new Error("closed here")),
+      closeTimeoutMs,
+    );
     this.#isClosing = true;
     this.#wakeController.abort();
     // A pending request may still be granted a lease, which must then be released.
@@ -497,10 +504,10 @@ export class Registration {
     if (
       this.#hasWarnedUnreachable || isLoopback(this.#advertised.udp.host) && !this.#isManagerLocal
     ) return;
-    const advice = unreachableAdvice(this.#advertised.udp, this.#manager, reply);
+    const advice = explainUnreachable(this.#advertised.udp, this.#manager, reply);
     if (advice === null) return;
     this.#hasWarnedUnreachable = true;
-    this.#options.onHidden?.(advice);
+    this.#options.onUnreachable?.(advice);
   }
 
   #setState(state: RegistrationState): void {
@@ -514,7 +521,7 @@ export class Registration {
     const { timeoutMs = 5000, authenticator } = this.#options;
     const { id } = this.#registrant;
     const view = this.#view;
-    const viewReport: Report = { ...(id === undefined ? {} : { id }), ...(view && { view }) };
+    const viewReport: ViewReport = { ...(id === undefined ? {} : { id }), ...(view && { view }) };
     const options = { timeoutMs, authenticator, signal: this.#abortController.signal };
     const reply = await askManager(this.#manager, { ...request, ...viewReport }, options);
     if (!this.#isInView && this.#view === view) this.#view = null;

@@ -8,15 +8,15 @@ import { parseGroupName, type StoredGroup } from "../protocol/group_record.ts";
 import { type LeaseState, Registry } from "../protocol/registry.ts";
 import {
   decodeManagerRequest,
+  type ExternalAddressField,
   lostMember,
   type ManagerReply,
   type ManagerRequest,
-  MAX_GROUP_LISTED,
+  MAX_GROUP_LIST_LENGTH,
   MAX_MEMBERS,
   type Member,
   type Registrant,
-  type Report,
-  type Visited,
+  type ViewReport,
 } from "../wire/manager_messages.ts";
 
 /**
@@ -29,11 +29,11 @@ export interface MembershipChange {
 }
 
 export interface ManagerStats extends ServerCounters {
-  readonly members: number;
+  readonly memberCount: number;
   /** The number of changes of each type. */
   readonly changes: Readonly<Record<MembershipChange["type"], number>>;
   /** The number of program group members that are silent, but may be alive. */
-  readonly lost: number;
+  readonly lostCount: number;
   /** Whether the latest attempt to store the groups has failed. */
   readonly isUnsaved: boolean;
 }
@@ -105,7 +105,7 @@ export class ManagerServer {
   #isUnsaved = false;
   #registry!: Registry<Registrant>;
   #server!: TcpServer;
-  #externalAddress: Visited = {};
+  #externalAddress: ExternalAddressField = {};
   #expiryTimer: ReturnType<typeof setTimeout> | undefined;
 
   /**
@@ -159,9 +159,9 @@ export class ManagerServer {
   get stats(): ManagerStats {
     return {
       ...this.counters,
-      members: this.members().length,
+      memberCount: this.members().length,
       changes: this.#changes,
-      lost: this.#registry.lostInGroups,
+      lostCount: this.#registry.lostGroupMemberCount,
       isUnsaved: this.#isUnsaved,
     };
   }
@@ -170,10 +170,10 @@ export class ManagerServer {
   members(): Member[] {
     const now = this.#now();
     this.#expire(now);
-    return this.#registry.members(now).map(({ registrant, registeredAt, heardAt }) => ({
+    return this.#registry.members(now).map(({ registrant, registeredAt, renewedAt }) => ({
       ...registrant,
       ageMs: Math.max(0, Math.round(now - registeredAt)),
-      silentMs: Math.max(0, Math.round(now - heardAt)),
+      silentMs: Math.max(0, Math.round(now - renewedAt)),
     }));
   }
 
@@ -209,7 +209,7 @@ export class ManagerServer {
     // Renewals are frequent, and rarely change anything: compare only the member's own group.
     const group = parseGroupName(request.name);
     const serializeGroup = () =>
-      JSON.stringify(group === null ? null : this.#registry.storedOf(group));
+      JSON.stringify(group === null ? null : this.#registry.storedGroup(group));
     const previousState = serializeGroup();
     const reply = this.#handleRequest(request, source);
     if (request.type === "register" || this.#isUnsaved || serializeGroup() !== previousState) {
@@ -240,7 +240,7 @@ export class ManagerServer {
     }
   }
 
-  #recordView({ name, id, view }: Report & { readonly name: string }, now: number): void {
+  #recordView({ name, id, view }: ViewReport & { readonly name: string }, now: number): void {
     if (view !== undefined) this.#registry.report({ name, id }, view, now);
   }
 
@@ -255,16 +255,16 @@ export class ManagerServer {
 
   #listGroup(group: string, source: RequestSource, now: number): ManagerReply {
     const leaseHolders = this.members().filter(({ name }) => parseGroupName(name) === group);
-    const lost = this.#registry.lostIn(group, now).map((process) => lostMember(process, "lost"));
-    const members = leaseHolders.slice(0, MAX_GROUP_LISTED);
+    const lost = this.#registry.listLost(group, now).map((process) => lostMember(process, "lost"));
+    const members = leaseHolders.slice(0, MAX_GROUP_LIST_LENGTH);
     return {
       type: "members",
       members,
       upMs: Math.round(now - this.#startedAt),
-      lost: lost.slice(0, MAX_GROUP_LISTED - members.length),
+      lost: lost.slice(0, MAX_GROUP_LIST_LENGTH - members.length),
       group,
       seenAt: source.host,
-      isTruncated: leaseHolders.length + lost.length > MAX_GROUP_LISTED,
+      isTruncated: leaseHolders.length + lost.length > MAX_GROUP_LIST_LENGTH,
     };
   }
 
@@ -317,7 +317,7 @@ export class ManagerServer {
   /** Sets a timer so that leases expire even if no request arrives. */
   #scheduleExpiry(): void {
     clearTimeout(this.#expiryTimer);
-    const waitMs = this.#registry.deadline - this.#now();
+    const waitMs = this.#registry.nextExpiryAt - this.#now();
     if (waitMs === Infinity) return;
     this.#expiryTimer = setTimeout(() => {
       this.#expire(this.#now());

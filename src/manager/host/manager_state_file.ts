@@ -8,9 +8,9 @@ import { type Address, isLoopback, isUnspecified } from "../../base/address.ts";
 import { array, type Check, nullable, oneOf, record, text } from "../../codec/validation.ts";
 import { externalHosts } from "../../net/own_addresses.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
-import { fileReason } from "../../os/files.ts";
-import { inFolder } from "../../os/new_paths.ts";
-import { ownBoot } from "../../os/process_identity.ts";
+import { describeFileError } from "../../os/files.ts";
+import { withNewFolder } from "../../os/new_paths.ts";
+import { ownBootId } from "../../os/process_identity.ts";
 import { stateFolder } from "../../os/state_folder.ts";
 import {
   isSameProcess,
@@ -36,14 +36,14 @@ export class StateFileError extends Error {
   override name = "StateFileError";
 }
 
-export interface Contents {
+export interface StateFileContents {
   readonly format: typeof FORMAT;
   /** The machine's boot ID when the file was written; null if unknown. */
   readonly boot: string | null;
   readonly groups: readonly StoredGroup[];
 }
 
-const checkContents: Check<Contents> = record<Contents>({
+const checkContents: Check<StateFileContents> = record<StateFileContents>({
   format: oneOf([FORMAT]),
   boot: nullable(text(1, 128)),
   groups: array(
@@ -64,7 +64,7 @@ export interface StateFileOptions {
    * Whether the user named the file with `--state`. If so, it is written at start-up, and a failure
    * is fatal. The default file is only written once there is a program group.
    */
-  readonly isChosen: boolean;
+  readonly isExplicit: boolean;
   /** Whether to discard the file's contents. */
   readonly isFresh: boolean;
   /** Called when writes start to fail, and when they succeed again. */
@@ -88,13 +88,13 @@ export class ManagerStateFile implements GroupStore {
    * explicitly and can't be written.
    */
   load(): readonly StoredGroup[] {
-    const { isChosen, isFresh } = this.#options;
+    const { isExplicit, isFresh } = this.#options;
     if (this.#path === null) return [];
     const exists = isFile(this.#path);
     // Resolve symbolic links, because the atomic rename would replace the link itself.
     if (exists) this.#path = Deno.realPathSync(this.#path);
     const groups = exists && !isFresh ? dropProcessesAfterReboot(readStateFile(this.#path)) : [];
-    if (isChosen || (exists && isFresh)) this.#write(groups);
+    if (isExplicit || (exists && isFresh)) this.#write(groups);
     this.#savedJson = JSON.stringify(groups);
     return groups;
   }
@@ -123,11 +123,13 @@ export class ManagerStateFile implements GroupStore {
   #write(groups: readonly StoredGroup[]): void {
     const path = this.#path;
     if (path === null) throw new StateFileError("HOME isn't set, so the groups can't be stored");
-    const contents: Contents = { format: FORMAT, boot: ownBoot(), groups };
+    const contents: StateFileContents = { format: FORMAT, boot: ownBootId(), groups };
     try {
-      inFolder(dirname(path), () => replaceDurably(path, `${JSON.stringify(contents)}\n`));
+      withNewFolder(dirname(path), () => replaceDurably(path, `${JSON.stringify(contents)}\n`));
     } catch (error) {
-      throw new StateFileError(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
+      throw new StateFileError(`Cannot write ${path}: ${describeFileError(error)}`, {
+        cause: error,
+      });
     }
   }
 }
@@ -137,7 +139,7 @@ export class ManagerStateFile implements GroupStore {
  *
  * @throws {SyntaxError | TypeError} if it is damaged or has another format.
  */
-export function parseStateFile(bytes: Uint8Array): Contents {
+export function parseStateFile(bytes: Uint8Array): StateFileContents {
   const json = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   return checkContents(JSON.parse(json), "contents");
 }
@@ -187,12 +189,12 @@ function isFile(path: string): boolean {
   return true;
 }
 
-function readStateFile(path: string): Contents {
+function readStateFile(path: string): StateFileContents {
   let bytes: Uint8Array;
   try {
     bytes = Deno.statSync(path).size > MAX_FILE_BYTES ? new Uint8Array() : Deno.readFileSync(path);
   } catch (error) {
-    throw new StateFileError(`${path}: ${fileReason(error)}`, { cause: error });
+    throw new StateFileError(`${path}: ${describeFileError(error)}`, { cause: error });
   }
   try {
     return parseStateFile(bytes);
@@ -208,8 +210,8 @@ function readStateFile(path: string): Contents {
 /**
  * After a reboot, drops the processes that had bound a loopback address, since they can't be alive.
  */
-function dropProcessesAfterReboot({ boot, groups }: Contents): readonly StoredGroup[] {
-  const currentBootId = ownBoot();
+function dropProcessesAfterReboot({ boot, groups }: StateFileContents): readonly StoredGroup[] {
+  const currentBootId = ownBootId();
   if (boot === null || currentBootId === null || boot === currentBootId) return groups;
   return groups.map((group) => {
     const processes = group.processes

@@ -58,7 +58,7 @@ export const MAX_VIEWS = 4;
  * How many lost processes, and how many departed ones, are kept that are in none of the latest
  * views. The oldest are dropped first; the remaining lost ones still prevent a bootstrap.
  */
-export const MAX_OUTSIDE_VIEWS = 64;
+export const MAX_NON_MEMBERS = 64;
 
 interface Entry {
   process: RecordedProcess;
@@ -102,7 +102,7 @@ export class GroupRecord {
     return this.#entries.length === 0;
   }
 
-  get stored(): StoredGroup {
+  get storedState(): StoredGroup {
     return {
       name: this.#name,
       processes: this.#entries.filter((entry) => !entry.isExcluded).map(({ process }) => process),
@@ -210,9 +210,9 @@ export class GroupRecord {
 
   #trim(): void {
     const isNonMember = (process: RecordedProcess) => !this.#isInView(process);
-    const lost = this.lost.filter(isNonMember).slice(0, -MAX_OUTSIDE_VIEWS);
+    const lost = this.lost.filter(isNonMember).slice(0, -MAX_NON_MEMBERS);
     this.#entries = this.#entries.filter(({ process }) => !lost.includes(process));
-    const departed = this.#departed.filter(isNonMember).slice(0, -MAX_OUTSIDE_VIEWS);
+    const departed = this.#departed.filter(isNonMember).slice(0, -MAX_NON_MEMBERS);
     this.#departed = this.#departed.filter((process) => !departed.includes(process));
   }
 

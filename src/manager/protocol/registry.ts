@@ -55,7 +55,7 @@ export type ForgetOutcome = "forgotten" | "heard" | "unknown";
 export interface Registration<R extends Registrant> {
   readonly registrant: R;
   readonly registeredAt: Millis;
-  readonly heardAt: Millis;
+  readonly renewedAt: Millis;
 }
 
 /**
@@ -67,11 +67,11 @@ export type LeaseState<R extends Registrant> =
   | { readonly type: "replaced"; readonly by: string }
   | { readonly type: "unknown" };
 
-interface Entry<R extends Registrant> extends Omit<Registration<R>, "heardAt"> {
+interface Entry<R extends Registrant> extends Omit<Registration<R>, "renewedAt"> {
   readonly lease: string;
   expiresAt: Millis;
   /** The leases that this entry replaced, oldest first; at most {@linkcode MAX_REPLACED_LEASES}. */
-  readonly replaced: readonly string[];
+  readonly replacedLeases: readonly string[];
 }
 
 /** Older replaced leases are forgotten, so their owners may register again. */
@@ -125,7 +125,7 @@ export class Registry<R extends Registrant> {
   }
 
   /** When the next lease expires unless renewed; Infinity if there is none. */
-  get deadline(): Millis {
+  get nextExpiryAt(): Millis {
     let earliest = Infinity;
     for (const { expiresAt } of this.#entries.values()) earliest = Math.min(earliest, expiresAt);
     return earliest;
@@ -158,13 +158,13 @@ export class Registry<R extends Registrant> {
     record?.register(registrant);
     const replaced = conflictingEntries.flatMap((
       candidate,
-    ) => [...candidate.replaced, candidate.lease]);
+    ) => [...candidate.replacedLeases, candidate.lease]);
     this.#entries.set(registrant.name, {
       registrant,
       registeredAt: now,
       lease,
       expiresAt: now + this.#leaseMs,
-      replaced: replaced.slice(-MAX_REPLACED_LEASES),
+      replacedLeases: replaced.slice(-MAX_REPLACED_LEASES),
     });
     return conflictingEntries.map((candidate) => candidate.registrant);
   }
@@ -233,7 +233,7 @@ export class Registry<R extends Registrant> {
     return [...this.#entries.values()].map(({ registrant, registeredAt, expiresAt }) => ({
       registrant,
       registeredAt,
-      heardAt: expiresAt - this.#leaseMs,
+      renewedAt: expiresAt - this.#leaseMs,
     }));
   }
 
@@ -252,13 +252,13 @@ export class Registry<R extends Registrant> {
    * Returns the processes of a program group that hold no lease but may be alive, including
    * superseded ones. Those that once registered have all the fields of their registration.
    */
-  lostIn(group: string, now: Millis): readonly RecordedProcess[] {
+  listLost(group: string, now: Millis): readonly RecordedProcess[] {
     this.expire(now);
     return this.#groups.get(group)?.lost ?? [];
   }
 
-  /** The total number of processes that `lostIn` lists for all groups. */
-  get lostInGroups(): number {
+  /** The total number of processes that `listLost` lists for all groups. */
+  get lostGroupMemberCount(): number {
     return sumBy(this.#groups.values(), ({ lost }) => lost.length);
   }
 
@@ -272,13 +272,15 @@ export class Registry<R extends Registrant> {
    * doesn't change it, and `renew` and `report` change only the entry of the member's group.
    */
   get stored(): readonly StoredGroup[] {
-    return [...this.#groups.keys()].flatMap((group) => this.storedOf(group) ?? []);
+    return [...this.#groups.keys()].flatMap((group) => this.storedGroup(group) ?? []);
   }
 
   /** Returns one group's entry of {@linkcode stored}, or null. */
-  storedOf(group: string): StoredGroup | null {
+  storedGroup(group: string): StoredGroup | null {
     const record = this.#groups.get(group);
-    return record === undefined || (record.isEmpty && !record.hasExisted) ? null : record.stored;
+    return record === undefined || (record.isEmpty && !record.hasExisted)
+      ? null
+      : record.storedState;
   }
 
   /** Removes members whose lease has expired, and returns them. */
@@ -335,8 +337,8 @@ export class Registry<R extends Registrant> {
   }
 
   #invalidLeaseState(lease: string): Exclude<LeaseState<R>, { type: "valid" }> {
-    for (const { registrant, replaced } of this.#entries.values()) {
-      if (replaced.includes(lease)) return { type: "replaced", by: registrant.name };
+    for (const { registrant, replacedLeases } of this.#entries.values()) {
+      if (replacedLeases.includes(lease)) return { type: "replaced", by: registrant.name };
     }
     return { type: "unknown" };
   }

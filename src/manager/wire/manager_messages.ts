@@ -12,12 +12,12 @@ import {
   boolean,
   type Check,
   integer,
-  inUtf8,
   messages,
   nullable,
   oneOf,
   optional,
   record,
+  requireUtf8,
   text,
 } from "../../codec/validation.ts";
 import type { ReportedView } from "../protocol/group_record.ts";
@@ -33,7 +33,7 @@ export const MAX_MEMBERS = 1000;
  * The maximum number of entries in the list of one program group. They have more fields, and must
  * also fit into one frame.
  */
-export const MAX_GROUP_LISTED = 700;
+export const MAX_GROUP_LIST_LENGTH = 700;
 
 /**
  * The fields that program group members add to their registration; older releases don't. The
@@ -91,7 +91,7 @@ export interface LostMember extends Pick<Registrant, "name" | "udp">, ProcessDet
  * The fields that a program group member adds to its requests. The manager records them even if the
  * lease is invalid.
  */
-export interface Report {
+export interface ViewReport {
   /** The sender's member ID. */
   readonly id?: number | undefined;
   /** The sender's current view. */
@@ -103,9 +103,9 @@ export type ManagerRequest =
    * Adds the process to the list, for as long as it renews the lease. Replaces any member with the
    * same name or one of the same addresses.
    */
-  | { readonly type: "register" } & Registrant & Report
-  | { readonly type: "renew"; readonly name: string; readonly lease: string } & Report
-  | { readonly type: "deregister"; readonly name: string; readonly lease: string } & Report
+  | { readonly type: "register" } & Registrant & ViewReport
+  | { readonly type: "renew"; readonly name: string; readonly lease: string } & ViewReport
+  | { readonly type: "deregister"; readonly name: string; readonly lease: string } & ViewReport
   /**
    * Lists the registered processes; with `group`, the processes that may be in that program group.
    */
@@ -123,7 +123,7 @@ export type ManagerRequest =
   };
 
 /** Added to a reply if the manager has had requests from other machines. */
-export interface Visited {
+export interface ExternalAddressField {
   /** The manager's address, as those machines reached it. */
   readonly reachedAt?: string | undefined;
 }
@@ -141,9 +141,9 @@ export type ManagerReply =
     readonly seenAt?: string | undefined;
     /** For a program group member: whether a group of that name has ever had a view. */
     readonly hasExisted?: boolean | undefined;
-  } & Visited
+  } & ExternalAddressField
   /** The process stays listed for another `leaseMs`. */
-  | { readonly type: "renewed"; readonly leaseMs: number } & Visited
+  | { readonly type: "renewed"; readonly leaseMs: number } & ExternalAddressField
   | { readonly type: "deregistered" }
   /**
    * The lease has expired or the manager was restarted, and the process should register again. In
@@ -220,7 +220,7 @@ const report = { id, view: optional(reportedView) };
  * @throws {TypeError} naming the invalid field.
  */
 export const decodeManagerRequest: (value: unknown) => ManagerRequest = messages<ManagerRequest>({
-  register: { ...registrant, name: inUtf8(processName), ...report },
+  register: { ...registrant, name: requireUtf8(processName), ...report },
   renew: { name: processName, lease, ...report },
   deregister: { name: processName, lease, ...report },
   list: { group: optional(processName) },

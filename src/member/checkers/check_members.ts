@@ -5,7 +5,7 @@ import {
   type MemberEvent,
   type MemberHistory,
   type ProcessNumber,
-  type Removed,
+  type RemovalAccepted,
   type ViewInstalled,
 } from "../history/member_history.ts";
 import { CleanLeaveChecker } from "./clean_leave.ts";
@@ -73,7 +73,7 @@ class SelfRecoveryChecker implements Checker {
     if (event.event !== "operator-needed") return null;
     const reachable = event.reachable.map((number) => group.processes[number]!);
     const views = [...group.latestViews.values()].filter((view) =>
-      group.running.some((process) =>
+      group.runningProcesses.some((process) =>
         process.view !== null && viewKey(process.view) === viewKey(view)
       )
     );
@@ -85,17 +85,17 @@ class SelfRecoveryChecker implements Checker {
       const hasState = survivors.some((process) => process.view?.group === view.group);
       return {
         view,
-        alive: survivors,
+        survivors,
         canContinue: hasState && 2 * survivors.length > view.members.length,
       };
     });
     if (sides.length === 0 || sides.some(({ canContinue }) => !canContinue)) return null;
-    const { view, alive: survivors } = sides[0]!;
+    const { view, survivors } = sides[0]!;
     return `the healed group was still stuck at ${formatTime(event.at)}, although a majority of ` +
       `view ${view.number} was running: ${survivors.map(({ label }) => label).join(", ")}`;
   }
 
-  #recordRemoval({ process, name }: Removed, group: ObservedGroup): void {
+  #recordRemoval({ process, name }: RemovalAccepted, group: ObservedGroup): void {
     const { view } = group.processes[process]!;
     if (view === null) return;
     const removed = this.#wronglyRemoved.getOrInsertComputed(viewKey(view), () => new Set());

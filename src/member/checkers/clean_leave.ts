@@ -4,10 +4,10 @@
  */
 
 import {
-  type Ended,
   formatTime,
   type MemberEvent,
   type MessageNumber,
+  type ProcessExited,
   type ProcessNumber,
 } from "../history/member_history.ts";
 import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.ts";
@@ -39,14 +39,14 @@ export class CleanLeaveChecker implements Checker {
 
   finish(group: ObservedGroup): string | null {
     for (const [message, sender] of this.#undeliveredSenders) {
-      const { ending, label } = group.processes[sender]!;
-      if (ending !== "left") continue;
+      const { exitKind, label } = group.processes[sender]!;
+      if (exitKind !== "left") continue;
       return `${label} left without an error, but no process delivered its message m${message}`;
     }
     return [...this.#abandonedJoiners.values()][0]?.witness ?? null;
   }
 
-  #recordAbandonedJoiner({ process, at }: Ended & MemberEvent, group: ObservedGroup): void {
+  #recordAbandonedJoiner({ process, at }: ProcessExited & MemberEvent, group: ObservedGroup): void {
     const { view, label, sequence } = group.processes[process]!;
     if (view === null || sequence.length === 0) return;
     const hasState = (member: ObservedProcess) =>
@@ -55,8 +55,8 @@ export class CleanLeaveChecker implements Checker {
     const members = view.members.map((number) => group.processes[number]!);
     // The leave isn't at fault if another member had the state and is still running, crashed later,
     // or reported the loss.
-    if (members.some((member) => hasState(member) && member.ending !== "left")) return;
-    const joiner = members.find(({ ending, isLeaving }) => ending === null && !isLeaving);
+    if (members.some((member) => hasState(member) && member.exitKind !== "left")) return;
+    const joiner = members.find(({ exitKind, isLeaving }) => exitKind === null && !isLeaving);
     if (joiner === undefined) return;
     const witness = `at ${formatTime(at)}, ${label} left without an error and took the last copy ` +
       `of the state with it, while ${joiner.label} was receiving it`;

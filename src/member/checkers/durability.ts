@@ -130,7 +130,7 @@ export class DurabilityChecker implements Checker {
     ) return null;
     const lostBranch = commonPrefix.children.at(-2)!;
     // If a member still has the other branch, this is a split, which `OneSequenceChecker` checks.
-    const members = group.running.filter((process) => !group.isExcluded(process));
+    const members = group.runningProcesses.filter((process) => !group.isExcluded(process));
     if (members.some(({ sequence }) => sequence.startsWith(lostBranch))) return null;
     const agreedAt = Math.max(
       0,

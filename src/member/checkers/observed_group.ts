@@ -8,7 +8,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import type {
-  Ending,
+  ExitKind,
   MemberEvent,
   MessageNumber,
   ProcessNumber,
@@ -68,14 +68,14 @@ export interface ObservedProcess {
   readonly label: string;
   readonly startedAt: Millis;
   /** The names in its members file; null with a manager. */
-  readonly listed: readonly string[] | null;
+  readonly listedNames: readonly string[] | null;
   /** The messages that its program has delivered. */
   sequence: Sequence;
   /** Its latest view; null until it has the group's state. */
   view: ViewInstalled | null;
   isLeaving: boolean;
   /** How the process exited; null while it runs. */
-  ending: Ending | null;
+  exitKind: ExitKind | null;
 }
 
 /** Tracks the state of a group while its history is replayed. */
@@ -86,8 +86,8 @@ export class ObservedGroup {
   /** The highest view that any process has installed, by group. */
   readonly latestViews = new Map<number, ViewInstalled>();
 
-  get running(): ObservedProcess[] {
-    return this.processes.filter(({ ending }) => ending === null);
+  get runningProcesses(): ObservedProcess[] {
+    return this.processes.filter(({ exitKind }) => exitKind === null);
   }
 
   /** Returns whether the process's group has installed a later view without it. */
@@ -106,11 +106,11 @@ export class ObservedGroup {
           name: event.name,
           label: `${event.name}#${event.process}`,
           startedAt: event.at,
-          listed: event.listed,
+          listedNames: event.listed,
           sequence: this.#emptySequence,
           view: null,
           isLeaving: false,
-          ending: null,
+          exitKind: null,
         });
         return null;
       case "delivered":
@@ -128,7 +128,7 @@ export class ObservedGroup {
         this.processes[event.process]!.isLeaving = true;
         return null;
       case "ended":
-        this.processes[event.process]!.ending = event.how;
+        this.processes[event.process]!.exitKind = event.how;
         return null;
       default:
         return null; // The other events change no process.

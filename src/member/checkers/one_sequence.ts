@@ -13,12 +13,12 @@
 
 import type { Millis } from "../../base/process.ts";
 import {
-  type Bootstrapped,
+  type BootstrapAnnounced,
   formatTime,
+  MAX_SPLIT_DETECTION_MS,
   type MemberEvent,
   type ProcessNumber,
-  type Removed,
-  SPLIT_DETECTED_WITHIN_MS,
+  type RemovalAccepted,
   type ViewInstalled,
 } from "../history/member_history.ts";
 import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.ts";
@@ -35,7 +35,7 @@ export class OneSequenceChecker implements Checker {
   /** Whether a group has bootstrapped while an undiscoverable group was running. */
   #wasGroupUndiscoverable = false;
   /** The announced bootstraps whose views haven't been installed yet, by process. */
-  readonly #announcedBootstraps = new Map<ProcessNumber, Bootstrapped>();
+  readonly #announcedBootstraps = new Map<ProcessNumber, BootstrapAnnounced>();
   /** The groups whose bootstrap has been checked. */
   readonly #checkedGroups = new Set<number>();
   /** When each process installed its latest view. */
@@ -67,7 +67,7 @@ export class OneSequenceChecker implements Checker {
     group: ObservedGroup,
     at: Millis,
   ): string | null {
-    for (const other of group.running) {
+    for (const other of group.runningProcesses) {
       if (!other.sequence.divergesFrom(sequence) || group.isExcluded(other)) continue;
       const ownMessages = sequence.messages;
       const otherMessages = other.sequence.messages;
@@ -85,7 +85,7 @@ export class OneSequenceChecker implements Checker {
     this.#announcedBootstraps.delete(view.process);
     if (bootstrap === undefined || this.#checkedGroups.has(view.group)) return null;
     this.#checkedGroups.add(view.group);
-    const otherGroupMembers = group.running.filter((other) =>
+    const otherGroupMembers = group.runningProcesses.filter((other) =>
       other.view !== null && other.view.group !== view.group
     );
     const undiscoverableMembers = otherGroupMembers.filter((other) =>
@@ -111,16 +111,16 @@ export class OneSequenceChecker implements Checker {
   /** Returns whether the bootstrapping process had no way to discover this process. */
   #isUndiscoverable(
     { number, name, startedAt }: ObservedProcess,
-    { process, listedAt }: Bootstrapped,
+    { process, listedAt }: BootstrapAnnounced,
     { members }: ViewInstalled,
     group: ObservedGroup,
   ): boolean {
-    const { listed } = group.processes[process]!;
-    if (listed !== null) {
+    const { listedNames } = group.processes[process]!;
+    if (listedNames !== null) {
       const isReplaced = group.processes.some((other) =>
         other.name === name && (other.number > number || members.includes(other.number))
       );
-      return isReplaced || !listed.includes(name);
+      return isReplaced || !listedNames.includes(name);
     }
     const resetAt = this.#managerResetTimes.findLast((at) => at <= listedAt);
     if (resetAt === undefined || resetAt < startedAt) return false;
@@ -135,12 +135,12 @@ export class OneSequenceChecker implements Checker {
  * because that member was added to the members file later. Removing all the known members then
  * revives an outdated view.
  */
-function isUninformedRemoval({ process }: Removed, group: ObservedGroup): boolean {
+function isUninformedRemoval({ process }: RemovalAccepted, group: ObservedGroup): boolean {
   const remover = group.processes[process]!;
-  const { listed, view } = remover;
-  if (listed === null || view === null || !group.isExcluded(remover)) return false;
-  return group.running.some((other) =>
-    other.view !== null && !listed.includes(other.name) && !view.members.includes(other.number)
+  const { listedNames, view } = remover;
+  if (listedNames === null || view === null || !group.isExcluded(remover)) return false;
+  return group.runningProcesses.some((other) =>
+    other.view !== null && !listedNames.includes(other.name) && !view.members.includes(other.number)
   );
 }
 
@@ -160,7 +160,7 @@ export class SplitDetectionChecker implements Checker {
       group,
     );
     this.#splitSince = pair === null ? Infinity : Math.min(this.#splitSince, event.at);
-    if (pair === null || event.at - this.#splitSince < SPLIT_DETECTED_WITHIN_MS) return null;
+    if (pair === null || event.at - this.#splitSince < MAX_SPLIT_DETECTION_MS) return null;
     return `${pair[0].label} and ${pair[1].label} had delivered diverging sequences and could ` +
       `communicate from ${formatTime(this.#splitSince)} on, but neither had stopped by ` +
       formatTime(event.at);
@@ -172,7 +172,7 @@ function findDivergingPair(
   group: ObservedGroup,
 ): readonly [ObservedProcess, ObservedProcess] | null {
   const hasQuorum = ({ view }: ObservedProcess) =>
-    2 * group.running.filter(({ number }) => view?.members.includes(number)).length >
+    2 * group.runningProcesses.filter(({ number }) => view?.members.includes(number)).length >
       (view?.members.length ?? 0);
   for (const process of processes.filter(hasQuorum)) {
     const other = processes.find(({ sequence }) => sequence.divergesFrom(process.sequence));

@@ -3,9 +3,9 @@
 import type { Millis } from "../../base/process.ts";
 import {
   formatTime,
+  listProcessLabels,
   type MemberEvent,
   type MemberHistory,
-  processLabels,
 } from "../history/member_history.ts";
 
 export interface TimelineEntry {
@@ -24,7 +24,7 @@ const EXIT_DESCRIPTIONS = {
 
 /** Describes the events of a history, except for the simulator's own inspections. */
 export function buildTimeline(history: MemberHistory): TimelineEntry[] {
-  const labels = processLabels(history);
+  const labels = listProcessLabels(history);
   return history.filter(({ event }) => event !== "inspected").map((event) => {
     const subject = "process" in event && event.process !== null ? `${labels[event.process]} ` : "";
     return {

@@ -5,17 +5,17 @@
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { inputError } from "../../cli/exit_codes.ts";
-import { loadMembers, MEMBERS_MAX } from "../../cli/members_file.ts";
+import { DEFAULT_MAX_MEMBERS, loadMembers } from "../../cli/members_file.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { forgetMember, readList } from "../../manager/host/manager_client.ts";
+import { fetchMemberList, forgetMember } from "../../manager/host/manager_client.ts";
 import {
   askMember,
   type MemberRequest,
   type MemberResult,
 } from "../../multicast/host/member_client.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { GroupSurvey, type SurveyOptions, type Target } from "../host/group_survey.ts";
+import { GroupSurvey, type SurveyOptions, type SurveyTarget } from "../host/group_survey.ts";
 import type { GroupOptions } from "./operator_options.ts";
 
 type Options = GroupOptions & SecretOptions & { readonly timeoutMs: Millis };
@@ -27,7 +27,7 @@ export class GroupAdminClient {
   readonly #options: Options;
   readonly #authenticator: Authenticator;
   /** The processes in the members file or the manager's list. */
-  readonly #targets: readonly Target[];
+  readonly #targets: readonly SurveyTarget[];
 
   /**
    * Reads the members file or the manager's list.
@@ -42,7 +42,11 @@ export class GroupAdminClient {
     return new GroupAdminClient(options, authenticator, targets);
   }
 
-  private constructor(options: Options, authenticator: Authenticator, targets: readonly Target[]) {
+  private constructor(
+    options: Options,
+    authenticator: Authenticator,
+    targets: readonly SurveyTarget[],
+  ) {
     this.#options = options;
     this.#authenticator = authenticator;
     this.#targets = targets;
@@ -58,7 +62,7 @@ export class GroupAdminClient {
     return previousSurvey.repeat(this.#surveyOptions);
   }
 
-  ask(address: Address, request: MemberRequest): Promise<MemberResult> {
+  sendRequest(address: Address, request: MemberRequest): Promise<MemberResult> {
     return askMember(address, request, {
       authenticator: this.#authenticator,
       timeoutMs: this.#options.timeoutMs,
@@ -70,7 +74,7 @@ export class GroupAdminClient {
    *
    * @throws {Error} if the manager doesn't answer.
    */
-  async forget(name: string): Promise<ForgetResult> {
+  async removeAtManager(name: string): Promise<ForgetResult> {
     const options = this.#options;
     if ("members" in options) return "unknown";
     const { manager, group } = options;
@@ -79,16 +83,19 @@ export class GroupAdminClient {
 
   get #surveyOptions(): SurveyOptions {
     return {
-      title: this.#options.group,
+      groupName: this.#options.group,
       isFromFile: "members" in this.#options,
-      ask: (address) => this.ask(address, { type: "status" }),
+      requestStatus: (address) => this.sendRequest(address, { type: "status" }),
     };
   }
 }
 
-async function readTargetsFromFile(path: string, terminal: Terminal): Promise<readonly Target[]> {
+async function readTargetsFromFile(
+  path: string,
+  terminal: Terminal,
+): Promise<readonly SurveyTarget[]> {
   try {
-    return await loadMembers(path, MEMBERS_MAX, (text) => terminal.warn(text));
+    return await loadMembers(path, DEFAULT_MAX_MEMBERS, (text) => terminal.warn(text));
   } catch (error) {
     throw inputError(error, "--members");
   }
@@ -98,8 +105,8 @@ async function readTargetsFromManager(
   manager: Address,
   groupName: string,
   authenticator: Authenticator,
-): Promise<Target[]> {
-  const { members, lost } = await readList(manager, { authenticator, group: groupName });
+): Promise<SurveyTarget[]> {
+  const { members, lost } = await fetchMemberList(manager, { authenticator, group: groupName });
   const prefix = `${groupName}/`;
   return [...members, ...lost]
     .filter(({ name }) => name.startsWith(prefix))

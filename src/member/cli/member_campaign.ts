@@ -4,8 +4,8 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { GroupNetwork } from "../../multicast/host/group_network.ts";
 import { counted } from "../../report/model/formats.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
-import type { CampaignPlan, KeptRun } from "../../simulation/cli/campaign_plan.ts";
-import { type FinishedRun, simulatorViolations } from "../../simulation/cli/finished_run.ts";
+import type { CampaignPlan, SelectedRun } from "../../simulation/cli/campaign_plan.ts";
+import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { describeOutcome, reportCampaign } from "../../simulation/cli/simulation_report.ts";
 import { checkMembers } from "../checkers/check_members.ts";
@@ -15,12 +15,16 @@ import { MEMBER_COSTS } from "../simulator/member_costs.ts";
 import {
   type MemberCounts,
   type MemberSimulationOptions,
-  noMemberCounts,
+  zeroMemberCounts,
 } from "../simulator/member_options.ts";
-import { plainMemberRun } from "../simulator/member_options.ts";
+import { defaultMemberRun } from "../simulator/member_options.ts";
 import { MemberSimulation, type MemberSimulationResult } from "../simulator/member_simulation.ts";
 import { drawMemberRun } from "../simulator/member_swarm.ts";
-import { MEMBER_KNOBS, MEMBER_SIZES, type SimulateMemberOptions } from "./member_knobs.ts";
+import {
+  MEMBER_KNOBS,
+  MEMBER_SHRINK_MINIMUMS,
+  type SimulateMemberOptions,
+} from "./member_knobs.ts";
 
 type MemberRun = FinishedRun<MemberSimulationOptions, MemberSimulationResult>;
 
@@ -46,7 +50,7 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
     settings: [...(isSwarm ? ["--swarm"] : []), ...MEMBER_KNOBS.toArgs(options)],
     commandLine: {
       knobs: MEMBER_KNOBS,
-      sizes: MEMBER_SIZES,
+      shrinkMinimums: MEMBER_SHRINK_MINIMUMS,
       describe: ({ members }) => counted(members, "member"),
       plan: (knobValues) =>
         planMemberCampaign({ ...options, swarm: false, ...MEMBER_KNOBS.unsetAll(), ...knobValues }),
@@ -54,15 +58,18 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
     coveragePoints: [],
     costs: MEMBER_COSTS,
     source: { module: import.meta.url, data: options },
-    run(seed) {
-      const run = MEMBER_KNOBS.apply(isSwarm ? drawMemberRun(seed) : plainMemberRun(seed), options);
+    getRunOptions(seed) {
+      const run = MEMBER_KNOBS.apply(
+        isSwarm ? drawMemberRun(seed) : defaultMemberRun(seed),
+        options,
+      );
       return bug === null ? run : { ...run, parts: bug.parts };
     },
     simulate: (run) => new MemberSimulation(run, GroupNetwork),
-    check: (_, result) => ({ violations: findMemberViolations(result), notDemanded: [] }),
+    check: (_, result) => ({ violations: findMemberViolations(result), optionalViolations: [] }),
     writeArtifacts,
-    zeroCounts: noMemberCounts(),
-    rows: listCountRows,
+    zeroCounts: zeroMemberCounts(),
+    listCountRows,
     hadNoFaults: (counts) =>
       Object.entries(counts).every(([kind, count]) =>
         count === 0 || NON_FAULT_COUNTS.includes(kind)
@@ -113,10 +120,10 @@ function listCountRows(counts: MemberCounts): [name: string, count: number][] {
 
 /** Returns the violations of a run: those in its history, and those that the simulator detected. */
 export function findMemberViolations(result: MemberSimulationResult): FoundViolation[] {
-  return [...checkMembers(result.history), ...simulatorViolations(result)];
+  return [...checkMembers(result.history), ...findSimulatorViolations(result)];
 }
 
-async function writeArtifacts(selected: KeptRun<MemberRun>, terminal: Terminal): Promise<void> {
+async function writeArtifacts(selected: SelectedRun<MemberRun>, terminal: Terminal): Promise<void> {
   const { run, campaign: { options, tally }, isShrunk } = selected;
   const { history } = run.result;
   for (const { time, at, text } of options.seconds ? buildTimeline(history) : []) {
@@ -127,7 +134,7 @@ async function writeArtifacts(selected: KeptRun<MemberRun>, terminal: Terminal):
   await reportCampaign(selected, {
     title: ({ options: { members, seed } }) =>
       `A group of ${counted(members, "member")}, seed ${seed}`,
-    part: ({ verdict: { violations } }) => ({
+    createPart: ({ verdict: { violations } }) => ({
       summary: [
         describeOutcome(tally, run, isShrunk),
         ...violations.map(({ property, witness }) => `${property} was violated: ${witness}.`),

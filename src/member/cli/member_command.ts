@@ -51,7 +51,7 @@ const parser = merge(
       word({
         metavar: "ORDER",
         noun: "order",
-        known: ["lamport", "sequencer", "causal", "fifo"] as const,
+        keywords: ["lamport", "sequencer", "causal", "fifo"] as const,
       }),
       "lamport",
       "The order of messages, the same for all members; see mpcomm help order",
@@ -68,7 +68,7 @@ const parser = merge(
     ),
     bootstrap: defaulted(
       "--bootstrap",
-      word({ metavar: "WHEN", noun: "policy", known: ["always", "first", "never"] as const }),
+      word({ metavar: "WHEN", noun: "policy", keywords: ["always", "first", "never"] as const }),
       "always",
       "When this member may start the group with an empty state: always; first, unless the group " +
         "is known to have run before; or never. Otherwise it exits with an error",
@@ -80,7 +80,7 @@ const parser = merge(
     ),
     format: defaulted(
       "--format",
-      word({ metavar: "FORMAT", noun: "format", known: ["json", "msgpack"] as const }),
+      word({ metavar: "FORMAT", noun: "format", keywords: ["json", "msgpack"] as const }),
       "json",
       "The format on stdin and stdout: one JSON object per line, or msgpack with a 4-byte length " +
         "prefix, for binary messages and high rates",

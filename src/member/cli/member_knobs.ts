@@ -30,4 +30,4 @@ export const MEMBER_KNOBS = new KnobSet<MemberSimulationOptions>(
 );
 
 /** The knobs that determine the size of a run, with the smallest value that shrinking tries. */
-export const MEMBER_SIZES = { "--peers": 1, "--fault-period": 1000 };
+export const MEMBER_SHRINK_MINIMUMS = { "--peers": 1, "--fault-period": 1000 };

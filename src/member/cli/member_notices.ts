@@ -7,9 +7,9 @@ import { nameList } from "../../cli/quote.ts";
 import { reportReadiness } from "../../cli/service.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { ProgramEvent } from "../host/program_member.ts";
-import type { Phase, Start } from "../host/program_readiness.ts";
+import type { MemberPhase, StateOrigin } from "../host/program_readiness.ts";
 
-const STATUS_BY_PHASE: Readonly<Record<Phase, string>> = {
+const STATUS_BY_PHASE: Readonly<Record<MemberPhase, string>> = {
   "joining": "Joining the group",
   "loading": "Waiting for the program to read the group's state",
   "ready": "Ready",
@@ -24,7 +24,7 @@ export class MemberNotices {
   readonly #selfName: string;
   readonly #hasState: boolean;
   readonly #terminal: Terminal;
-  #phase: Phase = "joining";
+  #phase: MemberPhase = "joining";
   #isBlocked = false;
 
   constructor(selfName: string, hasState: boolean, terminal: Terminal) {
@@ -38,14 +38,14 @@ export class MemberNotices {
   }
 
   /** Sets the member's phase; `leaving` is final. */
-  enter(phase: Phase, status = STATUS_BY_PHASE[phase]): void {
+  setPhase(phase: MemberPhase, status = STATUS_BY_PHASE[phase]): void {
     if (this.#phase === "leaving") return;
     this.#phase = phase;
     reportReadiness(this.#terminal, { isReady: this.isReady, status });
   }
 
   /** Reports that the member is starting the group with an empty state. */
-  bootstrap(start: Start): void {
+  reportBootstrap(start: StateOrigin): void {
     if (start !== "after-loss" || !this.#hasState) return;
     this.#terminal.notice(
       "The group has run before, but its state is lost: starting with an empty state " +
@@ -67,7 +67,7 @@ export class MemberNotices {
         return;
       case "warning":
         if (this.#phase === "joining" && !this.#isBlocked) {
-          this.enter("joining", `${STATUS_BY_PHASE.joining}: ${event.reason}`);
+          this.setPhase("joining", `${STATUS_BY_PHASE.joining}: ${event.reason}`);
         }
         return terminal.warn(event.reason);
       case "error":
@@ -78,7 +78,7 @@ export class MemberNotices {
   #reportBlocked(text: string): void {
     this.#isBlocked = true;
     this.#terminal.notice(text);
-    if (this.#phase === "joining" || this.#phase === "cut-off") this.enter(this.#phase, text);
+    if (this.#phase === "joining" || this.#phase === "cut-off") this.setPhase(this.#phase, text);
   }
 }
 

@@ -9,14 +9,14 @@ import { UsageError } from "../../cli/exit_codes.ts";
 import { outputOptions, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { name } from "../../cli/values/keywords.ts";
-import { groupOptions, timeoutOption } from "./operator_options.ts";
+import { groupSelectionOptions, timeoutOption } from "./operator_options.ts";
 import type { MemberRemoveOptions } from "./run_member_remove.ts";
 
 const parser = merge(
   object("Arguments", {
     names: multiple(argument(name(), { description: [text("The members to declare dead")] })),
   }),
-  groupOptions,
+  groupSelectionOptions,
   object("Options", {
     yes: toggle(["--yes"], "Don't ask for confirmation; required if stdin isn't a terminal"),
     timeoutMs: timeoutOption,

@@ -4,11 +4,11 @@ import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
 import { outputOptions } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
-import { groupOptions, timeoutOption } from "./operator_options.ts";
+import { groupSelectionOptions, timeoutOption } from "./operator_options.ts";
 import type { MemberStatusOptions } from "./run_member_status.ts";
 
 const parser = merge(
-  groupOptions,
+  groupSelectionOptions,
   object("Options", { timeoutMs: timeoutOption }),
   secretOptions,
   outputOptions,

@@ -10,7 +10,7 @@ import { file } from "../../cli/values/path.ts";
 import { duration } from "../../cli/values/quantities.ts";
 
 /** Either a manager and a group's name, or a members file. */
-export const groupOptions = or(
+export const groupSelectionOptions = or(
   object("A group at a manager", {
     manager: required("--manager", connectAddress(), "The group manager"),
     group: required("--group", name(), "The group's name"),
@@ -22,7 +22,7 @@ export const groupOptions = or(
   { errors: { noMatch: [text("--manager or --members is missing")] } },
 );
 
-export type GroupOptions = InferValue<typeof groupOptions>;
+export type GroupOptions = InferValue<typeof groupSelectionOptions>;
 
 export const timeoutOption = defaulted(
   "--timeout",

@@ -12,8 +12,8 @@ import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeMalformed } from "../../cli/warnings.ts";
 import {
-  listedGroup,
-  registeredGroup,
+  createManagerSource,
+  loadStaticSource,
   warnAboutAddress,
 } from "../../multicast/cli/group_source.ts";
 import type { GroupSource } from "../../multicast/host/named_group_host.ts";
@@ -72,10 +72,10 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   const notices = new MemberNotices(name, !options.fromNowOn, terminal);
   serveMetrics(terminal, AUTHENTICATOR_METRICS, () => authenticator);
   serveMetrics(terminal, READINESS_METRICS, () => notices.isReady);
-  if (options.socket !== undefined) notices.enter("joining", "Waiting for a program to connect");
+  if (options.socket !== undefined) notices.setPhase("joining", "Waiting for a program to connect");
   const streams = await openStreams(options.socket, signals.stop);
   if (streams === null) return signals.exitCode(0);
-  notices.enter("joining");
+  notices.setPhase("joining");
   const marker = createRunMarker(options, group, terminal);
   const { listen } = options;
   const member = await ProgramMember.open({
@@ -101,20 +101,20 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
       if (event.event === "view") marker.write();
       notices.report(event);
     },
-    onBootstrap: (start) => notices.bootstrap(start),
-    onPhase: (phase) => notices.enter(phase),
+    onBootstrap: (start) => notices.reportBootstrap(start),
+    onPhase: (phase) => notices.setPhase(phase),
   });
-  await Promise.race([member.ended, signals.untilStopped()]);
-  notices.enter("leaving");
+  await Promise.race([member.stopRequested, signals.untilStopped()]);
+  notices.setPhase("leaving");
   // Ctrl-C and systemd stop a program and its member together, and the program may send final
   // messages.
   const hasProgram = options.socket !== undefined || !Deno.stdin.isTerminal();
-  if (hasProgram) await waitAtMost(STOP_GRACE_MS, member.ended);
+  if (hasProgram) await waitAtMost(STOP_GRACE_MS, member.stopRequested);
   await member.close();
   // The failure, if any, has already been printed.
   if (member.failure instanceof UsageError) return EXIT_USAGE;
   if (member.failure !== null) return EXIT_FAILURE;
-  if (member.malformed > 0) terminal.warn(describeMalformed(member.malformed));
+  if (member.malformedCount > 0) terminal.warn(describeMalformed(member.malformedCount));
   return signals.exitCode(0);
 }
 
@@ -130,9 +130,15 @@ async function loadGroupSource(
   name: string,
   terminal: Terminal,
 ): Promise<GroupSource> {
-  if (!("members" in options)) return registeredGroup(options);
+  if (!("members" in options)) return createManagerSource(options);
   const { members, advertise } = options;
-  return await listedGroup("--members", members, name, (text) => terminal.warn(text), advertise);
+  return await loadStaticSource(
+    "--members",
+    members,
+    name,
+    (text) => terminal.warn(text),
+    advertise,
+  );
 }
 
 function createRunMarker(

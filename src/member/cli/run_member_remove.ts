@@ -3,7 +3,7 @@
 import type { Millis } from "../../base/process.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, UsageError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
-import { nameList, printable } from "../../cli/quote.ts";
+import { escapeControls, nameList } from "../../cli/quote.ts";
 import type { SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { pause } from "../../os/pause.ts";
@@ -46,7 +46,11 @@ export async function runMemberRemove(
   }
   if (removed.length === 0) return EXIT_FAILURE;
   const finalSurvey = await waitForResume(group, survey, removed);
-  terminal.event({ event: "result", health: finalSurvey.health, waitingFor: finalSurvey.missing });
+  terminal.event({
+    event: "result",
+    health: finalSurvey.health,
+    waitingFor: finalSurvey.missingNames,
+  });
   terminal.result(
     finalSurvey.health === "down" ? "No member is running" : describeHealth(finalSurvey),
   );
@@ -56,8 +60,8 @@ export async function runMemberRemove(
 /** @throws {Error} if any of these members must not be declared dead. */
 function checkRemovable(names: readonly string[], survey: GroupSurvey): void {
   for (const name of names) {
-    const objection = survey.objectionToRemoving(name);
-    if (objection !== null) throw new Error(printable(objection));
+    const objection = survey.findRemovalObjection(name);
+    if (objection !== null) throw new Error(escapeControls(objection));
   }
 }
 
@@ -68,7 +72,7 @@ function describeRisk(names: readonly string[], survey: GroupSurvey): string {
       names.length === 1 ? formattedNames : `one of ${formattedNames}`
     } is still running, two groups ` +
     "may deliver different messages";
-  const hasState = survey.answered.some(({ status }) => status.view !== null || status.position);
+  const hasState = survey.responders.some(({ status }) => status.view !== null || status.position);
   const lossRisk = hasState
     ? `messages that only ${formattedNames} delivered are lost`
     : "no reachable process has the group's state, so it may start again empty";
@@ -92,17 +96,17 @@ async function removeMember(
   survey: GroupSurvey,
   terminal: Terminal,
 ): Promise<boolean> {
-  const displayName = printable(name);
+  const displayName = escapeControls(name);
   // Ask the manager first, because it may still get heartbeats from a process that no member can
   // reach.
-  const managerResult = await group.forget(name);
-  const hasReplacement = survey.answered.some(({ status }) => status.name === name);
+  const managerResult = await group.removeAtManager(name);
+  const hasReplacement = survey.responders.some(({ status }) => status.name === name);
   if (managerResult === "heard" && !hasReplacement) {
     terminal.error(describeStillReachable(name, ["the manager"]));
     return false;
   }
-  const results = await Promise.all(survey.answered.map(async ({ address, status }) => {
-    const reply = await group.ask(address, { type: "remove", terms: status.terms, name });
+  const results = await Promise.all(survey.responders.map(async ({ address, status }) => {
+    const reply = await group.sendRequest(address, { type: "remove", terms: status.terms, name });
     return { by: status.name, outcome: reply.type === "outcome" ? reply.outcome : "failed" };
   }));
   const namesWithOutcome = (expectedOutcome: string) =>
@@ -110,7 +114,7 @@ async function removeMember(
   // Ignore objections that may refer to a new process of that name, which is trying to join.
   const objectors = namesWithOutcome("reachable")
     .filter((by) =>
-      !hasReplacement || survey.withSilentMember(name).some((member) => member.name === by)
+      !hasReplacement || survey.findRespondersMissing(name).some((member) => member.name === by)
     );
   const acceptedBy = namesWithOutcome("removed");
   const isForgotten = managerResult === "forgotten";
@@ -146,7 +150,7 @@ async function removeMember(
 }
 
 function describeStillReachable(name: string, by: readonly string[]): string {
-  return `${printable(name)} is still reachable from ${nameList(by)}`;
+  return `${escapeControls(name)} is still reachable from ${nameList(by)}`;
 }
 
 /**
@@ -161,7 +165,7 @@ async function waitForResume(
   for (;;) {
     const survey = await group.surveyAgain(previousSurvey);
     const isSettled = survey.health !== "blocked" ||
-      survey.missing.length > 0 && !survey.missing.some((name) => removed.includes(name));
+      survey.missingNames.length > 0 && !survey.missingNames.some((name) => removed.includes(name));
     if (isSettled || performance.now() >= deadline) return survey;
     await pause(POLL_INTERVAL_MS);
   }

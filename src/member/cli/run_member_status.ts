@@ -5,13 +5,13 @@ import type { Millis } from "../../base/process.ts";
 import { formatTable } from "../../base/table.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
-import { nameList, printable } from "../../cli/quote.ts";
+import { escapeControls, nameList } from "../../cli/quote.ts";
 import type { SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type {
-  Finding,
+  GroupHealth,
   GroupSurvey,
-  Health,
+  ProbeResult,
   ReportedView,
   StatusReply,
 } from "../host/group_survey.ts";
@@ -22,7 +22,7 @@ export type MemberStatusOptions = GroupOptions & SecretOptions & OutputOptions &
   readonly timeoutMs: Millis;
 };
 
-const EXIT_CODES: Readonly<Record<Health, number>> = {
+const EXIT_CODES: Readonly<Record<GroupHealth, number>> = {
   running: EXIT_SUCCESS,
   split: EXIT_VIOLATED,
   blocked: EXIT_FAILURE,
@@ -45,7 +45,7 @@ export async function runMemberStatus(
       number: view.number,
       members: listMemberNames(view),
     })),
-    waitingFor: survey.missing,
+    waitingFor: survey.missingNames,
     joiners: survey.joiners,
     members: survey.findings.map(findingToJson),
   });
@@ -62,16 +62,16 @@ export async function runMemberStatus(
 }
 
 /** Describes in one line whether the group is running, and if not, what it is waiting for. */
-export function describeHealth({ health, views, missing, findings }: GroupSurvey): string {
+export function describeHealth({ health, views, missingNames, findings }: GroupSurvey): string {
   switch (health) {
     case "running":
       return `The group is running in ${describeView(views[0]!)}`;
     case "split":
       return `More than one group has this name: ${views.map(describeView).join("; ")}`;
     case "blocked":
-      if (missing.length === 0) return "The group is not running yet";
+      if (missingNames.length === 0) return "The group is not running yet";
       return `The group is waiting for ${
-        nameList(missing)
+        nameList(missingNames)
       }. If they are permanently down, declare ` +
         "all of them dead with mpcomm member remove";
     case "unknown":
@@ -91,7 +91,7 @@ function listMemberNames({ members }: ReportedView): string[] {
   return members.map(({ name }) => name);
 }
 
-function findingToJson(finding: Finding): Record<string, unknown> {
+function findingToJson(finding: ProbeResult): Record<string, unknown> {
   const status = finding.kind === "answered" ? finding.status : null;
   return {
     name: finding.name,
@@ -106,11 +106,11 @@ function findingToJson(finding: Finding): Record<string, unknown> {
   };
 }
 
-function findingToRow(finding: Finding): string[] {
-  const nameAndAddress = [printable(finding.name), formatAddress(finding.address)];
+function findingToRow(finding: ProbeResult): string[] {
+  const nameAndAddress = [escapeControls(finding.name), formatAddress(finding.address)];
   if (finding.kind !== "answered") {
     const state = finding.kind === "unknown" ? "can't say" : "unreachable";
-    return [...nameAndAddress, state, "-", "-", printable(finding.detail)];
+    return [...nameAndAddress, state, "-", "-", escapeControls(finding.detail)];
   }
   const { state, view, position } = finding.status;
   const viewAndPosition = [`${view?.number ?? "-"}`, `${position ?? "-"}`];
@@ -125,7 +125,7 @@ function describeWait({ reason, waitingFor, name }: StatusReply): string {
     case "unreachable":
       return `waits for ${names}: unreachable`;
     case "name-conflict":
-      return `waits for an earlier ${printable(name)}, which may still run`;
+      return `waits for an earlier ${escapeControls(name)}, which may still run`;
     case "outdated":
       return `waits for ${names}: may have delivered more`;
     case "admission":

@@ -1,7 +1,10 @@
 /** `mpcomm simulate member`: simulates a group of `mpcomm member` processes. */
 
 import type { Command } from "../../cli/command.ts";
-import { campaignNotes, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
+import {
+  campaignHelpParagraphs,
+  runSimulateCommand,
+} from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { MEMBER_BUGS } from "../simulator/member_bugs.ts";
 import { parser, type SimulateMemberOptions } from "./member_knobs.ts";
@@ -16,7 +19,7 @@ export const command: Command<SimulateMemberOptions> = {
     "messages, and no delivered message may be undone without an error. After everything has " +
     "healed, all members must converge on one view, without an operator if a majority has " +
     "survived.",
-    ...campaignNotes("group"),
+    ...campaignHelpParagraphs("group"),
   ],
   parser,
   examples: {

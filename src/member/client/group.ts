@@ -195,7 +195,7 @@ export async function joinGroup<State>(options: GroupOptions<State>): Promise<Gr
     throw new TypeError("joinGroup needs snapshot and restore, or fromNowOn: true");
   }
   const state = hasState
-    ? { snapshot, restore, first: encodeInitialState(await snapshot()) }
+    ? { snapshot, restore, initialState: encodeInitialState(await snapshot()) }
     : null;
   const failureTimeout = passThrough.failureTimeout ?? patience;
   const args = Object.entries({ ...passThrough, failureTimeout }).flatMap(([name, value]) => {
@@ -232,7 +232,7 @@ const OPTION_NAMES: Readonly<
 /** A value in a state that JSON doesn't preserve. */
 interface UnsupportedValue {
   /** The kind of value, such as `an instance of Set` or `NaN`. */
-  readonly what: string;
+  readonly description: string;
   /** The location of the value, such as `state.jobs[0].workers`. */
   readonly path: string;
 }
@@ -258,8 +258,8 @@ function encodeInitialState(state: unknown): EncodedState {
   return result;
 }
 
-function createLossError({ what, path }: UnsupportedValue): TypeError {
-  return new TypeError(`snapshot must return a JSON value, but ${path} is ${what}`);
+function createLossError({ description, path }: UnsupportedValue): TypeError {
+  return new TypeError(`snapshot must return a JSON value, but ${path} is ${description}`);
 }
 
 /**
@@ -277,7 +277,7 @@ function encodeState(state: unknown): EncodedState {
   function recordUnsupported(kind: "loss" | "collection" | "change", description: string): void {
     if (result[kind] !== null) return;
     const steps = keys.map((key) => typeof key === "number" ? `[${key}]` : `.${key}`);
-    result[kind] = { what: description, path: `state${steps.join("")}` };
+    result[kind] = { description, path: `state${steps.join("")}` };
   }
 
   function visitChild(key: string | number, value: unknown): void {
@@ -366,7 +366,7 @@ function memberEnvironment(): NodeJS.ProcessEnv {
 
 /** The program's state callbacks, and its initial state as JSON. */
 interface ProgramState<State> extends Pick<StateOptions<State>, "snapshot" | "restore"> {
-  readonly first: EncodedState;
+  readonly initialState: EncodedState;
 }
 
 /** A line of output from `mpcomm member`; see docs/programs.md. */
@@ -465,7 +465,7 @@ class Member<State> implements Group {
     child.stdout.setEncoding("utf8").on("data", (text: string) => this.#receive(text));
     child.stdin.on("drain", () => this.#send());
     child.stdin.on("error", () => {}); // The member has exited; the "close" handler reports the exit.
-    if (state !== null) this.#warnAboutState(state.first);
+    if (state !== null) this.#warnAboutState(state.initialState);
   }
 
   get isReady(): boolean {
@@ -594,9 +594,9 @@ class Member<State> implements Group {
 
   async #restore({ snapshot, own }: RestoreLine): Promise<void> {
     if (this.#state === null) return;
-    const { restore, first } = this.#state;
+    const { restore, initialState } = this.#state;
     if (snapshot === undefined) throw new Error("Other programs of this group have a binary state");
-    await restore(snapshot === null ? JSON.parse(first.json) : snapshot as State, own);
+    await restore(snapshot === null ? JSON.parse(initialState.json) : snapshot as State, own);
   }
 
   async #sendSnapshot(): Promise<void> {
@@ -613,7 +613,7 @@ class Member<State> implements Group {
     if (unsupported === null || this.#hasWarnedOfState) return;
     this.#hasWarnedOfState = true;
     const reason =
-      `the snapshot has ${unsupported.what} at ${unsupported.path}, which JSON doesn't preserve: ` +
+      `the snapshot has ${unsupported.description} at ${unsupported.path}, which JSON doesn't preserve: ` +
       "restore will get something else";
     process.stderr.write(`mpcomm: warning: ${reason}\n`);
     this.#pendingLines.push({ event: "warning", reason });

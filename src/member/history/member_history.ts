@@ -15,7 +15,7 @@ export type MessageNumber = number;
  * How a process exited. `left`: with exit code 0. `leave-failed`: it was asked to leave, and
  * reported a possible loss. `failed`: with an error.
  */
-export type Ending = "crashed" | "left" | "leave-failed" | "failed";
+export type ExitKind = "crashed" | "left" | "leave-failed" | "failed";
 
 /** A process has installed a view, and has the group's state. */
 export interface ViewInstalled {
@@ -29,7 +29,7 @@ export interface ViewInstalled {
 }
 
 /** A process has announced that its next view starts with empty state. */
-export interface Bootstrapped {
+export interface BootstrapAnnounced {
   readonly event: "bootstrap";
   readonly process: ProcessNumber;
   /**
@@ -40,7 +40,7 @@ export interface Bootstrapped {
 }
 
 /** A process has accepted an operator's `member remove`. */
-export interface Removed {
+export interface RemovalAccepted {
   readonly event: "removed";
   readonly process: ProcessNumber;
   readonly name: string;
@@ -48,10 +48,10 @@ export interface Removed {
   readonly isWrong: boolean;
 }
 
-export interface Ended {
+export interface ProcessExited {
   readonly event: "ended";
   readonly process: ProcessNumber;
-  readonly how: Ending;
+  readonly how: ExitKind;
   readonly reason: string | null;
 }
 
@@ -77,9 +77,9 @@ export type UntimedEvent =
     readonly sequence: readonly MessageNumber[];
   }
   | ViewInstalled
-  | Bootstrapped
-  | Removed
-  | Ended
+  | BootstrapAnnounced
+  | RemovalAccepted
+  | ProcessExited
   /**
    * `leaving`: the process was asked to leave. `registered`: the manager granted it a lease.
    * `minority`: it warned that it continues with half of its view or less, so messages may be
@@ -104,10 +104,10 @@ export type MemberEvent = UntimedEvent & { readonly at: Millis };
 export type MemberHistory = readonly MemberEvent[];
 
 /** The maximum time that two diverged groups may keep running once they can communicate. */
-export const SPLIT_DETECTED_WITHIN_MS: Millis = 10_000;
+export const MAX_SPLIT_DETECTION_MS: Millis = 10_000;
 
 /** Returns a label for each process, such as `b#4`. */
-export function processLabels(history: MemberHistory): string[] {
+export function listProcessLabels(history: MemberHistory): string[] {
   return history.flatMap((event) =>
     event.event === "started" ? [`${event.name}#${event.process}`] : []
   );

@@ -17,7 +17,7 @@ export interface RequestHandler {
    * @param intent The kind of request that was intended, if recognizable. A rejected message still
    * uses up a sequence number, and a rejected snapshot is requested again.
    */
-  refuse(reason: string, intent?: "message" | "snapshot"): void;
+  rejectRequest(reason: string, intent?: "message" | "snapshot"): void;
 }
 
 /** An event for a program, in its JSON form. */
@@ -37,7 +37,7 @@ export interface Channel {
   writeEvent(event: ChannelEvent): void;
   readonly bufferedBytes: number;
   /** Removes and returns the buffered output. */
-  take(): Uint8Array;
+  takeOutput(): Uint8Array;
 }
 
 /** The valid requests, for error messages. */

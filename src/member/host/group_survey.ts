@@ -7,19 +7,22 @@ import type { ReportedView, StatusReply } from "../../multicast/wire/member_requ
 export type { ReportedView, StatusReply };
 
 /** A process that may be in the group. */
-export interface Target {
+export interface SurveyTarget {
   readonly name: string;
   readonly address: Address;
 }
 
 /** The result of querying one address. */
-export type Finding =
-  | Answered
+export type ProbeResult =
+  | RespondingProcess
   /** `unknown`: a process is running at the address, but reports no status. */
-  | Target & { readonly kind: "unknown" | "unreachable"; readonly detail: string };
+  | SurveyTarget & { readonly kind: "unknown" | "unreachable"; readonly detail: string };
 
 /** A process that reported its status. */
-export type Answered = Target & { readonly kind: "answered"; readonly status: StatusReply };
+export type RespondingProcess = SurveyTarget & {
+  readonly kind: "answered";
+  readonly status: StatusReply;
+};
 
 /**
  * The state of a whole group.
@@ -30,32 +33,35 @@ export type Answered = Target & { readonly kind: "answered"; readonly status: St
  * - `unknown`: processes are running, but none reports its status.
  * - `down`: no process responds.
  */
-export type Health = "running" | "split" | "blocked" | "unknown" | "down";
+export type GroupHealth = "running" | "split" | "blocked" | "unknown" | "down";
 
 export interface SurveyOptions {
   /** The group's name; undefined accepts any. */
-  readonly title: string | undefined;
+  readonly groupName: string | undefined;
   /**
    * Whether the targets come from a members file. The file and the member may spell an address
    * differently, so each name then counts as one process unless two respond.
    */
   readonly isFromFile: boolean;
   /** Sends `status` to an address. */
-  readonly ask: (address: Address) => Promise<MemberResult>;
+  readonly requestStatus: (address: Address) => Promise<MemberResult>;
 }
 
 /** A snapshot of the statuses of a group's processes. */
 export class GroupSurvey {
   /** One per process: the targets in order, then the members discovered through views. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly ProbeResult[];
 
   /**
    * Queries the targets in parallel, then any members of their views that haven't responded yet.
    */
-  static async take(targets: readonly Target[], options: SurveyOptions): Promise<GroupSurvey> {
-    const findings: Finding[] = [];
+  static async take(
+    targets: readonly SurveyTarget[],
+    options: SurveyOptions,
+  ): Promise<GroupSurvey> {
+    const findings: ProbeResult[] = [];
     const queriedKeys = new Set<string>();
-    const isNew = ({ name, address }: Target): boolean => {
+    const isNew = ({ name, address }: SurveyTarget): boolean => {
       const key = `${name} ${formatAddress(address)}`;
       if (queriedKeys.has(key)) return false;
       queriedKeys.add(key);
@@ -73,32 +79,32 @@ export class GroupSurvey {
     return new GroupSurvey(findings);
   }
 
-  constructor(findings: readonly Finding[]) {
+  constructor(findings: readonly ProbeResult[]) {
     this.findings = findings;
   }
 
   /** Repeats the survey for the processes that responded. */
   async repeat(options: SurveyOptions): Promise<GroupSurvey> {
-    const probes = this.answered.map(({ name, address }) => probe({ name, address }, options));
+    const probes = this.responders.map(({ name, address }) => probe({ name, address }, options));
     return new GroupSurvey(await Promise.all(probes));
   }
 
-  get answered(): Answered[] {
+  get responders(): RespondingProcess[] {
     return this.findings.filter((finding) => finding.kind === "answered");
   }
 
   /** The latest view of each group of this name, running ones first. */
   get views(): ReportedView[] {
     const running = findLatestViews(this.#runningMembers);
-    const blockedViews = findLatestViews(this.answered)
+    const blockedViews = findLatestViews(this.responders)
       .filter(({ group }) => !running.some((view) => view.group === group));
     return [...running, ...blockedViews];
   }
 
-  get health(): Health {
+  get health(): GroupHealth {
     const running = findLatestViews(this.#runningMembers);
     if (running.length > 0) return running.length > 1 ? "split" : "running";
-    if (this.answered.length > 0) return "blocked";
+    if (this.responders.length > 0) return "blocked";
     return this.findings.some(({ kind }) => kind === "unknown") ? "unknown" : "down";
   }
 
@@ -107,23 +113,23 @@ export class GroupSurvey {
    * joiners', because a joiner keeps waiting for a removed member of its own name until the view
    * changes.
    */
-  get missing(): string[] {
-    const members = this.answered.filter(({ status }) => status.view !== null);
-    const names = (members.length > 0 ? members : this.answered)
+  get missingNames(): string[] {
+    const members = this.responders.filter(({ status }) => status.view !== null);
+    const names = (members.length > 0 ? members : this.responders)
       .flatMap(({ status }) => status.reason === "admission" ? [] : status.waitingFor);
     return [...new Set(names)].sort();
   }
 
   /** The processes that are trying to join, as reported by themselves or by members. */
   get joiners(): string[] {
-    const names = this.answered.flatMap(({ status }) =>
+    const names = this.responders.flatMap(({ status }) =>
       status.state === "joining" ? [status.name] : status.view === null ? [] : status.joiners
     );
     return [...new Set(names)].sort();
   }
 
   /** Returns why the named process must not be declared dead, or null if it may be. */
-  objectionToRemoving(name: string): string | null {
+  findRemovalObjection(name: string): string | null {
     const sameNameFindings = this.findings.filter((finding) => finding.name === name);
     for (const finding of sameNameFindings) {
       const addressText = formatAddress(finding.address);
@@ -137,31 +143,31 @@ export class GroupSurvey {
         return `${name} is running at ${addressText}: stop it instead`;
       }
     }
-    if (sameNameFindings.length === 0 && !this.missing.includes(name)) {
+    if (sameNameFindings.length === 0 && !this.missingNames.includes(name)) {
       return `The group has no member called ${name}`;
     }
     const running = this.#runningMembers;
-    const witness = this.withSilentMember(name).find((member) => running.includes(member));
+    const witness = this.findRespondersMissing(name).find((member) => running.includes(member));
     return witness === undefined ? null : `${name} is still reachable from ${witness.name}`;
   }
 
   /** Returns the processes whose view has a member of this name that didn't respond. */
-  withSilentMember(name: string): Answered[] {
-    const ids = new Set(this.answered.map(({ status }) => status.id));
-    return this.answered.filter(({ status }) =>
+  findRespondersMissing(name: string): RespondingProcess[] {
+    const ids = new Set(this.responders.map(({ status }) => status.id));
+    return this.responders.filter(({ status }) =>
       status.view?.members.some((member) => member.name === name && !ids.has(member.id))
     );
   }
 
   /** Returns whether the process is a joiner that reuses the name of a suspected process. */
-  #isReplacement({ name, status: { state, id, reason } }: Answered): boolean {
-    const isInView = this.answered.some(({ status }) =>
+  #isReplacement({ name, status: { state, id, reason } }: RespondingProcess): boolean {
+    const isInView = this.responders.some(({ status }) =>
       status.view?.members.some((member) => member.id === id)
     );
     if (state !== "joining" || isInView) return false;
-    return reason === "name-conflict" || this.withSilentMember(name).length > 0 ||
+    return reason === "name-conflict" || this.findRespondersMissing(name).length > 0 ||
       this.findings.some((other) => other.name === name && other.kind === "unreachable") ||
-      this.answered.some(({ status }) =>
+      this.responders.some(({ status }) =>
         status.reason === "outdated" && status.waitingFor.includes(name)
       );
   }
@@ -170,24 +176,27 @@ export class GroupSurvey {
    * The members of views in which no process reports a lost quorum. Each member monitors only a few
    * others, so a single member may not have noticed the loss.
    */
-  get #runningMembers(): Answered[] {
+  get #runningMembers(): RespondingProcess[] {
     const isBlocked = ({ group, number }: ReportedView) =>
-      this.answered.some(({ status: { view, waitingFor } }) =>
+      this.responders.some(({ status: { view, waitingFor } }) =>
         view?.group === group && view.number === number && waitingFor.length > 0
       );
-    return this.answered.filter(({ status: { view } }) => view !== null && !isBlocked(view));
+    return this.responders.filter(({ status: { view } }) => view !== null && !isBlocked(view));
   }
 
-  get #unqueriedMembers(): Target[] {
-    const ids = new Set(this.answered.map(({ status }) => status.id));
+  get #unqueriedMembers(): SurveyTarget[] {
+    const ids = new Set(this.responders.map(({ status }) => status.id));
     return this.views.flatMap(({ members }) => members)
       .filter(({ id }) => !ids.has(id))
       .map(({ name, address }) => ({ name, address }));
   }
 }
 
-async function probe(target: Target, { ask, title }: SurveyOptions): Promise<Finding> {
-  const reply = await ask(target.address);
+async function probe(
+  target: SurveyTarget,
+  { requestStatus, groupName }: SurveyOptions,
+): Promise<ProbeResult> {
+  const reply = await requestStatus(target.address);
   if (reply.type === "unreachable") {
     return { ...target, kind: "unreachable", detail: reply.reason };
   }
@@ -195,7 +204,7 @@ async function probe(target: Target, { ask, title }: SurveyOptions): Promise<Fin
     const detail = reply.type === "error" ? reply.reason : `it answered ${reply.type}`;
     return { ...target, kind: "unknown", detail };
   }
-  if (title !== undefined && reply.title !== title) {
+  if (groupName !== undefined && reply.title !== groupName) {
     return { ...target, kind: "unreachable", detail: "a member of another group is there" };
   }
   if (reply.name !== target.name) {
@@ -205,7 +214,7 @@ async function probe(target: Target, { ask, title }: SurveyOptions): Promise<Fin
 }
 
 /** Adds a finding, unless it duplicates a known process under another address. */
-function addFinding(findings: Finding[], finding: Finding, isFromFile: boolean): void {
+function addFinding(findings: ProbeResult[], finding: ProbeResult, isFromFile: boolean): void {
   const sameNameFindings = findings.filter(({ name }) => name === finding.name);
   const unanswered = isFromFile
     ? sameNameFindings.find(({ kind }) => kind !== "answered")
@@ -224,7 +233,7 @@ function addFinding(findings: Finding[], finding: Finding, isFromFile: boolean):
  * Returns the latest view of each group that these processes are in. Views without a common member
  * count as two groups even under one group number, as happens after a live member was removed.
  */
-function findLatestViews(processes: readonly Answered[]): ReportedView[] {
+function findLatestViews(processes: readonly RespondingProcess[]): ReportedView[] {
   const views = processes.flatMap(({ status }) => status.view ?? [])
     .sort((a, b) => b.number - a.number);
   const latest: ReportedView[] = [];

@@ -49,7 +49,7 @@ export class JsonChannel implements Channel {
     return this.#output.length;
   }
 
-  take(): Uint8Array {
+  takeOutput(): Uint8Array {
     return this.#output.take();
   }
 
@@ -104,7 +104,7 @@ export class JsonChannel implements Channel {
       return lines.text(`,"base64":"${Buffer.from(content).toString("base64")}"}\n`);
     }
     lines.text(',"text":"');
-    if (lines.plain(content, UNESCAPED_BYTES)) lines.text('"}\n');
+    if (lines.appendIfUnescaped(content, UNESCAPED_BYTES)) lines.text('"}\n');
     else lines.text(`${JSON.stringify(decoder.decode(content)).slice(1)}}\n`);
   }
 
@@ -122,7 +122,7 @@ export class JsonChannel implements Channel {
   }
 
   #reject(reason: string, ...intent: [("message" | "snapshot")?]): void {
-    this.#handler.refuse(`line ${this.#lineNumber}: ${reason}`, ...intent);
+    this.#handler.rejectRequest(`line ${this.#lineNumber}: ${reason}`, ...intent);
   }
 
   #multicastBase64(base64: string): void {

@@ -8,8 +8,8 @@
  */
 
 import type { ProgramGroup } from "../protocol/program_group.ts";
-import { PersistentFault } from "./persistent_fault.ts";
-import type { Phase } from "./program_readiness.ts";
+import { DelayedFaultReporter } from "./persistent_fault.ts";
+import type { MemberPhase } from "./program_readiness.ts";
 
 /**
  * How long a member with a full log pauses the group before it leaves. Meanwhile its program may
@@ -20,27 +20,27 @@ const FULL_LOG_GRACE_MS = 3000;
 const SNAPSHOT_HINT = 'answer snapshot-wanted with {"snapshot":STATE}, or start all members with ' +
   "--from-now-on if they have no state";
 
-export interface LogActions {
+export interface LogLimitActions {
   warn(reason: string): void;
   /** Leaves the group with an error. */
   stop(reason: string): void;
 }
 
 export class LogLimit {
-  readonly #actions: LogActions;
-  readonly #fullLogReporter: PersistentFault;
+  readonly #actions: LogLimitActions;
+  readonly #fullLogReporter: DelayedFaultReporter;
   #hasWarned = false;
 
-  constructor(actions: LogActions) {
+  constructor(actions: LogLimitActions) {
     this.#actions = actions;
-    this.#fullLogReporter = new PersistentFault(
+    this.#fullLogReporter = new DelayedFaultReporter(
       (reason) => actions.stop(reason),
       FULL_LOG_GRACE_MS,
     );
   }
 
   /** Must be called after each iteration of the host's event loop. */
-  check(group: ProgramGroup, phase: Phase): void {
+  check(group: ProgramGroup, phase: MemberPhase): void {
     if (!group.isSnapshotOverdue) this.#hasWarned = false;
     // A program that is still loading hasn't seen the snapshot request yet.
     else if (!this.#hasWarned && phase === "ready") {
@@ -49,15 +49,15 @@ export class LogLimit {
         `the program hasn't given a snapshot, so this member keeps ${
           formatMib(group.logBytes)
         } of ` +
-          `messages and will stop at ${formatMib(group.logBytesMax)}: ${SNAPSHOT_HINT}`,
+          `messages and will stop at ${formatMib(group.maxLogBytes)}: ${SNAPSHOT_HINT}`,
       );
     }
     if (!group.isLogFull) return this.#fullLogReporter.set("");
     const reason =
       "the program hasn't given a snapshot, and this member has reached its limit of " +
-      `${formatMib(group.logBytesMax)} of messages: ${SNAPSHOT_HINT}`;
+      `${formatMib(group.maxLogBytes)} of messages: ${SNAPSHOT_HINT}`;
     if (phase === "leaving") {
-      if (group.queued > 0) this.#actions.stop(reason);
+      if (group.queuedCount > 0) this.#actions.stop(reason);
     } else this.#fullLogReporter.set(phase !== "cut-off" && mayLeave(group) ? reason : "");
   }
 
@@ -67,8 +67,8 @@ export class LogLimit {
 }
 
 /** Returns whether this member is the next to leave, and another member has the state. */
-function mayLeave({ hasOtherCopy, behind, self }: ProgramGroup): boolean {
-  return hasOtherCopy && behind.at(-1) === self.name;
+function mayLeave({ hasOtherCopy, laggingNames, self }: ProgramGroup): boolean {
+  return hasOtherCopy && laggingNames.at(-1) === self.name;
 }
 
 function formatMib(bytes: number): string {

@@ -40,7 +40,7 @@ export class MsgpackChannel implements Channel {
     return this.#bufferedBytes;
   }
 
-  take(): Uint8Array {
+  takeOutput(): Uint8Array {
     const bytes = Buffer.concat(this.#frames);
     this.#frames = [];
     this.#bufferedBytes = 0;
@@ -55,7 +55,7 @@ export class MsgpackChannel implements Channel {
   }
 
   end(): void {
-    if (this.#reader?.pendingBytes) this.#handler.refuse("the last request was truncated");
+    if (this.#reader?.pendingBytes) this.#handler.rejectRequest("the last request was truncated");
   }
 
   deliver(
@@ -93,7 +93,9 @@ export class MsgpackChannel implements Channel {
       return this.#reader?.read();
     } catch (error) {
       this.#reader = null;
-      this.#handler.refuse(`${(error as Error).message}: length-prefixed msgpack is expected`);
+      this.#handler.rejectRequest(
+        `${(error as Error).message}: length-prefixed msgpack is expected`,
+      );
       this.#handler.leave();
       return undefined;
     }
@@ -104,7 +106,7 @@ export class MsgpackChannel implements Channel {
     try {
       json = JSON.stringify(snapshot, rejectNonJson);
     } catch (error) {
-      return this.#handler.refuse((error as Error).message, "snapshot");
+      return this.#handler.rejectRequest((error as Error).message, "snapshot");
     }
     this.#handler.snapshot({ isJson: true, content: encoder.encode(json) });
   }
@@ -114,7 +116,7 @@ export class MsgpackChannel implements Channel {
     try {
       value = decodeValue(frame, MAX_DEPTH);
     } catch (error) {
-      return this.#handler.refuse((error as Error).message);
+      return this.#handler.rejectRequest((error as Error).message);
     }
     const { multicast, snapshot, leave } = Object(value);
     if (typeof multicast === "string") this.#multicastText(multicast, frame);
@@ -125,7 +127,7 @@ export class MsgpackChannel implements Channel {
     else if (leave === true) this.#handler.leave();
     else {
       const intent = multicast === undefined ? undefined : "message";
-      this.#handler.refuse(
+      this.#handler.rejectRequest(
         `one of these is expected: ${VALID_REQUESTS}; TEXT may be a binary`,
         intent,
       );
@@ -138,7 +140,7 @@ export class MsgpackChannel implements Channel {
     const isText = !text.includes(REPLACEMENT_CHARACTER) ||
       Buffer.from(frame).includes(Buffer.from(content));
     if (isText) this.#handler.multicast(true, content);
-    else this.#handler.refuse("this text isn't UTF-8; send bytes as a binary", "message");
+    else this.#handler.rejectRequest("this text isn't UTF-8; send bytes as a binary", "message");
   }
 }
 

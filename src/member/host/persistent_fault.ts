@@ -2,7 +2,7 @@
 
 const DEFAULT_DELAY_MS = 5000;
 
-export class PersistentFault {
+export class DelayedFaultReporter {
   readonly #report: (reason: string) => void;
   readonly #delayMs: number;
   #reason = "";

@@ -12,7 +12,7 @@ import {
 } from "../../multicast/host/named_group_host.ts";
 import type { WaitReason } from "../../multicast/protocol/discovery/group_status.ts";
 import type {
-  Awaited,
+  AwaitedMembers,
   NamedGroupEvent,
 } from "../../multicast/protocol/discovery/named_group_events.ts";
 import { waitAtMost } from "../../os/pause.ts";
@@ -23,9 +23,9 @@ import type { Channel, RequestHandler } from "./channel.ts";
 import { JsonChannel } from "./json_channel.ts";
 import { LogLimit } from "./log_limit.ts";
 import { MsgpackChannel } from "./msgpack_channel.ts";
-import { PersistentFault } from "./persistent_fault.ts";
+import { DelayedFaultReporter } from "./persistent_fault.ts";
 import { ProgramOutput } from "./program_output.ts";
-import { type Phase, ProgramReadiness, type Start } from "./program_readiness.ts";
+import { type MemberPhase, ProgramReadiness, type StateOrigin } from "./program_readiness.ts";
 
 const MAX_MESSAGE_BYTES = 1_000_000;
 
@@ -100,9 +100,9 @@ export interface ProgramMemberOptions
   /** Called synchronously with each event other than deliveries and restores. */
   readonly onEvent?: (event: ProgramEvent) => void;
   /** Called if the member starts the group with an empty state. */
-  readonly onBootstrap?: (start: Start) => void;
+  readonly onBootstrap?: (start: StateOrigin) => void;
   /** Called with each phase after `joining`. */
-  readonly onPhase?: (phase: Phase) => void;
+  readonly onPhase?: (phase: MemberPhase) => void;
 }
 
 export type ProgramStats = NamedGroupHost<ProgramGroup>["stats"] & {
@@ -128,7 +128,7 @@ export type ProgramEvent =
     readonly joined: readonly string[];
     readonly departed: readonly FormerMember[];
   }
-  | { readonly event: "ready"; readonly start: Start }
+  | { readonly event: "ready"; readonly start: StateOrigin }
   | { readonly event: "cut-off"; readonly from: readonly string[]; readonly reason: WaitReason }
   | { readonly event: "warning"; readonly reason: string }
   /** `fatal`: the member stops, and this is its last event. */
@@ -163,8 +163,8 @@ export class ProgramMember implements Program, RequestHandler {
   /** Whether the program has been sent its last event. */
   #isFinished = false;
   #waitingTimer: ReturnType<typeof setTimeout> | undefined;
-  readonly #slowReaderWarning = new PersistentFault((reason) => this.#warn(reason));
-  readonly #heldMessagesWarning = new PersistentFault((reason) => this.#warn(reason));
+  readonly #slowReaderWarning = new DelayedFaultReporter((reason) => this.#warn(reason));
+  readonly #heldMessagesWarning = new DelayedFaultReporter((reason) => this.#warn(reason));
   readonly #logLimit = new LogLimit({
     warn: (reason) => this.#warn(reason),
     stop: (reason) => this.#failAndLeave(reason),
@@ -190,17 +190,17 @@ export class ProgramMember implements Program, RequestHandler {
     this.#options = options;
     this.#channel = options.format === "json" ? new JsonChannel(this) : new MsgpackChannel(this);
     this.#output = new ProgramOutput(options.output, this.#channel, {
-      progress: () => this.#updateBackpressure(),
-      tooSlow: (reason) => this.#failAndLeave(reason),
+      onProgress: () => this.#updateBackpressure(),
+      onTooSlow: (reason) => this.#failAndLeave(reason),
     }, options.catchUpSlackBytes);
     this.#readiness = new ProgramReadiness(this.#output, {
-      announce: (start) => this.#emit({ event: "ready", start }),
-      changed: (phase) => options.onPhase?.(phase),
+      announceReady: (start) => this.#emit({ event: "ready", start }),
+      onPhaseChange: (phase) => options.onPhase?.(phase),
     });
   }
 
   /** Resolves when the program asks to leave or exits, or when the member fails. */
-  get ended(): Promise<void> {
+  get stopRequested(): Promise<void> {
     return this.#stopRequested.promise;
   }
 
@@ -211,8 +211,8 @@ export class ProgramMember implements Program, RequestHandler {
   }
 
   /** The number of malformed datagrams received. */
-  get malformed(): number {
-    return this.#host?.malformed ?? 0;
+  get malformedCount(): number {
+    return this.#host?.malformedCount ?? 0;
   }
 
   /**
@@ -227,11 +227,11 @@ export class ProgramMember implements Program, RequestHandler {
 
   multicast(isText: boolean, content: Uint8Array): void {
     if (this.#readiness.phase === "leaving") {
-      return this.refuse("a member that is leaving can't send anything");
+      return this.rejectRequest("a member that is leaving can't send anything");
     }
     const sender = this.#messageQueue;
     if (content.length <= MAX_MESSAGE_BYTES) return sender.submit(isText, content);
-    this.refuse(
+    this.rejectRequest(
       `message ${
         sender.submittedCount + 1
       } has ${content.length} bytes, and no message may have more than ` +
@@ -241,11 +241,11 @@ export class ProgramMember implements Program, RequestHandler {
   }
 
   snapshot(snapshot: Snapshot): void {
-    if (this.#host === null) return this.refuse("no snapshot was wanted");
+    if (this.#host === null) return this.rejectRequest("no snapshot was wanted");
     try {
       this.#host.group.snapshot(snapshot);
     } catch (error) {
-      this.refuse((error as Error).message);
+      this.rejectRequest((error as Error).message);
     }
   }
 
@@ -254,9 +254,9 @@ export class ProgramMember implements Program, RequestHandler {
     this.#stopRequested.resolve();
   }
 
-  refuse(reason: string, intent?: "message" | "snapshot"): void {
+  rejectRequest(reason: string, intent?: "message" | "snapshot"): void {
     this.#emit({ event: "error", reason });
-    if (intent === "message") this.#messageQueue.skip();
+    if (intent === "message") this.#messageQueue.skipSeq();
     if (intent !== "snapshot" || !this.#host?.group.rejectSnapshot()) return;
     clearTimeout(this.#snapshotTimer);
     this.#snapshotTimer = setTimeout(() => {
@@ -269,7 +269,7 @@ export class ProgramMember implements Program, RequestHandler {
   deliver(...message: Parameters<Program["deliver"]>): void {
     if (this.#isFinished) return;
     this.#channel.deliver(...message);
-    this.#output.collect();
+    this.#output.takeChunkIfFull();
   }
 
   restore(snapshot: Snapshot | null, ownCount: number): void {
@@ -291,9 +291,9 @@ export class ProgramMember implements Program, RequestHandler {
         this.#emit({ event: "view", number, members, joined, departed });
         // Another member with a full log can only leave once it knows that this member has the
         // state. Any message proves that, so force a flow control update.
-        const { logBytes, logBytesMax } = this.#host!.group;
-        if (logBytes >= logBytesMax) this.#isBlocking = null;
-        this.#readiness.enter();
+        const { logBytes, maxLogBytes } = this.#host!.group;
+        if (logBytes >= maxLogBytes) this.#isBlocking = null;
+        this.#readiness.enterView();
         return this.#readiness.update();
       }
       case "waiting":
@@ -301,15 +301,15 @@ export class ProgramMember implements Program, RequestHandler {
       case "blocked": {
         const { names, reason = "unreachable" } = event;
         if (names.length > 0) {
-          this.#readiness.cutOff(false);
+          this.#readiness.loseQuorum(false);
           this.#emit({ event: "cut-off", from: names, reason });
         } else if (this.#readiness.phase === "cut-off" && this.#host!.group.view !== null) {
-          this.#readiness.enter();
+          this.#readiness.enterView();
         }
         return;
       }
       case "outside": {
-        this.#readiness.cutOff(true);
+        this.#readiness.loseQuorum(true);
         const from = this.#memberNames.filter((name) => name !== this.#options.name);
         // If there were no other members, this one was never in the group.
         if (from.length > 0) this.#emit({ event: "cut-off", from, reason: "admission" });
@@ -318,7 +318,7 @@ export class ProgramMember implements Program, RequestHandler {
       case "failed":
         return this.#abort(event.reason);
       case "warning":
-        if (event.isTaken) return this.#abort(event.reason);
+        if (event.isNameTaken) return this.#abort(event.reason);
         return this.#emit({ event: "warning", reason: event.reason });
       case "silent": // A view or a cut-off event follows.
       case "heard":
@@ -359,10 +359,10 @@ export class ProgramMember implements Program, RequestHandler {
     const { order, failureTimeoutMs, keepsLog, logBytes, name } = this.#options;
     await NamedGroupHost.open<ProgramGroup>({
       ...this.#options,
-      terms: [order, keepsLog ? "kept" : "from now on"],
+      sharedSettings: [order, keepsLog ? "kept" : "from now on"],
       largerDatagrams: true,
-      isStrict: true,
-      positionOf: (group) => group.position,
+      preventsSplitBrain: true,
+      getPosition: (group) => group.position,
       signal: this.#openController.signal,
       makeGroup: (context, network, now) =>
         new ProgramGroup(
@@ -382,16 +382,16 @@ export class ProgramMember implements Program, RequestHandler {
       },
       onStart: (_contacts, host) => {
         this.#host = host;
-        host.act((group) => this.#earlyMessages.moveTo(group));
+        host.act((group) => this.#earlyMessages.replayOn(group));
         this.#options.onStart?.(this);
       },
-      onFellowBootstrap: () => this.#handlePeerBootstrap(),
+      onPeerBootstrap: () => this.#handlePeerBootstrap(),
       onWarning: (reason) => {
         this.#warn(reason);
         this.#firstWarning.resolve();
       },
       onTurn: (group) => {
-        this.#applyFlowControl(group.lacksSnapshot);
+        this.#applyFlowControl(group.needsSnapshot);
         this.#warnAboutSlowPrograms(group);
         this.#output.flush();
         this.#updateBackpressure();
@@ -410,12 +410,12 @@ export class ProgramMember implements Program, RequestHandler {
 
   async #close(): Promise<void> {
     this.#readiness.leave(); // The group may still request a snapshot.
-    if (this.#host === null && this.#earlyMessages.queued > 0) {
+    if (this.#host === null && this.#earlyMessages.queuedCount > 0) {
       await waitAtMost(MANAGER_TIMEOUT_MS, this.#openPromise);
     }
     if (this.#host === null) this.#openController.abort();
     await this.#openPromise;
-    const isAborted = this.failure !== null && (this.#host?.group.left ?? true);
+    const isAborted = this.failure !== null && (this.#host?.group.hasLeft ?? true);
     await this.#host?.leave();
     const loss = isAborted ? null : this.#describeLoss();
     if (loss !== null) this.#fail(new Error(loss));
@@ -436,11 +436,13 @@ export class ProgramMember implements Program, RequestHandler {
   /** Describes what would be lost if the member closed now, or returns null. */
   #describeLoss(): string | null {
     if (this.#host === null) {
-      const { queued } = this.#earlyMessages;
-      return queued === 0 ? null : `the manager couldn't be reached: ${describeUnsent(queued)}`;
+      const { queuedCount } = this.#earlyMessages;
+      return queuedCount === 0
+        ? null
+        : `the manager couldn't be reached: ${describeUnsent(queuedCount)}`;
     }
     // A leave that has timed out has no `leaveFailure` until it is abandoned.
-    if (!this.#host.group.left) this.#host.act((group) => group.abandon());
+    if (!this.#host.group.hasLeft) this.#host.act((group) => group.abandon());
     return this.#host.group.leaveFailure;
   }
 
@@ -494,7 +496,7 @@ export class ProgramMember implements Program, RequestHandler {
   }
 
   /** Reports a wait only after a delay, because most waits are brief. */
-  #scheduleWaitingEvent({ names, answered, reason = "unreachable" }: Awaited): void {
+  #scheduleWaitingEvent({ names, answered, reason = "unreachable" }: AwaitedMembers): void {
     clearTimeout(this.#waitingTimer);
     if (names.length === 0) return;
     this.#waitingTimer = setTimeout(() => {
@@ -505,15 +507,15 @@ export class ProgramMember implements Program, RequestHandler {
 
   /** Warns about programs that are blocking the group. */
   #warnAboutSlowPrograms(group: ProgramGroup): void {
-    const names = group.behind.join(" and ");
+    const names = group.laggingNames.join(" and ");
     this.#slowReaderWarning.set(
       names && `the program of ${names} isn't reading fast enough and is blocking the group`,
     );
-    const requiredAction = group.lacksSnapshot
+    const requiredAction = group.needsSnapshot
       ? "answer snapshot-wanted"
       : group.isHeld && "read its input";
     this.#heldMessagesWarning.set(
-      requiredAction && group.queued > 0
+      requiredAction && group.queuedCount > 0
         ? `the program has to ${requiredAction} before more of its messages are multicast`
         : "",
     );
@@ -564,7 +566,7 @@ export class ProgramMember implements Program, RequestHandler {
 
   /** Fails without sending anything more. */
   #abort(reason: string): void {
-    if (this.#host?.group.left && this.#isFinished) return;
+    if (this.#host?.group.hasLeft && this.#isFinished) return;
     this.#host?.act((group) => group.abandon());
     this.#fail(new Error(reason));
   }
@@ -589,26 +591,26 @@ function describeUnsent(count: number): string {
 
 type MessageQueue = Pick<
   ProgramGroup,
-  "submit" | "skip" | "expectNoSnapshot" | "submittedCount" | "queued" | "queuedBytes"
+  "submit" | "skipSeq" | "expectNoSnapshot" | "submittedCount" | "queuedCount" | "queuedBytes"
 >;
 
 /** Buffers the program's messages until the manager has answered and the group exists. */
 class EarlyMessageQueue implements MessageQueue {
   #calls: ((group: MessageQueue) => void)[] = [];
   submittedCount = 0;
-  queued = 0;
+  queuedCount = 0;
   queuedBytes = 0;
 
   submit(isText: boolean, content: Uint8Array): void {
     this.submittedCount++;
-    this.queued++;
+    this.queuedCount++;
     this.queuedBytes += content.length;
     this.#calls.push((group) => group.submit(isText, content));
   }
 
-  skip(): void {
+  skipSeq(): void {
     this.submittedCount++;
-    this.#calls.push((group) => group.skip());
+    this.#calls.push((group) => group.skipSeq());
   }
 
   expectNoSnapshot(): void {
@@ -616,7 +618,7 @@ class EarlyMessageQueue implements MessageQueue {
   }
 
   /** Replays the buffered calls on the group. */
-  moveTo(group: MessageQueue): void {
+  replayOn(group: MessageQueue): void {
     for (const call of this.#calls) call(group);
     this.#calls = [];
   }

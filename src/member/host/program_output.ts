@@ -31,17 +31,17 @@ const WRITE_SIZE_BYTES = 2 ** 18;
 /** Callbacks for a program's reading progress. */
 export interface ReadListener {
   /** Called when the backlog shrinks outside a call of `flush`. */
-  progress(): void;
+  onProgress(): void;
   /**
    * Called when the program reads too slowly to stay in the group. Its backlog has been discarded.
    */
-  tooSlow(reason: string): void;
+  onTooSlow(reason: string): void;
 }
 
 /** Writes a channel's events to the program's stream. */
 export class ProgramOutput {
   readonly #stream: Writable;
-  readonly #channel: Pick<Channel, "bufferedBytes" | "take">;
+  readonly #channel: Pick<Channel, "bufferedBytes" | "takeOutput">;
   readonly #listener: ReadListener;
   readonly #slackBytes: number;
   /** Output taken from the channel. Each chunk holds whole events. */
@@ -60,7 +60,7 @@ export class ProgramOutput {
 
   constructor(
     stream: Writable,
-    channel: Pick<Channel, "bufferedBytes" | "take">,
+    channel: Pick<Channel, "bufferedBytes" | "takeOutput">,
     listener: ReadListener,
     slackBytes = CATCH_UP_SLACK_BYTES,
   ) {
@@ -97,13 +97,13 @@ export class ProgramOutput {
   }
 
   /** Called when the member isn't in any view: the following events are its catch-up. */
-  beginCatchUp(): void {
+  startCatchUp(): void {
     this.#catchUp = { from: this.#totalBytes, sizeBytes: Infinity };
     this.#stopTimer();
   }
 
   /** Called when the member is in a view: the backlog is bounded from now on. */
-  boundCatchUp(): void {
+  limitCatchUp(): void {
     if (this.#catchUp?.sizeBytes !== Infinity) return;
     this.#catchUp.sizeBytes = this.#totalBytes - this.#catchUp.from;
   }
@@ -119,7 +119,7 @@ export class ProgramOutput {
   }
 
   /** Moves large output out of the channel, to keep chunks small. Call it between events. */
-  collect(): void {
+  takeChunkIfFull(): void {
     if (this.#channel.bufferedBytes >= WRITE_SIZE_BYTES) this.#takeChunk();
   }
 
@@ -170,7 +170,7 @@ export class ProgramOutput {
   }
 
   #takeChunk(): void {
-    const chunk = this.#channel.take();
+    const chunk = this.#channel.takeOutput();
     this.#chunks.push(chunk);
     this.#chunkBytes += chunk.length;
   }
@@ -192,12 +192,12 @@ export class ProgramOutput {
   #handleProgress(): void {
     if (this.#isEnded) return;
     this.flush();
-    this.#listener.progress();
+    this.#listener.onProgress();
   }
 
   /** Drops all buffered events, except for the rest of a partly written chunk. */
   #discard(): void {
-    this.#channel.take();
+    this.#channel.takeOutput();
     this.#chunks = [];
     this.#chunkBytes = 0;
   }
@@ -224,6 +224,6 @@ export class ProgramOutput {
     this.#isBehind = false;
     this.#catchUp = null;
     this.#discard();
-    this.#listener.tooSlow(reason);
+    this.#listener.onTooSlow(reason);
   }
 }

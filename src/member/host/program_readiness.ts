@@ -9,37 +9,37 @@ import type { ProgramOutput } from "./program_output.ts";
 const MAX_CAUGHT_UP_BACKLOG_BYTES = 2 ** 20;
 
 /** `loading`: the member is in a view, and its program is still reading the catch-up. */
-export type Phase = "joining" | "loading" | "ready" | "cut-off" | "leaving";
+export type MemberPhase = "joining" | "loading" | "ready" | "cut-off" | "leaving";
 
 /**
  * The origin of a member's state: `joined`, from a running group; `first`, empty, with no earlier
  * run of the group known; `after-loss`, empty, although the group has run before.
  */
-export type Start = "joined" | "first" | "after-loss";
+export type StateOrigin = "joined" | "first" | "after-loss";
 
 export interface ReadinessListener {
   /** Writes the `ready` event to the program. */
-  announce(start: Start): void;
-  changed(phase: Phase): void;
+  announceReady(start: StateOrigin): void;
+  onPhaseChange(phase: MemberPhase): void;
 }
 
 export class ProgramReadiness {
   readonly #output: ProgramOutput;
   readonly #listener: ReadinessListener;
-  #phase: Phase = "joining";
+  #phase: MemberPhase = "joining";
   /** Whether the `ready` event has been written since the member last entered the group. */
   #isAnnounced = false;
 
   /** The `start` field of the next `ready` event. */
-  start: Start = "joined";
+  start: StateOrigin = "joined";
 
   constructor(output: ProgramOutput, listener: ReadinessListener) {
     this.#output = output;
     this.#listener = listener;
-    output.beginCatchUp();
+    output.startCatchUp();
   }
 
-  get phase(): Phase {
+  get phase(): MemberPhase {
     return this.#phase;
   }
 
@@ -49,8 +49,8 @@ export class ProgramReadiness {
   }
 
   /** Called when the member is in a view that can deliver. */
-  enter(): void {
-    this.#output.boundCatchUp();
+  enterView(): void {
+    this.#output.limitCatchUp();
     if (this.#phase !== "joining" && this.#phase !== "cut-off") return;
     this.#isAnnounced = false;
     this.#setPhase("loading");
@@ -60,8 +60,8 @@ export class ProgramReadiness {
    * Called when the member can't deliver. `isExcluded` means that the others have removed it, so it
    * has to catch up again.
    */
-  cutOff(isExcluded: boolean): void {
-    if (isExcluded) this.#output.beginCatchUp();
+  loseQuorum(isExcluded: boolean): void {
+    if (isExcluded) this.#output.startCatchUp();
     if (this.isInGroup) this.#setPhase("cut-off");
   }
 
@@ -74,7 +74,7 @@ export class ProgramReadiness {
   update(): void {
     if (this.#phase !== "loading" || this.#output.unreadBytes > MAX_CAUGHT_UP_BACKLOG_BYTES) return;
     if (!this.#isAnnounced) {
-      this.#listener.announce(this.start);
+      this.#listener.announceReady(this.start);
       this.start = "joined";
       this.#isAnnounced = true;
       this.#output.mark();
@@ -84,8 +84,8 @@ export class ProgramReadiness {
     }
   }
 
-  #setPhase(phase: Phase): void {
+  #setPhase(phase: MemberPhase): void {
     this.#phase = phase;
-    this.#listener.changed(phase);
+    this.#listener.onPhaseChange(phase);
   }
 }

@@ -9,7 +9,7 @@
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
 import { replaceDurably } from "../../os/durable_file.ts";
-import { fileReason } from "../../os/files.ts";
+import { describeFileError } from "../../os/files.ts";
 import { stateFolder } from "../../os/state_folder.ts";
 
 const FORMAT_VERSION = 1;
@@ -17,7 +17,7 @@ const FORMAT_VERSION = 1;
 /** The maximum number of characters from the names that go into the file name. */
 const MAX_LABEL_LENGTH = 64;
 
-export interface MarkedMember {
+export interface MemberIdentity {
   /** The group's name, if it has one. */
   readonly group: string | null;
   /** Null for a generated name: all such members of a group share one marker. */
@@ -31,7 +31,7 @@ export interface MarkedMember {
 
 /** A member's marker. It is only advisory, so failures are reported as warnings. */
 export class RunMarker {
-  readonly #member: MarkedMember;
+  readonly #member: MemberIdentity;
   readonly #warn: (reason: string) => void;
   readonly #path: string | null;
   #skipsWrite: boolean;
@@ -39,7 +39,7 @@ export class RunMarker {
   /** Whether an earlier process wrote the marker. */
   readonly existed: boolean;
 
-  constructor(member: MarkedMember, warn: (reason: string) => void, folder = stateFolder()) {
+  constructor(member: MemberIdentity, warn: (reason: string) => void, folder = stateFolder()) {
     this.#member = member;
     this.#warn = warn;
     this.#path = folder === null ? null : join(folder, "member", markerFileName(member));
@@ -59,7 +59,7 @@ export class RunMarker {
       const text = JSON.stringify({ format: FORMAT_VERSION, ...this.#member }, null, 2);
       replaceDurably(this.#path, `${text}\n`);
     } catch (error) {
-      this.#warn(`can't write ${this.#path}: ${fileReason(error)}; ${consequence}`);
+      this.#warn(`can't write ${this.#path}: ${describeFileError(error)}; ${consequence}`);
     }
   }
 
@@ -71,14 +71,16 @@ export class RunMarker {
       const { NotADirectory, NotFound } = Deno.errors;
       if (error instanceof NotFound || error instanceof NotADirectory) return false;
       this.#warn(
-        `can't read ${this.#path}: ${fileReason(error)}; assuming that the group hasn't run before`,
+        `can't read ${this.#path}: ${
+          describeFileError(error)
+        }; assuming that the group hasn't run before`,
       );
       return false;
     }
   }
 }
 
-function markerFileName({ group, name, address }: MarkedMember): string {
+function markerFileName({ group, name, address }: MemberIdentity): string {
   const label = [group ?? "members", name ?? "any"].join("-").replaceAll(/[^\w.-]/g, "_");
   const hash = createHash("sha256").update(JSON.stringify([group, name, address])).digest("hex");
   return `${label.slice(0, MAX_LABEL_LENGTH)}-${hash.slice(0, 16)}.json`;

@@ -32,7 +32,7 @@ export function describeDivergence({ missing }: Divergence): string {
  * Like `describeDivergence`, for a member that the other side didn't admit, so that the histories
  * couldn't be compared.
  */
-export function describeUnmerged(delivered: readonly MessageRange[]): string {
+export function describeFailedMerge(delivered: readonly MessageRange[]): string {
   return "the group was split, and this member stops because the other side didn't admit it; " +
     `that side may lack what was delivered here: ${formatRanges(delivered)}`;
 }

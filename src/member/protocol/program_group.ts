@@ -16,14 +16,14 @@ import type {
 } from "../../multicast/protocol/discovery/named_group_options.ts";
 import type { GroupStats } from "../../multicast/protocol/views/group_stats.ts";
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
-import { describeDivergence, describeUnmerged } from "./divergence.ts";
+import { describeDivergence, describeFailedMerge } from "./divergence.ts";
 import {
+  encodeProgramMessage,
   MESSAGE_HEADER_BYTES,
   MessageKind,
   readKind,
   readProgramSeq,
   readSeq,
-  writeMessage,
 } from "./program_message.ts";
 import { ReplicaLog, type ReplicaState, type Snapshot } from "./replica_log.ts";
 
@@ -82,8 +82,11 @@ export interface StateCodec {
   decode(bytes: Uint8Array): ReplicaState | null;
 }
 
-export interface ProgramGroupOptions
-  extends Omit<NamedGroupOptions, "noun" | "isStrict" | "stateTimeoutMs" | "maxQueued"> {
+export interface ProgramGroupOptions extends
+  Omit<
+    NamedGroupOptions,
+    "noun" | "preventsSplitBrain" | "stateTimeoutMs" | "maxQueuedMessages"
+  > {
   readonly codec: StateCodec;
   /** Whether joiners receive the messages that were multicast before they joined. */
   readonly keepsLog: boolean;
@@ -132,9 +135,9 @@ export class ProgramGroup extends NamedGroup {
       {
         ...options,
         noun: "group",
-        isStrict: true,
+        preventsSplitBrain: true,
         stateTimeoutMs: STATE_TIMEOUT_MS,
-        maxQueued: Infinity,
+        maxQueuedMessages: Infinity,
       },
       replica,
       network,
@@ -147,7 +150,7 @@ export class ProgramGroup extends NamedGroup {
     return this.#queuedBytes;
   }
 
-  get queued(): number {
+  get queuedCount(): number {
     return this.#queue.length - this.#nextIndex;
   }
 
@@ -157,8 +160,8 @@ export class ProgramGroup extends NamedGroup {
   }
 
   /** The size at which the log is full. */
-  get logBytesMax(): number {
-    return 2 * this.#replica.blockingBytes;
+  get maxLogBytes(): number {
+    return 2 * this.#replica.blockingThresholdBytes;
   }
 
   /** Whether the log has grown a lot since a snapshot was requested. */
@@ -171,7 +174,7 @@ export class ProgramGroup extends NamedGroup {
    * take a snapshot.
    */
   get isLogFull(): boolean {
-    return this.isSnapshotOverdue && this.logBytes >= this.logBytesMax;
+    return this.isSnapshotOverdue && this.logBytes >= this.maxLogBytes;
   }
 
   /**
@@ -186,8 +189,8 @@ export class ProgramGroup extends NamedGroup {
   }
 
   /** The names of the members whose programs are behind with reading, in view order. */
-  get behind(): readonly string[] {
-    const { behind: laggingIds } = this.#replica;
+  get laggingNames(): readonly string[] {
+    const { laggingIds } = this.#replica;
     if (laggingIds.size === 0) return [];
     return this.members.filter(({ id }) => laggingIds.has(id)).map(({ name }) => name);
   }
@@ -198,8 +201,8 @@ export class ProgramGroup extends NamedGroup {
   }
 
   /** Whether the program has to provide a snapshot before it can send more. */
-  get lacksSnapshot(): boolean {
-    return this.#replica.lacksSnapshot;
+  get needsSnapshot(): boolean {
+    return this.#replica.needsSnapshot;
   }
 
   /** The length of the group's sequence, as far as this member has delivered it. */
@@ -207,14 +210,14 @@ export class ProgramGroup extends NamedGroup {
     return this.#replica.position;
   }
 
-  override get undelivered(): number {
+  override get undeliveredCount(): number {
     // Both terms are upper bounds: `inFlight` includes flow control messages, and the program's
     // sequence numbers include rejected messages.
     const inFlightCount = Math.min(
-      this.inFlight,
-      this.#lastHandedOverSeq - this.#replica.ownDelivered,
+      this.inFlightCount,
+      this.#lastHandedOverSeq - this.#replica.lastDeliveredOwnSeq,
     );
-    return Math.max(0, inFlightCount) + this.queued;
+    return Math.max(0, inFlightCount) + this.queuedCount;
   }
 
   override get view(): View | null {
@@ -223,7 +226,7 @@ export class ProgramGroup extends NamedGroup {
 
   override get stats(): GroupStats {
     const stats = super.stats;
-    return { ...stats, waiting: stats.waiting + this.queued };
+    return { ...stats, undeliveredCount: stats.undeliveredCount + this.queuedCount };
   }
 
   override get deadline(): Millis {
@@ -244,13 +247,13 @@ export class ProgramGroup extends NamedGroup {
   /**
    * Skips the number of a rejected message, since programs count every message that they submit.
    */
-  skip(): void {
+  skipSeq(): void {
     this.#submittedCount++;
   }
 
   /** Drops the queued messages, and returns their number. */
   discardQueue(): number {
-    const { queued: queuedCount } = this;
+    const { queuedCount } = this;
     this.#queue = [];
     this.#nextIndex = 0;
     this.#queuedBytes = 0;
@@ -321,14 +324,14 @@ export class ProgramGroup extends NamedGroup {
 
   /** Whether a queued message may be handed to the group. */
   get #canHandOver(): boolean {
-    const { behind: laggingIds, lacksSnapshot: needsSnapshot, hasConflict } = this.#replica;
+    const { laggingIds, needsSnapshot, hasConflict } = this.#replica;
     return this.#nextIndex < this.#queue.length && !needsSnapshot && !hasConflict && !this.isHeld &&
-      (laggingIds.size === 0 || this.behind.length === 0);
+      (laggingIds.size === 0 || this.laggingNames.length === 0);
   }
 
   /** Repeats this program's backpressure for joiners, and clears that of departed members. */
   #onNewView(): void {
-    const { behind: laggingIds, isBehind } = this.#replica;
+    const { laggingIds, isBehind } = this.#replica;
     this.#replica.isInNewView = false;
     for (const id of laggingIds) {
       if (!this.members.some((member) => member.id === id)) laggingIds.delete(id);
@@ -342,7 +345,9 @@ export class ProgramGroup extends NamedGroup {
   }
 
   #multicast(kind: number, content: Uint8Array): void {
-    this.multicast(writeMessage(kind, this.sent + 1, this.#lastHandedOverSeq, content));
+    this.multicast(
+      encodeProgramMessage(kind, this.sentCount + 1, this.#lastHandedOverSeq, content),
+    );
   }
 }
 
@@ -371,7 +376,7 @@ class Replica implements Application {
   /**
    * The IDs of the members that are behind with reading. A restart with the same name has a new ID.
    */
-  readonly behind = new Set<number>();
+  readonly laggingIds = new Set<number>();
   /** The IDs of the members whose messages have been delivered in the current view. */
   readonly sendersInView = new Set<number>();
   isBehind = false;
@@ -404,13 +409,13 @@ class Replica implements Application {
   }
 
   /** The sequence number of the program's latest delivered message. */
-  get ownDelivered(): number {
-    return this.#log.programSeqOf(this.#self);
+  get lastDeliveredOwnSeq(): number {
+    return this.#log.getProgramSeq(this.#self);
   }
 
-  get lacksSnapshot(): boolean {
+  get needsSnapshot(): boolean {
     return this.mayExpectSnapshot &&
-      this.#log.lengthBytes >= this.#staggerFactor * this.blockingBytes;
+      this.#log.lengthBytes >= this.#staggerFactor * this.blockingThresholdBytes;
   }
 
   get logLengthBytes(): number {
@@ -418,7 +423,7 @@ class Replica implements Application {
   }
 
   /** The minimum log size at which a program without a snapshot may be blocked. */
-  get blockingBytes(): number {
+  get blockingThresholdBytes(): number {
     return Math.max(
       BLOCKING_LOG_FACTOR * this.#logBytes,
       BLOCKING_SNAPSHOT_FACTOR * this.#log.snapshotBytes,
@@ -462,36 +467,39 @@ class Replica implements Application {
     this.#requestSnapshotIfDue();
   }
 
-  save(): Uint8Array {
+  saveState(): Uint8Array {
     return this.#codec.encode(this.#log.state);
   }
 
-  restore(bytes: Uint8Array, isMerge: boolean): RestoreResult | null {
+  restoreState(bytes: Uint8Array, isMerge: boolean): RestoreResult | null {
     const state = this.#codec.decode(bytes);
     if (state === null) return null;
-    const divergence = this.#log.divergence(state, isMerge);
-    const { isReset, snapshot, own, missed, seq, toResend } = this.#log.restore(state, this.#self);
+    const divergence = this.#log.findDivergence(state, isMerge);
+    const { isReset, snapshot, ownCount, missedMessages, seq, toResend } = this.#log.restore(
+      state,
+      this.#self,
+    );
     this.#snapshotRequests = this.#snapshotRequests.map(() => null);
     if (this.#requestedAtBytes < Infinity) {
       this.#requestedAtBytes = Math.min(this.#requestedAtBytes, this.#log.lengthBytes);
     }
     this.hasConflict ||= divergence !== null;
     if (divergence !== null) {
-      return { ownCount: seq, toResend: [], conflict: describeDivergence(divergence) };
+      return { ownMessageCount: seq, toResend: [], conflict: describeDivergence(divergence) };
     }
-    if (this.hasConflict) return { ownCount: seq, toResend: [] };
+    if (this.hasConflict) return { ownMessageCount: seq, toResend: [] };
     if (isReset) {
-      this.behind.clear();
-      this.#program.restore(snapshot, own);
+      this.laggingIds.clear();
+      this.#program.restore(snapshot, ownCount);
     }
-    for (const { sender, message } of missed) this.#apply(sender, message);
+    for (const { sender, message } of missedMessages) this.#apply(sender, message);
     this.#requestSnapshotIfDue();
-    return { ownCount: seq, toResend };
+    return { ownMessageCount: seq, toResend };
   }
 
   describeUnmerged(): string {
     this.hasConflict = true; // The process leaves, so its program's messages must stay queued.
-    return describeUnmerged(this.#log.ranges);
+    return describeFailedMerge(this.#log.ranges);
   }
 
   onEvent(event: NamedGroupEvent): void {
@@ -512,8 +520,8 @@ class Replica implements Application {
 
   #apply({ id, name }: Pick<Member, "id" | "name">, message: Uint8Array): void {
     const kind = readKind(message);
-    if (kind === MessageKind.behind) this.behind.add(id);
-    else if (kind === MessageKind.ready) this.behind.delete(id);
+    if (kind === MessageKind.behind) this.laggingIds.add(id);
+    else if (kind === MessageKind.ready) this.laggingIds.delete(id);
     else if (!this.hasConflict) {
       const isText = kind === MessageKind.text;
       const content = message.subarray(MESSAGE_HEADER_BYTES);

@@ -27,7 +27,7 @@ const UINT32_RANGE = 2 ** 32;
  * @param seq Its number among all of its sender's messages, from 1.
  * @param programSeq Its number among the messages of the sender's program, from 1.
  */
-export function writeMessage(
+export function encodeProgramMessage(
   kind: number,
   seq: number,
   programSeq: number,

@@ -10,7 +10,7 @@ import type { Divergence, MessageRange } from "./divergence.ts";
 import { readKind, readProgramSeq, readSeq } from "./program_message.ts";
 
 /** The delivery counts of one sender. */
-export interface Sender {
+export interface SenderCounts {
   /** The member ID. */
   readonly id: number;
   readonly name: string;
@@ -23,12 +23,12 @@ export interface Sender {
 }
 
 /** A position in the sequence of all messages. */
-export interface Mark {
+export interface LogPosition {
   /** The number of messages before it. */
   readonly position: number;
   /** A hash of those messages' identities and order. */
   readonly digest: readonly [number, number];
-  readonly senders: readonly Sender[];
+  readonly senders: readonly SenderCounts[];
 }
 
 /** A program's serialized state. */
@@ -43,7 +43,7 @@ export interface ReplicaState {
   /** Null if the log starts with the group's first message. */
   readonly snapshot: Snapshot | null;
   /** The position of the snapshot. */
-  readonly from: Mark;
+  readonly from: LogPosition;
   /** The messages since the snapshot; null if none are kept. */
   readonly log: Uint8Array | null;
   /** The names of their senders, by ID. */
@@ -51,22 +51,22 @@ export interface ReplicaState {
 }
 
 /** A message that hasn't been delivered to the program yet. */
-export interface Missed {
+export interface MissedMessage {
   readonly sender: Pick<Member, "id" | "name">;
   readonly message: Uint8Array;
 }
 
 /** The steps that bring a program up to a transferred state. */
-export interface CatchUp {
+export interface CatchUpPlan {
   /**
    * Whether the program has to be reset to the snapshot, or to its initial state if that is null.
    */
   readonly isReset: boolean;
   readonly snapshot: Snapshot | null;
   /** The number of the program's own messages that the snapshot includes. */
-  readonly own: number;
+  readonly ownCount: number;
   /** The messages to deliver afterwards. */
-  readonly missed: readonly Missed[];
+  readonly missedMessages: readonly MissedMessage[];
   /** The number of this process's messages in the state. */
   readonly seq: number;
   /** This process's messages that the state is missing. */
@@ -82,7 +82,7 @@ const DIGEST_MULTIPLIERS = [0x01000193, 0x9e3779b1] as const;
 /** A log rarely gets this long if programs provide snapshots. */
 const LARGE_LOG_BYTES = 64 * 2 ** 20;
 
-const INITIAL_POSITION: Mark = { position: 0, digest: [0, 0], senders: [] };
+const INITIAL_POSITION: LogPosition = { position: 0, digest: [0, 0], senders: [] };
 
 export class ReplicaLog {
   /** Whether all members deliver in the same order. */
@@ -93,7 +93,7 @@ export class ReplicaLog {
   #digestA = 0;
   #digestB = 0;
   #snapshot: Snapshot | null = null;
-  #snapshotPosition: Mark = INITIAL_POSITION;
+  #snapshotPosition: LogPosition = INITIAL_POSITION;
   #bytes = new Uint8Array(0);
   #length = 0;
 
@@ -131,7 +131,7 @@ export class ReplicaLog {
   }
 
   /** Returns the number of the latest message from this member's program. */
-  programSeqOf(id: number): number {
+  getProgramSeq(id: number): number {
     return this.#senders.get(id)?.own ?? 0;
   }
 
@@ -142,7 +142,7 @@ export class ReplicaLog {
    * Without a total order, a member may deliver a message before the others have it. A message that
    * the group is missing then only counts as divergence when two groups merge.
    */
-  divergence({ from, log }: ReplicaState, isMerge: boolean): Divergence | null {
+  findDivergence({ from, log }: ReplicaState, isMerge: boolean): Divergence | null {
     if (this.#position === 0 || (!this.#isTotalOrder && !isMerge)) return null;
     const records = parseRecords(log ?? EMPTY_LOG);
     const groupProgramSeqs = new Map(from.senders.map(({ id, own }) => [id, own]));
@@ -179,7 +179,7 @@ export class ReplicaLog {
   }
 
   /** Returns the current position. */
-  mark(): Mark & { readonly lengthBytes: number } {
+  mark(): LogPosition & { readonly lengthBytes: number } {
     const senders = [...this.#senders.values()].map((sender) => ({ ...sender }));
     const digest = [this.#digestA, this.#digestB] as const;
     return { position: this.#position, digest, senders, lengthBytes: this.#length };
@@ -205,7 +205,7 @@ export class ReplicaLog {
    *
    * @param self This process's member ID.
    */
-  restore({ snapshot, from, log, names }: ReplicaState, selfId: number): CatchUp {
+  restore({ snapshot, from, log, names }: ReplicaState, selfId: number): CatchUpPlan {
     const records = parseRecords(log ?? EMPTY_LOG);
     const oldRecords = parseRecords(this.#bytes.subarray(0, this.#length));
     const deliveredSeqs = new Map([...this.#senders.values()].map(({ id, seq }) => [id, seq]));
@@ -214,11 +214,11 @@ export class ReplicaLog {
     this.#resetTo(from);
     this.#keepsLog = log !== null;
     this.#snapshot = snapshot;
-    const missed: Missed[] = [];
+    const missedMessages: MissedMessage[] = [];
     const replay = ({ id, message }: LogRecord) => {
       const sender = { id, name: allNames.get(id) ?? "" };
       const isNew = isReset || readSeq(message) > (deliveredSeqs.get(id) ?? 0);
-      if (this.add(sender, message) && isNew) missed.push({ sender, message });
+      if (this.add(sender, message) && isNew) missedMessages.push({ sender, message });
     };
     for (const record of records) replay(record);
     const own = this.#senders.get(selfId)?.seq ?? 0;
@@ -231,8 +231,8 @@ export class ReplicaLog {
     return {
       isReset,
       snapshot,
-      own: from.senders.find(({ id }) => id === selfId)?.own ?? 0,
-      missed,
+      ownCount: from.senders.find(({ id }) => id === selfId)?.own ?? 0,
+      missedMessages,
       seq: own,
       toResend: toResend.map(({ message }) => message),
     };
@@ -243,7 +243,7 @@ export class ReplicaLog {
    * snapshot covers.
    */
   #isPrefixOf(
-    from: Mark,
+    from: LogPosition,
     records: readonly LogRecord[],
     deliveredSeqs: ReadonlyMap<number, number>,
   ): boolean {
@@ -261,7 +261,7 @@ export class ReplicaLog {
     return a === this.#digestA && b === this.#digestB;
   }
 
-  #resetTo(from: Mark): void {
+  #resetTo(from: LogPosition): void {
     this.#snapshotPosition = from;
     this.#senders = new Map(from.senders.map((sender) => [sender.id, { ...sender }]));
     this.#position = from.position;

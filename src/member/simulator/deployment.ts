@@ -6,7 +6,7 @@
 import type { Millis } from "../../base/process.ts";
 import type { Contact } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { View } from "../../multicast/protocol/views/view.ts";
-import { DOMAIN, type Machine } from "./machine_network.ts";
+import { HOST_NAME_SUFFIX, type Machine } from "./machine_network.ts";
 import type { MemberWorld } from "./member_world.ts";
 import { SimulatedMember } from "./simulated_member.ts";
 
@@ -48,11 +48,13 @@ export class Deployment {
 
   /** Starts the initial processes within 100 ms. */
   constructor(world: MemberWorld<SimulatedMember>, onStart: (process: SimulatedMember) => void) {
-    const { options: { members, perMachine }, network, processRandom, time } = world;
+    const { options: { members, membersPerMachine }, network, processRandom, time } = world;
     this.#world = world;
     this.#onStart = onStart;
     for (let i = 0; i < members; i++) {
-      this.#addSlot(i % perMachine === 0 ? network.addMachine() : this.#slots[i - 1]!.machine);
+      this.#addSlot(
+        i % membersPerMachine === 0 ? network.addMachine() : this.#slots[i - 1]!.machine,
+      );
     }
     this.#writeFile();
     for (const slot of this.#slots) {
@@ -60,26 +62,26 @@ export class Deployment {
     }
   }
 
-  get running(): SimulatedMember[] {
+  get runningProcesses(): SimulatedMember[] {
     return this.#world.processes.filter(({ isRunning }) => isRunning);
   }
 
   /** The running processes that the scheduler manages. */
-  get current(): SimulatedMember[] {
+  get managedProcesses(): SimulatedMember[] {
     return this.#slots.flatMap(({ process }) => process?.isRunning ? [process] : []);
   }
 
   /** The running processes that have been replaced, or removed from the deployment. */
-  get superseded(): SimulatedMember[] {
-    const { current: managedProcesses } = this;
-    return this.running.filter((process) => !managedProcesses.includes(process));
+  get supersededProcesses(): SimulatedMember[] {
+    const { managedProcesses } = this;
+    return this.runningProcesses.filter((process) => !managedProcesses.includes(process));
   }
 
   /** Whether exactly the desired processes are running, all with the latest members file. */
   get isSettled(): boolean {
     const isUpToDate = ({ process, isRetired }: Slot) =>
       process?.isRunning ? process.file === this.#membersFile && !process.isLeaving : isRetired;
-    return this.#slots.every(isUpToDate) && this.superseded.length === 0;
+    return this.#slots.every(isUpToDate) && this.supersededProcesses.length === 0;
   }
 
   /** Starts a process with the same name on a new machine, without stopping this one. */
@@ -93,14 +95,14 @@ export class Deployment {
   }
 
   /** Adds a member on a new machine. */
-  grow(): void {
+  addMember(): void {
     const slot = this.#addSlot(this.#world.network.addMachine());
     this.#writeFile();
     this.#start(slot);
   }
 
   /** Removes a member permanently, unless it is the last one. */
-  shrink(process: SimulatedMember): void {
+  removeMember(process: SimulatedMember): void {
     const remainingSlots = this.#slots.filter((slot) => slot.process !== process);
     if (remainingSlots.every(({ isRetired }) => isRetired)) return;
     this.#slots = remainingSlots;
@@ -128,7 +130,11 @@ export class Deployment {
 
   #createContact({ name, index, machine }: Slot): Contact {
     const { options: { addressing, discovery, hasFixedPorts }, processes } = this.#world;
-    const hosts = { ip: machine.ip, name: name + DOMAIN, forwarded: `192.0.2.${index + 1}` };
+    const hosts = {
+      ip: machine.ip,
+      name: name + HOST_NAME_SUFFIX,
+      forwarded: `192.0.2.${index + 1}`,
+    };
     const hasFixedPort = hasFixedPorts || discovery === "file";
     const port = hasFixedPort ? FIRST_FIXED_PORT + index : FIRST_EPHEMERAL_PORT + processes.length;
     return { name, host: hosts[addressing], port };
@@ -165,7 +171,7 @@ export class Deployment {
 
   #startAfter(slot: Slot, delayMs: Millis): void {
     const { process } = slot;
-    const backoffMs = process?.ending === "failed" ? RESTART_BACKOFF_MS : 10;
+    const backoffMs = process?.exitKind === "failed" ? RESTART_BACKOFF_MS : 10;
     this.#world.time.after(Math.max(delayMs, backoffMs), () => {
       if (slot.process === process) this.#start(slot);
     });
@@ -196,7 +202,9 @@ export class Deployment {
   #rollOut(): void {
     this.#isRollingOut = true;
     this.#world.time.after(ROLLOUT_POLL_MS, () => {
-      const outdatedProcesses = this.current.filter(({ file }) => file !== this.#membersFile);
+      const outdatedProcesses = this.managedProcesses.filter(({ file }) =>
+        file !== this.#membersFile
+      );
       this.#isRollingOut = outdatedProcesses.length > 0;
       if (!this.#isRollingOut) return;
       // A process without the state has nothing to hand over.
@@ -217,7 +225,7 @@ export class Deployment {
     if (process.group?.status(process.now).state === "member") return true;
     // Don't wait for a process that may never become ready: an old members file has its former
     // address, or its own file has the former address of another member.
-    return outdatedProcesses.some((other) => other.hasStaleAddressOf(process)) ||
-      this.current.some((other) => process.hasStaleAddressOf(other));
+    return outdatedProcesses.some((other) => other.hasStaleAddressFor(process)) ||
+      this.managedProcesses.some((other) => process.hasStaleAddressFor(other));
   }
 }

@@ -10,7 +10,7 @@ import type { Machine } from "./machine_network.ts";
 import type { MemberFaults } from "./member_options.ts";
 import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
-import { awaitedNames, removeAwaited } from "./simulated_operator.ts";
+import { listAwaitedNames, removeAwaitedMembers } from "./simulated_operator.ts";
 
 /** How often an operator checks for a stuck member. */
 const OPERATOR_POLL_MS: Millis = 1000;
@@ -65,8 +65,10 @@ export class FaultInjector {
     const machines = side.map(({ machine }) => machine);
     const isIsolated = this.#random.chance(0.5);
     this.#injectAfter(durationMs * this.#random.float(), () => {
-      const { running } = this.#deployment;
-      this.#crash(running.filter(({ machine }) => machines.includes(machine) === isIsolated));
+      const { runningProcesses } = this.#deployment;
+      this.#crash(
+        runningProcesses.filter(({ machine }) => machines.includes(machine) === isIsolated),
+      );
     });
   }
 
@@ -104,14 +106,14 @@ export class FaultInjector {
   }
 
   #rejectConnections(isolatedMachines: ReadonlySet<Machine>): void {
-    const { running } = this.#deployment;
+    const { runningProcesses } = this.#deployment;
     this.#world.counts.rejecting++;
-    for (const process of running) {
+    for (const process of runningProcesses) {
       const isIsolated = isolatedMachines.has(process.machine);
       closeConnections(
         this.#world,
         process,
-        running.filter(({ machine }) => isolatedMachines.has(machine) !== isIsolated),
+        runningProcesses.filter(({ machine }) => isolatedMachines.has(machine) !== isIsolated),
       );
     }
   }
@@ -133,7 +135,7 @@ export class FaultInjector {
     for (const process of this.#pickProcesses(this.#drawCount())) {
       this.#world.counts.proxyFailures++;
       this.#world.note("loses the proxy that carried its connections", process);
-      closeConnections(this.#world, process, this.#deployment.running);
+      closeConnections(this.#world, process, this.#deployment.runningProcesses);
     }
   }
 
@@ -168,7 +170,7 @@ export class FaultInjector {
   #crash(victims: readonly SimulatedMember[]): void {
     const isSilent = this.#random.chance(this.#faults.silentCrashRate);
     const machines = victims.map(({ machine }) => machine);
-    for (const process of this.#deployment.running) {
+    for (const process of this.#deployment.runningProcesses) {
       if (!(isSilent ? machines.includes(process.machine) : victims.includes(process))) continue;
       if (isSilent) this.#world.counts.silentCrashes++;
       process.exit("crashed", isSilent ? "its machine loses power" : null, isSilent);
@@ -176,14 +178,14 @@ export class FaultInjector {
   }
 
   #crashMajority(): void {
-    const count = this.#deployment.running.length;
+    const count = this.#deployment.runningProcesses.length;
     const survivors = this.#random.below(Math.floor(count / 2) + 1);
     this.#crash(this.#pickProcesses(count - survivors));
   }
 
   #shutDown(): void {
     const spreadMs = this.#random.chance(0.5) ? 0 : 500;
-    for (const process of this.#deployment.running) {
+    for (const process of this.#deployment.runningProcesses) {
       this.#injectAfter(this.#random.between(0, spreadMs), () => process.leave());
     }
   }
@@ -202,10 +204,12 @@ export class FaultInjector {
   }
 
   #resize(): void {
-    const { current } = this.#deployment;
-    const isGrowing = current.length <= 2 || this.#random.chance(0.5);
-    if (isGrowing && current.length < MAX_MEMBERS) this.#deployment.grow();
-    else this.#deployment.shrink(current[this.#random.below(current.length)]!);
+    const { managedProcesses } = this.#deployment;
+    const isGrowing = managedProcesses.length <= 2 || this.#random.chance(0.5);
+    if (isGrowing && managedProcesses.length < MAX_MEMBERS) this.#deployment.addMember();
+    else {this.#deployment.removeMember(
+        managedProcesses[this.#random.below(managedProcesses.length)]!,
+      );}
   }
 
   #triggerTransfer(): void {
@@ -224,10 +228,15 @@ export class FaultInjector {
     this.#pendingTransferFaults--;
     const spanMs = 2 * this.#world.network.roundTripMs + 5 * this.#faults.transferDelayMs;
     this.#injectAfter(this.#random.between(0, spanMs), () => {
-      const { running } = this.#deployment;
+      const { runningProcesses } = this.#deployment;
       const isHolder = ({ id }: SimulatedMember) => stateHolders.some((holder) => holder.id === id);
-      const joiners = running.filter((process) => !isHolder(process));
-      const choices = [[donor], running.filter(isHolder), running.filter(isHolder), joiners];
+      const joiners = runningProcesses.filter((process) => !isHolder(process));
+      const choices = [
+        [donor],
+        runningProcesses.filter(isHolder),
+        runningProcesses.filter(isHolder),
+        joiners,
+      ];
       const victims = choices[this.#random.below(choices.length)]!;
       const draw = this.#random.float();
       if (draw < 0.6) { for (const process of victims) process.leave(); }
@@ -246,10 +255,12 @@ export class FaultInjector {
   /** Simulates an operator who keeps checking until a removal has been accepted. */
   #simulateOperator(removesLiveMembers: boolean): void {
     const stuckProcess = this.#pickProcesses(Infinity).find((process) =>
-      awaitedNames(process).length > 0
+      listAwaitedNames(process).length > 0
     );
     const policy = removesLiveMembers ? "unsafe" : "safe";
-    if (stuckProcess !== undefined && removeAwaited(this.#world, stuckProcess, policy)) return;
+    if (stuckProcess !== undefined && removeAwaitedMembers(this.#world, stuckProcess, policy)) {
+      return;
+    }
     this.#injectAfter(OPERATOR_POLL_MS, () => this.#simulateOperator(removesLiveMembers));
   }
 
@@ -266,15 +277,15 @@ export class FaultInjector {
 
   /** Draws a count from one to the number of running processes. */
   #drawCount(): number {
-    return 1 + this.#random.below(Math.max(1, this.#deployment.running.length));
+    return 1 + this.#random.below(Math.max(1, this.#deployment.runningProcesses.length));
   }
 
   /** Draws up to `count` running processes. */
   #pickProcesses(count: number): SimulatedMember[] {
-    const { running } = this.#deployment;
+    const { runningProcesses } = this.#deployment;
     return Array.from(
-      { length: Math.min(count, running.length) },
-      () => running.splice(this.#random.below(running.length), 1)[0]!,
+      { length: Math.min(count, runningProcesses.length) },
+      () => runningProcesses.splice(this.#random.below(runningProcesses.length), 1)[0]!,
     );
   }
 }

@@ -44,7 +44,7 @@ export function attestPredecessor(
   const predecessor = processes.findLast((other) =>
     other !== process && other.machine === machine && other.contact.port === port
   );
-  if (predecessor === undefined || predecessor.hasVanished) return;
+  if (predecessor === undefined || predecessor.hasLostPower) return;
   const connect = (watcher: MemberProcess) => {
     const member = findWatchedMember(watcher, predecessor);
     if (member === undefined || !process.isRunning || !process.isAddressable) return;

@@ -2,7 +2,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
+import { ReorderDetector, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberCounts, MemberFaults } from "./member_options.ts";
 
@@ -13,7 +13,7 @@ const BULK_THRESHOLD_BYTES = 1000;
 const MAX_QUEUE_DELAY_MS: Millis = 300;
 
 /**
- * As in `AddressBook`: a peer counts as silent after `SILENCE_MS`, and its name is then resolved
+ * As in `AddressBook`: a peer counts as silent after `SILENCE_TIMEOUT_MS`, and its name is then resolved
  * again every `RESOLVE_INTERVAL_MS`.
  */
 const SILENCE_MS: Millis = 1000;
@@ -23,7 +23,7 @@ const RESOLVE_INTERVAL_MS: Millis = 2000;
 const TRACKED_MACHINES = 16;
 
 /** All host names end with this. */
-export const DOMAIN = ".example";
+export const HOST_NAME_SUFFIX = ".example";
 
 export class Machine {
   /** Machines are numbered from 1. */
@@ -33,7 +33,7 @@ export class Machine {
   /** The number of times that its IP address has changed. */
   addressChanges = 0;
   /** When the machine's link will have sent all queued full datagrams. */
-  bulkSentAt: Millis = 0;
+  linkBusyUntil: Millis = 0;
   /** The receiver at each bound port. */
   readonly ports = new Map<number, (datagram: Datagram, from: Socket) => void>();
 
@@ -59,7 +59,7 @@ export class MachineNetwork {
   readonly #faults: MemberFaults;
   readonly #counts: MemberCounts;
   readonly #links: SimulatedNetwork;
-  readonly #arrivalOrder = new ArrivalOrder(TRACKED_MACHINES);
+  readonly #arrivalOrder = new ReorderDetector(TRACKED_MACHINES);
   /** The machine to which each IP address and host name currently routes. */
   readonly #hosts = new Map<string, Machine>();
   readonly #firewalls = new Set<Firewall>();
@@ -112,14 +112,14 @@ export class MachineNetwork {
   /** Sends a datagram, which may be lost, delayed or duplicated. */
   transmit(source: Socket, to: Machine, port: number, datagram: Datagram): void {
     const from = source.machine;
-    const number = this.#arrivalOrder.sent();
+    const number = this.#arrivalOrder.nextNumber();
     if (this.#isBlocked(from, to)) return void this.#counts.cut++;
     const queuedMs = this.#enqueue(from, datagram);
     if (queuedMs === null) return void this.#counts.overflowed++;
     const arrive = () => {
       const sender = from.number % TRACKED_MACHINES;
       const receiver = to.number % TRACKED_MACHINES;
-      if (this.#arrivalOrder.isOvertaken(number, sender, receiver)) this.#counts.reordered++;
+      if (this.#arrivalOrder.recordArrival(number, sender, receiver)) this.#counts.reordered++;
       to.ports.get(port)?.(datagram, source);
     };
     this.#links.transmit(0, 0, 0, (micros) => this.#time.after(queuedMs + micros / 1000, arrive));
@@ -143,9 +143,9 @@ export class MachineNetwork {
     const isBulk = datagram instanceof Uint8Array && datagram.length > BULK_THRESHOLD_BYTES;
     if (!isBulk || this.#isHealed) return 0;
     const { nowMs } = this.#time;
-    if (from.bulkSentAt - nowMs > MAX_QUEUE_DELAY_MS) return null;
-    from.bulkSentAt = Math.max(nowMs, from.bulkSentAt) + this.#faults.transferDelayMs;
-    return from.bulkSentAt - nowMs;
+    if (from.linkBusyUntil - nowMs > MAX_QUEUE_DELAY_MS) return null;
+    from.linkBusyUntil = Math.max(nowMs, from.linkBusyUntil) + this.#faults.transferDelayMs;
+    return from.linkBusyUntil - nowMs;
   }
 }
 
@@ -158,7 +158,7 @@ interface DnsEntry {
 }
 
 /** One process's cache of host names. It keeps an address for as long as the peer answers. */
-export class NameCache {
+export class DnsCache {
   readonly #network: MachineNetwork;
   readonly #entries = new Map<string, DnsEntry>();
   /** When the last datagram from each socket arrived, by `socketKey`. */

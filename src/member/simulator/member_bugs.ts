@@ -51,7 +51,7 @@ class LeaveDuringTransferGroup extends ProgramGroup {
 
   override tick(now: Millis): void {
     super.tick(now);
-    if (!this.isHandingOver || this.undelivered > 0) return;
+    if (!this.isHandingOverState || this.undeliveredCount > 0) return;
     this.#hasAbortedTransfer = true;
     this.abandon();
   }
@@ -171,7 +171,7 @@ const BUGS: readonly MemberBug[] = [
       "file can only end with empty state",
     caughtBy: "self-recovery",
     parts: {
-      makeGroup: ({ terms: _, ...options }, ...rest) => new ProgramGroup(options, ...rest),
+      makeGroup: ({ settingsHash: _, ...options }, ...rest) => new ProgramGroup(options, ...rest),
     },
   },
   {

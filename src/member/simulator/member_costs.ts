@@ -17,7 +17,7 @@ export const MEMBER_COSTS = {
  *
  * @param recoveredMs The time from healing until all members were in one view; null if unknown.
  */
-export function memberCosts(
+export function computeMemberCosts(
   history: MemberHistory,
   { members }: MemberSimulationOptions,
   recoveryTimeMs: Millis | null,

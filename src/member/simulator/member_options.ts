@@ -8,9 +8,9 @@ import {
   type Faults,
   MACHINE_KNOBS,
   NO_FAULTS,
-  noFaultCounts,
   PARTITION_KNOBS,
   PROCESS_KNOBS,
+  zeroFaultCounts,
 } from "../../simulation/simulator/faults.ts";
 import {
   bytes,
@@ -19,6 +19,7 @@ import {
   DURATION,
   duration,
   fault,
+  FAULT_COUNT,
   faultDefaults,
   type FaultValues,
   MIB_BYTES,
@@ -29,15 +30,14 @@ import {
   type SettingValues,
   SHARE,
   SWITCH,
-  TIMES,
 } from "../../simulation/simulator/knob.ts";
-import type { Seeded } from "../../simulation/simulator/streams.ts";
+import type { SeedOptions } from "../../simulation/simulator/streams.ts";
 import type { MemberParts } from "./member_parts.ts";
 
 /** The deployment and its load. */
 export const MEMBER_LOAD_KNOBS = {
   members: setting("--peers", count(1, 16), 3, "Initial number of members"),
-  perMachine: setting(
+  membersPerMachine: setting(
     "--per-machine",
     count(1, 16),
     1,
@@ -45,14 +45,14 @@ export const MEMBER_LOAD_KNOBS = {
   ),
   discovery: setting(
     "--discovery",
-    oneOf({ metavar: "KIND", noun: "discovery", known: ["file", "manager"] }),
+    oneOf({ metavar: "KIND", noun: "discovery", keywords: ["file", "manager"] }),
     "file",
     "How members find each other: file or manager",
   ),
   /** A host name or a proxy follows a member to another machine; an IP address doesn't. */
   addressing: setting(
     "--addresses",
-    oneOf({ metavar: "KIND", noun: "kind of address", known: ["ip", "name", "forwarded"] }),
+    oneOf({ metavar: "KIND", noun: "kind of address", keywords: ["ip", "name", "forwarded"] }),
     "ip",
     "Kind of address that members have: ip (the machine's), name (a host name that follows the member) or " +
       "forwarded (a proxy's)",
@@ -64,7 +64,7 @@ export const MEMBER_LOAD_KNOBS = {
     true,
     "With a manager: whether a restarted member keeps its port",
   ),
-  isReplacing: setting(
+  replacesPredecessor: setting(
     "--replace",
     SWITCH,
     false,
@@ -73,7 +73,7 @@ export const MEMBER_LOAD_KNOBS = {
   ),
   order: setting(
     "--order",
-    oneOf({ metavar: "ORDER", noun: "total order", known: ["lamport", "sequencer"] }),
+    oneOf({ metavar: "ORDER", noun: "total order", keywords: ["lamport", "sequencer"] }),
     "lamport",
     "The order of messages: lamport or sequencer",
   ),
@@ -114,7 +114,7 @@ export const MEMBER_FAULT_KNOBS = {
   reorderRate: DISORDER_KNOBS.reorderRate,
   partitions: {
     ...PARTITION_KNOBS.partitions,
-    kind: TIMES,
+    kind: FAULT_COUNT,
     help: "How often a firewall separates some machines from the rest, with or without the manager",
   },
   partitionModes: PARTITION_KNOBS.partitionModes,
@@ -137,13 +137,13 @@ export const MEMBER_FAULT_KNOBS = {
   },
   proxyFailures: fault(
     "--proxy-failures",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often the connections of running members are closed and refused, while datagrams pass",
   ),
   addressChanges: fault(
     "--address-changes",
-    TIMES,
+    FAULT_COUNT,
     0,
     "With host names: how often the machine of a running member gets another IP address",
   ),
@@ -151,7 +151,7 @@ export const MEMBER_FAULT_KNOBS = {
   /** A program that doesn't read blocks the whole group. */
   slowReads: fault(
     "--slow-reads",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often a program stops reading its input, for up to --pause-max",
   ),
@@ -159,7 +159,7 @@ export const MEMBER_FAULT_KNOBS = {
   crashes: PROCESS_KNOBS.crashes,
   massCrashes: fault(
     "--mass-crashes",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often half of the processes or more crash together",
   ),
@@ -170,7 +170,7 @@ export const MEMBER_FAULT_KNOBS = {
     "Share of crashes in which the machine loses power, and closes no connection",
   ),
   leaves: { ...MACHINE_KNOBS.leaves, help: "How often a member is asked to leave" },
-  shutdowns: fault("--shutdowns", TIMES, 0, "How often all members are asked to leave"),
+  shutdowns: fault("--shutdowns", FAULT_COUNT, 0, "How often all members are asked to leave"),
   downMaxMs: {
     ...MACHINE_KNOBS.downMaxMs,
     help: "Longest time until a member or the manager is restarted",
@@ -189,19 +189,19 @@ export const MEMBER_FAULT_KNOBS = {
   ),
   replacements: fault(
     "--replacements",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often members are cut off, and started again on other machines while they still run",
   ),
   resizes: fault(
     "--resizes",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often a member is added or removed; a members file changes by a rolling restart",
   ),
   transferFaults: fault(
     "--transfer-faults",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often a member is restarted, and others leave, crash or are cut off during its state " +
       "transfer",
@@ -212,7 +212,12 @@ export const MEMBER_FAULT_KNOBS = {
     0,
     "How long each full datagram of a state transfer takes to send",
   ),
-  managerRestarts: fault("--manager-restarts", TIMES, 0, "How often the manager is restarted"),
+  managerRestarts: fault(
+    "--manager-restarts",
+    FAULT_COUNT,
+    0,
+    "How often the manager is restarted",
+  ),
   managerResetRate: fault(
     "--manager-resets",
     SHARE,
@@ -221,7 +226,7 @@ export const MEMBER_FAULT_KNOBS = {
   ),
   removals: fault(
     "--removals",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often an operator removes the dead members that a stuck member waits for",
   ),
@@ -256,7 +261,7 @@ export const NO_MEMBER_FAULTS: MemberFaults = Object.freeze({
 /** The options of a run. */
 export interface MemberSimulationOptions
   extends
-    Seeded,
+    SeedOptions,
     SettingValues<typeof MEMBER_LOAD_KNOBS>,
     SettingValues<typeof MEMBER_FAULT_KNOBS> {
   readonly faults: MemberFaults;
@@ -265,7 +270,7 @@ export interface MemberSimulationOptions
 }
 
 /** Returns the run in which every knob has its default. */
-export function plainMemberRun(seed: number): MemberSimulationOptions {
+export function defaultMemberRun(seed: number): MemberSimulationOptions {
   return {
     seed,
     ...settingDefaults(MEMBER_LOAD_KNOBS),
@@ -274,9 +279,9 @@ export function plainMemberRun(seed: number): MemberSimulationOptions {
   };
 }
 
-export function noMemberCounts() {
+export function zeroMemberCounts() {
   return {
-    ...noFaultCounts(),
+    ...zeroFaultCounts(),
     delivered: 0,
     views: 0,
     bootstraps: 0,
@@ -306,4 +311,4 @@ export function noMemberCounts() {
 }
 
 /** The number of events of each kind in a run. The keys are part of the JSON output. */
-export type MemberCounts = ReturnType<typeof noMemberCounts>;
+export type MemberCounts = ReturnType<typeof zeroMemberCounts>;

@@ -18,15 +18,15 @@ import type {
 import { Deployment } from "./deployment.ts";
 import { FaultInjector } from "./fault_injector.ts";
 import { type Machine, MachineNetwork } from "./machine_network.ts";
-import { memberCosts } from "./member_costs.ts";
+import { computeMemberCosts } from "./member_costs.ts";
 import {
   type MemberCounts,
   type MemberSimulationOptions,
-  noMemberCounts,
+  zeroMemberCounts,
 } from "./member_options.ts";
 import { type DatagramCodecClass, type MemberParts, REAL_PARTS } from "./member_parts.ts";
 import type { ManagerProcess, MemberWorld } from "./member_world.ts";
-import { Recovery, type RecoveryResult } from "./recovery.ts";
+import { RecoveryMonitor, type RecoveryResult } from "./recovery.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
 import { replacePredecessor } from "./simulated_operator.ts";
 
@@ -55,7 +55,7 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
   readonly parts: MemberParts;
   readonly Codec: DatagramCodecClass;
   readonly processRandom: Random;
-  readonly counts = noMemberCounts();
+  readonly counts = zeroMemberCounts();
   readonly network: MachineNetwork;
   readonly manager: SimulatedManager | null;
   readonly processes: SimulatedMember[] = [];
@@ -63,8 +63,8 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
   readonly #history: MemberEvent[] = [];
   readonly #deployment: Deployment;
   #messageCount = 0;
-  #recovery: Recovery | null = null;
-  #recoveryResult: RecoveryResult = { unsettled: null, recoveredMs: null };
+  #recovery: RecoveryMonitor | null = null;
+  #recoveryResult: RecoveryResult = { unsettled: null, recoveryTimeMs: null };
 
   constructor(options: MemberSimulationOptions, Codec: DatagramCodecClass) {
     super(options);
@@ -75,18 +75,18 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
     this.network = new MachineNetwork(this.time, options.faults, this.counts, random);
     this.manager = options.discovery === "manager" ? new SimulatedManager(this) : null;
     this.#deployment = new Deployment(this, (process) => {
-      if (options.isReplacing) replacePredecessor(this, process);
+      if (options.replacesPredecessor) replacePredecessor(this, process);
       process.program.sendWhile(() => this.#recovery?.isLoadRunning ?? true);
     });
     const injector = new FaultInjector(this, this.#deployment, this.random);
-    for (const [count, inject] of injector.plan) this.schedule(count, inject);
+    for (const [count, inject] of injector.plan) this.scheduleFaults(count, inject);
     this.time.at(options.faultPeriodMs, () => this.#heal());
   }
 
   record(event: UntimedEvent): void {
     this.#history.push({ ...event, at: this.time.nowMs });
     this.#countEvent(event);
-    if (event.event === "delivered") this.time.note(event.message);
+    if (event.event === "delivered") this.time.addToTrace(event.message);
     if (event.event === "view" || (event.event === "ended" && event.how !== "failed")) {
       this.#recovery?.recordProgress();
     }
@@ -96,15 +96,15 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
     this.record({ event: "note", process: process?.number ?? null, text });
   }
 
-  nextMessage(): MessageNumber {
+  nextMessageNumber(): MessageNumber {
     return ++this.#messageCount;
   }
 
   /** Returns the result, once `advance` has returned true. */
   result(): MemberSimulationResult {
-    const { unsettled, recoveredMs } = this.#recoveryResult;
+    const { unsettled, recoveryTimeMs } = this.#recoveryResult;
     const history = this.#history;
-    const costs = memberCosts(history, this.options, recoveredMs, this.network.sentCount);
+    const costs = computeMemberCosts(history, this.options, recoveryTimeMs, this.network.sentCount);
     return { ...this.outcome, history, faults: this.counts, unsettled, costs };
   }
 
@@ -114,7 +114,7 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
     this.network.heal();
     this.#deployment.heal();
     for (const process of this.processes) process.resume();
-    this.#recovery = new Recovery(this, this.#deployment, (result) => {
+    this.#recovery = new RecoveryMonitor(this, this.#deployment, (result) => {
       this.#recoveryResult = result;
       this.end();
     });
@@ -166,12 +166,12 @@ class SimulatedManager implements ManagerProcess {
     this.#registry = this.#makeRegistry([]);
   }
 
-  get upMs(): Millis {
+  get uptimeMs(): Millis {
     return this.#world.time.nowMs - (this.#upSince ?? Infinity);
   }
 
   /** Returns the registry if this machine can reach the manager now, or else null. */
-  reach(from: Machine): Registry<Registrant> | null {
+  connectFrom(from: Machine): Registry<Registrant> | null {
     const isReachable = this.#upSince !== null &&
       this.#world.network.canConnect(from, this.machine);
     return isReachable ? this.#registry : null;

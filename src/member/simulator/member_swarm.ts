@@ -2,10 +2,10 @@
 
 import { Random } from "../../base/random.ts";
 import {
+  defaultMemberRun,
   type MemberFaults,
   type MemberSimulationOptions,
   NO_MEMBER_FAULTS,
-  plainMemberRun,
 } from "./member_options.ts";
 
 /** The PRNG stream for drawing options; distinct from those that the run uses. */
@@ -52,9 +52,9 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
   const members = chance() ? 3 : chance() ? 2 : chance(0.95) ? 4 + random.below(2) : 1;
   const hasState = profile === "transfers" || chance(0.1);
   const run: MemberSimulationOptions = {
-    ...plainMemberRun(seed),
+    ...defaultMemberRun(seed),
     members,
-    perMachine: chance(0.75) ? 1 : upTo(members),
+    membersPerMachine: chance(0.75) ? 1 : upTo(members),
     discovery: profile === "manager" || (profile !== "resizes" && chance()) || chance(0.1)
       ? "manager"
       : "file",
@@ -72,7 +72,7 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
   return {
     ...run,
     faults: { ...run.faults, slowReads: maybeUpTo(3, 0.15) },
-    isReplacing: chance(0.1),
+    replacesPredecessor: chance(0.1),
   };
 
   function drawNetwork(): MemberFaults {

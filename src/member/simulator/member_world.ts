@@ -9,7 +9,7 @@ import type {
 } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type {
-  Ending,
+  ExitKind,
   MessageNumber,
   ProcessNumber,
   UntimedEvent,
@@ -38,9 +38,9 @@ export interface MemberWorld<Process extends MemberProcess = MemberProcess> {
   /** Adds a note to the history, for the timeline. */
   note(text: string, process?: MemberProcess): void;
   /** Returns the number of a new message. */
-  nextMessage(): MessageNumber;
+  nextMessageNumber(): MessageNumber;
   /** Ends the run because of an internal error that the history doesn't show. */
-  defect(description: string): void;
+  reportDefect(description: string): void;
 }
 
 /**
@@ -58,20 +58,20 @@ export interface MemberProcess {
   readonly isPaused: boolean;
   readonly isLeaving: boolean;
   readonly isAddressable: boolean;
-  readonly hasVanished: boolean;
+  readonly hasLostPower: boolean;
   after(delayMs: Millis, action: () => void): void;
   act(action: (group: ProgramGroup) => void): void;
   setContacts(list: ContactList): void;
   handleEvent(event: NamedGroupEvent): void;
   recordView(): void;
-  exit(exitKind: Ending, reason?: string | null): void;
+  exit(exitKind: ExitKind, reason?: string | null): void;
 }
 
 /** `SimulatedManager` implements and documents this interface. */
 export interface ManagerProcess {
   readonly machine: Machine;
-  readonly upMs: Millis;
-  reach(from: Machine): Registry<Registrant> | null;
+  readonly uptimeMs: Millis;
+  connectFrom(from: Machine): Registry<Registrant> | null;
   restart(downMs: Millis, isReset: boolean): void;
 }
 

@@ -8,11 +8,11 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import { SPLIT_DETECTED_WITHIN_MS } from "../history/member_history.ts";
+import { MAX_SPLIT_DETECTION_MS } from "../history/member_history.ts";
 import type { Deployment } from "./deployment.ts";
 import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
-import { removeAwaited } from "./simulated_operator.ts";
+import { removeAwaitedMembers } from "./simulated_operator.ts";
 
 const INSPECTION_INTERVAL_MS: Millis = 250;
 
@@ -33,11 +33,11 @@ export interface RecoveryResult {
    * The time from healing until all members were in one view; null if that needed an operator or
    * never happened.
    */
-  readonly recoveredMs: Millis | null;
+  readonly recoveryTimeMs: Millis | null;
 }
 
 /** Monitors a healed group until it has recovered. */
-export class Recovery {
+export class RecoveryMonitor {
   readonly #world: MemberWorld<SimulatedMember>;
   readonly #deployment: Deployment;
   readonly #onEnd: (result: RecoveryResult) => void;
@@ -83,7 +83,7 @@ export class Recovery {
     this.#world.record({ event: "inspected", reachable: reachable.map(({ number }) => number) });
     this.#splitSince = isSplit(reachable) ? Math.min(this.#splitSince, nowMs) : Infinity;
     const isAwaitingSplitDetection = this.#splitSince <= nowMs &&
-      nowMs - this.#splitSince < SPLIT_DETECTED_WITHIN_MS;
+      nowMs - this.#splitSince < MAX_SPLIT_DETECTION_MS;
     if (!isAwaitingSplitDetection) this.#intervene(reachable);
     const unsettled = this.#checkCompletion();
     if (unsettled !== null && nowMs - this.#healedAt < livenessMs) {
@@ -92,7 +92,7 @@ export class Recovery {
     const hasSelfRecovered = this.#convergedAt !== null && !this.#hasOperatorActed;
     this.#onEnd({
       unsettled,
-      recoveredMs: hasSelfRecovered ? this.#convergedAt! - this.#healedAt : null,
+      recoveryTimeMs: hasSelfRecovered ? this.#convergedAt! - this.#healedAt : null,
     });
   }
 
@@ -101,31 +101,35 @@ export class Recovery {
    * files.
    */
   #findReachable(): SimulatedMember[] {
-    const { running, current } = this.#deployment;
+    const { runningProcesses, managedProcesses } = this.#deployment;
     const isListed = (process: SimulatedMember) =>
-      current.includes(process) ||
-      current.some(({ file }) => file?.some(({ name }) => name === process.name) ?? true);
-    return running.filter((process) =>
+      managedProcesses.includes(process) ||
+      managedProcesses.some(({ file }) => file?.some(({ name }) => name === process.name) ?? true);
+    return runningProcesses.filter((process) =>
       process.isAddressable && isListed(process) &&
-      !current.some((other) => other.hasStaleAddressOf(process))
+      !managedProcesses.some((other) => other.hasStaleAddressFor(process))
     );
   }
 
   #intervene(reachable: readonly SimulatedMember[]): void {
     const world = this.#world;
-    const { superseded, running } = this.#deployment;
+    const { supersededProcesses, runningProcesses } = this.#deployment;
     const { nowMs } = world.time;
-    for (const process of nowMs >= this.#stopSupersededAt ? superseded : []) {
+    for (const process of nowMs >= this.#stopSupersededAt ? supersededProcesses : []) {
       if (this.#finishedProcesses.has(process)) continue;
       this.#finishedProcesses.add(process);
       process.leave();
       world.time.after(KILL_GRACE_MS, () => process.exit("crashed", "the scheduler kills it"));
     }
-    if (superseded.length > 0 || nowMs < this.#interveneAt || haveConverged(running)) return;
+    if (
+      supersededProcesses.length > 0 || nowMs < this.#interveneAt || haveConverged(runningProcesses)
+    ) return;
     world.record({ event: "operator-needed", reachable: reachable.map(({ number }) => number) });
     this.#hasOperatorActed = true;
     this.#interveneAt = nowMs + OPERATOR_POLL_MS;
-    for (const process of running) if (process.isRunning) removeAwaited(world, process, "healed");
+    for (const process of runningProcesses) {
+      if (process.isRunning) removeAwaitedMembers(world, process, "healed");
+    }
   }
 
   /**
@@ -133,15 +137,19 @@ export class Recovery {
    * run can't end yet, or null.
    */
   #checkCompletion(): string | null {
-    const { running, isSettled } = this.#deployment;
-    if (!isSettled || !haveConverged(running)) return running.map(describeProcess).join("; ");
+    const { runningProcesses, isSettled } = this.#deployment;
+    if (!isSettled || !haveConverged(runningProcesses)) {
+      return runningProcesses.map(describeProcess).join("; ");
+    }
     this.#convergedAt ??= this.#world.time.nowMs;
-    for (const process of running) {
+    for (const process of runningProcesses) {
       if (!this.#finishedProcesses.has(process)) process.program.send();
       this.#finishedProcesses.add(process);
     }
-    const longestSequence = Math.max(...running.map(({ program }) => program.sequence.length));
-    const laggingProcess = running.find(({ program: { sequence, undelivered } }) =>
+    const longestSequence = Math.max(
+      ...runningProcesses.map(({ program }) => program.sequence.length),
+    );
+    const laggingProcess = runningProcesses.find(({ program: { sequence, undelivered } }) =>
       undelivered.size > 0 || sequence.length < longestSequence
     );
     return laggingProcess === undefined

@@ -15,11 +15,17 @@ import type { NamedGroupOutbox } from "../../multicast/protocol/discovery/named_
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
-import type { Ending, ProcessNumber } from "../history/member_history.ts";
+import type { ExitKind, ProcessNumber } from "../history/member_history.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
 import { stateCodec } from "../wire/replica_state.ts";
 import { attestPredecessor, closeConnections } from "./liveness_connections.ts";
-import { type Datagram, DOMAIN, type Machine, NameCache, type Socket } from "./machine_network.ts";
+import {
+  type Datagram,
+  DnsCache,
+  HOST_NAME_SUFFIX,
+  type Machine,
+  type Socket,
+} from "./machine_network.ts";
 import type { DatagramCodec } from "./member_parts.ts";
 import type { ContactList, MemberProcess, MemberWorld } from "./member_world.ts";
 import { SimulatedProgram } from "./simulated_program.ts";
@@ -65,7 +71,7 @@ export class SimulatedMember implements MemberProcess {
   readonly #world: MemberWorld<SimulatedMember>;
   readonly #launchOptions: LaunchOptions;
   readonly #socket: Socket;
-  readonly #dnsCache: NameCache;
+  readonly #dnsCache: DnsCache;
   readonly #routes: MemberRoutes;
   readonly #codec: DatagramCodec;
   readonly #registration: SimulatedRegistration | null;
@@ -93,9 +99,9 @@ export class SimulatedMember implements MemberProcess {
   contacts: readonly Contact[] = [];
   isLeaving = false;
   /** How the process exited; null while it runs. */
-  ending: Ending | null = null;
+  exitKind: ExitKind | null = null;
   /** Whether the process died with its machine, so that no kernel can attest its exit. */
-  hasVanished = false;
+  hasLostPower = false;
 
   /** Starts the process. */
   constructor(world: MemberWorld<SimulatedMember>, launch: LaunchOptions) {
@@ -105,7 +111,7 @@ export class SimulatedMember implements MemberProcess {
     this.#startedAt = this.#listedAt = world.time.nowMs;
     this.#socket = { machine, port: contact.port };
     this.#routes = new MemberRoutes(file ?? []);
-    this.#dnsCache = new NameCache(world.network);
+    this.#dnsCache = new DnsCache(world.network);
     this.#codec = new world.Codec({
       order: world.options.order,
       send: (to, bytes) => this.#send(this.#routes.addressOf(to), bytes),
@@ -143,7 +149,7 @@ export class SimulatedMember implements MemberProcess {
   }
 
   get isRunning(): boolean {
-    return this.ending === null;
+    return this.exitKind === null;
   }
 
   get isPaused(): boolean {
@@ -169,7 +175,7 @@ export class SimulatedMember implements MemberProcess {
    * Returns whether this process's members file has a former address of the other process, which it
    * therefore can't reach.
    */
-  hasStaleAddressOf({ contact: { name, host } }: SimulatedMember): boolean {
+  hasStaleAddressFor({ contact: { name, host } }: SimulatedMember): boolean {
     return this.file?.some((listed) => listed.name === name && listed.host !== host) ?? false;
   }
 
@@ -186,7 +192,7 @@ export class SimulatedMember implements MemberProcess {
       action(group);
       this.#runTimers(group);
     } catch (error) {
-      this.#world.defect(`${this.name}#${this.number} threw ${error}`);
+      this.#world.reportDefect(`${this.name}#${this.number} threw ${error}`);
     }
   }
 
@@ -196,14 +202,14 @@ export class SimulatedMember implements MemberProcess {
     this.contacts = contacts;
     this.#listedAt = listedAt;
     this.act((group) => {
-      for (const contact of dead) group.confirmDead(contact);
+      for (const contact of dead) group.markContactDead(contact);
       group.setContacts(contacts, isComplete);
     });
     // A running group needs no proof of death, as in the real host.
     if (dead.length === 0 || this.#group.status(this.now).state === "member") return;
-    this.requestContacts((other) =>
+    this.sendToContacts((other) =>
       other.act((group) => {
-        for (const contact of dead) group.confirmDead(contact);
+        for (const contact of dead) group.markContactDead(contact);
       })
     );
   }
@@ -212,7 +218,7 @@ export class SimulatedMember implements MemberProcess {
    * Sends a request over TCP to the process at each contact's address, skipping this process's own
    * name.
    */
-  requestContacts(handle: (other: SimulatedMember) => void): void {
+  sendToContacts(handle: (other: SimulatedMember) => void): void {
     const { network, processes } = this.#world;
     for (const { name, host, port } of this.contacts) {
       const machine = network.lookUp(host);
@@ -233,7 +239,7 @@ export class SimulatedMember implements MemberProcess {
     this.after(0, () => {
       if (this.#group === null) return this.exit("left");
       this.act((group) => group.leave());
-      if (this.#group.isHandingOver) this.#world.counts.leftMidTransfer++;
+      if (this.#group.isHandingOverState) this.#world.counts.leftMidTransfer++;
       this.after(LEAVE_TIMEOUT_MS, () => this.exit("leave-failed", "it took too long"));
     });
   }
@@ -254,11 +260,11 @@ export class SimulatedMember implements MemberProcess {
    *
    * @param isSilent Whether its connections stay open, because the whole machine is down.
    */
-  exit(how: Ending, reason: string | null = null, isSilent = false): void {
+  exit(how: ExitKind, reason: string | null = null, isSilent = false): void {
     if (!this.isRunning) return;
     const world = this.#world;
-    this.ending = how;
-    this.hasVanished = isSilent;
+    this.exitKind = how;
+    this.hasLostPower = isSilent;
     this.machine.ports.delete(this.contact.port);
     world.record({ event: "ended", process: this.number, how, reason });
     if (how !== "crashed") this.#registration?.close();
@@ -280,7 +286,7 @@ export class SimulatedMember implements MemberProcess {
         this.#failure = event.reason;
         return;
       case "warning":
-        if (event.isTaken) this.#failure = event.reason;
+        if (event.isNameTaken) this.#failure = event.reason;
         else if (event.isMinority) world.record({ event: "minority", process });
         else world.note(`warns: ${event.reason}`, this);
         return;
@@ -331,8 +337,8 @@ export class SimulatedMember implements MemberProcess {
       {
         self: { ...this.contact, id: this.id, incarnation: 0 },
         kind: this.file === null ? "open" : "static",
-        list: hashNames(this.file ?? []),
-        terms: SETTINGS_HASH,
+        listId: hashNames(this.file ?? []),
+        settingsHash: SETTINGS_HASH,
         isAddressForwarded: options.addressing === "forwarded",
         order: options.order,
         failureTimeoutMs: options.failureTimeoutMs,
@@ -351,7 +357,7 @@ export class SimulatedMember implements MemberProcess {
   #countViewMessage(): void {
     if (++this.#viewMessageCount % FLOOD_THRESHOLD_PER_SECOND !== 0) return;
     if (this.now - this.#floodWindowStart < 1000) {
-      this.#world.defect(
+      this.#world.reportDefect(
         `${this.name}#${this.number} sent ${FLOOD_THRESHOLD_PER_SECOND} messages about views within a second`,
       );
     }
@@ -366,7 +372,7 @@ export class SimulatedMember implements MemberProcess {
 
   #send({ host, port }: Address, datagram: Datagram): void {
     const { network } = this.#world;
-    const machine = host.endsWith(DOMAIN)
+    const machine = host.endsWith(HOST_NAME_SUFFIX)
       ? this.#dnsCache.resolve(host, port, this.now)
       : network.lookUp(host);
     if (machine !== undefined) network.transmit(this.#socket, machine, port, datagram);
@@ -393,14 +399,14 @@ export class SimulatedMember implements MemberProcess {
   #runTimers(group: ProgramGroup): void {
     const { now } = this;
     let deadline = -Infinity;
-    for (let ticks = 0; deadline <= now && this.#failure === null && !group.left; ticks++) {
+    for (let ticks = 0; deadline <= now && this.#failure === null && !group.hasLeft; ticks++) {
       if (ticks === MAX_TICKS_PER_INSTANT) throw new Error("its deadline never passes");
       group.tick(now);
       this.recordView();
       deadline = group.deadline;
     }
     if (this.#failure !== null) return this.exit("failed", this.#failure);
-    if (!group.left) return this.#setTimer(deadline);
+    if (!group.hasLeft) return this.#setTimer(deadline);
     this.exit(group.leaveFailure === null ? "left" : "leave-failed", group.leaveFailure);
   }
 

@@ -6,7 +6,7 @@
 import type { Millis } from "../../base/process.ts";
 import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
-import { listedName } from "./simulated_registration.ts";
+import { toRegistryName } from "./simulated_registration.ts";
 
 /** How often a process with `--replace` checks whether its predecessor is blocking it. */
 const REPLACE_POLL_MS: Millis = 250;
@@ -22,7 +22,7 @@ const REPLACE_POLL_MS: Millis = 250;
 export type RemovalPolicy = "safe" | "unsafe" | "healed";
 
 /** Returns the names that a process waits for, if a removal could unblock it. */
-export function awaitedNames(process: SimulatedMember): readonly string[] {
+export function listAwaitedNames(process: SimulatedMember): readonly string[] {
   if (process.group === null || process.isPaused) return [];
   const { state, waitingFor, reason } = process.group.status(process.now);
   const isStuck = state === "joining" || state === "cut-off";
@@ -33,7 +33,7 @@ export function awaitedNames(process: SimulatedMember): readonly string[] {
  * Removes the members that `stuckProcess` waits for, at every process that can be reached from its
  * machine. Returns whether any process accepted a removal.
  */
-export function removeAwaited(
+export function removeAwaitedMembers(
   world: MemberWorld<SimulatedMember>,
   stuckProcess: SimulatedMember,
   policy: RemovalPolicy,
@@ -45,14 +45,14 @@ export function removeAwaited(
   );
   const responsive = connected.filter(({ isPaused }) => !isPaused);
   let isAccepted = false;
-  for (const name of awaitedNames(stuckProcess)) {
+  for (const name of listAwaitedNames(stuckProcess)) {
     const liveProcesses = running.filter((process) =>
       process.name === name && (process.lastView !== null || !connected.includes(process))
     );
     const isWrong = liveProcesses.some((holder) =>
       policy !== "healed" ||
       running.some((otherProcess) =>
-        holder.hasStaleAddressOf(otherProcess) || otherProcess.hasStaleAddressOf(holder)
+        holder.hasStaleAddressFor(otherProcess) || otherProcess.hasStaleAddressFor(holder)
       )
     );
     if (isWrong && policy !== "unsafe") continue;
@@ -64,8 +64,10 @@ export function removeAwaited(
         world.record({ event: "removed", process: process.number, name, isWrong });
       });
     }
-    const request = { by: "operator", name: listedName(name) } as const;
-    if (manager?.reach(stuckProcess.machine)?.forget(request, time.nowMs) !== "forgotten") continue;
+    const request = { by: "operator", name: toRegistryName(name) } as const;
+    if (manager?.connectFrom(stuckProcess.machine)?.forget(request, time.nowMs) !== "forgotten") {
+      continue;
+    }
     isAccepted = true;
     world.record({ event: "removed", process: stuckProcess.number, name, isWrong });
   }
@@ -132,9 +134,9 @@ export function replacePredecessor(
     const { reason, waitingFor } = status;
     if (reason !== "name-conflict" && reason !== "outdated" && !waitingFor.includes(name)) return;
     remove(process);
-    process.requestContacts(remove);
-    const request = { by: "replacement", name: listedName(name) } as const;
-    const outcome = world.manager?.reach(process.machine)?.forget(request, world.time.nowMs);
+    process.sendToContacts(remove);
+    const request = { by: "replacement", name: toRegistryName(name) } as const;
+    const outcome = world.manager?.connectFrom(process.machine)?.forget(request, world.time.nowMs);
     if (outcome === "forgotten") recordRemoval(process);
   });
 }

@@ -40,7 +40,7 @@ export class SimulatedProgram implements Program {
   send(): void {
     if (this.#member.isLeaving) return;
     this.#member.act((group) => {
-      const message = this.#world.nextMessage();
+      const message = this.#world.nextMessageNumber();
       this.undelivered.add(message);
       this.#world.record({ event: "sent", process: this.#member.number, message });
       group.submit(false, encodeNumbers([message], 0));

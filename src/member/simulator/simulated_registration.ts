@@ -29,7 +29,7 @@ const MAX_RETRY_MS: Millis = 3000;
 const LIST_COMPLETE_AFTER_MS: Millis = MAX_RETRY_MS + 500;
 
 /** Returns a member's name in the manager's list. */
-export function listedName(name: string): string {
+export function toRegistryName(name: string): string {
   return `${GROUP_NAME}/${name}`;
 }
 
@@ -54,7 +54,7 @@ export class SimulatedRegistration {
     this.#manager = manager;
     this.#member = member;
     this.#registrant = {
-      name: listedName(name),
+      name: toRegistryName(name),
       udp: { host, port },
       control: { host, port: 20_000 + number },
       id,
@@ -66,7 +66,7 @@ export class SimulatedRegistration {
   /** Reports the process's new view to the manager. */
   report(): void {
     this.#member.after(this.#world.network.roundTripMs, () => {
-      const registry = this.#manager.reach(this.#member.machine);
+      const registry = this.#manager.connectFrom(this.#member.machine);
       if (registry !== null) this.#reportView(registry);
     });
   }
@@ -75,7 +75,7 @@ export class SimulatedRegistration {
   close(): void {
     if (this.#lease === null) return;
     const { name, id } = this.#registrant;
-    this.#manager.reach(this.#member.machine)?.deregister(name, this.#lease, this.#now, id);
+    this.#manager.connectFrom(this.#member.machine)?.deregister(name, this.#lease, this.#now, id);
   }
 
   get #now(): Millis {
@@ -85,7 +85,7 @@ export class SimulatedRegistration {
   #refreshAfter(delayMs: Millis): void {
     const { options: { leaseMs }, network, processRandom } = this.#world;
     this.#member.after(delayMs + network.roundTripMs, () => {
-      const registry = this.#manager.reach(this.#member.machine);
+      const registry = this.#manager.connectFrom(this.#member.machine);
       this.#failureCount = registry === null ? this.#failureCount + 1 : 0;
       if (registry !== null) this.#refresh(registry);
       const retryMs = Math.min(INITIAL_RETRY_MS * 2 ** (this.#failureCount - 1), MAX_RETRY_MS);
@@ -133,7 +133,7 @@ export class SimulatedRegistration {
     const view = this.#member.group?.view ?? null;
     if (view === null) return;
     const members = view.members.map(({ name, host, port, id }) => ({
-      name: listedName(name),
+      name: toRegistryName(name),
       udp: { host, port },
       id,
     }));
@@ -146,7 +146,7 @@ export class SimulatedRegistration {
 
   #poll(delayMs: Millis): void {
     this.#member.after(delayMs + this.#world.network.roundTripMs, () => {
-      const registry = this.#manager.reach(this.#member.machine);
+      const registry = this.#manager.connectFrom(this.#member.machine);
       if (registry !== null && this.#needsList) this.#readList(registry);
       this.#poll(DISCOVERY_POLL_MS);
     });
@@ -154,7 +154,7 @@ export class SimulatedRegistration {
 
   get #needsList(): boolean {
     const { group, id } = this.#member;
-    if (group === null || group.isSeeking || this.#isReplaced) return true;
+    if (group === null || group.isSearching || this.#isReplaced) return true;
     return group.members[0]!.id === id && this.#now - this.#listReadAt >= FIRST_MEMBER_POLL_MS;
   }
 
@@ -165,7 +165,7 @@ export class SimulatedRegistration {
     const registered = registry.members(now).map(({ registrant }) => registrant);
     const isNameFree = registered.every(({ name }) => name !== this.#registrant.name);
     if (this.#isReplaced && isNameFree) this.#register(registry);
-    const entries = [...registered, ...registry.lostIn(GROUP_NAME, now)];
+    const entries = [...registered, ...registry.listLost(GROUP_NAME, now)];
     const dead = entries.filter((entry) => this.#isProvenDead(entry));
     for (const { name, udp, id } of dead) registry.forget({ by: "proof", name, udp, id }, now);
     this.#world.counts.proofs += dead.length;
@@ -175,7 +175,7 @@ export class SimulatedRegistration {
       ...this.#deadContacts,
       ...dead.map(({ name, udp, id }) => this.#toContact({ name, udp, id })),
     ];
-    const isComplete = this.#manager.upMs >= LIST_COMPLETE_AFTER_MS;
+    const isComplete = this.#manager.uptimeMs >= LIST_COMPLETE_AFTER_MS;
     const list = { contacts, dead: this.#deadContacts, isComplete, listedAt: now };
     this.#member.after(this.#world.network.roundTripMs / 2, () => this.#member.setContacts(list));
   }
@@ -186,7 +186,7 @@ export class SimulatedRegistration {
    */
   #isProvenDead({ id }: RecordedProcess): boolean {
     const other = this.#world.processes.find((process) => process.id === id);
-    return other?.machine === this.#member.machine && !other.isRunning && !other.hasVanished;
+    return other?.machine === this.#member.machine && !other.isRunning && !other.hasLostPower;
   }
 
   #toContact({ name, udp, id, isSuperseded }: RecordedProcess): Contact {

@@ -13,7 +13,7 @@ import {
   text,
 } from "../../codec/validation.ts";
 import type { StateCodec } from "../protocol/program_group.ts";
-import type { Mark, ReplicaState, Sender } from "../protocol/replica_log.ts";
+import type { LogPosition, ReplicaState, SenderCounts } from "../protocol/replica_log.ts";
 
 /** Far more senders than any real group has. */
 const MAX_SENDERS = 10_000_000;
@@ -27,7 +27,7 @@ const name = text(1, 64);
 interface Header {
   readonly position: number;
   readonly digest: readonly number[];
-  readonly senders: readonly Sender[];
+  readonly senders: readonly SenderCounts[];
   readonly names: readonly { readonly id: number; readonly name: string }[];
   readonly snapshot: { readonly isJson: boolean; readonly bytes: number } | null;
   readonly isKept: boolean;
@@ -36,7 +36,7 @@ interface Header {
 const header: Check<Header> = record<Header>({
   position: count,
   digest: array(digest, 2),
-  senders: array(record<Sender>({ id, name, seq: count, own: count }), MAX_SENDERS),
+  senders: array(record<SenderCounts>({ id, name, seq: count, own: count }), MAX_SENDERS),
   names: array(record({ id, name }), MAX_SENDERS),
   snapshot: nullable(record({ isJson: boolean, bytes: count })),
   isKept: boolean,
@@ -71,7 +71,7 @@ export const stateCodec: StateCodec = {
       );
       const end = start + (snapshot?.bytes ?? 0);
       if (end > bytes.length) return null;
-      const from: Mark = { position, digest: [a, b], senders };
+      const from: LogPosition = { position, digest: [a, b], senders };
       return {
         snapshot: snapshot &&
           { isJson: snapshot.isJson, content: bytes.slice(start, end) },

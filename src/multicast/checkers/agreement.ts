@@ -19,17 +19,21 @@ import { holdsUnless, inconclusive, type Verdict, violated } from "./verdict.ts"
 /** Takes O(D) time for D deliveries. */
 export function checkAgreement(index: MessageIndex): Verdict {
   if (index.logs.length === 0) return inconclusive("agreement", "there is no log");
-  const completeLogs = index.logs.filter((log) => log.complete);
+  const completeLogs = index.logs.filter((log) => log.isComplete);
   const partialDelivery = findPartialDelivery(index, completeLogs);
   if (partialDelivery !== null) {
-    const logWithoutMessage = completeLogs.find((log) => !log.firsts.includes(partialDelivery.m))!;
+    const logWithoutMessage = completeLogs.find((log) =>
+      !log.firstDeliveries.includes(partialDelivery.m)
+    )!;
     return violated(
       "agreement",
-      `process ${partialDelivery.log.process} delivered ${index.nameOf(partialDelivery.m)}, ` +
+      `process ${partialDelivery.log.process} delivered ${
+        index.formatMessage(partialDelivery.m)
+      }, ` +
         `but process ${logWithoutMessage.process} never did`,
       [
-        index.sight(partialDelivery.log, partialDelivery.m),
-        index.sight(logWithoutMessage, partialDelivery.m),
+        index.witnessEvent(partialDelivery.log, partialDelivery.m),
+        index.witnessEvent(logWithoutMessage, partialDelivery.m),
       ],
     );
   }
@@ -48,23 +52,27 @@ function findPartialDelivery(
 ): Delivery | null {
   const deliveredBy = index.countDeliveries(expectedLogs);
   for (const log of index.logs) {
-    for (const m of log.firsts) {
-      if (deliveredBy[m]! < expectedLogs.length && !index.isStray(m)) return { log, m };
+    for (const m of log.firstDeliveries) {
+      if (deliveredBy[m]! < expectedLogs.length && !index.isDeliveredOnlyByExcluded(m)) {
+        return { log, m };
+      }
     }
   }
   return null;
 }
 
 function findInconclusiveReason(index: MessageIndex): string | null {
-  const hasDeliveries = index.logs.some(({ firsts }) => firsts.length > 0);
-  const processWithoutLog = index.withoutJournal();
+  const hasDeliveries = index.logs.some(({ firstDeliveries }) => firstDeliveries.length > 0);
+  const processWithoutLog = index.findProcessWithoutJournal();
   if (hasDeliveries && processWithoutLog !== undefined) {
     return `there are no events of process ${processWithoutLog}`;
   }
-  const expectedLogs = index.logs.filter((log) => !log.gone);
+  const expectedLogs = index.logs.filter((log) => !log.isExcluded);
   const partialDelivery = findPartialDelivery(index, expectedLogs);
   if (partialDelivery === null) return null;
-  const logWithoutMessage = expectedLogs.find((log) => !log.firsts.includes(partialDelivery.m))!;
+  const logWithoutMessage = expectedLogs.find((log) =>
+    !log.firstDeliveries.includes(partialDelivery.m)
+  )!;
   return `process ${logWithoutMessage.process} didn't finish, and hasn't delivered ` +
-    index.nameOf(partialDelivery.m);
+    index.formatMessage(partialDelivery.m);
 }

@@ -41,16 +41,18 @@ export function checkCausal(index: MessageIndex, receivers = index.logs): Verdic
   const senderCount = (index.logs.at(-1)?.process ?? 0) + 1;
   for (const receiver of receivers) {
     const counts = new Uint32Array(senderCount);
-    for (const m of receiver.firsts) {
+    for (const m of receiver.firstDeliveries) {
       if (index.multicastEvents[m]! >= 0) counts[index.senderOf(m)]!++;
     }
     for (const { log: sender, actions } of senders) {
       const count = counts[sender.process]!;
       const violation = count === 0 ? null : findViolation(actions, count, receiver, index);
       if (violation === null) continue;
-      if (!violation.excused) return describeViolation(sender, receiver, violation, index);
+      if (!violation.isInconclusive) return describeViolation(sender, receiver, violation, index);
       inconclusiveReason ??= `process ${receiver.process}'s damaged log has ` +
-        `${index.nameOf(violation.delivered)} without ${index.nameOf(violation.dependency)}`;
+        `${index.formatMessage(violation.delivered)} without ${
+          index.formatMessage(violation.dependency)
+        }`;
     }
   }
   return holdsUnless("causal", inconclusiveReason ?? findUnknownDependencies(index));
@@ -61,12 +63,12 @@ interface CausalViolation {
   delivered: number;
   dependency: number;
   /** Whether the dependency may be in a gap of the receiver's damaged journal. */
-  excused: boolean;
+  isInconclusive: boolean;
 }
 
 /** Returns a process's actions, without the deliveries that don't count as dependencies. */
 function dependencyActions(log: DeliveryLog, index: MessageIndex): Int32Array {
-  const nonUniformMessages = index.aheadOf(log);
+  const nonUniformMessages = index.nonUniformDeliveries(log);
   return nonUniformMessages.size === 0
     ? log.actions
     : log.actions.filter((action) => !nonUniformMessages.has(action));
@@ -93,15 +95,15 @@ function findViolation(
     const position = positions[m]!;
     if (action < 0 && position >= 0) {
       if (lastPosition > position) {
-        return { delivered: m, dependency: lastDependency, excused: false };
+        return { delivered: m, dependency: lastDependency, isInconclusive: false };
       }
       if (undeliveredDependency >= 0) {
         const violation = {
           delivered: m,
           dependency: undeliveredDependency,
-          excused: receiver.damaged,
+          isInconclusive: receiver.isDamaged,
         };
-        if (!receiver.damaged) return violation;
+        if (!receiver.isDamaged) return violation;
         isInconclusive ??= violation;
       }
       if (--remainingCount === 0) break;
@@ -122,25 +124,25 @@ function describeViolation(
   { delivered, dependency }: CausalViolation,
   index: MessageIndex,
 ): Verdict {
-  const dependencyDelivery = index.sight(receiver, dependency);
+  const dependencyDelivery = index.witnessEvent(receiver, dependency);
   const relation = dependencyDelivery.position < 0 ? "but never" : "before";
   const verb = index.senderOf(dependency) === sender.process ? "multicast" : "delivered";
-  const message = index.nameOf(delivered);
+  const message = index.formatMessage(delivered);
   return violated(
     "causal",
     `process ${receiver.process} delivered ${message} ${relation} ${dependencyDelivery.message}, ` +
       `which process ${sender.process} had ${verb} before it multicast ${message}`,
-    [index.sight(receiver, delivered), dependencyDelivery],
+    [index.witnessEvent(receiver, delivered), dependencyDelivery],
   );
 }
 
 /** Finds a delivered message whose multicast may have happened but is in no journal. */
 function findUnknownDependencies(index: MessageIndex): string | null {
   for (const log of index.logs) {
-    for (const m of log.firsts) {
-      const isAccountedFor = index.multicastEvents[m]! >= 0 || index.isGone(index.senderOf(m));
-      if (isAccountedFor || index.neverMulticast(m)) continue;
-      return `no log shows what ${index.nameOf(m)}, delivered by process ${log.process}, ` +
+    for (const m of log.firstDeliveries) {
+      const isAccountedFor = index.multicastEvents[m]! >= 0 || index.isExcluded(index.senderOf(m));
+      if (isAccountedFor || index.wasNeverMulticast(m)) continue;
+      return `no log shows what ${index.formatMessage(m)}, delivered by process ${log.process}, ` +
         "depends on";
     }
   }

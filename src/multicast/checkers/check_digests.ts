@@ -22,28 +22,28 @@
 import type { ProcessId } from "../../base/process.ts";
 import { sumBy } from "../../base/sum.ts";
 import type { DigestDelivery, DigestSummary } from "../../history/delivery_digest.ts";
-import type { Sighting } from "../history/message_index.ts";
+import type { WitnessEvent } from "../history/message_index.ts";
 import type { CheckResult } from "./check_run.ts";
 import { checkDigestAgreement } from "./digest_agreement.ts";
 import {
   areDuplicatesKnown,
-  deliveries,
+  countDeliveries,
   type DigestLog,
-  digestLogs,
   type DigestRun,
+  findProcessWithoutDigest,
   highestDelivered,
+  listDigestLogs,
   maxDistinct,
   minDistinct,
-  missingProcess,
   range,
 } from "./digest_run.ts";
 import {
-  exceptUnseen,
+  downgradeIfUnobserved,
   holds,
   holdsUnless,
   inconclusive,
+  inconclusiveIfTooFewLogs,
   type Property,
-  tooFewLogs,
   type Verdict,
   violated,
   violatedBy,
@@ -51,7 +51,7 @@ import {
 
 const NO_LOGS = "no logs were kept";
 
-/** The `Measures` that digests provide; null where they can't. */
+/** The `DisorderMeasures` that digests provide; null where they can't. */
 export interface DigestMeasures {
   readonly compared: number;
   readonly messages: number | null;
@@ -63,18 +63,18 @@ export interface DigestMeasures {
 }
 
 export interface DigestCheckResult
-  extends Omit<CheckResult, "measures" | "latencyMs" | "latencyMessages" | "ownLatencyMs"> {
+  extends Omit<CheckResult, "measures" | "latencyMs" | "latencyMessageCount" | "ownLatencyMs"> {
   readonly measures: DigestMeasures;
   /** Digests don't keep the times of individual messages. */
   readonly latencyMs: null;
-  readonly latencyMessages: 0;
+  readonly latencyMessageCount: 0;
   readonly ownLatencyMs: null;
 }
 
 /** Takes O(N³) time for N processes. */
 export function checkDigests(run: DigestRun): DigestCheckResult {
-  const logs = digestLogs(run);
-  const processWithoutDigest = missingProcess(run);
+  const logs = listDigestLogs(run);
+  const processWithoutDigest = findProcessWithoutDigest(run);
   const verdicts = {
     integrity: checkIntegrity(run, logs),
     validity: checkValidity(run, logs),
@@ -87,13 +87,13 @@ export function checkDigests(run: DigestRun): DigestCheckResult {
     views: inconclusive("views", NO_LOGS),
   };
   return {
-    verdicts: exceptUnseen(
+    verdicts: downgradeIfUnobserved(
       verdicts,
       processWithoutDigest === undefined ? null : `process ${processWithoutDigest} left no digest`,
     ),
     measures: measureDigests(run, logs),
     latencyMs: null,
-    latencyMessages: 0,
+    latencyMessageCount: 0,
     ownLatencyMs: null,
     deliveredPerSecond: slowestRate(logs),
     views: null,
@@ -161,13 +161,13 @@ function checkValidity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   if (logs.length === 0) return inconclusive("validity", "there is no digest");
   let inconclusiveReason: string | null = null;
   for (const log of logs) {
-    const { process, complete, digest: { multicast } } = log;
+    const { process, isComplete, digest: { multicast } } = log;
     const ownCounts = log.digest.senders[process]!;
     // Messages that the process didn't multicast don't count.
     const minDelivered = ownCounts.highest > multicast ? 0 : minDistinct(ownCounts);
     if (minDelivered === multicast) continue;
     const maxDelivered = maxDistinct(ownCounts);
-    if (complete && maxDelivered < multicast) {
+    if (isComplete && maxDelivered < multicast) {
       return violated(
         "validity",
         `process ${process} multicast ${multicast} messages and delivered ${maxDelivered} of them`,
@@ -176,11 +176,11 @@ function checkValidity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
           : [],
       );
     }
-    inconclusiveReason ??= complete
+    inconclusiveReason ??= isComplete
       ? `process ${process} may not have delivered all of its ${multicast} messages`
       : `process ${process} didn't finish, and hasn't delivered all that it multicast`;
   }
-  const processWithoutDigest = missingProcess(run);
+  const processWithoutDigest = findProcessWithoutDigest(run);
   if (processWithoutDigest !== undefined) {
     inconclusiveReason ??= `process ${processWithoutDigest} left no digest`;
   }
@@ -234,10 +234,10 @@ function checkCausal(run: DigestRun, logs: readonly DigestLog[]): Verdict {
 // --- total order
 
 function checkTotal(run: DigestRun, allLogs: readonly DigestLog[]): Verdict {
-  const tooFewVerdict = tooFewLogs("total", run, allLogs, "digest");
+  const tooFewVerdict = inconclusiveIfTooFewLogs("total", run, allLogs, "digest");
   if (tooFewVerdict !== null) return tooFewVerdict;
   // A process without deliveries agrees with all others.
-  const [first, ...others] = allLogs.filter(({ digest }) => deliveries(digest) > 0);
+  const [first, ...others] = allLogs.filter(({ digest }) => countDeliveries(digest) > 0);
   if (first === undefined || others.length === 0) return holds("total");
   const uncertainLog = [first, ...others].find(({ digest }) => !areDuplicatesKnown(digest));
   if (uncertainLog !== undefined) {
@@ -285,10 +285,10 @@ function measureDigests(run: DigestRun, logs: readonly DigestLog[]): DigestMeasu
   return {
     compared: logs.length,
     messages: total,
-    rounds: Math.max(0, ...logs.map(({ digest }) => deliveries(digest))),
+    rounds: Math.max(0, ...logs.map(({ digest }) => countDeliveries(digest))),
     roundsOutOfOrder: areCountsExact && areIdentical(logs) ? 0 : null,
     lost: countLost(logs),
-    pending: countLost(logs.filter(({ complete }) => !complete)),
+    pending: countLost(logs.filter(({ isComplete }) => !isComplete)),
     duplicated: areCountsExact ? repeated : null,
   };
 }
@@ -318,13 +318,13 @@ function countMessages({ processes, digests }: DigestRun, logs: readonly DigestL
 function areIdentical(logs: readonly DigestLog[]): boolean {
   return logs.every(({ digest }) =>
     digest.firstRepeat === null && digest.sequenceHash === logs[0]!.digest.sequenceHash &&
-    deliveries(digest) === deliveries(logs[0]!.digest)
+    countDeliveries(digest) === countDeliveries(logs[0]!.digest)
   );
 }
 
 /** Like `deliveredPerSecond` for journals, from the first and last delivery times. */
 function slowestRate(logs: readonly DigestLog[]): number | null {
-  if (logs.every(({ digest }) => deliveries(digest) === 0)) return null;
+  if (logs.every(({ digest }) => countDeliveries(digest) === 0)) return null;
   const rates = logs.flatMap(({ digest }) => deliveryRate(digest) ?? []);
   return rates.length === 0 ? null : Math.min(...rates);
 }
@@ -332,7 +332,7 @@ function slowestRate(logs: readonly DigestLog[]): number | null {
 function deliveryRate(digest: DigestSummary): number | null {
   const { firstAt, lastAt } = digest;
   if (firstAt === null || lastAt === null) return 0;
-  return lastAt > firstAt ? (deliveries(digest) - 1) / (lastAt - firstAt) * 1000 : null;
+  return lastAt > firstAt ? (countDeliveries(digest) - 1) / (lastAt - firstAt) * 1000 : null;
 }
 
 // --- witnesses
@@ -341,6 +341,9 @@ function formatMessage({ sender, seq }: DigestDelivery): string {
   return `${sender}:${seq}`;
 }
 
-function toWitnessEvent(process: ProcessId, { sender, seq, position }: DigestDelivery): Sighting {
+function toWitnessEvent(
+  process: ProcessId,
+  { sender, seq, position }: DigestDelivery,
+): WitnessEvent {
   return { process, position, message: `${sender}:${seq}` };
 }

@@ -16,11 +16,11 @@
  */
 
 import type { ProcessId } from "../../base/process.ts";
-import type { LatencyOf, Run } from "../../history/run.ts";
+import type { LatencyEndpoint, Run } from "../../history/run.ts";
 import type { ViewChanges } from "../../history/view_changes.ts";
 import {
   deliveredPerSecond,
-  latencies,
+  measureLatencies,
   type Percentiles,
   percentiles,
 } from "../history/latencies.ts";
@@ -30,26 +30,26 @@ import { checkCausal } from "./causal.ts";
 import { checkClock } from "./clock.ts";
 import { checkFifo } from "./fifo.ts";
 import { checkIntegrity } from "./integrity.ts";
-import { measure, type Measures } from "./measures.ts";
+import { type DisorderMeasures, measureDisorder } from "./measures.ts";
 import { checkPrefix } from "./prefix.ts";
 import { checkTotal } from "./total.ts";
 import { checkValidity } from "./validity.ts";
-import { exceptUnseen, type Property, type Verdict } from "./verdict.ts";
+import { downgradeIfUnobserved, type Property, type Verdict } from "./verdict.ts";
 import { checkViews } from "./views.ts";
 
-export type { LatencyOf, Percentiles };
+export type { LatencyEndpoint, Percentiles };
 
 /** The verdicts and measures of a run. */
 export interface CheckResult {
   readonly verdicts: Readonly<Record<Property, Verdict>>;
-  readonly measures: Measures;
+  readonly measures: DisorderMeasures;
   /** Latency in milliseconds; null if no message has both times. */
   readonly latencyMs: Percentiles | null;
   /**
    * The number of messages that the latency covers: those with known times that were delivered by
    * every process that finished the run, or by their senders.
    */
-  readonly latencyMessages: number;
+  readonly latencyMessageCount: number;
   /** The latency to the sender's own delivery, using one clock. */
   readonly ownLatencyMs: Percentiles | null;
   /** The delivery rate of the slowest process; null if it can't be measured. */
@@ -66,16 +66,16 @@ export interface CheckOptions {
    */
   order?: string;
   /** The delivery that latency is measured to; `last-delivery` by default. */
-  latencyOf?: LatencyOf;
+  latencyOf?: LatencyEndpoint;
   /** The processes whose journals may have gaps, since some lines were unreadable. */
   damaged?: ReadonlySet<ProcessId>;
   /** The processes that are known to have exited during the run. */
-  ended?: ReadonlySet<ProcessId>;
+  exited?: ReadonlySet<ProcessId>;
   /**
    * Describes any other part of the run that the journals don't show, in a sentence without a full
    * stop.
    */
-  unseen?: string | null;
+  unobservedReason?: string | null;
 }
 
 const CHECKS: Readonly<Record<Property, (index: MessageIndex) => Verdict>> = {
@@ -97,19 +97,19 @@ export function checkRun(run: Run, options: CheckOptions = {}): CheckResult {
   const verdicts = Object.fromEntries(
     Object.entries(CHECKS).map(([property, check]) => [property, check(index)]),
   ) as Record<Property, Verdict>;
-  const { latencyOf = "last-delivery", unseen = null, ended = new Set() } = options;
-  const ownLatencies = latencies(index, "own-delivery");
+  const { latencyOf = "last-delivery", unobservedReason = null, exited = new Set() } = options;
+  const ownLatencies = measureLatencies(index, "own-delivery");
   const reportedLatencies = latencyOf === "own-delivery"
     ? ownLatencies
-    : latencies(index, latencyOf);
+    : measureLatencies(index, latencyOf);
   return {
-    verdicts: exceptUnseen(verdicts, index.unseen() ?? unseen),
-    measures: measure(index),
+    verdicts: downgradeIfUnobserved(verdicts, index.findUnobservedReason() ?? unobservedReason),
+    measures: measureDisorder(index),
     latencyMs: percentiles(reportedLatencies),
-    latencyMessages: reportedLatencies.length,
+    latencyMessageCount: reportedLatencies.length,
     ownLatencyMs: percentiles(ownLatencies),
     deliveredPerSecond: deliveredPerSecond(index),
-    views: index.views?.changes(ended) ?? null,
+    views: index.views?.summarizeChanges(exited) ?? null,
   };
 }
 
@@ -146,7 +146,7 @@ export function promised(order: string): readonly Property[] {
 }
 
 /** Returns the verdict of the first violated property among `properties`, or null. */
-export function firstBroken(
+export function firstViolatedVerdict(
   properties: readonly Property[],
   result: Pick<CheckResult, "verdicts">,
 ): Verdict | null {

@@ -12,10 +12,10 @@ import { sumBy } from "../../base/sum.ts";
 import type { DigestLog, DigestRun } from "./digest_run.ts";
 import {
   areDuplicatesKnown,
+  findProcessWithoutDigest,
   highestDelivered,
   maxDistinct,
   minDistinct,
-  missingProcess,
 } from "./digest_run.ts";
 import { holds, inconclusive, type Verdict, violated, violatedBy } from "./verdict.ts";
 
@@ -24,7 +24,7 @@ export function checkDigestAgreement(run: DigestRun, logs: readonly DigestLog[])
   if (logs.length === 0) return inconclusive("agreement", "there is no digest");
   const violation = findHigherSeq(logs) ?? findHigherCount(logs) ?? findDifferentSet(logs);
   if (violation !== null) return violation;
-  const processWithoutDigest = missingProcess(run);
+  const processWithoutDigest = findProcessWithoutDigest(run);
   const hasDeliveries = logs.some(({ digest }) =>
     digest.senders.some(({ highest }) => highest > 0)
   );
@@ -32,7 +32,7 @@ export function checkDigestAgreement(run: DigestRun, logs: readonly DigestLog[])
     return inconclusive("agreement", `process ${processWithoutDigest} left no digest`);
   }
   if (hasNoGaps(logs) || isSameSet(logs)) return holds("agreement");
-  const incompleteLog = logs.find(({ complete }) => !complete);
+  const incompleteLog = logs.find(({ isComplete }) => !isComplete);
   return inconclusive(
     "agreement",
     incompleteLog === undefined
@@ -43,7 +43,7 @@ export function checkDigestAgreement(run: DigestRun, logs: readonly DigestLog[])
 
 /** Finds a message beyond the highest number a complete process delivered of its sender. */
 function findHigherSeq(logs: readonly DigestLog[]): Verdict | null {
-  for (const completeLog of logs.filter(({ complete }) => complete)) {
+  for (const completeLog of logs.filter(({ isComplete }) => isComplete)) {
     for (const { process, digest } of logs) {
       const sender = digest.senders.findIndex(({ highest }, s) =>
         highest > completeLog.digest.senders[s]!.highest
@@ -62,7 +62,7 @@ function findHigherSeq(logs: readonly DigestLog[]): Verdict | null {
 
 /** Finds a process that delivered more messages of a sender than a complete one. */
 function findHigherCount(logs: readonly DigestLog[]): Verdict | null {
-  for (const completeLog of logs.filter(({ complete }) => complete)) {
+  for (const completeLog of logs.filter(({ isComplete }) => isComplete)) {
     for (const log of logs) {
       const sender = log.digest.senders.findIndex((counts, s) =>
         minDistinct(counts) > maxDistinct(completeLog.digest.senders[s]!)
@@ -84,7 +84,7 @@ function findHigherCount(logs: readonly DigestLog[]): Verdict | null {
  */
 function findDifferentSet(logs: readonly DigestLog[]): Verdict | null {
   const exactLogs = logs.filter(({ digest }) => areDuplicatesKnown(digest));
-  for (const completeLog of exactLogs.filter(({ complete }) => complete)) {
+  for (const completeLog of exactLogs.filter(({ isComplete }) => isComplete)) {
     for (const log of exactLogs) {
       const isDifferentSet = log.digest.setHash !== completeLog.digest.setHash;
       if (!isDifferentSet || distinctCount(log) < distinctCount(completeLog)) continue;

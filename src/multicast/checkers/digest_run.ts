@@ -23,15 +23,15 @@ export interface DigestRun {
 /** One process's digest, and whether it finished. */
 export interface DigestLog {
   readonly process: ProcessId;
-  readonly complete: boolean;
+  readonly isComplete: boolean;
   readonly digest: DigestSummary;
 }
 
 /** Returns a run's digests, sorted by process number. */
-export function digestLogs({ digests, incomplete }: DigestRun): DigestLog[] {
+export function listDigestLogs({ digests, incomplete }: DigestRun): DigestLog[] {
   return [...digests].sort(([a], [b]) => a - b).map(([process, digest]) => ({
     process,
-    complete: !incomplete.has(process),
+    isComplete: !incomplete.has(process),
     digest,
   }));
 }
@@ -47,7 +47,7 @@ export function maxDistinct(counts: SenderSummary): number {
 }
 
 /** Returns the number of a process's deliveries, including duplicates. */
-export function deliveries({ senders }: DigestSummary): number {
+export function countDeliveries({ senders }: DigestSummary): number {
   return sumBy(senders, ({ delivered }) => delivered);
 }
 
@@ -62,7 +62,7 @@ export function highestDelivered(sender: ProcessId, logs: readonly DigestLog[]):
 }
 
 /** Returns the first process that left no digest. */
-export function missingProcess({ processes, digests }: DigestRun): ProcessId | undefined {
+export function findProcessWithoutDigest({ processes, digests }: DigestRun): ProcessId | undefined {
   return range(processes).find((process) => !digests.has(process));
 }
 

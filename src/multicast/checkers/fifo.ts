@@ -31,11 +31,11 @@ export function checkFifoFor(
   receivers = index.logs,
 ): Verdict {
   if (index.logs.length === 0) return inconclusive(property, "there is no log");
-  let inconclusiveReason = index.sequences.doubt;
+  let inconclusiveReason = index.sequences.uncertaintyReason;
   for (const log of receivers) {
-    const violation = log.damaged ? findLateDelivery(log, index) : findOutOfSequence(log, index);
+    const violation = log.isDamaged ? findLateDelivery(log, index) : findOutOfSequence(log, index);
     if (violation !== null) return describeViolation(property, log, violation, index);
-    if (log.damaged) inconclusiveReason ??= describeGap(log, index);
+    if (log.isDamaged) inconclusiveReason ??= describeGap(log, index);
   }
   return holdsUnless(property, inconclusiveReason);
 }
@@ -52,7 +52,7 @@ function findOutOfSequence(log: DeliveryLog, index: MessageIndex): FifoViolation
   const expectedRanks = new Map<ProcessId, number>();
   let sender = -1;
   let expectedRank = 0;
-  for (const m of log.firsts) {
+  for (const m of log.firstDeliveries) {
     const rank = sequences.rankOf(m);
     if (rank < 0) continue; // The rank is unknown, or the message has no sender, which integrity reports.
     if (index.senderOf(m) !== sender) {
@@ -70,7 +70,7 @@ function findOutOfSequence(log: DeliveryLog, index: MessageIndex): FifoViolation
 function findLateDelivery(log: DeliveryLog, index: MessageIndex): FifoViolation | null {
   const { sequences } = index;
   const latestBySender = new Map<ProcessId, number>();
-  for (const m of log.firsts) {
+  for (const m of log.firstDeliveries) {
     const rank = sequences.rankOf(m);
     if (rank < 0) continue; // Skipped, as in `findOutOfSequence`.
     const previous = latestBySender.get(index.senderOf(m));
@@ -85,8 +85,8 @@ function findLateDelivery(log: DeliveryLog, index: MessageIndex): FifoViolation 
 /** Describes a gap in a damaged log without late messages. */
 function describeGap(log: DeliveryLog, index: MessageIndex): string | null {
   const gap = findOutOfSequence(log, index);
-  return gap && `process ${log.process}'s damaged log has ${index.nameOf(gap.delivered)} ` +
-      `without ${index.nameOf(gap.earlier)}`;
+  return gap && `process ${log.process}'s damaged log has ${index.formatMessage(gap.delivered)} ` +
+      `without ${index.formatMessage(gap.earlier)}`;
 }
 
 function describeViolation(
@@ -95,14 +95,14 @@ function describeViolation(
   { delivered, earlier }: FifoViolation,
   index: MessageIndex,
 ): Verdict {
-  const earlierDelivery = index.sight(log, earlier);
+  const earlierDelivery = index.witnessEvent(log, earlier);
   const relation = earlierDelivery.position < 0 ? "but never" : "before";
   return violated(
     property,
     `process ${log.process} delivered ${
-      index.nameOf(delivered)
+      index.formatMessage(delivered)
     } ${relation} ${earlierDelivery.message}, ` +
       `which process ${index.senderOf(earlier)} multicast earlier`,
-    [index.sight(log, delivered), earlierDelivery],
+    [index.witnessEvent(log, delivered), earlierDelivery],
   );
 }

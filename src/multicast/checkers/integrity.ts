@@ -28,30 +28,30 @@ export function checkIntegrity(index: MessageIndex): Verdict {
 }
 
 function findDuplicate(log: DeliveryLog, index: MessageIndex): Verdict | null {
-  const { messages, firsts } = log;
-  if (messages.length === firsts.length) return null;
+  const { messages, firstDeliveries } = log;
+  if (messages.length === firstDeliveries.length) return null;
   // Up to the first duplicate, the arrays are equal.
   let duplicateIndex = 0;
-  while (messages[duplicateIndex] === firsts[duplicateIndex]) duplicateIndex++;
+  while (messages[duplicateIndex] === firstDeliveries[duplicateIndex]) duplicateIndex++;
   const m = messages[duplicateIndex]!;
-  const message = index.nameOf(m);
+  const message = index.formatMessage(m);
   return violated("integrity", `process ${log.process} delivered ${message} twice`, [
-    index.sight(log, m),
+    index.witnessEvent(log, m),
     { process: log.process, position: duplicateIndex, message },
   ]);
 }
 
 function findUnsentDelivery(log: DeliveryLog, index: MessageIndex): Verdict | null {
-  for (const m of log.firsts) {
-    if (!index.neverMulticast(m)) continue;
+  for (const m of log.firstDeliveries) {
+    if (!index.wasNeverMulticast(m)) continue;
     const sender = index.senderOf(m);
     const explanation = index.logOf(sender) === undefined
       ? `but the group has no process ${sender}`
       : `which process ${sender} never multicast`;
     return violated(
       "integrity",
-      `process ${log.process} delivered ${index.nameOf(m)}, ${explanation}`,
-      [index.sight(log, m)],
+      `process ${log.process} delivered ${index.formatMessage(m)}, ${explanation}`,
+      [index.witnessEvent(log, m)],
     );
   }
   return null;
@@ -70,8 +70,10 @@ function findEarlyDelivery(log: DeliveryLog, index: MessageIndex): Verdict | nul
     if (position < 0 || position >= deliveredCount) continue;
     return violated(
       "integrity",
-      `process ${log.process} delivered its own ${index.nameOf(~action)} before it multicast it`,
-      [index.sight(log, ~action)],
+      `process ${log.process} delivered its own ${
+        index.formatMessage(~action)
+      } before it multicast it`,
+      [index.witnessEvent(log, ~action)],
     );
   }
   return null;
@@ -79,11 +81,13 @@ function findEarlyDelivery(log: DeliveryLog, index: MessageIndex): Verdict | nul
 
 /** Finds a message whose multicast no journal confirms or denies. */
 function findUnconfirmedMulticast(log: DeliveryLog, index: MessageIndex): string | null {
-  for (const m of log.firsts) {
+  for (const m of log.firstDeliveries) {
     const sender = index.senderOf(m);
-    if (index.multicastEvents[m]! >= 0 || index.isGone(sender)) continue;
+    if (index.multicastEvents[m]! >= 0 || index.isExcluded(sender)) continue;
     if (!index.hasMulticasts) return "no log records a multicast";
-    return `process ${log.process} delivered ${index.nameOf(m)}, and process ${sender} left no ` +
+    return `process ${log.process} delivered ${
+      index.formatMessage(m)
+    }, and process ${sender} left no ` +
       "complete log to say whether it multicast it";
   }
   return null;

@@ -16,7 +16,7 @@ import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 import { countInversions, countMoved } from "./displacement.ts";
 
 /** All measures are counts, and 0 means no disorder. */
-export interface Measures {
+export interface DisorderMeasures {
   /** The number of processes that were compared. */
   compared: number;
   /** Distinct messages that were multicast. */
@@ -58,10 +58,10 @@ export interface Measures {
  * The reference log is the longest one, not counting duplicates. The lowest process number breaks
  * ties.
  */
-export function measure(index: MessageIndex): Measures {
+export function measureDisorder(index: MessageIndex): DisorderMeasures {
   const { logs, run } = index;
-  const comparedLogs = logs.filter(({ damaged, gone, process }) =>
-    !damaged && !gone && !run.cut?.has(process)
+  const comparedLogs = logs.filter(({ isDamaged, isExcluded, process }) =>
+    !isDamaged && !isExcluded && !run.cut?.has(process)
   );
   const rounds = Math.max(0, ...logs.map(({ messages }) => messages.length));
   return {
@@ -69,7 +69,9 @@ export function measure(index: MessageIndex): Measures {
     rounds,
     roundsOutOfOrder: countRoundsOutOfOrder(comparedLogs, rounds),
     ...countLost(index, comparedLogs),
-    duplicated: sum(logs.map(({ messages, firsts }) => messages.length - firsts.length)),
+    duplicated: sum(
+      logs.map(({ messages, firstDeliveries }) => messages.length - firstDeliveries.length),
+    ),
     ...countDisplaced(index),
   };
 }
@@ -95,33 +97,35 @@ function countRoundsOutOfOrder(logs: readonly DeliveryLog[], rounds: number): nu
 function countLost(
   index: MessageIndex,
   comparedLogs: readonly DeliveryLog[],
-): Pick<Measures, "messages" | "lost" | "pending"> {
+): Pick<DisorderMeasures, "messages" | "lost" | "pending"> {
   const deliveredBy = index.countDeliveries(index.logs);
   const deliveredByCompared = index.countDeliveries(comparedLogs);
-  const unfinishedLogs = comparedLogs.filter(({ complete }) => !complete);
+  const unfinishedLogs = comparedLogs.filter(({ isComplete }) => !isComplete);
   const deliveredByUnfinished = index.countDeliveries(unfinishedLogs);
   let messages = 0;
   let lost = 0;
   let pending = 0;
-  for (let m = 0; m < index.size; m++) {
+  for (let m = 0; m < index.messageCount; m++) {
     // If the sender's journal doesn't show it, a delivery proves that the message was multicast.
     const wasMulticast = index.multicastEvents[m]! >= 0 ||
-      (deliveredBy[m]! > 0 && !index.neverMulticast(m));
+      (deliveredBy[m]! > 0 && !index.wasNeverMulticast(m));
     if (!wasMulticast) continue;
     messages++;
-    if (deliveredByCompared[m] === 0 && index.isGone(index.senderOf(m))) continue;
+    if (deliveredByCompared[m] === 0 && index.isExcluded(index.senderOf(m))) continue;
     lost += comparedLogs.length - deliveredByCompared[m]!;
     pending += unfinishedLogs.length - deliveredByUnfinished[m]!;
   }
   return { messages, lost, pending };
 }
 
-function countDisplaced(index: MessageIndex): Pick<Measures, "moved" | "inversions"> {
+function countDisplaced(index: MessageIndex): Pick<DisorderMeasures, "moved" | "inversions"> {
   let moved = 0;
   let inversions = 0;
   const reference = index.logs.reduce<DeliveryLog | undefined>(
     (longestLog, log) =>
-      longestLog === undefined || log.firsts.length > longestLog.firsts.length ? log : longestLog,
+      longestLog === undefined || log.firstDeliveries.length > longestLog.firstDeliveries.length
+        ? log
+        : longestLog,
     undefined,
   );
   if (reference === undefined) return { moved, inversions };
@@ -138,17 +142,17 @@ function countDisplaced(index: MessageIndex): Pick<Measures, "moved" | "inversio
 }
 
 /** Returns the reference positions of the messages in both logs, in this log's order. */
-function commonPositions({ firsts }: DeliveryLog, positions: Int32Array): Int32Array {
-  const commonEntries = new Int32Array(firsts.length);
+function commonPositions({ firstDeliveries }: DeliveryLog, positions: Int32Array): Int32Array {
+  const commonEntries = new Int32Array(firstDeliveries.length);
   let count = 0;
-  for (const m of firsts) {
+  for (const m of firstDeliveries) {
     if (positions[m]! >= 0) commonEntries[count++] = positions[m]!;
   }
   return commonEntries.subarray(0, count);
 }
 
 /** Returns the highest number of messages that any process multicast. */
-export function mostMulticast({ journals }: Run): number {
+export function maxMulticastCount({ journals }: Run): number {
   const counts = journals.values().map((journal) =>
     journal.columns().kind.filter((kind) => kind === MULTICAST).length
   );

@@ -10,14 +10,14 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { DELIVER, type JournalColumns, MULTICAST } from "../../history/journal.ts";
 import type { Run } from "../../history/run.ts";
-import type { Sighting } from "../history/message_index.ts";
-import type { FaultFreePeriod, PaceBounds } from "../history/pace_bounds.ts";
+import type { WitnessEvent } from "../history/message_index.ts";
+import type { FaultFreePeriod, LatencyBounds } from "../history/pace_bounds.ts";
 
 /** A first multicast, a delivery or the end of the run came too late. */
-export interface PaceViolation {
+export interface LatencyBoundViolation {
   readonly sentence: string;
   /** The late delivery; empty for a late start or end. */
-  readonly sightings: Sighting[];
+  readonly witnessEvents: WitnessEvent[];
 }
 
 /**
@@ -25,8 +25,14 @@ export interface PaceViolation {
  *
  * @param isReliable Whether every message has to be delivered.
  */
-export function checkPace(run: Run, bounds: PaceBounds, isReliable: boolean): PaceViolation | null {
-  if (bounds.calms.every(({ from, to }) => to - from <= bounds.longestMs)) return null;
+export function checkLatencyBounds(
+  run: Run,
+  bounds: LatencyBounds,
+  isReliable: boolean,
+): LatencyBoundViolation | null {
+  if (bounds.faultFreePeriods.every(({ from, to }) => to - from <= bounds.maxDeliveryMs)) {
+    return null;
+  }
   const columns = [...run.journals].map(([process, journal]) => ({
     process,
     columns: journal.columns(),
@@ -39,7 +45,7 @@ export function checkPace(run: Run, bounds: PaceBounds, isReliable: boolean): Pa
     (run.journals.get(process)!.views[0]?.number ?? 1) === 1;
   const firstMulticastAt = new Map([...multicasts].filter(([process]) => isFounder(process)));
   const lateStart = findLateStart(firstMulticastAt, bounds);
-  if (lateStart !== null) return { sentence: lateStart, sightings: [] };
+  if (lateStart !== null) return { sentence: lateStart, witnessEvents: [] };
   if (isReliable) {
     for (const { process, columns: { kind, sender, seq, at } } of columns) {
       let position = -1;
@@ -48,17 +54,17 @@ export function checkPace(run: Run, bounds: PaceBounds, isReliable: boolean): Pa
         position++;
         const multicastAt = multicasts.get(sender[i]!)?.[seq[i]!];
         if (multicastAt === undefined) continue;
-        const dueAt = findDeadline(multicastAt, bounds.calms, bounds.longestMs);
+        const dueAt = findDeadline(multicastAt, bounds.faultFreePeriods, bounds.maxDeliveryMs);
         // Messages received through a state transfer have no time.
         if (!(at[i]! > dueAt)) continue;
         const message = `${sender[i]}:${seq[i]}`;
         const sentence = describeLateDelivery(process, message, at[i]! - multicastAt, bounds);
-        return { sentence, sightings: [{ process, position, message }] };
+        return { sentence, witnessEvents: [{ process, position, message }] };
       }
     }
   }
   const lateFinish = findLateFinish(run, [...multicasts.values()], bounds);
-  return lateFinish === null ? null : { sentence: lateFinish, sightings: [] };
+  return lateFinish === null ? null : { sentence: lateFinish, witnessEvents: [] };
 }
 
 /** Returns the times of a process's multicasts, indexed by message number. */
@@ -88,29 +94,29 @@ function describeLateDelivery(
   process: ProcessId,
   message: string,
   elapsedMs: Millis,
-  { longestMs }: PaceBounds,
+  { maxDeliveryMs }: LatencyBounds,
 ): string {
   return `process ${process} delivered ${message} ${
     formatSeconds(elapsedMs)
   } after its multicast, although ` +
     `nothing had gone wrong for more than ${
-      formatSeconds(longestMs)
+      formatSeconds(maxDeliveryMs)
     }, and that is enough in this network`;
 }
 
 /** Processes must start multicasting as soon as the handshake is done. */
 function findLateStart(
   multicasts: ReadonlyMap<ProcessId, readonly Millis[]>,
-  { calms: faultFreePeriods, startMs }: PaceBounds,
+  { faultFreePeriods, maxStartMs }: LatencyBounds,
 ): string | null {
-  const dueAt = findDeadline(0, faultFreePeriods, startMs);
+  const dueAt = findDeadline(0, faultFreePeriods, maxStartMs);
   for (const [process, times] of multicasts) {
     const firstMulticastAt = times[1];
     if (firstMulticastAt === undefined || firstMulticastAt <= dueAt) continue;
     return `process ${process} didn't multicast before ${
       formatSeconds(firstMulticastAt)
     }, although nothing had ` +
-      `gone wrong for more than ${formatSeconds(startMs)}, and that is enough in this network`;
+      `gone wrong for more than ${formatSeconds(maxStartMs)}, and that is enough in this network`;
   }
   return null;
 }
@@ -118,17 +124,17 @@ function findLateStart(
 function findLateFinish(
   { incomplete }: Run,
   multicasts: readonly Millis[][],
-  { calms: faultFreePeriods, endMs }: PaceBounds,
+  { faultFreePeriods, maxFinishMs }: LatencyBounds,
 ): string | null {
   const { from, to } = faultFreePeriods.at(-1)!;
   // A process that never finishes is a liveness violation, which is reported separately.
   if (incomplete.size > 0) return null;
   const startedAt = Math.max(from, ...multicasts.map((times) => times.at(-1) ?? 0));
-  if (to - startedAt <= endMs) return null;
+  if (to - startedAt <= maxFinishMs) return null;
   return `the last process finished ${
     formatSeconds(to - startedAt)
   } after the last multicast, although ` +
-    `nothing went wrong in that time, and ${formatSeconds(endMs)} are enough in this network`;
+    `nothing went wrong in that time, and ${formatSeconds(maxFinishMs)} are enough in this network`;
 }
 
 function formatSeconds(ms: Millis): string {

@@ -16,7 +16,7 @@
 
 import type { ProcessId } from "../../base/process.ts";
 import type {
-  Accepted,
+  AcceptedProposal,
   BallotBody,
   BallotEvent,
   Member,
@@ -40,10 +40,10 @@ export function findPaxosViolation(log: readonly BallotEvent[]): string | null {
         return `process ${from.id} voted in view ${view}, which never began`;
       }
       if (event.kind === "received") {
-        instance.receive(event.process, from.id, body);
+        instance.recordReceived(event.process, from.id, body);
         continue;
       }
-      const violation = instance.send(from.id, body);
+      const violation = instance.checkSent(from.id, body);
       if (violation !== null) return `process ${from.id}, ending view ${view}, ${violation}`;
       if (body.type === "decided") startView(view + 1, body.successor.members);
     }
@@ -53,8 +53,8 @@ export function findPaxosViolation(log: readonly BallotEvent[]): string | null {
 
 /** One process's state in one view, as its messages show it. */
 class AcceptorState {
-  promised = 0;
-  accepted = 0;
+  promisedBallot = 0;
+  acceptedBallot = 0;
   knowsDecision = false;
 }
 
@@ -63,7 +63,7 @@ class Ballot {
   coordinator: ProcessId | null = null;
   value: Successor | null = null;
   /** Whether its value was chosen freely, rather than forced by an earlier proposal. */
-  isFree = false;
+  isFreelyChosen = false;
   /** The promises that reached the coordinator, each with the ballot that its sender had accepted. */
   readonly promises = new Map<ProcessId, number>();
   /** The accepts that reached the coordinator. */
@@ -83,7 +83,7 @@ class PaxosInstance {
     this.#endedIncarnations = endedIncarnations;
   }
 
-  receive(process: ProcessId, from: ProcessId, body: BallotBody): void {
+  recordReceived(process: ProcessId, from: ProcessId, body: BallotBody): void {
     if (body.type === "decided") this.#acceptor(process).knowsDecision = true;
     else if (body.type === "accept") this.#ballot(body.ballot).accepts.add(from);
     else if (body.type === "frozen") {
@@ -91,14 +91,14 @@ class PaxosInstance {
     }
   }
 
-  send(from: ProcessId, body: BallotBody): string | null {
+  checkSent(from: ProcessId, body: BallotBody): string | null {
     if (body.type === "outbid") return null; // A rejection is only a hint.
     if (body.type === "decided") return this.#checkDecision(from, body.successor);
     const acceptor = this.#acceptor(from);
-    if (body.ballot < acceptor.promised) {
-      return `sent ${body.type} for ballot ${body.ballot} after promising ballot ${acceptor.promised}`;
+    if (body.ballot < acceptor.promisedBallot) {
+      return `sent ${body.type} for ballot ${body.ballot} after promising ballot ${acceptor.promisedBallot}`;
     }
-    acceptor.promised = body.ballot;
+    acceptor.promisedBallot = body.ballot;
     switch (body.type) {
       case "freeze":
         return this.#checkCoordinator(from, body.ballot);
@@ -108,7 +108,7 @@ class PaxosInstance {
         return this.#checkCoordinator(from, body.ballot) ??
           this.#checkProposal(from, body.ballot, body.successor);
       case "accept":
-        acceptor.accepted = body.ballot;
+        acceptor.acceptedBallot = body.ballot;
         if (this.#ballot(body.ballot).value !== null) return null;
         return `accepted ballot ${body.ballot}, which has no proposal`;
     }
@@ -119,11 +119,11 @@ class PaxosInstance {
     return coordinator === from ? null : `used ballot ${ballotNumber} of process ${coordinator}`;
   }
 
-  #checkPromise(acceptor: AcceptorState, accepted: Accepted | null): string | null {
+  #checkPromise(acceptor: AcceptorState, accepted: AcceptedProposal | null): string | null {
     const ballotNumber = accepted?.ballot ?? 0;
-    if (ballotNumber !== acceptor.accepted) {
+    if (ballotNumber !== acceptor.acceptedBallot) {
       return `reported ${describeProposal(ballotNumber)} as accepted, but had accepted ${
-        describeProposal(acceptor.accepted)
+        describeProposal(acceptor.acceptedBallot)
       }`;
     }
     if (accepted === null || this.#hasValue(ballotNumber, accepted.successor)) return null;
@@ -138,7 +138,7 @@ class PaxosInstance {
         : `proposed two values in ballot ${ballotNumber}`;
     }
     const acceptor = this.#acceptor(from);
-    const promises = new Map(ballot.promises).set(from, acceptor.accepted);
+    const promises = new Map(ballot.promises).set(from, acceptor.acceptedBallot);
     if (!this.#isQuorum(promises)) {
       return `proposed in ballot ${ballotNumber} with only the promises of ${
         formatProcesses(promises.keys())
@@ -149,12 +149,13 @@ class PaxosInstance {
       this.#isQuorum(new Map([...promises].filter(([, accepted]) => accepted <= highestBallot)))
     );
     ballot.value = value;
-    ballot.isFree = allowedBallots.some((highestBallot) =>
+    ballot.isFreelyChosen = allowedBallots.some((highestBallot) =>
       this.#allowsFreeChoice(highestBallot, from)
     );
-    acceptor.accepted = ballotNumber;
+    acceptor.acceptedBallot = ballotNumber;
     if (
-      ballot.isFree || allowedBallots.some((highestBallot) => this.#hasValue(highestBallot, value))
+      ballot.isFreelyChosen ||
+      allowedBallots.some((highestBallot) => this.#hasValue(highestBallot, value))
     ) return null;
     return `ignored ${
       describeProposal(Math.max(...allowedBallots))
@@ -163,7 +164,7 @@ class PaxosInstance {
 
   /** Whether a coordinator may propose any value if this is the highest accepted ballot. */
   #allowsFreeChoice(highestBallot: number, from: ProcessId): boolean {
-    const { coordinator, isFree: isFreelyChosen } = this.#ballot(highestBallot);
+    const { coordinator, isFreelyChosen } = this.#ballot(highestBallot);
     return highestBallot === 0 || (coordinator === from && isFreelyChosen);
   }
 

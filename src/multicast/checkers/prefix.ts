@@ -7,12 +7,12 @@
  * inconclusive.
  */
 
-import type { DeliveryLog, MessageIndex, Sighting } from "../history/message_index.ts";
-import { holdsUnless, tooFewLogs, type Verdict, violated } from "./verdict.ts";
+import type { DeliveryLog, MessageIndex, WitnessEvent } from "../history/message_index.ts";
+import { holdsUnless, inconclusiveIfTooFewLogs, type Verdict, violated } from "./verdict.ts";
 
 /** Takes O(D) time for D deliveries. */
 export function checkPrefix(index: MessageIndex): Verdict {
-  const tooFewVerdict = tooFewLogs("prefix", index.run, index.logs, "log");
+  const tooFewVerdict = inconclusiveIfTooFewLogs("prefix", index.run, index.logs, "log");
   if (tooFewVerdict !== null) return tooFewVerdict;
   const longestLog = findLongest(index.logs);
   let inconclusiveReason: string | null = null;
@@ -21,7 +21,7 @@ export function checkPrefix(index: MessageIndex): Verdict {
     if (position < 0) continue;
     const delivery = witnessEventAt(log, position, index);
     const referenceDelivery = witnessEventAt(longestLog, position, index);
-    if (!log.damaged && !longestLog.damaged) {
+    if (!log.isDamaged && !longestLog.isDamaged) {
       return violated(
         "prefix",
         `delivery ${position + 1} is ${delivery.message} at process ${delivery.process}, ` +
@@ -39,7 +39,7 @@ export function checkPrefix(index: MessageIndex): Verdict {
 /** Returns the longest log, preferring undamaged ones, and the first among equals. */
 function findLongest(logs: readonly DeliveryLog[]): DeliveryLog {
   return logs.reduce((best, log) => {
-    if (log.damaged !== best.damaged) return best.damaged ? log : best;
+    if (log.isDamaged !== best.isDamaged) return best.isDamaged ? log : best;
     return log.messages.length > best.messages.length ? log : best;
   });
 }
@@ -53,7 +53,7 @@ function findDifference({ messages: a }: DeliveryLog, { messages: b }: DeliveryL
   return -1;
 }
 
-function witnessEventAt(log: DeliveryLog, position: number, index: MessageIndex): Sighting {
-  const message = index.nameOf(log.messages[position]!);
+function witnessEventAt(log: DeliveryLog, position: number, index: MessageIndex): WitnessEvent {
+  const message = index.formatMessage(log.messages[position]!);
   return { process: log.process, position, message };
 }

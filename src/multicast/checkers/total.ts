@@ -10,11 +10,11 @@
  */
 
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
-import { holds, tooFewLogs, type Verdict, violated } from "./verdict.ts";
+import { holds, inconclusiveIfTooFewLogs, type Verdict, violated } from "./verdict.ts";
 
 /** Takes O(D) time, or O(N·D) after a violation, for N processes and D deliveries. */
 export function checkTotal(index: MessageIndex): Verdict {
-  const tooFewVerdict = tooFewLogs("total", index.run, index.logs, "log");
+  const tooFewVerdict = inconclusiveIfTooFewLogs("total", index.run, index.logs, "log");
   if (tooFewVerdict !== null) return tooFewVerdict;
   const cycle = findCycle(index);
   if (cycle === null) return holds("total");
@@ -34,7 +34,7 @@ export function checkTotal(index: MessageIndex): Verdict {
  */
 function findCycle(index: MessageIndex): Verdict | null {
   const heads = mergeLogs(index);
-  const start = index.logs.findIndex((log, i) => heads[i]! < log.firsts.length);
+  const start = index.logs.findIndex((log, i) => heads[i]! < log.firstDeliveries.length);
   if (start < 0) return null;
   return describeCycle(followCycle(index, heads, start), index);
 }
@@ -44,18 +44,18 @@ function findCycle(index: MessageIndex): Verdict | null {
  * reached in each log.
  */
 function mergeLogs(index: MessageIndex): Uint32Array {
-  const { logs, size } = index;
+  const { logs, messageCount } = index;
   const heads = new Uint32Array(logs.length);
   const containingCounts = index.countDeliveries(logs); // The number of logs that contain each message.
-  const headCounts = new Uint32Array(size); // The number of logs with each message at their head.
-  const firstLogByHead = new Int32Array(size).fill(-1); // With the next array, a linked list of those logs.
+  const headCounts = new Uint32Array(messageCount); // The number of logs with each message at their head.
+  const firstLogByHead = new Int32Array(messageCount).fill(-1); // With the next array, a linked list of those logs.
   const nextLogWithSameHead = new Int32Array(logs.length).fill(-1);
   const readyMessages: number[] = [];
   const exposeHead = (log: number) => {
-    const { firsts } = logs[log]!;
+    const { firstDeliveries } = logs[log]!;
     const head = heads[log]!;
-    if (head === firsts.length) return; // The log is consumed.
-    const m = firsts[head]!;
+    if (head === firstDeliveries.length) return; // The log is consumed.
+    const m = firstDeliveries[head]!;
     nextLogWithSameHead[log] = firstLogByHead[m]!;
     firstLogByHead[m] = log;
     headCounts[m]!++;
@@ -81,19 +81,25 @@ interface CycleEdge {
   after: number;
 }
 
-function followCycle({ logs, size }: MessageIndex, heads: Uint32Array, start: number): CycleEdge[] {
-  const blockingLog = new Int32Array(size).fill(-1);
-  for (const [log, { firsts }] of logs.entries()) {
-    for (let i = heads[log]! + 1; i < firsts.length; i++) blockingLog[firsts[i]!] = log;
+function followCycle(
+  { logs, messageCount }: MessageIndex,
+  heads: Uint32Array,
+  start: number,
+): CycleEdge[] {
+  const blockingLog = new Int32Array(messageCount).fill(-1);
+  for (const [log, { firstDeliveries }] of logs.entries()) {
+    for (let i = heads[log]! + 1; i < firstDeliveries.length; i++) {
+      blockingLog[firstDeliveries[i]!] = log;
+    }
   }
   const edges: CycleEdge[] = [];
   const edgeIndexByMessage = new Map<number, number>();
-  let after = logs[start]!.firsts[heads[start]!]!;
+  let after = logs[start]!.firstDeliveries[heads[start]!]!;
   while (!edgeIndexByMessage.has(after)) {
     edgeIndexByMessage.set(after, edges.length);
     const logIndex = blockingLog[after]!;
     const log = logs[logIndex]!;
-    const before = log.firsts[heads[logIndex]!]!;
+    const before = log.firstDeliveries[heads[logIndex]!]!;
     edges.push({ log, before, after });
     after = before;
   }
@@ -103,11 +109,13 @@ function followCycle({ logs, size }: MessageIndex, heads: Uint32Array, start: nu
 
 function describeCycle(edges: readonly CycleEdge[], index: MessageIndex): Verdict {
   const sentence = edges.map(({ log, before, after }) =>
-    `process ${log.process} delivered ${index.nameOf(before)} before ${index.nameOf(after)}`
+    `process ${log.process} delivered ${index.formatMessage(before)} before ${
+      index.formatMessage(after)
+    }`
   ).join(", ");
   const witnessEvents = edges.flatMap(({ log, before, after }) => [
-    index.sight(log, before),
-    index.sight(log, after),
+    index.witnessEvent(log, before),
+    index.witnessEvent(log, after),
   ]);
   return violated("total", sentence, witnessEvents);
 }
@@ -118,7 +126,7 @@ function describeCycle(edges: readonly CycleEdge[], index: MessageIndex): Verdic
  */
 function findOppositePair(index: MessageIndex): Verdict | null {
   for (const [second, reference] of index.logs.entries()) {
-    if (reference.firsts.length < 2) continue;
+    if (reference.firstDeliveries.length < 2) continue;
     const positions = index.positionsIn(reference);
     for (let first = 0; first < second; first++) {
       const violation = comparePair(index.logs[first]!, reference, positions, index);
@@ -136,19 +144,21 @@ function comparePair(
 ): Verdict | null {
   let lastPosition = -1;
   let lastMessage = -1;
-  for (const m of log.firsts) {
+  for (const m of log.firstDeliveries) {
     const position = positions[m]!;
     if (position < 0) continue;
     if (position < lastPosition) {
       return violated(
         "total",
-        `process ${log.process} delivered ${index.nameOf(lastMessage)} before ` +
-          `${index.nameOf(m)}, but process ${reference.process} delivered ${index.nameOf(m)} first`,
+        `process ${log.process} delivered ${index.formatMessage(lastMessage)} before ` +
+          `${index.formatMessage(m)}, but process ${reference.process} delivered ${
+            index.formatMessage(m)
+          } first`,
         [
-          index.sight(log, lastMessage),
-          index.sight(log, m),
-          index.sight(reference, m),
-          index.sight(reference, lastMessage),
+          index.witnessEvent(log, lastMessage),
+          index.witnessEvent(log, m),
+          index.witnessEvent(reference, m),
+          index.witnessEvent(reference, lastMessage),
         ],
       );
     }

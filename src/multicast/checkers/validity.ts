@@ -16,16 +16,16 @@ export function checkValidity(index: MessageIndex): Verdict {
   if (index.logs.length === 0) return inconclusive("validity", "there is no log");
   let inconclusiveReason: string | null = null;
   for (const log of index.logs) {
-    if (log.gone) continue;
+    if (log.isExcluded) continue;
     const m = findUndelivered(log, index);
     if (m < 0) continue;
-    const message = index.nameOf(m);
-    if (log.complete) {
+    const message = index.formatMessage(m);
+    if (log.isComplete) {
       return violated(
         "validity",
         `process ${log.process} multicast ${message} and never delivered it`,
         [
-          index.sight(log, m),
+          index.witnessEvent(log, m),
         ],
       );
     }
@@ -45,11 +45,14 @@ function findUndelivered(log: DeliveryLog, index: MessageIndex): number {
 }
 
 function findInconclusiveReason(index: MessageIndex): string | null {
-  const needsProof = (m: number) => !index.isGone(index.senderOf(m));
-  if (!index.hasMulticasts && index.logs.some(({ firsts }) => firsts.some(needsProof))) {
+  const needsProof = (m: number) => !index.isExcluded(index.senderOf(m));
+  if (
+    !index.hasMulticasts &&
+    index.logs.some(({ firstDeliveries }) => firstDeliveries.some(needsProof))
+  ) {
     return "no log records a multicast";
   }
-  const processWithoutLog = index.withoutJournal();
+  const processWithoutLog = index.findProcessWithoutJournal();
   return processWithoutLog === undefined
     ? null
     : `there are no events of process ${processWithoutLog}`;

@@ -12,7 +12,7 @@
  */
 
 import type { ProcessId } from "../../base/process.ts";
-import type { Sighting } from "../history/message_index.ts";
+import type { WitnessEvent } from "../history/message_index.ts";
 
 /** The properties, in reporting order. */
 export const PROPERTIES = [
@@ -74,7 +74,7 @@ export function inconclusive(property: Property, reason: string): Verdict {
 export function violated(
   property: Property,
   sentence: string,
-  witnessEvents: readonly Sighting[],
+  witnessEvents: readonly WitnessEvent[],
 ): Verdict {
   const witness: Witness = {
     property,
@@ -100,7 +100,7 @@ export function violatedBy(
  * Returns an inconclusive verdict if there are too few logs to compare, unless the group had one
  * process; otherwise null.
  */
-export function tooFewLogs(
+export function inconclusiveIfTooFewLogs(
   property: Property,
   { processes }: { readonly processes: number },
   { length }: readonly unknown[],
@@ -128,7 +128,7 @@ export function allInconclusive(reason: string): Readonly<Record<Property, Verdi
  *
  * @param unobservedReason A sentence without a full stop; null if the whole run was observed.
  */
-export function exceptUnseen(
+export function downgradeIfUnobserved(
   verdicts: Readonly<Record<Property, Verdict>>,
   unobservedReason: string | null,
 ): Readonly<Record<Property, Verdict>> {

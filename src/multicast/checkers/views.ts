@@ -31,8 +31,8 @@ export function checkViews(index: MessageIndex): Verdict {
 }
 
 /** Finds a process that installed a view without being a member of it. */
-function findNonMember({ all }: GroupViews): Verdict | null {
-  for (const { number, records } of all) {
+function findNonMember({ sortedViews }: GroupViews): Verdict | null {
+  for (const { number, records } of sortedViews) {
     for (const [process, { members }] of records) {
       if (members.includes(process)) continue;
       return violatedBy(
@@ -63,8 +63,8 @@ function findNonMonotonic({ run }: MessageIndex): Verdict | null {
 }
 
 /** Finds two different views with the same number. */
-function findConflictingViews({ all }: GroupViews): Verdict | null {
-  for (const { number, members, records } of all) {
+function findConflictingViews({ sortedViews }: GroupViews): Verdict | null {
+  for (const { number, members, records } of sortedViews) {
     const [first] = records.keys();
     for (const [process, record] of records) {
       const recordedMembers = record.members.toSorted((a, b) => a - b);
@@ -82,14 +82,14 @@ function findConflictingViews({ all }: GroupViews): Verdict | null {
 
 /** Finds a view that only a minority of the previous view continued to. */
 function findMinorityView(views: GroupViews): Verdict | null {
-  for (const view of views.all) {
+  for (const view of views.sortedViews) {
     const previousView = views.find(view.number - 1);
     if (previousView === undefined) continue;
     const size = previousView.members.length;
     const members = new Set(view.members);
-    const staying = previousView.members.filter((p) => members.has(p) && !view.left.has(p));
+    const staying = previousView.members.filter((p) => members.has(p) && !view.departures.has(p));
     if (2 * staying.length > size || !areDeparturesKnown(view, staying)) continue;
-    const timedOutMembers = previousView.members.filter((p) => view.left.get(p) === "silent");
+    const timedOutMembers = previousView.members.filter((p) => view.departures.get(p) === "silent");
     if (size === 2 && staying.length === 1 && timedOutMembers.length === 0) continue;
     const sentence =
       `only ${staying.length} of the ${size} members of view ${previousView.number} ` +
@@ -103,9 +103,12 @@ function findMinorityView(views: GroupViews): Verdict | null {
  * Whether the departures are known for certain: all staying members recorded the view, and no
  * member left gracefully, since a leaving member also votes.
  */
-function areDeparturesKnown({ records, left }: GroupView, staying: readonly ProcessId[]): boolean {
+function areDeparturesKnown(
+  { records, departures }: GroupView,
+  staying: readonly ProcessId[],
+): boolean {
   return staying.length > 0 && staying.every((p) => records.has(p)) &&
-    left.values().every((reason) => reason !== "left");
+    departures.values().every((reason) => reason !== "left");
 }
 
 function formatProcesses(processes: readonly ProcessId[]): string {

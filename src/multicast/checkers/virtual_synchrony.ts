@@ -15,19 +15,19 @@ import { type Verdict, violated } from "./verdict.ts";
 
 /** Returns a violation if processes delivered different messages before a view change, or null. */
 export function checkVirtualSynchrony(index: MessageIndex, views: GroupViews): Verdict | null {
-  return new SynchronyChecker(index, views).find();
+  return new SynchronyChecker(index, views).findViolation();
 }
 
 /** The deliveries of one process in one view. */
 interface ViewDeliveries {
   readonly log: DeliveryLog;
-  readonly stay: ViewSpan;
+  readonly span: ViewSpan;
   readonly messages: Int32Array;
   /**
    * The messages that the process delivered in views that excluded it. It doesn't deliver them
    * again.
    */
-  readonly nonUniform: ReadonlySet<number>;
+  readonly nonUniformMessages: ReadonlySet<number>;
 }
 
 class SynchronyChecker {
@@ -40,22 +40,22 @@ class SynchronyChecker {
 
   constructor(index: MessageIndex, views: GroupViews) {
     this.#index = index;
-    this.#viewNumbers = new Uint32Array(index.size);
-    const logs = index.logs.filter((log) => !log.damaged);
+    this.#viewNumbers = new Uint32Array(index.messageCount);
+    const logs = index.logs.filter((log) => !log.isDamaged);
     this.#viewDeliveries = logs.flatMap((log) =>
       splitByView(index, log, views.spansOf(log.process))
     );
     for (const deliveries of this.#viewDeliveries) {
-      const { number, continuesToNext } = deliveries.stay;
+      const { number, continuesToNext } = deliveries.span;
       const other = this.#references.get(number);
       // Prefer a process that was never excluded.
       const isBetter = other === undefined ||
-        (other.nonUniform.size > 0 && deliveries.nonUniform.size === 0);
+        (other.nonUniformMessages.size > 0 && deliveries.nonUniformMessages.size === 0);
       if (continuesToNext && isBetter) this.#references.set(number, deliveries);
     }
   }
 
-  find(): Verdict | null {
+  findViolation(): Verdict | null {
     return this.#findMessageInTwoViews() ??
       this.#findFirst((deliveries) => this.#findDifferentDeliveries(deliveries)) ??
       this.#findFirst((deliveries) => this.#findWrongState(deliveries)) ??
@@ -86,18 +86,19 @@ class SynchronyChecker {
   }
 
   #describeMessageInTwoViews(first: ViewDeliveries, other: ViewDeliveries, m: number): Verdict {
-    const sentence = `process ${first.log.process} delivered ${this.#index.nameOf(m)} in view ` +
-      `${first.stay.number}, but process ${other.log.process} only in view ${other.stay.number}`;
+    const sentence =
+      `process ${first.log.process} delivered ${this.#index.formatMessage(m)} in view ` +
+      `${first.span.number}, but process ${other.log.process} only in view ${other.span.number}`;
     return this.#violated(first, other, m, sentence);
   }
 
   /** Compares a survivor of a view with the reference. */
   #findDifferentDeliveries(deliveries: ViewDeliveries): Verdict | null {
-    const { messages, stay: { number, continuesToNext } } = deliveries;
+    const { messages, span: { number, continuesToNext } } = deliveries;
     const reference = this.#references.get(number);
     if (!continuesToNext || reference === undefined || reference === deliveries) return null;
     const extraMessage = messages.find((m) =>
-      this.#viewNumbers[m] !== number && !reference.nonUniform.has(m)
+      this.#viewNumbers[m] !== number && !reference.nonUniformMessages.has(m)
     );
     if (extraMessage !== undefined) {
       return this.#describeDifference(deliveries, reference, extraMessage);
@@ -105,7 +106,7 @@ class SynchronyChecker {
     if (reference.messages.length === messages.length) return null;
     const delivered = new Set(messages);
     const missingMessage = reference.messages.find((m) =>
-      !delivered.has(m) && !deliveries.nonUniform.has(m)
+      !delivered.has(m) && !deliveries.nonUniformMessages.has(m)
     );
     return missingMessage === undefined
       ? null
@@ -114,20 +115,21 @@ class SynchronyChecker {
 
   /** Describes a message that `first` delivered in its view and `other` didn't. */
   #describeDifference(first: ViewDeliveries, other: ViewDeliveries, m: number): Verdict {
-    const { number } = first.stay;
+    const { number } = first.span;
     return this.#violated(
       first,
       other,
       m,
-      `process ${first.log.process} delivered ${this.#index.nameOf(m)} in view ${number}, but ` +
+      `process ${first.log.process} delivered ${
+        this.#index.formatMessage(m)
+      } in view ${number}, but ` +
         `process ${other.log.process} didn't, and both continued to view ${number + 1}`,
     );
   }
 
   /** Checks the state that a process received when it joined or rejoined. */
   #findWrongState(deliveries: ViewDeliveries): Verdict | null {
-    const { log, stay: { number, from, continuesPrevious }, nonUniform: nonUniformMessages } =
-      deliveries;
+    const { log, span: { number, from, continuesPrevious }, nonUniformMessages } = deliveries;
     if (continuesPrevious) return null;
     const earlierReferences: ViewDeliveries[] = [];
     for (let n = 1; n < number; n++) {
@@ -135,7 +137,7 @@ class SynchronyChecker {
       if (reference === undefined) return null; // No reference to compare with.
       earlierReferences.push(reference);
     }
-    const restored = this.#index.firstsBetween(log, 0, from);
+    const restored = this.#index.firstDeliveriesBetween(log, 0, from);
     const positions = this.#index.positionsIn(log);
     const isRestored = (m: number) => positions[m]! >= 0 && positions[m]! < restored.length;
     const lastReference = earlierReferences.at(-1);
@@ -144,9 +146,9 @@ class SynchronyChecker {
       if ((view > 0 && view < number) || nonUniformMessages.has(m) || lastReference === undefined) {
         continue;
       }
-      if (earlierReferences.some((reference) => reference.nonUniform.has(m))) continue;
+      if (earlierReferences.some((reference) => reference.nonUniformMessages.has(m))) continue;
       const sentence =
-        `process ${log.process} had ${this.#index.nameOf(m)} when it installed view ` +
+        `process ${log.process} had ${this.#index.formatMessage(m)} when it installed view ` +
         `${number}, but process ${lastReference.log.process} hadn't delivered it by then`;
       return this.#violated(deliveries, lastReference, m, sentence);
     }
@@ -154,8 +156,10 @@ class SynchronyChecker {
       const m = reference.messages.find((m) => !isRestored(m));
       if (m === undefined) continue;
       const sentence = `process ${log.process} installed view ${number} without ` +
-        `${this.#index.nameOf(m)}, which process ${reference.log.process} had delivered in view ` +
-        `${reference.stay.number}`;
+        `${
+          this.#index.formatMessage(m)
+        }, which process ${reference.log.process} had delivered in view ` +
+        `${reference.span.number}`;
       return this.#violated(deliveries, reference, m, sentence);
     }
     return null;
@@ -164,17 +168,19 @@ class SynchronyChecker {
   /**
    * In a uniform order, checks that an excluded process delivered a prefix of the view's messages.
    */
-  #findDivergedPrefix({ log, stay: span, messages }: ViewDeliveries): Verdict | null {
+  #findDivergedPrefix({ log, span, messages }: ViewDeliveries): Verdict | null {
     const reference = this.#references.get(span.number);
     if (!span.isLeftBehind || reference === undefined || !this.#index.isUniform) return null;
     const position = messages.findIndex((m, i) => m !== reference.messages[i]);
     if (position === -1) return null;
     const m = messages[position]!;
     const expected = reference.messages[position];
-    const expectedText = expected === undefined ? "nothing more" : this.#index.nameOf(expected);
+    const expectedText = expected === undefined
+      ? "nothing more"
+      : this.#index.formatMessage(expected);
     const sentence = `process ${log.process}, which was left behind in view ${span.number}, ` +
       `delivered ${
-        this.#index.nameOf(m)
+        this.#index.formatMessage(m)
       } where process ${reference.log.process} delivered ${expectedText}`;
     return this.#violated({ log }, reference, m, sentence);
   }
@@ -185,7 +191,10 @@ class SynchronyChecker {
     m: number,
     sentence: string,
   ): Verdict {
-    return violated("views", sentence, [this.#index.sight(first, m), this.#index.sight(other, m)]);
+    return violated("views", sentence, [
+      this.#index.witnessEvent(first, m),
+      this.#index.witnessEvent(other, m),
+    ]);
   }
 }
 
@@ -196,10 +205,10 @@ function splitByView(
 ): ViewDeliveries[] {
   const nonUniformMessages = new Set<number>();
   return spans.map((span) => {
-    const messages = index.firstsBetween(log, span.from, span.to);
+    const messages = index.firstDeliveriesBetween(log, span.from, span.to);
     if (span.isLeftBehind && !index.isUniform) {
       for (const m of messages) nonUniformMessages.add(m);
     }
-    return { log, stay: span, messages, nonUniform: nonUniformMessages };
+    return { log, span, messages, nonUniformMessages };
   });
 }

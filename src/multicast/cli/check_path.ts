@@ -8,10 +8,10 @@ import type { Millis } from "../../base/process.ts";
 import { formatBitRate } from "../../cli/values/bit_rate.ts";
 import { formatDuration, formatPercentage } from "../../os/parse_quantity.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
-import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
+import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import {
   bandwidthDelayBytes,
-  type PathMeasures,
+  type PathMeasurements,
   type PathOptions,
   queueSizeBytes,
 } from "../simulator/path_options.ts";
@@ -65,8 +65,8 @@ const MAX_DROP_RATE = 0.01;
 const MAX_DUPLICATE_RATE = 0.02;
 
 /** Returns all violations in a path simulation. */
-export function checkPath(options: PathOptions, measures: PathMeasures): FoundViolation[] {
-  const { delayMs, faults: { lossRate }, beside } = options;
+export function checkPath(options: PathOptions, measures: PathMeasurements): FoundViolation[] {
+  const { delayMs, faults: { lossRate }, crossTraffic } = options;
   const {
     used,
     usedByOther,
@@ -83,11 +83,11 @@ export function checkPath(options: PathOptions, measures: PathMeasures): FoundVi
   const expect = (property: string, holds: boolean, witness: string) => {
     if (!holds) violations.push({ property, witness });
   };
-  const isTcp = beside === "tcp";
+  const isTcp = crossTraffic === "tcp";
   // Skipped if the receiver is too busy: then the receiver limits the rate, not the path.
   if (lossRate <= MAX_LOSS_RATE && roundShare(busy) < MIN_UTILIZATION) {
     const utilization = roundShare(used + usedByOther);
-    const usagePhrase = beside === "nothing" ? "was used" : "was used by both flows together";
+    const usagePhrase = crossTraffic === "nothing" ? "was used" : "was used by both flows together";
     expect(
       "rate",
       utilization >= MIN_UTILIZATION,
@@ -101,7 +101,7 @@ export function checkPath(options: PathOptions, measures: PathMeasures): FoundVi
     );
   }
   // Skipped with a competing flow: two flows that probe for bandwidth keep the queue filled.
-  if (beside === "nothing") {
+  if (crossTraffic === "nothing") {
     const limitMs = queueLimitMs(options);
     const median = formatMs(queueMs.median);
     expect(
@@ -113,7 +113,7 @@ export function checkPath(options: PathOptions, measures: PathMeasures): FoundVi
   const bufferBdp = queueSizeBytes(options) / bandwidthDelayBytes(options);
   const requiresTcpFairness = lossRate === 0 && bufferBdp >= 1 && bufferBdp <= MAX_BUFFER_BDP &&
     options.durationMs >= MIN_FAIRNESS_RUN_MS;
-  if (beside === "group" || (isTcp && requiresTcpFairness)) {
+  if (crossTraffic === "group" || (isTcp && requiresTcpFairness)) {
     const share = roundShare(used / (used + usedByOther));
     const competitor = isTcp ? "TCP connection" : "other group";
     expect(
@@ -151,20 +151,20 @@ export function checkPath(options: PathOptions, measures: PathMeasures): FoundVi
  * Describes an error in the path state that a process reports, or returns null if it is accurate.
  */
 function findMisreport(
-  { delayMs, jitterMs, mtuBytes, beside, busyMs }: PathOptions,
-  { used, busy, bytesPerSecond: rate }: PathMeasures,
+  { delayMs, jitterMs, mtuBytes, crossTraffic, busyMs }: PathOptions,
+  { used, busy, bytesPerSecond: rate }: PathMeasurements,
   reported: PathState,
 ): string | null {
   const { roundTripMs } = reported;
   if (roundTripMs === null) return "nothing is known about the path: no reply has arrived";
   const maxRoundTripMs = 2 * delayMs + busyMs + RTT_TOLERANCE_MS;
-  const isOnlyFlow = beside === "nothing";
+  const isOnlyFlow = crossTraffic === "nothing";
   // A competing flow can keep the queue filled all the time.
   if (roundTripMs < 2 * (delayMs - jitterMs) || (isOnlyFlow && roundTripMs > maxRoundTripMs)) {
     return `its round trip takes ${formatMs(roundTripMs)}, though it is ${formatMs(2 * delayMs)}`;
   }
   const { datagramBytes, limitedBy } = reported;
-  if (datagramBytes < 1232 || datagramBytes + HEADER_BYTES > mtuBytes) {
+  if (datagramBytes < 1232 || datagramBytes + IP_UDP_HEADER_BYTES > mtuBytes) {
     return `datagrams have ${datagramBytes} bytes there, though packets may have ${mtuBytes}`;
   }
   // Skipped for a slow receiver, since most of its traffic isn't the measured stream.

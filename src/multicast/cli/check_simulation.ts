@@ -7,7 +7,7 @@ import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { SimulationVerdict } from "../../simulation/cli/finished_run.ts";
 import { checkRun, promised } from "../checkers/check_run.ts";
-import { checkPace } from "../checkers/pace.ts";
+import { checkLatencyBounds } from "../checkers/pace.ts";
 import { findPaxosViolation } from "../checkers/paxos.ts";
 import type { Property } from "../checkers/verdict.ts";
 import type {
@@ -27,12 +27,12 @@ export function checkSimulation(
 ): SimulationVerdict {
   const { verdicts } = checkRun(result.run, { order });
   const violations: FoundViolation[] = [];
-  const notDemanded: FoundViolation[] = [];
+  const optionalViolations: FoundViolation[] = [];
   for (const property of [...REPORTED_PROPERTIES, "views", "clock"] as const) {
     const { outcome, witness } = verdicts[property];
     if (outcome !== "violated") continue;
     const isRequired = property === "clock" || requiredProperties.includes(property);
-    (isRequired ? violations : notDemanded).push({ property, witness: witness!.sentence });
+    (isRequired ? violations : optionalViolations).push({ property, witness: witness!.sentence });
   }
   const paxosViolation = findPaxosViolation(result.ballots);
   if (paxosViolation !== null) violations.push({ property: "paxos", witness: paxosViolation });
@@ -41,9 +41,9 @@ export function checkSimulation(
     const witness = describeUnfinished(unfinished) + describeOtherUnfinished(otherUnfinished);
     violations.push({ property: "liveness", witness });
   }
-  const latencyViolation = checkPace(
+  const latencyViolation = checkLatencyBounds(
     result.run,
-    result.pace,
+    result.latencyBounds,
     requiredProperties.includes("agreement"),
   );
   if (latencyViolation !== null) {
@@ -52,7 +52,7 @@ export function checkSimulation(
   if (result.defects.length > 0) {
     violations.push({ property: "defect", witness: result.defects.join("; ") });
   }
-  return { violations, notDemanded };
+  return { violations, optionalViolations };
 }
 
 /** Returns all violations in a run of `order`. */

@@ -11,14 +11,14 @@ import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { defaulted, renamed } from "../../cli/options.ts";
 import {
   checkPlan,
+  intervalFaults,
   PLAN_OPTIONS,
-  plannedCuts,
-  plannedIntervals,
-  plannedMoments,
+  plannedPartitions,
+  pointFaults,
 } from "../../cli/values/fault_plan.ts";
 import { duration } from "../../cli/values/quantities.ts";
 import { type DurationRange, formatDuration } from "../../os/parse_quantity.ts";
-import { FAILURE_TIMEOUT_MS, isPlanned, plannedMs } from "../host/fault_player.ts";
+import { FAILURE_TIMEOUT_MS, hasFaults, minRunDurationMs } from "../host/fault_player.ts";
 
 /** A fault plan and the failure detector's timeout. */
 export interface FaultOptions extends FaultPlan {
@@ -30,24 +30,24 @@ export function faultOptions() {
   return {
     crashes: faultListOption(
       PLAN_OPTIONS.crashes,
-      plannedMoments(),
+      pointFaults(),
       "Kill a process, as with kill -9: 2@3s kills process 2 three seconds after the group has " +
         "formed. This and the next three options take lists, and may be repeated",
     ),
     restarts: faultListOption(
       PLAN_OPTIONS.restarts,
-      plannedMoments(),
+      pointFaults(),
       "Restart a killed process, such as 2@6s. A lab restarts it for you; with compare alone, " +
         "restart it yourself under the same name",
     ),
     stops: faultListOption(
       PLAN_OPTIONS.stops,
-      plannedIntervals(),
+      intervalFaults(),
       "Pause a process, as with SIGSTOP, such as 2@3s-5s",
     ),
     cuts: faultListOption(
       PLAN_OPTIONS.cuts,
-      plannedCuts(),
+      plannedPartitions(),
       "Partition the network: with 0,1/2,3,4@2s-8s, 0 and 1 reach none of the others",
     ),
     failureTimeoutMs: defaulted(
@@ -104,7 +104,7 @@ export function checkFaults(run: PlannedRun, peers: number | undefined): void {
   if (messages === undefined && interval.maxMs === 0) {
     throw new UsageError(`${option}: with --interval 0ms, --messages is required`);
   }
-  const neededMs = plannedMs(run, run.failureTimeoutMs);
+  const neededMs = minRunDurationMs(run, run.failureTimeoutMs);
   if (neededMs >= timeoutMs) {
     const timeoutText = formatDuration(timeoutMs);
     const neededText = formatDuration(neededMs);
@@ -149,9 +149,9 @@ export function firstFaultOption(plan: FaultPlan): string | null {
  * fault.
  */
 export function messagesToOutlast(run: FaultOptions & Pick<PlannedRun, "interval">): number | null {
-  if (!isPlanned(run)) return null;
+  if (!hasFaults(run)) return null;
   const { minMs, maxMs } = run.interval;
-  return Math.ceil(plannedMs(run, run.failureTimeoutMs) / ((minMs + maxMs) / 2));
+  return Math.ceil(minRunDurationMs(run, run.failureTimeoutMs) / ((minMs + maxMs) / 2));
 }
 
 /** Extracts the plan from a larger set of options. */
@@ -166,10 +166,10 @@ export function formatFaultOptions(
   const format = <T>(value: ValueParser<"sync", readonly T[]>, faults: readonly T[]) =>
     faults.length === 0 ? undefined : value.format(faults);
   return {
-    [PLAN_OPTIONS.crashes]: format(plannedMoments(), crashes),
-    [PLAN_OPTIONS.restarts]: format(plannedMoments(), restarts),
-    [PLAN_OPTIONS.stops]: format(plannedIntervals(), stops),
-    [PLAN_OPTIONS.cuts]: format(plannedCuts(), cuts),
+    [PLAN_OPTIONS.crashes]: format(pointFaults(), crashes),
+    [PLAN_OPTIONS.restarts]: format(pointFaults(), restarts),
+    [PLAN_OPTIONS.stops]: format(intervalFaults(), stops),
+    [PLAN_OPTIONS.cuts]: format(plannedPartitions(), cuts),
     "--failure-timeout": failureTimeoutMs === FAILURE_TIMEOUT_MS
       ? undefined
       : formatDuration(failureTimeoutMs),

@@ -8,28 +8,28 @@ export const GROUP_METRICS: Metrics<GroupStats & GroupTraffic> = {
   ...TRAFFIC_METRICS,
   mpcomm_group_members: gauge(
     "Members of the view that the process is in, or 0",
-    ({ members }) => members,
+    ({ memberCount }) => memberCount,
   ),
-  mpcomm_group_view: gauge("The number of that view, or 0", ({ view }) => view),
+  mpcomm_group_view: gauge("The number of that view, or 0", ({ viewNumber }) => viewNumber),
   mpcomm_group_cut_off: gauge(
     "1 while the process can't take part: it is excluded, or the group has no quorum",
-    ({ isCutOff }) => Number(isCutOff),
+    ({ hasNoQuorum }) => Number(hasNoQuorum),
   ),
   mpcomm_group_multicast_messages_total: counter(
     "Messages that the process has multicast",
-    ({ multicast }) => multicast,
+    ({ multicastCount }) => multicastCount,
   ),
   mpcomm_group_delivered_messages_total: counter(
     "Messages that it has delivered",
-    ({ delivered }) => delivered,
+    ({ deliveredCount }) => deliveredCount,
   ),
   mpcomm_group_waiting_messages: gauge(
     "Messages that have been received, but can't be delivered yet",
-    ({ waiting }) => waiting,
+    ({ undeliveredCount }) => undeliveredCount,
   ),
   mpcomm_group_resent_segments_total: counter(
     "Messages, or segments of them, that it has retransmitted",
-    ({ resent }) => resent,
+    ({ retransmittedCount }) => retransmittedCount,
   ),
   mpcomm_group_round_trip_seconds: labeled(
     "to",

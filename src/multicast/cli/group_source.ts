@@ -6,7 +6,7 @@
 import type { Address } from "../../base/address.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
-import { loadMembers, MEMBERS_MAX } from "../../cli/members_file.ts";
+import { DEFAULT_MAX_MEMBERS, loadMembers } from "../../cli/members_file.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { warnIfBoundToLoopback, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
@@ -14,7 +14,7 @@ import type { Authenticator } from "../../net/authenticator.ts";
 import type { GroupSource } from "../host/named_group_host.ts";
 
 /** Returns a group whose members register with a manager. */
-export function registeredGroup(
+export function createManagerSource(
   { manager, advertise }: { readonly manager: Address; readonly advertise?: Address | undefined },
 ): GroupSource {
   return { kind: "manager", manager, ...(advertise === undefined ? {} : { advertise }) };
@@ -26,14 +26,14 @@ export function registeredGroup(
  * @param option The option that names the file.
  * @throws {UsageError} if the file can't be read, or doesn't list `name`.
  */
-export async function listedGroup(
+export async function loadStaticSource(
   option: string,
   path: string,
   name: string,
   warn: Warn,
   advertise?: Address,
 ): Promise<GroupSource> {
-  const members = await loadMembers(path, MEMBERS_MAX, warn).catch((error) => {
+  const members = await loadMembers(path, DEFAULT_MAX_MEMBERS, warn).catch((error) => {
     throw inputError(error, option);
   });
   const names = members.map((member) => member.name);

@@ -11,7 +11,7 @@ const terminalsWithExplanation = new WeakSet<Terminal>();
 /**
  * Explains the first message ID in the texts, without a full stop. Returns null if they have none.
  */
-export function explainName(...texts: readonly string[]): string | null {
+export function explainMessageId(...texts: readonly string[]): string | null {
   for (const text of texts) {
     const [messageId, sender, seq] = MESSAGE_ID_PATTERN.exec(text) ?? [];
     if (messageId === undefined) continue;
@@ -25,10 +25,10 @@ export function explainName(...texts: readonly string[]): string | null {
  * Prints the explanation once, after the first text that has a message ID. It isn't part of the
  * results, so it is only printed if stderr is a terminal.
  */
-export function explainNameOnce(text: string, terminal: Terminal): void {
+export function explainMessageIdOnce(text: string, terminal: Terminal): void {
   const explanation = terminalsWithExplanation.has(terminal) || !terminal.isStderrTerminal
     ? null
-    : explainName(text);
+    : explainMessageId(text);
   if (explanation === null) return;
   terminalsWithExplanation.add(terminal);
   terminal.notice(`(${explanation}.)`);

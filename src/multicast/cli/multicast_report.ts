@@ -2,27 +2,27 @@
 
 import { nameList } from "../../cli/quote.ts";
 import { formatMillis } from "../../report/model/event_text.ts";
-import { capitalize, counted, describeSize } from "../../report/model/formats.ts";
-import { describeCosts } from "../../report/model/view_change_text.ts";
+import { capitalize, counted, describeRunSize } from "../../report/model/formats.ts";
+import { describeViewChangeCosts } from "../../report/model/view_change_text.ts";
 import { describeBottleneck } from "../../report/path_text.ts";
 import {
-  type OrderReport,
+  type MulticastRunReport,
   type Provenance,
   REPORT_FORMAT,
   type ReportData,
   type ReportedProcess,
-  type ReportedSighting,
   type ReportedVerdict,
+  type ViolatingDelivery,
 } from "../../report/report_data.ts";
-import { REPORTED_PROPERTIES, type RunEvent, runTitle } from "../../report/run_event.ts";
+import { formatRunTitle, REPORTED_PROPERTIES, type RunSummary } from "../../report/run_event.ts";
 import { describeClockJump, describeOverflow } from "../../report/run_table.ts";
 import { describeViews } from "../../report/view_text.ts";
 import { promised } from "../checkers/check_run.ts";
 import type { Witness } from "../checkers/verdict.ts";
-import { withCommonFloor } from "../report/latency_report.ts";
-import { orderReport, type OrderSource } from "../report/order_report.ts";
+import { withCommonLowerBound } from "../report/latency_report.ts";
+import { buildOrderReport, type OrderSource } from "../report/order_report.ts";
 import { summarizeRuns } from "../report/run_summary.ts";
-import { explainName } from "./message_names.ts";
+import { explainMessageId } from "./message_names.ts";
 import type { RunResult } from "./run_verdicts.ts";
 
 /** The maximum number of processes named in one sentence. */
@@ -34,18 +34,18 @@ const CLOCK_TOLERANCE_MS = 1;
  * The problem recorded for a run that the user interrupted. Stored logs contain it, so it must not
  * change.
  */
-export const CUT_SHORT = "interrupted before its end, so much of it may be missing";
+export const INTERRUPTED_PROBLEM = "interrupted before its end, so much of it may be missing";
 
 /** A run with its check results and everything else that a report shows about it. */
 export interface ReportableRun extends Omit<OrderSource, "verdicts"> {
-  readonly judgement: RunResult;
+  readonly checkResult: RunResult;
 }
 
 /**
  * Builds a run's section of a report. The section is small, so the run can be released afterwards.
  */
-export function reportRun(run: ReportableRun): Promise<OrderReport> {
-  return orderReport({ ...run, verdicts: reportedVerdicts(run.event, run.judgement) });
+export function buildRunReport(run: ReportableRun): Promise<MulticastRunReport> {
+  return buildOrderReport({ ...run, verdicts: reportedVerdicts(run.summary, run.checkResult) });
 }
 
 /**
@@ -53,17 +53,17 @@ export function reportRun(run: ReportableRun): Promise<OrderReport> {
  *
  * @param linksOrigin The source of the link delays; null if they aren't known.
  */
-export function multicastReport(
-  runs: readonly OrderReport[],
+export function buildMulticastReport(
+  runs: readonly MulticastRunReport[],
   provenance: Provenance,
   linksOrigin: string | null = null,
   { isPlanned = true }: { readonly isPlanned?: boolean } = {},
 ): ReportData {
-  const runReports = withCommonFloor(runs, linksOrigin);
-  const summaries = runReports.map(({ event }) => event);
+  const runReports = withCommonLowerBound(runs, linksOrigin);
+  const summaries = runReports.map(({ summary }) => summary);
   const interruptedRuns = runReports.filter((runReport) =>
-    runReport.problems?.includes(CUT_SHORT) ||
-    (isUnfinished(runReport) && runReport.event.properties.total !== "violated")
+    runReport.problems?.includes(INTERRUPTED_PROBLEM) ||
+    (isUnfinished(runReport) && runReport.summary.properties.total !== "violated")
   );
   const facts = linksOrigin === null ? [] : [["One-way delays", linksOrigin] as const];
   return {
@@ -71,19 +71,19 @@ export function multicastReport(
     title: commonTitle(runReports, isPlanned),
     provenance: { ...provenance, facts: [...provenance.facts, ...facts] },
     summary: [
-      ...summarizeRuns(summaries, new Set(interruptedRuns.map(({ event }) => event))),
+      ...summarizeRuns(summaries, new Set(interruptedRuns.map(({ summary }) => summary))),
       ...runReports.flatMap((runReport) => [
         ...describeProblems(runReport),
         ...describeViewChanges(runReport),
         ...describeUnfinished(runReport),
-        ...describeBottleneck(runReport.event),
-        ...describeOverflow(runReport.event),
+        ...describeBottleneck(runReport.summary),
+        ...describeOverflow(runReport.summary),
         ...describeClockErrors(runReport),
       ]),
       ...describeMissingLogs(runReports),
       ...describeNotation(runReports),
     ],
-    orders: runReports,
+    runs: runReports,
     ring: null,
     gossip: null,
     persistent: null,
@@ -91,50 +91,52 @@ export function multicastReport(
 }
 
 /** Explains the notation for messages in the findings. */
-function describeNotation(runReports: readonly OrderReport[]): string[] {
+function describeNotation(runReports: readonly MulticastRunReport[]): string[] {
   const findings = runReports.flatMap(({ verdicts }) =>
     verdicts.flatMap(({ sentence, reason }) => sentence ?? reason ?? [])
   );
-  const explanation = explainName(...findings);
+  const explanation = explainMessageId(...findings);
   return explanation === null ? [] : [`${explanation}.`];
 }
 
-function describeProblems({ event, problems = [] }: OrderReport): string[] {
-  return problems.slice(0, MAX_NAMED_PROCESSES).map((problem) => `${runTitle(event)}: ${problem}.`);
+function describeProblems({ summary, problems = [] }: MulticastRunReport): string[] {
+  return problems.slice(0, MAX_NAMED_PROCESSES).map((problem) =>
+    `${formatRunTitle(summary)}: ${problem}.`
+  );
 }
 
 /** Describes the view changes and their cost. */
-function describeViewChanges({ event, views = [] }: OrderReport): string[] {
-  const costs = describeCosts(views);
-  return describeViews(event).map((summary) =>
+function describeViewChanges({ summary, views = [] }: MulticastRunReport): string[] {
+  const costs = describeViewChangeCosts(views);
+  return describeViews(summary).map((summary) =>
     costs === null ? summary : `${summary} ${capitalize(costs)}.`
   );
 }
 
 /** Warns about impossible timestamps. */
-function describeClockErrors({ event, latency }: OrderReport): string[] {
-  if (event.clockJumpMs !== undefined) return describeClockJump(event);
+function describeClockErrors({ summary, latency }: MulticastRunReport): string[] {
+  if (summary.clockJumpMs !== undefined) return describeClockJump(summary);
   const quantileLists = [
-    latency?.last,
-    latency?.own,
+    latency?.lastDeliveryMs,
+    latency?.ownDeliveryMs,
     ...latency?.pairs.map((pair) => pair.quantiles) ?? [],
   ];
   if (!quantileLists.some((quantiles) => (quantiles?.[0] ?? 0) < -CLOCK_TOLERANCE_MS)) return [];
   return [
-    `${runTitle(event)}: according to the logs, messages were delivered before they were ` +
+    `${formatRunTitle(summary)}: according to the logs, messages were delivered before they were ` +
     "multicast. A clock was changed, or the clocks disagree, so these latencies mean little.",
   ];
 }
 
 /** Explains which runs have no diagrams, and why. */
-function describeMissingLogs(runReports: readonly OrderReport[]): string[] {
+function describeMissingLogs(runReports: readonly MulticastRunReport[]): string[] {
   const runsWithoutLogs = runReports.filter(({ log }) => log === null);
   if (runsWithoutLogs.length === 0) return [];
   const names = runsWithoutLogs.length === runReports.length
     ? "these runs"
-    : runsWithoutLogs.map(({ event }) => runTitle(event)).join(" and ");
+    : runsWithoutLogs.map(({ summary }) => formatRunTitle(summary)).join(" and ");
   return [
-    runsWithoutLogs.every(({ event }) => event.log === "none")
+    runsWithoutLogs.every(({ summary }) => summary.log === "none")
       ? `No logs were kept of ${names}: they are checked by counts and fingerprints of what each ` +
         "process delivered, and there are no diagrams."
       : `There are no events of ${names}, so there are no diagrams.`,
@@ -142,7 +144,7 @@ function describeMissingLogs(runReports: readonly OrderReport[]): string[] {
 }
 
 /** Returns the runs' common title, or their count if the titles differ. */
-function commonTitle(runReports: readonly OrderReport[], isPlanned: boolean): string {
+function commonTitle(runReports: readonly MulticastRunReport[], isPlanned: boolean): string {
   const [title = "No run", ...otherTitles] = new Set(
     runReports.map((runReport) => describeRun(runReport, isPlanned)),
   );
@@ -154,22 +156,22 @@ function commonTitle(runReports: readonly OrderReport[], isPlanned: boolean): st
  *
  * @param isPlanned Whether the intended number of messages per sender is known.
  */
-function describeRun({ event, processes }: OrderReport, isPlanned: boolean): string {
+function describeRun({ summary, processes }: MulticastRunReport, isPlanned: boolean): string {
   // A restarted process counts once.
   const peers =
     processes.filter(({ previousIncarnation }) => previousIncarnation === undefined).length;
-  const { messagesPerPeer, senders = peers, messages: totalMessages } = event;
+  const { messagesPerPeer, senders = peers, messages: totalMessages } = summary;
   if (!isPlanned && totalMessages !== null && totalMessages !== messagesPerPeer * senders) {
     return `${counted(peers, "process", "processes")}, ${counted(totalMessages, "message")} in all`;
   }
-  return describeSize(peers, messagesPerPeer, senders);
+  return describeRunSize(peers, messagesPerPeer, senders);
 }
 
 /**
  * Returns the verdicts that a report shows: the standard properties, `views` if the membership
  * changed, and Lamport's clock condition if it is violated, which is a bug.
  */
-function reportedVerdicts(event: RunEvent, { verdicts }: RunResult): ReportedVerdict[] {
+function reportedVerdicts(event: RunSummary, { verdicts }: RunResult): ReportedVerdict[] {
   const promisedProperties: readonly string[] = promised(event.order);
   const requiredProperties: readonly string[] | undefined = event.demanded;
   const standardVerdicts = REPORTED_PROPERTIES.map((property) => ({
@@ -188,14 +190,14 @@ function reportedVerdicts(event: RunEvent, { verdicts }: RunResult): ReportedVer
     isPromised: promisedProperties.includes(property),
     ...(requiredProperties === undefined
       ? {}
-      : { isDemanded: requiredProperties.includes(property) }),
+      : { isRequired: requiredProperties.includes(property) }),
     sentence: witness?.sentence ?? null,
     reason,
-    sightings: witness === null ? [] : toSightings(witness),
+    violatingDeliveries: witness === null ? [] : toSightings(witness),
   }));
 }
 
-function toSightings({ processes, positions, messages }: Witness): ReportedSighting[] {
+function toSightings({ processes, positions, messages }: Witness): ViolatingDelivery[] {
   return messages.map((message, i) => ({
     process: processes[i]!,
     position: positions[i]!,
@@ -204,20 +206,20 @@ function toSightings({ processes, positions, messages }: Witness): ReportedSight
 }
 
 /** Returns whether no process finished, in which case missing messages may only be late. */
-function isUnfinished({ processes }: OrderReport): boolean {
-  return processes.every(({ isComplete, hasHoles }) => !isComplete && !hasHoles);
+function isUnfinished({ processes }: MulticastRunReport): boolean {
+  return processes.every(({ isComplete, isLogDamaged }) => !isComplete && !isLogDamaged);
 }
 
 /** Describes crashed processes, and those with incomplete logs. */
-function describeUnfinished(runReport: OrderReport): string[] {
-  const { event, processes, views } = runReport;
+function describeUnfinished(runReport: MulticastRunReport): string[] {
+  const { summary, processes, views } = runReport;
   // A process that left the group permanently isn't expected to finish.
   const members = views?.at(-1)?.members;
   const incomplete = processes.filter(({ isComplete }, process) =>
     !isComplete && members?.includes(process) !== false
   );
-  const withDamagedLogs = incomplete.filter(({ hasHoles }) => hasHoles);
-  const stoppedEarly = incomplete.filter(({ hasHoles }) => !hasHoles);
+  const withDamagedLogs = incomplete.filter(({ isLogDamaged }) => isLogDamaged);
+  const stoppedEarly = incomplete.filter(({ isLogDamaged }) => !isLogDamaged);
   const crashes = unrecoveredCrashes(runReport);
   const sentences = crashes.slice(0, MAX_NAMED_PROCESSES).map((crash) =>
     describeCrash(crash, runReport)
@@ -244,25 +246,28 @@ function describeUnfinished(runReport: OrderReport): string[] {
         "been in them don't count as lost or out of order",
     );
   }
-  if (stoppedEarly.length > 0 && event.rounds === 0 && (event.messages ?? 0) > 0) {
+  if (stoppedEarly.length > 0 && summary.rounds === 0 && (summary.messages ?? 0) > 0) {
     sentences.push("nothing was delivered");
   }
-  return sentences.map((sentence) => `${runTitle(event)}: ${sentence}.`);
+  return sentences.map((sentence) => `${formatRunTitle(summary)}: ${sentence}.`);
 }
 
-type TracedFault = NonNullable<OrderReport["trace"]>["faults"][number];
+type TracedFault = NonNullable<MulticastRunReport["trace"]>["faults"][number];
 
 /**
  * Returns the crashes that no view change followed. The others are described with the view changes.
  */
-function unrecoveredCrashes({ trace, views }: OrderReport): readonly TracedFault[] {
+function unrecoveredCrashes({ trace, views }: MulticastRunReport): readonly TracedFault[] {
   const members = views?.at(-1)?.members;
   return (trace?.faults ?? []).filter(({ kind, process }) =>
     kind === "crash" && members?.includes(process!) !== false
   );
 }
 
-function describeCrash({ process, at }: TracedFault, { log, processes }: OrderReport): string {
+function describeCrash(
+  { process, at }: TracedFault,
+  { log, processes }: MulticastRunReport,
+): string {
   const name = processes[process!]?.name ?? `process ${process}`;
   const elapsedMs = at - (log?.startAt ?? 0);
   return elapsedMs > 0

@@ -11,14 +11,14 @@ import { counted } from "../../report/model/formats.ts";
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import type {
   CampaignPlan,
-  KeptRun,
   RunCommandLine,
   RunSource,
+  SelectedRun,
 } from "../../simulation/cli/campaign_plan.ts";
-import { datagramRows } from "../../simulation/cli/campaign_printer.ts";
+import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
-import { replayCommand } from "../../simulation/cli/replay_command.ts";
-import { minimalArgs } from "../../simulation/cli/run_command_line.ts";
+import { formatReplayCommand } from "../../simulation/cli/replay_command.ts";
+import { findMinimalArgs } from "../../simulation/cli/run_command_line.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
 import type { SavedTopology } from "../../simulation/host/trace_file.ts";
@@ -26,26 +26,26 @@ import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
 import { promised } from "../checkers/check_run.ts";
 import type { Property } from "../checkers/verdict.ts";
 import { requiredCoverage } from "../protocol/coverage.ts";
-import { type Bug, ORDER_BUGS } from "../simulator/order_bugs.ts";
+import { ORDER_BUGS, type PlantedBug } from "../simulator/order_bugs.ts";
 import { ORDER_COSTS } from "../simulator/order_costs.ts";
-import { planEndMs } from "../simulator/order_faults.ts";
+import { lastPlannedFaultMs } from "../simulator/order_faults.ts";
 import { OrderSimulation } from "../simulator/order_simulation.ts";
 import {
-  noOrderCounts,
   type OrderCounts,
   type OrderSimulationOptions,
   type OrderSimulationResult,
   withoutLimits,
+  zeroOrderCounts,
 } from "../simulator/order_simulation_options.ts";
 import { drawOrderRun } from "../simulator/order_swarm.ts";
 import { checkSimulation } from "./check_simulation.ts";
-import { explainNameOnce } from "./message_names.ts";
+import { explainMessageIdOnce } from "./message_names.ts";
 import {
-  checkPlans,
+  checkFaultPlans,
   defaultMessageCount,
+  defaultOrderRun,
   ORDER_KNOBS,
-  ORDER_SIZES,
-  plainOrderRun,
+  ORDER_SHRINK_MINIMUMS,
   type SimulateOrderOptions,
 } from "./order_knobs.ts";
 import { saveSimulation } from "./save_simulation.ts";
@@ -64,19 +64,19 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   readonly protocol = "order";
   readonly order: Order;
   readonly subject: string;
-  readonly bug: Bug | null;
+  readonly bug: PlantedBug | null;
   readonly isSwarm: boolean;
   readonly isDefault: boolean;
   /** The properties whose violation fails a run. */
-  readonly demanded: readonly Property[];
-  readonly notDemanded: readonly Property[];
+  readonly requiredProperties: readonly Property[];
+  readonly optionalProperties: readonly Property[];
   /** Whether the user chose these properties with `--check`. */
-  readonly isChecked: boolean;
+  readonly hasCheckOption: boolean;
   readonly costs = ORDER_COSTS;
-  readonly zeroCounts = noOrderCounts();
+  readonly zeroCounts = zeroOrderCounts();
   readonly coveragePoints: readonly CoveragePoint[];
   readonly suggestedFaultOptions = "--swarm or --loss 10%";
-  readonly explain = explainNameOnce;
+  readonly explain = explainMessageIdOnce;
 
   private constructor(options: SimulateOrderOptions, topology: Topology | null) {
     this.#options = options;
@@ -87,9 +87,11 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     this.coveragePoints = requiredCoverage(this.order);
     this.isDefault = topology === null && !ORDER_KNOBS.isAnySet(options);
     this.isSwarm = options.swarm || this.isDefault;
-    this.isChecked = options.check !== undefined;
-    this.demanded = options.check ?? promised(this.order);
-    this.notDemanded = REPORTED_PROPERTIES.filter((property) => !this.demanded.includes(property));
+    this.hasCheckOption = options.check !== undefined;
+    this.requiredProperties = options.check ?? promised(this.order);
+    this.optionalProperties = REPORTED_PROPERTIES.filter((property) =>
+      !this.requiredProperties.includes(property)
+    );
   }
 
   /**
@@ -111,10 +113,10 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
 
   readonly commandLine: RunCommandLine<OrderRun> = {
     knobs: ORDER_KNOBS,
-    sizes: ORDER_SIZES,
-    check: checkPlans,
+    shrinkMinimums: ORDER_SHRINK_MINIMUMS,
+    check: checkFaultPlans,
     otherOptions: (run) => {
-      const topology = this.topologyOf(run);
+      const topology = this.getTopology(run);
       const { check } = this.#options;
       return {
         order: run.order,
@@ -145,20 +147,20 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     return { module: import.meta.url, data };
   }
 
-  run(seed: number): OrderSimulationOptions {
+  getRunOptions(seed: number): OrderSimulationOptions {
     const base = this.isSwarm ? this.#drawSwarmRun(seed) : this.#defaultRun(seed);
     const overrides = ORDER_KNOBS.apply({ ...base, links: this.#buildLinks() }, this.#options);
     const runWithBug = this.bug === null ? overrides : {
       ...overrides,
       makeGroup: this.bug.makeGroup,
-      makeSeal: this.bug.makeSeal,
+      makeCipher: this.bug.makeCipher,
     };
     if (this.isSwarm) return runWithBug;
     const run = this.#options["--messages"] === undefined
       ? { ...runWithBug, messages: defaultMessageCount(runWithBug) }
       : runWithBug;
     if (this.#options["--fault-period"] !== undefined) return run;
-    return { ...run, faultPeriodMs: Math.max(defaultFaultPeriodMs(run), planEndMs(run)) };
+    return { ...run, faultPeriodMs: Math.max(defaultFaultPeriodMs(run), lastPlannedFaultMs(run)) };
   }
 
   get settings(): string[] {
@@ -172,12 +174,12 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
 
   /** Returns the explicit command line of a run, without `--swarm`. */
   explicitCommand(run: OrderSimulationOptions): string {
-    const args = minimalArgs(this.commandLine, run);
-    return replayCommand(this, run.seed, [...this.#checkArgs, ...args]);
+    const args = findMinimalArgs(this.commandLine, run);
+    return formatReplayCommand(this, run.seed, [...this.#checkArgs, ...args]);
   }
 
   /** Returns the topology of a run; null if it has none, or if shrinking removed it. */
-  topologyOf({ links }: Pick<OrderSimulationOptions, "links">): Topology | null {
+  getTopology({ links }: Pick<OrderSimulationOptions, "links">): Topology | null {
     return links === null ? null : this.#topology;
   }
 
@@ -186,23 +188,23 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   }
 
   check({ order }: OrderSimulationOptions, result: OrderSimulationResult) {
-    return checkSimulation(order, result, this.demanded);
+    return checkSimulation(order, result, this.requiredProperties);
   }
 
-  async writeArtifacts(keptRun: KeptRun<OrderRun>, terminal: Terminal): Promise<void> {
+  async writeArtifacts(keptRun: SelectedRun<OrderRun>, terminal: Terminal): Promise<void> {
     const { run, plan, campaign: { tally }, isShrunk } = keptRun;
     const { seed, draws } = run.options;
     // A saved run has recorded random numbers, which only `--replay` can reproduce.
     const command = draws === undefined
       ? this.explicitCommand(run.options)
-      : replayCommand(plan, seed);
+      : formatReplayCommand(plan, seed);
     const runToSave = { run, plan: this, tally, isShrunk, command };
     await saveSimulation(runToSave, this.#options, terminal);
   }
 
-  rows(faults: OrderCounts): [string, number][] {
+  listCountRows(faults: OrderCounts): [string, number][] {
     return [
-      ...datagramRows(faults),
+      ...listDatagramRows(faults),
       ["datagrams too large for a link", faults.swallowed],
       ["processes crashed", faults.crashed],
       ["  paused", faults.paused],
@@ -218,8 +220,11 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     ];
   }
 
-  fields({ notPromised }: SimulationTally<OrderRun>) {
-    return { demanded: this.demanded, notPromised: Object.fromEntries(notPromised) };
+  extraJsonFields({ optionalViolationCounts }: SimulationTally<OrderRun>) {
+    return {
+      requiredProperties: this.requiredProperties,
+      notPromised: Object.fromEntries(optionalViolationCounts),
+    };
   }
 
   hadNoFaults(faults: OrderCounts): boolean {
@@ -253,7 +258,7 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
 
   /** With a topology, links have only the topology's delays. */
   #defaultRun(seed: number): OrderSimulationOptions {
-    const run = plainOrderRun(seed, this.order);
+    const run = defaultOrderRun(seed, this.order);
     if (this.#topology === null) return run;
     return { ...run, faults: { ...run.faults, delayMinMs: 0, delayMeanMs: 0 } };
   }

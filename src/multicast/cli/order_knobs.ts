@@ -23,7 +23,7 @@ import {
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
 import { type Knob, settingDefaults } from "../../simulation/simulator/knob.ts";
 import { ORDER_BUGS } from "../simulator/order_bugs.ts";
-import { planEndMs } from "../simulator/order_faults.ts";
+import { lastPlannedFaultMs } from "../simulator/order_faults.ts";
 import {
   NO_PLANS,
   ORDER_FAULT_KNOBS,
@@ -42,7 +42,7 @@ const campaignParser = object("Campaign", {
   ...otherCampaignOptions,
   check: maybe(
     "--check",
-    keywordList({ metavar: "PROPERTY", noun: "property", known: PROMISED_PROPERTIES }),
+    keywordList({ metavar: "PROPERTY", noun: "property", keywords: PROMISED_PROPERTIES }),
     "The properties to check, in place of those that the order promises",
   ),
   bug,
@@ -77,7 +77,7 @@ export const parser = merge(
     ...knobOptions(ORDER_FAULT_KNOBS),
     "--crash": repeatable(PLAN_KNOBS.crashPlan),
     "--restart": repeatable(PLAN_KNOBS.restartPlan),
-    "--stop": repeatable(PLAN_KNOBS.stopPlan),
+    "--stop": repeatable(PLAN_KNOBS.pausePlan),
     "--cut": repeatable(PLAN_KNOBS.cutPlan),
     topology: maybe(
       "--topology",
@@ -94,10 +94,10 @@ export type SimulateOrderOptions = InferValue<typeof parser>;
 export const ORDER_KNOBS = new KnobSet<OrderSimulationOptions>(ORDER_LOAD_KNOBS, ORDER_FAULT_KNOBS);
 
 /** The knobs that determine the size of a run, with the smallest value that shrinking tries. */
-export const ORDER_SIZES = { "--peers": 1, "--messages": 1, "--payload": 0 };
+export const ORDER_SHRINK_MINIMUMS = { "--peers": 1, "--messages": 1, "--payload": 0 };
 
 /** Returns the run in which every knob has its default. */
-export function plainOrderRun(seed: number, order: Order): OrderSimulationOptions {
+export function defaultOrderRun(seed: number, order: Order): OrderSimulationOptions {
   return {
     seed,
     order,
@@ -113,8 +113,8 @@ export function plainOrderRun(seed: number, order: Order): OrderSimulationOption
  * faults are over.
  */
 export function defaultMessageCount(run: OrderSimulationOptions): number {
-  const { messages, intervalMinMs, intervalMaxMs, patienceMs: failureTimeoutMs } = run;
-  const endMs = planEndMs(run);
+  const { messages, intervalMinMs, intervalMaxMs, failureTimeoutMs } = run;
+  const endMs = lastPlannedFaultMs(run);
   if (endMs === 0 || intervalMaxMs === 0) return messages;
   const durationMs = endMs + (failureTimeoutMs ?? 0);
   return Math.max(messages, Math.ceil(durationMs / ((intervalMinMs + intervalMaxMs) / 2)));
@@ -125,18 +125,18 @@ export function defaultMessageCount(run: OrderSimulationOptions): number {
  *
  * @throws {UsageError} naming the option, if they aren't.
  */
-export function checkPlans(options: OptionValues): void {
-  const run = ORDER_KNOBS.apply(plainOrderRun(0, "lamport"), options);
-  const { crashPlan, restartPlan, stopPlan, cutPlan } = { ...NO_PLANS, ...run };
-  const plan = { crashes: crashPlan, restarts: restartPlan, stops: stopPlan, cuts: cutPlan };
+export function checkFaultPlans(options: OptionValues): void {
+  const run = ORDER_KNOBS.apply(defaultOrderRun(0, "lamport"), options);
+  const { crashPlan, restartPlan, pausePlan, cutPlan } = { ...NO_PLANS, ...run };
+  const plan = { crashes: crashPlan, restarts: restartPlan, stops: pausePlan, cuts: cutPlan };
   try {
     checkPlan(plan, run.processes);
   } catch (error) {
     throw inputError(error);
   }
-  const hasFixedMembership = run.patienceMs === null || options.order === "none";
+  const hasFixedMembership = run.failureTimeoutMs === null || options.order === "none";
   if (hasFixedMembership && restartPlan.length > 0) {
-    const cause = run.patienceMs === null ? "--failure-timeout none" : "the order none";
+    const cause = run.failureTimeoutMs === null ? "--failure-timeout none" : "the order none";
     throw new UsageError(
       `--restart: with ${cause}, the membership is fixed, so no process can rejoin`,
     );

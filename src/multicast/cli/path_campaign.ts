@@ -5,23 +5,28 @@ import { UsageError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatBitRate } from "../../cli/values/bit_rate.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
-import { datagramRows } from "../../simulation/cli/campaign_printer.ts";
+import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
 import { PATH_COSTS } from "../simulator/path_measures.ts";
 import {
   defaultDurationMs,
-  noPathCounts,
   type PathCounts,
   type PathOptions,
   type PathResult,
   type PathSecond,
+  zeroPathCounts,
 } from "../simulator/path_options.ts";
 import { PathSimulation } from "../simulator/path_simulation.ts";
 import { drawPath } from "../simulator/path_swarm.ts";
 import { checkPath } from "./check_path.ts";
-import { ALL_PATH_KNOBS, PATH_SIZES, plainPath, type SimulatePathOptions } from "./path_knobs.ts";
+import {
+  ALL_PATH_KNOBS,
+  defaultPathRun,
+  PATH_SHRINK_MINIMUMS,
+  type SimulatePathOptions,
+} from "./path_knobs.ts";
 
 export type PathRun = FinishedRun<PathOptions, PathResult>;
 
@@ -47,8 +52,8 @@ export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<Pat
     settings: [...(isSwarm ? ["--swarm"] : []), ...ALL_PATH_KNOBS.toArgs(options)],
     commandLine: {
       knobs: ALL_PATH_KNOBS,
-      sizes: PATH_SIZES,
-      shrinkingEvents: 10_000_000,
+      shrinkMinimums: PATH_SHRINK_MINIMUMS,
+      shrinkBudgetEvents: 10_000_000,
       otherOptions: (run) => ({ order: run.order }),
       describe: ({ bytesPerSecond, delayMs }) =>
         `${formatBitRate(bytesPerSecond)}, ${2 * delayMs} ms round trip`,
@@ -57,24 +62,29 @@ export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<Pat
     },
     costs: PATH_COSTS,
     source: { module: import.meta.url, data: options },
-    run(seed) {
-      const base = isSwarm ? drawPath(seed, order) : plainPath(seed, order);
+    getRunOptions(seed) {
+      const base = isSwarm ? drawPath(seed, order) : defaultPathRun(seed, order);
       const run = ALL_PATH_KNOBS.apply(base, options);
       return {
         ...run,
-        ...(options["--time"] === undefined ? { durationMs: defaultDurationMs(run.beside) } : {}),
+        ...(options["--time"] === undefined
+          ? { durationMs: defaultDurationMs(run.crossTraffic) }
+          : {}),
         ...(bug === null ? {} : { makeProcess: bug.makeProcess }),
       };
     },
     simulate: (run) => new PathSimulation(run),
-    check: (run, { measures }) => ({ violations: checkPath(run, measures), notDemanded: [] }),
+    check: (run, { measures }) => ({
+      violations: checkPath(run, measures),
+      optionalViolations: [],
+    }),
     writeArtifacts({ run: { result } }, terminal) {
       if (options.seconds) printSeconds(result.seconds, terminal);
       return Promise.resolve();
     },
     coveragePoints: [],
-    zeroCounts: noPathCounts(),
-    rows,
+    zeroCounts: zeroPathCounts(),
+    listCountRows: rows,
     hadNoFaults: () => false,
     suggestedFaultOptions: "--swarm",
     ...(options.seconds
@@ -114,7 +124,7 @@ function rows(counts: PathCounts): [string, number][] {
     ["ms in the queue, median", mean(counts.queueMedianMs)],
     ["ms in the queue, p99", mean(counts.queueP99Ms)],
     ["ms from the cut to full speed", mean(counts.recoveredMs, counts.cuts)],
-    ...datagramRows(counts),
+    ...listDatagramRows(counts),
     ["datagrams too large for a link", counts.swallowed],
   ];
 }

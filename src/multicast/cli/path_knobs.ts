@@ -9,10 +9,10 @@ import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
 import { knobOptions, KnobSet } from "../../simulation/cli/knobs.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
 import {
+  DEFAULT_PATH,
   PATH_KNOBS,
   PATH_LOAD_KNOBS,
   type PathOptions,
-  PLAIN_PATH,
 } from "../simulator/path_options.ts";
 
 const { report: _, ...campaign } = campaignOptions(PATH_BUGS);
@@ -39,9 +39,9 @@ export type SimulatePathOptions = InferValue<typeof parser>;
 export const ALL_PATH_KNOBS = new KnobSet<PathOptions>(PATH_KNOBS, PATH_LOAD_KNOBS);
 
 /** The knobs that determine the size of a run, with the smallest value that shrinking tries. */
-export const PATH_SIZES = { "--peers": 2, "--time": 10_000 };
+export const PATH_SHRINK_MINIMUMS = { "--peers": 2, "--time": 10_000 };
 
 /** Returns the run in which every knob has its default. */
-export function plainPath(seed: number, order: Order): PathOptions {
-  return { ...PLAIN_PATH, seed, order };
+export function defaultPathRun(seed: number, order: Order): PathOptions {
+  return { ...DEFAULT_PATH, seed, order };
 }

@@ -13,7 +13,7 @@ import { checkRunFolder } from "../host/run_folder.ts";
  * @param folders The folders of the runs.
  * @throws {UsageError} naming the file.
  */
-export async function protectLogs(
+export async function checkNotInputLog(
   file: string,
   option: string,
   folders: readonly string[],
@@ -32,7 +32,7 @@ export async function protectLogs(
  * @throws {UsageError} naming the file, if the folder isn't writable or has foreign logs that would
  * be checked together with the new ones.
  */
-export async function prepareFolder(
+export async function prepareLogFolder(
   folder: string,
   orders: readonly Order[],
   terminal: Terminal,

@@ -4,28 +4,28 @@ import { findBottleneck, type RunPath } from "../../base/path_state.ts";
 import { plural } from "../../base/plural.ts";
 import { ORDERS } from "../../base/process.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { nameList, printable } from "../../cli/quote.ts";
+import { escapeControls, nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import {
   PROMISED_PROPERTIES,
   type PromisedProperty,
   REPORTED_PROPERTIES,
-  type RunEvent,
+  type RunSummary,
 } from "../../report/run_event.ts";
 import type { DigestCheckResult } from "../checkers/check_digests.ts";
 import {
   type CheckResult,
   checkRun,
-  firstBroken,
-  type LatencyOf,
+  firstViolatedVerdict,
+  type LatencyEndpoint,
   type Percentiles,
   promised,
 } from "../checkers/check_run.ts";
 import { verdictsWithLogNames, withLogNames } from "../checkers/log_names.ts";
-import { mostMulticast } from "../checkers/measures.ts";
+import { maxMulticastCount } from "../checkers/measures.ts";
 import { allInconclusive, type Property, type Verdict, type Witness } from "../checkers/verdict.ts";
-import { listKinds, type LoggedRun } from "../host/log_directory.ts";
-import { explainNameOnce } from "./message_names.ts";
+import { formatKindCounts, type LoggedRun } from "../host/log_directory.ts";
+import { explainMessageIdOnce } from "./message_names.ts";
 
 /** The result of checking a run, from its journals or from digests. */
 export type RunResult = CheckResult | DigestCheckResult;
@@ -39,7 +39,7 @@ export interface RunDescription {
   readonly senders?: number;
   /** Whether logs were kept; "full" if absent. */
   readonly log?: "full" | "none";
-  readonly latencyOf: LatencyOf;
+  readonly latencyOf: LatencyEndpoint;
   readonly traffic?: { readonly datagrams: number; readonly bytes: number } | null;
   /** The required properties, if they aren't the order's promises. Named like the JSON field. */
   readonly demanded?: readonly PromisedProperty[];
@@ -84,14 +84,14 @@ export function withCorruption(
 }
 
 /** Returns the summary of a run, which is also its JSON event. */
-export function runEvent(description: RunDescription, result: RunResult): RunEvent {
+export function buildRunSummary(description: RunDescription, result: RunResult): RunSummary {
   const {
     verdicts,
     measures,
     latencyMs,
     ownLatencyMs,
     deliveredPerSecond,
-    latencyMessages,
+    latencyMessageCount,
     views,
   } = result;
   const { order, traffic, measuresRate, isUnknown = false, ...details } = description;
@@ -119,12 +119,14 @@ export function runEvent(description: RunDescription, result: RunResult): RunEve
         property,
         hasStarted ? verdicts[property].outcome : "inconclusive",
       ]),
-    ) as RunEvent["properties"],
+    ) as RunSummary["properties"],
     promised: REPORTED_PROPERTIES.filter((property) => expectedProperties.includes(property)),
     ...(details.demanded === undefined ? {} : { demanded: details.demanded }),
     latencyMs: roundPercentiles(latencyMs, 10),
     latencyOf: details.latencyOf,
-    ...(latencyMs === null || latencyMessages === measures.messages ? {} : { latencyMessages }),
+    ...(latencyMs === null || latencyMessageCount === measures.messages
+      ? {}
+      : { latencyMessages: latencyMessageCount }),
     ...(details.clockJumpMs ? { clockJumpMs: Math.round(details.clockJumpMs) } : {}),
     ...(details.overflowed ? { overflowed: details.overflowed } : {}),
     ...(details.paths?.length ? { paths: details.paths } : {}),
@@ -137,7 +139,7 @@ export function runEvent(description: RunDescription, result: RunResult): RunEve
       ? { deliveredPerSecond: deliveredPerSecond === null ? null : Math.round(deliveredPerSecond) }
       : {}),
     ...(views === null ? {} : { views }),
-    witness: firstBroken(details.demanded ?? expectedProperties, result)?.witness ??
+    witness: firstViolatedVerdict(details.demanded ?? expectedProperties, result)?.witness ??
       findStrongestWitness(result),
   };
 }
@@ -171,14 +173,14 @@ export function explainVerdicts(
         ? "although promised"
         : status;
       terminal.print(`${title}: ${property} was violated (${qualifier}): ${witness.sentence}.`);
-      explainNameOnce(witness.sentence, terminal);
+      explainMessageIdOnce(witness.sentence, terminal);
     } else if (outcome === "inconclusive" && isPromised && reason !== null) {
       inconclusiveByReason.set(reason, [...inconclusiveByReason.get(reason) ?? [], property]);
     }
   }
   for (const [reason, properties] of inconclusiveByReason) {
     terminal.print(`${title}: ${nameList(properties)} can't be checked: ${reason}.`);
-    explainNameOnce(reason, terminal);
+    explainMessageIdOnce(reason, terminal);
   }
 }
 
@@ -203,9 +205,9 @@ function roundPercentiles(latency: Percentiles | null, stepsPerMs: number): Perc
 /** A run that was read from logs, with its check results. */
 export interface CheckedLog {
   readonly logged: LoggedRun;
-  readonly judgement: RunResult;
+  readonly checkResult: RunResult;
   /** The run's summary, from the logs alone. */
-  readonly event: RunEvent;
+  readonly event: RunSummary;
 }
 
 /**
@@ -217,14 +219,14 @@ export function checkLoggedRun(
   logged: LoggedRun,
   demanded?: readonly PromisedProperty[],
 ): CheckedLog {
-  const { run, damaged, latencyOf, notes, unseen, logNames } = logged;
+  const { run, damaged, latencyOf, notes, unobservedReason, logNames } = logged;
   const rawResult = withCorruption(
     checkRun(run, {
       order: logged.order,
       latencyOf,
       damaged,
-      unseen,
-      ended: new Set(notes.ended),
+      unobservedReason,
+      exited: new Set(notes.ended),
     }),
     new Map(notes.corrupted),
   );
@@ -232,33 +234,33 @@ export function checkLoggedRun(
     ? allInconclusive("nothing can be checked")
     : verdictsWithLogNames(rawResult.verdicts, logNames);
   const result = { ...rawResult, verdicts };
-  const event = loggedEvent(logged, result, {
-    messagesPerPeer: mostMulticast(run),
+  const event = buildLoggedRunSummary(logged, result, {
+    messagesPerPeer: maxMulticastCount(run),
     measuresRate: false,
     ...(demanded === undefined ? {} : { demanded }),
   });
-  return { logged, judgement: result, event };
+  return { logged, checkResult: result, event };
 }
 
 /**
  * Returns whether the logs contain nothing usable. mpcomm's own logs at least list the
  * participants.
  */
-export function isUnusable({ uncheckable, notes }: LoggedRun): boolean {
-  return uncheckable !== null && notes.version === null;
+export function isUnusable({ uncheckableReason, notes }: LoggedRun): boolean {
+  return uncheckableReason !== null && notes.version === null;
 }
 
 /** Returns the summary of a run that was read from logs. */
-export function loggedEvent(
+export function buildLoggedRunSummary(
   logged: LoggedRun,
   result: RunResult,
   extraFields: Pick<RunDescription, "messagesPerPeer" | "measuresRate"> & Partial<RunDescription>,
-): RunEvent {
-  const { order, number, run, latencyOf, uncheckable, logNames, notes } = logged;
+): RunSummary {
+  const { order, number, run, latencyOf, uncheckableReason, logNames, notes } = logged;
   const { clockJumpMs, overflowed, paths, busyRates } = notes;
   const facts = { clockJumpMs, overflowed, paths, busyRates };
   const description = { order, peers: run.processes, latencyOf, ...facts, ...extraFields };
-  const event = runEvent({ ...description, isUnknown: uncheckable !== null }, result);
+  const event = buildRunSummary({ ...description, isUnknown: uncheckableReason !== null }, result);
   const { witness } = event;
   // If the logs number their processes, the JSON uses those numbers. Otherwise it uses indexes, and
   // includes the list of names.
@@ -316,7 +318,7 @@ const MAX_WARNINGS = 10;
 
 /** Reports the lines and files that could not be read. */
 export function reportUnreadable(
-  { problems, unreadable }: Pick<LoggedRun, "problems" | "unreadable">,
+  { problems, problemCount }: Pick<LoggedRun, "problems" | "problemCount">,
   terminal: Terminal,
 ): void {
   const warningsByFile = new Map<string, number>();
@@ -329,7 +331,7 @@ export function reportUnreadable(
     warningCount++;
     terminal.warn(`${file}${line > 0 ? `:${line}` : ""}: ${reason}`);
   }
-  const omittedCount = unreadable - warningCount;
+  const omittedCount = problemCount - warningCount;
   if (omittedCount > 0) {
     terminal.warn(`${omittedCount} more problem${omittedCount === 1 ? "" : "s"}`);
   }
@@ -338,27 +340,29 @@ export function reportUnreadable(
 /** Reports the unreadable lines and the ignored events of a run's folder. */
 export function reportSkipped(logged: LoggedRun, terminal: Terminal): void {
   reportUnreadable(logged, terminal);
-  const { ignored, uncheckable, directory } = logged;
+  const { ignoredKindCounts, uncheckableReason, directory } = logged;
   // If nothing can be checked, the reason already lists the ignored events.
-  if (ignored.size === 0 || uncheckable !== null) return;
+  if (ignoredKindCounts.size === 0 || uncheckableReason !== null) return;
   terminal.print(
-    printable(`${directory}: events of other kinds are ignored: ${listKinds(ignored)}.`),
+    escapeControls(
+      `${directory}: events of other kinds are ignored: ${formatKindCounts(ignoredKindCounts)}.`,
+    ),
   );
 }
 
 /** If nothing in the run can be checked, prints the reason and returns true. */
 export function reportUncheckable(
-  { uncheckable, directory }: LoggedRun,
+  { uncheckableReason, directory }: LoggedRun,
   title: string,
   terminal: Terminal,
 ): boolean {
-  if (uncheckable === null) return false;
+  if (uncheckableReason === null) return false;
   terminal.event({
     event: "problem",
     file: directory,
     line: 0,
-    reason: `Nothing can be checked: ${uncheckable}`,
+    reason: `Nothing can be checked: ${uncheckableReason}`,
   });
-  terminal.error(`${title}: nothing can be checked: ${uncheckable}`);
+  terminal.error(`${title}: nothing can be checked: ${uncheckableReason}`);
   return true;
 }

@@ -3,28 +3,28 @@
 import { assert } from "../../base/assert.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { BUILD } from "../../cli/version.ts";
-import { leastDelayMs } from "../../net/emulation/link_spec.ts";
+import { BUILD_DESCRIPTION } from "../../cli/version.ts";
+import { minOneWayDelayMs } from "../../net/emulation/link_spec.ts";
 import { regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { commandLine } from "../../os/shell_quote.ts";
-import { isDemanded } from "../../report/checked_properties.ts";
+import { isPropertyRequired } from "../../report/checked_properties.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
 import { grouped } from "../../report/model/event_text.ts";
-import type { OrderReport, ReportData, ReportedVerdict } from "../../report/report_data.ts";
+import type { MulticastRunReport, ReportData, ReportedVerdict } from "../../report/report_data.ts";
 import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
 import type { CampaignOptions } from "../../simulation/cli/campaign.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
-import { minimalArgs } from "../../simulation/cli/run_command_line.ts";
+import { findMinimalArgs } from "../../simulation/cli/run_command_line.ts";
 import {
-  bugFacts,
   describeOutcome,
   formatRunCounts,
+  listBugFacts,
 } from "../../simulation/cli/simulation_report.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
 import { runInSlices, Yielder } from "../../simulation/cli/yielder.ts";
 import { checkRun } from "../checkers/check_run.ts";
-import { checkPace } from "../checkers/pace.ts";
+import { checkLatencyBounds } from "../checkers/pace.ts";
 import type { Property } from "../checkers/verdict.ts";
 import type { RunNotes } from "../host/log_directory.ts";
 import { writeRun } from "../host/run_folder.ts";
@@ -35,16 +35,16 @@ import type {
   OrderSimulationOptions,
   OrderSimulationResult,
 } from "../simulator/order_simulation_options.ts";
-import { multicastReport, type ReportableRun, reportRun } from "./multicast_report.ts";
-import { runEvent } from "./run_verdicts.ts";
+import { buildMulticastReport, buildRunReport, type ReportableRun } from "./multicast_report.ts";
+import { buildRunSummary } from "./run_verdicts.ts";
 
 type OrderRun = FinishedRun<OrderSimulationOptions, OrderSimulationResult>;
 
 /** The part of a campaign's plan that a saved run describes. */
 interface SavedPlan extends CampaignPlan<OrderRun> {
-  readonly demanded: readonly Property[];
-  readonly isChecked: boolean;
-  topologyOf(options: OrderSimulationOptions): Topology | null;
+  readonly requiredProperties: readonly Property[];
+  readonly hasCheckOption: boolean;
+  getTopology(options: OrderSimulationOptions): Topology | null;
 }
 
 /** A run to save, and its campaign. */
@@ -107,7 +107,7 @@ async function writeLogs(
   const { options, result } = selected.run;
   const { run, traceHash } = result;
   const { order, seed } = options;
-  const { command, ...notes } = simulationNotes(selected);
+  const { command, ...notes } = buildSimulationNotes(selected);
   const facts = {
     processes: run.processes,
     incomplete: run.incomplete,
@@ -120,7 +120,7 @@ async function writeLogs(
 }
 
 /** Returns the facts about a run other than its journals. */
-export function simulationNotes(
+export function buildSimulationNotes(
   selected: SelectedRun,
 ): Omit<
   RunNotes,
@@ -136,7 +136,7 @@ export function simulationNotes(
 > {
   const { run: { options, result }, plan, command } = selected;
   const { processes, messages } = options;
-  const topology = plan.topologyOf(options);
+  const topology = plan.getTopology(options);
   const processIds = Array.from({ length: processes }, (_, process) => process);
   return {
     messagesPerPeer: messages,
@@ -147,7 +147,7 @@ export function simulationNotes(
     ),
     datagrams: result.datagrams,
     bytes: result.bytes,
-    version: BUILD,
+    version: BUILD_DESCRIPTION,
     command,
     facts: buildRunFacts(selected),
   };
@@ -155,7 +155,7 @@ export function simulationNotes(
 
 /** Returns the minimum one-way delay between two processes. */
 function minDelayMs({ links, faults }: OrderSimulationOptions, from: number, to: number): number {
-  return faults.delayMinMs + (links === null ? 0 : leastDelayMs(links(from, to)));
+  return faults.delayMinMs + (links === null ? 0 : minOneWayDelayMs(links(from, to)));
 }
 
 /** Builds the report that will be written to `file`. */
@@ -164,13 +164,13 @@ async function buildReport(
   trace: SimulationTrace,
   file: string,
 ): Promise<ReportData> {
-  const notes = simulationNotes(selected);
+  const notes = buildSimulationNotes(selected);
   const order = withSimulatedVerdicts(
-    await reportRun(toReportableRun(selected, notes, trace)),
+    await buildRunReport(toReportableRun(selected, notes, trace)),
     selected,
   );
-  const report = multicastReport([order], {
-    version: BUILD,
+  const report = buildMulticastReport([order], {
+    version: BUILD_DESCRIPTION,
     command: `${notes.command} ${commandLine(["--report", file])}`,
     facts: notes.facts,
   });
@@ -186,42 +186,48 @@ function toReportableRun(
   const { order, processes, messages } = options;
   const { run, datagrams, bytes } = result;
   const checkResult = checkRun(run, { order });
-  const demanded = PROMISED_PROPERTIES.filter((property) => plan.demanded.includes(property));
-  const event = runEvent({
+  const demanded = PROMISED_PROPERTIES.filter((property) =>
+    plan.requiredProperties.includes(property)
+  );
+  const summary = buildRunSummary({
     order,
     peers: processes,
     messagesPerPeer: messages,
     latencyOf: "last-delivery",
     traffic: { datagrams, bytes },
     measuresRate: false,
-    ...(plan.isChecked ? { demanded } : {}),
+    ...(plan.hasCheckOption ? { demanded } : {}),
   }, checkResult);
-  return { event, judgement: checkResult, run, names, regions, delays: delaysMs, trace };
+  return { summary, checkResult, run, names, regions, delays: delaysMs, trace };
 }
 
 /**
  * Adds the verdicts that only simulations have, and marks Lamport's clock condition as required.
  */
 function withSimulatedVerdicts(
-  order: OrderReport,
+  order: MulticastRunReport,
   { run: { verdict, result }, plan }: SelectedRun,
-): OrderReport {
+): MulticastRunReport {
   const toVerdict = (property: string): ReportedVerdict => {
     const violation = verdict.violations.find((candidate) => candidate.property === property);
     const outcome = violation === undefined ? "holds" : "violated";
     const sentence = violation?.witness ?? null;
-    return { property, outcome, isPromised: true, sentence, reason: null, sightings: [] };
+    return { property, outcome, isPromised: true, sentence, reason: null, violatingDeliveries: [] };
   };
   const latencyVerdict = toVerdict("pace");
-  const latencyViolation = checkPace(result.run, result.pace, plan.demanded.includes("agreement"));
+  const latencyViolation = checkLatencyBounds(
+    result.run,
+    result.latencyBounds,
+    plan.requiredProperties.includes("agreement"),
+  );
   const defects = [
-    { ...latencyVerdict, sightings: latencyViolation?.sightings ?? [] },
+    { ...latencyVerdict, violatingDeliveries: latencyViolation?.witnessEvents ?? [] },
     toVerdict("paxos"),
     toVerdict("defect"),
   ]
     .filter(({ outcome }) => outcome === "violated");
   const verdicts = order.verdicts.map((verdict) =>
-    verdict.property === "clock" ? { ...verdict, isPromised: true, isDemanded: true } : verdict
+    verdict.property === "clock" ? { ...verdict, isPromised: true, isRequired: true } : verdict
   );
   return {
     ...order,
@@ -245,14 +251,14 @@ function refineLiveness(
 /** Summarizes how the run was found, and whether the required properties held. */
 function summarizeCampaign(
   { run, plan, tally, isShrunk }: SelectedRun,
-  { verdicts }: OrderReport,
+  { verdicts }: MulticastRunReport,
 ): string[] {
   const isInconclusive = verdicts.some((verdict) =>
-    verdict.outcome === "inconclusive" && isDemanded(verdict)
+    verdict.outcome === "inconclusive" && isPropertyRequired(verdict)
   );
-  const { isChecked, demanded } = plan;
-  const propertyLabel = isChecked
-    ? `checked property (${demanded.join(", ")})`
+  const { hasCheckOption, requiredProperties } = plan;
+  const propertyLabel = hasCheckOption
+    ? `checked property (${requiredProperties.join(", ")})`
     : "promised property";
   return [
     describeOutcome(tally, run, isShrunk, propertyLabel),
@@ -264,14 +270,14 @@ function summarizeCampaign(
 }
 
 function buildRunFacts({ run: { options, result }, plan, tally }: SelectedRun): RunNotes["facts"] {
-  const topology = plan.topologyOf(options);
+  const topology = plan.getTopology(options);
   return [
     ["Processes", String(options.processes)],
     ["Messages per process", String(options.messages)],
     ["Order", options.order],
-    ...bugFacts(plan.bug),
-    ...(plan.isChecked ? [["Checked", plan.demanded.join(", ")]] as const : []),
-    ["Options", commandLine(minimalArgs(plan.commandLine, options))],
+    ...listBugFacts(plan.bug),
+    ...(plan.hasCheckOption ? [["Checked", plan.requiredProperties.join(", ")]] as const : []),
+    ["Options", commandLine(findMinimalArgs(plan.commandLine, options))],
     ...(topology === null ? [] : [["Topology", topology.name]] as const),
     ["Seed", String(options.seed)],
     ["Runs", formatRunCounts(tally)],

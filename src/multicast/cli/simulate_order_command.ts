@@ -2,10 +2,13 @@
 
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { campaignNotes, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
+import {
+  campaignHelpParagraphs,
+  runSimulateCommand,
+} from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { ORDER_BUGS } from "../simulator/order_bugs.ts";
-import { checkPlans, parser, type SimulateOrderOptions } from "./order_knobs.ts";
+import { checkFaultPlans, parser, type SimulateOrderOptions } from "./order_knobs.ts";
 
 export const command: Command<SimulateOrderOptions> = {
   usage: ["simulate order [OPTIONS]", "simulate order --bug list"],
@@ -13,7 +16,7 @@ export const command: Command<SimulateOrderOptions> = {
     "Runs the multicast protocols of the peers in virtual time, with faults drawn from a seed, " +
     "and checks every run. While faults occur, nothing incorrect may be delivered. Then the " +
     "network heals, and every message that is due must be delivered.",
-    ...campaignNotes("group"),
+    ...campaignHelpParagraphs("group"),
   ],
   parser,
   examples: {
@@ -39,7 +42,7 @@ export const command: Command<SimulateOrderOptions> = {
       );
     }
     checkDelays(options);
-    checkPlans(options);
+    checkFaultPlans(options);
   },
   async run(options, terminal) {
     return await runSimulateCommand(
@@ -51,8 +54,8 @@ export const command: Command<SimulateOrderOptions> = {
         const { OrderPlan } = await import("./order_campaign.ts");
         const plan = await OrderPlan.from(options, topology, (text) => terminal.warn(text));
         if (options.history !== undefined) {
-          const { prepareFolder } = await import("./protect_logs.ts");
-          await prepareFolder(options.history, [plan.order], terminal, "--history");
+          const { prepareLogFolder } = await import("./protect_logs.ts");
+          await prepareLogFolder(options.history, [plan.order], terminal, "--history");
         }
         return plan;
       },

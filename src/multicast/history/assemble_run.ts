@@ -8,13 +8,22 @@
 import { MAX_LOGGED_PROCESSES, ORDERS, type ProcessId } from "../../base/process.ts";
 import { DELIVER, Journal, MULTICAST } from "../../history/journal.ts";
 import type { Problem } from "../../history/json_lines.ts";
-import type { RunMark } from "../../history/parse_log.ts";
-import { type ProcessKey, type ProcessKeys, tooManyProcesses } from "../../history/process_keys.ts";
-import { parseRunFacts, type RunFacts } from "../../history/run.ts";
+import type { RunStartMarker } from "../../history/parse_log.ts";
+import {
+  type ProcessKey,
+  type ProcessNumbering,
+  tooManyProcessesError,
+} from "../../history/process_keys.ts";
+import { parseRunInfo, type RunInfo } from "../../history/run.ts";
 import { renumberView } from "../../history/view_lines.ts";
-import { countUnknownEvents, listKinds, mayHideMessages, SUPPORTED_KINDS } from "./event_kinds.ts";
+import {
+  countUnknownEvents,
+  formatKindCounts,
+  mayHideMessages,
+  SUPPORTED_KINDS_HINT,
+} from "./event_kinds.ts";
 import type { LogFolder, LoggedRun, ProcessLog, RunLogs } from "./log_folder.ts";
-import { type GroupNumbers, numberProcesses } from "./process_numbers.ts";
+import { type GroupNumbering, numberProcesses } from "./process_numbers.ts";
 import { readRunNotes } from "./run_notes.ts";
 
 /** The order to check if neither the user nor the logs specify one. */
@@ -35,32 +44,38 @@ export const MAX_VIEWS = 10_000;
 export function assembleRun(
   folder: LogFolder,
   runLogs: RunLogs,
-  runFile: LogFolder["facts"],
-): Omit<LoggedRun, "ignored"> {
+  runFile: LogFolder["runFile"],
+): Omit<LoggedRun, "ignoredKindCounts"> {
   checkNoDuplicateLogs(runLogs.logs);
   checkViewLimit(runLogs.logs, folder.directory);
-  const { mark: marker, logs } = runLogs;
+  const { marker, logs } = runLogs;
   const problems: Problem[] = [];
-  const { group, facts } = readGroup(folder.keys, logs, marker?.peers ?? null, runFile, problems);
-  if (runFile !== null && facts.processes > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
+  const { group, facts } = readGroup(
+    folder.processNumbering,
+    logs,
+    marker?.peers ?? null,
+    runFile,
+    problems,
+  );
+  if (runFile !== null && facts.processes > MAX_LOGGED_PROCESSES) throw tooManyProcessesError();
   const { metadata, latencyOf } = facts;
   const { processes, names: logNames } = group;
   const notes = readRunNotes(metadata, processes);
-  const contents = readLogs(folder.keys, runLogs, group, facts);
-  const { journals, damaged, cut } = contents;
+  const contents = readLogs(folder.processNumbering, runLogs, group, facts);
+  const { journals, damaged, truncated } = contents;
   // An unreadable `run.json` might have recorded an unfinished process or a corrupted payload.
   const runFileProblem = problems.length === 0 ? null : `${problems[0]!.file} can't be read`;
-  const unseen = runFileProblem ?? contents.unseen ??
+  const unobservedReason = runFileProblem ?? contents.unseen ??
     (notes.version === null ? findNoDelivery(journals) : null);
   const incomplete = runFileProblem === null
     ? findIncomplete(processes, contents, facts, runFile === null && marker === null)
     : new Set(Array(processes).keys());
   // If no messages were meant to be multicast, none are missing.
   const isEmptyByDesign = notes.messagesPerPeer === 0 || (marker !== null && incomplete.size === 0);
-  const uncheckable = runLogs.doubt ??
+  const uncheckableReason = runLogs.ambiguityReason ??
     (isEmptyByDesign ? null : findUncheckableReason(folder, marker, journals));
   // If nothing can be checked, the reason already names the skipped events.
-  const skipped = uncheckable === null ? contents.skipped : [];
+  const skipped = uncheckableReason === null ? contents.skippedEventProblems : [];
   return {
     order: marker?.order ?? folder.order ?? recordedOrder(metadata) ?? DEFAULT_ORDER,
     number: null,
@@ -69,18 +84,18 @@ export function assembleRun(
       processes,
       journals,
       incomplete,
-      ...(cut.size === 0 ? {} : { cut }),
+      ...(truncated.size === 0 ? {} : { cut: truncated }),
       ...(facts.returns === undefined ? {} : { returns: facts.returns }),
     },
     logNames,
     damaged,
-    unseen,
-    uncheckable,
+    unobservedReason,
+    uncheckableReason,
     latencyOf,
     metadata,
     notes: { ...notes, names: processNames(group, logs, notes.names) },
-    problems: [...problems, ...contents.missing, ...skipped],
-    unreadable: 0,
+    problems: [...problems, ...contents.missingEventProblems, ...skipped],
+    problemCount: 0,
   };
 }
 
@@ -90,62 +105,64 @@ interface LogContents {
   /** The processes that didn't finish, according to their own logs. */
   readonly unfinished: Set<ProcessId>;
   readonly damaged: Set<ProcessId>;
-  readonly cut: Set<ProcessId>;
+  readonly truncated: Set<ProcessId>;
   /** Logs with fewer events than were written. */
-  readonly missing: Problem[];
+  readonly missingEventProblems: Problem[];
   /** The events and logs that were skipped as unrecognized. */
-  readonly skipped: Problem[];
+  readonly skippedEventProblems: Problem[];
   /** A sentence about anything else that may be missing, or null. */
   unseen: string | null;
 }
 
 function readLogs(
-  numbering: ProcessKeys,
-  { mark: marker, logs, strays }: RunLogs,
-  group: GroupNumbers,
-  facts: RunFacts,
+  numbering: ProcessNumbering,
+  { marker, logs, unattributedLogs }: RunLogs,
+  group: GroupNumbering,
+  facts: RunInfo,
 ): LogContents {
   const contents: LogContents = {
     journals: new Map(),
     unfinished: new Set(),
     damaged: new Set(),
-    cut: new Set(facts.cut),
-    missing: [],
-    skipped: [],
+    truncated: new Set(facts.cut),
+    missingEventProblems: [],
+    skippedEventProblems: [],
     unseen: null,
   };
   const hasMulticasts = logs.some(({ journal }) => hasEventKind(journal, MULTICAST));
-  for (const { log: { file, others }, owner, journal, hasHoles, isComplete } of logs) {
+  for (const { log: { file, ignoredKindCounts }, owner, journal, hasGaps, isComplete } of logs) {
     const process = group.numbers.get(owner)!;
     const writtenCount = facts.events?.[process] ?? null;
     if (marker !== null && isComplete !== true) contents.unfinished.add(process);
-    if (marker !== null && isComplete === null) contents.cut.add(process);
-    if (hasHoles) contents.damaged.add(process);
+    if (marker !== null && isComplete === null) contents.truncated.add(process);
+    if (hasGaps) contents.damaged.add(process);
     if (journal.length < (writtenCount ?? 0)) {
       contents.damaged.add(process);
       const reason = `Events are missing: the log has ${journal.length} of ${writtenCount}`;
-      contents.missing.push({ file, line: 0, reason });
+      contents.missingEventProblems.push({ file, line: 0, reason });
     }
     const knownEvents = {
-      multicasts: hasEventKind(journal, MULTICAST),
-      deliveries: hasEventKind(journal, DELIVER),
+      hasMulticasts: hasEventKind(journal, MULTICAST),
+      hasDeliveries: hasEventKind(journal, DELIVER),
     };
-    if (mayHideMessages(others, knownEvents, hasMulticasts)) {
+    if (mayHideMessages(ignoredKindCounts, knownEvents, hasMulticasts)) {
       contents.damaged.add(process);
       contents.unseen ??= `${file} has events of unknown kinds`;
-      const reason = `Events called ${listKinds(others)} are skipped: ${SUPPORTED_KINDS}`;
-      contents.skipped.push({ file, line: 0, reason });
+      const reason = `Events called ${
+        formatKindCounts(ignoredKindCounts)
+      } are skipped: ${SUPPORTED_KINDS_HINT}`;
+      contents.skippedEventProblems.push({ file, line: 0, reason });
     }
     // An empty log proves that nothing happened only if `run.json` or a run marker confirms it.
     const isUnconfirmed = journal.length === 0 && marker === null &&
-      (writtenCount !== 0 || hasHoles);
+      (writtenCount !== 0 || hasGaps);
     if (!isUnconfirmed) {
       contents.journals.set(process, renumberJournal(journal, process, numbering, group));
     }
   }
-  for (const { file, unreadable } of strays) {
-    if (unreadable === 0) {
-      contents.skipped.push({
+  for (const { file, unreadableCount } of unattributedLogs) {
+    if (unreadableCount === 0) {
+      contents.skippedEventProblems.push({
         file,
         line: 0,
         reason: "No event says which process wrote this log",
@@ -164,7 +181,7 @@ function readLogs(
 function findIncomplete(
   processes: number,
   { journals, unfinished, damaged }: LogContents,
-  facts: RunFacts,
+  facts: RunInfo,
   hasNoEndInfo: boolean,
 ): Set<ProcessId> {
   const allProcesses = Array.from({ length: processes }, (_, process) => process);
@@ -177,7 +194,7 @@ function findIncomplete(
 }
 
 /** Returns the order that `run.json` names. */
-function recordedOrder({ order }: RunFacts["metadata"]): string | undefined {
+function recordedOrder({ order }: RunInfo["metadata"]): string | undefined {
   return ORDERS.find((candidate) => candidate === order);
 }
 
@@ -210,18 +227,18 @@ function checkNoDuplicateLogs(logs: readonly ProcessLog[]): void {
  * invalid.
  */
 function readGroup(
-  numbering: ProcessKeys,
+  numbering: ProcessNumbering,
   logs: readonly ProcessLog[],
   peers: number | null,
-  runFile: LogFolder["facts"],
+  runFile: LogFolder["runFile"],
   problems: Problem[],
-): { group: GroupNumbers; facts: RunFacts } {
+): { group: GroupNumbering; facts: RunInfo } {
   const owners = new Set(logs.map(({ owner }) => owner));
   const mentioned = new Set(owners);
   for (const { journal } of logs) {
     for (const number of mentionedProcesses(journal)) mentioned.add(numbering.keyOf(number));
   }
-  if (mentioned.size > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
+  if (mentioned.size > MAX_LOGGED_PROCESSES) throw tooManyProcessesError();
   const groupFromMarker = peers === null
     ? null
     : numberProcesses(owners, mentioned, { processes: peers, names: [] });
@@ -236,7 +253,7 @@ function readGroup(
   const { file, text } = runFile;
   try {
     if (text instanceof Error) throw text;
-    const facts = parseRunFacts(text, defaultFacts);
+    const facts = parseRunInfo(text, defaultFacts);
     const { processes } = facts;
     const { names } = readRunNotes(facts.metadata, processes);
     const group = numberProcesses(owners, mentioned, { processes, names });
@@ -269,8 +286,8 @@ export function mentionedProcesses(journal: Journal): ReadonlySet<number> {
 function renumberJournal(
   journal: Journal,
   process: ProcessId,
-  numbering: ProcessKeys,
-  { numbers }: GroupNumbers,
+  numbering: ProcessNumbering,
+  { numbers }: GroupNumbering,
 ): Journal {
   const columns = journal.columns();
   const { kind, sender } = columns;
@@ -282,14 +299,14 @@ function renumberJournal(
   }
   const result = new Journal(process, columns);
   for (const view of journal.views) {
-    result.view(renumberView(view, (other) => numbers.get(numbering.keyOf(other))!));
+    result.recordView(renumberView(view, (other) => numbers.get(numbering.keyOf(other))!));
   }
   return result;
 }
 
 /** Returns the names of the processes for a report. */
 function processNames(
-  { processes, numbers, names }: GroupNumbers,
+  { processes, numbers, names }: GroupNumbering,
   logs: readonly ProcessLog[],
   recordedNames: readonly (string | null)[],
 ): readonly (string | null)[] {
@@ -319,19 +336,19 @@ function findNoDelivery(journals: ReadonlyMap<ProcessId, Journal>): string | nul
 /** Returns why nothing in the logs can be checked, or null if something can. */
 function findUncheckableReason(
   { logs, directory }: LogFolder,
-  marker: RunMark | null,
+  marker: RunStartMarker | null,
   journals: ReadonlyMap<ProcessId, Journal>,
 ): string | null {
   if (journals.values().some((journal) => hasEventKind(journal, DELIVER))) return null;
   const unknownKinds = countUnknownEvents(logs);
   if (unknownKinds.size > 0) {
-    return `the events are called ${listKinds(unknownKinds)}, but ${SUPPORTED_KINDS}`;
+    return `the events are called ${formatKindCounts(unknownKinds)}, but ${SUPPORTED_KINDS_HINT}`;
   }
   if (journals.values().some((journal) => hasEventKind(journal, MULTICAST))) return null;
   if (journals.values().some((journal) => journal.length > 0)) {
     return `the logs in ${directory} have neither multicasts nor deliveries`;
   }
-  return logs.some(({ unreadable }) => unreadable > 0)
-    ? `no line in ${directory} is an event; ${SUPPORTED_KINDS}`
+  return logs.some(({ unreadableCount }) => unreadableCount > 0)
+    ? `no line in ${directory} is an event; ${SUPPORTED_KINDS_HINT}`
     : `the logs in ${directory} have no events${marker === null ? "" : " of this run"}`;
 }

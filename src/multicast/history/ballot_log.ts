@@ -5,7 +5,7 @@ import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
 
 export type { Member, Successor } from "../protocol/views/view.ts";
-export type { Accepted } from "../protocol/views/view_messages.ts";
+export type { AcceptedProposal } from "../protocol/views/view_messages.ts";
 
 const BALLOT_TYPES = ["freeze", "frozen", "propose", "accept", "outbid", "decided"] as const;
 

@@ -5,17 +5,17 @@
 
 import { EVENT_KINDS } from "../../history/journal.ts";
 
-export const EXAMPLE = '{"event":"deliver","process":1,"sender":0,"seq":1}';
+export const EXAMPLE_EVENT = '{"event":"deliver","process":1,"sender":0,"seq":1}';
 
 /** Describes the expected format, for errors about logs without events. */
-export const EXPECTED_FORMAT =
-  `each line has to be an event such as ${EXAMPLE}, or a row of a table ` +
+export const EXPECTED_FORMAT_HINT =
+  `each line has to be an event such as ${EXAMPLE_EVENT}, or a row of a table ` +
   "that begins with process,sender,seq";
 
 /** Lists the supported kinds, for errors about logs with other kinds. */
-export const SUPPORTED_KINDS =
+export const SUPPORTED_KINDS_HINT =
   `only ${EVENT_KINDS.map((kind) => JSON.stringify(kind)).join(", ")} ` +
-  `are read, as in ${EXAMPLE}`;
+  `are read, as in ${EXAMPLE_EVENT}`;
 
 const MAX_KINDS_SHOWN = 5;
 const MAX_KIND_LENGTH = 30;
@@ -24,8 +24,8 @@ export type KindCounts = ReadonlyMap<string, number>;
 
 /** Which kinds of known events a log has. */
 export interface KnownEvents {
-  readonly multicasts: boolean;
-  readonly deliveries: boolean;
+  readonly hasMulticasts: boolean;
+  readonly hasDeliveries: boolean;
 }
 
 /**
@@ -39,24 +39,28 @@ export function mayHideMessages(
   othersHaveMulticasts: boolean,
 ): boolean {
   const kinds = [...unknownKinds.keys()];
-  if (kinds.length > 0 && !knownEvents.deliveries) return true;
+  if (kinds.length > 0 && !knownEvents.hasDeliveries) return true;
   return kinds.some((kind) =>
     /deliver/i.test(kind) ||
-    (othersHaveMulticasts && !knownEvents.multicasts && /cast|^sen[dt]/i.test(kind))
+    (othersHaveMulticasts && !knownEvents.hasMulticasts && /cast|^sen[dt]/i.test(kind))
   );
 }
 
 /** Sums the counts of unknown events over several logs. */
-export function countUnknownEvents(logs: readonly { readonly others: KindCounts }[]): KindCounts {
+export function countUnknownEvents(
+  logs: readonly { readonly ignoredKindCounts: KindCounts }[],
+): KindCounts {
   const counts = new Map<string, number>();
-  for (const { others } of logs) {
-    for (const [kind, count] of others) counts.set(kind, (counts.get(kind) ?? 0) + count);
+  for (const { ignoredKindCounts } of logs) {
+    for (const [kind, count] of ignoredKindCounts) {
+      counts.set(kind, (counts.get(kind) ?? 0) + count);
+    }
   }
   return counts;
 }
 
 /** Formats the kinds with their counts. */
-export function listKinds(unknownKinds: KindCounts): string {
+export function formatKindCounts(unknownKinds: KindCounts): string {
   const entries = [...unknownKinds].slice(0, MAX_KINDS_SHOWN).map(([kind, count]) =>
     `${JSON.stringify(kind.slice(0, MAX_KIND_LENGTH))} (${count})`
   );

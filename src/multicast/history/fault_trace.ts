@@ -18,6 +18,6 @@ export function linksBetween(partitions: readonly (readonly ProcessId[])[]): Tra
 }
 
 /** Returns the processes that crashed. */
-export function crashedIn(faults: readonly TracedFault[]): ReadonlySet<ProcessId> {
+export function crashedProcesses(faults: readonly TracedFault[]): ReadonlySet<ProcessId> {
   return new Set(faults.flatMap(({ kind, process }) => kind === "crash" ? [process!] : []));
 }

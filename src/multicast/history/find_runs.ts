@@ -3,10 +3,10 @@
 import { MAX_LOGGED_PROCESSES } from "../../base/process.ts";
 import { sumBy } from "../../base/sum.ts";
 import { DELIVER, Journal, MULTICAST } from "../../history/journal.ts";
-import type { RunMark } from "../../history/parse_log.ts";
-import { type ProcessKey, toKey, tooManyProcesses } from "../../history/process_keys.ts";
+import type { RunStartMarker } from "../../history/parse_log.ts";
+import { type ProcessKey, toKey, tooManyProcessesError } from "../../history/process_keys.ts";
 import { assembleRun, mentionedProcesses } from "./assemble_run.ts";
-import { countUnknownEvents, EXPECTED_FORMAT } from "./event_kinds.ts";
+import { countUnknownEvents, EXPECTED_FORMAT_HINT } from "./event_kinds.ts";
 import type { LogFile, LogFolder, LoggedRun, ProcessLog, RunLogs } from "./log_folder.ts";
 import { splitRuns } from "./repeated_runs.ts";
 
@@ -29,34 +29,38 @@ export function findRuns(folder: LogFolder): LoggedRun[] {
   const unmarkedRuns = findUnmarkedRuns(folder);
   const hasMarkedRuns = markedRuns.length > 0;
   // A completely unreadable file may belong to any run.
-  const strays = unmarkedRuns[0]!.strays.filter(({ unreadable }) => unreadable > 0).slice(0, 1);
+  const unattributedLogs = unmarkedRuns[0]!.unattributedLogs.filter(({ unreadableCount }) =>
+    unreadableCount > 0
+  ).slice(0, 1);
   const allRuns = hasMarkedRuns && unmarkedRuns.every((run) => run.logs.length === 0)
-    ? markedRuns.map((run) => ({ ...run, strays }))
+    ? markedRuns.map((run) => ({ ...run, unattributedLogs }))
     : [...unmarkedRuns, ...markedRuns];
   const isSingleRun = !hasMarkedRuns && unmarkedRuns.length === 1;
   const runs = allRuns.map((runLogs) =>
-    assembleRun(folder, runLogs, isSingleRun ? folder.facts : null)
+    assembleRun(folder, runLogs, isSingleRun ? folder.runFile : null)
   );
   // Unreadable lines are reported once per file, with the first run.
   const problems = logs.flatMap((log) => log.problems);
-  const unreadable = sumBy(logs, (log) => log.unreadable);
+  const unreadable = sumBy(logs, (log) => log.unreadableCount);
   return runs.map((run, i) => ({
     ...run,
     problems: i === 0 ? [...problems, ...run.problems] : run.problems,
-    unreadable: run.problems.length + (i === 0 ? unreadable : 0),
-    ignored: countUnknownEvents(i === 0 ? logs : []),
+    problemCount: run.problems.length + (i === 0 ? unreadable : 0),
+    ignoredKindCounts: countUnknownEvents(i === 0 ? logs : []),
   }));
 }
 
 /** Throws if no log is readable, or if events can't be attributed to a process. */
-function checkAttributable({ logs, directory, facts }: LogFolder): void {
+function checkAttributable({ logs, directory, runFile }: LogFolder): void {
   const [problem] = logs.flatMap(({ problems }) => problems);
-  const isUnrecognized = logs.every(({ parts, others }) => parts.length + others.size === 0);
+  const isUnrecognized = logs.every(({ parts, ignoredKindCounts }) =>
+    parts.length + ignoredKindCounts.size === 0
+  );
   // If `run.json` exists, these are damaged mpcomm logs, and other runs may still be readable.
-  if (isUnrecognized && problem !== undefined && facts === null) {
+  if (isUnrecognized && problem !== undefined && runFile === null) {
     const { file, line, reason } = problem;
     throw new Error(
-      `No log in ${directory} can be read: ${file}:${line}: ${reason} (${EXPECTED_FORMAT})`,
+      `No log in ${directory} can be read: ${file}:${line}: ${reason} (${EXPECTED_FORMAT_HINT})`,
     );
   }
   const ambiguous = logs.find(isAmbiguous);
@@ -89,11 +93,11 @@ function repeatsDelivery(journal: Journal): boolean {
 }
 
 /** Returns the runs that the logs delimit with markers, in order. */
-function findMarkedRuns({ logs, keys, directory }: LogFolder): RunLogs[] {
-  const runs = new Map<string, { mark: RunMark; logs: ProcessLog[] }>();
-  const parts = logs.map((log) => log.parts.filter(({ mark }) => mark !== null));
+function findMarkedRuns({ logs, processNumbering, directory }: LogFolder): RunLogs[] {
+  const runs = new Map<string, { marker: RunStartMarker; logs: ProcessLog[] }>();
+  const parts = logs.map((log) => log.parts.filter(({ marker }) => marker !== null));
   const partsWithoutRunId = parts.filter((logParts) =>
-    logParts.some(({ mark }) => mark!.run === null)
+    logParts.some(({ marker }) => marker!.run === null)
   );
   if (new Set(partsWithoutRunId.map(({ length }) => length)).size > 1) {
     throw new Error(
@@ -106,84 +110,89 @@ function findMarkedRuns({ logs, keys, directory }: LogFolder): RunLogs[] {
     for (const [log, logParts] of parts.entries()) {
       const part = logParts[i];
       if (part === undefined) continue;
-      const { mark, journals, hasHoles, isComplete } = part;
-      const id = mark!.run ?? `#${i}`;
-      const run = runs.get(id) ?? { mark: mark!, logs: [] };
+      const { marker, journals, hasGaps, isComplete } = part;
+      const id = marker!.run ?? `#${i}`;
+      const run = runs.get(id) ?? { marker: marker!, logs: [] };
       // A process that joined later has a higher process count in its marker.
-      if (mark!.peers > run.mark.peers) run.mark = mark!;
+      if (marker!.peers > run.marker.peers) run.marker = marker!;
       runs.set(id, run);
       // A run that has only just started has no events yet.
-      const ownJournals = journals.length > 0 ? journals : [new Journal(keys.add(mark!.process))];
+      const ownJournals = journals.length > 0
+        ? journals
+        : [new Journal(processNumbering.add(marker!.process))];
       for (const journal of ownJournals) {
-        const owner = keys.keyOf(journal.process);
-        const { name } = mark!;
-        run.logs.push({ log: logs[log]!, owner, name, journal, hasHoles, isComplete });
+        const owner = processNumbering.keyOf(journal.process);
+        const { name } = marker!;
+        run.logs.push({ log: logs[log]!, owner, name, journal, hasGaps, isComplete });
       }
     }
   }
-  if (sumBy(runs.values(), ({ mark }) => mark.peers) > MAX_TOTAL_PROCESSES) {
+  if (sumBy(runs.values(), ({ marker }) => marker.peers) > MAX_TOTAL_PROCESSES) {
     throw new Error(
       `The runs in ${directory} have more than ${MAX_TOTAL_PROCESSES.toLocaleString("en-US")} ` +
         "processes together, which is the limit: put them in several folders",
     );
   }
-  return [...runs.values()].map((run) => ({ ...run, strays: [], doubt: null }));
+  return [...runs.values()].map((run) => ({ ...run, unattributedLogs: [], ambiguityReason: null }));
 }
 
 /** Returns the runs in the unmarked parts of the logs, usually one. */
-function findUnmarkedRuns({ logs, keys }: LogFolder): RunLogs[] {
+function findUnmarkedRuns({ logs, processNumbering }: LogFolder): RunLogs[] {
   const parts = logs.flatMap((log) =>
-    log.parts.flatMap(({ mark, journals, ...part }) =>
-      mark === null ? journals.map((journal) => ({ ...part, log, journal })) : []
+    log.parts.flatMap(({ marker, journals, ...part }) =>
+      marker === null ? journals.map((journal) => ({ ...part, log, journal })) : []
     )
   );
   const knownProcesses = new Set<ProcessKey>();
   for (const { log, journal } of parts) {
-    if (!log.isAnonymous) knownProcesses.add(keys.keyOf(journal.process));
-    for (const sender of mentionedProcesses(journal)) knownProcesses.add(keys.keyOf(sender));
+    if (!log.isAnonymous) knownProcesses.add(processNumbering.keyOf(journal.process));
+    for (const sender of mentionedProcesses(journal)) {
+      knownProcesses.add(processNumbering.keyOf(sender));
+    }
   }
-  if (knownProcesses.size > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
+  if (knownProcesses.size > MAX_LOGGED_PROCESSES) throw tooManyProcessesError();
   checkNoCaseVariants(knownProcesses);
   const findOwner = createOwnerFinder(knownProcesses);
   const processLogs = parts.map((part): ProcessLog => {
     const { log, journal } = part;
-    const owner = log.isAnonymous ? findOwner(log) : keys.keyOf(journal.process);
+    const owner = log.isAnonymous ? findOwner(log) : processNumbering.keyOf(journal.process);
     return { ...part, owner, name: null };
   });
   const emptyLogs: ProcessLog[] = [];
-  const strays: LogFile[] = [];
+  const unattributedLogs: LogFile[] = [];
   for (const log of logs) {
     if (log.parts.length > 0) continue;
     const owner = toKey(log.name);
     if (owner === null || (typeof owner === "string" && !knownProcesses.has(owner))) {
-      strays.push(log);
+      unattributedLogs.push(log);
     } else {
-      const journal = new Journal(keys.add(owner));
-      const hasHoles = log.unreadable > 0;
-      emptyLogs.push({ log, owner, name: null, journal, hasHoles, isComplete: null });
+      const journal = new Journal(processNumbering.add(owner));
+      const hasGaps = log.unreadableCount > 0;
+      emptyLogs.push({ log, owner, name: null, journal, hasGaps, isComplete: null });
     }
   }
   const journals = processLogs.map(({ journal }) => journal);
   if (numbersOwnDeliveries(journals)) {
-    const doubt = "each process numbers what it delivers, so the logs can't be compared: " +
+    const ambiguityReason =
+      "each process numbers what it delivers, so the logs can't be compared: " +
       '"seq" has to be the number that the sender gave the message';
-    return [{ mark: null, logs: processLogs, strays, doubt }];
+    return [{ marker: null, logs: processLogs, unattributedLogs, ambiguityReason }];
   }
   const runs = splitRuns(journals);
   if (runs instanceof Journal) {
     const { log } = processLogs.find(({ journal }) => journal === runs)!;
-    const doubt = log.isAnonymous
+    const ambiguityReason = log.isAnonymous
       ? `${log.file} has the same messages again, so it may hold several processes or runs: add ` +
         '"process" to each event, and put each run in a separate folder'
       : `${log.file} has the same messages again, so it may hold several runs: put the lines of ` +
         "each run in a separate folder";
-    return [{ mark: null, logs: processLogs, strays, doubt }];
+    return [{ marker: null, logs: processLogs, unattributedLogs, ambiguityReason }];
   }
   return runs.map((journals) => ({
-    mark: null,
+    marker: null,
     logs: [...processLogs.map((log, i) => ({ ...log, journal: journals[i]! })), ...emptyLogs],
-    strays,
-    doubt: null,
+    unattributedLogs,
+    ambiguityReason: null,
   }));
 }
 

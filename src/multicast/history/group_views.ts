@@ -23,7 +23,7 @@ export interface GroupView {
    * The processes that departed since the previous view, with the reasons. One that has already
    * rejoined is among the members too.
    */
-  readonly left: ReadonlyMap<ProcessId, Departure>;
+  readonly departures: ReadonlyMap<ProcessId, Departure>;
 }
 
 /** The part of a process's journal that belongs to one view: the events in `[from, to)`. */
@@ -41,7 +41,7 @@ export interface ViewSpan {
 
 export class GroupViews {
   /** Sorted by number. */
-  readonly all: readonly GroupView[];
+  readonly sortedViews: readonly GroupView[];
   readonly #spans = new Map<ProcessId, readonly ViewSpan[]>();
   readonly #byNumber: ReadonlyMap<number, GroupView>;
   /** The number of the last view that each process is a member of. */
@@ -60,11 +60,11 @@ export class GroupViews {
         if (!viewRecords.has(process)) viewRecords.set(process, record);
       }
     }
-    this.all = [...records].sort(([a], [b]) => a - b).map(([number, viewRecords]) =>
+    this.sortedViews = [...records].sort(([a], [b]) => a - b).map(([number, viewRecords]) =>
       combineRecords(number, viewRecords)
     );
-    this.#byNumber = new Map(this.all.map((view) => [view.number, view]));
-    for (const { number, members } of this.all) {
+    this.#byNumber = new Map(this.sortedViews.map((view) => [view.number, view]));
+    for (const { number, members } of this.sortedViews) {
       for (const process of members) this.#lastViewNumbers.set(process, number);
     }
     for (const [process, journal] of run.journals) {
@@ -74,8 +74,8 @@ export class GroupViews {
   }
 
   /** Returns the views of a run, or null if the membership never changed. */
-  static of(run: Run): GroupViews | null {
-    return haveChanged(run.journals.values(), run.processes) ? new GroupViews(run) : null;
+  static fromRun(run: Run): GroupViews | null {
+    return hasMembershipChanged(run.journals.values(), run.processes) ? new GroupViews(run) : null;
   }
 
   /** Returns the view with this number, if any process recorded it. */
@@ -89,8 +89,8 @@ export class GroupViews {
   }
 
   /** Returns whether the process is missing from the final view. */
-  isGone(process: ProcessId): boolean {
-    return this.#lastViewNumbers.get(process) !== this.all.at(-1)!.number;
+  isExcluded(process: ProcessId): boolean {
+    return this.#lastViewNumbers.get(process) !== this.sortedViews.at(-1)!.number;
   }
 
   /**
@@ -98,9 +98,9 @@ export class GroupViews {
    *
    * @param exited The processes known to have exited. The others may only have seen them time out.
    */
-  changes(exited: ReadonlySet<ProcessId>): ViewChanges {
-    const departures = this.all.flatMap(({ left, number }) =>
-      [...left].map(([process, why]) => {
+  summarizeChanges(exited: ReadonlySet<ProcessId>): ViewChanges {
+    const departures = this.sortedViews.flatMap(({ departures, number }) =>
+      [...departures].map(([process, why]) => {
         const returned = this.#findRejoinedProcess(process, number);
         const hasExited = why === "silent" && exited.has(process) && returned !== process;
         return { process, why: hasExited ? "ended" as const : why, view: number, returned };
@@ -118,7 +118,7 @@ export class GroupViews {
       }
     }
     return {
-      count: this.all.length,
+      count: this.sortedViews.length,
       departures,
       longestStandstillMs: longestStallMs,
       longestWaitMs,
@@ -138,7 +138,7 @@ export class GroupViews {
   #buildSpans(process: ProcessId, records: readonly ViewRecord[], end: number): ViewSpan[] {
     const continuesPreviousView = records.map(({ number, restored }, i) =>
       number === records[i - 1]?.number! + 1 && restored === 0 &&
-      !this.find(number)!.left.has(process)
+      !this.find(number)!.departures.has(process)
     );
     return records.map(({ number, after }, i) => {
       const next = records[i + 1];
@@ -149,7 +149,7 @@ export class GroupViews {
         to: next === undefined ? Math.max(after, end) : next.after - next.restored,
         continuesPrevious: continuesPreviousView[i]!,
         continuesToNext,
-        isLeftBehind: !continuesToNext && number < this.all.at(-1)!.number,
+        isLeftBehind: !continuesToNext && number < this.sortedViews.at(-1)!.number,
       };
     });
   }
@@ -170,7 +170,7 @@ function endOfLastView(journal: Journal): number {
 }
 
 /** Returns whether the membership changed, or never included all `processes`. */
-export function haveChanged(journals: Iterable<Journal>, processes: number): boolean {
+export function hasMembershipChanged(journals: Iterable<Journal>, processes: number): boolean {
   return [...journals].some(({ views }) =>
     views.length > 1 || (views.length === 1 && views[0]!.members.length !== processes)
   );
@@ -178,11 +178,11 @@ export function haveChanged(journals: Iterable<Journal>, processes: number): boo
 
 /** Combines the members' records of a view. */
 function combineRecords(number: number, records: ReadonlyMap<ProcessId, ViewRecord>): GroupView {
-  const left = new Map<ProcessId, Departure>();
+  const departures = new Map<ProcessId, Departure>();
   for (const { process, why } of [...records.values()].flatMap((record) => record.left)) {
     // Some members only saw a timeout, so a more specific reason takes precedence.
-    if (why !== "silent" || !left.has(process)) left.set(process, why);
+    if (why !== "silent" || !departures.has(process)) departures.set(process, why);
   }
   const [first] = records.values();
-  return { number, records, members: first!.members.toSorted((a, b) => a - b), left };
+  return { number, records, members: first!.members.toSorted((a, b) => a - b), departures };
 }

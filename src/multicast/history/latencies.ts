@@ -1,7 +1,7 @@
 /** Measures the latency from multicast to delivery, and the delivery rate. */
 
 import type { Millis } from "../../base/process.ts";
-import type { LatencyOf } from "../../history/run.ts";
+import type { LatencyEndpoint } from "../../history/run.ts";
 import type { DeliveryLog, MessageIndex } from "./message_index.ts";
 
 /** The reported points of a distribution, in the unit of its values. */
@@ -24,14 +24,16 @@ export interface Percentiles {
  * Only a process's first delivery of a message counts. Deliveries by state transfer have no
  * timestamp and add no latency.
  */
-export function latencies(index: MessageIndex, endpoint: LatencyOf): Float64Array {
-  const latencyMs = new Float64Array(index.size).fill(NaN);
-  const deliveryCounts = new Uint32Array(index.size);
-  const complete = index.logs.filter((log) => log.complete);
-  const countedLogs = complete.length > 0 ? complete : index.logs.filter(({ gone }) => !gone);
+export function measureLatencies(index: MessageIndex, endpoint: LatencyEndpoint): Float64Array {
+  const latencyMs = new Float64Array(index.messageCount).fill(NaN);
+  const deliveryCounts = new Uint32Array(index.messageCount);
+  const complete = index.logs.filter((log) => log.isComplete);
+  const countedLogs = complete.length > 0
+    ? complete
+    : index.logs.filter(({ isExcluded }) => !isExcluded);
   for (const log of index.logs) {
     const isCounted = countedLogs.includes(log);
-    eachDelivery(log, index, (m, ms) => {
+    forEachDelivery(log, index, (m, ms) => {
       if (endpoint === "own-delivery" && index.senderOf(m) !== log.process) return;
       if (isCounted) deliveryCounts[m]! += 1;
       // The comparison is false if a time is missing.
@@ -46,12 +48,12 @@ export function latencies(index: MessageIndex, endpoint: LatencyOf): Float64Arra
  * Visits a process's first deliveries, each with the milliseconds since its multicast; NaN if
  * either time is unknown.
  */
-export function eachDelivery(
+export function forEachDelivery(
   { columns, messages, events }: DeliveryLog,
   index: MessageIndex,
   visit: (message: number, ms: Millis) => void,
 ): void {
-  const seen = new Uint8Array(index.size);
+  const seen = new Uint8Array(index.messageCount);
   for (let i = 0; i < messages.length; i++) {
     const m = messages[i]!;
     if (seen[m] === 1) continue;
@@ -68,11 +70,15 @@ export function eachDelivery(
 export function percentiles(values: Float64Array): Percentiles | null {
   if (values.length === 0) return null;
   const sorted = values.toSorted();
-  return { p50: atRank(sorted, 0.5), p99: atRank(sorted, 0.99), max: atRank(sorted, 1) };
+  return {
+    p50: nearestRankQuantile(sorted, 0.5),
+    p99: nearestRankQuantile(sorted, 0.99),
+    max: nearestRankQuantile(sorted, 1),
+  };
 }
 
 /** Returns the nearest-rank quantile of sorted values. */
-export function atRank(sorted: Float64Array, quantile: number): number {
+export function nearestRankQuantile(sorted: Float64Array, quantile: number): number {
   return sorted[Math.max(0, Math.ceil(quantile * sorted.length) - 1)]!;
 }
 
@@ -84,7 +90,7 @@ export function atRank(sorted: Float64Array, quantile: number): number {
  * timestamps, or if the group left it behind. A process that rejoined is measured from its return.
  */
 export function deliveredPerSecond(index: MessageIndex): number | null {
-  const logs = index.logs.filter(({ gone }) => !gone);
+  const logs = index.logs.filter(({ isExcluded }) => !isExcluded);
   if (logs.every(({ events }) => events.length === 0)) return null;
   let slowestRate: number | null = null;
   for (const { process, columns, events } of logs) {

@@ -3,9 +3,9 @@
 import { type ProcessId } from "../../base/process.ts";
 import { Journal } from "../../history/journal.ts";
 import type { Problem } from "../../history/json_lines.ts";
-import type { ParsedLog, RunMark } from "../../history/parse_log.ts";
-import { type ProcessKey, type ProcessKeys } from "../../history/process_keys.ts";
-import type { LatencyOf, Run } from "../../history/run.ts";
+import type { ParsedLog, RunStartMarker } from "../../history/parse_log.ts";
+import { type ProcessKey, type ProcessNumbering } from "../../history/process_keys.ts";
+import type { LatencyEndpoint, Run } from "../../history/run.ts";
 import { type KindCounts } from "./event_kinds.ts";
 import type { RunNotes } from "./run_notes.ts";
 
@@ -24,10 +24,10 @@ export interface LoggedRun {
   /** The processes whose logs may have gaps, because lines are unreadable or missing. */
   readonly damaged: ReadonlySet<ProcessId>;
   /** A sentence, without a full stop, about anything else that may be missing; or null. */
-  readonly unseen: string | null;
+  readonly unobservedReason: string | null;
   /** A sentence that explains why nothing can be checked; or null. */
-  readonly uncheckable: string | null;
-  readonly latencyOf: LatencyOf;
+  readonly uncheckableReason: string | null;
+  readonly latencyOf: LatencyEndpoint;
   /** The remaining fields of `run.json`. */
   readonly metadata: Readonly<Record<string, unknown>>;
   /** The part of the metadata that reports use. */
@@ -35,9 +35,9 @@ export interface LoggedRun {
   /** The unreadable lines: at most the first 100 per file. */
   readonly problems: readonly Problem[];
   /** The total number of problems, including those not kept. */
-  readonly unreadable: number;
+  readonly problemCount: number;
   /** The counts of unknown events in the folder. Only the folder's first run has them. */
-  readonly ignored: KindCounts;
+  readonly ignoredKindCounts: KindCounts;
 }
 
 export interface LogFile extends ParsedLog {
@@ -53,9 +53,9 @@ export interface LogFolder {
   readonly order: string | null;
   readonly logs: readonly LogFile[];
   /** Maps the logs' process names to the numbers in their journals. */
-  readonly keys: ProcessKeys;
+  readonly processNumbering: ProcessNumbering;
   /** The text of `run.json`, or the error from reading it; null if the file doesn't exist. */
-  readonly facts: { readonly file: string; readonly text: string | Error } | null;
+  readonly runFile: { readonly file: string; readonly text: string | Error } | null;
 }
 
 /** One process's log of one run. */
@@ -65,7 +65,7 @@ export interface ProcessLog {
   /** The name that the process gives itself, if any. */
   readonly name: string | null;
   readonly journal: Journal;
-  readonly hasHoles: boolean;
+  readonly hasGaps: boolean;
   /** Whether the process finished the run; null if the log doesn't record that. */
   readonly isComplete: boolean | null;
 }
@@ -73,10 +73,10 @@ export interface ProcessLog {
 /** The logs of one run. */
 export interface RunLogs {
   /** The run marker in the logs, if any. */
-  readonly mark: RunMark | null;
+  readonly marker: RunStartMarker | null;
   readonly logs: readonly ProcessLog[];
   /** Logs without events whose file names don't identify a process. */
-  readonly strays: readonly LogFile[];
+  readonly unattributedLogs: readonly LogFile[];
   /** Why these logs can't be separated from those of another run; null if they can. */
-  readonly doubt: string | null;
+  readonly ambiguityReason: string | null;
 }

@@ -18,12 +18,12 @@
 
 import type { ProcessId } from "../../base/process.ts";
 import { DELIVER, type JournalColumns, MULTICAST } from "../../history/journal.ts";
-import { MessageNumbers } from "../../history/message_numbers.ts";
+import { MessageNumbering } from "../../history/message_numbers.ts";
 import type { Run } from "../../history/run.ts";
 import { GroupViews } from "./group_views.ts";
 
 /** An event in a witness: a message's position in a process's delivery log, -1 if it is absent. */
-export interface Sighting {
+export interface WitnessEvent {
   process: ProcessId;
   position: number;
   message: string;
@@ -33,18 +33,18 @@ export interface Sighting {
 export interface DeliveryLog {
   readonly process: ProcessId;
   /** The process was permanently excluded from the group, so it has no obligations. */
-  readonly gone: boolean;
+  readonly isExcluded: boolean;
   /** Any event missing from the journal didn't happen. */
-  readonly complete: boolean;
+  readonly isComplete: boolean;
   /** The journal may have gaps. A damaged journal is never complete. */
-  readonly damaged: boolean;
+  readonly isDamaged: boolean;
   readonly columns: JournalColumns;
   /** The delivered messages in order, including duplicates. */
   readonly messages: Int32Array;
   /** The journal event of each delivery. */
   readonly events: Int32Array;
   /** The delivered messages in order, without duplicates. */
-  readonly firsts: Int32Array;
+  readonly firstDeliveries: Int32Array;
   /** First deliveries (stored as m) and first multicasts (stored as ~m), in order of occurrence. */
   readonly actions: Int32Array;
 }
@@ -62,12 +62,12 @@ export class MessageIndex {
   /** The available journals, by process number. */
   readonly logs: readonly DeliveryLog[];
   /** The exclusive upper bound of message numbers. */
-  readonly size: number;
+  readonly messageCount: number;
   /** Maps a message number to the sender's multicast event; -1 if no journal has one. */
   readonly multicastEvents: Int32Array;
   /** Whether any journal has a multicast event. Other programs' logs may have only deliveries. */
   readonly hasMulticasts: boolean;
-  readonly #numbers: MessageNumbers;
+  readonly #numbers: MessageNumbering;
   readonly #senders: Uint32Array;
   readonly #seqs: Uint32Array;
   readonly #logsByProcess: ReadonlyMap<ProcessId, DeliveryLog>;
@@ -84,7 +84,7 @@ export class MessageIndex {
   /** @param damaged The processes whose journals may have gaps. */
   constructor(run: Run, damaged: ReadonlySet<ProcessId> = new Set(), isUniform = true) {
     this.run = run;
-    this.views = GroupViews.of(run);
+    this.views = GroupViews.fromRun(run);
     this.isUniform = isUniform;
     const journals = [...run.journals].sort(([a], [b]) => a - b)
       .map(([process, journal]) => ({ process, columns: journal.columns() }));
@@ -93,14 +93,15 @@ export class MessageIndex {
     this.logs = journals.map(({ process, columns }) => ({
       process,
       columns,
-      gone: this.isGone(process),
-      complete: !run.incomplete.has(process) && !damaged.has(process) && !this.isGone(process),
-      damaged: damaged.has(process),
+      isExcluded: this.isExcluded(process),
+      isComplete: !run.incomplete.has(process) && !damaged.has(process) &&
+        !this.isExcluded(process),
+      isDamaged: damaged.has(process),
       ...readActions(process, columns, this.#numbers, seen),
     }));
     this.#logsByProcess = new Map(this.logs.map((log) => [log.process, log]));
-    this.size = this.#numbers.size;
-    const { senders, seqs } = this.#numbers.names();
+    this.messageCount = this.#numbers.size;
+    const { senders, seqs } = this.#numbers.messageIds();
     this.#senders = senders;
     this.#seqs = seqs;
     this.multicastEvents = findMulticasts(journals, this.#numbers);
@@ -117,7 +118,7 @@ export class MessageIndex {
   }
 
   /** Formats message m as in reports: "0:17". */
-  nameOf(m: number): string {
+  formatMessage(m: number): string {
     return `${this.#senders[m]}:${this.#seqs[m]}`;
   }
 
@@ -131,18 +132,18 @@ export class MessageIndex {
   }
 
   /** Returns whether the process was permanently excluded from the group. */
-  isGone(process: ProcessId): boolean {
-    return this.views?.isGone(process) ?? false;
+  isExcluded(process: ProcessId): boolean {
+    return this.views?.isExcluded(process) ?? false;
   }
 
   /**
    * Returns a member that has no journal, preferring one whose messages appear in other journals.
    */
-  withoutJournal(): ProcessId | undefined {
+  findProcessWithoutJournal(): ProcessId | undefined {
     const { processes, journals } = this.run;
     if (journals.size >= processes) return undefined;
     const isMissing = (process: ProcessId) =>
-      process < processes && !this.#logsByProcess.has(process) && !this.isGone(process);
+      process < processes && !this.#logsByProcess.has(process) && !this.isExcluded(process);
     const knownSender = this.#senders.find(isMissing);
     if (knownSender !== undefined) return knownSender;
     for (let process = 0; process < processes; process++) if (isMissing(process)) return process;
@@ -150,12 +151,14 @@ export class MessageIndex {
   }
 
   /** Returns a sentence about any part of the run that no journal covers, or null. */
-  unseen(): string | null {
-    const missing = this.withoutJournal();
+  findUnobservedReason(): string | null {
+    const missing = this.findProcessWithoutJournal();
     if (missing !== undefined) return `there are no events of process ${missing}`;
-    const damaged = this.logs.find((log) => log.damaged);
+    const damaged = this.logs.find((log) => log.isDamaged);
     if (damaged !== undefined) return `process ${damaged.process}'s log is damaged`;
-    const cut = this.logs.find(({ process, gone }) => !gone && this.run.cut?.has(process));
+    const cut = this.logs.find(({ process, isExcluded }) =>
+      !isExcluded && this.run.cut?.has(process)
+    );
     return cut === undefined ? null : `process ${cut.process}'s log is truncated`;
   }
 
@@ -167,11 +170,11 @@ export class MessageIndex {
    * Returns whether m was certainly never multicast: it is missing from its sender's complete
    * journal, or the group has no such sender.
    */
-  neverMulticast(m: number): boolean {
+  wasNeverMulticast(m: number): boolean {
     if (!this.hasMulticasts || this.multicastEvents[m]! >= 0) return false;
     const sender = this.senderOf(m);
     const log = this.#logsByProcess.get(sender);
-    return log === undefined ? sender >= this.run.processes : log.complete;
+    return log === undefined ? sender >= this.run.processes : log.isComplete;
   }
 
   /**
@@ -181,12 +184,12 @@ export class MessageIndex {
    * The array is reused, so it is only valid until the next call for another log.
    */
   positionsIn(log: DeliveryLog): Int32Array {
-    const positions = this.#positions ??= new Int32Array(this.size).fill(-1);
+    const positions = this.#positions ??= new Int32Array(this.messageCount).fill(-1);
     if (this.#positionsLog === log) return positions;
     if (this.#positionsLog !== null) {
-      for (const m of this.#positionsLog.firsts) positions[m] = -1;
+      for (const m of this.#positionsLog.firstDeliveries) positions[m] = -1;
     }
-    const { firsts: firstDeliveries } = log;
+    const { firstDeliveries } = log;
     for (let i = 0; i < firstDeliveries.length; i++) positions[firstDeliveries[i]!] = i;
     this.#positionsLog = log;
     return positions;
@@ -196,8 +199,8 @@ export class MessageIndex {
   countDeliveries(logs: readonly DeliveryLog[]): Readonly<Uint32Array> {
     const areAllLogs = logs.length === this.logs.length;
     if (areAllLogs && this.#deliveredBy !== null) return this.#deliveredBy;
-    const deliveredBy = new Uint32Array(this.size);
-    for (const { firsts: firstDeliveries } of logs) {
+    const deliveredBy = new Uint32Array(this.messageCount);
+    for (const { firstDeliveries } of logs) {
       for (const m of firstDeliveries) deliveredBy[m]!++;
     }
     if (areAllLogs) this.#deliveredBy = deliveredBy;
@@ -205,8 +208,8 @@ export class MessageIndex {
   }
 
   /** Returns a process's first deliveries among the journal events in `[from, to)`. */
-  firstsBetween(log: DeliveryLog, from: number, to: number): Int32Array {
-    const { messages, events, firsts: firstDeliveries } = log;
+  firstDeliveriesBetween(log: DeliveryLog, from: number, to: number): Int32Array {
+    const { messages, events, firstDeliveries } = log;
     let firstEvents = messages.length === firstDeliveries.length
       ? events
       : this.#firstEvents.get(log);
@@ -226,7 +229,7 @@ export class MessageIndex {
    * Returns whether only excluded processes delivered m, under a non-uniform order. The remaining
    * members then can't have it.
    */
-  isStray(m: number): boolean {
+  isDeliveredOnlyByExcluded(m: number): boolean {
     if (this.isUniform || this.views === null) return false;
     return (this.#viewNumbers ??= this.#findViews(this.views))[m] === Infinity;
   }
@@ -235,13 +238,13 @@ export class MessageIndex {
    * Returns the messages that a process delivered in a view where it was left behind, and that the
    * group delivered later or never. Non-uniform orders allow that.
    */
-  aheadOf(log: DeliveryLog): ReadonlySet<number> {
+  nonUniformDeliveries(log: DeliveryLog): ReadonlySet<number> {
     const messages = new Set<number>();
     if (this.isUniform || this.views === null) return messages;
     const viewNumbers = this.#viewNumbers ??= this.#findViews(this.views);
     for (const { number, from, to, isLeftBehind } of this.views.spansOf(log.process)) {
       if (!isLeftBehind) continue;
-      for (const m of this.firstsBetween(log, from, to)) {
+      for (const m of this.firstDeliveriesBetween(log, from, to)) {
         if (viewNumbers[m]! > number) messages.add(m);
       }
     }
@@ -250,11 +253,11 @@ export class MessageIndex {
 
   /** Finds the view in which the group delivered each message; Infinity if it didn't. */
   #findViews(views: GroupViews): Float64Array {
-    const viewNumbers = new Float64Array(this.size).fill(Infinity);
-    const end = views.all.at(-1)!.number + 1;
+    const viewNumbers = new Float64Array(this.messageCount).fill(Infinity);
+    const end = views.sortedViews.at(-1)!.number + 1;
     for (const log of this.logs) {
       const assignView = (from: number, to: number, number: number) => {
-        for (const m of this.firstsBetween(log, from, to)) {
+        for (const m of this.firstDeliveriesBetween(log, from, to)) {
           viewNumbers[m] = Math.min(viewNumbers[m]!, number);
         }
       };
@@ -270,8 +273,12 @@ export class MessageIndex {
   }
 
   /** Returns the position of a process's first delivery of m, for a witness. */
-  sight(log: DeliveryLog, m: number): Sighting {
-    return { process: log.process, position: log.messages.indexOf(m), message: this.nameOf(m) };
+  witnessEvent(log: DeliveryLog, m: number): WitnessEvent {
+    return {
+      process: log.process,
+      position: log.messages.indexOf(m),
+      message: this.formatMessage(m),
+    };
   }
 }
 
@@ -292,8 +299,8 @@ interface NumberedJournal {
   columns: JournalColumns;
 }
 
-function numberMessages(journals: readonly NumberedJournal[]): MessageNumbers {
-  const numbers = new MessageNumbers();
+function numberMessages(journals: readonly NumberedJournal[]): MessageNumbering {
+  const numbers = new MessageNumbering();
   for (const { process, columns: { kind, sender, seq } } of journals) {
     for (let i = 0; i < kind.length; i++) {
       if (kind[i] === DELIVER) numbers.register(sender[i]!, seq[i]!);
@@ -312,7 +319,7 @@ function numberMessages(journals: readonly NumberedJournal[]): MessageNumbers {
 
 function findMulticasts(
   journals: readonly NumberedJournal[],
-  numbers: MessageNumbers,
+  numbers: MessageNumbering,
 ): Int32Array {
   const events = new Int32Array(numbers.size).fill(-1);
   for (const { process, columns: { kind, seq } } of journals) {
@@ -332,9 +339,9 @@ const MULTICAST_BIT = 2;
 function readActions(
   process: ProcessId,
   { kind, sender, seq }: JournalColumns,
-  numbers: MessageNumbers,
+  numbers: MessageNumbering,
   seen: Uint8Array,
-): Pick<DeliveryLog, "messages" | "events" | "firsts" | "actions"> {
+): Pick<DeliveryLog, "messages" | "events" | "firstDeliveries" | "actions"> {
   const messages = new Int32Array(kind.length);
   const events = new Int32Array(kind.length);
   // Null until the first duplicate, because until then it equals `messages`.
@@ -369,7 +376,7 @@ function readActions(
   return {
     messages: messages.subarray(0, deliveryCount),
     events: events.subarray(0, deliveryCount),
-    firsts: (firstDeliveries ?? messages).subarray(0, firstDeliveryCount),
+    firstDeliveries: (firstDeliveries ?? messages).subarray(0, firstDeliveryCount),
     actions: actions.subarray(0, actionCount),
   };
 }
@@ -379,7 +386,7 @@ interface Sequence {
   /** The messages in multicast order, without those whose position is uncertain. */
   readonly messages: readonly number[];
   /** A sentence on why the sequence may be longer; null if no other message was delivered. */
-  readonly doubt: string | null;
+  readonly uncertaintyReason: string | null;
 }
 
 /**
@@ -392,16 +399,16 @@ export class SenderSequences {
   readonly #ranks: Int32Array;
   readonly #sequences = new Map<ProcessId, Sequence>();
   /** A sentence on why some sequence is uncertain, or null. */
-  readonly doubt: string | null = null;
+  readonly uncertaintyReason: string | null = null;
 
   constructor(index: MessageIndex) {
-    this.#ranks = new Int32Array(index.size).fill(-1);
+    this.#ranks = new Int32Array(index.messageCount).fill(-1);
     const deliveredBy = index.countDeliveries(index.logs);
     const bySender = new Map<ProcessId, number[]>();
     let firstSeq = 1;
-    for (let m = 0; m < index.size; m++) {
+    for (let m = 0; m < index.messageCount; m++) {
       const isDelivered = deliveredBy[m]! > 0;
-      if (index.multicastEvents[m]! < 0 && (!isDelivered || index.neverMulticast(m))) continue;
+      if (index.multicastEvents[m]! < 0 && (!isDelivered || index.wasNeverMulticast(m))) continue;
       if (index.seqOf(m) === 0) firstSeq = 0;
       const senderMessages = bySender.get(index.senderOf(m));
       if (senderMessages === undefined) bySender.set(index.senderOf(m), [m]);
@@ -412,7 +419,7 @@ export class SenderSequences {
       const sequence = findSequence(index, sender, messages, firstSeq, deliveredBy);
       this.#sequences.set(sender, sequence);
       sequence.messages.forEach((m, rank) => this.#ranks[m] = rank);
-      this.doubt ??= sequence.doubt;
+      this.uncertaintyReason ??= sequence.uncertaintyReason;
     }
   }
 
@@ -442,8 +449,8 @@ function findSequence(
 ): Sequence {
   const { multicastEvents } = index;
   const log = index.hasMulticasts ? index.logOf(sender) : undefined;
-  if (log?.damaged === false && areInSequence(messages, multicastEvents)) {
-    return { messages, doubt: null }; // The common case.
+  if (log?.isDamaged === false && areInSequence(messages, multicastEvents)) {
+    return { messages, uncertaintyReason: null }; // The common case.
   }
   const loggedMessages = log === undefined ? [] : messages.filter((m) => multicastEvents[m]! >= 0);
   const isLoggedInSeqOrder = loggedMessages.every((m, i) =>
@@ -451,14 +458,14 @@ function findSequence(
   );
   // An undamaged log is a true prefix of the sequence. The sequence numbers in other logs continue
   // it.
-  const isPrefix = log !== undefined && !log.damaged;
+  const isPrefix = log !== undefined && !log.isDamaged;
   const sequence = isPrefix
     ? isLoggedInSeqOrder
       ? loggedMessages
       : loggedMessages.toSorted((a, b) => multicastEvents[a]! - multicastEvents[b]!)
     : [];
   const unloggedMessages = isPrefix ? messages.filter((m) => multicastEvents[m]! < 0) : messages;
-  if (unloggedMessages.length === 0) return { messages: sequence, doubt: null };
+  if (unloggedMessages.length === 0) return { messages: sequence, uncertaintyReason: null };
   let nextSeq = sequence.length === 0 ? firstSeq : index.seqOf(sequence.at(-1)!) + 1;
   const continuation: number[] = [];
   let isUncertain = false;
@@ -470,7 +477,7 @@ function findSequence(
   }
   return {
     messages: [...sequence, ...continuation],
-    doubt: !isUncertain
+    uncertaintyReason: !isUncertain
       ? null
       : isLoggedInSeqOrder
       ? `nobody delivered ${sender}:${nextSeq}, and no log says whether process ${sender} multicast it`

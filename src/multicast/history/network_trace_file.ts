@@ -31,7 +31,7 @@ import {
 } from "../../history/json_values.ts";
 import {
   type Flight,
-  FLIGHT_FATES,
+  FLIGHT_OUTCOMES,
   MAX_FLIGHTS,
   type NetworkTrace,
   TRACED_FAULTS,
@@ -79,7 +79,7 @@ function compactFault({ kind, process, links, at, end }: TracedFault): object {
 }
 
 function compactFlight(flight: Flight): object {
-  const { from, to, sender, seq, sentAt, arrivedAt, fate } = flight;
+  const { from, to, sender, seq, sentAt, arrivedAt, outcome } = flight;
   return {
     from,
     to,
@@ -87,7 +87,7 @@ function compactFlight(flight: Flight): object {
     seq,
     sentAt,
     ...(arrivedAt === null ? {} : { arrivedAt }),
-    ...(fate === "arrived" ? {} : { fate }),
+    ...(outcome === "arrived" ? {} : { fate: outcome }),
     ...(flight.isRetransmission ? { isRetransmission: true } : {}),
     ...(flight.isDuplicate ? { isDuplicate: true } : {}),
   };
@@ -109,10 +109,12 @@ export function readNetworkTrace(text: string, processes: number = MAX_PROCESSES
   }
   const reader = new TraceReader(processes);
   return {
-    flights: reader.list("flights", flights, MAX_FLIGHTS, reader.flight)
+    flights: reader.readList("flights", flights, MAX_FLIGHTS, reader.readFlight)
       .sort((a, b) => a.sentAt - b.sentAt),
     left,
-    faults: reader.list("faults", faults, MAX_FAULTS, reader.fault).sort((a, b) => a.at - b.at),
+    faults: reader.readList("faults", faults, MAX_FAULTS, reader.readFault).sort((a, b) =>
+      a.at - b.at
+    ),
     healedAt,
   };
 }
@@ -127,7 +129,7 @@ class TraceReader {
     this.#processCount = processes;
   }
 
-  list<Item>(
+  readList<Item>(
     name: string,
     values: unknown,
     max: number,
@@ -142,7 +144,7 @@ class TraceReader {
     });
   }
 
-  readonly flight = (fields: JsonObject, location: string): Flight => {
+  readonly readFlight = (fields: JsonObject, location: string): Flight => {
     const { from, to, sender = from, seq, sentAt, arrivedAt = null, fate = "arrived" } = fields;
     for (const [name, value] of Object.entries({ from, to, sender })) {
       if (!this.#isProcess(value)) throw this.#invalidProcess(location, name);
@@ -151,9 +153,9 @@ class TraceReader {
       throw invalidField(location, "seq", `a whole number from 1 to ${MAX_SEQ}`);
     }
     if (!isTime(sentAt)) throw invalidField(location, "sentAt", EXPECTED_TIME);
-    const knownFate = FLIGHT_FATES.find((candidate) => candidate === fate);
+    const knownFate = FLIGHT_OUTCOMES.find((candidate) => candidate === fate);
     if (knownFate === undefined) {
-      throw invalidField(location, "fate", `one of ${FLIGHT_FATES.join(", ")}`);
+      throw invalidField(location, "fate", `one of ${FLIGHT_OUTCOMES.join(", ")}`);
     }
     const hasArrived = knownFate === "arrived" || knownFate === "unheard";
     if (hasArrived ? !(isTime(arrivedAt) && arrivedAt >= sentAt) : arrivedAt !== null) {
@@ -166,13 +168,13 @@ class TraceReader {
       seq,
       sentAt,
       arrivedAt: arrivedAt as Millis | null,
-      fate: knownFate,
+      outcome: knownFate,
       isRetransmission: fields.isRetransmission === true,
       isDuplicate: fields.isDuplicate === true,
     };
   };
 
-  readonly fault = (fields: JsonObject, location: string): TracedFault => {
+  readonly readFault = (fields: JsonObject, location: string): TracedFault => {
     const { kind, process = null, at, end = null } = fields;
     const knownKind = TRACED_FAULTS.find((candidate) => candidate === kind);
     if (knownKind === undefined) {

@@ -8,18 +8,18 @@ export interface FaultFreePeriod {
   readonly to: Millis;
 }
 
-export interface PaceBounds {
+export interface LatencyBounds {
   /** In chronological order. */
-  readonly calms: readonly FaultFreePeriod[];
+  readonly faultFreePeriods: readonly FaultFreePeriod[];
   /** The maximum time from a multicast, or from the start of a fault-free period, to a delivery. */
-  readonly longestMs: Millis;
+  readonly maxDeliveryMs: Millis;
   /**
    * The maximum time from the start of the run, or of a fault-free period, to each first multicast.
    */
-  readonly startMs: Millis;
+  readonly maxStartMs: Millis;
   /**
    * The maximum time from the last multicast, or from the start of a fault-free period, to the end
    * of the run.
    */
-  readonly endMs: Millis;
+  readonly maxFinishMs: Millis;
 }

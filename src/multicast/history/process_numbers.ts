@@ -8,7 +8,7 @@ import type { ProcessId } from "../../base/process.ts";
 import type { ProcessKey } from "../../history/process_keys.ts";
 
 /** The numbering of a group's processes. */
-export interface GroupNumbers {
+export interface GroupNumbering {
   readonly processes: number;
   /** The number of each process that a log mentions. */
   readonly numbers: ReadonlyMap<ProcessKey, ProcessId>;
@@ -44,7 +44,7 @@ export function numberProcesses(
   owners: ReadonlySet<ProcessKey>,
   mentioned: ReadonlySet<ProcessKey>,
   knownGroup: KnownGroup | null = null,
-): GroupNumbers | null {
+): GroupNumbering | null {
   const keys = [...mentioned].sort((a, b) => COLLATOR.compare(`${a}`, `${b}`));
   if (keys.every((key) => typeof key === "number")) {
     const byNumber = numberByIndex(
@@ -70,7 +70,7 @@ function numberByIndex(
   owners: ReadonlySet<number>,
   keys: readonly number[],
   knownCount: number | null,
-): GroupNumbers | null {
+): GroupNumbering | null {
   const highestKey = keys.at(-1) ?? 0;
   const firstIndex = keys.length === 0 || keys[0] === 0 ? 0 : 1;
   if (knownCount === null) {
@@ -86,7 +86,7 @@ function offsetNumbering(
   firstIndex: number,
   processes: number,
   keys: readonly number[],
-): GroupNumbers {
+): GroupNumbering {
   return {
     processes,
     numbers: new Map(keys.map((key) => [key, key - firstIndex])),

@@ -1,7 +1,7 @@
 /** Combines the senders' and receivers' measurements into the network paths of a run. */
 
 import {
-  BUSY_RATE,
+  CPU_BOUND_THRESHOLD,
   isThrottled,
   type PathLimit,
   roundPath,
@@ -11,7 +11,7 @@ import type { ProcessId } from "../../base/process.ts";
 import { sumBy } from "../../base/sum.ts";
 
 /** One process's measurements. */
-export interface PathEnd {
+export interface PathMeasurements {
   readonly process: ProcessId;
   /** The total number of datagrams that the process sent. */
   readonly datagrams: number;
@@ -24,7 +24,7 @@ export interface PathEnd {
 }
 
 /** How well a process kept up with incoming traffic. */
-export interface Receiver {
+export interface ReceiverLoad {
   readonly busyRate: number;
   /** The fraction of arriving datagrams that overflowed its buffer. */
   readonly droppedRate: number;
@@ -39,11 +39,11 @@ export interface Receiver {
  */
 export function findBottleneck(
   limitedBy: PathLimit,
-  { busyRate, droppedRate, lostRate }: Receiver,
+  { busyRate, droppedRate, lostRate }: ReceiverLoad,
 ): PathLimit {
   if (limitedBy !== "path") return limitedBy;
   const isBufferFull = droppedRate > 0 && droppedRate >= lostRate / 2;
-  return busyRate >= BUSY_RATE || isBufferFull ? "receiver" : "path";
+  return busyRate >= CPU_BOUND_THRESHOLD || isBufferFull ? "receiver" : "path";
 }
 
 /** The maximum number of reported paths: a full mesh of 50 processes. */
@@ -53,7 +53,10 @@ const MAX_PATHS = 50 * 49;
 const MIN_RATE_SHARE = 1 / 100;
 
 /** Returns the paths that carried multicasts, bottlenecks first. */
-export function combinePaths(measurements: readonly PathEnd[], processCount: number): RunPath[] {
+export function combinePaths(
+  measurements: readonly PathMeasurements[],
+  processCount: number,
+): RunPath[] {
   const receivers = new Map(
     measurements.map((
       measurement,
@@ -78,9 +81,9 @@ export function combinePaths(measurements: readonly PathEnd[], processCount: num
 
 /** Estimates a receiver's load, assuming that each process sends about equally to all others. */
 function estimateReceiverLoad(
-  { process, dropped = 0, busyRate = 0 }: PathEnd,
-  measurements: readonly PathEnd[],
-): Receiver {
+  { process, dropped = 0, busyRate = 0 }: PathMeasurements,
+  measurements: readonly PathMeasurements[],
+): ReceiverLoad {
   const senders = measurements.filter((measurement) => measurement.process !== process);
   const sentCount = sumBy(senders, ({ datagrams }) => datagrams);
   const arrivals = Math.max(1, dropped, sentCount / Math.max(1, senders.length));

@@ -15,7 +15,7 @@ const REQUEST_TIMEOUT_MS: Millis = 1000;
 
 export interface DeathNoticesOptions {
   /** The hash of the group's title and settings. */
-  readonly terms: number;
+  readonly settingsHash: number;
   readonly authenticator: Authenticator | undefined;
   /** Cancels all requests. */
   readonly signal: AbortSignal;
@@ -39,18 +39,18 @@ export class DeathNotices {
       address: { host, port },
       id,
     }));
-    const request = { type: "exited", terms: this.#options.terms, processes } as const;
+    const request = { type: "exited", terms: this.#options.settingsHash, processes } as const;
     for (const contact of recipients) this.#send(contact, request);
   }
 
   /** Asks the recipients to declare the unreachable process of this name dead. */
   sendRemoval(name: string, recipients: readonly Contact[]): void {
-    const request = { type: "remove", terms: this.#options.terms, name } as const;
+    const request = { type: "remove", terms: this.#options.settingsHash, name } as const;
     for (const contact of recipients) this.#send(contact, request);
   }
 
   /** Resolves when no request is in flight. */
-  async settled(): Promise<void> {
+  async untilIdle(): Promise<void> {
     await Promise.all(this.#pendingRequests.values());
   }
 

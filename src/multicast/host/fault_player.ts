@@ -21,8 +21,8 @@ export interface FaultTargets {
 const RECOVERY_MS: Millis = 1000;
 
 /** Returns the minimum duration of a run from when the group is ready; 0 without faults. */
-export function plannedMs(plan: FaultPlan, failureTimeoutMs: Millis): Millis {
-  return isPlanned(plan) ? planEndMs(plan) + failureTimeoutMs + RECOVERY_MS : 0;
+export function minRunDurationMs(plan: FaultPlan, failureTimeoutMs: Millis): Millis {
+  return hasFaults(plan) ? planEndMs(plan) + failureTimeoutMs + RECOVERY_MS : 0;
 }
 
 /** Returns the time at which the last fault ends; 0 without faults. */
@@ -34,13 +34,13 @@ function planEndMs({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
   );
 }
 
-export function isPlanned(plan: FaultPlan): boolean {
+export function hasFaults(plan: FaultPlan): boolean {
   const { crashes, restarts, stops, cuts } = plan;
   return [crashes, restarts, stops, cuts].some(({ length }) => length > 0);
 }
 
 /** Injects the faults of a plan, once. */
-export class FaultPlayer {
+export class FaultInjector {
   readonly #plan: FaultPlan;
   readonly #targets: FaultTargets;
   readonly #timers: ReturnType<typeof setTimeout>[] = [];
@@ -62,7 +62,7 @@ export class FaultPlayer {
   }
 
   /** The current partitions, with their remaining durations. */
-  get cuts(): { readonly parts: readonly (readonly ProcessId[])[]; readonly ms: Millis }[] {
+  get activeCuts(): { readonly parts: readonly (readonly ProcessId[])[]; readonly ms: Millis }[] {
     const now = this.elapsedMs;
     return this.#plan.cuts.filter(({ fromMs, untilMs }) => fromMs <= now && now < untilMs)
       .map(({ parts, untilMs }) => ({ parts, ms: untilMs - now }));

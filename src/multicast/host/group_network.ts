@@ -5,8 +5,8 @@
 
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
-import { ByteBlocks } from "../../codec/byte_blocks.ts";
-import { PATH_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
+import { BumpAllocator } from "../../codec/byte_blocks.ts";
+import { SAFE_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
 import type { DatagramCounts } from "../../net/datagram_socket.ts";
 import { Frame, FrameKind, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
 import type { GroupStats } from "../protocol/views/group_stats.ts";
@@ -14,7 +14,7 @@ import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import type { ViewSyncGroup, ViewSyncOutbox } from "../protocol/views/view_sync_group.ts";
 import { DatagramReader } from "../wire/datagram_reader.ts";
-import { DatagramWriter, headerBytes } from "../wire/datagram_writer.ts";
+import { DatagramWriter, maxHeaderBytes } from "../wire/datagram_writer.ts";
 import { decodeViewMessage, encodeViewMessage, isViewDatagram } from "../wire/view_messages.ts";
 
 export type { GroupStats };
@@ -42,7 +42,7 @@ export interface GroupTraffic extends DatagramCounts {
 }
 
 /** The part of a group that receives traffic. */
-export type GroupPort = Pick<ViewSyncGroup, "receive" | "receiveFrame">;
+export type GroupReceiver = Pick<ViewSyncGroup, "receive" | "receiveFrame">;
 
 /** The decoding state for the frames of one run number. */
 interface Channel {
@@ -57,18 +57,18 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   readonly #maxDatagramBytes: number;
   /** Newest first, because nearly all frames belong to the newest channel. */
   #channels: readonly Channel[] = [];
-  readonly #bufferPool = new ByteBlocks();
+  readonly #bufferPool = new BumpAllocator();
 
   /** The number of malformed datagrams received. */
   malformed = 0;
 
   constructor(options: GroupNetworkOptions) {
     this.#options = options;
-    this.#maxDatagramBytes = options.maxDatagramBytes ?? PATH_DATAGRAM_BYTES;
+    this.#maxDatagramBytes = options.maxDatagramBytes ?? SAFE_DATAGRAM_BYTES;
   }
 
   /** Returns the maximum fragment size in a view of `size` members. */
-  readonly fragmentBytes = (size: number): number => this.#maxDatagramBytes - headerBytes(size);
+  readonly fragmentBytes = (size: number): number => this.#maxDatagramBytes - maxHeaderBytes(size);
 
   /**
    * Fills in a path's datagram size, which is the default unless probing has found a larger one.
@@ -78,7 +78,7 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   }
 
   /** Passes a datagram to `group`. Datagrams of other groups and runs are ignored. */
-  receive(bytes: Uint8Array, group: GroupPort, now: Millis): void {
+  receive(bytes: Uint8Array, group: GroupReceiver, now: Millis): void {
     const isValid = isViewDatagram(bytes)
       ? this.#receiveMessage(bytes, group, now)
       : this.#receiveFrame(bytes, group, now);
@@ -115,7 +115,7 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
     this.#options.send(to, encodeViewMessage(message));
   }
 
-  #receiveMessage(bytes: Uint8Array, group: GroupPort, now: Millis): boolean {
+  #receiveMessage(bytes: Uint8Array, group: GroupReceiver, now: Millis): boolean {
     let message: ViewMessage;
     try {
       message = decodeViewMessage(bytes);
@@ -125,7 +125,7 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
     return !this.#accepts(message.from, message) || group.receive(message, now);
   }
 
-  #receiveFrame(bytes: Uint8Array, group: GroupPort, now: Millis): boolean {
+  #receiveFrame(bytes: Uint8Array, group: GroupReceiver, now: Millis): boolean {
     for (const { run, members, reader, frame } of this.#channels) {
       const result = reader.read(bytes, frame);
       if (result === "other run") continue;

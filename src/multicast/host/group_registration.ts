@@ -9,8 +9,8 @@
 import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
 import {
   askToForget,
+  fetchMemberList,
   type MemberList,
-  readList,
   Registration,
   type RegistrationState,
   retryWhileUnavailable,
@@ -144,37 +144,42 @@ export class GroupRegistration {
     const list = await this.#fetchList(this.#abortController.signal);
     if (performance.now() - this.#lastReadAt > DEATH_RETENTION_MS) this.#recentDeaths = [];
     this.#lastReadAt = performance.now();
-    const { hasExisted } = this.#registration;
+    const { groupHasExisted } = this.#registration;
     const isComplete = list.isComplete;
     if (this.#options.title === undefined) {
       // A chat may start without its lost members.
       const contacts = list.members.map((member) => this.#toContact(member));
-      return { contacts, isComplete, hasExisted, dead: [] };
+      return { contacts, isComplete, hasExisted: groupHasExisted, dead: [] };
     }
     const entries = [...list.members, ...list.lost];
     const dead = await this.#findDead(entries);
     if (list.isForGroup) await this.#forgetDead(dead);
     const contacts = entries.filter((entry) => !dead.includes(entry))
       .map((entry) => this.#toContact(entry));
-    return { contacts, isComplete, hasExisted, dead: this.#recordDeaths(dead, contacts) };
+    return {
+      contacts,
+      isComplete,
+      hasExisted: groupHasExisted,
+      dead: this.#recordDeaths(dead, contacts),
+    };
   }
 
   /**
    * Reports this member's view to the manager; null means no view. Repeated calls with the same
    * view are free.
    */
-  report(view: Pick<View, "group" | "number" | "members"> | null): void {
+  reportView(view: Pick<View, "group" | "number" | "members"> | null): void {
     if (this.#options.title === undefined) return; // Split chats merge again, so the manager doesn't need their views.
     const lastView = this.#reportedView;
     if (view?.group === lastView?.group && view?.number === lastView?.number) return;
     this.#reportedView = view;
-    if (view === null) return this.#registration.report(null);
+    if (view === null) return this.#registration.reportView(null);
     const members = view.members.map(({ name, host, port, id }) => ({
       name: this.#qualifiedName(name),
       udp: { host, port },
       id,
     }));
-    this.#registration.report({ group: view.group, number: view.number, members });
+    this.#registration.reportView({ group: view.group, number: view.number, members });
   }
 
   /**
@@ -223,7 +228,7 @@ export class GroupRegistration {
   /** Reads this group's part of the manager's list. */
   async #fetchList(signal: AbortSignal | undefined): Promise<MemberList> {
     const { manager, authenticator, title } = this.#options;
-    const list = await readList(manager, { signal, authenticator, group: title });
+    const list = await fetchMemberList(manager, { signal, authenticator, group: title });
     const isInOurGroup = ({ name }: LostMember) =>
       title === undefined ? !name.includes(SEPARATOR) : name.startsWith(this.#qualifiedName(""));
     return {
@@ -335,7 +340,7 @@ export class GroupRegistration {
     this.#registration = await Registration.open(manager, registrant, {
       authenticator,
       onState: (state) => this.#warnAboutState(state),
-      onHidden: onWarning,
+      onUnreachable: onWarning,
     });
   }
 

@@ -32,11 +32,11 @@ import {
 } from "../../os/process_identity.ts";
 import { isSameMember, type Member } from "../protocol/views/view.ts";
 import {
-  decodeHere,
-  decodeWatch,
-  type Exited,
-  type Here,
-  type Watch,
+  decodeWatchReply,
+  decodeWatchRequest,
+  type ExitedReply,
+  type HereReply,
+  type WatchRequest,
 } from "../wire/liveness_messages.ts";
 
 /** A connection that sends no request within this time is closed. */
@@ -73,7 +73,7 @@ export interface LivenessOptions {
    *
    * @throws {Error} if the request is invalid.
    */
-  readonly answer?: (request: unknown) => object;
+  readonly handleRequest?: (request: unknown) => object;
 }
 
 /** The incoming and outgoing liveness connections of one process. */
@@ -82,8 +82,8 @@ export class LivenessMonitor {
   /** Null if another program has the port. */
   #server: TcpServer | null = null;
   /** The incoming connections, each with its `watch` request. */
-  readonly #watchers = new Map<TcpConnection, Watch>();
-  #self: Omit<Watch, "type"> | null = null;
+  readonly #watchers = new Map<TcpConnection, WatchRequest>();
+  #self: Omit<WatchRequest, "type"> | null = null;
   #outgoing: readonly LivenessConnection[] = [];
 
   constructor(options: LivenessOptions) {
@@ -163,9 +163,9 @@ export class LivenessMonitor {
    * Holds a watcher's connection open, and replies once this process is the member named in
    * `watch`.
    */
-  async hold(connection: TcpConnection, watch: Watch): Promise<void> {
+  async acceptWatcher(connection: TcpConnection, watch: WatchRequest): Promise<void> {
     if (watch.identity !== undefined && hasExited(watch.identity)) {
-      await connection.send({ type: "exited" } satisfies Exited);
+      await connection.send({ type: "exited" } satisfies ExitedReply);
     }
     this.#watchers.set(connection, watch);
     this.#confirmIdentity(connection, watch);
@@ -179,20 +179,21 @@ export class LivenessMonitor {
     await this.#server?.close();
   }
 
-  #confirmIdentity(connection: TcpConnection, { group, id }: Watch): void {
+  #confirmIdentity(connection: TcpConnection, { group, id }: WatchRequest): void {
     if (this.#self?.group !== group || this.#self.id !== id) return;
     const identity = ownIdentity();
-    void connection.send({ type: "here", ...(identity && { identity }) } satisfies Here);
+    void connection.send({ type: "here", ...(identity && { identity }) } satisfies HereReply);
   }
 
   async #serve(connection: TcpConnection): Promise<void> {
     const request = await connection.receive();
     if (request === undefined) return;
-    const { answer } = this.#options;
+    const { handleRequest } = this.#options;
     const isWatch = (request as { readonly type?: unknown } | null)?.type === "watch";
     try {
-      if (isWatch || answer === undefined) await this.hold(connection, decodeWatch(request));
-      else await connection.send(answer(request));
+      if (isWatch || handleRequest === undefined) {
+        await this.acceptWatcher(connection, decodeWatchRequest(request));
+      } else await connection.send(handleRequest(request));
     } catch (error) {
       const { message: reason } = error as Error;
       await connection.send({ type: "error", reason });
@@ -295,8 +296,8 @@ class LivenessConnection {
     signal.addEventListener("abort", close);
     try {
       const identityField = this.#identity && { identity: this.#identity };
-      void connection.send({ type: "watch", group, id, ...identityField } satisfies Watch);
-      const answer = decodeHere(await connection.receive());
+      void connection.send({ type: "watch", group, id, ...identityField } satisfies WatchRequest);
+      const answer = decodeWatchReply(await connection.receive());
       if (answer.type === "exited") {
         if (identityField !== undefined) this.#reportExit();
         return "unknown";

@@ -1,7 +1,7 @@
 /** Recognizes logs that have an unusual name or format, so that they aren't skipped silently. */
 
 import { parseLog } from "../../history/parse_log.ts";
-import { ProcessKeys } from "../../history/process_keys.ts";
+import { ProcessNumbering } from "../../history/process_keys.ts";
 import { asUtf8 } from "../../os/text_source.ts";
 import { unlessTransient } from "../../os/transient_error.ts";
 
@@ -18,7 +18,7 @@ export async function looksLikeLog(file: string, name: string): Promise<boolean>
   if (COMPRESSED_LOG_PATTERN.test(name)) return true;
   const chunks = await readHead(file).catch(unlessTransient([]));
   if (isJsonWithEvents(await new Blob(chunks).text())) return true;
-  const log = await parseLog(ReadableStream.from(chunks), file, new ProcessKeys(), "?")
+  const log = await parseLog(ReadableStream.from(chunks), file, new ProcessNumbering(), "?")
     .catch(unlessTransient(null));
   return log !== null && log.parts.length > 0;
 }

@@ -8,8 +8,8 @@ import { ORDERS, type ProcessId } from "../../base/process.ts";
 import { MAX_PROCESSES, type Problem } from "../../history/json_lines.ts";
 import type { NetworkTrace } from "../../history/network_trace.ts";
 import { type ParsedLog, parseLog } from "../../history/parse_log.ts";
-import { ProcessKeys } from "../../history/process_keys.ts";
-import { fileReason } from "../../os/files.ts";
+import { ProcessNumbering } from "../../history/process_keys.ts";
+import { describeFileError } from "../../os/files.ts";
 import { asUtf8, decodeText } from "../../os/text_source.ts";
 import { isTransient, unlessTransient } from "../../os/transient_error.ts";
 import { findRuns } from "../history/find_runs.ts";
@@ -18,13 +18,13 @@ import { readNetworkTrace } from "../history/network_trace_file.ts";
 import type { RunNotes } from "../history/run_notes.ts";
 import { looksLikeLog } from "./log_detection.ts";
 
-export { listKinds } from "../history/event_kinds.ts";
+export { formatKindCounts } from "../history/event_kinds.ts";
 export type { LoggedRun, RunNotes };
 
 /** The metadata of a run, stored next to its logs. */
-export const FACTS_FILE = "run.json";
+export const RUN_METADATA_FILE = "run.json";
 /** mpcomm never writes a larger `run.json`. */
-export const MAX_FACTS_BYTES = 1_048_576;
+export const MAX_METADATA_BYTES = 1_048_576;
 export const TRACE_FILE = "network.json";
 const MAX_TRACE_BYTES = 64 * 1_048_576;
 
@@ -48,7 +48,7 @@ export async function readTrace(
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
     if (!(error instanceof SyntaxError || error instanceof RangeError)) {
-      throw new Error(`Can't use ${file}: ${fileReason(error)}`, { cause: error });
+      throw new Error(`Can't use ${file}: ${describeFileError(error)}`, { cause: error });
     }
     throw new Error(`${file}: ${error.message}`);
   }
@@ -86,7 +86,7 @@ export async function readRuns(dir: string, order: string | null = null): Promis
 
 /** Reports the subfolders that are skipped because the folder has its own logs. */
 async function withShadowedFolders(dir: string, runs: LoggedRun[]): Promise<LoggedRun[]> {
-  const folders = await list(dir, ({ isDirectory }) => isDirectory);
+  const folders = await listEntries(dir, ({ isDirectory }) => isDirectory);
   const shadowedFolders = folders.filter((name) =>
     ROUND_FOLDER_PATTERN.test(name) || ORDER_NAMES.includes(name)
   );
@@ -101,14 +101,14 @@ function withProblems(runs: readonly LoggedRun[], problems: readonly Problem[]):
     i > 0 ? run : {
       ...run,
       problems: [...run.problems, ...problems],
-      unreadable: run.unreadable + problems.length,
+      problemCount: run.problemCount + problems.length,
     }
   );
 }
 
 /** Describes what a folder contains instead of logs. */
 async function describeMissing(dir: string, files: readonly string[]): Promise<string> {
-  const folders = await list(dir, ({ isDirectory }) => isDirectory);
+  const folders = await listEntries(dir, ({ isDirectory }) => isDirectory);
   const entryNames = [...folders.map((name) => `${name}/`), ...files];
   const nameSample = entryNames.slice(0, MAX_NAMES_SHOWN).join(", ") +
     (entryNames.length > MAX_NAMES_SHOWN ? "..." : "");
@@ -155,7 +155,7 @@ async function readFolder(
   order: string | null,
   names: readonly string[],
 ): Promise<LoggedRun[]> {
-  const processNumbering = new ProcessKeys();
+  const processNumbering = new ProcessNumbering();
   const logs: LogFile[] = [];
   for (const fileName of names) {
     const file = `${directory}/${fileName}`;
@@ -166,11 +166,14 @@ async function readFolder(
     directory,
     order,
     logs,
-    keys: processNumbering,
-    facts: await readRunMetadata(directory),
+    processNumbering,
+    runFile: await readRunMetadata(directory),
   });
   const { problems, unseen } = await findSkipped(directory, new Set(names));
-  return withProblems(runs.map((run) => ({ ...run, unseen: run.unseen ?? unseen })), problems);
+  return withProblems(
+    runs.map((run) => ({ ...run, unobservedReason: run.unobservedReason ?? unseen })),
+    problems,
+  );
 }
 
 function fileStem(fileName: string): string {
@@ -227,7 +230,7 @@ async function isLogLike(directory: string, name: string): Promise<boolean> {
 async function hashLogs(directory: string, names: Iterable<string>): Promise<Set<string>> {
   const digests = new Set<string>();
   for (const name of names) {
-    const processNumbering = new ProcessKeys();
+    const processNumbering = new ProcessNumbering();
     const { parts } = await readLog(`${directory}/${name}`, fileStem(name), processNumbering);
     for (const journal of parts.flatMap(({ journals }) => journals)) {
       const { kind, sender, seq } = journal.columns();
@@ -243,7 +246,7 @@ async function hashLogs(directory: string, names: Iterable<string>): Promise<Set
 async function readLog(
   file: string,
   name: string,
-  processNumbering: ProcessKeys,
+  processNumbering: ProcessNumbering,
 ): Promise<ParsedLog> {
   return await withFileContext(file, async () => {
     const { readable } = await Deno.open(file);
@@ -252,18 +255,18 @@ async function readLog(
 }
 
 /** Reads `run.json`, if it exists. */
-async function readRunMetadata(directory: string): Promise<LogFolder["facts"]> {
-  const file = `${directory}/${FACTS_FILE}`;
+async function readRunMetadata(directory: string): Promise<LogFolder["runFile"]> {
+  const file = `${directory}/${RUN_METADATA_FILE}`;
   try {
     const { size, isFile } = await Deno.stat(file);
-    if (!isFile || size > MAX_FACTS_BYTES) {
-      throw new RangeError(`Not a file of at most ${MAX_FACTS_BYTES} bytes`);
+    if (!isFile || size > MAX_METADATA_BYTES) {
+      throw new RangeError(`Not a file of at most ${MAX_METADATA_BYTES} bytes`);
     }
     return { file, text: decodeText(await Deno.readFile(file)) };
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
     if (isTransient(error)) {
-      throw new Error(`Can't use ${file}: ${fileReason(error)}`, { cause: error });
+      throw new Error(`Can't use ${file}: ${describeFileError(error)}`, { cause: error });
     }
     return { file, text: error instanceof Error ? error : new Error(String(error)) };
   }
@@ -271,7 +274,7 @@ async function readRunMetadata(directory: string): Promise<LogFolder["facts"]> {
 
 /** Returns whether a file of this name in a run's folder is read as part of the run. */
 export function isRunFile(name: string): boolean {
-  return isLog(name) || name === FACTS_FILE || name === TRACE_FILE;
+  return isLog(name) || name === RUN_METADATA_FILE || name === TRACE_FILE;
 }
 
 const MAX_NAMES_SHOWN = 5;
@@ -285,14 +288,14 @@ function isLog(name: string): boolean {
 }
 
 /** Returns the process number in a log's name: 3 for "3.jsonl". */
-export function processInName(name: string): ProcessId | undefined {
+export function parseProcessNumber(name: string): ProcessId | undefined {
   const digits = /^(\d{1,5})\.jsonl$/.exec(name)?.[1];
   if (digits === undefined || Number(digits) >= MAX_PROCESSES) return undefined;
   return Number(digits);
 }
 
 export function listFiles(directory: string): Promise<string[]> {
-  return list(directory, ({ isFile }) => isFile);
+  return listEntries(directory, ({ isFile }) => isFile);
 }
 
 const ORDER_NAMES: readonly string[] = ORDERS;
@@ -302,7 +305,7 @@ const ROUND_FOLDER_PATTERN = /^round-([1-9]\d{0,5})$/;
 
 /** Lists the folders of the rounds after the first, in order. */
 async function listRounds(directory: string): Promise<{ name: string; round: number }[]> {
-  const names = await list(directory, ({ isDirectory }) => isDirectory);
+  const names = await listEntries(directory, ({ isDirectory }) => isDirectory);
   return names.flatMap((name) => {
     const round = ROUND_FOLDER_PATTERN.exec(name)?.[1];
     return round === undefined ? [] : [{ name, round: Number(round) }];
@@ -310,7 +313,7 @@ async function listRounds(directory: string): Promise<{ name: string; round: num
 }
 
 async function listOrderFolders(directory: string): Promise<string[]> {
-  const names = (await list(directory, ({ isDirectory }) => isDirectory))
+  const names = (await listEntries(directory, ({ isDirectory }) => isDirectory))
     .filter((name) => !ROUND_FOLDER_PATTERN.test(name));
   const rank = (name: string) => {
     const index = ORDER_NAMES.indexOf(name);
@@ -320,7 +323,7 @@ async function listOrderFolders(directory: string): Promise<string[]> {
 }
 
 /** Returns the sorted names of the entries that match `predicate`, following symbolic links. */
-export async function list(
+export async function listEntries(
   directory: string,
   predicate: (info: Deno.FileInfo) => boolean,
 ): Promise<string[]> {
@@ -344,6 +347,6 @@ export async function withFileContext<T>(path: string, action: () => Promise<T>)
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) throw new Error(`There is no ${path}`);
     if (error instanceof Deno.errors.NotADirectory) throw new Error(`${path} is not a folder`);
-    throw new Error(`Can't use ${path}: ${fileReason(error)}`, { cause: error });
+    throw new Error(`Can't use ${path}: ${describeFileError(error)}`, { cause: error });
   }
 }

@@ -1,7 +1,7 @@
 /** Determines the listen address and the advertised address of a member of a named group. */
 
 import { type Address, isUnspecified } from "../../base/address.ts";
-import { defaultListenAddress, type Retry } from "../../manager/host/manager_client.ts";
+import { defaultListenAddress, type RetryOptions } from "../../manager/host/manager_client.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { isIP } from "../../net/resolve.ts";
@@ -48,9 +48,9 @@ export interface AddressOptions {
  *
  * @throws {RangeError} if the name isn't in the static group.
  */
-export async function listenAddress(
+export async function chooseListenAddress(
   { name, group, listen, authenticator }: AddressOptions,
-  retry: Retry | undefined,
+  retry: RetryOptions | undefined,
 ): Promise<Address> {
   if (group.kind === "manager") {
     return listen ?? await defaultListenAddress(group.manager, { authenticator, retry });
@@ -80,11 +80,11 @@ export function isAddressForwarded(options: AddressOptions, bound: Address): boo
   const { name, group } = options;
   const addresses = [advertisedAddress(options, bound)];
   if (group.kind === "static") addresses.push(listedAddress(name, group.members));
-  return !addresses.every((address) => isBound(address, bound));
+  return !addresses.every((address) => isBoundTo(address, bound));
 }
 
 /** Returns whether the address is an IP literal and port that a socket at `bound` occupies. */
-export function isBound({ host, port }: Address, bound: Address): boolean {
+export function isBoundTo({ host, port }: Address, bound: Address): boolean {
   if (port !== bound.port || isIP(host) === 0) return false;
   if (host === bound.host) return true;
   return isUnspecified(bound.host) && isIP(host) === isIP(bound.host) && isOwnHost(host);

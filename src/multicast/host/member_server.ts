@@ -11,7 +11,7 @@ import type {
 } from "../wire/member_requests.ts";
 
 /** The fields of a status reply that come from the host rather than the protocol. */
-export type MemberFacts = Pick<StatusReply, "name" | "id" | "title" | "terms" | "position">;
+export type HostStatusFields = Pick<StatusReply, "name" | "id" | "title" | "terms" | "position">;
 
 /**
  * Executes a request, and returns the reply.
@@ -20,7 +20,7 @@ export type MemberFacts = Pick<StatusReply, "name" | "id" | "title" | "terms" | 
  */
 export function answerRequest(
   request: MemberRequest,
-  hostFields: MemberFacts,
+  hostFields: HostStatusFields,
   group: NamedGroup | null,
   now: Millis,
 ): MemberReply {
@@ -32,12 +32,16 @@ export function answerRequest(
     return { type: "outcome", outcome: group?.remove(request.name, now) ?? "unknown" };
   }
   for (const { name, address, id } of request.processes) {
-    group?.confirmDead({ name, ...address, id });
+    group?.markContactDead({ name, ...address, id });
   }
   return { type: "ok" };
 }
 
-function buildStatus(hostFields: MemberFacts, group: NamedGroup | null, now: Millis): StatusReply {
+function buildStatus(
+  hostFields: HostStatusFields,
+  group: NamedGroup | null,
+  now: Millis,
+): StatusReply {
   const status = group?.status(now);
   return {
     type: "status",

@@ -4,11 +4,11 @@ import { type Address, formatAddress, isLoopback, unmapHost } from "../../base/a
 import { fnv1a } from "../../base/fnv.ts";
 import { MAX_GROUP_SIZE, type Millis, type Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
-import { type Retry, retryWhileUnavailable } from "../../manager/host/manager_client.ts";
+import { type RetryOptions, retryWhileUnavailable } from "../../manager/host/manager_client.ts";
 import {
   largerDatagramBytes,
   loopbackDatagramBytes,
-  PATH_DATAGRAM_BYTES,
+  SAFE_DATAGRAM_BYTES,
 } from "../../net/datagram_sizes.ts";
 import type { DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
 import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
@@ -19,7 +19,11 @@ import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import { GroupNumbers } from "../protocol/discovery/group_numbers.ts";
 import { MemberRoutes } from "../protocol/discovery/member_routes.ts";
 import type { NamedGroup } from "../protocol/discovery/named_group.ts";
-import type { Contact, FormerMember, Presence } from "../protocol/discovery/named_group_events.ts";
+import type {
+  Contact,
+  FormerMember,
+  MemberStatus,
+} from "../protocol/discovery/named_group_events.ts";
 import type {
   NamedGroupOptions,
   NamedGroupOutbox,
@@ -30,7 +34,7 @@ import type { Member, View } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import { decodeMemberRequest, type MemberReply } from "../wire/member_requests.ts";
 import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
-import { encodeViewMessage, MAX_MEMBER_HOST } from "../wire/view_messages.ts";
+import { encodeViewMessage, MAX_MEMBER_HOST_LENGTH } from "../wire/view_messages.ts";
 import { DeathNotices } from "./death_notices.ts";
 import { GroupNetwork, type GroupTraffic } from "./group_network.ts";
 import { type GroupList, GroupRegistration } from "./group_registration.ts";
@@ -38,15 +42,15 @@ import { LivenessMonitor } from "./liveness.ts";
 import {
   type AddressOptions,
   advertisedAddress,
+  chooseListenAddress,
   type GroupSource,
   isAddressForwarded,
-  isBound,
+  isBoundTo,
   type ListedMember,
-  listenAddress,
 } from "./member_address.ts";
 import { answerRequest } from "./member_server.ts";
 
-export type { FormerMember, GroupSource, ListedMember, Presence };
+export type { FormerMember, GroupSource, ListedMember, MemberStatus };
 
 /** The timeout for a graceful leave, not counting a state transfer that the member must finish. */
 const LEAVE_TIMEOUT_MS: Millis = 60_000;
@@ -66,7 +70,14 @@ const SPLIT_BRAIN_WATCH_COUNT = 15;
 /** The group options that the host supplies. */
 export type GroupContext = Pick<
   NamedGroupOptions,
-  "self" | "kind" | "list" | "fragmentBytes" | "random" | "paths" | "terms" | "isAddressForwarded"
+  | "self"
+  | "kind"
+  | "listId"
+  | "fragmentBytes"
+  | "random"
+  | "pathHints"
+  | "settingsHash"
+  | "isAddressForwarded"
 >;
 
 export interface NamedGroupHostOptions<Group extends NamedGroup> extends AddressOptions {
@@ -77,7 +88,7 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
   readonly title?: string | undefined;
   readonly order: Order;
   /** Settings that all members must share. Processes with different settings can't form a group. */
-  readonly terms?: readonly string[];
+  readonly sharedSettings?: readonly string[];
   /** The emulated link to each other member. */
   readonly link?: Partial<LinkSpec> | undefined;
   /**
@@ -92,7 +103,7 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
    *
    * @default {false}
    */
-  readonly isStrict?: boolean;
+  readonly preventsSplitBrain?: boolean;
   /**
    * Whether to declare an unreachable process of the same name dead, instead of waiting for it.
    *
@@ -102,20 +113,20 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
   /** Aborts {@linkcode NamedGroupHost.open} while it waits for the manager. */
   readonly signal?: AbortSignal | undefined;
   /** Returns the member's position in the group's message sequence, for `member status`. */
-  readonly positionOf?: (group: Group) => number;
+  readonly getPosition?: (group: Group) => number;
   /** Called once the socket is bound. */
   readonly onListening?: (address: Address) => void;
   readonly onWarning: (reason: string) => void;
   /** Called once this process starts to request admission. */
   readonly onStart?: (contacts: readonly Contact[], host: NamedGroupHost<Group>) => void;
   /** Called when another process that was waiting to join starts the group with an empty state. */
-  readonly onFellowBootstrap?: () => void;
+  readonly onPeerBootstrap?: () => void;
   /** Called at the end of each event loop turn. */
   readonly onTurn?: (group: Group) => void;
   /**
    * Offered each datagram first, for legacy protocols. Returns true if it consumed the datagram.
    */
-  readonly receiveOther?: (bytes: Uint8Array) => boolean;
+  readonly receiveLegacy?: (bytes: Uint8Array) => boolean;
 }
 
 export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler {
@@ -158,10 +169,10 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     options: NamedGroupHostOptions<Group>,
   ): Promise<NamedGroupHost<Group>> {
     const host = new NamedGroupHost(options);
-    const address = await listenAddress(options, host.#retryOptions);
+    const address = await chooseListenAddress(options, host.#retryOptions);
     host.#socket = await host.#liveness.open(address, host);
     try {
-      if (options.isStrict && !host.#liveness.isListening) {
+      if (options.preventsSplitBrain && !host.#liveness.isListening) {
         const addressText = formatAddress(host.address);
         throw new Error(
           `Another program listens at ${addressText} on TCP, where members look for this one`,
@@ -177,17 +188,17 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
 
   private constructor(options: NamedGroupHostOptions<Group>) {
     this.#options = options;
-    const { authenticator, isStrict: requiresLiveness } = options;
+    const { authenticator, preventsSplitBrain: requiresLiveness } = options;
     this.#settingsHash = hashNames(prefixedSettings(options));
     this.#deathNotices = new DeathNotices({
-      terms: this.#settingsHash,
+      settingsHash: this.#settingsHash,
       authenticator,
       signal: this.#closeController.signal,
     });
     this.#liveness = new LivenessMonitor({
       onSuspect: (member) => this.act((group) => group.suspect(member)),
       onExit: (member) => this.act((group) => group.markDead(member)),
-      answer: (request) => this.#handleRequest(request),
+      handleRequest: (request) => this.#handleRequest(request),
       authenticator,
       ...(requiresLiveness && { watchedCount: SPLIT_BRAIN_WATCH_COUNT }),
     });
@@ -204,7 +215,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   }
 
   /** The number of malformed datagrams received. */
-  get malformed(): number {
+  get malformedCount(): number {
     return this.#network.malformed;
   }
 
@@ -218,15 +229,15 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   }
 
   /** The current members in join order, followed by known non-members. */
-  get who(): readonly Presence[] {
-    const statuses = this.#group?.presences(performance.now()) ?? [];
+  get memberStatuses(): readonly MemberStatus[] {
+    const statuses = this.#group?.memberStatuses(performance.now()) ?? [];
     return statuses.map(({ path, ...status }) =>
       path === undefined ? status : { ...status, path: this.#network.withDatagramSize(path) }
     );
   }
 
   get stats(): GroupStats & GroupTraffic {
-    return { ...this.#group!.stats, ...this.#socket.counts, malformed: this.malformed };
+    return { ...this.#group!.stats, ...this.#socket.counts, malformed: this.malformedCount };
   }
 
   /** Applies an action to the group, and schedules an event loop turn to process its effects. */
@@ -263,9 +274,9 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     let deadline = performance.now() + LEAVE_TIMEOUT_MS;
     while (!isFlushed && performance.now() < deadline) {
       await waitAtMost(LEAVE_POLL_INTERVAL_MS, flushed);
-      if (group.isHandingOver) deadline = performance.now() + LEAVE_TIMEOUT_MS;
+      if (group.isHandingOverState) deadline = performance.now() + LEAVE_TIMEOUT_MS;
     }
-    if (!group.left) group.abandon();
+    if (!group.hasLeft) group.abandon();
   }
 
   /** Closes the member without a graceful leave. */
@@ -279,10 +290,10 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     // The others send larger datagrams only after a probe of that size is answered. Don't answer
     // the small probes that this process sends to itself: the resulting pacing slows members on a
     // busy machine.
-    const isLarge = bytes.length > this.#socket.payloadCapacity(PATH_DATAGRAM_BYTES);
+    const isLarge = bytes.length > this.#socket.payloadCapacity(SAFE_DATAGRAM_BYTES);
     const answer = isLarge && bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
     if (answer !== null) return this.#socket.send(answer, from);
-    if (this.#group === null || this.#options.receiveOther?.(bytes)) return;
+    if (this.#group === null || this.#options.receiveLegacy?.(bytes)) return;
     this.#datagramSource = from;
     this.#network.receive(bytes, this.#group, performance.now());
   }
@@ -292,7 +303,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     if (group === null || this.#closePromise !== undefined) return;
     const now = performance.now();
     group.tick(now);
-    if (group.left) this.#hasLeft.resolve();
+    if (group.hasLeft) this.#hasLeft.resolve();
     this.#handleViewChange(group);
     this.#options.onTurn?.(group);
     this.#schedule(group.deadline);
@@ -302,7 +313,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
    * The retry options for a manager that is down. A chat doesn't retry, because its user prefers an
    * immediate error.
    */
-  get #retryOptions(): Retry | undefined {
+  get #retryOptions(): RetryOptions | undefined {
     const { title, signal, onWarning } = this.#options;
     return title === undefined ? undefined : signal && { signal, onWarning };
   }
@@ -348,15 +359,15 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const selfEntry =
       list.contacts.find((contact) => contact.name === name && !contact.isSuperseded) ??
         this.address;
-    const host = selfEntry.host.length <= MAX_MEMBER_HOST
+    const host = selfEntry.host.length <= MAX_MEMBER_HOST_LENGTH
       ? selfEntry.host
       : await resolveHost(selfEntry.host);
     const self = { name, host, port: selfEntry.port, id, incarnation: 0 };
     // For a wildcard, the manager lists the host that it sees, which may be a NAT router's.
-    await this.#join(self, "open", list, isForwarded || !isBound(selfEntry, this.address));
+    await this.#join(self, "open", list, isForwarded || !isBoundTo(selfEntry, this.address));
     const group = this.#group!;
     registration.watch(
-      () => group.isSeeking,
+      () => group.isSearching,
       (list) => this.#applyList(list),
       () => group.members[0]?.id === id,
     );
@@ -377,8 +388,8 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const payloadCapacity = (bytes: number) => this.#socket.payloadCapacity(bytes);
     const datagramBytes = payloadCapacity(
       isLocal
-        ? await loopbackDatagramBytes((authenticator?.seal ?? null) !== null)
-        : PATH_DATAGRAM_BYTES,
+        ? await loopbackDatagramBytes((authenticator?.cipher ?? null) !== null)
+        : SAFE_DATAGRAM_BYTES,
     );
     const largerSizes = largerDatagrams && !isLocal
       ? largerDatagramBytes(self.host).map(payloadCapacity)
@@ -403,14 +414,14 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const context: GroupContext = {
       self,
       kind,
-      list: listHash,
-      terms: this.#settingsHash,
+      listId: listHash,
+      settingsHash: this.#settingsHash,
       isAddressForwarded,
       fragmentBytes: network.fragmentBytes,
       random: new Random([self.id, randomId()]),
-      paths: {
+      pathHints: {
         datagramBytes,
-        largerDatagrams: largerSizes,
+        largerDatagramSizes: largerSizes,
         ...(isLocal ? { isLocal, limits: LOCAL_LIMITS } : {}),
       },
     };
@@ -432,7 +443,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     this.#hasGroupExisted ||= hasExisted;
     this.#contacts = contacts.filter((contact) => contact.name !== name);
     this.act((group) => {
-      for (const contact of dead) group.confirmDead(contact);
+      for (const contact of dead) group.markContactDead(contact);
       group.setContacts(contacts, isComplete);
       // Once this process is a member, the others don't need the proofs.
       if (group.status(performance.now()).state === "member") return;
@@ -460,9 +471,9 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
 
   /** Handles a request at the TCP port. */
   #handleRequest(request: unknown): MemberReply {
-    const { name, title = null, positionOf } = this.#options;
+    const { name, title = null, getPosition } = this.#options;
     const group = this.#group;
-    const position = group === null ? null : positionOf?.(group) ?? null;
+    const position = group === null ? null : getPosition?.(group) ?? null;
     const hostFields = { name, id: this.#id, title, terms: this.#settingsHash, position };
     const reply = answerRequest(decodeMemberRequest(request), hostFields, group, performance.now());
     if (group !== null) this.#socket.scheduleTurn();
@@ -485,7 +496,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     if (!isOurGroup || !("members" in body)) return;
     const isLoneFounder = message.view === 1 && body.members.length === 1;
     if (isLoneFounder && this.#otherJoinerIds.delete(message.from.id)) {
-      this.#options.onFellowBootstrap?.();
+      this.#options.onPeerBootstrap?.();
       this.#founderId = message.from.id;
     }
     if (message.from.id === this.#founderId && message.view <= 1) return; // The founder may still refuse to start.
@@ -503,7 +514,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     if (view === this.#view) return;
     this.#hasGroupExisted ||= view === null;
     this.#view = view;
-    this.#registration?.report(view);
+    this.#registration?.reportView(view);
     if (view === null) return this.#liveness.unwatch();
     const members = view.members.map((member) => {
       const { host, port } = this.#routes.addressOf(member);
@@ -527,7 +538,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     await Promise.all([
       this.#registration?.close(),
       this.#liveness.close(),
-      this.#deathNotices.settled(),
+      this.#deathNotices.untilIdle(),
       this.#replacementTask,
     ]);
     await this.#socket.close();
@@ -539,9 +550,12 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
  * member's name.
  */
 function prefixedSettings(
-  { title, terms = [] }: Pick<NamedGroupHostOptions<NamedGroup>, "title" | "terms">,
+  { title, sharedSettings = [] }: Pick<
+    NamedGroupHostOptions<NamedGroup>,
+    "title" | "sharedSettings"
+  >,
 ): string[] {
-  return [title ?? [], ...terms].flat().map((setting) => `/${setting}`);
+  return [title ?? [], ...sharedSettings].flat().map((setting) => `/${setting}`);
 }
 
 /**

@@ -15,24 +15,24 @@ import type { Journal } from "../../history/journal.ts";
 import { formatJournal } from "../../history/json_lines.ts";
 import { isObject, type JsonObject, parseObject } from "../../history/json_values.ts";
 import type { NetworkTrace } from "../../history/network_trace.ts";
-import { formatRunFacts, type RunFacts } from "../../history/run.ts";
+import { formatRunInfo, type RunInfo } from "../../history/run.ts";
 import { readBoundedFile, writeChunks } from "../../os/files.ts";
 import { pause } from "../../os/pause.ts";
 import { TransientError, unlessTransient } from "../../os/transient_error.ts";
-import { haveChanged } from "../history/group_views.ts";
+import { hasMembershipChanged } from "../history/group_views.ts";
 import { formatNetworkTrace } from "../history/network_trace_file.ts";
 import {
-  FACTS_FILE,
   isRunFile,
-  list,
+  listEntries,
   listFiles,
-  MAX_FACTS_BYTES,
-  processInName,
+  MAX_METADATA_BYTES,
+  parseProcessNumber,
+  RUN_METADATA_FILE,
   TRACE_FILE,
   withFileContext,
 } from "./log_directory.ts";
 
-export type { Journal, NetworkTrace, RunFacts };
+export type { Journal, NetworkTrace, RunInfo };
 
 /** The subfolder for drafts, which readers ignore. */
 const DRAFT_FOLDER = ".unfinished";
@@ -55,7 +55,7 @@ export function roundFolder(dir: string, round: number): string {
  */
 export async function checkRunFolder(dir: string, orders: readonly string[]): Promise<void> {
   for (const round of await listRoundFolders(dir)) {
-    const subfolders = await list(round, ({ isDirectory }) => isDirectory);
+    const subfolders = await listEntries(round, ({ isDirectory }) => isDirectory);
     for (const order of orders.filter((order) => subfolders.includes(order))) {
       const directory = `${round}/${order}`;
       await withFolderLock(directory, () => checkNoForeignFiles(directory));
@@ -75,20 +75,20 @@ export async function writeRun(
   dir: string,
   order: Order,
   journals: Iterable<Journal>,
-  facts: RunFacts,
+  facts: RunInfo,
   trace: NetworkTrace | null = null,
 ): Promise<string> {
   const directory = `${dir}/${order}`;
   await Deno.mkdir(directory, { recursive: true }).catch(() => {}); // The later write reports any error.
   return await withFolderLock(directory, async () => {
-    const draft = await beginRun(dir, order);
+    const draft = await createDraft(dir, order);
     try {
       await writeFiles(draft, journals, facts, trace);
     } catch (error) {
       await removeDraft(draft).catch(() => {}); // The disk may be full.
       throw error;
     }
-    return await finishRun(dir, order);
+    return await commitRun(dir, order);
   });
 }
 
@@ -112,7 +112,7 @@ async function withFolderLock<T>(directory: string, work: () => Promise<T>): Pro
 async function writeFiles(
   draft: string,
   journals: Iterable<Journal>,
-  facts: RunFacts,
+  facts: RunInfo,
   trace: NetworkTrace | null,
 ): Promise<void> {
   const events: (number | null)[] = Array(facts.processes).fill(null);
@@ -123,7 +123,7 @@ async function writeFiles(
     files[name] = (await Deno.stat(file)).size;
   };
   const journalList = [...journals];
-  const hasViews = haveChanged(journalList, facts.processes);
+  const hasViews = hasMembershipChanged(journalList, facts.processes);
   for (const journal of journalList) {
     const { process, length, views } = journal;
     events[process] = length;
@@ -131,7 +131,7 @@ async function writeFiles(
   }
   if (trace !== null) await write(TRACE_FILE, formatNetworkTrace(trace));
   const metadata = { ...facts.metadata, files };
-  await write(FACTS_FILE, [formatRunFacts({ ...facts, events, metadata })]);
+  await write(RUN_METADATA_FILE, [formatRunInfo({ ...facts, events, metadata })]);
 }
 
 /**
@@ -139,7 +139,7 @@ async function writeFiles(
  *
  * @throws {Error} naming the path, if that fails.
  */
-export async function beginRun(dir: string, order: string): Promise<string> {
+export async function createDraft(dir: string, order: string): Promise<string> {
   const draft = `${dir}/${order}/${DRAFT_FOLDER}`;
   // First finish an interrupted replacement. If that fails, the new run replaces both older ones,
   // or `commitRun` reports the same error.
@@ -157,13 +157,13 @@ export async function beginRun(dir: string, order: string): Promise<string> {
  * @throws {Error} naming the path, if that fails, or if the run has no events and would replace an
  * earlier one.
  */
-export async function finishRun(dir: string, order: string): Promise<string> {
+export async function commitRun(dir: string, order: string): Promise<string> {
   const directory = `${dir}/${order}`;
   if (!await commitDraft(directory)) {
     throw new Error(`The run left no events, so ${directory} keeps the earlier one`);
   }
   for (const round of (await listRoundFolders(dir)).slice(1)) {
-    if (!(await list(round, ({ isDirectory }) => isDirectory)).includes(order)) continue;
+    if (!(await listEntries(round, ({ isDirectory }) => isDirectory)).includes(order)) continue;
     await removeRun(`${round}/${order}`);
     await removeDraft(`${round}/${order}/${DRAFT_FOLDER}`);
     for (const folder of [`${round}/${order}`, round]) {
@@ -175,12 +175,13 @@ export async function finishRun(dir: string, order: string): Promise<string> {
 
 /** Returns whether a file of this name may be part of a run that mpcomm writes. */
 export function isWrittenFile(name: string): boolean {
-  return name === FACTS_FILE || name === TRACE_FILE || processInName(name) !== undefined;
+  return name === RUN_METADATA_FILE || name === TRACE_FILE ||
+    parseProcessNumber(name) !== undefined;
 }
 
 /** Returns the folders of all rounds, starting with `dir` itself. */
 async function listRoundFolders(dir: string): Promise<string[]> {
-  const names = await list(dir, ({ isDirectory }) => isDirectory);
+  const names = await listEntries(dir, ({ isDirectory }) => isDirectory);
   return [dir, ...names.filter((name) => /^round-\d+$/.test(name)).map((name) => `${dir}/${name}`)];
 }
 
@@ -200,9 +201,11 @@ async function commitDraft(directory: string): Promise<boolean> {
     if (facts !== olderFacts) await removeRun(directory);
     await withFileContext(directory, async () => {
       await Deno.writeTextFile(`${draft}/copy`, facts);
-      await Deno.rename(`${draft}/copy`, `${directory}/${FACTS_FILE}`);
+      await Deno.rename(`${draft}/copy`, `${directory}/${RUN_METADATA_FILE}`);
       for (const name of (await listFiles(draft)).filter(isWrittenFile)) {
-        if (name !== FACTS_FILE) await Deno.rename(`${draft}/${name}`, `${directory}/${name}`);
+        if (name !== RUN_METADATA_FILE) {
+          await Deno.rename(`${draft}/${name}`, `${directory}/${name}`);
+        }
       }
     });
   }
@@ -255,9 +258,9 @@ async function listOwnFiles(directory: string): Promise<string[]> {
   if (!isObject(files) && !(Array.isArray(events) && typeof version === "string")) return [];
   const ownNames: string[] = [];
   for (const name of await listFiles(directory)) {
-    if (name !== FACTS_FILE && await isOwnFile(directory, name, facts)) ownNames.push(name);
+    if (name !== RUN_METADATA_FILE && await isOwnFile(directory, name, facts)) ownNames.push(name);
   }
-  return [...ownNames, FACTS_FILE];
+  return [...ownNames, RUN_METADATA_FILE];
 }
 
 async function isOwnFile(directory: string, name: string, facts: JsonObject): Promise<boolean> {
@@ -265,7 +268,7 @@ async function isOwnFile(directory: string, name: string, facts: JsonObject): Pr
   if (isObject(facts.files)) return facts.files[name] === (await Deno.stat(file)).size;
   // Release b6ae84b records event counts instead of file sizes.
   if (name === TRACE_FILE) return facts.traceHash !== undefined;
-  const process = processInName(name);
+  const process = parseProcessNumber(name);
   return process !== undefined &&
     (facts.events as readonly unknown[])[process] === await countLines(file);
 }
@@ -280,10 +283,10 @@ async function countLines(file: string): Promise<number> {
 
 /** Returns the text of a folder's `run.json`, or null if it is missing or incomplete. */
 async function readMetadataText(directory: string): Promise<string | null> {
-  const file = `${directory}/${FACTS_FILE}`;
+  const file = `${directory}/${RUN_METADATA_FILE}`;
   const bytes = await withFileContext(
     file,
-    () => readBoundedFile(file, MAX_FACTS_BYTES).catch(unlessTransient(null)),
+    () => readBoundedFile(file, MAX_METADATA_BYTES).catch(unlessTransient(null)),
   );
   try {
     const text = new TextDecoder().decode(bytes ?? new Uint8Array());

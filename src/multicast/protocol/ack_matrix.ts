@@ -36,7 +36,7 @@ export class AckMatrix {
   }
 
   /** This process's own row, which every frame carries. */
-  get own(): Readonly<Uint32Array> {
+  get ownRow(): Readonly<Uint32Array> {
     return this.#rows[this.#self]!;
   }
 
@@ -50,7 +50,7 @@ export class AckMatrix {
   }
 
   /** Records that this process has multicast segment `seq`. */
-  multicasted(seq: number): void {
+  recordMulticast(seq: number): void {
     this.#rows[this.#self]![this.#self] = seq;
   }
 
@@ -69,7 +69,7 @@ export class AckMatrix {
     if (sentSeq >= this.#pendingSeq[from]! && clock > this.#pendingClock[from]!) {
       this.#pendingSeq[from] = sentSeq;
       this.#pendingClock[from] = clock;
-    } else if (sentSeq <= this.own[from]! && clock > this.#completeTimes[from]!) {
+    } else if (sentSeq <= this.ownRow[from]! && clock > this.#completeTimes[from]!) {
       this.#completeTimes[from] = clock;
     }
     return isNew;
@@ -78,7 +78,7 @@ export class AckMatrix {
   /** Applies the pending clock of `from` once all segments sent before it have arrived. */
   applyPendingClock(from: ProcessId): void {
     const clock = this.#pendingClock[from]!;
-    if (clock > this.#completeTimes[from]! && this.#pendingSeq[from]! <= this.own[from]!) {
+    if (clock > this.#completeTimes[from]! && this.#pendingSeq[from]! <= this.ownRow[from]!) {
       this.#completeTimes[from] = clock;
     }
   }
@@ -89,7 +89,7 @@ export class AckMatrix {
   }
 
   /** Returns p's last stable segment: every member is known to have it and all before it. */
-  stable(p: ProcessId): number {
+  lastStableSeq(p: ProcessId): number {
     let lowestSeq = Infinity;
     for (let q = 0; q < this.#groupSize; q++) {
       if (q !== p && this.#rows[q]![p]! < lowestSeq) lowestSeq = this.#rows[q]![p]!;
@@ -101,23 +101,23 @@ export class AckMatrix {
    * Returns p's last safe segment: every quorum contains a member that has it. In a group of two,
    * either member may continue alone, so both must have it.
    */
-  safe(p: ProcessId): number {
+  lastSafeSeq(p: ProcessId): number {
     const sortedSeqs = Uint32Array.from(this.#rows, (row) => row[p]!).sort();
     return sortedSeqs[this.#groupSize === 2 ? 0 : Math.floor(this.#groupSize / 2)]!;
   }
 
   /** Returns the last segment of p that any member is known to have. */
-  highestKnown(p: ProcessId): number {
+  highestKnownSeq(p: ProcessId): number {
     return this.#rows.reduce((highest, row) => Math.max(highest, row[p]!), 0);
   }
 
   /** Returns the last segment of p that q has acknowledged. */
-  acknowledged(q: ProcessId, p: ProcessId): number {
+  ackedSeq(q: ProcessId, p: ProcessId): number {
     return this.#rows[q]![p]!;
   }
 
   /** Whether all of q's multicasts with a timestamp up to `time` have been received. */
-  isPast(q: ProcessId, time: number): boolean {
+  isCompleteUpTo(q: ProcessId, time: number): boolean {
     return this.#completeTimes[q]! >= time;
   }
 
@@ -125,7 +125,7 @@ export class AckMatrix {
    * Returns the latest time up to which all members' multicasts have been received; Infinity for a
    * group of one.
    */
-  allPast(): number {
+  minCompleteTime(): number {
     let minTime = Infinity;
     for (let q = 0; q < this.#groupSize; q++) {
       if (this.#completeTimes[q]! < minTime) minTime = this.#completeTimes[q]!;

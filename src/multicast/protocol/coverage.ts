@@ -10,7 +10,7 @@ export const TRANSPORT_COVERAGE = {
   nackRepeated: new CoveragePoint("a receiver repeated a request, because the repair was lost too"),
   nackSpurious: new CoveragePoint("a requested segment had only been reordered"),
   repairedTwice: new CoveragePoint("a retransmission was followed by a second copy"),
-  gapsLeftOver: new CoveragePoint("more gaps were open than fit into one request"),
+  gapLimitExceeded: new CoveragePoint("more gaps were open than fit into one request"),
   resentOnTimeout: new CoveragePoint("a sender retransmitted after a timeout"),
   maxTimeoutReached: new CoveragePoint("the retransmission timeout reached its maximum"),
   probed: new CoveragePoint("a process probed for an acknowledgement that it needed"),
@@ -32,8 +32,8 @@ export const TRANSPORT_COVERAGE = {
 
 /** Limits of a receiver's buffers. */
 export const BUFFER_COVERAGE = {
-  beyondAhead: new CoveragePoint("a segment was too far ahead to be buffered"),
-  noRoom: new CoveragePoint("a receiver's buffer was full, and the sender had to wait"),
+  reorderLimitExceeded: new CoveragePoint("a segment was too far ahead to be buffered"),
+  bufferFull: new CoveragePoint("a receiver's buffer was full, and the sender had to wait"),
   resumed: new CoveragePoint("a full receiver resumed"),
 } as const satisfies Readonly<Record<string, CoveragePoint>>;
 
@@ -41,7 +41,7 @@ export const BUFFER_COVERAGE = {
 export const ORDER_COVERAGE = {
   causal: {
     clockSplit: new CoveragePoint("a vector clock took several segments"),
-    waitedForCause: new CoveragePoint("a message waited for a causal predecessor"),
+    waitedForPredecessor: new CoveragePoint("a message waited for a causal predecessor"),
   },
   sequencer: {
     waitedForMessage: new CoveragePoint("a position from the sequencer arrived before its message"),
@@ -64,10 +64,10 @@ export function requiredCoverage(order: Order): CoveragePoint[] {
   const { windowShrunk, ...commonPoints } = TRANSPORT_COVERAGE;
   return [
     ...Object.values(commonPoints),
-    ...(order === "none" ? [] : [windowShrunk, BUFFER_COVERAGE.beyondAhead]),
+    ...(order === "none" ? [] : [windowShrunk, BUFFER_COVERAGE.reorderLimitExceeded]),
     ...(order === "none" || order === "fifo"
       ? []
-      : [BUFFER_COVERAGE.noRoom, BUFFER_COVERAGE.resumed]),
+      : [BUFFER_COVERAGE.bufferFull, BUFFER_COVERAGE.resumed]),
     ...Object.values(ORDER_COVERAGE[order]),
   ];
 }

@@ -15,17 +15,21 @@ export const FrameKind = {
   /** One fragment of a best-effort message. */
   bestEffort: 2,
   /** A path MTU probe, or its reply. */
-  size: 3,
+  mtuProbe: 3,
   /** Flow control: the rate at which the others may send to this process. */
-  pace: 4,
+  rateLimit: 4,
   /** Forward error correction. */
   parity: 5,
   /** Reports the fraction of the addressee's datagrams that were lost. */
-  lost: 6,
+  lossReport: 6,
 } as const;
 
 /** The kinds of frames that describe a network path and carry no messages. */
-export const PATH_KINDS: readonly number[] = [FrameKind.size, FrameKind.pace, FrameKind.lost];
+export const NETWORK_PATH_FRAME_KINDS: readonly number[] = [
+  FrameKind.mtuProbe,
+  FrameKind.rateLimit,
+  FrameKind.lossReport,
+];
 
 /** Bits of {@linkcode Frame.flags}. */
 export const FrameFlag = {
@@ -64,14 +68,14 @@ export function highestSegmentKind(order: Order): number {
 export const POSITION_BYTES = 8;
 
 /** The maximum number of positions in one `order` segment. */
-export const MAX_POSITIONS = 32;
+export const MAX_POSITIONS_PER_SEGMENT = 32;
 
 /** Whether a segment of this kind may have this payload. */
 export function isValidPayload(kind: number, payload: Uint8Array, groupSize: number): boolean {
   if (kind < SegmentKind.stop) return true;
   const length = payload.length;
   if (kind === SegmentKind.stop) return length === 4;
-  if (length === 0 || length > MAX_POSITIONS * POSITION_BYTES) return false;
+  if (length === 0 || length > MAX_POSITIONS_PER_SEGMENT * POSITION_BYTES) return false;
   if (length % POSITION_BYTES !== 0) return false;
   for (let offset = 0; offset < length; offset += POSITION_BYTES) {
     // The process number, decoded by hand because a DataView would dominate the cost.
@@ -87,13 +91,13 @@ export function isValidPayload(kind: number, payload: Uint8Array, groupSize: num
  * The highest logical time accepted from the wire. It allows a million ticks a second for eight
  * years, but rejects a forged timestamp near 2^53.
  */
-export const MAX_TIME = 2 ** 48 - 1;
+export const MAX_LOGICAL_TIME = 2 ** 48 - 1;
 
 /**
  * A clock this far ahead of the local one is rejected. No process gets four billion ticks ahead of
  * idle ones, and the limit stops a forged clock from using up all timestamps in one step.
  */
-export const MAX_TIME_JUMP = 2 ** 32;
+export const MAX_LOGICAL_TIME_JUMP = 2 ** 32;
 
 /** Sequence numbers are 32 bits on the wire. */
 export const MAX_SEQ = 2 ** 32 - 1;
@@ -116,7 +120,7 @@ export const MAX_FRAGMENTS = 16_384;
 export const MAX_STRIPE_DATAGRAMS = 32;
 
 /** Further gaps go into the next frame. */
-export const MAX_GAPS = 64;
+export const MAX_GAPS_PER_FRAME = 64;
 
 /** A reusable frame. The comment on each field starts with the frame kind that uses it. */
 export class Frame {
@@ -125,14 +129,14 @@ export class Frame {
   flags = 0;
 
   /** hello: the sender's clock, to be echoed. */
-  at: Millis = 0;
+  sentAt: Millis = 0;
   /** hello: the `sentAt` of the hello being answered, or -1. */
-  echo: Millis = -1;
+  echoedSentAt: Millis = -1;
 
   /** data: the logical clock when the frame was sent. The sender's later timestamps are higher. */
   clock = 0;
   /** data: the sender's latest segment, which reveals tail loss. */
-  sent = 0;
+  lastSentSeq = 0;
   /**
    * data: cumulative acknowledgements. The sender has all segments of process p up to `acks[p]`.
    */
@@ -142,7 +146,7 @@ export class Frame {
   /** data: number of the first segment; the others follow consecutively. */
   firstSeq = 0;
   /** data: the segments' Lamport timestamps. */
-  readonly times: number[] = [];
+  readonly timestamps: number[] = [];
   /** data: the segments' kinds. */
   readonly kinds: number[] = [];
   /** data: the segments' payloads. best-effort: the single payload. */
@@ -156,26 +160,26 @@ export class Frame {
   /** best-effort: the sender's message number, from 1. */
   bestEffortSeq = 0;
   /** best-effort: the index of this fragment, from 0. */
-  fragment = 0;
+  fragmentIndex = 0;
   /** best-effort: the number of fragments in the message. */
-  fragments = 1;
+  fragmentCount = 1;
 
   /** mtuProbe: the process that has to reply, and the size of the probe. */
-  probed: ProcessId = 0;
-  probedBytes = 0;
+  probeTarget: ProcessId = 0;
+  probeBytes = 0;
 
   /** rateLimit: the limit. */
   bytesPerSecond = 0;
 
   /** lossReport: the fraction of datagrams lost. */
-  lostRate = 0;
+  lossRate = 0;
 
   /** parity: its index within the stripe. */
-  parity = 0;
+  parityIndex = 0;
   /** Incoming parity: the number of segments in each datagram of the stripe, from `firstSeq` on. */
-  readonly counts: number[] = [];
+  readonly segmentCounts: number[] = [];
   /** Incoming parity: the number of datagrams that the recovered segments came from. */
-  datagrams = 0;
+  recoveredDatagramCount = 0;
 
   /** The maximum datagram size for this frame; 0 for the base size, which every path carries. */
   datagramBytes = 0;
@@ -190,14 +194,14 @@ export class Frame {
     // Most frames carry neither, and setting `length` is no cheaper for an empty array.
     if (this.gaps.length > 0) this.gaps.length = 0;
     if (this.payloads.length === 0) return;
-    this.times.length = 0;
+    this.timestamps.length = 0;
     this.kinds.length = 0;
     this.payloads.length = 0;
   }
 
   /** Appends the next consecutive segment. */
   push(time: number, kind: number, payload: Uint8Array): void {
-    this.times.push(time);
+    this.timestamps.push(time);
     this.kinds.push(kind);
     this.payloads.push(payload);
   }
@@ -221,9 +225,9 @@ export interface FrameOutbox {
  */
 export interface GroupOutbox extends FrameOutbox {
   /** This process has multicast its message `seq`, counted from 1. */
-  multicasted(seq: number, time: number, sizeBytes: number): void;
+  onMulticast(seq: number, time: number, sizeBytes: number): void;
   /** A message has been received from the network. It may not be deliverable yet. */
-  received(sender: ProcessId, seq: number, time: number): void;
+  onReceive(sender: ProcessId, seq: number, time: number): void;
   /** Hands a message to the application, which may read `payload` but not keep it. */
   deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void;
 }

@@ -43,7 +43,7 @@ export class Handshake {
   }
 
   /** Whether every process has heard from every other. */
-  get done(): boolean {
+  get isDone(): boolean {
     return this.#isDone;
   }
 
@@ -53,21 +53,21 @@ export class Handshake {
   }
 
   /** The processes not yet heard from or, if there are none, those that haven't heard from all. */
-  get awaited(): ProcessId[] {
+  get awaitedProcesses(): ProcessId[] {
     const silentProcesses = this.#hasHeardFrom.flatMap((hasHeard, p) => hasHeard ? [] : [p]);
     return silentProcesses.length > 0 ? silentProcesses : this.#unreadyProcesses();
   }
 
   /** Handles a hello. Returns the round-trip time if the hello is a reply, and otherwise -1. */
   receive(frame: Frame, now: Millis): Millis {
-    const { from, flags, at, echo } = frame;
+    const { from, flags, sentAt, echoedSentAt } = frame;
     this.#hasHeardFrom[from] = true;
     if (flags & FrameFlag.done) this.#isPeerReady[from] = true;
     const hadHeardFromAll = this.#hasHeardFromAll;
     this.#updateProgress();
-    if (flags & FrameFlag.replyRequested) this.#sendHello(from, false, now, at);
+    if (flags & FrameFlag.replyRequested) this.#sendHello(from, false, now, sentAt);
     if (this.#hasHeardFromAll && !hadHeardFromAll) this.#sendHelloToAll(now);
-    return echo >= 0 && echo <= now ? now - echo : -1;
+    return echoedSentAt >= 0 && echoedSentAt <= now ? now - echoedSentAt : -1;
   }
 
   /** Records a data frame, which shows that its sender has finished the handshake. */
@@ -106,7 +106,7 @@ export class Handshake {
    * the others needn't exchange any while they wait for it.
    */
   #sendHelloToAwaited(now: Millis): void {
-    for (const q of this.awaited) this.#sendHello(q, true, now, -1);
+    for (const q of this.awaitedProcesses) this.#sendHello(q, true, now, -1);
     this.#retryAt = now + this.#backoff.next();
   }
 
@@ -118,8 +118,8 @@ export class Handshake {
     if (to === this.#self) return;
     this.#frame.flags = (this.#hasHeardFromAll ? FrameFlag.done : 0) |
       (replyRequested ? FrameFlag.replyRequested : 0);
-    this.#frame.at = now;
-    this.#frame.echo = echo;
+    this.#frame.sentAt = now;
+    this.#frame.echoedSentAt = echo;
     this.#outbox.send(to, this.#frame);
   }
 

@@ -5,7 +5,7 @@
  * the behaviour at each limit is tested.
  */
 
-import { MAX_GAPS, MAX_POSITIONS } from "./frame.ts";
+import { MAX_GAPS_PER_FRAME, MAX_POSITIONS_PER_SEGMENT } from "./frame.ts";
 
 /** Limits that count segments or messages are powers of two. */
 export interface GroupLimits {
@@ -37,8 +37,8 @@ export const GROUP_LIMITS: GroupLimits = Object.freeze({
   reorderLimit: 16_384,
   // The receive buffer of a UDP socket on Linux, including the kernel's overhead.
   sharedBufferBytes: 212_992,
-  gapLimit: MAX_GAPS,
-  positionLimit: MAX_POSITIONS,
+  gapLimit: MAX_GAPS_PER_FRAME,
+  positionLimit: MAX_POSITIONS_PER_SEGMENT,
   dedupWindow: 65_536,
 });
 
@@ -51,13 +51,13 @@ export const LOCAL_LIMITS: Partial<GroupLimits> = Object.freeze({
 });
 
 /** The properties of the network between the processes. */
-export interface PathOptions {
+export interface NetworkPathOptions {
   /** The largest fragment of a message, in bytes. */
   readonly fragmentBytes: number;
   /** The base datagram size, which every path carries; `fragmentBytes` by default. */
   readonly datagramBytes?: number | undefined;
   /** Larger datagram sizes for path MTU discovery to try, in ascending order; none by default. */
-  readonly largerDatagrams?: readonly number[] | undefined;
+  readonly largerDatagramSizes?: readonly number[] | undefined;
   /**
    * Whether all processes are on one machine, so that all data in flight is in a receive buffer;
    * false by default.

@@ -5,7 +5,7 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { UnorderedMulticast } from "./ordering/unordered.ts";
+import type { BestEffortMulticast } from "./ordering/unordered.ts";
 
 /**
  * A stop marker may overtake best-effort messages. The process waits for the missing ones until
@@ -22,7 +22,7 @@ const MAX_DRAIN_MS = 10_000;
 export class TerminationDetector {
   readonly #self: ProcessId;
   /** Null with a reliable order, in which no message can arrive after its sender's stop marker. */
-  readonly #bestEffort: UnorderedMulticast | null;
+  readonly #bestEffort: BestEffortMulticast | null;
   readonly #timeoutMs: (p: ProcessId) => Millis;
   /** Each process's message count, from its stop marker; -1 until that is delivered. */
   readonly #announcedCounts: number[];
@@ -31,12 +31,12 @@ export class TerminationDetector {
   readonly #isPeerFinished: boolean[];
 
   /** Whether this process has delivered everything it can expect, up to the last stop marker. */
-  finished = false;
+  isFinished = false;
 
   constructor(
     self: ProcessId,
     groupSize: number,
-    bestEffort: UnorderedMulticast | null,
+    bestEffort: BestEffortMulticast | null,
     timeoutMs: (p: ProcessId) => Millis,
   ) {
     this.#self = self;
@@ -48,24 +48,24 @@ export class TerminationDetector {
   }
 
   /** Whether every process is known to be finished. */
-  get complete(): boolean {
-    return this.finished &&
+  get areAllFinished(): boolean {
+    return this.isFinished &&
       this.#isPeerFinished.every((isFinished, p) => isFinished || p === this.#self);
   }
 
   /** The other processes not known to be finished. */
-  get unfinished(): ProcessId[] {
+  get unfinishedProcesses(): ProcessId[] {
     return this.#selectOthers((p) => !this.#isPeerFinished[p]);
   }
 
   /** The other processes whose stop marker hasn't been delivered. */
-  get running(): ProcessId[] {
+  get runningProcesses(): ProcessId[] {
     return this.#selectOthers((p) => this.#announcedCounts[p] === -1);
   }
 
   /** When to call `tryFinish` even if nothing arrives. */
   get deadline(): Millis {
-    if (this.#bestEffort === null || this.finished) return Infinity;
+    if (this.#bestEffort === null || this.isFinished) return Infinity;
     if (this.#announcedCounts.includes(-1)) return Infinity;
     return Math.max(...this.#announcedCounts.map((_, p) => this.#drainDeadline(p)));
   }
@@ -77,23 +77,25 @@ export class TerminationDetector {
   }
 
   /** Records that p has reported being finished. */
-  markDone(p: ProcessId): void {
+  markFinished(p: ProcessId): void {
     this.#isPeerFinished[p] = true;
   }
 
   /** Updates `isFinished`, and returns whether it has just become true. */
   tryFinish(now: Millis): boolean {
-    if (this.finished || this.#announcedCounts.includes(-1)) return false;
-    this.finished = this.#announcedCounts.every((_, p) => now >= this.#drainDeadline(p));
-    return this.finished;
+    if (this.isFinished || this.#announcedCounts.includes(-1)) return false;
+    this.isFinished = this.#announcedCounts.every((_, p) => now >= this.#drainDeadline(p));
+    return this.isFinished;
   }
 
   /** Returns when to stop waiting for messages from p, which has stopped. */
   #drainDeadline(p: ProcessId): Millis {
-    if (this.#bestEffort === null || this.#bestEffort.delivered(p) >= this.#announcedCounts[p]!) {
+    if (
+      this.#bestEffort === null || this.#bestEffort.deliveredCount(p) >= this.#announcedCounts[p]!
+    ) {
       return -Infinity;
     }
-    const lastActivityAt = Math.max(this.#stoppedAt[p]!, this.#bestEffort.latestAt(p));
+    const lastActivityAt = Math.max(this.#stoppedAt[p]!, this.#bestEffort.lastArrivalAt(p));
     return lastActivityAt + Math.min(MAX_DRAIN_MS, Math.max(MIN_DRAIN_MS, 3 * this.#timeoutMs(p)));
   }
 

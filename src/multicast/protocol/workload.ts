@@ -57,7 +57,7 @@ export class Workload {
     this.#remainingCount = options.messages;
   }
 
-  get left(): number {
+  get remainingCount(): number {
     return this.#remainingCount;
   }
 
@@ -78,12 +78,12 @@ export class Workload {
   }
 
   /** Starts the first pause, once the group is ready. Further calls have no effect. */
-  begin(now: Millis): void {
+  start(now: Millis): void {
     if (this.#nextAt === Infinity) this.#nextAt = now + this.#drawPauseMs();
   }
 
   /** Records a multicast, and schedules the next. */
-  take(now: Millis): void {
+  recordMulticast(now: Millis): void {
     while (this.#inFlightUntil[this.#expiredCount]! <= now) this.#expiredCount++;
     if (this.#expiredCount > this.#inFlightUntil.length / 2) {
       this.#inFlightUntil.splice(0, this.#expiredCount);
@@ -100,7 +100,7 @@ export class Workload {
    *
    * @param roundTripMs The round-trip time to the farthest process.
    */
-  delivered(now: Millis, roundTripMs: Millis): void {
+  recordDelivery(now: Millis, roundTripMs: Millis): void {
     this.#undeliveredCount--;
     if ((this.#options.outstanding ?? null) === null || now > this.#lastMulticastAt) return;
     this.#inFlightUntil.push(Math.max(now + roundTripMs, this.#inFlightUntil.at(-1) ?? 0));

@@ -4,10 +4,10 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { LatencyOf, Run } from "../../history/run.ts";
+import type { LatencyEndpoint, Run } from "../../history/run.ts";
 import { MULTICAST, RECEIVE } from "../../report/event_columns.ts";
-import type { LatencyReport, OrderReport, PairLatency } from "../../report/report_data.ts";
-import { atRank, eachDelivery, latencies } from "../history/latencies.ts";
+import type { LatencyReport, MulticastRunReport, PairLatency } from "../../report/report_data.ts";
+import { forEachDelivery, measureLatencies, nearestRankQuantile } from "../history/latencies.ts";
 import { MessageIndex } from "../history/message_index.ts";
 import type { LinkDelays } from "../history/run_notes.ts";
 
@@ -20,7 +20,7 @@ const SELF_LABEL = "itself";
 /** The input of a latency report. */
 export interface LatencySource {
   readonly run: Run;
-  readonly latencyOf: LatencyOf;
+  readonly latencyOf: LatencyEndpoint;
   /** Each process's location, by number: its region, or else its name. */
   readonly locations: readonly string[];
   /** Null if unknown. */
@@ -28,24 +28,24 @@ export interface LatencySource {
 }
 
 /** Returns a run's latencies, or null if its journals have no times. */
-export function latencyReport(source: LatencySource): LatencyReport | null {
+export function buildLatencyReport(source: LatencySource): LatencyReport | null {
   const { run, latencyOf, delays } = source;
   const index = new MessageIndex(run);
-  const ownLatencies = latencies(index, "own-delivery");
-  const own = quantiles(ownLatencies);
+  const ownLatencies = measureLatencies(index, "own-delivery");
+  const ownDeliveryMs = quantiles(ownLatencies);
   const sharesClock = latencyOf === "last-delivery";
-  const lastLatencies = sharesClock ? latencies(index, "last-delivery") : new Float64Array();
-  const last = quantiles(lastLatencies);
+  const lastLatencies = sharesClock ? measureLatencies(index, "last-delivery") : new Float64Array();
+  const lastDeliveryMs = quantiles(lastLatencies);
   const pairs = sharesClock ? pairLatencies(source, index) : [];
-  if (own === null && last === null && pairs.length === 0) return null;
+  if (ownDeliveryMs === null && lastDeliveryMs === null && pairs.length === 0) return null;
   return {
     of: latencyOf,
-    last,
-    own,
+    lastDeliveryMs,
+    ownDeliveryMs,
     lastCount: lastLatencies.length,
     ownCount: ownLatencies.length,
     pairs,
-    floorMs: delays === null ? null : latencyFloor(delays, findSenders(index)),
+    lowerBoundMs: delays === null ? null : latencyLowerBound(delays, findSenders(index)),
   };
 }
 
@@ -67,7 +67,7 @@ function pairLatencies(
   const locationIndexes = locations.map((location) => names.indexOf(location));
   const pairs = names.map(() => [...names, SELF_LABEL].map((): number[] => []));
   for (const log of index.logs) {
-    eachDelivery(log, index, (m, ms) => {
+    forEachDelivery(log, index, (m, ms) => {
       const sender = index.senderOf(m);
       if (Number.isNaN(ms)) return;
       const to = sender === log.process ? names.length : locationIndexes[log.process]!;
@@ -117,7 +117,7 @@ function minDelay(
  *
  * @returns Milliseconds; null if no such path is known.
  */
-export function latencyFloor(delays: LinkDelays, senders: Iterable<ProcessId>): Millis | null {
+export function latencyLowerBound(delays: LinkDelays, senders: Iterable<ProcessId>): Millis | null {
   let boundMs: Millis | null = null;
   for (const sender of senders) {
     delays[sender]?.forEach((outbound, receiver) => {
@@ -145,7 +145,8 @@ function quantiles(values: Float64Array): number[] | null {
   if (values.length === 0) return null;
   values.sort();
   return Array.from({ length: PERCENTILE_STEPS + 1 }, (_, step) => {
-    return Math.round(atRank(values, step / PERCENTILE_STEPS) * MICROS_PER_MS) / MICROS_PER_MS;
+    return Math.round(nearestRankQuantile(values, step / PERCENTILE_STEPS) * MICROS_PER_MS) /
+      MICROS_PER_MS;
   });
 }
 
@@ -163,7 +164,7 @@ export interface ReportedLinks {
 /** Returns the delays of the emulated links or, without emulation, an estimate from the logs. */
 export function reportedLinks(
   run: Run,
-  latencyOf: LatencyOf,
+  latencyOf: LatencyEndpoint,
   emulated: LinkDelays | null,
 ): ReportedLinks {
   const isOneMachine = latencyOf === "last-delivery";
@@ -183,15 +184,15 @@ export function reportedLinks(
  * Gives runs with the same processes and senders a common lower bound: the lowest of their
  * estimates.
  */
-export function withCommonFloor(
-  reports: readonly OrderReport[],
+export function withCommonLowerBound(
+  reports: readonly MulticastRunReport[],
   origin: ReportedLinks["origin"],
-): readonly OrderReport[] {
-  const boundsMs = reports.flatMap(({ latency }) => latency?.floorMs ?? []);
+): readonly MulticastRunReport[] {
+  const boundsMs = reports.flatMap(({ latency }) => latency?.lowerBoundMs ?? []);
   if (origin !== ESTIMATED_ORIGIN || boundsMs.length < 2) return reports;
-  const floorMs = Math.min(...boundsMs);
+  const lowerBoundMs = Math.min(...boundsMs);
   return reports.map((report) =>
-    report.latency === null ? report : { ...report, latency: { ...report.latency, floorMs } }
+    report.latency === null ? report : { ...report, latency: { ...report.latency, lowerBoundMs } }
   );
 }
 

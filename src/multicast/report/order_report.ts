@@ -10,32 +10,32 @@ import type { Millis } from "../../base/process.ts";
 import type { NetworkTrace } from "../../history/network_trace.ts";
 import type { Run } from "../../history/run.ts";
 import {
-  countsEvents,
-  excerptStart,
+  chooseExcerptStart,
+  findFirstViolation,
   type FirstViolation,
-  firstViolation,
   hasMembershipChange,
-  isDemanded,
+  isLocatedByEvent,
+  isPropertyRequired,
 } from "../../report/checked_properties.ts";
 import { DELIVER, type DeliveredRounds, MULTICAST } from "../../report/event_columns.ts";
 import { LinearOrder } from "../../report/linear_order.ts";
 import { packEvents, packRounds } from "../../report/packed_log.ts";
 import type {
-  OrderReport,
+  MulticastRunReport,
   PackedLog,
   PackedMatrix,
   ReportedProcess,
   ReportedVerdict,
   ReportedView,
 } from "../../report/report_data.ts";
-import { reportedViews } from "../../report/reported_views.ts";
-import type { RunEvent } from "../../report/run_event.ts";
+import { reconstructViews } from "../../report/reported_views.ts";
+import type { RunSummary } from "../../report/run_event.ts";
 import type { LinkDelays } from "../history/run_notes.ts";
-import { latencyReport } from "./latency_report.ts";
+import { buildLatencyReport } from "./latency_report.ts";
 
 /** The input of a run's report. */
 export interface OrderSource {
-  readonly event: RunEvent;
+  readonly summary: RunSummary;
   readonly verdicts: readonly ReportedVerdict[];
   /** Has no journals if no logs were kept. */
   readonly run: Run;
@@ -46,7 +46,7 @@ export interface OrderSource {
   /** The processes' names in the logs of other programs, which replace their numbers. */
   readonly logNames?: readonly string[] | null;
   /** The processes whose logs may have gaps, since some lines were unreadable. */
-  readonly damaged?: ReadonlySet<number>;
+  readonly damagedLogs?: ReadonlySet<number>;
   /** Process regions, by number; null where unknown. */
   readonly regions: readonly (string | null)[];
   /** Null if unknown. */
@@ -55,22 +55,24 @@ export interface OrderSource {
   readonly trace: NetworkTrace | null;
 }
 
-export async function orderReport(source: OrderSource): Promise<OrderReport> {
-  const { event, verdicts, run, trace, problems = [] } = source;
+export async function buildOrderReport(source: OrderSource): Promise<MulticastRunReport> {
+  const { summary, verdicts, run, trace, problems = [] } = source;
   const processes = reportedProcesses(source);
   const hasLogs = run.journals.size > 0;
-  const hasViewChanges = hasMembershipChange({ trace, views: event.views });
-  const violation = firstViolation(hasViewChanges ? verdicts.filter(isDemanded) : verdicts);
-  const { latencyOf } = event;
+  const hasViewChanges = hasMembershipChange({ trace, views: summary.views });
+  const violation = findFirstViolation(
+    hasViewChanges ? verdicts.filter(isPropertyRequired) : verdicts,
+  );
+  const { latencyOf } = summary;
   const excerpt = hasLogs ? await packLog(run, latencyOf === "last-delivery", violation) : null;
   return {
-    event,
+    summary,
     verdicts,
     processes,
     ...(problems.length === 0 ? {} : { problems }),
     log: excerpt === null ? null : excerpt.log,
     matrix: hasLogs ? await packMatrix(run, violation) : null,
-    latency: latencyReport({
+    latency: buildLatencyReport({
       run,
       latencyOf,
       locations: processes.map(({ name, region }) => region ?? name),
@@ -78,29 +80,29 @@ export async function orderReport(source: OrderSource): Promise<OrderReport> {
     }),
     trace: trace === null || excerpt === null
       ? trace
-      : tracePart(trace, excerpt.from, excerpt.until),
+      : traceExcerpt(trace, excerpt.from, excerpt.until),
     ...(excerpt === null || excerpt.views === null ? {} : { views: excerpt.views }),
   };
 }
 
 function reportedProcesses(
-  { run, names, logNames, regions, damaged }: OrderSource,
+  { run, names, logNames, regions, damagedLogs }: OrderSource,
 ): ReportedProcess[] {
   return Array.from({ length: run.processes }, (_, process) => ({
     name: names[process] ?? `p${process}`,
     ...(logNames ? { logName: logNames[process]! } : {}),
     region: regions[process] ?? null,
     isComplete: !run.incomplete.has(process),
-    ...(damaged?.has(process) ? { hasHoles: true } : {}),
+    ...(damagedLogs?.has(process) ? { isLogDamaged: true } : {}),
     hasLog: run.journals.has(process),
     ...(run.returns?.has(process) ? { previousIncarnation: run.returns.get(process)! } : {}),
   }));
 }
 
-export const EVENTS_MAX = 30_000;
+export const MAX_REPORT_EVENTS = 30_000;
 
 /** A packed window of events, and the times of its first and last. */
-export interface LogPart {
+export interface LogExcerpt {
   readonly log: PackedLog;
   /** All views; null if the members never changed. */
   readonly views: readonly ReportedView[] | null;
@@ -116,14 +118,14 @@ export async function packLog(
   run: Run,
   sharesClock: boolean,
   violation: FirstViolation | null,
-): Promise<LogPart> {
+): Promise<LogExcerpt> {
   const order = new LinearOrder(run, sharesClock);
-  const views = reportedViews(run, order);
+  const views = reconstructViews(run, order);
   const index = violation === null
-    ? views?.[1]?.starts[0]?.position ?? 0
+    ? views?.[1]?.installations[0]?.position ?? 0
     : Math.max(0, findViolationIndex(run, order, violation));
-  const first = excerptStart(index, order.length, EVENTS_MAX);
-  const events = order.columns(first, EVENTS_MAX);
+  const first = chooseExcerptStart(index, order.length, MAX_REPORT_EVENTS);
+  const events = order.columns(first, MAX_REPORT_EVENTS);
   const startAt = order.startAt ?? 0;
   const log = {
     total: order.length,
@@ -157,7 +159,7 @@ function findViolationIndex(
       findEvent(run, sender!, MULTICAST, (eventSeq) => eventSeq === seq),
     );
   }
-  if (countsEvents(property)) return order.positionOf(process, position);
+  if (isLocatedByEvent(property)) return order.positionOf(process, position);
   let deliveryIndex = 0;
   return order.positionOf(
     process,
@@ -192,7 +194,7 @@ function countDeliveries(run: Run, eventCounts: Uint32Array): number[] {
   });
 }
 
-export const ROUNDS_MAX = 5000;
+export const MAX_REPORT_ROUNDS = 5000;
 const MAX_REPORT_DELIVERIES = 500_000;
 
 /** Packs the rounds around the highlighted one, or else from the beginning. */
@@ -207,12 +209,12 @@ export async function packMatrix(
   const total = Math.max(0, ...deliveries.map(({ seq }) => seq.length));
   const maxRounds = Math.max(
     1,
-    Math.min(ROUNDS_MAX, Math.floor(MAX_REPORT_DELIVERIES / run.processes)),
+    Math.min(MAX_REPORT_ROUNDS, Math.floor(MAX_REPORT_DELIVERIES / run.processes)),
   );
-  const index = violation === null || countsEvents(violation.property)
+  const index = violation === null || isLocatedByEvent(violation.property)
     ? 0
     : Math.max(0, violation.sighting.position);
-  const first = excerptStart(index, total, maxRounds);
+  const first = chooseExcerptStart(index, total, maxRounds);
   const slice = (column: Uint32Array) => column.subarray(first, first + maxRounds);
   return {
     total,
@@ -237,7 +239,7 @@ function listDeliveries(run: Run, process: number): DeliveredRounds {
  * Keeps the datagrams that were in flight at any time between `from` and `until`, on the trace's
  * clock, and counts the others. All faults are kept, as they are few.
  */
-export function tracePart(trace: NetworkTrace, from: Millis, until: Millis): NetworkTrace {
+export function traceExcerpt(trace: NetworkTrace, from: Millis, until: Millis): NetworkTrace {
   const flights = trace.flights.filter(({ sentAt, arrivedAt }) =>
     sentAt <= until && (arrivedAt ?? sentAt) >= from
   );

@@ -2,17 +2,17 @@
 
 import { formatInteger } from "../../base/plural.ts";
 import {
+  formatRunTitle,
   permanentlyLost,
   promisedProperties,
   type PromisedProperty,
-  type RunEvent,
-  runTitle,
+  type RunSummary,
 } from "../../report/run_event.ts";
 
 /** Returns the sentences, possibly none. Interrupted runs contribute only their violations. */
 export function summarizeRuns(
-  runs: readonly RunEvent[],
-  interruptedRuns: ReadonlySet<RunEvent> = new Set(),
+  runs: readonly RunSummary[],
+  interruptedRuns: ReadonlySet<RunSummary> = new Set(),
 ): string[] {
   const completeRuns = runs.filter((run) => !interruptedRuns.has(run));
   const comparable = completeRuns.filter(({ peers, rounds }) => peers >= 2 && rounds > 0);
@@ -32,43 +32,43 @@ const NOTHING_MULTICAST =
   "Nothing was multicast, so there was nothing to order, and no promise could be broken.";
 
 /** Whether it is known that no message was multicast or planned. */
-function isEmpty({ messages, messagesPerPeer, rounds, properties }: RunEvent): boolean {
+function isEmpty({ messages, messagesPerPeer, rounds, properties }: RunSummary): boolean {
   return messages === 0 && messagesPerPeer === 0 && rounds === 0 &&
     properties.integrity === "holds";
 }
 
 /** Returns the violated properties among those that the run was checked for. */
-function violatedProperties(run: RunEvent): PromisedProperty[] {
+function violatedProperties(run: RunSummary): PromisedProperty[] {
   const { demanded = promisedProperties(run), properties } = run;
   return demanded.filter((property) => properties[property] === "violated");
 }
 
-function describeViolations(run: RunEvent): string[] {
+function describeViolations(run: RunSummary): string[] {
   const violated = violatedProperties(run);
   if (violated.length === 0) return [];
   const kind = run.demanded === undefined ? "promised" : "checked";
   const subject = violated.length === 1 ? `a ${kind} property was` : `${kind} properties were`;
-  return [`With ${runTitle(run)}, ${subject} violated: ${formatList(violated)}.`];
+  return [`With ${formatRunTitle(run)}, ${subject} violated: ${formatList(violated)}.`];
 }
 
 /**
  * Whether all processes are known to have delivered everything in one order. The last messages of a
  * crashed process may be lost.
  */
-function isOrdered(run: RunEvent): boolean {
+function isOrdered(run: RunSummary): boolean {
   const { roundsOutOfOrder, lost, rounds, messages, properties, views } = run;
   return roundsOutOfOrder === 0 && lost === 0 && (rounds === messages || views !== undefined) &&
     properties.agreement === "holds" && properties.total === "holds";
 }
 
 /** Whether the processes are known to have disagreed. */
-function isDisordered({ roundsOutOfOrder }: RunEvent): boolean {
+function isDisordered({ roundsOutOfOrder }: RunSummary): boolean {
   return roundsOutOfOrder !== null && roundsOutOfOrder > 0;
 }
 
-function describeDisorder(run: RunEvent): string {
+function describeDisorder(run: RunSummary): string {
   const { rounds, roundsOutOfOrder, undelivered = 0 } = run;
-  const title = runTitle(run);
+  const title = formatRunTitle(run);
   const roundsText = rounds === 1
     ? "the only round"
     : `${formatInteger(roundsOutOfOrder!)} of ${formatInteger(rounds)} rounds`;
@@ -99,7 +99,7 @@ function describePending(undelivered: number): string {
  * Explains why processes disagreed although the order's required properties hold. Returns nothing
  * if one is violated, or if the reason is unknown.
  */
-function explainDisorder(run: RunEvent): string[] {
+function explainDisorder(run: RunSummary): string[] {
   const { order, properties, lost } = run;
   if (properties.total === "holds" && lost !== null && lost > 0) {
     return ["what was delivered came in the same order everywhere"];
@@ -131,12 +131,12 @@ const SENTENCE_STARTS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Returns one sentence for all runs of the same size that delivered in a total order. */
-function describeOrder(runs: readonly RunEvent[]): string[] {
+function describeOrder(runs: readonly RunSummary[]): string[] {
   const [first] = runs;
   if (first === undefined) return [];
   const allProcesses = describeAllProcesses(first);
   const rounds = new Set(runs.map((run) => run.rounds));
-  const orders = formatList(runs.map(runTitle));
+  const orders = formatList(runs.map(formatRunTitle));
   if (rounds.size === 1 && first.rounds === 1) {
     return [`With ${orders}, ${allProcesses} delivered the only message.`];
   }
@@ -147,15 +147,15 @@ function describeOrder(runs: readonly RunEvent[]): string[] {
 }
 
 /** Compares the latency of total order with that of an order without it. */
-function describeCost(runs: readonly RunEvent[]): string[] {
+function describeCost(runs: readonly RunSummary[]): string[] {
   const baseline = runs.find((run) => isDisordered(run) && run.latencyMs !== null);
   if (baseline === undefined) return [];
   const slowerRuns = runs.filter((run) =>
     isOrdered(run) && run.latencyMs !== null && run.latencyMs.p50 > baseline.latencyMs!.p50
   );
   if (slowerRuns.length === 0) return [];
-  const describeLatency = (run: RunEvent) =>
-    `${formatMs(run.latencyMs!.p50)} with ${runTitle(run)}`;
+  const describeLatency = (run: RunSummary) =>
+    `${formatMs(run.latencyMs!.p50)} with ${formatRunTitle(run)}`;
   const reasons = new Set(slowerRuns.flatMap(({ order }) => LATENCY_CAUSES.get(order) ?? []));
   return [
     `That is the price of order: median latency was ${
@@ -167,12 +167,12 @@ function describeCost(runs: readonly RunEvent[]): string[] {
 }
 
 /** Describes how many messages a latency covers, if it doesn't cover all. */
-function describeLatencyCoverage(run: RunEvent): string[] {
+function describeLatencyCoverage(run: RunSummary): string[] {
   const { messages, latencyMessages, latencyOf } = run;
   if (latencyMessages === undefined || messages === null) return [];
   const receivers = latencyOf === "last-delivery" ? "everybody" : "their senders";
   return [
-    `For ${runTitle(run)}, this counts only the ${formatInteger(latencyMessages)} of ${
+    `For ${formatRunTitle(run)}, this counts only the ${formatInteger(latencyMessages)} of ${
       formatInteger(messages)
     } ` +
     `messages that ${receivers} delivered.`,
@@ -188,12 +188,12 @@ const LATENCY_CAUSES: ReadonlyMap<string, string> = new Map([
   ["sequencer", "sequencer waits for the decision of one process on every message."],
 ]);
 
-function describeProcesses({ peers, views }: RunEvent): string {
+function describeProcesses({ peers, views }: RunSummary): string {
   if (views !== undefined) return `those ${IN_GROUP_AT_END}`;
   return peers === 2 ? "the two processes" : `the ${peers} processes`;
 }
 
-function describeAllProcesses({ peers, views }: RunEvent): string {
+function describeAllProcesses({ peers, views }: RunSummary): string {
   if (views !== undefined) return `all ${IN_GROUP_AT_END}`;
   return peers === 2 ? "both processes" : `all ${peers} processes`;
 }

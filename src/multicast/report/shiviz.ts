@@ -21,7 +21,7 @@ import { type EventColumns, MULTICAST } from "../../report/event_columns.ts";
 import { LinearOrder } from "../../report/linear_order.ts";
 
 /** ShiViz takes time quadratic in the number of events. A file has at most this many. */
-export const SHIVIZ_EVENTS_MAX = 5000;
+export const MAX_SHIVIZ_EVENTS = 5000;
 
 /** The first line of every export: the regular expression of an event. */
 export const SHIVIZ_HEADER = String.raw`(?<host>\S*) (?<clock>{.*})\n(?<event>.*)`;
@@ -52,7 +52,7 @@ export function exportShiviz(runs: readonly ShivizRun[]): ShivizExport {
     order: new LinearOrder(run.run, run.sharesClock),
   }))
     .filter(({ order }) => order.length > 0);
-  const shares = divideBudget(SHIVIZ_EVENTS_MAX, orderedRuns.map(({ order }) => order.length));
+  const shares = divideBudget(MAX_SHIVIZ_EVENTS, orderedRuns.map(({ order }) => order.length));
   const lines = [SHIVIZ_HEADER, orderedRuns.length > 1 ? RUN_SEPARATOR_PATTERN : ""];
   orderedRuns.forEach(({ title, run, names, order }, i) => {
     if (orderedRuns.length > 1) lines.push(`=== ${title} ===`);

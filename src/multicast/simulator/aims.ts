@@ -7,7 +7,7 @@ import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
 import { type Frame, FrameFlag, FrameKind, SegmentKind } from "../protocol/frame.ts";
 
 /** The values of `--aim`, which are part of the command-line interface. */
-export const AIMS = [
+export const FAULT_TARGETS = [
   "hellos",
   "stops",
   "orders",
@@ -37,7 +37,7 @@ export const AIMS = [
  * - `starts`: temporary faults start with the run, so that processes start late or can't reach
  *   each other at first.
  */
-export type Aim = (typeof AIMS)[number];
+export type FaultTarget = (typeof FAULT_TARGETS)[number];
 
 /** The loss rate of targeted datagrams, until the network heals. */
 export const TARGETED_LOSS_RATE = 0.7;
@@ -46,11 +46,19 @@ export const TARGETED_LOSS_RATE = 0.7;
  * Returns whether the frame matches any of `targets`. Unicast frames are replies, requests and
  * retransmissions.
  */
-export function isTarget(targets: readonly Aim[], frame: Frame, isUnicast: boolean): boolean {
+export function isTargetedFrame(
+  targets: readonly FaultTarget[],
+  frame: Frame,
+  isUnicast: boolean,
+): boolean {
   return targets.some((target) => matchesTarget(target, frame, isUnicast));
 }
 
-function matchesTarget(target: Aim, { kind, flags, kinds }: Frame, isUnicast: boolean): boolean {
+function matchesTarget(
+  target: FaultTarget,
+  { kind, flags, kinds }: Frame,
+  isUnicast: boolean,
+): boolean {
   if (kind !== FrameKind.data) return target === "hellos" && kind === FrameKind.hello;
   const isEmpty = kinds.length === 0;
   const isRequest = (flags & FrameFlag.replyRequested) !== 0;

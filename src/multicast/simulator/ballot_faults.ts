@@ -8,7 +8,11 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import { chooseSome, type Fault, type Link } from "../../simulation/simulator/fault_schedule.ts";
+import {
+  type Fault,
+  type Link,
+  sampleProcesses,
+} from "../../simulation/simulator/fault_schedule.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
 import type { BallotMessage } from "../history/ballot_log.ts";
 import type { FaultWorld } from "./order_fault_injector.ts";
@@ -70,9 +74,13 @@ export class BallotFaults {
     { view, body: payload }: BallotMessage,
     bytes: Uint8Array,
   ): boolean {
-    const { changes: { interruptRate, staleRate }, counts, calmTracker } = this.#world;
+    const {
+      viewChangeOptions: { ballotInterruptRate, staleBallotRate },
+      counts,
+      faultFreeTracker,
+    } = this.#world;
     const now = this.#world.time.now;
-    if (now >= this.#healsAt || interruptRate + staleRate === 0) return true;
+    if (now >= this.#healsAt || ballotInterruptRate + staleBallotRate === 0) return true;
     if (payload.type === "decided") return true; // A decision has no ballot; the fault target `decisions` covers it.
     const { type, ballot } = payload;
     const phase = `${sender.number} ${view} ${type} ${ballot}`;
@@ -80,17 +88,17 @@ export class BallotFaults {
       this.#startedPhases.add(phase);
       this.#releaseStaleMessages(sender.slot, view, ballot);
       const isRequest = type === "freeze" || type === "propose";
-      if (isRequest && this.#random.chance(interruptRate)) this.#interrupt(sender, type);
+      if (isRequest && this.#random.chance(ballotInterruptRate)) this.#interrupt(sender, type);
     }
     const withheldUntil = this.#withheldUntil.getOrInsertComputed(`${phase} ${to}`, () => {
-      if (!this.#random.chance(staleRate)) return 0;
+      if (!this.#random.chance(staleBallotRate)) return 0;
       this.#staleMessages.push({ from: sender.slot, to, view, ballot, bytes });
       const share = type === "accept" ? WITHHELD_ACCEPTS_SHARE : WITHHELD_SHARE;
       return this.#random.chance(share) ? this.#drawEndTime() : 0;
     });
     if (now >= withheldUntil) return true;
     counts.lost++;
-    calmTracker.recordFault(now);
+    faultFreeTracker.recordFault(now);
     return false;
   }
 
@@ -112,7 +120,7 @@ export class BallotFaults {
 
   #interrupt(coordinator: SimulatedNode, phase: keyof typeof CRASH_SHARE): void {
     const { nodes, counts, schedule } = this.#world;
-    const alive = nodes.filter(({ gone }) => !gone);
+    const alive = nodes.filter(({ hasExited }) => !hasExited);
     const victim = this.#random.chance(COORDINATOR_SHARE)
       ? coordinator
       : alive[this.#random.below(alive.length)]!;
@@ -138,7 +146,7 @@ export class BallotFaults {
     if (random.chance(PAUSE_SHARE)) return { kind: "pause", process, at, end };
     const otherSlots = alive.filter((slot) => slot !== process);
     const count = random.chance(0.5) ? otherSlots.length : random.below(otherSlots.length + 1);
-    const unreachableSlots = chooseSome(otherSlots.length, count, random).map((i) =>
+    const unreachableSlots = sampleProcesses(otherSlots.length, count, random).map((i) =>
       otherSlots[i]!
     );
     const outgoing = unreachableSlots.map((to) => ({ from: process, to }));
@@ -151,7 +159,8 @@ export class BallotFaults {
   }
 
   #drawEndTime(): Micros {
-    const maxDurationMs: Millis = MAX_FAULT_DURATION_IN_TIMEOUTS * this.#world.changes.patienceMs!;
+    const maxDurationMs: Millis = MAX_FAULT_DURATION_IN_TIMEOUTS *
+      this.#world.viewChangeOptions.failureTimeoutMs!;
     const end = this.#world.time.now + 1 +
       Math.floor(this.#random.between(0, maxDurationMs * 1000));
     return Math.min(this.#healsAt, end);

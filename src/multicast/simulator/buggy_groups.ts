@@ -10,9 +10,9 @@ import {
   SegmentKind,
 } from "../protocol/frame.ts";
 import {
-  GROUP_PARTS,
+  DEFAULT_GROUP_FACTORIES,
+  type GroupFactories,
   type GroupOptions,
-  type GroupParts,
   GroupProcess,
 } from "../protocol/group_process.ts";
 import type { Ordering } from "../protocol/ordering/ordering.ts";
@@ -27,7 +27,7 @@ class RedeliveringGroup extends GroupProcess {
   /** For each sender, maps the last segment of a message to the message's number. */
   readonly #messageByLastSegment: Map<number, number>[];
 
-  constructor(options: GroupOptions, outbox: GroupOutbox, parts?: GroupParts) {
+  constructor(options: GroupOptions, outbox: GroupOutbox, parts?: GroupFactories) {
     const payloads = new Map<string, Uint8Array>();
     let clock = 0;
     const recordingOutbox = withOverrides(outbox, {
@@ -57,7 +57,7 @@ class RedeliveringGroup extends GroupProcess {
    * Redelivers the message that ends with this segment, unless it is still held back or hasn't
    * arrived. Returns whether it was delivered.
    */
-  protected deliverAgain(sender: ProcessId, segment: number): boolean {
+  protected redeliverSegment(sender: ProcessId, segment: number): boolean {
     const seq = this.#messageByLastSegment[sender]!.get(segment);
     return seq !== undefined && this.#redeliver(sender, seq);
   }
@@ -67,8 +67,8 @@ class RedeliveringGroup extends GroupProcess {
 export class NoDedupGroup extends RedeliveringGroup {
   override receive(frame: Frame, now: Millis): boolean {
     if (frame.kind === FrameKind.data) {
-      for (let i = 0; i < frame.times.length; i++) {
-        this.deliverAgain(frame.from, frame.firstSeq + i);
+      for (let i = 0; i < frame.timestamps.length; i++) {
+        this.redeliverSegment(frame.from, frame.firstSeq + i);
       }
     }
     return super.receive(frame, now);
@@ -85,9 +85,9 @@ export class DoubleNumberingGroup extends RedeliveringGroup {
   constructor(options: GroupOptions, outbox: GroupOutbox) {
     const orderings: Ordering[] = [];
     super(options, outbox, {
-      ...GROUP_PARTS,
+      ...DEFAULT_GROUP_FACTORIES,
       makeOrdering: (...args) => {
-        orderings.push(GROUP_PARTS.makeOrdering(...args));
+        orderings.push(DEFAULT_GROUP_FACTORIES.makeOrdering(...args));
         return orderings[0]!;
       },
     });
@@ -109,10 +109,10 @@ export class DoubleNumberingGroup extends RedeliveringGroup {
 
   /** At the sequencer: assigns another number to each duplicate. */
   #numberDuplicates(frame: Frame): void {
-    for (let i = 0; i < frame.times.length; i++) {
+    for (let i = 0; i < frame.timestamps.length; i++) {
       const seq = frame.firstSeq + i;
       // A duplicate of a message that has no number yet does no harm.
-      if (!this.deliverAgain(frame.from, seq)) continue;
+      if (!this.redeliverSegment(frame.from, seq)) continue;
       this.#ordering.multicast(SegmentKind.order, writePositions([[frame.from, seq]]));
     }
   }
@@ -122,7 +122,7 @@ export class DoubleNumberingGroup extends RedeliveringGroup {
     for (let i = 0; i < positionCount(payload); i++) {
       const p = processAt(payload, i);
       const seq = seqAt(payload, i);
-      if (seq <= this.#lastNumberedSeqs[p]!) this.deliverAgain(p, seq);
+      if (seq <= this.#lastNumberedSeqs[p]!) this.redeliverSegment(p, seq);
       this.#lastNumberedSeqs[p] = Math.max(this.#lastNumberedSeqs[p]!, seq);
     }
   }
@@ -160,8 +160,8 @@ export class EarlyStopGroup extends GroupProcess {
     return this.#hasLeft || super.receive(frame, now);
   }
 
-  override get complete(): boolean {
-    return this.#hasLeft || super.complete;
+  override get areAllFinished(): boolean {
+    return this.#hasLeft || super.areAllFinished;
   }
 
   override get deadline(): Millis {
@@ -174,13 +174,13 @@ export class EarlyStopGroup extends GroupProcess {
  * for acknowledgements.
  */
 export class EarlyExitGroup extends GroupProcess {
-  override get complete(): boolean {
-    return this.finished;
+  override get areAllFinished(): boolean {
+    return this.isFinished;
   }
 }
 
 /** Returns whether a frame only asks for acknowledgements. */
-export function isProbe({ kind, flags, times, gaps }: Frame): boolean {
+export function isProbe({ kind, flags, timestamps, gaps }: Frame): boolean {
   return kind === FrameKind.data && (flags & FrameFlag.replyRequested) !== 0 &&
-    times.length === 0 && gaps.length === 0;
+    timestamps.length === 0 && gaps.length === 0;
 }

@@ -53,15 +53,15 @@ export class UnmergedClock extends LamportClock {
 
 /** Reports that every member has acknowledged everything. */
 export class AllAckedMatrix extends AckMatrix {
-  override allPast(): number {
+  override minCompleteTime(): number {
     return Infinity;
   }
 
-  override stable(): number {
+  override lastStableSeq(): number {
     return Infinity;
   }
 
-  override isPast(): boolean {
+  override isCompleteUpTo(): boolean {
     return true;
   }
 
@@ -117,8 +117,8 @@ export class SortAtEndOrdering implements Ordering {
   #deliveredCount = 0;
 
   readonly isUniform = true;
-  readonly writable = true;
-  readonly room = Infinity;
+  readonly isWritable = true;
+  readonly freeSlots = Infinity;
 
   constructor(context: OrderingContext) {
     this.#context = context;

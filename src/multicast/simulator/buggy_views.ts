@@ -6,8 +6,8 @@ import { type Frame, type GroupOutbox, SegmentKind } from "../protocol/frame.ts"
 import { type GroupOptions, GroupProcess } from "../protocol/group_process.ts";
 import type { Member, Successor } from "../protocol/views/view.ts";
 import { ViewChange } from "../protocol/views/view_change.ts";
-import type { Frozen } from "../protocol/views/view_messages.ts";
-import { VIEW_PARTS, type ViewOptions } from "../protocol/views/view_options.ts";
+import type { FrozenPromise } from "../protocol/views/view_messages.ts";
+import { DEFAULT_VIEW_FACTORIES, type ViewOptions } from "../protocol/views/view_options.ts";
 import { ViewSyncGroup, type ViewSyncOutbox } from "../protocol/views/view_sync_group.ts";
 import { SIMULATED_RUN } from "./simulated_process.ts";
 
@@ -29,9 +29,12 @@ export function makeNoFreezeGroup(
   outbox: ViewSyncOutbox,
 ): ViewSyncGroup {
   let process: NoFreezeGroup | null = null;
-  const makeProcess: typeof VIEW_PARTS.makeProcess = (...parts) =>
+  const makeProcess: typeof DEFAULT_VIEW_FACTORIES.makeProcess = (...parts) =>
     process = new NoFreezeGroup(...parts);
-  const group = new ViewSyncGroup(self, options, outbox, { ...VIEW_PARTS, makeProcess });
+  const group = new ViewSyncGroup(self, options, outbox, {
+    ...DEFAULT_VIEW_FACTORIES,
+    makeProcess,
+  });
   return withOverrides(group, {
     receiveFrame: (run, frame, now) => {
       if (isViewRun(run) && process?.isFrozen) process.receive(frame, now);
@@ -98,7 +101,7 @@ export class PartialMessageGroup extends GroupProcess {
 }
 
 /** Returns a factory for processes that never resend a payload in a later view. */
-export function makeNoResendFactory(): typeof VIEW_PARTS.makeProcess {
+export function makeNoResendFactory(): typeof DEFAULT_VIEW_FACTORIES.makeProcess {
   const sentPayloads = new WeakSet<Uint8Array>();
   return (options, outbox) => new NoResendGroup(options, outbox, sentPayloads);
 }
@@ -112,8 +115,8 @@ class NoResendGroup extends GroupProcess {
     this.#sentPayloads = sentPayloads;
   }
 
-  override get writable(): boolean {
-    return !this.#isStuck && super.writable;
+  override get isWritable(): boolean {
+    return !this.#isStuck && super.isWritable;
   }
 
   override multicast(payload: Uint8Array, now: Millis): number {
@@ -125,23 +128,25 @@ class NoResendGroup extends GroupProcess {
 
 /** Ignores accepted proposals and always proposes its own view. */
 export class OwnProposalViewChange extends ViewChange {
-  override choose(replies: ReadonlyMap<ProcessId, Frozen>): Successor | null {
-    return super.choose(withoutAccepted(replies));
+  override chooseProposal(replies: ReadonlyMap<ProcessId, FrozenPromise>): Successor | null {
+    return super.chooseProposal(withoutAccepted(replies));
   }
 }
 
 /** Proposes the cut of the accepted proposal with a member list that it chose itself. */
 export class MixedProposalViewChange extends ViewChange {
-  override choose(replies: ReadonlyMap<ProcessId, Frozen>): Successor | null {
-    const accepted = super.choose(replies);
-    const ownProposal = super.choose(withoutAccepted(replies));
+  override chooseProposal(replies: ReadonlyMap<ProcessId, FrozenPromise>): Successor | null {
+    const accepted = super.chooseProposal(replies);
+    const ownProposal = super.chooseProposal(withoutAccepted(replies));
     return accepted === null || ownProposal === null
       ? accepted
       : { ...ownProposal, cut: accepted.cut };
   }
 }
 
-function withoutAccepted(replies: ReadonlyMap<ProcessId, Frozen>): Map<ProcessId, Frozen> {
+function withoutAccepted(
+  replies: ReadonlyMap<ProcessId, FrozenPromise>,
+): Map<ProcessId, FrozenPromise> {
   return new Map([...replies].map(([p, reply]) => [p, { ...reply, accepted: null }]));
 }
 
@@ -223,7 +228,7 @@ export function makeExcludedDeliveryGroup(
   outbox: ViewSyncOutbox,
 ): ViewSyncGroup {
   let process: GroupProcess | null = null;
-  const makeProcess: typeof VIEW_PARTS.makeProcess = (options, outbox) => {
+  const makeProcess: typeof DEFAULT_VIEW_FACTORIES.makeProcess = (options, outbox) => {
     const realProcess = new GroupProcess(options, outbox);
     process = realProcess;
     return withOverrides(realProcess, {
@@ -238,10 +243,10 @@ export function makeExcludedDeliveryGroup(
       outbox.close(run);
       if (!isViewRun(run) || process === null) return;
       process.freeze();
-      process.flush(process.held, [], 0);
+      process.flush(process.heldSeqs, [], 0);
     },
   });
-  return new ViewSyncGroup(self, options, faultyOutbox, { ...VIEW_PARTS, makeProcess });
+  return new ViewSyncGroup(self, options, faultyOutbox, { ...DEFAULT_VIEW_FACTORIES, makeProcess });
 }
 
 /** Creates a group that gives joiners the state from the start of the previous view. */
@@ -252,10 +257,10 @@ export function makeStaleStateGroup(
 ): ViewSyncGroup {
   let state: Uint8Array = EMPTY;
   const staleOutbox = withOverrides(outbox, {
-    save: () => state,
+    saveState: () => state,
     onEvent: (event) => {
       outbox.onEvent(event);
-      if (event.type === "view") state = outbox.save();
+      if (event.type === "view") state = outbox.saveState();
     },
   });
   return new ViewSyncGroup(self, options, staleOutbox);

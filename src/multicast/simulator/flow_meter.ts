@@ -14,11 +14,11 @@ export class FlowMeter {
   /** All bytes received. */
   bytes = 0;
   /** The bytes received as duplicates. */
-  repeatedBytes = 0;
+  duplicateBytes = 0;
 
   add(now: Millis, bytes: number, usage: DatagramUsage = "new"): void {
     this.bytes += bytes;
-    if (usage === "repeated") this.repeatedBytes += bytes;
+    if (usage === "repeated") this.duplicateBytes += bytes;
     const bucket = Math.floor(now / BUCKET_MS);
     while (this.buckets.length <= bucket) this.buckets.push(0);
     if (usage === "new") this.buckets[bucket]! += bytes;
@@ -26,7 +26,7 @@ export class FlowMeter {
 }
 
 /** Returns the combined goodput of the flows, in bytes per second. */
-export function goodput(flows: readonly FlowMeter[], from: Millis, to: Millis): number {
+export function computeGoodput(flows: readonly FlowMeter[], from: Millis, to: Millis): number {
   let bytes = 0;
   const firstBucket = Math.round(from / BUCKET_MS);
   const endBucket = Math.round(to / BUCKET_MS);

@@ -9,7 +9,7 @@ import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import { MAX_PROCESSES } from "../../history/json_lines.ts";
 import {
   type Flight,
-  type FlightFate,
+  type FlightOutcome,
   MAX_FLIGHTS,
   type NetworkTrace,
   type TracedFault,
@@ -37,7 +37,10 @@ export interface ObservedView {
   /** The run number of its frames. */
   readonly run: number;
   /** Its members. `before` counts each member's messages in earlier views. */
-  readonly members: readonly { readonly process: ProcessId; readonly before: number }[];
+  readonly members: readonly {
+    readonly process: ProcessId;
+    readonly earlierMessageCount: number;
+  }[];
 }
 
 export interface GroupObserver extends NetworkObserver {
@@ -45,7 +48,7 @@ export interface GroupObserver extends NetworkObserver {
   viewInstalled(view: ObservedView): void;
 }
 
-type FlightStart = Omit<Flight, "arrivedAt" | "fate">;
+type FlightStart = Omit<Flight, "arrivedAt" | "outcome">;
 
 /**
  * The transmission of one or more pieces of a message over a link. The first transmission covers
@@ -60,7 +63,7 @@ class RecordedFlight {
   /** The number of pieces in flight. */
   #inFlightCount = 0;
   #arrivedAt: Millis | null = null;
-  #outcome: FlightFate = "underway";
+  #outcome: FlightOutcome = "underway";
 
   constructor(start: FlightStart) {
     this.#start = start;
@@ -83,7 +86,7 @@ class RecordedFlight {
   }
 
   /** Records the outcome of one piece. */
-  settle(outcome: Exclude<FlightFate, "underway">, now: Millis): void {
+  settle(outcome: Exclude<FlightOutcome, "underway">, now: Millis): void {
     this.#inFlightCount--;
     if (this.#outcome !== "underway") return; // Another piece has already decided the outcome.
     const isWaiting = this.#inFlightCount > 0 || (this.#isFirst && !this.#hasLastPiece);
@@ -93,7 +96,7 @@ class RecordedFlight {
   }
 
   toFlight(): Flight {
-    return { ...this.#start, arrivedAt: this.#arrivedAt, fate: this.#outcome };
+    return { ...this.#start, arrivedAt: this.#arrivedAt, outcome: this.#outcome };
   }
 }
 
@@ -105,7 +108,7 @@ interface TrackedDatagram {
   readonly original: readonly RecordedFlight[];
   readonly duplicate: readonly RecordedFlight[];
   /** The number of copies still in flight. */
-  copies: number;
+  copiesInFlight: number;
 }
 
 export class NetworkRecorder implements GroupObserver {
@@ -150,14 +153,14 @@ export class NetworkRecorder implements GroupObserver {
     this.#pieces.addView(view);
   }
 
-  sent(datagram: SentDatagram, now: Millis): void {
+  onSend(datagram: SentDatagram, now: Millis): void {
     const link = linkKey(datagram);
     const pieces = this.#pieces.read(datagram.bytes);
     if (pieces.length === 0) return;
     const original: RecordedFlight[] = [];
     const duplicate: RecordedFlight[] = [];
     for (const piece of pieces) {
-      if (piece.covered !== null) continue;
+      if (piece.coveredIndex !== null) continue;
       const isRetransmission = piece.position <= (this.#lastSentPositions.get(link) ?? 0);
       if (!isRetransmission) this.#lastSentPositions.set(link, piece.position);
       original.push(this.#addToFlight(datagram, piece, isRetransmission, false, now));
@@ -168,32 +171,32 @@ export class NetworkRecorder implements GroupObserver {
     if (outcome === "cut" || outcome === "lost") {
       for (const flight of original) flight.settle(outcome, now);
     } else {
-      const copies = outcome === "doubled" ? 2 : 1;
+      const copiesInFlight = outcome === "doubled" ? 2 : 1;
       this.#trackedDatagrams.set(number, {
         datagram,
         sentAt: now,
         pieces,
         original,
         duplicate,
-        copies,
+        copiesInFlight,
       });
     }
   }
 
-  settled(number: number, isDuplicate: boolean, fate: CopyOutcome, now: Millis): void {
+  onOutcome(number: number, isDuplicate: boolean, fate: CopyOutcome, now: Millis): void {
     const tracked = this.#trackedDatagrams.get(number);
     if (tracked === undefined) return; // The datagram carries no message.
-    if (--tracked.copies === 0) this.#trackedDatagrams.delete(number);
+    if (--tracked.copiesInFlight === 0) this.#trackedDatagrams.delete(number);
     const flights = isDuplicate ? tracked.duplicate : tracked.original;
     for (const flight of flights) flight.settle(fate, now);
     if (fate === "arrived") this.#recordArrival(tracked, now);
   }
 
-  slowed(process: ProcessId, end: Millis): void {
+  onSlowProcess(process: ProcessId, end: Millis): void {
     this.#faults.push({ kind: "slow", process, links: [], at: 0, end });
   }
 
-  faultStarted(fault: Fault): void {
+  onFaultStart(fault: Fault): void {
     const { kind, at, end } = fault;
     this.#faults.push({
       kind,
@@ -204,7 +207,7 @@ export class NetworkRecorder implements GroupObserver {
     });
   }
 
-  healed(now: Millis): void {
+  onHeal(now: Millis): void {
     this.#healedAt = now;
   }
 
@@ -216,11 +219,11 @@ export class NetworkRecorder implements GroupObserver {
     const link = linkKey(datagram);
     const arrived = this.#arrivedPositions.getOrInsertComputed(link, () => new Set());
     const missing = pieces.filter(({ position }) => !arrived.has(position));
-    if (pieces[0]!.covered !== null) {
+    if (pieces[0]!.coveredIndex !== null) {
       const row = `${link} ${pieces[0]!.position}`;
       const parities = (this.#parityCounts.get(row) ?? 0) + 1;
       this.#parityCounts.set(row, parities);
-      if (new Set(missing.map(({ covered }) => covered)).size > parities) return;
+      if (new Set(missing.map(({ coveredIndex }) => coveredIndex)).size > parities) return;
       for (const piece of missing) {
         this.#addToFlight(datagram, piece, true, false, sentAt).settle("arrived", now);
       }
@@ -269,7 +272,7 @@ export interface MessagePiece {
   /**
    * In a parity datagram, the index of the covered datagram that carries the piece; otherwise null.
    */
-  readonly covered: number | null;
+  readonly coveredIndex: number | null;
 }
 
 /** Decodes a simulated group's datagrams as they are sent. */
@@ -284,7 +287,10 @@ export class PieceDecoder {
   /** @param size The initial number of processes. */
   constructor(order: Order, size: number) {
     this.#order = order;
-    const members = Array.from({ length: size }, (_, process) => ({ process, before: 0 }));
+    const members = Array.from(
+      { length: size },
+      (_, process) => ({ process, earlierMessageCount: 0 }),
+    );
     this.addView({ run: SIMULATED_RUN, members });
   }
 
@@ -341,32 +347,40 @@ class ViewDecoder {
   }
 
   #collectPieces(): MessagePiece[] {
-    const { kind, from, firstSeq, kinds, counts } = this.#frame;
-    const { process: sender, before } = this.#members[from]!;
+    const { kind, from, firstSeq, kinds, segmentCounts } = this.#frame;
+    const { process: sender, earlierMessageCount } = this.#members[from]!;
     if (kind === FrameKind.bestEffort) return [this.#bestEffortPiece(sender)];
     const stream = this.#streams[from]!;
     const isParity = kind === FrameKind.parity;
-    const covered = isParity ? counts.flatMap((count, i) => Array<number>(count).fill(i)) : null;
+    const covered = isParity
+      ? segmentCounts.flatMap((count, i) => Array<number>(count).fill(i))
+      : null;
     if (!isParity) {
       for (const [i, segmentKind] of kinds.entries()) stream.add(firstSeq + i, segmentKind);
     }
     const pieces: MessagePiece[] = [];
     for (let i = 0; i < (covered ?? kinds).length; i++) {
       const segment = firstSeq + i;
-      const seq = stream.messageOf(segment);
+      const seq = stream.getMessageNumber(segment);
       const isLast = stream.isLast(segment);
       const position = this.#firstPosition + segment;
       if (seq === 0) continue;
-      pieces.push({ sender, seq: before + seq, position, isLast, covered: covered?.[i] ?? null });
+      pieces.push({
+        sender,
+        seq: earlierMessageCount + seq,
+        position,
+        isLast,
+        coveredIndex: covered?.[i] ?? null,
+      });
     }
     return pieces;
   }
 
   #bestEffortPiece(sender: ProcessId): MessagePiece {
-    const { bestEffortSeq, fragment, fragments } = this.#frame;
-    const position = bestEffortSeq * MAX_FRAGMENTS + fragment;
-    const isLast = fragment === fragments - 1;
-    return { sender, seq: bestEffortSeq, position, isLast, covered: null };
+    const { bestEffortSeq, fragmentIndex, fragmentCount } = this.#frame;
+    const position = bestEffortSeq * MAX_FRAGMENTS + fragmentIndex;
+    const isLast = fragmentIndex === fragmentCount - 1;
+    return { sender, seq: bestEffortSeq, position, isLast, coveredIndex: null };
   }
 }
 
@@ -389,7 +403,7 @@ class SegmentedMessages {
   }
 
   /** Returns the number of the message that a segment belongs to; 0 for a control segment. */
-  messageOf(segment: number): number {
+  getMessageNumber(segment: number): number {
     return this.#messages[segment]!;
   }
 

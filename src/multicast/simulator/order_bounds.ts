@@ -4,12 +4,12 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
+import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
-import type { FaultFreePeriod, PaceBounds } from "../history/pace_bounds.ts";
+import type { FaultFreePeriod, LatencyBounds } from "../history/pace_bounds.ts";
 import { GROUP_LIMITS } from "../protocol/limits.ts";
-import { FIRST_HEARTBEAT_MS } from "../protocol/views/failure_detector.ts";
-import { headerBytes } from "../wire/datagram_writer.ts";
+import { NEW_MEMBER_GRACE_MS } from "../protocol/views/failure_detector.ts";
+import { maxHeaderBytes } from "../wire/datagram_writer.ts";
 import type { OrderSimulationOptions } from "./order_simulation_options.ts";
 
 /** Within this time after a fault, both a process and the peer that must reply have retried. */
@@ -28,7 +28,7 @@ const MAX_TRANSMISSIONS = 3;
 const FINAL_WAIT_MS: Millis = 10_000;
 
 /** Tracks the fault-free periods of a run, and the longest delay within them. */
-export class CalmPeriodTracker {
+export class FaultFreeTracker {
   #periodStart: Micros = 0;
   /** The number of faults in progress. */
   #activeFaults = 0;
@@ -58,21 +58,21 @@ export class CalmPeriodTracker {
   }
 
   /** Returns the bounds for the run up to `now`. */
-  bounds(options: OrderSimulationOptions, now: Micros): PaceBounds {
+  computeBounds(options: OrderSimulationOptions, now: Micros): LatencyBounds {
     const currentPeriod = this.#activeFaults > 0
       ? []
       : [{ from: this.#periodStart / 1000, to: now / 1000 }];
     const roundTripMs = 2 * this.#longestDelay / 1000;
-    const { faults: { crashes }, silentRate = 0 } = options;
-    const silenceMs = crashes > 0 && silentRate > 0 ? FIRST_HEARTBEAT_MS : 0;
-    const longestMs = RETRY_ALLOWANCE_MS + silenceMs + transferMs(options) +
-      roundTripMs * (RECOVERY_ROUND_TRIPS + countRounds(options));
+    const { faults: { crashes }, silentCrashRate = 0 } = options;
+    const silenceMs = crashes > 0 && silentCrashRate > 0 ? NEW_MEMBER_GRACE_MS : 0;
+    const maxDeliveryMs = RETRY_ALLOWANCE_MS + silenceMs + estimateTransferMs(options) +
+      roundTripMs * (RECOVERY_ROUND_TRIPS + estimateRoundTrips(options));
     const finalWaitMs = options.order === "none" ? FINAL_WAIT_MS : 0;
     return {
-      calms: [...this.#periods, ...currentPeriod],
-      longestMs,
-      startMs: RETRY_ALLOWANCE_MS + roundTripMs * RECOVERY_ROUND_TRIPS + options.intervalMaxMs,
-      endMs: longestMs + finalWaitMs,
+      faultFreePeriods: [...this.#periods, ...currentPeriod],
+      maxDeliveryMs,
+      maxStartMs: RETRY_ALLOWANCE_MS + roundTripMs * RECOVERY_ROUND_TRIPS + options.intervalMaxMs,
+      maxFinishMs: maxDeliveryMs + finalWaitMs,
     };
   }
 
@@ -84,7 +84,7 @@ export class CalmPeriodTracker {
 }
 
 /** Estimates the round trips needed to send the whole load, if it is offered all at once. */
-export function countRounds(options: OrderSimulationOptions): number {
+export function estimateRoundTrips(options: OrderSimulationOptions): number {
   const { processes, messages, payloadBytes } = options;
   const { reorderLimit, holdbackLimit, gapLimit, sharedBufferBytes } = {
     ...GROUP_LIMITS,
@@ -103,10 +103,11 @@ export function countRounds(options: OrderSimulationOptions): number {
  * Returns how long rate-limited links need for the whole load, assuming that it is sent a few times
  * and that each segment and each acknowledgement takes a whole datagram.
  */
-export function transferMs(options: OrderSimulationOptions): Millis {
+export function estimateTransferMs(options: OrderSimulationOptions): Millis {
   const { processes, messages, payloadBytes, bytesPerSecond = Infinity } = options;
   const datagrams = countSegments(options) * (1 + processes);
-  const bytes = messages * payloadBytes + datagrams * (headerBytes(processes) + HEADER_BYTES);
+  const bytes = messages * payloadBytes +
+    datagrams * (maxHeaderBytes(processes) + IP_UDP_HEADER_BYTES);
   return MAX_TRANSMISSIONS * bytes / bytesPerSecond * 1000;
 }
 

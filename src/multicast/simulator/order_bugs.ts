@@ -3,13 +3,17 @@
  * detail matters, and that the checkers catch its absence.
  */
 
-import { SEAL_BUGS } from "../../simulation/simulator/attacker.ts";
+import { CIPHER_BUGS } from "../../simulation/simulator/attacker.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import type { Frame, GroupOutbox } from "../protocol/frame.ts";
-import { GROUP_PARTS, type GroupParts, GroupProcess } from "../protocol/group_process.ts";
+import {
+  DEFAULT_GROUP_FACTORIES,
+  type GroupFactories,
+  GroupProcess,
+} from "../protocol/group_process.ts";
 import { CausalOrdering } from "../protocol/ordering/causal.ts";
 import { LamportOrdering } from "../protocol/ordering/lamport.ts";
-import type { ViewParts } from "../protocol/views/view_options.ts";
+import type { ViewFactories } from "../protocol/views/view_options.ts";
 import { ViewSyncGroup } from "../protocol/views/view_sync_group.ts";
 import {
   DoubleNumberingGroup,
@@ -27,14 +31,14 @@ import {
   UnmergedClock,
   withTruncatedClocks,
 } from "./buggy_orderings.ts";
-import type { Bug } from "./planted_bug.ts";
+import type { PlantedBug } from "./planted_bug.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 import { VIEW_BUGS, withViewParts } from "./view_bugs.ts";
 
-export type { Bug };
+export type { PlantedBug };
 
 /** Each comment compares the correct behaviour with the bug. */
-const BUGS: readonly Bug[] = [
+const BUGS: readonly PlantedBug[] = [
   {
     // correct: break ties between equal times by process number
     // bug:     break them by arrival order
@@ -47,7 +51,7 @@ const BUGS: readonly Bug[] = [
     makeGroup: withParts({
       makeOrdering: (_, context) =>
         new LamportOrdering(context, {
-          holdback: new ArrivalOrderQueue(context.size, context.limit),
+          holdback: new ArrivalOrderQueue(context.size, context.holdbackLimit),
         }),
     }),
   },
@@ -113,7 +117,10 @@ const BUGS: readonly Bug[] = [
     caughtBy: "liveness",
     makeGroup: withProcess((options, outbox) => {
       // The first transmission is a multicast, so unicast segments are retransmissions.
-      const nonRetransmittingOutbox = dropUnicasts(outbox, ({ times }) => times.length > 0);
+      const nonRetransmittingOutbox = dropUnicasts(
+        outbox,
+        ({ timestamps }) => timestamps.length > 0,
+      );
       return new GroupProcess(options, nonRetransmittingOutbox);
     }),
   },
@@ -201,7 +208,7 @@ const BUGS: readonly Bug[] = [
 ];
 
 /** Bugs in the authentication of datagrams. They don't depend on the order. */
-const AUTHENTICATION_BUGS: readonly Bug[] = SEAL_BUGS.map((bug) => ({
+const AUTHENTICATION_BUGS: readonly PlantedBug[] = CIPHER_BUGS.map((bug) => ({
   ...bug,
   order: "lamport",
   caughtBy: "defect",
@@ -209,19 +216,19 @@ const AUTHENTICATION_BUGS: readonly Bug[] = SEAL_BUGS.map((bug) => ({
 }));
 
 /** All bugs of `simulate order`, by name. */
-export const ORDER_BUGS: ReadonlyMap<string, Bug> = new Map(
+export const ORDER_BUGS: ReadonlyMap<string, PlantedBug> = new Map(
   [...BUGS, ...VIEW_BUGS, ...AUTHENTICATION_BUGS].map((bug) => [bug.name, bug]),
 );
 
 /** Returns a factory for the real group, with a custom process in each view. */
-function withProcess(makeProcess: ViewParts["makeProcess"]): MakeGroup {
+function withProcess(makeProcess: ViewFactories["makeProcess"]): MakeGroup {
   return withViewParts({ makeProcess });
 }
 
 /** Returns a factory for the real group, with some parts of the process replaced. */
-export function withParts(parts: Partial<GroupParts>): MakeGroup {
+export function withParts(parts: Partial<GroupFactories>): MakeGroup {
   return withProcess((options, outbox) =>
-    new GroupProcess(options, outbox, { ...GROUP_PARTS, ...parts })
+    new GroupProcess(options, outbox, { ...DEFAULT_GROUP_FACTORIES, ...parts })
   );
 }
 

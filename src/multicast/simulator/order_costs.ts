@@ -7,7 +7,7 @@ import type { Millis } from "../../base/process.ts";
 import { DELIVER, type Journal, MULTICAST } from "../../history/journal.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { OrderSimulationOptions } from "./order_simulation_options.ts";
-import { findTrack, type TrackName } from "./order_tracks.ts";
+import { findScenario, type ScenarioName } from "./order_tracks.ts";
 
 const COST_KINDS = {
   tail: "ms to deliver a message, slowest tenth",
@@ -17,7 +17,7 @@ const COST_KINDS = {
   bytes: "bytes per message",
 } as const;
 
-const SCENARIO_DESCRIPTIONS: Readonly<Record<TrackName, string>> = {
+const SCENARIO_DESCRIPTIONS: Readonly<Record<ScenarioName, string>> = {
   sparse: "few messages with losses",
   dense: "many messages with losses",
   bulk: "large messages on a long path",
@@ -38,7 +38,7 @@ export interface RunMeasurements {
   readonly journals: readonly Journal[];
   readonly datagrams: number;
   readonly bytes: number;
-  readonly endedMs: Millis;
+  readonly endTimeMs: Millis;
 }
 
 /** Returns the costs of a finished run; empty if the run matches no scenario. */
@@ -46,16 +46,16 @@ export function computeOrderCosts(
   options: OrderSimulationOptions,
   measurements: RunMeasurements,
 ): Costs {
-  const scenario = findTrack(options);
+  const scenario = findScenario(options);
   if (scenario === null) return {};
-  const { journals, datagrams, bytes, endedMs } = measurements;
+  const { journals, datagrams, bytes, endTimeMs } = measurements;
   const { delays, lastMulticastMs } = collectDelays(journals);
   if (delays.length === 0) return {};
   const messages = journals.length * options.messages;
   const costs: Readonly<Record<keyof typeof COST_KINDS, number>> = {
     tail: quantile(delays, 0.9),
     worst: quantile(delays, 1),
-    end: endedMs - lastMulticastMs,
+    end: endTimeMs - lastMulticastMs,
     datagrams: datagrams / messages,
     bytes: bytes / messages,
   };

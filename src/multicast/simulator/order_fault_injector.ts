@@ -12,9 +12,9 @@ import type {
 } from "../../simulation/simulator/simulated_network.ts";
 import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { Member } from "../protocol/views/view.ts";
-import type { CalmPeriodTracker } from "./order_bounds.ts";
+import type { FaultFreeTracker } from "./order_bounds.ts";
 import type {
-  MembershipChanges,
+  MembershipOptions,
   OrderCounts,
   OrderSimulationOptions,
 } from "./order_simulation_options.ts";
@@ -36,11 +36,11 @@ const PAUSED_RETRY_MICROS: Micros = 50_000;
 /** The parts of the simulation that fault injection uses. */
 export interface FaultWorld {
   readonly options: OrderSimulationOptions;
-  readonly changes: MembershipChanges;
+  readonly viewChangeOptions: MembershipOptions;
   readonly observer: NetworkObserver | null;
   readonly network: SimulatedNetwork;
   readonly counts: OrderCounts;
-  readonly calmTracker: CalmPeriodTracker;
+  readonly faultFreeTracker: FaultFreeTracker;
   /** All processes, by number. */
   readonly nodes: readonly SimulatedNode[];
   /** The current or most recent node in each slot. */
@@ -48,8 +48,8 @@ export interface FaultWorld {
   readonly time: VirtualTime;
   readonly traffic: OrderTraffic;
   schedule(at: Micros, event: ScheduledEvent): void;
-  scheduleTurn(process: ProcessId, at: Micros): void;
-  updateEnded(node: SimulatedNode): void;
+  scheduleTick(process: ProcessId, at: Micros): void;
+  updateFinished(node: SimulatedNode): void;
 }
 
 /** A fault after targeting, with the node that it hit. */
@@ -77,8 +77,8 @@ export class OrderFaultInjector {
     this.#world = world;
     this.#random = random;
     this.#membershipRandom = membershipRandom;
-    this.#remainingRestarts = world.changes.restarts;
-    this.#nextFreeSlot = world.options.processes + world.changes.joins;
+    this.#remainingRestarts = world.viewChangeOptions.restarts;
+    this.#nextFreeSlot = world.options.processes + world.viewChangeOptions.joins;
   }
 
   inject(plannedFault: Fault): void {
@@ -86,17 +86,17 @@ export class OrderFaultInjector {
     const fault = this.#retarget(plannedFault);
     const node = "process" in fault ? world.slots[fault.process] : undefined;
     this.#appliedFaults.set(plannedFault, { fault, node });
-    world.observer?.faultStarted(this.#toProcessNumbers(fault));
-    if (fault.kind === "crash" && world.changes.patienceMs !== null) {
-      world.calmTracker.recordFault(world.time.now);
-    } else world.calmTracker.faultStarted(world.time.now);
+    world.observer?.onFaultStart(this.#toProcessNumbers(fault));
+    if (fault.kind === "crash" && world.viewChangeOptions.failureTimeoutMs !== null) {
+      world.faultFreeTracker.recordFault(world.time.now);
+    } else world.faultFreeTracker.faultStarted(world.time.now);
     switch (fault.kind) {
       case "pause":
         world.counts.paused++;
-        if (node !== undefined) node.pauses++;
+        if (node !== undefined) node.pauseCount++;
         return;
       case "crash":
-        if (node !== undefined && !node.gone) this.#crash(node);
+        if (node !== undefined && !node.hasExited) this.#crash(node);
         return;
       case "clog":
         for (const { from, to } of fault.links) world.network.clog(from, to, fault.end);
@@ -112,35 +112,35 @@ export class OrderFaultInjector {
   recover(plannedFault: Fault): void {
     const world = this.#world;
     const { fault, node } = this.#appliedFaults.get(plannedFault)!;
-    world.calmTracker.faultEnded(world.time.now);
-    if (world.options.aims?.includes("relapses")) this.#maybeRepeat(fault);
+    world.faultFreeTracker.faultEnded(world.time.now);
+    if (world.options.faultTargets?.includes("relapses")) this.#maybeRepeat(fault);
     if (fault.kind === "partition") {
-      for (const { from, to } of fault.links) world.network.join(from, to);
+      for (const { from, to } of fault.links) world.network.restoreLink(from, to);
       this.notifyExits();
     }
     // Clogs expire, and crashes are permanent.
     if (fault.kind !== "pause" || node === undefined) return;
-    if (--node.pauses > 0 || node.gone) return;
-    const { waiting } = node;
-    node.waiting = [];
-    for (const packet of waiting) {
-      node.waitingBytes -= packet.bytes.length;
+    if (--node.pauseCount > 0 || node.hasExited) return;
+    const { bufferedPackets } = node;
+    node.bufferedPackets = [];
+    for (const packet of bufferedPackets) {
+      node.bufferedBytes -= packet.bytes.length;
       world.traffic.deliver(packet);
     }
-    world.scheduleTurn(node.number, world.time.now);
+    world.scheduleTick(node.number, world.time.now);
   }
 
   /** Starts resetting and refusing connections over the fault's links. */
   addFirewall(fault: Fault): void {
-    const { nodes, calmTracker } = this.#world;
+    const { nodes, faultFreeTracker } = this.#world;
     this.#firewalls.add(fault);
-    calmTracker.faultStarted(this.#world.time.now);
+    faultFreeTracker.faultStarted(this.#world.time.now);
     for (const node of nodes) this.#refuseConnections(node, node.process.group.view?.members ?? []);
   }
 
   removeFirewall(fault: Fault): void {
     this.#firewalls.delete(fault);
-    this.#world.calmTracker.faultEnded(this.#world.time.now);
+    this.#world.faultFreeTracker.faultEnded(this.#world.time.now);
   }
 
   /** Temporarily cuts a process off from all others, unless the fault period is over. */
@@ -163,7 +163,7 @@ export class OrderFaultInjector {
 
   /** Notifies all processes of every exit that they can detect. */
   notifyExits(): void {
-    for (const node of this.#world.nodes) if (node.gone) this.notifyExit(node);
+    for (const node of this.#world.nodes) if (node.hasExited) this.notifyExit(node);
   }
 
   /** Reports this exit to all processes that can detect it. */
@@ -174,10 +174,10 @@ export class OrderFaultInjector {
   /**
    * Called when a process opens liveness connections to `members`, some of which may have exited.
    */
-  connected(process: ProcessId, members: readonly Member[]): void {
+  onConnect(process: ProcessId, members: readonly Member[]): void {
     const { nodes } = this.#world;
     for (const { id } of members) {
-      if (nodes[id]?.gone) this.#notifyIfReachable(nodes[process]!, nodes[id]);
+      if (nodes[id]?.hasExited) this.#notifyIfReachable(nodes[process]!, nodes[id]);
     }
     if (this.#firewalls.size > 0) this.#refuseConnections(nodes[process]!, members);
   }
@@ -186,35 +186,35 @@ export class OrderFaultInjector {
    * Returns whether two nodes share a host, where the kernel can prove that a process has exited.
    */
   shareHost(a: SimulatedNode, b: SimulatedNode): boolean {
-    const { hosts } = this.#world.changes;
+    const { hosts } = this.#world.viewChangeOptions;
     return a.slot % hosts === b.slot % hosts;
   }
 
   /** Reports a refused connection to its process. The cause is an exit or a firewall. */
   deliverRefusal({ kind, process, from }: Refusal): void {
-    const { nodes, slots, schedule, scheduleTurn } = this.#world;
+    const { nodes, slots, schedule, scheduleTick } = this.#world;
     const now = this.#world.time.now;
     const node = nodes[process]!;
     const other = nodes[from]!;
     // A restarted process listens on the same port, so the connection isn't refused.
-    if (node.gone || slots[other.slot] !== other) return;
-    if (node.pauses > 0) return schedule(now + PAUSED_RETRY_MICROS, { kind, process, from });
+    if (node.hasExited || slots[other.slot] !== other) return;
+    if (node.pauseCount > 0) return schedule(now + PAUSED_RETRY_MICROS, { kind, process, from });
     const { self: member } = other.process.group;
     if (kind === "exit" && this.shareHost(node, other)) {
       node.process.confirmExit(member, now / 1000);
     } else node.process.suspect(member, now / 1000);
-    scheduleTurn(process, now);
+    scheduleTick(process, now);
   }
 
   #crash(node: SimulatedNode): void {
     const world = this.#world;
-    const { restartMaxMs, silentRate, moveRate, patienceMs: failureTimeoutMs } = world.changes;
+    const { restartMaxMs, silentCrashRate, moveRate, failureTimeoutMs } = world.viewChangeOptions;
     world.counts.crashed++;
-    node.crashed = node.gone = true;
-    for (const packet of node.waiting) world.traffic.drop(packet);
-    world.updateEnded(node);
+    node.hasCrashed = node.hasExited = true;
+    for (const packet of node.bufferedPackets) world.traffic.drop(packet);
+    world.updateFinished(node);
     if (failureTimeoutMs === null) return;
-    node.isSilentCrash = silentRate > 0 && this.#membershipRandom.chance(silentRate);
+    node.isSilentCrash = silentCrashRate > 0 && this.#membershipRandom.chance(silentCrashRate);
     this.notifyExit(node);
     if (this.#remainingRestarts === 0) return;
     this.#remainingRestarts--;
@@ -226,8 +226,10 @@ export class OrderFaultInjector {
   }
 
   #notifyIfReachable(node: SimulatedNode, exitedNode: SimulatedNode): void {
-    const { changes, network } = this.#world;
-    if (changes.patienceMs === null || exitedNode.isSilentCrash || node.gone) return;
+    const { viewChangeOptions, network } = this.#world;
+    if (viewChangeOptions.failureTimeoutMs === null || exitedNode.isSilentCrash || node.hasExited) {
+      return;
+    }
     if (network.isCut(exitedNode.slot, node.slot) || network.isCut(node.slot, exitedNode.slot)) {
       return;
     }
@@ -236,12 +238,12 @@ export class OrderFaultInjector {
 
   /** Refuses a node's connections to the `members` that are behind a firewall. */
   #refuseConnections(node: SimulatedNode, members: readonly Member[]): void {
-    const { nodes, changes, counts } = this.#world;
-    if (changes.patienceMs === null || node.gone) return;
+    const { nodes, viewChangeOptions, counts } = this.#world;
+    if (viewChangeOptions.failureTimeoutMs === null || node.hasExited) return;
     const links = [...this.#firewalls].flatMap((fault) => "links" in fault ? fault.links : []);
     for (const other of members.map(({ id }) => nodes[id]!)) {
       if (!links.some(({ from, to }) => from === node.slot && to === other.slot)) continue;
-      if (!other.gone) counts.refused++;
+      if (!other.hasExited) counts.refused++;
       this.#scheduleRefusal("refusal", node, other);
     }
   }
@@ -260,8 +262,8 @@ export class OrderFaultInjector {
    * for.
    */
   #retarget(fault: Fault): Fault {
-    const { options: { aims }, nodes } = this.#world;
-    if (!aims?.includes("awaited") || !("process" in fault)) return fault;
+    const { options: { faultTargets }, nodes } = this.#world;
+    if (!faultTargets?.includes("awaited") || !("process" in fault)) return fault;
     const waiterCounts = nodes.map(() => 0);
     for (const { process } of nodes) for (const p of process.group.waitingFor) waiterCounts[p]!++;
     const maxWaiters = Math.max(...waiterCounts);

@@ -6,17 +6,17 @@
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import {
-  chooseSome,
-  cutLinks,
-  drawBrokenPair,
+  drawLinkCut,
+  drawPartitionLinks,
   type Fault,
+  sampleProcesses,
 } from "../../simulation/simulator/fault_schedule.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
 import { linksBetween } from "../history/fault_trace.ts";
 import {
   type FaultPlans,
-  type MembershipChanges,
-  NO_CHANGES,
+  FIXED_MEMBERSHIP,
+  type MembershipOptions,
   NO_PLANS,
   type OrderSimulationOptions,
 } from "./order_simulation_options.ts";
@@ -26,8 +26,10 @@ import type { ScheduledEvent } from "./simulated_node.ts";
  * Returns the membership options and fault plans of a run, with defaults for those that it omits.
  * With `--order none`, the membership is fixed.
  */
-export function resolveChanges(run: OrderSimulationOptions): MembershipChanges & FaultPlans {
-  const defaults: MembershipChanges & FaultPlans = { ...NO_CHANGES, ...NO_PLANS };
+export function resolveMembershipOptions(
+  run: OrderSimulationOptions,
+): MembershipOptions & FaultPlans {
+  const defaults: MembershipOptions & FaultPlans = { ...FIXED_MEMBERSHIP, ...NO_PLANS };
   const changes = Object.keys(defaults).flatMap((name) => {
     const value = run[name as keyof typeof defaults];
     return value === undefined ? [] : [[name, value]];
@@ -36,10 +38,10 @@ export function resolveChanges(run: OrderSimulationOptions): MembershipChanges &
     { ...defaults, ...Object.fromEntries(changes) },
     run.processes,
   );
-  if (resolved.patienceMs !== null && run.order !== "none") return resolved;
+  if (resolved.failureTimeoutMs !== null && run.order !== "none") return resolved;
   return {
     ...resolved,
-    patienceMs: null,
+    failureTimeoutMs: null,
     restarts: 0,
     restartPlan: [],
     joins: 0,
@@ -52,7 +54,7 @@ export function resolveChanges(run: OrderSimulationOptions): MembershipChanges &
  * Returns the number of addresses that a run can use: for its initial members, its joiners and its
  * moves.
  */
-export function countSlots(size: number, { joins, restarts, moveRate }: MembershipChanges): number {
+export function countSlots(size: number, { joins, restarts, moveRate }: MembershipOptions): number {
   return size + joins + (moveRate > 0 ? restarts : 0);
 }
 
@@ -61,16 +63,16 @@ export function countSlots(size: number, { joins, restarts, moveRate }: Membersh
  * group's size.
  */
 function withoutAbsentProcesses(
-  changes: MembershipChanges & FaultPlans,
+  changes: MembershipOptions & FaultPlans,
   size: number,
-): MembershipChanges & FaultPlans {
-  const { crashPlan, restartPlan, stopPlan, cutPlan } = changes;
+): MembershipOptions & FaultPlans {
+  const { crashPlan, restartPlan, pausePlan, cutPlan } = changes;
   const exists = ({ process }: { readonly process: number }) => process < size;
   return {
     ...changes,
     crashPlan: crashPlan.filter(exists),
     restartPlan: restartPlan.filter(exists),
-    stopPlan: stopPlan.filter(exists),
+    pausePlan: pausePlan.filter(exists),
     cutPlan: cutPlan.map((cut) => {
       return { ...cut, parts: cut.parts.map((part) => part.filter((p) => p < size)) };
     }),
@@ -78,10 +80,10 @@ function withoutAbsentProcesses(
 }
 
 /** Returns when the last planned fault ends. */
-export function planEndMs(run: Partial<FaultPlans>): Millis {
-  const { crashPlan, restartPlan, stopPlan, cutPlan } = { ...NO_PLANS, ...run };
+export function lastPlannedFaultMs(run: Partial<FaultPlans>): Millis {
+  const { crashPlan, restartPlan, pausePlan, cutPlan } = { ...NO_PLANS, ...run };
   const eventTimesMs = [...crashPlan, ...restartPlan].map(({ atMs }) => atMs);
-  return Math.max(0, ...eventTimesMs, ...[...stopPlan, ...cutPlan].map(({ untilMs }) => untilMs));
+  return Math.max(0, ...eventTimesMs, ...[...pausePlan, ...cutPlan].map(({ untilMs }) => untilMs));
 }
 
 /** After the last planned fault, a group gets its failure timeout plus this time to recover. */
@@ -90,11 +92,11 @@ const RECOVERY_ALLOWANCE_MS: Millis = 1000;
 /**
  * Returns the earliest end of a run: after all planned faults, and the group's recovery from them.
  */
-export function earliestEndMs(run: MembershipChanges & FaultPlans): Millis {
-  const endMs = planEndMs(run);
+export function earliestEndMs(run: MembershipOptions & FaultPlans): Millis {
+  const endMs = lastPlannedFaultMs(run);
   return endMs === 0
     ? 0
-    : endMs + (run.patienceMs === null ? 0 : run.patienceMs + RECOVERY_ALLOWANCE_MS);
+    : endMs + (run.failureTimeoutMs === null ? 0 : run.failureTimeoutMs + RECOVERY_ALLOWANCE_MS);
 }
 
 type TimedEvent = readonly [Micros, ScheduledEvent];
@@ -104,13 +106,13 @@ const PROXY_SHARE = 0.3;
 
 interface MembershipPlanInput {
   readonly options: OrderSimulationOptions;
-  readonly changes: MembershipChanges & FaultPlans;
+  readonly changes: MembershipOptions & FaultPlans;
   /** The number of machines, including those whose processes start later. */
   readonly slots: number;
 }
 
 /** Returns the run's joins, restarts, leaves, cuts and firewalls, with their times. */
-export function planChanges(
+export function planMembershipEvents(
   { options, changes, slots }: MembershipPlanInput,
   random: Random,
 ): readonly TimedEvent[] {
@@ -124,7 +126,7 @@ export function planChanges(
   for (const { process, atMs } of restartPlan) {
     plan.push([toMicros(atMs), { kind: "start", process }]);
   }
-  for (const process of chooseSome(size, Math.min(leaves, size - 1), random)) {
+  for (const process of sampleProcesses(size, Math.min(leaves, size - 1), random)) {
     plan.push([drawTime(), { kind: "leave", process }]);
   }
   const cuts = { slots, periodMs: faultPeriodMs, maxMs: faults.partitionMaxMs };
@@ -150,7 +152,7 @@ function drawFirewall(
   random: Random,
 ): TimedEvent[] {
   const { at, end } = drawPeriod(faultPeriodMs, faults.partitionMaxMs, random);
-  const links = cutLinks("symmetric", slots, random);
+  const links = drawPartitionLinks("symmetric", slots, random);
   const fault: Fault = { kind: "partition", mode: "symmetric", links, at, end };
   const refusals: TimedEvent[] = [[at, { kind: "add-firewall", fault }], [end, {
     kind: "remove-firewall",
@@ -165,7 +167,7 @@ function drawFirewall(
  * process. In the last case the group may exclude either of the two.
  */
 function drawOneWayFault(at: Micros, size: number, slots: number, random: Random): TimedEvent[] {
-  const [slot, peer] = chooseSome(size, 2, random) as [number, number];
+  const [slot, peer] = sampleProcesses(size, 2, random) as [number, number];
   const isOneLink = random.chance(1 / 3);
   const isOutgoing = random.chance(0.5);
   const otherSlots = isOneLink
@@ -191,7 +193,7 @@ function drawLinkCuts(
   if (slots < 2) return [];
   return Array.from({ length: count }, () => {
     const { at, end } = drawPeriod(periodMs, maxMs, random);
-    return { kind: "partition", mode: "symmetric", links: drawBrokenPair(slots, random), at, end };
+    return { kind: "partition", mode: "symmetric", links: drawLinkCut(slots, random), at, end };
   });
 }
 
@@ -201,12 +203,12 @@ function drawPeriod(periodMs: Millis, maxMs: Millis, random: Random): Pick<Fault
   return { at, end: Math.min(period, at + 1 + Math.floor(random.between(0, toMicros(maxMs)))) };
 }
 
-function listPlannedFaults({ crashPlan, stopPlan, cutPlan }: FaultPlans): Fault[] {
+function listPlannedFaults({ crashPlan, pausePlan, cutPlan }: FaultPlans): Fault[] {
   return [
     ...crashPlan.map(({ process, atMs }): Fault => {
       return { kind: "crash", process, at: toMicros(atMs), end: Infinity };
     }),
-    ...stopPlan.map(({ process, fromMs, untilMs }): Fault => {
+    ...pausePlan.map(({ process, fromMs, untilMs }): Fault => {
       return { kind: "pause", process, at: toMicros(fromMs), end: toMicros(untilMs) };
     }),
     ...cutPlan.map(({ parts, fromMs, untilMs }): Fault => {

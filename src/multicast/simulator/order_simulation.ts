@@ -8,7 +8,7 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
-import { chooseSome, scheduleFaults } from "../../simulation/simulator/fault_schedule.ts";
+import { sampleProcesses, scheduleFaults } from "../../simulation/simulator/fault_schedule.ts";
 import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { Simulation } from "../../simulation/simulator/simulation.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
@@ -20,28 +20,28 @@ import { moveToStart } from "./aims.ts";
 import { countDelivered } from "./application_state.ts";
 import { BallotFaults } from "./ballot_faults.ts";
 import type { GroupObserver } from "./network_recorder.ts";
-import { CalmPeriodTracker, countRounds, transferMs } from "./order_bounds.ts";
+import { estimateRoundTrips, estimateTransferMs, FaultFreeTracker } from "./order_bounds.ts";
 import { computeOrderCosts } from "./order_costs.ts";
 import { type FaultWorld, OrderFaultInjector } from "./order_fault_injector.ts";
 import {
   countSlots,
   earliestEndMs,
-  planChanges,
-  planEndMs,
-  resolveChanges,
+  lastPlannedFaultMs,
+  planMembershipEvents,
+  resolveMembershipOptions,
 } from "./order_faults.ts";
 import {
   type FaultPlans,
   linkCapacity,
-  type MembershipChanges,
-  noOrderCounts,
+  type MembershipOptions,
   type OrderSimulationOptions,
   type OrderSimulationResult,
-  overriddenLimits,
+  pickLimitOverrides,
   type UnfinishedProcess,
+  zeroOrderCounts,
 } from "./order_simulation_options.ts";
 import { OrderTraffic, type TrafficWorld } from "./order_traffic.ts";
-import { memberAt, SharedDatagrams } from "./simulated_channels.ts";
+import { createMember, SharedDatagramBuffers } from "./simulated_channels.ts";
 import {
   excludeBlockedByCrash,
   findDefects,
@@ -53,7 +53,7 @@ import {
   traceEvent,
 } from "./simulated_node.ts";
 import { SIMULATED_RUN, SimulatedProcess } from "./simulated_process.ts";
-import { type Fate, ViewTracker } from "./view_tracker.ts";
+import { type MemberStatus, ViewTracker } from "./view_tracker.ts";
 
 /** Independent PRNG streams. Changing a number changes the run that each seed produces. */
 const STREAMS = { links: 1, faults: 2, workload: 3, changes: 5, attacker: 8, ballots: 9 } as const;
@@ -73,17 +73,17 @@ export function simulateOrder(
 
 export class OrderSimulation extends Simulation {
   readonly #options: OrderSimulationOptions;
-  readonly #membershipOptions: MembershipChanges & FaultPlans;
+  readonly #membershipOptions: MembershipOptions & FaultPlans;
   readonly #observer: GroupObserver | null;
   readonly #network: SimulatedNetwork;
   /** All processes, by number. */
   readonly #nodes: SimulatedNode[] = [];
   /** The current or most recent node in each slot. */
   readonly #slots: (SimulatedNode | undefined)[] = [];
-  readonly #counts = noOrderCounts();
+  readonly #counts = zeroOrderCounts();
   readonly #traffic: OrderTraffic;
-  readonly #datagrams = new SharedDatagrams();
-  readonly #faultFreeTracker = new CalmPeriodTracker();
+  readonly #datagrams = new SharedDatagramBuffers();
+  readonly #faultFreeTracker = new FaultFreeTracker();
   readonly #viewTracker = new ViewTracker();
   readonly #faultInjector: OrderFaultInjector;
   readonly #ballotFaults: BallotFaults;
@@ -106,14 +106,15 @@ export class OrderSimulation extends Simulation {
   constructor(options: OrderSimulationOptions, observer: GroupObserver | null = null) {
     super();
     const { processes: size, faults, links, faultPeriodMs, livenessMs } = options;
-    const changes = this.#membershipOptions = resolveChanges(options);
+    const changes = this.#membershipOptions = resolveMembershipOptions(options);
     const slots = countSlots(size, changes);
     this.#options = options;
     this.#observer = observer;
     // With small protocol limits, the load needs many round trips, so allow time for them.
-    const roundTripsMs = 2 * faults.delayMeanMs * countRounds(options);
-    const loadMs = options.messages * options.intervalMaxMs + roundTripsMs + transferMs(options);
-    const lastFaultMs = Math.max(faultPeriodMs, planEndMs(changes));
+    const roundTripsMs = 2 * faults.delayMeanMs * estimateRoundTrips(options);
+    const loadMs = options.messages * options.intervalMaxMs + roundTripsMs +
+      estimateTransferMs(options);
+    const lastFaultMs = Math.max(faultPeriodMs, lastPlannedFaultMs(changes));
     this.#earliestEndAt = earliestEndMs(changes) * 1000;
     this.#endAt = Math.round((lastFaultMs + loadMs + livenessMs) * 1000);
     this.#network = new SimulatedNetwork({
@@ -125,7 +126,7 @@ export class OrderSimulation extends Simulation {
       counts: this.#counts,
       attacker: {
         random: randomStream(options, STREAMS.attacker),
-        makeSeal: options.makeSeal,
+        makeCipher: options.makeCipher,
         onDefect: (defect) => this.#defects.push(defect),
       },
     });
@@ -138,26 +139,28 @@ export class OrderSimulation extends Simulation {
       randomStream(options, STREAMS.changes, 1),
     );
     this.#ballotFaults = new BallotFaults(world, randomStream(options, STREAMS.ballots));
-    const slow = this.#slowSlots = new Set(chooseSome(size, Math.min(faults.slow, size), random));
+    const slow = this.#slowSlots = new Set(
+      sampleProcesses(size, Math.min(faults.slow, size), random),
+    );
     for (let p = 0; p < size; p++) this.#addNode(p);
     const members = this.#nodes.map(({ process }) => process.group.self);
     this.#ballots.push({ kind: "founded", members });
     for (const { process } of this.#nodes) process.bootstrap(members);
-    for (const p of slow) observer?.slowed(p, faultPeriodMs);
+    for (const p of slow) observer?.onSlowProcess(p, faultPeriodMs);
     if (slow.size > 0) this.#faultFreeTracker.faultStarted(0);
     // The slots that are reserved for moves get no faults, because they are mostly empty.
     for (const drawnFault of scheduleFaults(faults, size + changes.joins, faultPeriodMs, random)) {
-      const fault = options.aims?.includes("starts") ? moveToStart(drawnFault) : drawnFault;
+      const fault = options.faultTargets?.includes("starts") ? moveToStart(drawnFault) : drawnFault;
       this.#schedule(fault.at, { kind: "fault", fault });
       if (fault.end !== Infinity) this.#schedule(fault.end, { kind: "recover", fault });
     }
-    const plan = planChanges(
+    const plan = planMembershipEvents(
       { options, changes, slots },
       randomStream(options, STREAMS.changes),
     );
     for (const [at, event] of plan) this.#schedule(at, event);
     this.#schedule(Math.round(faultPeriodMs * 1000), { kind: "heal" });
-    if (changes.patienceMs !== null) {
+    if (changes.failureTimeoutMs !== null) {
       this.#schedule(Math.round((lastFaultMs + QUORUM_CHECK_DELAY_MS) * 1000), {
         kind: "check-quorum",
       });
@@ -167,10 +170,10 @@ export class OrderSimulation extends Simulation {
 
   /** Returns the results so far. */
   result(): OrderSimulationResult {
-    const crashed = new Set(this.#selectProcesses((node) => node.crashed));
-    const left = this.#selectProcesses(({ process }) => process.group.left);
-    const unfinished = this.#selectProcesses(({ crashed, isStranded, process: { group } }) =>
-      !crashed && !group.left && (isStranded || !group.complete)
+    const crashed = new Set(this.#selectProcesses((node) => node.hasCrashed));
+    const left = this.#selectProcesses(({ process }) => process.group.hasLeft);
+    const unfinished = this.#selectProcesses(({ hasCrashed, isIsolated, process: { group } }) =>
+      !hasCrashed && !group.hasLeft && (isIsolated || !group.areAllFinished)
     ).map((process): UnfinishedProcess => {
       const { state, waitingFor } = this.#nodes[process]!.process.group;
       return { process, state, waitingFor };
@@ -186,12 +189,12 @@ export class OrderSimulation extends Simulation {
       unfinished,
       faults: {
         ...this.#counts,
-        excluded: this.#viewTracker.excluded,
-        views: this.#viewTracker.changes,
+        excluded: this.#viewTracker.exclusionCount,
+        views: this.#viewTracker.changeCount,
       },
       events: this.time.events,
-      datagrams: this.#traffic.datagrams,
-      bytes: this.#traffic.bytes,
+      datagrams: this.#traffic.sentDatagrams,
+      bytes: this.#traffic.sentBytes,
       virtualMs: this.virtualMs,
       traceHash: this.traceHash,
       defects: [
@@ -200,18 +203,18 @@ export class OrderSimulation extends Simulation {
         ...findEarlyLeaves(this.#nodes),
       ],
       costs: this.#computeCosts(),
-      pace: this.#faultFreeTracker.bounds(this.#options, this.time.now),
+      latencyBounds: this.#faultFreeTracker.computeBounds(this.#options, this.time.now),
       ballots: this.#ballots,
     };
   }
 
   #computeCosts(): Costs {
-    if (!this.#nodes.every(({ process }) => process.group.complete)) return {};
+    if (!this.#nodes.every(({ process }) => process.group.areAllFinished)) return {};
     return computeOrderCosts(this.#options, {
       journals: this.#nodes.map(({ process }) => process.journal),
-      datagrams: this.#traffic.datagrams,
-      bytes: this.#traffic.bytes,
-      endedMs: this.virtualMs,
+      datagrams: this.#traffic.sentDatagrams,
+      bytes: this.#traffic.sentBytes,
+      endTimeMs: this.virtualMs,
     });
   }
 
@@ -220,22 +223,22 @@ export class OrderSimulation extends Simulation {
   /** Creates the next process, in `slot`. */
   #addNode(slot: number): SimulatedNode {
     const number = this.#nodes.length;
-    const { patienceMs: failureTimeoutMs } = this.#membershipOptions;
+    const { failureTimeoutMs } = this.#membershipOptions;
     const process = new SimulatedProcess({
       ...this.#options,
-      member: memberAt(slot, number),
+      member: createMember(slot, number),
       size: this.#options.processes,
-      patienceMs: failureTimeoutMs ?? Infinity,
-      limits: overriddenLimits(this.#options),
+      failureTimeoutMs: failureTimeoutMs ?? Infinity,
+      limits: pickLimitOverrides(this.#options),
       datagrams: this.#datagrams,
       random: randomStream(this.#options, STREAMS.workload, number),
       time: this.time,
-      aims: this.#options.aims ?? [],
+      faultTargets: this.#options.faultTargets ?? [],
       transmit: (to, bytes, isTarget) => this.#traffic.send(node, to, bytes, isTarget),
-      watcher: {
-        connected: (...connection) => this.#faultInjector.connected(...connection),
-        viewChanged: (process, event) => this.#onViewEvent(process, event),
-        sendingBallot: (...ballotArgs) => this.#ballotFaults.intercept(node, ...ballotArgs),
+      listener: {
+        onConnect: (...connection) => this.#faultInjector.onConnect(...connection),
+        onViewChange: (process, event) => this.#onViewEvent(process, event),
+        interceptBallot: (...ballotArgs) => this.#ballotFaults.intercept(node, ...ballotArgs),
       },
       ballots: this.#ballots,
     });
@@ -244,17 +247,17 @@ export class OrderSimulation extends Simulation {
       slot,
       process,
       isSlow: this.#slowSlots.has(slot),
-      crashed: false,
+      hasCrashed: false,
       isSilentCrash: false,
-      isStranded: this.#isolatedSlots.has(slot),
-      ended: false,
-      gone: false,
-      pauses: 0,
-      waiting: [],
-      waitingBytes: 0,
+      isIsolated: this.#isolatedSlots.has(slot),
+      isDone: false,
+      hasExited: false,
+      pauseCount: 0,
+      bufferedPackets: [],
+      bufferedBytes: 0,
       busyUntil: 0,
-      isDue: false,
-      wakesAt: Infinity,
+      isTickScheduled: false,
+      timerAt: Infinity,
     };
     this.#nodes.push(node);
     this.#network.processStarted(slot);
@@ -265,12 +268,14 @@ export class OrderSimulation extends Simulation {
   /** Called when a process installs a view or is excluded. */
   #onViewEvent(process: ProcessId, viewEvent: ViewSyncEvent): void {
     const isFirst = this.#viewTracker.record(process, viewEvent);
-    if (isFirst && this.#options.aims?.includes("decisions")) this.#faultInjector.isolate(process);
+    if (isFirst && this.#options.faultTargets?.includes("decisions")) {
+      this.#faultInjector.isolate(process);
+    }
     if (this.#observer === null || viewEvent.type !== "view" || viewEvent.number === 1) return;
     const { journal } = this.#nodes[process]!.process;
     const members = viewEvent.members.map(({ id }) => ({
       process: id,
-      before: countDelivered(journal, id),
+      earlierMessageCount: countDelivered(journal, id),
     }));
     this.#observer.viewInstalled({
       run: viewRunNumber({ group: SIMULATED_RUN, number: viewEvent.number }),
@@ -280,7 +285,7 @@ export class OrderSimulation extends Simulation {
 
   /** Starts a joiner in `slot`, unless a process is running there. */
   #startJoiner(slot: number): void {
-    if (this.#slots[slot]?.gone === false) return;
+    if (this.#slots[slot]?.hasExited === false) return;
     const contacts = this.#slots.flatMap((node) =>
       node === undefined || node.slot === slot ? [] : [node.process.group.self]
     );
@@ -291,7 +296,7 @@ export class OrderSimulation extends Simulation {
   }
 
   #leave(node: SimulatedNode): void {
-    if (node.gone) return;
+    if (node.hasExited) return;
     node.process.leave(this.virtualMs);
     this.#scheduleTick(node.number, this.time.now);
   }
@@ -299,7 +304,7 @@ export class OrderSimulation extends Simulation {
   #isolatePermanently(slot: number): void {
     this.#isolatedSlots.add(slot);
     const node = this.#slots[slot]!;
-    node.isStranded = true;
+    node.isIsolated = true;
     this.#updateDone(node);
   }
 
@@ -307,7 +312,7 @@ export class OrderSimulation extends Simulation {
   protected get isOver(): boolean {
     const areAllDone = this.#doneCount === this.#nodes.length && this.#pendingStarts === 0 &&
       this.time.now >= this.#earliestEndAt;
-    const hasFixedMembership = this.#membershipOptions.patienceMs === null;
+    const hasFixedMembership = this.#membershipOptions.failureTimeoutMs === null;
     if (
       areAllDone &&
       (hasFixedMembership || this.#viewTracker.areInSameView(this.#reachableProcesses))
@@ -328,7 +333,7 @@ export class OrderSimulation extends Simulation {
     crashed: ReadonlySet<ProcessId>,
     unfinished: readonly UnfinishedProcess[],
   ): readonly UnfinishedProcess[] {
-    if (this.#membershipOptions.patienceMs === null) {
+    if (this.#membershipOptions.failureTimeoutMs === null) {
       return excludeBlockedByCrash(crashed, unfinished);
     }
     if (!this.#canMakeProgress) return [];
@@ -344,15 +349,15 @@ export class OrderSimulation extends Simulation {
     );
   }
 
-  #getMemberStatus({ id, incarnation }: Member, view: readonly Member[]): Fate {
+  #getMemberStatus({ id, incarnation }: Member, view: readonly Member[]): MemberStatus {
     const node = this.#nodes[id]!;
-    const { gone, isSilentCrash, isStranded, slot, process } = node;
-    if (isStranded) return "unreachable";
-    if (!gone && process.group.self.incarnation === incarnation) {
+    const { hasExited, isSilentCrash, isIsolated, slot, process } = node;
+    if (isIsolated) return "unreachable";
+    if (!hasExited && process.group.self.incarnation === incarnation) {
       return process.isLeaving ? "leaving" : "alive";
     }
     // A later incarnation, or a new process at the same address, proves the exit by asking to join.
-    if (!this.#slots[slot]!.gone) return "proven-dead";
+    if (!this.#slots[slot]!.hasExited) return "proven-dead";
     const survivors = view.map(({ id }) => this.#nodes[id]!).filter(isReachable);
     const isProven = !isSilentCrash &&
       survivors.every((other) => this.#faultInjector.shareHost(other, node));
@@ -365,20 +370,20 @@ export class OrderSimulation extends Simulation {
    * membership it keeps running, because a process may still join.
    */
   #updateDone(node: SimulatedNode): void {
-    const { crashed, process: { group } } = node;
-    const hasFixedMembership = this.#membershipOptions.patienceMs === null;
-    if (hasFixedMembership && node.ended) return;
-    if (group.left && !node.gone) {
-      node.gone = true;
+    const { hasCrashed, process: { group } } = node;
+    const hasFixedMembership = this.#membershipOptions.failureTimeoutMs === null;
+    if (hasFixedMembership && node.isDone) return;
+    if (group.hasLeft && !node.hasExited) {
+      node.hasExited = true;
       this.#faultInjector.notifyExit(node);
     }
-    if (crashed || group.left) this.#ballots.push({ kind: "ended", member: group.self });
-    const isDone = crashed || node.isStranded || group.left || group.complete;
-    if (isDone === node.ended) return;
-    node.ended = isDone;
+    if (hasCrashed || group.hasLeft) this.#ballots.push({ kind: "ended", member: group.self });
+    const isDone = hasCrashed || node.isIsolated || group.hasLeft || group.areAllFinished;
+    if (isDone === node.isDone) return;
+    node.isDone = isDone;
     this.#doneCount += isDone ? 1 : -1;
     if (hasFixedMembership) {
-      node.gone ||= this.#nodes.some(({ process }) => !process.group.finished);
+      node.hasExited ||= this.#nodes.some(({ process }) => !process.group.isFinished);
     }
   }
 
@@ -412,7 +417,7 @@ export class OrderSimulation extends Simulation {
   }
 
   #heal(): void {
-    this.#observer?.healed(this.virtualMs);
+    this.#observer?.onHeal(this.virtualMs);
     if (this.#slowSlots.size > 0) this.#faultFreeTracker.faultEnded(this.time.now);
     this.#network.heal();
     this.#faultInjector.notifyExits();
@@ -423,14 +428,14 @@ export class OrderSimulation extends Simulation {
   #scheduleTick(p: ProcessId, at: Micros): void {
     const node = this.#nodes[p]!;
     if (at > this.time.now) {
-      if (at >= node.wakesAt) return; // The earlier timer will reschedule.
-      node.wakesAt = at;
+      if (at >= node.timerAt) return; // The earlier timer will reschedule.
+      node.timerAt = at;
       this.time.atMicros(at, () => this.#onTimer(p));
-    } else if (!node.isDue) {
-      node.isDue = true;
+    } else if (!node.isTickScheduled) {
+      node.isTickScheduled = true;
       this.time.defer(() => {
         traceEvent(this.time, "tick", p);
-        node.isDue = false;
+        node.isTickScheduled = false;
         this.#runTick(p);
       });
     }
@@ -440,8 +445,8 @@ export class OrderSimulation extends Simulation {
   #onTimer(p: ProcessId): void {
     traceEvent(this.time, "tick", p);
     const node = this.#nodes[p]!;
-    if (node.wakesAt !== this.time.now) return; // An earlier timer has replaced this one.
-    node.wakesAt = Infinity;
+    if (node.timerAt !== this.time.now) return; // An earlier timer has replaced this one.
+    node.timerAt = Infinity;
     this.#runTick(p);
   }
 
@@ -453,14 +458,14 @@ export class OrderSimulation extends Simulation {
 
   /** Called after a process has received a datagram. Most are heartbeats, which need no tick. */
   #onReceived(p: ProcessId): void {
-    if (this.#nodes[p]!.process.group.left) this.#scheduleTick(p, this.time.now);
+    if (this.#nodes[p]!.process.group.hasLeft) this.#scheduleTick(p, this.time.now);
     else this.#scheduleTickAtDeadline(p, this.time.now);
   }
 
   /** Runs one step as a host would: delivers, multicasts the messages that are due, and ticks. */
   #runTick(p: ProcessId): void {
     const node = this.#nodes[p]!;
-    if (node.gone || node.pauses > 0) return;
+    if (node.hasExited || node.pauseCount > 0) return;
     const { nowMs } = this.time;
     const { process } = node;
     const isDue = process.group.deadline <= nowMs;
@@ -478,7 +483,7 @@ export class OrderSimulation extends Simulation {
       observer: this.#observer,
       network: this.#network,
       counts: this.#counts,
-      calmTracker: this.#faultFreeTracker,
+      faultFreeTracker: this.#faultFreeTracker,
       time: this.time,
       slots: this.#slots,
       onReceived: (p: ProcessId) => this.#onReceived(p),
@@ -489,18 +494,18 @@ export class OrderSimulation extends Simulation {
   #makeWorld(): FaultWorld {
     return {
       options: this.#options,
-      changes: this.#membershipOptions,
+      viewChangeOptions: this.#membershipOptions,
       observer: this.#observer,
       network: this.#network,
       counts: this.#counts,
-      calmTracker: this.#faultFreeTracker,
+      faultFreeTracker: this.#faultFreeTracker,
       nodes: this.#nodes,
       slots: this.#slots,
       time: this.time,
       traffic: this.#traffic,
       schedule: (at, event) => this.#schedule(at, event),
-      scheduleTurn: (p: ProcessId, at: Micros) => this.#scheduleTick(p, at),
-      updateEnded: (node: SimulatedNode) => this.#updateDone(node),
+      scheduleTick: (p: ProcessId, at: Micros) => this.#scheduleTick(p, at),
+      updateFinished: (node: SimulatedNode) => this.#updateDone(node),
     };
   }
 

@@ -2,8 +2,8 @@
 
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { Run } from "../../history/run.ts";
-import type { MakeSeal } from "../../simulation/simulator/attacker.ts";
-import type { Capacity } from "../../simulation/simulator/bottleneck.ts";
+import type { MakeCipher } from "../../simulation/simulator/attacker.ts";
+import type { LinkCapacity } from "../../simulation/simulator/bottleneck.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import {
   defaultFaultPeriodMs,
@@ -12,10 +12,10 @@ import {
   FAULT_PERIOD_KNOB,
   type FaultCounts,
   type Faults,
-  noFaultCounts,
   PARTITION_KNOBS,
   PAYLOAD_KNOB,
   PROCESS_KNOBS,
+  zeroFaultCounts,
 } from "../../simulation/simulator/faults.ts";
 import {
   BIT_RATE,
@@ -24,14 +24,15 @@ import {
   DEADLINE,
   DURATION,
   durationOr,
+  FAULT_COUNT,
   HOUR_MS,
   type KnobsFor,
   MEMORY_SIZE,
   MTU,
   optional,
   PLANNED_CUTS,
-  PLANNED_MOMENTS,
   PLANNED_PAUSES,
+  PLANNED_TIMES,
   powerOfTwo,
   range,
   setting,
@@ -39,16 +40,15 @@ import {
   type SettingValues,
   SHARE,
   someOf,
-  TIMES,
 } from "../../simulation/simulator/knob.ts";
 import type { SimulatedLinks } from "../../simulation/simulator/simulated_network.ts";
-import type { Seeded } from "../../simulation/simulator/streams.ts";
+import type { SeedOptions } from "../../simulation/simulator/streams.ts";
 import type { BallotEvent } from "../history/ballot_log.ts";
-import type { PaceBounds } from "../history/pace_bounds.ts";
-import { MAX_GAPS, MAX_POSITIONS } from "../protocol/frame.ts";
+import type { LatencyBounds } from "../history/pace_bounds.ts";
+import { MAX_GAPS_PER_FRAME, MAX_POSITIONS_PER_SEGMENT } from "../protocol/frame.ts";
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import { FAILURE_TIMEOUT_MS } from "../protocol/views/failure_detector.ts";
-import { AIMS } from "./aims.ts";
+import { FAULT_TARGETS } from "./aims.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
 /** Everything must be delivered within this time after the network heals. */
@@ -98,12 +98,12 @@ const LIMIT_KNOBS = {
   ),
   gapLimit: optional(
     "--gaps",
-    count(1, MAX_GAPS),
+    count(1, MAX_GAPS_PER_FRAME),
     "How many gaps a process reports in one datagram (default: the protocol's own limit)",
   ),
   positionLimit: optional(
     "--positions",
-    count(1, MAX_POSITIONS),
+    count(1, MAX_POSITIONS_PER_SEGMENT),
     "How many positions in the order a process reports in one datagram (default: the protocol's own " +
       "limit)",
   ),
@@ -136,7 +136,7 @@ const CAPACITY_KNOBS = {
       "(default: unlimited)",
   ),
   mtuFromMs: optional("--mtu-from", DURATION, "When --mtu starts to apply (default: immediately)"),
-} satisfies KnobsFor<Capacity>;
+} satisfies KnobsFor<LinkCapacity>;
 
 /** The faults that can change the membership. */
 const MEMBERSHIP_KNOBS = {
@@ -149,7 +149,7 @@ const MEMBERSHIP_KNOBS = {
   partitionModes: PARTITION_KNOBS.partitionModes,
   linkCuts: setting(
     "--link-cuts",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often two processes can't reach each other, in one or both directions, while others " +
       "reach both",
@@ -192,7 +192,7 @@ const MEMBERSHIP_KNOBS = {
     "Number of hosts that the processes are spread over; a crash is proven on the same host, and " +
       "only suspected on the others",
   ),
-  silentRate: setting(
+  silentCrashRate: setting(
     "--silent-crashes",
     SHARE,
     0,
@@ -205,21 +205,21 @@ const MEMBERSHIP_KNOBS = {
     0,
     "Number of processes that leave early and gracefully",
   ),
-  patienceMs: setting(
+  failureTimeoutMs: setting(
     ["--failure-timeout", "--patience"],
     durationOr("none", 50, HOUR_MS),
     FAILURE_TIMEOUT_MS,
     "How long a process may be silent before the others exclude it; with none, the membership is " +
       "fixed: no process joins, and after a crash the others wait forever",
   ),
-  interruptRate: setting(
+  ballotInterruptRate: setting(
     "--interrupt-ballots",
     SHARE,
     0,
     "Share of view change phases in which the coordinator, or another process, is cut " +
       "off, paused or killed",
   ),
-  staleRate: setting(
+  staleBallotRate: setting(
     "--stale-ballots",
     SHARE,
     0,
@@ -231,15 +231,15 @@ const MEMBERSHIP_KNOBS = {
 export const PLAN_KNOBS = {
   crashPlan: optional(
     "--crash",
-    PLANNED_MOMENTS,
+    PLANNED_TIMES,
     "Crashes at a given time, such as 2@3s for process 2 (default: none)",
   ),
   restartPlan: optional(
     "--restart",
-    PLANNED_MOMENTS,
+    PLANNED_TIMES,
     "When a crashed process is restarted, such as 2@6s (default: never)",
   ),
-  stopPlan: optional(
+  pausePlan: optional(
     "--stop",
     PLANNED_PAUSES,
     "Pauses at a given time, such as 2@3s-5s (default: none)",
@@ -260,9 +260,9 @@ export const ORDER_FAULT_KNOBS = {
   slow: PROCESS_KNOBS.slow,
   slowMs: PROCESS_KNOBS.slowMs,
   bufferBytes: PROCESS_KNOBS.bufferBytes,
-  aims: optional(
+  faultTargets: optional(
     "--aim",
-    someOf({ metavar: "AIM", noun: "aim", known: AIMS }),
+    someOf({ metavar: "AIM", noun: "aim", keywords: FAULT_TARGETS }),
     "Targets of faults: datagrams of one kind, most of which are then lost (hellos, stops, " +
       "orders, repairs, requests, acknowledgements, ends, decisions), the process that most others " +
       "wait for (awaited), the moment right after a recovery (relapses), or the start of the " +
@@ -287,28 +287,31 @@ export const ORDER_FAULT_KNOBS = {
 };
 
 /** The failure timeout and the membership faults that only this simulator has. */
-export type MembershipChanges = SettingValues<typeof MEMBERSHIP_KNOBS>;
+export type MembershipOptions = SettingValues<typeof MEMBERSHIP_KNOBS>;
 
 export type FaultPlans = Required<SettingValues<typeof PLAN_KNOBS>>;
 
-export const NO_PLANS: FaultPlans = { crashPlan: [], restartPlan: [], stopPlan: [], cutPlan: [] };
+export const NO_PLANS: FaultPlans = { crashPlan: [], restartPlan: [], pausePlan: [], cutPlan: [] };
 
 /** The defaults for a group that excludes silent members. */
-export const DEFAULT_CHANGES: MembershipChanges = settingDefaults(MEMBERSHIP_KNOBS);
+export const DEFAULT_MEMBERSHIP: MembershipOptions = settingDefaults(MEMBERSHIP_KNOBS);
 
 /** The options of a group with fixed membership. */
-export const NO_CHANGES: MembershipChanges = { ...DEFAULT_CHANGES, patienceMs: null };
+export const FIXED_MEMBERSHIP: MembershipOptions = {
+  ...DEFAULT_MEMBERSHIP,
+  failureTimeoutMs: null,
+};
 
 /** The options of a run. Omitted membership options are taken from `FIXED_MEMBERSHIP`. */
 export interface OrderSimulationOptions
   extends
     SettingValues<typeof LOAD_KNOBS>,
-    Pick<SettingValues<typeof ORDER_FAULT_KNOBS>, "aims" | "faultPeriodMs" | "livenessMs">,
+    Pick<SettingValues<typeof ORDER_FAULT_KNOBS>, "faultTargets" | "faultPeriodMs" | "livenessMs">,
     Partial<GroupLimits>,
-    Partial<MembershipChanges>,
+    Partial<MembershipOptions>,
     Partial<FaultPlans>,
-    Partial<Capacity>,
-    Seeded {
+    Partial<LinkCapacity>,
+    SeedOptions {
   readonly order: Order;
   readonly faults: Faults;
   /** The links of a topology; null if links add no delay or loss. */
@@ -316,7 +319,7 @@ export interface OrderSimulationOptions
   /** Creates the protocol, or a variant of it. */
   readonly makeGroup?: MakeGroup;
   /** Creates the datagram cipher, or a variant of it. */
-  readonly makeSeal?: MakeSeal | undefined;
+  readonly makeCipher?: MakeCipher | undefined;
 }
 
 /** The default size of the queue of a link with a rate. */
@@ -324,8 +327,10 @@ const DEFAULT_QUEUE_BYTES = 64 * 1024;
 
 /** Returns the capacity of a run's links; undefined if it is unlimited. */
 export function linkCapacity(
-  { bytesPerSecond, queueBytes = DEFAULT_QUEUE_BYTES, mtuBytes, mtuFromMs = 0 }: Partial<Capacity>,
-): Capacity | undefined {
+  { bytesPerSecond, queueBytes = DEFAULT_QUEUE_BYTES, mtuBytes, mtuFromMs = 0 }: Partial<
+    LinkCapacity
+  >,
+): LinkCapacity | undefined {
   if (bytesPerSecond === undefined && mtuBytes === undefined) return undefined;
   return {
     bytesPerSecond: bytesPerSecond ?? Infinity,
@@ -336,7 +341,7 @@ export function linkCapacity(
 }
 
 /** Returns the protocol limits that a run overrides. */
-export function overriddenLimits(run: Partial<GroupLimits>): Partial<GroupLimits> {
+export function pickLimitOverrides(run: Partial<GroupLimits>): Partial<GroupLimits> {
   return Object.fromEntries(Object.entries(run).filter(([name]) => name in GROUP_LIMITS));
 }
 
@@ -367,9 +372,9 @@ export interface OrderCounts extends FaultCounts {
   stale: number;
 }
 
-export function noOrderCounts(): OrderCounts {
+export function zeroOrderCounts(): OrderCounts {
   return {
-    ...noFaultCounts(),
+    ...zeroFaultCounts(),
     started: 0,
     moved: 0,
     refused: 0,
@@ -405,6 +410,6 @@ export interface OrderSimulationResult {
   /** Defects that no history checker sees: malformed datagrams and corrupted payloads. */
   readonly defects: readonly string[];
   readonly costs: Costs;
-  readonly pace: PaceBounds;
+  readonly latencyBounds: LatencyBounds;
   readonly ballots: readonly BallotEvent[];
 }

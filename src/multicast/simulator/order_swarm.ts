@@ -7,16 +7,16 @@
 import type { Millis, Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
-import { type Capacity, HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
+import { IP_UDP_HEADER_BYTES, type LinkCapacity } from "../../simulation/simulator/bottleneck.ts";
 import { type Faults, PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import type { GroupLimits } from "../protocol/limits.ts";
-import { type Aim, AIMS } from "./aims.ts";
+import { FAULT_TARGETS, type FaultTarget } from "./aims.ts";
 import {
+  FIXED_MEMBERSHIP,
   LIVENESS_MS,
-  NO_CHANGES,
   type OrderSimulationOptions,
 } from "./order_simulation_options.ts";
-import { TRACK_NAMES, TRACKS } from "./order_tracks.ts";
+import { COST_SCENARIOS, SCENARIO_NAMES } from "./order_tracks.ts";
 
 /** The PRNG streams for drawing options; distinct from those that the run uses. */
 const OPTIONS_STREAM = 4;
@@ -58,15 +58,15 @@ const SCENARIO_SHARE = 0.2;
 export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions {
   const random = new Random([seed, OPTIONS_STREAM]);
   if (random.chance(SCENARIO_SHARE)) {
-    const scenario = TRACKS[TRACK_NAMES[random.below(TRACK_NAMES.length)]!];
-    return { seed, order, ...scenario, ...NO_CHANGES };
+    const scenario = COST_SCENARIOS[SCENARIO_NAMES[random.below(SCENARIO_NAMES.length)]!];
+    return { seed, order, ...scenario, ...FIXED_MEMBERSHIP };
   }
   const processes = drawProcessCount(random);
   const load = drawLoad(random, processes);
   const limits = load.messages < 1000 && random.chance(0.5) ? drawLimits(random, load) : {};
   // In long runs, some links are cut until the protocol has almost timed out.
   const isLong = random.chance(0.05);
-  const aims = drawFaultTargets(random, isLong);
+  const faultTargets = drawFaultTargets(random, isLong);
   const loadMs = load.messages * load.intervalMaxMs / 2;
   const periodMs = isLong
     ? roundToThousandths(random.between(10_000, 90_000))
@@ -77,15 +77,15 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
     processes,
     ...load,
     ...limits,
-    ...(isLong && aims[0] !== "starts"
+    ...(isLong && faultTargets[0] !== "starts"
       ? { intervalMaxMs: spreadIntervalMs(load.messages, periodMs) }
       : {}),
-    ...(aims.length > 0 ? { aims } : {}),
-    faults: drawFaults(seed, random, aims.length > 0, isLong ? periodMs : null),
+    ...(faultTargets.length > 0 ? { faultTargets } : {}),
+    faults: drawFaults(seed, random, faultTargets.length > 0, isLong ? periodMs : null),
     links: null,
     faultPeriodMs: periodMs,
     livenessMs: LIVENESS_MS,
-    ...NO_CHANGES,
+    ...FIXED_MEMBERSHIP,
   };
   const membershipRandom = new Random([seed, MEMBERSHIP_STREAM]);
   const runWithMembership = membershipRandom.chance(FIXED_MEMBERSHIP_SHARE)
@@ -102,19 +102,22 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
 }
 
 /** Draws a limited rate or MTU for some runs. */
-function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<Capacity> {
+function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<LinkCapacity> {
   // Sending the whole load takes up to a few seconds, and there is always room for heartbeats.
   const transferKbit = 8 * run.messages * (run.payloadBytes + 200) / 1000;
   const kbit = Math.max(200, Math.ceil(transferKbit / random.between(0.1, 3)));
   // A longer queueing delay would get processes suspected.
-  const queueMs = random.between(10, (run.patienceMs ?? 1000) / 5);
+  const queueMs = random.between(10, (run.failureTimeoutMs ?? 1000) / 5);
   return {
     ...(random.chance(0.25)
       ? { bytesPerSecond: 125 * kbit, queueBytes: 3000 + Math.round(kbit / 8 * queueMs) }
       : {}),
     ...(random.chance(0.25)
       ? {
-        mtuBytes: Math.max(MTUS[random.below(MTUS.length)]!, run.maxDatagramBytes + HEADER_BYTES),
+        mtuBytes: Math.max(
+          MTUS[random.below(MTUS.length)]!,
+          run.maxDatagramBytes + IP_UDP_HEADER_BYTES,
+        ),
         ...(random.chance(0.3) ? { mtuFromMs: Math.round(run.faultPeriodMs / 2) } : {}),
       }
       : {}),
@@ -139,15 +142,18 @@ function withDynamicMembership(
   const periodMs = isSteady
     ? Math.max(run.faultPeriodMs, roundToThousandths(failureTimeoutMs * random.between(3, 10)))
     : run.faultPeriodMs;
-  const aims: readonly Aim[] = [...run.aims ?? [], ...chance(0.3) ? ["decisions"] as const : []];
+  const aims: readonly FaultTarget[] = [
+    ...run.faultTargets ?? [],
+    ...chance(0.3) ? ["decisions"] as const : [],
+  ];
   return {
     ...run,
     ...(isSteady ? { intervalMaxMs: spreadIntervalMs(run.messages, periodMs) } : {}),
-    ...(aims.length > 0 ? { aims: [...new Set(aims)] } : {}),
-    patienceMs: failureTimeoutMs,
+    ...(aims.length > 0 ? { faultTargets: [...new Set(aims)] } : {}),
+    failureTimeoutMs,
     restarts: chance(0.6) ? crashes : 0,
     restartMaxMs: roundToThousandths(random.between(0, 3000)),
-    silentRate: chance(0.5) ? 0.5 : 0,
+    silentCrashRate: chance(0.5) ? 0.5 : 0,
     joins: chance(0.25) ? 1 + random.below(2) : 0,
     leaves: chance(0.15) ? 1 : 0,
     linkCuts: chance(0.2) ? 1 + random.below(2) : 0,
@@ -178,9 +184,9 @@ function withContendedViewChanges(
     messages,
     intervalMaxMs: spreadIntervalMs(messages, periodMs),
     payloadBytes: Math.min(run.payloadBytes, 64),
-    patienceMs: failureTimeoutMs,
-    interruptRate: roundToThousandths(random.between(0.2, 0.8)),
-    staleRate: random.chance(0.75) ? roundToThousandths(random.between(0.3, 1)) : 0,
+    failureTimeoutMs,
+    ballotInterruptRate: roundToThousandths(random.between(0.2, 0.8)),
+    staleBallotRate: random.chance(0.75) ? roundToThousandths(random.between(0.3, 1)) : 0,
     firewalls: random.below(4),
     faults: {
       ...run.faults,
@@ -257,11 +263,14 @@ function drawLimits(
 }
 
 /** Draws the targets of faults. In half of the long runs, processes or links start late. */
-function drawFaultTargets(random: Random, isLong: boolean): Aim[] {
+function drawFaultTargets(random: Random, isLong: boolean): FaultTarget[] {
   if (isLong && random.chance(0.5)) return ["starts"];
   if (!random.chance(0.25)) return [];
   const count = 1 + random.below(2);
-  const targets = Array.from({ length: count }, () => AIMS[random.below(AIMS.length)]!);
+  const targets = Array.from(
+    { length: count },
+    () => FAULT_TARGETS[random.below(FAULT_TARGETS.length)]!,
+  );
   return [...new Set(targets)];
 }
 
@@ -291,7 +300,7 @@ function drawFaults(
     lossRate: drawRate(0.3),
     duplicateRate: drawRate(0.5),
     reorderRate: drawRate(0.3),
-    strangerRate: drawAttackerRate(seed),
+    attackerRate: drawAttackerRate(seed),
     clogs: drawCount(4),
     clogMaxMs: Math.max(maxDurationMs, 5000),
     partitions: longPeriodMs === null ? drawCount(3) : 1 + random.below(3),

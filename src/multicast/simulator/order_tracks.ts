@@ -21,7 +21,7 @@ const BASE_OPTIONS = {
 
 const BASE_FAULTS = { ...NO_FAULTS, delayMinMs: 20, delayMeanMs: 20 };
 
-export const TRACKS = {
+export const COST_SCENARIOS = {
   /** No later message reveals a gap, so only timeouts and probes repair a loss. */
   sparse: {
     ...BASE_OPTIONS,
@@ -66,15 +66,15 @@ export const TRACKS = {
   },
 } as const satisfies Record<string, CostScenario>;
 
-export type TrackName = keyof typeof TRACKS;
+export type ScenarioName = keyof typeof COST_SCENARIOS;
 
-export const TRACK_NAMES = Object.keys(TRACKS) as TrackName[];
+export const SCENARIO_NAMES = Object.keys(COST_SCENARIOS) as ScenarioName[];
 
 /** Returns the scenario that a run matches, or null. */
-export function findTrack(run: OrderSimulationOptions): TrackName | null {
+export function findScenario(run: OrderSimulationOptions): ScenarioName | null {
   // `every` exits early, because most runs already differ in the first few settings.
   const settings = listSettings(run);
-  return TRACK_NAMES.find((name) =>
+  return SCENARIO_NAMES.find((name) =>
     SCENARIO_SETTINGS.get(name)!.every((setting, i) => Object.is(setting, settings[i]))
   ) ?? null;
 }
@@ -82,7 +82,7 @@ export function findTrack(run: OrderSimulationOptions): TrackName | null {
 /** Lists the settings that define a scenario, in a fixed order. */
 function listSettings(run: CostScenario): unknown[] {
   const { processes, messages, intervalMinMs, intervalMaxMs, payloadBytes, faults } = run;
-  const { sharedBufferBytes, faultPeriodMs, aims } = run;
+  const { sharedBufferBytes, faultPeriodMs, faultTargets } = run;
   return [
     processes,
     messages,
@@ -91,7 +91,7 @@ function listSettings(run: CostScenario): unknown[] {
     payloadBytes,
     sharedBufferBytes,
     faultPeriodMs,
-    aims,
+    faultTargets,
     faults.lossRate,
     faults.delayMinMs,
     faults.delayMeanMs,
@@ -104,10 +104,12 @@ function listSettings(run: CostScenario): unknown[] {
     faults.partitions,
     faults.crashes,
     faults.slow,
-    run.patienceMs ?? null,
+    run.failureTimeoutMs ?? null,
     run.bytesPerSecond,
     run.mtuBytes,
   ];
 }
 
-const SCENARIO_SETTINGS = new Map(TRACK_NAMES.map((name) => [name, listSettings(TRACKS[name])]));
+const SCENARIO_SETTINGS = new Map(
+  SCENARIO_NAMES.map((name) => [name, listSettings(COST_SCENARIOS[name])]),
+);

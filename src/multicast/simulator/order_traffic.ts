@@ -4,17 +4,17 @@
  */
 
 import type { ProcessId } from "../../base/process.ts";
-import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
+import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import {
-  ArrivalOrder,
   type CopyOutcome,
+  ReorderDetector,
   type SimulatedNetwork,
 } from "../../simulation/simulator/simulated_network.ts";
 import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import { TARGETED_LOSS_RATE } from "./aims.ts";
 import type { GroupObserver } from "./network_recorder.ts";
-import type { CalmPeriodTracker } from "./order_bounds.ts";
+import type { FaultFreeTracker } from "./order_bounds.ts";
 import type { OrderCounts, OrderSimulationOptions } from "./order_simulation_options.ts";
 import { type Packet, type SimulatedNode, traceEvent } from "./simulated_node.ts";
 
@@ -24,7 +24,7 @@ export interface TrafficWorld {
   readonly observer: GroupObserver | null;
   readonly network: SimulatedNetwork;
   readonly counts: OrderCounts;
-  readonly calmTracker: CalmPeriodTracker;
+  readonly faultFreeTracker: FaultFreeTracker;
   readonly time: VirtualTime;
   /** The current or most recent node in each slot. */
   readonly slots: readonly (SimulatedNode | undefined)[];
@@ -34,39 +34,39 @@ export interface TrafficWorld {
 
 export class OrderTraffic {
   readonly #world: TrafficWorld;
-  readonly #arrivals: ArrivalOrder;
+  readonly #arrivals: ReorderDetector;
 
   /** The total bytes sent. */
-  bytes = 0;
+  sentBytes = 0;
 
   constructor(world: TrafficWorld, slots: number) {
     this.#world = world;
-    this.#arrivals = new ArrivalOrder(slots);
+    this.#arrivals = new ReorderDetector(slots);
   }
 
   /** The total datagrams sent. */
-  get datagrams(): number {
+  get sentDatagrams(): number {
     return this.#arrivals.sentCount;
   }
 
   /** Sends a datagram to slot `to`. Targeted datagrams have a higher loss rate. */
   send(sender: SimulatedNode, to: number, bytes: Uint8Array, isTargeted: boolean): void {
-    const { network, calmTracker, observer, slots, time: { now } } = this.#world;
+    const { network, faultFreeTracker, observer, slots, time: { now } } = this.#world;
     const from = sender.slot;
-    const sequence = this.#arrivals.sent();
-    this.bytes += bytes.length;
+    const sequence = this.#arrivals.nextNumber();
+    this.sentBytes += bytes.length;
     const outcome = network.transmit(
       from,
       to,
       now,
       (at, isDuplicate) => {
-        calmTracker.recordDelay(at - now);
+        faultFreeTracker.recordDelay(at - now);
         this.arriveAt(at, { from, to, sequence, isDuplicate, bytes });
       },
       isTargeted ? TARGETED_LOSS_RATE : 0,
-      bytes.length + HEADER_BYTES,
+      bytes.length + IP_UDP_HEADER_BYTES,
     );
-    if (outcome === "lost" || outcome === "cut") calmTracker.recordFault(now);
+    if (outcome === "lost" || outcome === "cut") faultFreeTracker.recordFault(now);
     if (observer === null) return;
     const receiver = slots[to]!.number;
     const datagram = {
@@ -76,7 +76,7 @@ export class OrderTraffic {
       bytes,
       outcome,
     };
-    observer.sent(datagram, now / 1000);
+    observer.onSend(datagram, now / 1000);
   }
 
   arriveAt(at: Micros, packet: Packet): void {
@@ -88,11 +88,11 @@ export class OrderTraffic {
     const { slots, counts, time, options } = this.#world;
     traceEvent(time, "arrive", to);
     const node = slots[to]!;
-    if (node.gone) return this.drop(packet);
-    if (this.#arrivals.isOvertaken(sequence, from, to)) counts.reordered++;
-    time.note(bytes.length);
+    if (node.hasExited) return this.drop(packet);
+    if (this.#arrivals.recordArrival(sequence, from, to)) counts.reordered++;
+    time.addToTrace(bytes.length);
     if (node.isSlow && time.now < options.faultPeriodMs * 1000) this.#bufferForSlow(node, packet);
-    else if (node.pauses > 0) this.#bufferForPaused(node, packet);
+    else if (node.pauseCount > 0) this.#bufferForPaused(node, packet);
     else this.deliver(packet);
   }
 
@@ -101,9 +101,9 @@ export class OrderTraffic {
     traceEvent(this.#world.time, "dequeue", packet.to);
     const node = this.#world.slots[packet.to]!;
     // The packet may have been buffered by an earlier process in this slot.
-    node.waitingBytes = Math.max(0, node.waitingBytes - packet.bytes.length);
-    if (node.gone) return this.drop(packet);
-    if (node.pauses > 0) this.#bufferForPaused(node, packet);
+    node.bufferedBytes = Math.max(0, node.bufferedBytes - packet.bytes.length);
+    if (node.hasExited) return this.drop(packet);
+    if (node.pauseCount > 0) this.#bufferForPaused(node, packet);
     else this.deliver(packet);
   }
 
@@ -134,26 +134,26 @@ export class OrderTraffic {
 
   /** Buffers a packet for a paused process, as the kernel would. */
   #bufferForPaused(node: SimulatedNode, packet: Packet): void {
-    if (this.#reserveBuffer(node, packet)) node.waiting.push(packet);
+    if (this.#reserveBuffer(node, packet)) node.bufferedPackets.push(packet);
   }
 
   /**
    * Reserves buffer space for a packet. Returns false, and counts the loss, if the buffer is full.
    */
   #reserveBuffer(node: SimulatedNode, packet: Packet): boolean {
-    const { options, counts, calmTracker, time } = this.#world;
+    const { options, counts, faultFreeTracker, time } = this.#world;
     const length = packet.bytes.length;
-    if (node.waitingBytes + length <= options.faults.bufferBytes) {
-      node.waitingBytes += length;
+    if (node.bufferedBytes + length <= options.faults.bufferBytes) {
+      node.bufferedBytes += length;
       return true;
     }
     counts.overflowed++;
-    calmTracker.recordFault(time.now);
+    faultFreeTracker.recordFault(time.now);
     this.#reportOutcome(packet, "overflowed");
     return false;
   }
 
   #reportOutcome({ sequence, isDuplicate }: Packet, outcome: CopyOutcome): void {
-    this.#world.observer?.settled(sequence, isDuplicate, outcome, this.#world.time.nowMs);
+    this.#world.observer?.onOutcome(sequence, isDuplicate, outcome, this.#world.time.nowMs);
   }
 }

@@ -47,7 +47,7 @@ const BUGS: readonly PathBug[] = [
         withOverrides(outbox, {
           multicast(frame) {
             outbox.multicast(frame);
-            if (frame.times.length > 0) outbox.multicast(frame);
+            if (frame.timestamps.length > 0) outbox.multicast(frame);
           },
         }),
       ),

@@ -4,8 +4,8 @@ import type { PathState } from "../../base/path_state.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { FaultCounts } from "../../simulation/simulator/faults.ts";
-import { type FlowMeter, goodput } from "./flow_meter.ts";
-import type { PathCounts, PathMeasures, PathOptions, PathSecond } from "./path_options.ts";
+import { computeGoodput, type FlowMeter } from "./flow_meter.ts";
+import type { PathCounts, PathMeasurements, PathOptions, PathSecond } from "./path_options.ts";
 
 /** The steady state starts after this share of the load's duration. */
 const WARM_UP_SHARE = 1 / 4;
@@ -18,33 +18,33 @@ export const SAMPLE_INTERVAL_MS: Millis = 5;
 
 /** The raw samples of a run. */
 export interface PathSamples {
-  readonly own: FlowMeter;
-  readonly other: FlowMeter;
+  readonly groupFlow: FlowMeter;
+  readonly crossFlow: FlowMeter;
   /** The queueing delay, sampled every {@linkcode SAMPLE_INTERVAL_MS}. */
-  readonly waitsMs: readonly Millis[];
+  readonly queueDelaysMs: readonly Millis[];
   /**
    * How long a slow receiver was busy before the cut, and the share of datagrams that it dropped.
    */
   readonly busyMs: Millis;
   readonly droppedShare: number;
   /** The first process's own estimate of the path. */
-  readonly told: PathState | null;
+  readonly estimate: PathState | null;
 }
 
-export function measurePath(options: PathOptions, samples: PathSamples): PathMeasures {
+export function measurePath(options: PathOptions, samples: PathSamples): PathMeasurements {
   const { bytesPerSecond, durationMs, cutMs, delayMs } = options;
-  const { own, other, waitsMs, busyMs, droppedShare, told: estimate } = samples;
+  const { groupFlow, crossFlow, queueDelaysMs, busyMs, droppedShare, estimate } = samples;
   const from = WARM_UP_SHARE * durationMs;
   const windowMs = Math.max(100, 2 * delayMs);
-  const steadyDelaysMs = sortedSamplesBetween(waitsMs, from, durationMs);
-  const groupRate = goodput([own], from, durationMs);
+  const steadyDelaysMs = sortedSamplesBetween(queueDelaysMs, from, durationMs);
+  const groupRate = computeGoodput([groupFlow], from, durationMs);
   const cutEndMs = durationMs + cutMs;
   return {
     used: groupRate / bytesPerSecond,
-    bytesPerSecond: goodput([own], 0, durationMs),
-    usedByOther: goodput([other], from, durationMs) / bytesPerSecond,
+    bytesPerSecond: computeGoodput([groupFlow], 0, durationMs),
+    usedByOther: computeGoodput([crossFlow], from, durationMs) / bytesPerSecond,
     reachedMs: timeToReach(
-      [own, other],
+      [groupFlow, crossFlow],
       0,
       durationMs,
       REACHED_THRESHOLD * bytesPerSecond,
@@ -54,11 +54,11 @@ export function measurePath(options: PathOptions, samples: PathSamples): PathMea
     busy: busyMs / durationMs,
     dropped: droppedShare,
     estimate,
-    repeated: own.repeatedBytes / Math.max(1, own.bytes),
+    repeated: groupFlow.duplicateBytes / Math.max(1, groupFlow.bytes),
     recoveredMs: cutMs === 0 ? null : timeToReach(
-      [own],
+      [groupFlow],
       cutEndMs,
-      waitsMs.length * SAMPLE_INTERVAL_MS,
+      queueDelaysMs.length * SAMPLE_INTERVAL_MS,
       REACHED_THRESHOLD * groupRate,
       windowMs,
     ),
@@ -68,15 +68,15 @@ export function measurePath(options: PathOptions, samples: PathSamples): PathMea
 /** Returns the statistics of each second. */
 export function measureSeconds(
   { bytesPerSecond }: PathOptions,
-  { own, other, waitsMs }: PathSamples,
+  { groupFlow, crossFlow, queueDelaysMs }: PathSamples,
 ): PathSecond[] {
-  const count = Math.floor(waitsMs.length * SAMPLE_INTERVAL_MS / 1000);
+  const count = Math.floor(queueDelaysMs.length * SAMPLE_INTERVAL_MS / 1000);
   return Array.from({ length: count }, (_, second) => {
     const span = [second * 1000, (second + 1) * 1000] as const;
     return {
-      used: goodput([own], ...span) / bytesPerSecond,
-      usedByOther: goodput([other], ...span) / bytesPerSecond,
-      queueMs: quantile(sortedSamplesBetween(waitsMs, ...span), 0.5),
+      used: computeGoodput([groupFlow], ...span) / bytesPerSecond,
+      usedByOther: computeGoodput([crossFlow], ...span) / bytesPerSecond,
+      queueMs: quantile(sortedSamplesBetween(queueDelaysMs, ...span), 0.5),
     };
   });
 }
@@ -102,7 +102,7 @@ function timeToReach(
   windowMs: Millis,
 ): Millis {
   for (let at = from; at + windowMs <= to; at += 10) {
-    if (goodput(flows, at, at + windowMs) >= bytesPerSecond) return at - from;
+    if (computeGoodput(flows, at, at + windowMs) >= bytesPerSecond) return at - from;
   }
   return Infinity;
 }
@@ -110,9 +110,9 @@ function timeToReach(
 /**
  * Returns the counters of a single run. A rate that was never reached counts as reached at the end.
  */
-export function countPath(
+export function toPathCounts(
   faults: FaultCounts,
-  measures: PathMeasures,
+  measures: PathMeasurements,
   { durationMs }: PathOptions,
 ): PathCounts {
   const { used, usedByOther, busy, dropped, repeated, reachedMs, queueMs, recoveredMs } = measures;

@@ -8,14 +8,14 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import { DeadlineTimer, type VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { type Frame, FrameKind, type GroupOutbox } from "../protocol/frame.ts";
 import { GroupProcess } from "../protocol/group_process.ts";
-import { headerBytes } from "../wire/datagram_writer.ts";
+import { maxHeaderBytes } from "../wire/datagram_writer.ts";
 import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import type { DatagramUsage } from "./flow_meter.ts";
 import type { MakeProcess, PathOptions } from "./path_options.ts";
 import {
-  largerDatagrams,
-  memberAt,
-  type SharedDatagrams,
+  createMember,
+  listProbeSizes,
+  type SharedDatagramBuffers,
   SimulatedChannel,
 } from "./simulated_channels.ts";
 
@@ -31,11 +31,11 @@ const TIMER_RESOLUTION_MS: Millis = 1;
 interface PathMemberContext {
   readonly options: PathOptions;
   readonly time: VirtualTime;
-  readonly datagrams: SharedDatagrams;
+  readonly datagrams: SharedDatagramBuffers;
   /** Distinguishes the datagrams of different groups. */
   readonly run: number;
   /** The offset within a millisecond at which the process's timers fire. */
-  readonly phaseMs: Millis;
+  readonly timerOffsetMs: Millis;
   transmit(to: ProcessId, bytes: Uint8Array): void;
 }
 
@@ -58,10 +58,10 @@ export class PathMember {
     this.#receivedFlags = Array.from({ length: size }, () => new Uint8Array(2 ** 16));
     const channel = this.#channel = new SimulatedChannel({
       run: world.run,
-      members: Array.from({ length: size }, (_, p) => memberAt(p, p)),
+      members: Array.from({ length: size }, (_, p) => createMember(p, p)),
       self,
       order,
-      aims: [],
+      faultTargets: [],
       maxDatagramBytes,
       datagrams: world.datagrams,
       transmit: (to, bytes) => world.transmit(to, bytes),
@@ -69,21 +69,21 @@ export class PathMember {
     const outbox: GroupOutbox = {
       send: (to, frame) => channel.send(to, frame),
       multicast: (frame) => channel.multicast(frame),
-      multicasted() {},
-      received() {},
-      deliver: (sender, seq) => world.time.note(sender * 2 ** 32 + seq),
+      onMulticast() {},
+      onReceive() {},
+      deliver: (sender, seq) => world.time.addToTrace(sender * 2 ** 32 + seq),
     };
-    const fragmentBytes = maxDatagramBytes - headerBytes(size);
+    const fragmentBytes = maxDatagramBytes - maxHeaderBytes(size);
     const options = { self, size, order, fragmentBytes, datagramBytes: maxDatagramBytes };
     this.#group = makeProcess(
-      { ...options, largerDatagrams: largerDatagrams(world.options) },
+      { ...options, largerDatagramSizes: listProbeSizes(world.options) },
       outbox,
     );
     this.#scheduleTick(0);
   }
 
   /** Returns the protocol's estimate of the path to another process. */
-  pathTo(other: ProcessId): PathState | null {
+  estimatePathTo(other: ProcessId): PathState | null {
     return this.#group.paths[other] ?? null;
   }
 
@@ -102,9 +102,9 @@ export class PathMember {
     return usage;
   }
 
-  #classify({ kind, from, firstSeq, times }: Frame): DatagramUsage {
-    if (times.length === 0) return kind === FrameKind.parity ? "spare" : "new";
-    const end = firstSeq + times.length;
+  #classify({ kind, from, firstSeq, timestamps }: Frame): DatagramUsage {
+    if (timestamps.length === 0) return kind === FrameKind.parity ? "spare" : "new";
+    const end = firstSeq + timestamps.length;
     const received = this.#receivedFlags[from]!;
     if (end > received.length) {
       this.#receivedFlags[from] = new Uint8Array(Math.max(2 * received.length, end));
@@ -115,7 +115,7 @@ export class PathMember {
       duplicates += this.#receivedFlags[from]![seq]!;
       this.#receivedFlags[from]![seq] = 1;
     }
-    return duplicates === times.length ? "repeated" : "new";
+    return duplicates === timestamps.length ? "repeated" : "new";
   }
 
   #scheduleTick(delayMs: Millis): void {
@@ -133,19 +133,19 @@ export class PathMember {
     const isDue = group.deadline <= now;
     if (isDue) group.advance(now);
     let count = 0;
-    for (; group.writable && count < MAX_MULTICASTS_PER_TICK; count++) {
+    for (; group.isWritable && count < MAX_MULTICASTS_PER_TICK; count++) {
       group.multicast(this.#payload, now);
     }
     if (count > 0 || isDue) group.tick(now);
-    if (group.writable || group.deadline <= now) this.#scheduleTick(TICK_DELAY_MS);
+    if (group.isWritable || group.deadline <= now) this.#scheduleTick(TICK_DELAY_MS);
     else this.#wakeAt(group.deadline);
   }
 
   #wakeAt(deadline: Millis): void {
-    const { phaseMs } = this.#world;
+    const { timerOffsetMs } = this.#world;
     if (deadline === Infinity) return;
-    const at = Math.ceil((deadline - phaseMs) / TIMER_RESOLUTION_MS) * TIMER_RESOLUTION_MS +
-      phaseMs;
+    const at = Math.ceil((deadline - timerOffsetMs) / TIMER_RESOLUTION_MS) * TIMER_RESOLUTION_MS +
+      timerOffsetMs;
     // Virtual time is in whole microseconds, and timers don't fire early.
     this.#timer.fireBy(at + 0.001);
   }

@@ -2,15 +2,15 @@
 
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis, Order } from "../../base/process.ts";
-import type { Capacity } from "../../simulation/simulator/bottleneck.ts";
+import type { LinkCapacity } from "../../simulation/simulator/bottleneck.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import {
   DELIVERY_KNOBS,
   type FaultCounts,
   type Faults,
   NO_FAULTS,
-  noFaultCounts,
   PAYLOAD_KNOB,
+  zeroFaultCounts,
 } from "../../simulation/simulator/faults.ts";
 import {
   BIT_RATE,
@@ -27,7 +27,7 @@ import {
   type SettingValues,
   SWITCH,
 } from "../../simulation/simulator/knob.ts";
-import type { Seeded } from "../../simulation/simulator/streams.ts";
+import type { SeedOptions } from "../../simulation/simulator/streams.ts";
 import type { GroupOutbox } from "../protocol/frame.ts";
 import type { GroupOptions, GroupProcess } from "../protocol/group_process.ts";
 
@@ -62,9 +62,9 @@ export const PATH_KNOBS = {
     "Largest packet, including headers; larger ones are dropped silently",
   ),
   lossRate: DELIVERY_KNOBS.lossRate,
-  beside: setting(
+  crossTraffic: setting(
     "--beside",
-    oneOf({ metavar: "FLOW", noun: "flow", known: CROSS_TRAFFIC_KINDS }),
+    oneOf({ metavar: "FLOW", noun: "flow", keywords: CROSS_TRAFFIC_KINDS }),
     "nothing",
     "Cross traffic on the path: nothing, tcp (a connection that always has data to send) or " +
       "group (another group)",
@@ -112,8 +112,8 @@ export const PATH_LOAD_KNOBS = {
 /** The options of a run. */
 export interface PathOptions
   extends
-    Seeded,
-    Pick<Capacity, "mtuFromMs">,
+    SeedOptions,
+    Pick<LinkCapacity, "mtuFromMs">,
     SettingValues<typeof PATH_KNOBS>,
     SettingValues<typeof PATH_LOAD_KNOBS> {
   readonly order: Order;
@@ -123,7 +123,7 @@ export interface PathOptions
 }
 
 /** A network path without faults or cross traffic. */
-export const PLAIN_PATH: Omit<PathOptions, "seed"> = Object.freeze({
+export const DEFAULT_PATH: Omit<PathOptions, "seed"> = Object.freeze({
   order: "lamport",
   ...settingDefaults(PATH_KNOBS),
   ...settingDefaults(PATH_LOAD_KNOBS),
@@ -149,7 +149,7 @@ export function queueSizeBytes(run: PathOptions): number {
  * The measurements of the network path from the first process to the second. Shares are from 0 to
  * 1.
  */
-export interface PathMeasures {
+export interface PathMeasurements {
   /** The share of the rate that the group used in the steady state. */
   readonly used: number;
   /** The group's mean throughput over the whole run. */
@@ -205,9 +205,9 @@ export interface PathCounts extends FaultCounts {
   recoveredMs: Millis;
 }
 
-export function noPathCounts(): PathCounts {
+export function zeroPathCounts(): PathCounts {
   return {
-    ...noFaultCounts(),
+    ...zeroFaultCounts(),
     paths: 0,
     used: 0,
     usedByOther: 0,
@@ -223,7 +223,7 @@ export function noPathCounts(): PathCounts {
 }
 
 export interface PathResult {
-  readonly measures: PathMeasures;
+  readonly measures: PathMeasurements;
   readonly seconds: readonly PathSecond[];
   readonly faults: PathCounts;
   readonly costs: Costs;

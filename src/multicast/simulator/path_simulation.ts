@@ -5,8 +5,8 @@
 
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
-import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
-import { noFaultCounts } from "../../simulation/simulator/faults.ts";
+import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
+import { zeroFaultCounts } from "../../simulation/simulator/faults.ts";
 import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { Simulation } from "../../simulation/simulator/simulation.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
@@ -15,14 +15,14 @@ import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { FlowMeter } from "./flow_meter.ts";
 import {
   computePathCosts,
-  countPath,
   measurePath,
   measureSeconds,
   SAMPLE_INTERVAL_MS,
+  toPathCounts,
 } from "./path_measures.ts";
 import { PathMember } from "./path_member.ts";
 import { type PathOptions, type PathResult, queueSizeBytes } from "./path_options.ts";
-import { SharedDatagrams } from "./simulated_channels.ts";
+import { SharedDatagramBuffers } from "./simulated_channels.ts";
 
 /** Independent PRNG streams. Changing a number changes the run that each seed produces. */
 const STREAMS = { links: 1, timers: 2 } as const;
@@ -40,8 +40,8 @@ export function simulatePath(options: PathOptions): PathResult {
 export class PathSimulation extends Simulation {
   readonly #options: PathOptions;
   readonly #network: SimulatedNetwork;
-  readonly #counts = noFaultCounts();
-  readonly #datagrams = new SharedDatagrams();
+  readonly #counts = zeroFaultCounts();
+  readonly #datagrams = new SharedDatagramBuffers();
   /**
    * The traffic from the first process to the second: the group's own, and the competing flow's.
    */
@@ -58,7 +58,8 @@ export class PathSimulation extends Simulation {
 
   constructor(options: PathOptions) {
     super();
-    const { processes, faults, delayMs, jitterMs, durationMs, cutMs, beside, busyMs } = options;
+    const { processes, faults, delayMs, jitterMs, durationMs, cutMs, crossTraffic, busyMs } =
+      options;
     this.#options = options;
     this.#endMs = durationMs + (cutMs === 0 ? 0 : cutMs + RECOVERY_MS);
     const link = { delayMs, jitterMs, lossRate: 0, duplicateRate: 0, reorderRate: 0 };
@@ -73,11 +74,11 @@ export class PathSimulation extends Simulation {
     this.#buffer = busyMs === 0 ? null : new ReceiveBuffer(this.time, busyMs);
     const [firstMember] = this.#createGroup(1, this.#groupFlow);
     this.time.at(durationMs - 1, () => {
-      this.#estimate = firstMember!.pathTo(1);
+      this.#estimate = firstMember!.estimatePathTo(1);
       this.#busyMs = this.#buffer?.busyMs ?? 0;
     });
-    if (beside === "group") this.#createGroup(2, this.#crossFlow);
-    if (beside === "tcp") this.#startTcpFlow();
+    if (crossTraffic === "group") this.#createGroup(2, this.#crossFlow);
+    if (crossTraffic === "tcp") this.#startTcpFlow();
     this.#sampleQueue();
     if (cutMs > 0) {
       this.time.at(
@@ -86,7 +87,7 @@ export class PathSimulation extends Simulation {
       );
       this.time.at(
         durationMs + cutMs,
-        () => this.#forEachCutLink((from, to) => this.#network.join(from, to)),
+        () => this.#forEachCutLink((from, to) => this.#network.restoreLink(from, to)),
       );
     }
   }
@@ -99,15 +100,15 @@ export class PathSimulation extends Simulation {
   result(): PathResult {
     const { nowMs: virtualMs, events, traceHash } = this.time;
     const samples = {
-      own: this.#groupFlow,
-      other: this.#crossFlow,
-      waitsMs: this.#queueDelaysMs,
+      groupFlow: this.#groupFlow,
+      crossFlow: this.#crossFlow,
+      queueDelaysMs: this.#queueDelaysMs,
       busyMs: this.#busyMs,
       droppedShare: this.#buffer?.droppedShare ?? 0,
-      told: this.#estimate,
+      estimate: this.#estimate,
     };
     const measures = measurePath(this.#options, samples);
-    const faults = countPath(this.#counts, measures, this.#options);
+    const faults = toPathCounts(this.#counts, measures, this.#options);
     return {
       measures,
       seconds: measureSeconds(this.#options, samples),
@@ -129,9 +130,9 @@ export class PathSimulation extends Simulation {
           time: this.time,
           datagrams: this.#datagrams,
           run,
-          phaseMs: random.below(1000) / 1000,
+          timerOffsetMs: random.below(1000) / 1000,
           transmit: (to, bytes) => {
-            const size = bytes.length + HEADER_BYTES;
+            const size = bytes.length + IP_UDP_HEADER_BYTES;
             const read = () => {
               const usage = members[to]!.receive(bytes, self);
               if (self === 0 && to === 1) meter.add(this.time.nowMs, size, usage);
@@ -152,7 +153,7 @@ export class PathSimulation extends Simulation {
     new TcpFlow({
       time: this.time,
       send: (bytes, arrive) => this.#send(0, 1, bytes, arrive),
-      answer: (bytes, arrive) => this.#send(1, 0, bytes, arrive),
+      sendAck: (bytes, arrive) => this.#send(1, 0, bytes, arrive),
       onSegment: () => this.#crossFlow.add(this.time.nowMs, SEGMENT_BYTES),
     });
   }
@@ -197,7 +198,7 @@ export class ReceiveBuffer {
   #readCount = 0;
 
   /** The number of datagrams dropped because the buffer was full. */
-  dropped = 0;
+  droppedCount = 0;
 
   /** @param busyMs How long a datagram keeps the process busy. */
   constructor(time: VirtualTime, busyMs: Millis) {
@@ -211,7 +212,7 @@ export class ReceiveBuffer {
   }
 
   get droppedShare(): number {
-    return this.dropped / Math.max(1, this.dropped + this.#readCount);
+    return this.droppedCount / Math.max(1, this.droppedCount + this.#readCount);
   }
 
   /**
@@ -221,7 +222,7 @@ export class ReceiveBuffer {
   enqueue(bytes: number, read: () => void): void {
     const size = SK_BUFF_BYTES + 2 ** (32 - Math.clz32(bytes + DATA_OVERHEAD_BYTES - 1));
     if (this.#usedBytes + size > RECEIVE_BUFFER_BYTES) {
-      this.dropped++;
+      this.droppedCount++;
       return;
     }
     this.#usedBytes += size;

@@ -8,9 +8,9 @@ import { Random } from "../../base/random.ts";
 import {
   bandwidthDelayBytes,
   type CrossTraffic,
+  DEFAULT_PATH,
   defaultDurationMs,
   type PathOptions,
-  PLAIN_PATH,
 } from "./path_options.ts";
 
 /** The PRNG streams for drawing options; distinct from those that the run uses. */
@@ -27,25 +27,25 @@ export function drawPath(seed: number, order: Order): PathOptions {
   // Rates and delays are roughly log-uniform.
   const mbit = roundToPositive(2 ** random.below(7) * random.between(1, 2));
   const delayMs = roundToPositive(2 ** random.below(7) * random.between(1, 2));
-  const beside: CrossTraffic = chance(0.5) ? "nothing" : chance(0.6) ? "tcp" : "group";
-  const durationMs = defaultDurationMs(beside);
+  const crossTraffic: CrossTraffic = chance(0.5) ? "nothing" : chance(0.6) ? "tcp" : "group";
+  const durationMs = defaultDurationMs(crossTraffic);
   const bytesPerSecond = Math.min(mbit * 125_000, MAX_RUN_BYTES / durationMs * 1000);
   const run: PathOptions = {
-    ...PLAIN_PATH,
+    ...DEFAULT_PATH,
     seed,
     order,
     processes: chance(0.3) ? 3 : 2,
     bytesPerSecond,
     delayMs,
     jitterMs: chance(0.3) ? Math.floor(delayMs * random.between(0, 0.25)) : 0,
-    faults: { ...PLAIN_PATH.faults, lossRate: chance(0.3) ? (1 + random.below(10)) / 1000 : 0 },
-    beside,
+    faults: { ...DEFAULT_PATH.faults, lossRate: chance(0.3) ? (1 + random.below(10)) / 1000 : 0 },
+    crossTraffic,
     durationMs,
     cutMs: chance(0.25) ? 10_000 : 0,
     isCutOneWay: new Random([seed, CUT_STREAM]).chance(0.5),
   };
   // A receiver that is slightly or much slower than the path.
-  if (beside === "nothing" && chance(0.2)) {
+  if (crossTraffic === "nothing" && chance(0.2)) {
     const packetMs = run.maxDatagramBytes / bytesPerSecond * 1000;
     return { ...run, busyMs: roundToPositive(1000 * packetMs * random.between(1.2, 5)) / 1000 };
   }

@@ -1,9 +1,9 @@
 import type { Order } from "../../base/process.ts";
-import type { MakeSeal } from "../../simulation/simulator/attacker.ts";
+import type { MakeCipher } from "../../simulation/simulator/attacker.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
 /** A planted bug: a variant of a real protocol with one deliberate error. */
-export interface Bug {
+export interface PlantedBug {
   /** The value of `--bug`, which is part of the command-line interface. */
   readonly name: string;
   /** The order that the bug applies to. */
@@ -15,5 +15,5 @@ export interface Bug {
   /** Creates one process's group endpoint, with the bug. */
   readonly makeGroup: MakeGroup;
   /** Creates the faulty datagram cipher, if the bug is in authentication. */
-  readonly makeSeal?: MakeSeal;
+  readonly makeCipher?: MakeCipher;
 }

@@ -1,22 +1,22 @@
 /** Converts a simulated process's frames to and from datagrams, using the real codecs. */
 
 import type { Order, ProcessId } from "../../base/process.ts";
-import { ByteBlocks } from "../../codec/byte_blocks.ts";
-import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
+import { BumpAllocator } from "../../codec/byte_blocks.ts";
+import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { Frame, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import { DatagramReader } from "../wire/datagram_reader.ts";
 import { DatagramWriter } from "../wire/datagram_writer.ts";
 import { decodeViewMessage, encodeViewMessage } from "../wire/view_messages.ts";
-import { type Aim, isTarget } from "./aims.ts";
+import { type FaultTarget, isTargetedFrame } from "./aims.ts";
 
 /**
  * Buffers and caches that all processes share, because creating them per process would dominate a
  * run.
  */
-export class SharedDatagrams {
-  readonly blocks = new ByteBlocks();
+export class SharedDatagramBuffers {
+  readonly blocks = new BumpAllocator();
   readonly views = new ViewMessageCache();
 }
 
@@ -30,24 +30,24 @@ const COMMON_MTUS = [1500, 9000] as const;
  * Returns the larger datagram sizes that processes probe on a path with this MTU. Ethernet's size
  * is always probed, even if the path drops it.
  */
-export function largerDatagrams(
+export function listProbeSizes(
   { mtuBytes, maxDatagramBytes }: {
     readonly mtuBytes: number;
     readonly maxDatagramBytes: number;
   },
 ): readonly number[] {
   return COMMON_MTUS.filter((mtu) => mtu <= Math.max(COMMON_MTUS[0], mtuBytes))
-    .map((mtu) => mtu - HEADER_BYTES)
+    .map((mtu) => mtu - IP_UDP_HEADER_BYTES)
     .filter((bytes) => bytes > maxDatagramBytes);
 }
 
 /** Returns the slot in which a member runs. */
-export function slotOf({ port }: Pick<Member, "port">): number {
+export function getSlot({ port }: Pick<Member, "port">): number {
   return port - 1;
 }
 
 /** Returns the member record of process `id` in `slot`. */
-export function memberAt(slot: number, id: number): Member {
+export function createMember(slot: number, id: number): Member {
   return { id, incarnation: 0, name: `p${id}`, host: "10.0.0.1", port: slot + 1 };
 }
 
@@ -56,9 +56,9 @@ interface ChannelOptions {
   readonly members: readonly Member[];
   readonly self: ProcessId;
   readonly order: Order;
-  readonly aims: readonly Aim[];
+  readonly faultTargets: readonly FaultTarget[];
   readonly maxDatagramBytes: number;
-  readonly datagrams: SharedDatagrams;
+  readonly datagrams: SharedDatagramBuffers;
   readonly transmit: Transmit;
 }
 
@@ -79,7 +79,7 @@ export class SimulatedChannel implements FrameOutbox {
     const { run, members, self, order, maxDatagramBytes } = options;
     this.#options = options;
     this.run = run;
-    this.#slots = members.map(slotOf);
+    this.#slots = members.map(getSlot);
     this.#writer = new DatagramWriter(run, maxDatagramBytes);
     this.reader = new DatagramReader(run, self, members.length, highestSegmentKind(order));
     this.frame = new Frame(members.length);
@@ -87,12 +87,12 @@ export class SimulatedChannel implements FrameOutbox {
 
   send(to: ProcessId, frame: Frame): void {
     this.#receiver = to;
-    this.#isTargeted = isTarget(this.#options.aims, frame, true);
+    this.#isTargeted = isTargetedFrame(this.#options.faultTargets, frame, true);
     this.#writer.write(frame, this.#transmitToOne);
   }
 
   multicast(frame: Frame): void {
-    this.#isTargeted = isTarget(this.#options.aims, frame, false);
+    this.#isTargeted = isTargetedFrame(this.#options.faultTargets, frame, false);
     this.#writer.write(frame, this.#transmitToAll);
   }
 

@@ -30,7 +30,7 @@ const EVENT_CODES = {
 
 /** Adds the current event to the trace hash. */
 export function traceEvent(time: VirtualTime, kind: keyof typeof EVENT_CODES, process = -1): void {
-  time.note(EVENT_CODES[kind] * 4096 + process + 1);
+  time.addToTrace(EVENT_CODES[kind] * 4096 + process + 1);
 }
 
 /** A scheduled fault, membership change or phase of the run. */
@@ -70,46 +70,48 @@ export interface SimulatedNode {
   readonly slot: number;
   readonly process: SimulatedProcess;
   readonly isSlow: boolean;
-  crashed: boolean;
+  hasCrashed: boolean;
   /** The whole machine crashed, so no connection is reset or refused. */
   isSilentCrash: boolean;
   /**
    * Isolated by a permanent fault: the process needn't finish, and doesn't count towards a quorum.
    */
-  isStranded: boolean;
+  isIsolated: boolean;
   /** Whether the process has crashed, is isolated, is complete, or has left the group. */
-  ended: boolean;
-  gone: boolean;
+  isDone: boolean;
+  hasExited: boolean;
   /** The number of overlapping pauses in effect. */
-  pauses: number;
+  pauseCount: number;
   /** The packets that arrived during a pause. */
-  waiting: Packet[];
-  waitingBytes: number;
+  bufferedPackets: Packet[];
+  bufferedBytes: number;
   busyUntil: Micros;
   /** Whether a tick is scheduled for the current instant. */
-  isDue: boolean;
+  isTickScheduled: boolean;
   /** When the timer fires; Infinity if it isn't set. */
-  wakesAt: Micros;
+  timerAt: Micros;
 }
 
 /** Returns whether a process can take part once the network has healed. */
-export function isReachable({ gone, isStranded }: SimulatedNode): boolean {
-  return !gone && !isStranded;
+export function isReachable({ hasExited, isIsolated }: SimulatedNode): boolean {
+  return !hasExited && !isIsolated;
 }
 
 /**
  * Lists the defects at a node that no network fault can explain: malformed datagrams, corrupted
  * payloads and dropped messages.
  */
-export function findDefects({ process, crashed, number: p }: SimulatedNode): string[] {
-  const { malformed, corrupted, dropped, group } = process;
+export function findDefects({ process, hasCrashed, number: p }: SimulatedNode): string[] {
+  const { malformedCount, firstCorruptedMessage, firstDroppedMessage, group } = process;
   return [
-    ...(malformed > 0 ? [`process ${p} got ${malformed} malformed datagrams`] : []),
-    ...(corrupted === null
+    ...(malformedCount > 0 ? [`process ${p} got ${malformedCount} malformed datagrams`] : []),
+    ...(firstCorruptedMessage === null ? [] : [
+      `process ${p} delivered ${firstCorruptedMessage} with a payload that was never multicast`,
+    ]),
+    ...(firstDroppedMessage === null
       ? []
-      : [`process ${p} delivered ${corrupted} with a payload that was never multicast`]),
-    ...(dropped === null ? [] : [`process ${p} got ${dropped} and didn't deliver it`]),
-    ...(group.inconsistencies > 0 && !crashed
+      : [`process ${p} got ${firstDroppedMessage} and didn't deliver it`]),
+    ...(group.stopMarkerMismatches > 0 && !hasCrashed
       ? [`process ${p} delivered a stop marker that doesn't fit the messages before it`]
       : []),
   ];
@@ -117,9 +119,11 @@ export function findDefects({ process, crashed, number: p }: SimulatedNode): str
 
 /** Lists the processes that left before a remaining member had delivered all their messages. */
 export function findEarlyLeaves(nodes: readonly SimulatedNode[]): string[] {
-  const remainingNodes = nodes.filter((node) => isReachable(node) && node.process.group.complete);
-  return nodes.flatMap(({ number: p, crashed, process: { group, journal } }) => {
-    if (!group.left || crashed) return [];
+  const remainingNodes = nodes.filter((node) =>
+    isReachable(node) && node.process.group.areAllFinished
+  );
+  return nodes.flatMap(({ number: p, hasCrashed, process: { group, journal } }) => {
+    if (!group.hasLeft || hasCrashed) return [];
     const count = countMulticast(journal);
     const laggingNode = remainingNodes.find(({ process }) =>
       countDelivered(process.journal, p) < count
@@ -150,6 +154,6 @@ export function excludeBlockedByCrash(
 
 /** Returns whether a process is trying to join, but all its contacts are unreachable. */
 export function hasNoContacts(p: ProcessId, nodes: readonly SimulatedNode[]): boolean {
-  const { isOutside, waitingFor } = nodes[p]!.process.group;
-  return isOutside && waitingFor.every((laggingNode) => !isReachable(nodes[laggingNode]!));
+  const { isNonMember, waitingFor } = nodes[p]!.process.group;
+  return isNonMember && waitingFor.every((laggingNode) => !isReachable(nodes[laggingNode]!));
 }

@@ -20,15 +20,15 @@ import {
   type ViewSyncOutbox,
 } from "../protocol/views/view_sync_group.ts";
 import { Workload, type WorkloadOptions } from "../protocol/workload.ts";
-import { headerBytes } from "../wire/datagram_writer.ts";
+import { maxHeaderBytes } from "../wire/datagram_writer.ts";
 import { isViewDatagram } from "../wire/view_messages.ts";
-import type { Aim } from "./aims.ts";
+import type { FaultTarget } from "./aims.ts";
 import { restoreDeliveries, saveDeliveries } from "./application_state.ts";
 import {
-  largerDatagrams,
-  type SharedDatagrams,
+  getSlot,
+  listProbeSizes,
+  type SharedDatagramBuffers,
   SimulatedChannel,
-  slotOf,
   type Transmit,
 } from "./simulated_channels.ts";
 
@@ -48,11 +48,11 @@ export type MakeGroup = (
 /** The events that a process reports to the simulation, apart from datagrams. */
 export interface ProcessListener {
   /** The process has opened liveness connections to `members`. */
-  connected(process: ProcessId, members: readonly Member[]): void;
+  onConnect(process: ProcessId, members: readonly Member[]): void;
   /** The process has installed a view or has been excluded. */
-  viewChanged(process: ProcessId, event: ViewSyncEvent): void;
+  onViewChange(process: ProcessId, event: ViewSyncEvent): void;
   /** The process is sending a Paxos message to `slot`. Returns whether to transmit it. */
-  sendingBallot(slot: number, message: BallotMessage, bytes: Uint8Array): boolean;
+  interceptBallot(slot: number, message: BallotMessage, bytes: Uint8Array): boolean;
 }
 
 export interface SimulatedProcessOptions extends WorkloadOptions {
@@ -65,17 +65,17 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   /** The largest packet that links carry; undefined if unlimited. */
   readonly mtuBytes?: number;
   /** The failure timeout; Infinity if membership is fixed. */
-  readonly patienceMs: Millis;
+  readonly failureTimeoutMs: Millis;
   readonly makeGroup?: MakeGroup | undefined;
   readonly limits: Partial<GroupLimits>;
   /** Draws the intervals between multicasts. */
   readonly random: Random;
   /** Each delivery is added to the trace hash. */
   readonly time: VirtualTime;
-  readonly aims: readonly Aim[];
-  readonly datagrams: SharedDatagrams;
+  readonly faultTargets: readonly FaultTarget[];
+  readonly datagrams: SharedDatagramBuffers;
   readonly transmit: Transmit;
-  readonly watcher: ProcessListener;
+  readonly listener: ProcessListener;
   /** The log of all processes' Paxos messages. */
   readonly ballots: BallotEvent[];
 }
@@ -97,16 +97,16 @@ export class SimulatedProcess implements ViewSyncOutbox {
   /** Whether the process is leaving or has left. */
   isLeaving = false;
   /** The first delivery whose payload differs from what its sender multicast; null if none. */
-  corrupted: string | null = null;
+  firstCorruptedMessage: string | null = null;
   /** The first best-effort message that arrived but wasn't delivered; null if none. */
-  dropped: string | null = null;
+  firstDroppedMessage: string | null = null;
   /**
    * For best-effort multicast: the highest number received from each sender, and all deliveries.
    */
   readonly #highestSeqs: number[];
   readonly #deliveredKeys = new Set<string>();
   /** The number of invalid datagrams. In a simulation, each one is a defect. */
-  malformed = 0;
+  malformedCount = 0;
 
   constructor(options: SimulatedProcessOptions) {
     const {
@@ -116,7 +116,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
       maxDatagramBytes,
       mtuBytes,
       limits,
-      patienceMs: failureTimeoutMs,
+      failureTimeoutMs,
     } = options;
     const makeGroup = options.makeGroup ?? makeRealGroup;
     this.#options = options;
@@ -124,16 +124,16 @@ export class SimulatedProcess implements ViewSyncOutbox {
     this.journal = new Journal(member.id);
     this.#highestSeqs = new Array(size).fill(0);
     const fragmentBytes = (size: number) =>
-      Math.max(MIN_FRAGMENT_BYTES, maxDatagramBytes - headerBytes(size));
+      Math.max(MIN_FRAGMENT_BYTES, maxDatagramBytes - maxHeaderBytes(size));
     this.#group = makeGroup(member, {
       order,
       fragmentBytes,
       limits,
       failureTimeoutMs,
       // Without an MTU there is nothing to probe.
-      largerDatagrams: mtuBytes === undefined
+      largerDatagramSizes: mtuBytes === undefined
         ? []
-        : largerDatagrams({ mtuBytes, maxDatagramBytes }),
+        : listProbeSizes({ mtuBytes, maxDatagramBytes }),
     }, this);
     this.#workload = new Workload(options, options.random);
   }
@@ -142,18 +142,18 @@ export class SimulatedProcess implements ViewSyncOutbox {
   get group(): Readonly<
     Pick<
       ViewSyncGroup,
-      | "ready"
-      | "writable"
+      | "isReady"
+      | "isWritable"
       | "state"
-      | "finished"
-      | "complete"
+      | "isFinished"
+      | "areAllFinished"
       | "deadline"
       | "waitingFor"
-      | "inconsistencies"
+      | "stopMarkerMismatches"
       | "self"
       | "view"
-      | "isOutside"
-      | "left"
+      | "isNonMember"
+      | "hasLeft"
     >
   > {
     return this.#group;
@@ -199,7 +199,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
     const isValid = isViewDatagram(bytes)
       ? this.#receiveMessage(bytes, now)
       : this.#receiveFrame(bytes, now);
-    if (!isValid) this.malformed++;
+    if (!isValid) this.malformedCount++;
     this.#isInProtocol = false;
   }
 
@@ -226,13 +226,13 @@ export class SimulatedProcess implements ViewSyncOutbox {
    * Checks that an unfragmented best-effort message was delivered, unless it was too old for
    * duplicate detection.
    */
-  #checkBestEffort({ from, bestEffortSeq, fragments }: Frame): void {
-    if (fragments > 1) return;
+  #checkBestEffort({ from, bestEffortSeq, fragmentCount }: Frame): void {
+    if (fragmentCount > 1) return;
     const { dedupWindow = GROUP_LIMITS.dedupWindow } = this.#options.limits;
     const isOld = bestEffortSeq <= this.#highestSeqs[from]! - dedupWindow;
     this.#highestSeqs[from] = Math.max(this.#highestSeqs[from]!, bestEffortSeq);
     const name = `${from}:${bestEffortSeq}`;
-    if (!isOld && !this.#deliveredKeys.has(name)) this.dropped ??= name;
+    if (!isOld && !this.#deliveredKeys.has(name)) this.firstDroppedMessage ??= name;
   }
 
   /** The next time at which the protocol or the workload has work. */
@@ -242,7 +242,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
     // The workload has yet to start, or to send its stop marker.
     if (nextAt === Infinity && group.state === "running") return -Infinity;
     const { deadline } = group;
-    return deadline <= nextAt || !group.writable ? deadline : nextAt;
+    return deadline <= nextAt || !group.isWritable ? deadline : nextAt;
   }
 
   /**
@@ -255,15 +255,15 @@ export class SimulatedProcess implements ViewSyncOutbox {
     const { payloadBytes } = this.#options;
     const workload = this.#workload;
     this.#enterProtocol(now);
-    workload.begin(now);
-    const previousRemaining = workload.left;
-    while (workload.nextAt <= now && group.writable) {
-      workload.take(now);
+    workload.start(now);
+    const previousRemaining = workload.remainingCount;
+    while (workload.nextAt <= now && group.isWritable) {
+      workload.recordMulticast(now);
       group.multicast(makePayload(this.#self, group.multicastCount + 1, payloadBytes), now);
     }
-    if (workload.left === 0) group.stop(now);
+    if (workload.remainingCount === 0) group.stop(now);
     this.#isInProtocol = false;
-    return workload.left < previousRemaining || workload.left === 0;
+    return workload.remainingCount < previousRemaining || workload.remainingCount === 0;
   }
 
   /** Delivers the messages that are ready. */
@@ -290,7 +290,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
   open(run: number, members: readonly Member[], self: ProcessId): FrameOutbox {
     const channel = new SimulatedChannel({ ...this.#options, run, members, self });
     this.#channels = [channel, ...this.#channels];
-    this.#options.watcher.connected(this.#self, members);
+    this.#options.listener.onConnect(this.#self, members);
     return channel;
   }
 
@@ -299,45 +299,46 @@ export class SimulatedProcess implements ViewSyncOutbox {
   }
 
   sendViewMessage(to: Member, message: ViewMessage): void {
-    const isTargeted = message.body.type === "decided" && this.#options.aims.includes("decisions");
-    const { transmit, datagrams, ballots, watcher } = this.#options;
+    const isTargeted = message.body.type === "decided" &&
+      this.#options.faultTargets.includes("decisions");
+    const { transmit, datagrams, ballots, listener } = this.#options;
     const bytes = datagrams.views.encode(message);
     if (isBallotMessage(message)) {
       ballots.push({ kind: "sent", message });
-      if (!watcher.sendingBallot(slotOf(to), message, bytes)) return;
+      if (!listener.interceptBallot(getSlot(to), message, bytes)) return;
     }
-    transmit(slotOf(to), bytes, isTargeted);
+    transmit(getSlot(to), bytes, isTargeted);
   }
 
-  multicasted(seq: number, time: number, sizeBytes: number): void {
+  onMulticast(seq: number, time: number, sizeBytes: number): void {
     this.journal.multicast(seq, time, this.#now, sizeBytes);
   }
 
-  received(sender: ProcessId, seq: number, time: number): void {
+  onReceive(sender: ProcessId, seq: number, time: number): void {
     this.journal.receive(sender, seq, time, this.#now);
   }
 
   deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void {
     this.journal.deliver(sender, seq, time, this.#now);
-    this.#options.time.note(sender * this.#options.size + this.#self);
-    this.#options.time.note(seq);
-    this.#options.time.note(time);
+    this.#options.time.addToTrace(sender * this.#options.size + this.#self);
+    this.#options.time.addToTrace(seq);
+    this.#options.time.addToTrace(time);
     if (this.#options.order === "none") this.#deliveredKeys.add(`${sender}:${seq}`);
     if (!isExpectedPayload(sender, seq, this.#options.payloadBytes, payload)) {
-      this.corrupted ??= `${sender}:${seq}`;
+      this.firstCorruptedMessage ??= `${sender}:${seq}`;
     }
   }
 
-  save(): Uint8Array {
+  saveState(): Uint8Array {
     return saveDeliveries(this.journal);
   }
 
-  restore(state: Uint8Array): void {
+  restoreState(state: Uint8Array): void {
     this.#restoredCount = restoreDeliveries(this.journal, state);
   }
 
   onEvent(event: ViewSyncEvent): void {
-    this.#options.watcher.viewChanged(this.#self, event);
+    this.#options.listener.onViewChange(this.#self, event);
     if (event.type === "outside") {
       const { self } = this.#group;
       this.#options.ballots.push({
@@ -345,14 +346,14 @@ export class SimulatedProcess implements ViewSyncOutbox {
         member: { ...self, incarnation: self.incarnation - 1 },
       });
     }
-    if (event.type !== "view" || this.#options.patienceMs === Infinity) return;
-    this.journal.view({
+    if (event.type !== "view" || this.#options.failureTimeoutMs === Infinity) return;
+    this.journal.recordView({
       after: this.journal.length,
       restored: this.#restoredCount,
       number: event.number,
       members: event.members.map(({ id }) => id),
-      left: event.left.map(({ member, why }) => ({ process: member.id, why })),
-      since: event.since,
+      left: event.departures.map(({ member, why }) => ({ process: member.id, why })),
+      since: event.blockedSince,
       at: this.#now,
     });
     this.#restoredCount = 0;

@@ -2,7 +2,7 @@
 
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { ViewChange } from "../protocol/views/view_change.ts";
-import { VIEW_PARTS, type ViewParts } from "../protocol/views/view_options.ts";
+import { DEFAULT_VIEW_FACTORIES, type ViewFactories } from "../protocol/views/view_options.ts";
 import { ViewSyncGroup } from "../protocol/views/view_sync_group.ts";
 import {
   DoubleFlushGroup,
@@ -19,11 +19,11 @@ import {
   PartialMessageGroup,
   SingleRunGroup,
 } from "./buggy_views.ts";
-import type { Bug } from "./planted_bug.ts";
+import type { PlantedBug } from "./planted_bug.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
 /** Each comment compares the correct behaviour with the bug. */
-export const VIEW_BUGS: readonly Bug[] = [
+export const VIEW_BUGS: readonly PlantedBug[] = [
   {
     // correct: on freeze b: report the messages held, and accept no more in this view
     // bug:     on freeze b: report the messages held
@@ -148,7 +148,7 @@ export const VIEW_BUGS: readonly Bug[] = [
     caughtBy: "liveness",
     makeGroup: withViewParts({
       planSuccessor: (view, answers, leavers, joiners) =>
-        VIEW_PARTS.planSuccessor(view, answers, leavers, joiners, Math.max),
+        DEFAULT_VIEW_FACTORIES.planSuccessor(view, answers, leavers, joiners, Math.max),
     }),
   },
   {
@@ -261,7 +261,7 @@ export const VIEW_BUGS: readonly Bug[] = [
     caughtBy: "liveness",
     makeGroup: withViewParts({
       makeViewChange: (view, self, context, ...rest) =>
-        new ViewChange(view, self, withOverrides(context, { obtain: () => true }), ...rest),
+        new ViewChange(view, self, withOverrides(context, { fetchUpToCut: () => true }), ...rest),
     }),
   },
   {
@@ -275,13 +275,13 @@ export const VIEW_BUGS: readonly Bug[] = [
     caughtBy: "views",
     makeGroup: withViewParts({
       planSuccessor: (view, answers, leavers, joiners) =>
-        VIEW_PARTS.planSuccessor(view, answers, leavers, joiners, Math.min),
+        DEFAULT_VIEW_FACTORIES.planSuccessor(view, answers, leavers, joiners, Math.min),
     }),
   },
 ];
 
 /** Returns a factory for the real group, with some view-change parts replaced. */
-export function withViewParts(parts: Partial<ViewParts>): MakeGroup {
+export function withViewParts(parts: Partial<ViewFactories>): MakeGroup {
   return (self, options, outbox) =>
-    new ViewSyncGroup(self, options, outbox, { ...VIEW_PARTS, ...parts });
+    new ViewSyncGroup(self, options, outbox, { ...DEFAULT_VIEW_FACTORIES, ...parts });
 }

@@ -10,7 +10,7 @@ type InstalledView = Extract<ViewSyncEvent, { readonly type: "view" }>;
  * The status of a member. It is `proven-dead` only if the others can prove its exit. A member that
  * they merely suspect, or that is permanently isolated, is `unreachable`.
  */
-export type Fate = "alive" | "leaving" | "proven-dead" | "unreachable";
+export type MemberStatus = "alive" | "leaving" | "proven-dead" | "unreachable";
 
 /**
  * Returns whether the survivors must make progress: they are a majority, or one of two whose
@@ -26,10 +26,10 @@ export class ViewTracker {
   #newestView: InstalledView | null = null;
 
   /** The number of times that a live process was excluded. */
-  excluded = 0;
+  exclusionCount = 0;
 
   /** The number of view changes. */
-  get changes(): number {
+  get changeCount(): number {
     return (this.#newestView?.number ?? 1) - 1;
   }
 
@@ -40,7 +40,7 @@ export class ViewTracker {
   record(process: ProcessId, event: ViewSyncEvent): boolean {
     if (event.type === "outside") {
       this.#currentViews.delete(process);
-      this.excluded++;
+      this.exclusionCount++;
     }
     if (event.type !== "view") return false;
     this.#currentViews.set(process, event);
@@ -64,7 +64,7 @@ export class ViewTracker {
    */
   canMakeProgress(
     reachable: readonly ProcessId[],
-    getStatus: (member: Member, view: readonly Member[]) => Fate,
+    getStatus: (member: Member, view: readonly Member[]) => MemberStatus,
   ): boolean {
     const latestReachableView = reachable.reduce<InstalledView | null>((best, p) => {
       const view = this.#currentViews.get(p);
@@ -73,7 +73,8 @@ export class ViewTracker {
     if (latestReachableView === null) return false;
     return [latestReachableView, this.#newestView!].every(({ members }) => {
       const statuses = members.map((member) => getStatus(member, members));
-      const count = (status: Fate) => statuses.filter((candidate) => candidate === status).length;
+      const count = (status: MemberStatus) =>
+        statuses.filter((candidate) => candidate === status).length;
       const alive = count("alive");
       const leaving = count("leaving");
       const provenDead = count("proven-dead");

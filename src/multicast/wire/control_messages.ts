@@ -34,9 +34,9 @@ import {
 import { processName, reason, regionName } from "../../manager/wire/manager_messages.ts";
 import { PROCESS_PHASES, type ProcessPhase } from "../protocol/frame.ts";
 import type { WorkloadOptions } from "../protocol/workload.ts";
-import { type Watch, watchFields } from "./liveness_messages.ts";
+import { watchFields, type WatchRequest } from "./liveness_messages.ts";
 
-export const MAX_MESSAGES = 10_000_000;
+export const MAX_MESSAGES_PER_PROCESS = 10_000_000;
 /** The largest payload of a multicast message, in bytes. */
 export const MAX_PAYLOAD_BYTES = 1024 * 1024;
 /** The longest pause between two multicasts of a process. */
@@ -47,7 +47,7 @@ export const MAX_LOG_EVENTS = 8192;
 export const MAX_LIVE_EVENTS = 1_000_000;
 
 /** A comparison server that is silent for this long is considered dead. */
-export const MAX_SILENCE_MS = 5000;
+export const SERVER_TIMEOUT_MS = 5000;
 
 /** A process of the run; its position is its number. */
 export interface RunMember {
@@ -57,7 +57,7 @@ export interface RunMember {
 }
 
 /** The messages that a process multicasts in a run, and how it records events. */
-export interface Load extends Required<WorkloadOptions> {
+export interface RunWorkload extends Required<WorkloadOptions> {
   readonly order: Order;
   readonly payloadBytes: number;
   /** Seeds the generator of pauses and payloads, 32 bits. */
@@ -67,7 +67,7 @@ export interface Load extends Required<WorkloadOptions> {
 }
 
 /** Starts a run. */
-export interface Start extends Load {
+export interface StartRequest extends RunWorkload {
   readonly type: "start";
   /** Distinguishes this run's packets from earlier ones: 1 to 2^48 - 1. */
   readonly run: number;
@@ -107,7 +107,7 @@ export interface Start extends Load {
 }
 
 export type ControlRequest =
-  | Start
+  | StartRequest
   /** A heartbeat. Only for peers that have set `hearsAlive`. */
   | { readonly type: "alive" }
   /**
@@ -131,10 +131,10 @@ export type ControlRequest =
    * A liveness connection from another member, if this TCP port has the same number as the UDP
    * port.
    */
-  | Watch;
+  | WatchRequest;
 
 /** The peer has accepted the run, and starts it. */
-export interface Accepted {
+export interface AcceptedReply {
   readonly type: "accepted";
   /** Equal for two processes exactly if they share a clock. */
   readonly machine: string;
@@ -157,7 +157,7 @@ export interface Accepted {
 /** A process's measurements of its network path to another one. */
 export type ReportedPath = Omit<RunPath, "from">;
 
-export interface Progress {
+export interface ProgressReply {
   readonly type: "progress";
   readonly state: ProcessPhase;
   /** Messages multicast so far. */
@@ -179,7 +179,7 @@ export interface Progress {
  * Part of the journal: the columns of history/journal.ts as bytes of little-endian arrays, all
  * for the same number of events.
  */
-export interface Log {
+export interface LogReply {
   readonly type: "log";
   /** 8-bit: 0 multicast, 1 receive, 2 deliver. */
   readonly kind: Uint8Array;
@@ -201,7 +201,7 @@ export interface ViewInstalled extends ViewRecord {
 }
 
 /** The journal is complete. Carries the transport's totals. */
-export interface End {
+export interface EndReply {
   readonly type: "end";
   /** Whether the process finished the run without a `finish` request. */
   readonly complete: boolean;
@@ -236,13 +236,13 @@ export interface End {
 }
 
 export type ControlReply =
-  | Accepted
+  | AcceptedReply
   /** The peer can't start the run. */
   | { readonly type: "refused"; readonly reason: string }
-  | Progress
-  | Log
+  | ProgressReply
+  | LogReply
   | ViewInstalled
-  | End
+  | EndReply
   /** The run failed at this process. */
   | { readonly type: "error"; readonly reason: string };
 
@@ -320,8 +320,8 @@ const decodeRequest = messages<ControlRequest>({
       record<RunMember>({ name: processName, udp: address, region: regionName }),
       MAX_GROUP_SIZE,
     ),
-    messages: integer(0, MAX_MESSAGES),
-    outstanding: nullable(integer(1, MAX_MESSAGES)),
+    messages: integer(0, MAX_MESSAGES_PER_PROCESS),
+    outstanding: nullable(integer(1, MAX_MESSAGES_PER_PROCESS)),
     order: oneOf(ORDERS),
     intervalMinMs: interval,
     intervalMaxMs: interval,

@@ -12,15 +12,15 @@ import {
   FrameKind,
   isValidPayload,
   MAX_FRAGMENTS,
-  MAX_GAPS,
+  MAX_GAPS_PER_FRAME,
+  MAX_LOGICAL_TIME,
   MAX_SEQ,
   MAX_STRIPE_DATAGRAMS,
-  MAX_TIME,
   SegmentKind,
 } from "../protocol/frame.ts";
-import { decodeNotice } from "./notice_datagram.ts";
+import { decodeFeedback } from "./notice_datagram.ts";
 import { ParityDecoder } from "./parity.ts";
-import { decodeSizeAnswer, PROBE_FIRST_BYTE } from "./probe_datagram.ts";
+import { decodeMtuProbeAnswer, PROBE_FIRST_BYTE } from "./probe_datagram.ts";
 
 /** Each segment takes at least four bytes. */
 const MAX_SEGMENTS_PER_DATAGRAM = 2 ** 14;
@@ -83,50 +83,50 @@ export class DatagramReader {
    * text is meant for another reader.
    */
   #readTextDatagram(bytes: Uint8Array, frame: Frame): ReadResult {
-    const feedback = decodeNotice(bytes);
-    const probeReply = feedback === null ? decodeSizeAnswer(bytes, this.#runNumber) : null;
+    const feedback = decodeFeedback(bytes);
+    const probeReply = feedback === null ? decodeMtuProbeAnswer(bytes, this.#runNumber) : null;
     const from = feedback?.from ?? probeReply?.from ?? Infinity;
     if ((feedback !== null && feedback.run !== this.#runNumber) || from >= this.#groupSize) {
       return "other run";
     }
     frame.from = from;
-    if (feedback === null) frame.kind = FrameKind.size;
-    else frame.kind = feedback.about === "pace" ? FrameKind.pace : FrameKind.lost;
+    if (feedback === null) frame.kind = FrameKind.mtuProbe;
+    else frame.kind = feedback.kind === "pace" ? FrameKind.rateLimit : FrameKind.lossReport;
     frame.bytesPerSecond = feedback?.value ?? 0;
-    frame.lostRate = Math.min(1, (feedback?.value ?? 0) / 1e6);
-    frame.probedBytes = probeReply?.bytes ?? 0;
+    frame.lossRate = Math.min(1, (feedback?.value ?? 0) / 1e6);
+    frame.probeBytes = probeReply?.bytes ?? 0;
     return "frame";
   }
 
   #readHello(frame: Frame): void {
     const reader = this.#reader;
-    frame.at = reader.float();
-    frame.echo = reader.float();
+    frame.sentAt = reader.float();
+    frame.echoedSentAt = reader.float();
   }
 
   #readBestEffort(frame: Frame): void {
     const reader = this.#reader;
     frame.bestEffortSeq = reader.uint(MAX_SEQ);
-    frame.fragment = reader.uint(MAX_FRAGMENTS);
-    frame.fragments = reader.uint(MAX_FRAGMENTS);
+    frame.fragmentIndex = reader.uint(MAX_FRAGMENTS);
+    frame.fragmentCount = reader.uint(MAX_FRAGMENTS);
     const payload = reader.binary();
     if (payload !== null) frame.payloads.push(payload);
-    if (frame.bestEffortSeq === 0 || frame.fragment >= frame.fragments) reader.fail();
+    if (frame.bestEffortSeq === 0 || frame.fragmentIndex >= frame.fragmentCount) reader.fail();
   }
 
   #readData(frame: Frame, bytes: Uint8Array): void {
     const reader = this.#reader;
-    frame.clock = reader.uint(MAX_TIME);
-    frame.sent = reader.uint(MAX_SEQ);
+    frame.clock = reader.uint(MAX_LOGICAL_TIME);
+    frame.lastSentSeq = reader.uint(MAX_SEQ);
     if (reader.array() !== this.#groupSize) reader.fail();
     for (let p = 0; p < this.#groupSize && reader.isOk; p++) frame.acks[p] = reader.uint(MAX_SEQ);
     this.#readGaps(frame);
     frame.firstSeq = reader.uint(MAX_SEQ);
     const segmentsOffset = reader.position;
     this.#readSegments(frame);
-    const count = frame.times.length;
+    const count = frame.timestamps.length;
     const last = frame.firstSeq + count - 1;
-    if (count > 0 && (frame.firstSeq === 0 || last > frame.sent)) reader.fail();
+    if (count > 0 && (frame.firstSeq === 0 || last > frame.lastSentSeq)) reader.fail();
     const parity = this.#parityDecoders[frame.from]!;
     if (parity.isActive && reader.isOk && count > 0) {
       parity.add(frame.firstSeq, count, bytes.subarray(segmentsOffset));
@@ -136,36 +136,36 @@ export class DatagramReader {
   /** Reads a parity datagram, and the segments that it recovers. */
   #readParity(frame: Frame): void {
     const reader = this.#reader;
-    frame.clock = reader.uint(MAX_TIME);
-    frame.firstSeq = frame.sent = reader.uint(MAX_SEQ);
+    frame.clock = reader.uint(MAX_LOGICAL_TIME);
+    frame.firstSeq = frame.lastSentSeq = reader.uint(MAX_SEQ);
     const count = reader.array();
     if (frame.firstSeq === 0 || count === 0 || count > MAX_STRIPE_DATAGRAMS) reader.fail();
-    frame.counts.length = frame.datagrams = 0;
+    frame.segmentCounts.length = frame.recoveredDatagramCount = 0;
     for (let i = 0; i < count && reader.isOk; i++) {
-      frame.counts.push(reader.uint(MAX_SEGMENTS_PER_DATAGRAM));
-      if (frame.counts[i] === 0) reader.fail();
-      frame.sent += frame.counts[i]!;
+      frame.segmentCounts.push(reader.uint(MAX_SEGMENTS_PER_DATAGRAM));
+      if (frame.segmentCounts[i] === 0) reader.fail();
+      frame.lastSentSeq += frame.segmentCounts[i]!;
     }
-    frame.sent--;
-    frame.parity = reader.uint(MAX_STRIPE_DATAGRAMS - 1);
+    frame.lastSentSeq--;
+    frame.parityIndex = reader.uint(MAX_STRIPE_DATAGRAMS - 1);
     const bytes = reader.binary();
-    if (!reader.isDone || bytes === null || frame.sent > MAX_SEQ) return void reader.fail();
-    const { firstSeq, counts, parity: index } = frame;
+    if (!reader.isDone || bytes === null || frame.lastSentSeq > MAX_SEQ) return void reader.fail();
+    const { firstSeq, segmentCounts, parityIndex: index } = frame;
     const recovered = this.#parityDecoders[frame.from]!.recover({
       firstSeq,
-      counts: [...counts],
+      segmentCounts: [...segmentCounts],
       index,
       bytes,
     });
     if (recovered === null) return;
     frame.firstSeq = recovered.firstSeq;
-    frame.datagrams = recovered.parts.length;
+    frame.recoveredDatagramCount = recovered.parts.length;
     for (const [i, part] of recovered.parts.entries()) {
       reader.begin(part, 0, part.length);
-      const end = frame.times.length + recovered.counts[i]!;
+      const end = frame.timestamps.length + recovered.segmentCounts[i]!;
       this.#readSegments(frame);
       // With a wrong count, the following segments would get wrong sequence numbers.
-      if (!reader.isOk || frame.times.length !== end) return void reader.fail();
+      if (!reader.isOk || frame.timestamps.length !== end) return void reader.fail();
     }
     reader.skipRest(); // Only padding follows.
   }
@@ -177,7 +177,7 @@ export class DatagramReader {
     if (!Number.isInteger(count)) reader.fail();
     for (let i = 0; i < count && reader.isOk; i++) {
       const time = reader.uint(frame.clock);
-      if (frame.times.length > 0 && time < frame.times.at(-1)!) reader.fail();
+      if (frame.timestamps.length > 0 && time < frame.timestamps.at(-1)!) reader.fail();
       const kind = reader.uint(this.#highestSegmentKind);
       const payload = reader.binary();
       if (payload === null || !isValidPayload(kind, payload, this.#groupSize)) {
@@ -190,7 +190,7 @@ export class DatagramReader {
   #readGaps(frame: Frame): void {
     const reader = this.#reader;
     const length = reader.array();
-    if (length > 2 * MAX_GAPS || length % 2 !== 0) reader.fail();
+    if (length > 2 * MAX_GAPS_PER_FRAME || length % 2 !== 0) reader.fail();
     for (let i = 0; i < length && reader.isOk; i += 2) {
       const first = reader.uint(MAX_SEQ);
       const last = reader.uint(MAX_SEQ);

@@ -9,15 +9,15 @@
 import { MsgpackWriter } from "../../codec/msgpack_writer.ts";
 import { DATAGRAM_VERSION, MAX_DATAGRAM_BYTES } from "../../codec/tuples.ts";
 import { type Frame, FrameKind } from "../protocol/frame.ts";
-import { encodeNotice } from "./notice_datagram.ts";
+import { encodeFeedback } from "./notice_datagram.ts";
 import { ParityEncoder } from "./parity.ts";
-import { encodeSizeProbe } from "./probe_datagram.ts";
+import { encodeMtuProbe } from "./probe_datagram.ts";
 
 /**
  * Returns the maximum size of a datagram's header. A fragment of `maxDatagramBytes` minus this size
  * always fits.
  */
-export function headerBytes(groupSize: number): number {
+export function maxHeaderBytes(groupSize: number): number {
   return 96 + 5 * groupSize;
 }
 
@@ -55,34 +55,34 @@ export class DatagramWriter {
    */
   write(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
     if (frame.kind === FrameKind.data) return this.#writeData(frame, transmit);
-    if (frame.kind === FrameKind.size) {
-      return transmit(encodeSizeProbe(this.#runNumber, frame.probed, frame.probedBytes));
+    if (frame.kind === FrameKind.mtuProbe) {
+      return transmit(encodeMtuProbe(this.#runNumber, frame.probeTarget, frame.probeBytes));
     }
-    if (frame.kind === FrameKind.pace) return transmit(this.#encodeFeedback(frame, "pace"));
-    if (frame.kind === FrameKind.lost) return transmit(this.#encodeFeedback(frame, "lost"));
+    if (frame.kind === FrameKind.rateLimit) return transmit(this.#encodeFeedback(frame, "pace"));
+    if (frame.kind === FrameKind.lossReport) return transmit(this.#encodeFeedback(frame, "lost"));
     if (frame.kind === FrameKind.parity) return this.#writeParities(frame, transmit);
     if (frame.kind === FrameKind.hello) this.#writeHello(frame);
     else this.#writeBestEffort(frame);
     transmit(writer.buffer.subarray(0, writer.length));
   }
 
-  #encodeFeedback({ from, bytesPerSecond, lostRate }: Frame, about: "pace" | "lost"): Uint8Array {
-    const value = about === "pace" ? bytesPerSecond : Math.ceil(1e6 * lostRate);
-    return encodeNotice({ run: this.#runNumber, from, about, value });
+  #encodeFeedback({ from, bytesPerSecond, lossRate }: Frame, kind: "pace" | "lost"): Uint8Array {
+    const value = kind === "pace" ? bytesPerSecond : Math.ceil(1e6 * lossRate);
+    return encodeFeedback({ run: this.#runNumber, from, kind, value });
   }
 
   #writeParities(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
     for (
-      const { firstSeq, counts, index, bytes } of this.#parityEncoder.parities(
+      const { firstSeq, segmentCounts, index, bytes } of this.#parityEncoder.parities(
         frame.stripe,
-        frame.parity,
+        frame.parityIndex,
       )
     ) {
       this.#writeHeader(frame, 10);
       writer.uint(frame.clock);
       writer.uint(firstSeq);
-      writer.array(counts.length);
-      for (const count of counts) writer.uint(count);
+      writer.array(segmentCounts.length);
+      for (const count of segmentCounts) writer.uint(count);
       writer.uint(index);
       this.#writeBinary(bytes);
       transmit(writer.buffer.subarray(0, writer.length));
@@ -91,15 +91,15 @@ export class DatagramWriter {
 
   #writeHello(frame: Frame): void {
     this.#writeHeader(frame, 7);
-    writer.float(frame.at);
-    writer.float(frame.echo);
+    writer.float(frame.sentAt);
+    writer.float(frame.echoedSentAt);
   }
 
   #writeBestEffort(frame: Frame): void {
     this.#writeHeader(frame, 9);
     writer.uint(frame.bestEffortSeq);
-    writer.uint(frame.fragment);
-    writer.uint(frame.fragments);
+    writer.uint(frame.fragmentIndex);
+    writer.uint(frame.fragmentCount);
     this.#writeBinary(frame.payloads[0]!);
   }
 
@@ -108,7 +108,7 @@ export class DatagramWriter {
     do {
       this.#writeHeader(frame, 11);
       writer.uint(frame.clock);
-      writer.uint(frame.sent);
+      writer.uint(frame.lastSentSeq);
       writer.array(frame.acks.length);
       for (let p = 0; p < frame.acks.length; p++) writer.uint(frame.acks[p]!);
       // Only the first datagram carries the gaps. They fit, since a frame with gaps has no
@@ -119,7 +119,7 @@ export class DatagramWriter {
       writer.uint(frame.firstSeq + nextIndex);
       nextIndex = this.#writeSegments(frame, nextIndex);
       transmit(writer.buffer.subarray(0, writer.length));
-    } while (nextIndex < frame.times.length);
+    } while (nextIndex < frame.timestamps.length);
   }
 
   /**
@@ -133,11 +133,11 @@ export class DatagramWriter {
     const countOffset = writer.length;
     writer.length += 3;
     let i = firstIndex;
-    for (; i < frame.times.length; i++) {
+    for (; i < frame.timestamps.length; i++) {
       const payload = frame.payloads[i]!;
       const end = writer.length + SEGMENT_HEADER_BYTES + payload.length;
       if (i > firstIndex && end > limitBytes) break;
-      writer.uint(frame.times[i]!);
+      writer.uint(frame.timestamps[i]!);
       writer.uint(frame.kinds[i]!);
       this.#writeBinary(payload);
     }

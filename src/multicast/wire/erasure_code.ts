@@ -58,7 +58,7 @@ export function computeParity(data: readonly Uint8Array[], j: number): Uint8Arra
  * Reconstructs the missing (null) blocks, in order and padded with zeros. It needs one parity per
  * missing block, keyed by index. No block may be longer than the parities.
  */
-export function restore(
+export function reconstructBlocks(
   data: readonly (Uint8Array | null)[],
   parities: ReadonlyMap<number, Uint8Array>,
 ): Uint8Array[] {

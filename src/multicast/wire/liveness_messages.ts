@@ -8,7 +8,7 @@ import { MAX_SEQ } from "../protocol/frame.ts";
  * Asks a process to confirm that it is the given member of the given group, as soon as it is, and
  * to keep the connection open.
  */
-export interface Watch {
+export interface WatchRequest {
   readonly type: "watch";
   /** The group number, known only to members: 1 to 2^48 - 1. */
   readonly group: number;
@@ -18,18 +18,18 @@ export interface Watch {
 }
 
 /** Confirms that the process is the requested member. */
-export interface Here {
+export interface HereReply {
   readonly type: "here";
   /** Lets a member on the same machine prove that this process has exited. */
   readonly identity?: ProcessIdentity | undefined;
 }
 
 /** The process with the requested identity ran on the sender's machine, and has exited. */
-export interface Exited {
+export interface ExitedReply {
   readonly type: "exited";
 }
 
-export const watchFields: Shape<Omit<Watch, "type">> = {
+export const watchFields: Shape<Omit<WatchRequest, "type">> = {
   group: integer(1, 2 ** 48 - 1),
   id: integer(0, MAX_SEQ),
   identity: optional(processIdentity),
@@ -40,14 +40,18 @@ export const watchFields: Shape<Omit<Watch, "type">> = {
  *
  * @throws {TypeError} naming the invalid field.
  */
-export const decodeWatch: (value: unknown) => Watch = messages<Watch>({ watch: watchFields });
+export const decodeWatchRequest: (value: unknown) => WatchRequest = messages<WatchRequest>({
+  watch: watchFields,
+});
 
 /**
  * Validates a decoded reply.
  *
  * @throws {TypeError} naming the invalid field.
  */
-export const decodeHere: (value: unknown) => Here | Exited = messages<Here | Exited>({
+export const decodeWatchReply: (value: unknown) => HereReply | ExitedReply = messages<
+  HereReply | ExitedReply
+>({
   exited: {},
   here: { identity: optional(processIdentity) },
 });

@@ -8,15 +8,15 @@ import {
   address,
   array,
   integer,
-  inUtf8,
   messages,
   nullable,
   oneOf,
   optional,
   record,
+  requireUtf8,
   text,
 } from "../../codec/validation.ts";
-import type { GroupStatus, Removal } from "../protocol/discovery/group_status.ts";
+import type { GroupStatus, RemovalResult } from "../protocol/discovery/group_status.ts";
 
 /**
  * `terms` (a wire name) is the hash of the group's title and settings. It guards against an address
@@ -72,14 +72,14 @@ export interface StatusReply extends Omit<GroupStatus, "view"> {
 
 export type MemberReply =
   | StatusReply
-  | { readonly type: "outcome"; readonly outcome: Removal }
+  | { readonly type: "outcome"; readonly outcome: RemovalResult }
   | { readonly type: "ok" }
   | { readonly type: "error"; readonly reason: string };
 
 /** More entries than any view has. */
 const MAX_LIST_LENGTH = 4096;
 
-const name = inUtf8(text(1, 64));
+const name = requireUtf8(text(1, 64));
 const uint32 = integer(0, 2 ** 32 - 1);
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 

@@ -12,26 +12,26 @@
 
 import type { ProcessId } from "../../base/process.ts";
 
-export interface Notice {
+export interface Feedback {
   readonly run: number;
   readonly from: ProcessId;
   /**
    * `pace`: a rate limit, in bytes per second from each sender. `lost`: a loss report, in lost
    * datagrams per million. Both words are part of the wire format.
    */
-  readonly about: "pace" | "lost";
+  readonly kind: "pace" | "lost";
   readonly value: number;
 }
 
 const PATTERN = /^mpcomm (pace|lost) ([0-9a-f]{1,12}) (\d{1,3}) ([1-9]\d{0,11})$/;
 const MAX_FEEDBACK_BYTES = 64;
 
-export function encodeNotice({ run, from, about, value }: Notice): Uint8Array<ArrayBuffer> {
-  return new TextEncoder().encode(`mpcomm ${about} ${run.toString(16)} ${from} ${value}`);
+export function encodeFeedback({ run, from, kind, value }: Feedback): Uint8Array<ArrayBuffer> {
+  return new TextEncoder().encode(`mpcomm ${kind} ${run.toString(16)} ${from} ${value}`);
 }
 
 /** Returns null if the datagram isn't feedback. */
-export function decodeNotice(datagram: Uint8Array): Notice | null {
+export function decodeFeedback(datagram: Uint8Array): Feedback | null {
   if (datagram.length > MAX_FEEDBACK_BYTES) return null;
   const [, about, run, from, value] = PATTERN.exec(new TextDecoder().decode(datagram)) ?? [];
   if (run === undefined) return null;
@@ -39,6 +39,6 @@ export function decodeNotice(datagram: Uint8Array): Notice | null {
     run: parseInt(run, 16),
     from: Number(from),
     value: Number(value),
-    about: about === "lost" ? about : "pace",
+    kind: about === "lost" ? about : "pace",
   };
 }

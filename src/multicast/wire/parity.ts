@@ -4,13 +4,13 @@
  * the same however often, and in whichever datagram, they are sent.
  */
 
-import { computeParity, MAX_BLOCKS, restore } from "./erasure_code.ts";
+import { computeParity, MAX_BLOCKS, reconstructBlocks } from "./erasure_code.ts";
 
 /** The fields of a parity datagram, besides its clock. */
 export interface Parity {
   /** The first segment's number, and the number of segments in each datagram. */
   readonly firstSeq: number;
-  readonly counts: readonly number[];
+  readonly segmentCounts: readonly number[];
   /** The parity's index within its stripe. */
   readonly index: number;
   readonly bytes: Uint8Array;
@@ -19,7 +19,7 @@ export interface Parity {
 /** A sequence of consecutive datagrams. */
 interface Stripe {
   readonly firstSeq: number;
-  readonly counts: number[];
+  readonly segmentCounts: number[];
   /** The encoded segments of each datagram. */
   readonly parts: Uint8Array[];
 }
@@ -41,11 +41,11 @@ export class ParityEncoder {
     if (this.#stripes.size > 2) this.#stripes.delete(this.#stripes.keys().next().value!);
     let stripe = stripes.at(-1);
     if (stripe === undefined || stripe.parts.length === MAX_BLOCKS || firstSeq !== this.#nextSeq) {
-      stripe = { firstSeq, counts: [], parts: [] };
+      stripe = { firstSeq, segmentCounts: [], parts: [] };
       stripes.push(stripe);
     }
     this.#nextSeq = firstSeq + count;
-    stripe.counts.push(count);
+    stripe.segmentCounts.push(count);
     stripe.parts.push(part.slice());
   }
 
@@ -53,10 +53,10 @@ export class ParityEncoder {
   parities(stripeNumber: number, index: number): readonly Parity[] {
     if (this.#cache?.stripe !== stripeNumber || this.#cache.index !== index) {
       const parities = (this.#stripes.get(stripeNumber) ?? []).map((
-        { firstSeq, counts: segmentCounts, parts },
+        { firstSeq, segmentCounts, parts },
       ) => ({
         firstSeq,
-        counts: segmentCounts,
+        segmentCounts,
         index,
         bytes: computeParity(parts, index),
       }));
@@ -78,12 +78,12 @@ export interface RecoveredSegments {
   readonly firstSeq: number;
   readonly parts: readonly Uint8Array[];
   /** The number of segments that each part should have. */
-  readonly counts: readonly number[];
+  readonly segmentCounts: readonly number[];
 }
 
 /** The received parities of one stripe. */
 interface StripeParities {
-  readonly counts: readonly number[];
+  readonly segmentCounts: readonly number[];
   readonly byIndex: Map<number, Uint8Array>;
 }
 
@@ -124,7 +124,7 @@ export class ParityDecoder {
    * Handles a parity. Returns the segments that it reconstructs, or null if none are missing or
    * more parities are needed.
    */
-  recover({ firstSeq, counts: segmentCounts, index, bytes }: Parity): RecoveredSegments | null {
+  recover({ firstSeq, segmentCounts, index, bytes }: Parity): RecoveredSegments | null {
     this.#datagramsUntilIdle = MAX_DATAGRAMS_WITHOUT_PARITY;
     const firstSeqs = segmentCounts.map((_, i) =>
       segmentCounts.slice(0, i).reduce((sum, n) => sum + n, firstSeq)
@@ -139,15 +139,15 @@ export class ParityDecoder {
     if (missingCount === 0) return null;
     let stripe = this.#stripes.get(firstSeq);
     // All parities of a stripe have the same length.
-    const isSameStripe = stripe?.counts.join() === segmentCounts.join() &&
+    const isSameStripe = stripe?.segmentCounts.join() === segmentCounts.join() &&
       stripe.byIndex.values().next().value!.length === bytes.length;
     if (stripe === undefined || !isSameStripe) {
-      stripe = { counts: segmentCounts, byIndex: new Map() };
+      stripe = { segmentCounts, byIndex: new Map() };
     }
     stripe.byIndex.set(index, bytes.slice());
     setBounded(this.#stripes, firstSeq, stripe, MAX_RETAINED_STRIPES);
     if (stripe.byIndex.size < missingCount) return null;
-    const reconstructed = restore(parts, stripe.byIndex);
+    const reconstructed = reconstructBlocks(parts, stripe.byIndex);
     const start = parts.indexOf(null);
     const end = parts.lastIndexOf(null) + 1;
     for (let i = start; i < end; i++) {
@@ -157,7 +157,7 @@ export class ParityDecoder {
     return {
       firstSeq: firstSeqs[start]!,
       parts: parts.slice(start, end) as Uint8Array[],
-      counts: segmentCounts.slice(start, end),
+      segmentCounts: segmentCounts.slice(start, end),
     };
   }
 }

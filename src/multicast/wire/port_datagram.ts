@@ -30,7 +30,9 @@ const PATTERN = /^mpcomm ports(\??) ([0-9a-f]{1,12}) (\d{1,10}) (\d{1,5})((?: \d
 const MAX_MESSAGE_BYTES = 160;
 const MAX_PORT = 65_535;
 
-export function encodePorts({ run, from, port, ports }: PortMessage): Uint8Array<ArrayBuffer> {
+export function encodePortMessage(
+  { run, from, port, ports }: PortMessage,
+): Uint8Array<ArrayBuffer> {
   const fields = [
     ports === null ? "ports?" : "ports",
     run.toString(16),
@@ -42,7 +44,7 @@ export function encodePorts({ run, from, port, ports }: PortMessage): Uint8Array
 }
 
 /** Returns null if the datagram isn't a port message. */
-export function decodePorts(datagram: Uint8Array): PortMessage | null {
+export function decodePortMessage(datagram: Uint8Array): PortMessage | null {
   if (datagram.length > MAX_MESSAGE_BYTES) return null;
   const match = PATTERN.exec(new TextDecoder().decode(datagram));
   if (match === null) return null;

@@ -16,8 +16,8 @@ import type { ProcessId } from "../../base/process.ts";
 export interface Probe {
   readonly isAnswer: boolean;
   /** Identifies the connectivity check that the probe belongs to. */
-  readonly check: string;
-  readonly path: number;
+  readonly checkId: string;
+  readonly probeNumber: number;
 }
 
 const PROBE_PREFIX = "mpcomm probe ";
@@ -42,7 +42,7 @@ export function encodeProbe(
 export function decodeProbe(bytes: Uint8Array): Probe | null {
   const [, kind, checkId, probeNumber] = PATTERN.exec(new TextDecoder().decode(bytes)) ?? [];
   if (checkId === undefined) return null;
-  return { isAnswer: kind === "heard", check: checkId, path: Number(probeNumber) };
+  return { isAnswer: kind === "heard", checkId, probeNumber: Number(probeNumber) };
 }
 
 /** Returns the answer to a probe, or null if the datagram isn't a probe. */
@@ -58,7 +58,7 @@ export function answerProbe(bytes: Uint8Array): Uint8Array<ArrayBuffer> | null {
 const SIZE_RADIX = 100_000;
 
 /** Returns a path MTU probe of this size for a process of a run. */
-export function encodeSizeProbe(run: number, to: ProcessId, bytes: number): Uint8Array {
+export function encodeMtuProbe(run: number, to: ProcessId, bytes: number): Uint8Array {
   return encodeProbe(run.toString(16), to * SIZE_RADIX + bytes, bytes);
 }
 
@@ -66,12 +66,14 @@ export function encodeSizeProbe(run: number, to: ProcessId, bytes: number): Uint
  * Returns the process and the size that an answer confirms, or null if the datagram isn't the
  * answer to an MTU probe of this run.
  */
-export function decodeSizeAnswer(
+export function decodeMtuProbeAnswer(
   datagram: Uint8Array,
   run: number,
 ): { readonly from: ProcessId; readonly bytes: number } | null {
   const probe = decodeProbe(datagram);
-  if (probe === null || !probe.isAnswer || probe.check !== run.toString(16)) return null;
-  const bytes = probe.path % SIZE_RADIX;
-  return bytes === datagram.length ? { from: Math.floor(probe.path / SIZE_RADIX), bytes } : null;
+  if (probe === null || !probe.isAnswer || probe.checkId !== run.toString(16)) return null;
+  const bytes = probe.probeNumber % SIZE_RADIX;
+  return bytes === datagram.length
+    ? { from: Math.floor(probe.probeNumber / SIZE_RADIX), bytes }
+    : null;
 }

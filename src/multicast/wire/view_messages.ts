@@ -12,16 +12,20 @@ import {
   boolean,
   type Check,
   integer,
-  inUtf8,
   invalidField,
+  requireUtf8,
   text,
 } from "../../codec/validation.ts";
-import { MAX_SEQ, MAX_TIME } from "../protocol/frame.ts";
+import { MAX_LOGICAL_TIME, MAX_SEQ } from "../protocol/frame.ts";
 import type { Member, Successor } from "../protocol/views/view.ts";
-import type { Accepted, ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
+import type {
+  AcceptedProposal,
+  ViewMessage,
+  ViewMessageBody,
+} from "../protocol/views/view_messages.ts";
 
 /** The wire codes of membership messages, distinct from other protocols'. */
-export const ViewKind = {
+export const ViewMessageCode = {
   alive: 48,
   missed: 49,
   freeze: 50,
@@ -38,29 +42,31 @@ export const ViewKind = {
   terms: 61,
 } as const satisfies Readonly<Record<ViewMessageBody["type"], number>>;
 
-const MESSAGE_CODES: ReadonlySet<unknown> = new Set(Object.values(ViewKind));
+const MESSAGE_CODES: ReadonlySet<unknown> = new Set(Object.values(ViewMessageCode));
 
 /** The maximum length of a host, so that a view of a full group still fits into a datagram. */
-export const MAX_MEMBER_HOST = 64;
+export const MAX_MEMBER_HOST_LENGTH = 64;
 
 const id = integer(0, MAX_SEQ);
 const ballot = integer(1, Number.MAX_SAFE_INTEGER);
 const position = integer(0, MAX_GROUP_SIZE - 1);
 const positionList = array(position, MAX_GROUP_SIZE);
 const uint32List = array(id, MAX_GROUP_SIZE);
-const time = integer(0, MAX_TIME);
+const time = integer(0, MAX_LOGICAL_TIME);
 
 const host: Check<string> = (value, field) => {
-  if (typeof value === "string" && value.length <= MAX_MEMBER_HOST && /^[\w.:%-]+$/.test(value)) {
+  if (
+    typeof value === "string" && value.length <= MAX_MEMBER_HOST_LENGTH && /^[\w.:%-]+$/.test(value)
+  ) {
     return value;
   }
-  throw invalidField(field, `a host of 1 to ${MAX_MEMBER_HOST} characters`);
+  throw invalidField(field, `a host of 1 to ${MAX_MEMBER_HOST_LENGTH} characters`);
 };
 
 const member = new Tuple<Member>({
   id,
   incarnation: id,
-  name: inUtf8(text(1, 64)),
+  name: requireUtf8(text(1, 64)),
   host,
   port: integer(1, 65_535),
 });
@@ -88,7 +94,7 @@ const successor = new Tuple<Successor>({
 });
 
 /** An accepted proposal, or an empty array. */
-const accepted: Codec<Accepted | null> = {
+const accepted: Codec<AcceptedProposal | null> = {
   write: (value) => value === null ? [] : [value.ballot, ...successor.write(value.successor)],
   read(value, field) {
     if (Array.isArray(value) && value.length === 0) return null;
@@ -104,7 +110,7 @@ const envelope = new Tuple<Omit<ViewMessage, "body">>({
   from: member,
 });
 
-const body = new MessageTuples<ViewMessageBody>(ViewKind, {
+const body = new MessageTuples<ViewMessageBody>(ViewMessageCode, {
   alive: {},
   missed: { silent: positionList, ended: positionList },
   freeze: { ballot },
@@ -125,7 +131,7 @@ const body = new MessageTuples<ViewMessageBody>(ViewKind, {
 const FIELDS_OFFSET = 2;
 
 export function encodeViewMessage(message: ViewMessage): Uint8Array {
-  const kind = ViewKind[message.body.type];
+  const kind = ViewMessageCode[message.body.type];
   const header = envelope.write(message, [DATAGRAM_VERSION, kind]);
   return encodeValue(body.write(message.body, header)).slice(); // The library reuses its buffer.
 }

@@ -17,7 +17,7 @@ export class EmulatedSender {
 
   /** @param seed Determines the links' random decisions. */
   constructor(
-    socket: Pick<DatagramSocket, "address" | "send" | "onHeard">,
+    socket: Pick<DatagramSocket, "address" | "send" | "onAccepted">,
     link: Partial<LinkSpec>,
     seed: number,
   ) {

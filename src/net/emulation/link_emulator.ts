@@ -43,13 +43,13 @@ import { isPerfect, type LinkSpec } from "./link_spec.ts";
  * point, processes on one machine would lose more accuracy by competing for cores than polling
  * gains.
  */
-export const POLL_MS: Millis = 1;
+export const POLLING_THRESHOLD_MS: Millis = 1;
 
 /**
  * Timed delays may end early by this much, because waiting for another timer would make them up to
  * 2 ms late.
  */
-export const EARLY_MS: Millis = 0.5;
+export const EARLY_RELEASE_MS: Millis = 0.5;
 
 /**
  * The most bytes in flight from one process, including {@linkcode OVERHEAD_BYTES} per datagram.
@@ -97,7 +97,7 @@ export interface LinkEmulatorOptions {
    *
    * @default {false}
    */
-  readonly areConstant?: boolean;
+  readonly areDatagramsImmutable?: boolean;
   /** The machine's clock by default. */
   readonly clock?: LinkClock;
 }
@@ -139,7 +139,7 @@ export class LinkEmulator {
   }
 
   /**
-   * Sends a datagram over the link to a process. Unless `areConstant` is set, the bytes may be
+   * Sends a datagram over the link to a process. Unless `areDatagramsImmutable` is set, the bytes may be
    * reused when this returns. Does nothing after {@linkcode close}.
    *
    * @throws {RangeError} on the first datagram to `to`, if the link's specification is invalid.
@@ -202,8 +202,8 @@ export class LinkEmulator {
         continue;
       }
       // Don't use `slice`: on a Node.js Buffer it returns a view.
-      queuedCopy ??= this.#options.areConstant ? datagram : new Uint8Array(datagram);
-      const isPolled = delayMs < POLL_MS;
+      queuedCopy ??= this.#options.areDatagramsImmutable ? datagram : new Uint8Array(datagram);
+      const isPolled = delayMs < POLLING_THRESHOLD_MS;
       this.#queue.push(now + delayMs, { to, datagram: queuedCopy, isPolled });
       this.#inFlightBytes += queuedCost(queuedCopy);
       if (isPolled) this.#polledCount++;
@@ -215,7 +215,7 @@ export class LinkEmulator {
 
   /** Ensures that {@linkcode #release} is called when the first copy is due. */
   #schedule(now: Millis): void {
-    const dueAt = this.#queue.nextDue;
+    const dueAt = this.#queue.nextDueAt;
     if (this.#polledCount > 0) {
       this.#stopTimer();
       if (!this.#isTurnScheduled) this.#clock.nextTurn(this.#onTurn);
@@ -241,7 +241,7 @@ export class LinkEmulator {
   /** Transmits due copies. */
   #release(): void {
     const now = this.#clock.now();
-    while (this.#queue.nextDue <= now + (this.#polledCount > 0 ? 0 : EARLY_MS)) {
+    while (this.#queue.nextDueAt <= now + (this.#polledCount > 0 ? 0 : EARLY_RELEASE_MS)) {
       const { to, datagram, isPolled } = this.#queue.pop()!;
       this.#inFlightBytes -= queuedCost(datagram);
       if (isPolled) this.#polledCount--;

@@ -148,7 +148,7 @@ export function isPerfect(spec: LinkSpec): boolean {
 }
 
 /** Returns the minimum one-way delay. */
-export function leastDelayMs(
+export function minOneWayDelayMs(
   { delayMs, jitterMs }: Pick<LinkSpec, "delayMs" | "jitterMs">,
 ): Millis {
   return Math.max(0, delayMs - jitterMs);

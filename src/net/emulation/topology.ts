@@ -92,7 +92,7 @@ export function regionOf(topology: Topology, process: ProcessId): string {
  *
  * @throws {RangeError} listing the known regions, if it doesn't.
  */
-export function knownRegion(topology: Topology, region: string): string {
+export function checkRegion(topology: Topology, region: string): string {
   if (!topology.regions.includes(region)) throw unknownRegionError(topology, region);
   return region;
 }

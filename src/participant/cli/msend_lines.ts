@@ -10,7 +10,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { newRequestId } from "../../persistent/host/coordinator_client.ts";
 import type { Coordinators } from "../../persistent/host/coordinator_selector.ts";
-import { MAX_TEXT_BYTES } from "../../persistent/protocol/messages.ts";
+import { MAX_PAYLOAD_BYTES } from "../../persistent/protocol/messages.ts";
 import { RequestStream } from "../host/request_stream.ts";
 
 const PROGRESS_INTERVAL_MS = 200;
@@ -37,10 +37,10 @@ export async function msendLines(
   const stream = new RequestStream(coordinator, {
     timeoutMs,
     authenticator,
-    onWarning: (reason) => tracker.warnOfRetry(reason),
-    onCause: (cause) => tracker.warnOfRetry(cause),
+    onWarning: (reason) => tracker.warnAboutRetry(reason),
+    onCause: (cause) => tracker.warnAboutRetry(cause),
   });
-  const lines = new LineReader(terminal.input, MAX_TEXT_BYTES + 2, BYTE_DECODER);
+  const lines = new LineReader(terminal.input, MAX_PAYLOAD_BYTES + 2, BYTE_DECODER);
   const requestPrefix = newRequestId();
   const timer = setInterval(() => tracker.showProgress(), PROGRESS_INTERVAL_MS);
   const pendingReplies = new Set<Promise<void>>();
@@ -51,8 +51,8 @@ export async function msendLines(
       if (text === null) break;
       onlyLine = lineNumber === 1 ? text : "";
       const payload = Buffer.from(text, "latin1"); // Latin-1 recovers the exact bytes, whether or not they are UTF-8.
-      if (payload.length > MAX_TEXT_BYTES) {
-        tracker.fail(lineNumber, `a message must not exceed ${MAX_TEXT_BYTES} bytes`);
+      if (payload.length > MAX_PAYLOAD_BYTES) {
+        tracker.fail(lineNumber, `a message must not exceed ${MAX_PAYLOAD_BYTES} bytes`);
         break;
       }
       await stream.waitForCapacity();
@@ -115,7 +115,7 @@ class SendTracker {
     }
   }
 
-  warnOfRetry(reason: string): void {
+  warnAboutRetry(reason: string): void {
     if (!this.hasFailed) this.#terminal.warn(`${reason}; trying again`);
   }
 

@@ -23,12 +23,12 @@ export interface ParticipantOptions extends SecretOptions, ServiceOptions, Outpu
 }
 
 /** The hint for users who type commands after the options. */
-export const USE_EXEC = "commands go into --exec, as in --exec 'join; msend hello'";
+export const EXEC_HINT = "commands go into --exec, as in --exec 'join; msend hello'";
 
 /**
  * Whether the lines of stdin are to be multicast. Without a config file, the parser reads `msend`
  * as the config argument.
  */
-export function sendsLines({ config, action, stdin }: ParticipantOptions): boolean {
+export function isStdinSendMode({ config, action, stdin }: ParticipantOptions): boolean {
   return action !== undefined || stdin && config === "msend";
 }

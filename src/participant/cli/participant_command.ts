@@ -13,8 +13,8 @@ import { connectAddresses, listenAddress } from "../../cli/values/address.ts";
 import { completePath, file, parsePath } from "../../cli/values/path.ts";
 import { duration, formatByteSize, parseByteSize } from "../../cli/values/quantities.ts";
 import { anyText, valueParser } from "../../cli/values/value_parser.ts";
-import { memberId } from "../../persistent/cli/persistent_config.ts";
-import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_args.ts";
+import { memberIdParser } from "../../persistent/cli/persistent_config.ts";
+import { EXEC_HINT, isStdinSendMode, type ParticipantOptions } from "./participant_args.ts";
 
 const CONFIG_PARSER = valueParser({
   metavar: "CONFIG",
@@ -53,7 +53,7 @@ const parser = merge(
     action: optional(argument(ACTION_PARSER, { hidden: true })),
   }),
   object("Options", {
-    id: maybe("--id", memberId(), "The participant's ID, unique in the group"),
+    id: maybe("--id", memberIdParser(), "The participant's ID, unique in the group"),
     log: maybe("--log", file(), "The file to log messages to; an existing log is continued"),
     rotate: maybe(
       "--rotate",
@@ -150,9 +150,9 @@ export const command: Command<ParticipantOptions> = {
   check(options) {
     const { config, action, stdin } = options;
     if (action !== undefined && action !== "msend") {
-      throw new UsageError(`${quote(action)}: ${USE_EXEC}`);
+      throw new UsageError(`${quote(action)}: ${EXEC_HINT}`);
     }
-    const isSending = sendsLines(options);
+    const isSending = isStdinSendMode(options);
     if (isSending && !stdin) throw new UsageError("msend: needs --stdin");
     if (stdin && !isSending) {
       throw new UsageError("--stdin: only works with msend, as in msend --stdin");

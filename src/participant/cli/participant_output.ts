@@ -1,7 +1,7 @@
 /** The participant's output: messages, a response to each command, and other events. */
 
 import { type Address, formatAddress } from "../../base/address.ts";
-import { printable } from "../../cli/quote.ts";
+import { escapeControls } from "../../cli/quote.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import { printableAscii } from "../../os/line_buffer.ts";
 import { displayState, memberToJson } from "../../persistent/host/coordinator_client.ts";
@@ -23,7 +23,7 @@ const PRINTABLE_BYTES = printableAscii();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Returns the JSON event for a message, with its exact bytes if they aren't valid UTF-8. */
-export function messageEvent({ seq, sender, payload, at }: Message): Record<string, unknown> {
+export function toMessageEvent({ seq, sender, payload, at }: Message): Record<string, unknown> {
   const text = decoder.decode(payload);
   const event = { event: "message", seq, sender, text, at };
   const isExact = !text.includes("\ufffd") || decodeUtf8(payload) !== null;
@@ -31,7 +31,7 @@ export function messageEvent({ seq, sender, payload, at }: Message): Record<stri
 }
 
 /** Returns the JSON event for messages that the store has lost. */
-export function lossEvent(loss: LossMarker): Record<string, unknown> {
+export function toLossEvent(loss: LossMarker): Record<string, unknown> {
   return loss.type === "restored"
     ? { event: "restored", after: loss.after, upTo: loss.upTo }
     : { event: "deleted", first: loss.first, last: loss.last };
@@ -46,7 +46,7 @@ export class ParticipantOutput extends SessionOutput {
   #senderLabel = "";
 
   /** Prints the initial state. */
-  ready(
+  reportReady(
     { state, lastSeq: logged, queued, logLockError: lockError }: Pick<
       ParticipantHost,
       "state" | "lastSeq" | "queued" | "logLockError"
@@ -59,12 +59,12 @@ export class ParticipantOutput extends SessionOutput {
     const summary = state === "offline"
       ? `${this.self} has ${describeLogged(logged)} in ${log}; join continues there`
       : "this log belongs to no member; type join to begin";
-    this.terminal.notice(printable(summary));
-    this.remindOfQueue(queued);
+    this.terminal.notice(escapeControls(summary));
+    this.printQueueReminder(queued);
   }
 
   /** Prints how many messages are queued until the next `join`, if any. */
-  remindOfQueue(queued: number): void {
+  printQueueReminder(queued: number): void {
     if (queued > 0) this.notice(`${describeQueued(queued)} will go out after join`);
   }
 
@@ -95,22 +95,22 @@ export class ParticipantOutput extends SessionOutput {
         this.event({ event: "unconnected", reason: event.reason });
         this.#isOutageReported = true;
         this.terminal.notice(
-          printable(`Connection lost (${event.reason}); waiting for a new one`),
+          escapeControls(`Connection lost (${event.reason}); waiting for a new one`),
         );
         return;
       case "unanswered":
         this.event({ event: "unanswered", reason: event.reason });
         this.#isOutageReported = true;
-        this.terminal.notice(printable(`${event.reason}; trying again`));
+        this.terminal.notice(escapeControls(`${event.reason}; trying again`));
         return;
       case "changed":
         this.#reportStateChange(event);
         return;
       case "gap":
         if (event.gap.type === "restored" || event.gap.type === "deleted") {
-          this.event(lossEvent(event.gap));
+          this.event(toLossEvent(event.gap));
         }
-        return this.warn(printable(this.#describeGap(event.gap)));
+        return this.warn(escapeControls(this.#describeGap(event.gap)));
       case "warning":
         this.warn(event.reason);
     }
@@ -144,7 +144,7 @@ export class ParticipantOutput extends SessionOutput {
   }
 
   /** Prints the response to `status`. */
-  status(status: ParticipantStatus): void {
+  reportStatus(status: ParticipantStatus): void {
     const { state, address, outbound, connected, logged, queued, coordinator } = status;
     const addressText = address === null ? null : formatAddress(address);
     this.ok("status", describeStatus(this.self, status), {
@@ -169,14 +169,16 @@ export class ParticipantOutput extends SessionOutput {
     const lines = this.lines;
     if (lines.isEmpty) queueMicrotask(() => this.flush());
     if (this.terminal.json) {
-      lines.text(JSON.stringify(messageEvent(message)));
+      lines.text(JSON.stringify(toMessageEvent(message)));
     } else {
       lines.number(seq);
       if (sender !== this.#lastSender) {
-        this.#senderLabel = ` ${printable(this.#lastSender = sender)}: `;
+        this.#senderLabel = ` ${escapeControls(this.#lastSender = sender)}: `;
       }
       lines.text(this.#senderLabel);
-      if (!lines.plain(payload, PRINTABLE_BYTES)) lines.text(printable(decoder.decode(payload)));
+      if (!lines.appendIfUnescaped(payload, PRINTABLE_BYTES)) {
+        lines.text(escapeControls(decoder.decode(payload)));
+      }
     }
     lines.text("\n");
   }
@@ -191,7 +193,7 @@ export class ParticipantOutput extends SessionOutput {
     this.#isOutageReported = false;
     this.event({ event: "changed", state, why });
     if (state === "online") {
-      this.terminal.notice(printable(`${this.self} is online again`));
+      this.terminal.notice(escapeControls(`${this.self} is online again`));
     } else if (why === "replaced") {
       this.terminal.warn(`another process has taken over ${this.self}, which is ${state} here now`);
     } else if (why === "left") {
@@ -225,7 +227,7 @@ function describeStatus(id: string, status: ParticipantStatus): string {
   const logNote = logged === 0 ? "no messages logged" : `logged up to message ${logged}`;
   const queueNote = queued === 0 ? "" : `; ${describeQueued(queued)} to send`;
   const localStatus = `${id} is ${state}${addressText}${connectionNote}; ${logNote}${queueNote}`;
-  if (status.cause !== undefined) return `${localStatus}. ${printable(status.cause)}`;
+  if (status.cause !== undefined) return `${localStatus}. ${escapeControls(status.cause)}`;
   if (coordinator === null) return `${localStatus}; the coordinator doesn't answer`;
   const { lastSeq, tdMs, members } = coordinator;
   const onlineCount = members.filter((member) => displayState(member) === "online").length;

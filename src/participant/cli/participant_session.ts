@@ -6,7 +6,7 @@
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { SessionCommands } from "../../cli/terminal/session_commands.ts";
 import { parseWholeNumber } from "../../cli/values/numbers.ts";
-import { MAX_TEXT_BYTES } from "../../persistent/protocol/messages.ts";
+import { MAX_PAYLOAD_BYTES } from "../../persistent/protocol/messages.ts";
 import type { MsendOutcome } from "../host/participant_events.ts";
 import type {
   CommandOutcome,
@@ -41,36 +41,42 @@ export type SessionHost = Pick<
 
 export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new SessionCommands({
   join: {
-    takes: "[port]",
-    does: "become a member, or come back",
+    argumentSyntax: "[port]",
+    description: "become a member, or come back",
     run: (session, argumentText) => session.goOnline("join", argumentText),
   },
   register: {
-    takes: "[port]",
-    does: "start a new membership",
+    argumentSyntax: "[port]",
+    description: "start a new membership",
     run: (session, argumentText) => session.goOnline("register", argumentText),
   },
-  deregister: { does: "end the membership", run: (session) => session.deregister() },
+  deregister: { description: "end the membership", run: (session) => session.deregister() },
   disconnect: {
-    does: "go offline; messages are kept as long as td allows",
+    description: "go offline; messages are kept as long as td allows",
     run: (session) => session.disconnect(),
   },
   reconnect: {
-    takes: "[port]",
-    does: "come back, and get what was missed",
+    argumentSyntax: "[port]",
+    description: "come back, and get what was missed",
     run: (session, argumentText) => session.goOnline("reconnect", argumentText),
   },
   msend: {
-    takes: "[message]",
-    does: "multicast a message; while offline, queue it",
+    argumentSyntax: "[message]",
+    description: "multicast a message; while offline, queue it",
     run: (session, argumentText) => session.msend(argumentText),
   },
   status: {
-    does: "show the participant's and the coordinator's state",
+    description: "show the participant's and the coordinator's state",
     run: (session) => session.status(),
   },
-  help: { does: "show the commands", run: ({ output }) => output.help(PARTICIPANT_COMMANDS) },
-  quit: { does: "disconnect if online, and exit", run: (session) => session.leave() },
+  help: {
+    description: "show the commands",
+    run: ({ output }) => output.help(PARTICIPANT_COMMANDS),
+  },
+  quit: {
+    description: "disconnect if online, and exit",
+    run: (session) => session.sendQueueAndQuit(),
+  },
 });
 
 export class ParticipantSession {
@@ -179,8 +185,8 @@ export class ParticipantSession {
       throw new UsageError(PARTICIPANT_COMMANDS.describeUnknown("msend"));
     }
     const payload = this.#encoder.encode(argumentText.slice(1));
-    if (payload.length > MAX_TEXT_BYTES) {
-      throw new UsageError(`a message must not exceed ${MAX_TEXT_BYTES} bytes`);
+    if (payload.length > MAX_PAYLOAD_BYTES) {
+      throw new UsageError(`a message must not exceed ${MAX_PAYLOAD_BYTES} bytes`);
     }
     const outcome = await this.#retryAfterRestore(
       () => this.#host.msend(payload),
@@ -197,11 +203,11 @@ export class ParticipantSession {
   }
 
   async status(): Promise<void> {
-    this.output.status(await this.#host.status());
+    this.output.reportStatus(await this.#host.status());
   }
 
   /** Quits after a last attempt to send the queued messages. */
-  async leave(): Promise<void> {
+  async sendQueueAndQuit(): Promise<void> {
     const hasQueued = this.#host.state === "online" && this.#host.queued > 0;
     await this.disconnectAndQuit(hasQueued ? await this.#host.sendQueued() : null);
   }
@@ -223,7 +229,7 @@ export class ParticipantSession {
           `the coordinator wasn't notified that ${this.output.self} is leaving: ${outcome.reason}`;
       }
     }
-    this.output.remindOfQueue(this.#host.queued);
+    this.output.printQueueReminder(this.#host.queued);
     if (failure === null) this.output.ok("quit", "goodbye");
     else this.output.refuse("quit", failure);
     this.#quit.resolve();

@@ -1,12 +1,12 @@
 /** Runs `mpcomm log`. */
 
 import { inputError } from "../../cli/exit_codes.ts";
-import { printable } from "../../cli/quote.ts";
+import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeRange, type Message } from "../../persistent/protocol/messages.ts";
 import { describeLoss, type LossMarker } from "../host/log_markers.ts";
-import { type LogEntry, readLog, UnreadableLog } from "../host/log_reader.ts";
-import { lossEvent, messageEvent } from "./participant_output.ts";
+import { type LogEntry, readLog, UnreadableLogError } from "../host/log_reader.ts";
+import { toLossEvent, toMessageEvent } from "./participant_output.ts";
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
@@ -21,7 +21,7 @@ export async function printLog(path: string, terminal: Terminal): Promise<number
       if (closed.aborted) break;
     }
   } catch (error) {
-    throw error instanceof UnreadableLog ? inputError(error) : error;
+    throw error instanceof UnreadableLogError ? inputError(error) : error;
   }
   return 0;
 }
@@ -59,8 +59,8 @@ class LogPrinter {
     const { seq, at, sender, payload } = message;
     this.#checkGap(seq - 1);
     this.#lastSeq = seq;
-    if (this.#terminal.json) return this.#printEvent(messageEvent(message));
-    const text = printable(`${sender}: ${decoder.decode(payload)}`);
+    if (this.#terminal.json) return this.#printEvent(toMessageEvent(message));
+    const text = escapeControls(`${sender}: ${decoder.decode(payload)}`);
     this.#outputBuffer += `${seq} ${new Date(at).toISOString()} ${text}\n`;
   }
 
@@ -86,7 +86,7 @@ class LogPrinter {
       this.#checkGap(loss.first - 1);
       this.#lastSeq = loss.last;
     }
-    this.#printEvent(lossEvent(loss));
+    this.#printEvent(toLossEvent(loss));
     this.#warn(describeLoss(loss));
   }
 
@@ -109,7 +109,7 @@ class LogPrinter {
 
   /** JSON leaves some characters unescaped that a terminal would interpret. */
   #printEvent(object: Readonly<Record<string, unknown>>): void {
-    if (this.#terminal.json) this.#outputBuffer += `${printable(JSON.stringify(object))}\n`;
+    if (this.#terminal.json) this.#outputBuffer += `${escapeControls(JSON.stringify(object))}\n`;
   }
 
   #flush(): void {

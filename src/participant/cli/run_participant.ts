@@ -10,7 +10,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
-import { removerIfUnused } from "../../os/new_paths.ts";
+import { prepareFileRollback } from "../../os/new_paths.ts";
 import {
   loadParticipantConfig,
   type ParticipantConfig,
@@ -18,7 +18,7 @@ import {
 import { REQUEST_TIMEOUT_MS } from "../../persistent/host/coordinator_client.ts";
 import { ParticipantHost, type ParticipantHostOptions } from "../host/participant_host.ts";
 import { msendLines } from "./msend_lines.ts";
-import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_args.ts";
+import { EXEC_HINT, isStdinSendMode, type ParticipantOptions } from "./participant_args.ts";
 import { PARTICIPANT_METRICS } from "./participant_metrics.ts";
 import { ParticipantOutput } from "./participant_output.ts";
 import { PARTICIPANT_COMMANDS, ParticipantSession, splitCommands } from "./participant_session.ts";
@@ -32,13 +32,13 @@ export async function runParticipant(
   const { signals } = prompt;
   const config = await resolveConfig(options, terminal);
   const authenticator = await createAuthenticator(options, terminal);
-  if (sendsLines(options)) {
+  if (isStdinSendMode(options)) {
     const { timeout: timeoutMs = REQUEST_TIMEOUT_MS } = options;
     return await msendLines({ ...config, timeoutMs, authenticator }, terminal, signals);
   }
   const output = new ParticipantOutput(terminal, config.id);
   let session: ParticipantSession | null = null;
-  undoOnFailure(terminal, removerIfUnused(config.log));
+  undoOnFailure(terminal, prepareFileRollback(config.log));
   const host = await openHost(options, config, authenticator, (event) => {
     if (event.type === "listening") {
       warnAboutAddress(event.address, options, config, authenticator, terminal);
@@ -49,7 +49,7 @@ export async function runParticipant(
   for (const { path, bytes } of host.repairs) {
     terminal.warn(`${path}: removed an incomplete last line of ${bytes} bytes`);
   }
-  output.ready(host, config.log);
+  output.reportReady(host, config.log);
   serve(terminal, authenticator, PARTICIPANT_METRICS, () => host);
   const inputEnded = Promise.withResolvers<void>();
   let exitCode = 0;
@@ -104,10 +104,10 @@ async function resolveConfig(
   terminal: Terminal,
 ): Promise<ParticipantConfig> {
   const { config, action, id, log, coordinator } = options;
-  const hasConfigFile = config !== undefined && !(sendsLines(options) && action === undefined);
+  const hasConfigFile = config !== undefined && !(isStdinSendMode(options) && action === undefined);
   const fileConfig = hasConfigFile
     ? await loadParticipantConfig(config, (text) => terminal.warn(text)).catch((error) => {
-      const advice = PARTICIPANT_COMMANDS.find(config) === undefined ? "" : `; ${USE_EXEC}`;
+      const advice = PARTICIPANT_COMMANDS.find(config) === undefined ? "" : `; ${EXEC_HINT}`;
       throw inputError(error, undefined, `${(error as Error).message}${advice}`);
     })
     : undefined;

@@ -15,7 +15,7 @@ import {
   decodeDeliveryMessage,
   type DeliveryMessage,
   type DeliveryReply,
-  type Open,
+  type OpenMessage,
 } from "../../persistent/wire/persistent_messages.ts";
 import type { ParticipantLog } from "./participant_log.ts";
 
@@ -70,8 +70,8 @@ export class DeliveryReceiver {
   }
 
   /** Acknowledges the messages up to `seq`, which are now on disk. */
-  logged(seq: number): void {
-    this.#participant.logged(seq);
+  acknowledgeLogged(seq: number): void {
+    this.#participant.markSynced(seq);
     this.#acknowledge();
   }
 
@@ -79,7 +79,7 @@ export class DeliveryReceiver {
    * Answers `open`, and logs the messages that follow until the connection closes. Returns the
    * coordinator's reason for closing, if it gave one.
    */
-  async serve(connection: TcpConnection, open: Open): Promise<LinkCloseReason | null> {
+  async serve(connection: TcpConnection, open: OpenMessage): Promise<LinkCloseReason | null> {
     const link = ++this.#lastLinkId;
     const result = this.#participant.open(link, open, performance.now());
     if (result.type === "refused") {
@@ -123,7 +123,7 @@ export class DeliveryReceiver {
 
   #acceptOpen(
     connection: TcpConnection,
-    { id, session, alive }: Open,
+    { id, session, alive }: OpenMessage,
     { logged, update, replaces }: OpenResult & { readonly type: "opened" },
   ): void {
     this.#events.onUpdate(update);
@@ -168,7 +168,7 @@ export class DeliveryReceiver {
   }
 
   #acknowledge(): void {
-    const acknowledgement = this.#participant.acknowledgement(performance.now());
+    const acknowledgement = this.#participant.takeAcknowledgement(performance.now());
     if (acknowledgement === null) return;
     const { link, seq } = acknowledgement;
     void this.#links.get(link)?.send({ type: "logged", seq } satisfies DeliveryReply);
@@ -186,7 +186,7 @@ export class DeliveryReceiver {
 }
 
 /** Receives a connection's first message. Returns null unless it is `open`. */
-export async function receiveOpen(connection: TcpConnection): Promise<Open | null> {
+export async function receiveOpen(connection: TcpConnection): Promise<OpenMessage | null> {
   const message = await receiveMessage(connection);
   if (message === null || message.type === "open") return message;
   await connection.reject('expected "open" as the first message');

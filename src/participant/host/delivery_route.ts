@@ -146,7 +146,7 @@ type Diagnosis = "unanswered" | "blocked" | "move refused";
 
 /** A period in which the participant is online but has no delivery connection. */
 class Outage {
-  readonly ended = new AbortController();
+  readonly endController = new AbortController();
   /** Resolves when the outage has ended, or when nothing more can be done about it. */
   readonly diagnosed = Promise.withResolvers<void>();
   /**
@@ -162,7 +162,7 @@ class Outage {
    * Records a status reply in which this member has `registeredAddress`. Returns how long that
    * address has been unreachable, which is 0 for a new one.
    */
-  answered(registeredAddress: Address): Millis {
+  recordAnswer(registeredAddress: Address): Millis {
     const address = formatAddress(registeredAddress);
     if (this.blockedMs === null || (this.#registeredAddress ?? address) !== address) {
       this.blockedMs = 0;
@@ -172,7 +172,7 @@ class Outage {
   }
 
   /** Records a diagnosis, and returns true if it is new, so that each warning is shown once. */
-  isNew(diagnosis: Diagnosis): boolean {
+  markReported(diagnosis: Diagnosis): boolean {
     if (this.#reported.has(diagnosis)) return false;
     this.#reported.add(diagnosis);
     return true;
@@ -213,7 +213,7 @@ export class DeliveryRoute {
       },
       // Not awaited: closing the route waits for this connection.
       onLinkClosed: (why) => void context.onStateChange(why),
-    }, options.silentMs);
+    }, options.heartbeatTimeoutMs);
     this.#port = new DeliveryPort(this.#receiver, options.authenticator);
   }
 
@@ -267,21 +267,21 @@ export class DeliveryRoute {
       if (this.#outage === null) void this.#diagnose(this.#outage = new Outage());
       return;
     }
-    this.#outage?.ended.abort();
+    this.#outage?.endController.abort();
     this.#outage?.diagnosed.resolve();
     this.#outage = null;
   }
 
   /** Resolves when the route is connected or closed, when no remedy is left to try, or on abort. */
-  async established(signal: AbortSignal): Promise<void> {
+  async waitUntilEstablished(signal: AbortSignal): Promise<void> {
     const diagnosed = this.#outage?.diagnosed;
     using _abort = addAbortListener(signal, () => diagnosed?.resolve());
     await diagnosed?.promise;
   }
 
   /** Acknowledges the messages up to `seq`, which are now on disk. */
-  logged(seq: number): void {
-    this.#receiver.logged(seq);
+  acknowledgeLogged(seq: number): void {
+    this.#receiver.acknowledgeLogged(seq);
   }
 
   /** Closes the port and all connections. */
@@ -336,8 +336,8 @@ export class DeliveryRoute {
   // --- diagnosing an outage
 
   async #diagnose(outage: Outage): Promise<void> {
-    const { signal } = outage.ended;
-    const { unconnectedMs = POLL_INTERVAL_MS } = this.#context.options;
+    const { signal } = outage.endController;
+    const { disconnectedPollMs = POLL_INTERVAL_MS } = this.#context.options;
     // A coordinator that has just granted the session is known to be up. A restarting coordinator
     // answers requests before it connects, so after a lost connection the port is blamed only after
     // two status replies.
@@ -348,7 +348,7 @@ export class DeliveryRoute {
       ? JOIN_GRACE_MS
       : POLL_INTERVAL_MS;
     for (let waitMs = firstWaitMs, round = 1; !signal.aborted; round++) {
-      await pause(Math.min(waitMs, unconnectedMs), signal);
+      await pause(Math.min(waitMs, disconnectedPollMs), signal);
       if (signal.aborted) return;
       if (outage.blockedMs !== null) outage.blockedMs += waitMs;
       await this.#poll(outage);
@@ -360,16 +360,16 @@ export class DeliveryRoute {
 
   async #poll(outage: Outage): Promise<void> {
     const { options, participant } = this.#context;
-    const { changes } = participant;
+    const { stateVersion } = participant;
     const isWaiting = () =>
-      participant.state === "online" && participant.changes === changes &&
-      !outage.ended.signal.aborted;
+      participant.state === "online" && participant.stateVersion === stateVersion &&
+      !outage.endController.signal.aborted;
     const status = await this.#context.refreshStatus();
     if (!isWaiting()) return;
     if (status instanceof Error) return this.#reportUnanswered(outage, status.message);
     const registeredAddress = status.members.find(({ id }) => id === options.id)?.address;
     if (registeredAddress === undefined) return; // A command was in progress, so the status wasn't applied.
-    const blockedMs = outage.answered(registeredAddress);
+    const blockedMs = outage.recordAnswer(registeredAddress);
     const hasMoved = status.acceptsMove === true && await this.#rebind(status, isWaiting);
     if (!isWaiting()) return;
     const isFallback = !hasMoved && blockedMs > 0 && this.#mayFallBack &&
@@ -420,7 +420,7 @@ export class DeliveryRoute {
   /** Sends the delivery address to the coordinator, unless it already has it. */
   async #announceAddress(outage: Outage, registeredAddress: Address): Promise<void> {
     const { participant, requests } = this.#context;
-    const { changes } = participant;
+    const { stateVersion } = participant;
     const ownAddress = this.#ownAddress;
     // For an unspecified host, the coordinator uses the request's source address.
     const address = isUnspecified(ownAddress.host) && isOwnHost(registeredAddress.host)
@@ -430,16 +430,18 @@ export class DeliveryRoute {
     const reply = request === null ? null : await requests.sendOnce(request);
     if (reply?.type !== "error") return;
     if (reply.standing !== undefined) {
-      participant.applyStatus(reply.standing, changes);
+      participant.applyStatus(reply.standing, stateVersion);
       await this.#context.onStateChange(null);
-    } else if (outage.isNew("move refused")) {
+    } else if (outage.markReported("move refused")) {
       this.#warn(`the coordinator refuses the new address (${reply.reason}); trying again`);
     }
   }
 
   #reportUnanswered(outage: Outage, reason: string): void {
     outage.blockedMs = null;
-    if (outage.isNew("unanswered")) this.#context.options.onEvent({ type: "unanswered", reason });
+    if (outage.markReported("unanswered")) {
+      this.#context.options.onEvent({ type: "unanswered", reason });
+    }
   }
 
   /** Warns that no messages arrive although the coordinator answers. */
@@ -448,7 +450,7 @@ export class DeliveryRoute {
     registeredAddress: Address,
     { acceptsReceive }: CoordinatorStatus,
   ): void {
-    if (!outage.isNew("blocked")) return;
+    if (!outage.markReported("blocked")) return;
     if (this.isOutbound) {
       const cause = acceptsReceive
         ? this.#outbound?.failure ?? "no answer yet"

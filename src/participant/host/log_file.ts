@@ -7,13 +7,13 @@
  * starts. The log can also rotate itself (`log_rotation.ts`).
  */
 
-import { fileReason } from "../../os/files.ts";
+import { describeFileError } from "../../os/files.ts";
 import { TransientError } from "../../os/transient_error.ts";
-import { isAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
+import { isFileAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
 import { headerMarkers, type LogState } from "../../persistent/protocol/log_state.ts";
 import type { MemberId } from "../../persistent/protocol/messages.ts";
 import { formatMarkerLine } from "./log_markers.ts";
-import { isRotationDue, rotate, type Rotation, undoRotation } from "./log_rotation.ts";
+import { isRotationDue, rotateLog, type Rotation, undoRotation } from "./log_rotation.ts";
 import { type LogTail, readLogTail } from "./participant_log_line.ts";
 
 /** How many times in a row the file may be replaced during one write. */
@@ -132,7 +132,7 @@ export class LogFile {
       while (written < bytes.length) written += file.writeSync(bytes.subarray(written));
       await file.syncData();
       const info = file.statSync();
-      if (info.size >= this.#lengthBytes + written && isAtPath(info, this.#path)) {
+      if (info.size >= this.#lengthBytes + written && isFileAtPath(info, this.#path)) {
         this.#lengthBytes = info.size;
         this.#writtenAt = Date.now();
         return true;
@@ -164,13 +164,17 @@ export class LogFile {
     try {
       const info = await this.#file!.stat();
       // Another program may just have rotated it.
-      if (info.size < this.#lengthBytes || !isAtPath(info, this.#path)) return false;
-      const file = await rotate(this.#path, { mode: info.mode, writtenAt: this.#writtenAt }, bytes);
+      if (info.size < this.#lengthBytes || !isFileAtPath(info, this.#path)) return false;
+      const file = await rotateLog(
+        this.#path,
+        { mode: info.mode, writtenAt: this.#writtenAt },
+        bytes,
+      );
       this.close();
       this.#file = file;
     } catch (error) {
       if (this.#rotationFailedAt === null) {
-        this.onRotationFailed(`Cannot rotate ${this.#path}: ${fileReason(error)}`);
+        this.onRotationFailed(`Cannot rotate ${this.#path}: ${describeFileError(error)}`);
       }
       this.#rotationFailedAt = performance.now();
       return false;
@@ -232,7 +236,7 @@ async function openAndLock(
       const { info, tail } = await lockAndReadTail(file, path, id);
       // The previous owner may have rotated the file, releasing its lock, after this process opened
       // it.
-      if (attempt === MAX_REPLACEMENTS || isAtPath(info, path)) {
+      if (attempt === MAX_REPLACEMENTS || isFileAtPath(info, path)) {
         await beforeRepair?.();
         await undoRotation(path, info);
         // Truncate only if necessary, because daily rotation relies on the modification time.
@@ -260,7 +264,7 @@ async function openFile(path: string, mode: number | null): Promise<Deno.FsFile>
 }
 
 function toWriteError(path: string, cause: unknown): Error {
-  return new Error(`Cannot write ${path}: ${fileReason(cause)}`, { cause });
+  return new Error(`Cannot write ${path}: ${describeFileError(cause)}`, { cause });
 }
 
 async function lockAndReadTail(file: Deno.FsFile, path: string, id: MemberId) {
@@ -270,7 +274,7 @@ async function lockAndReadTail(file: Deno.FsFile, path: string, id: MemberId) {
   const hasLock = await file.tryLock(true);
   const info = await file.stat();
   const tail: LogTail = await readLogTail(file, info.size).catch((error) => {
-    throw unusableError(error instanceof SyntaxError ? error.message : fileReason(error), {
+    throw unusableError(error instanceof SyntaxError ? error.message : describeFileError(error), {
       cause: error,
     });
   });

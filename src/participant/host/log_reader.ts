@@ -4,19 +4,19 @@
  */
 
 import { Buffer } from "node:buffer";
-import { fileReason, openToRead } from "../../os/files.ts";
+import { describeFileError, openToRead } from "../../os/files.ts";
 import { unlessTransient } from "../../os/transient_error.ts";
-import { isAtPath } from "../../persistent/host/file_paths.ts";
+import { isFileAtPath } from "../../persistent/host/file_paths.ts";
 import type { LogMarker } from "../../persistent/protocol/log_state.ts";
-import { MAX_TEXT_BYTES, type Message } from "../../persistent/protocol/messages.ts";
+import { MAX_PAYLOAD_BYTES, type Message } from "../../persistent/protocol/messages.ts";
 import { isDamagedMarker, parseMarkerLine } from "./log_markers.ts";
 import { listParts } from "./log_rotation.ts";
 import {
+  BAD_LINE_ENDINGS_REASON,
   hasInnerCr,
   isLinePrefix,
-  LINE_ENDS,
+  MAX_UNSYNCED_BYTES,
   parseMessageLine,
-  UNSAFE_BYTES,
 } from "./participant_log_line.ts";
 
 export type LogEntry =
@@ -38,12 +38,12 @@ export type LogEntry =
   };
 
 /** A log can't be read. The message is one line that names the file. */
-export class UnreadableLog extends Error {}
+export class UnreadableLogError extends Error {}
 
 const CHUNK_BYTES = 64 * 1024;
 
 /** Escaping expands a payload byte to at most four, and the other columns are short. */
-const MAX_LINE_BYTES = 4 * MAX_TEXT_BYTES + 1024;
+const MAX_LINE_BYTES = 4 * MAX_PAYLOAD_BYTES + 1024;
 
 const NEWLINE = 10;
 const BAD_COLUMNS_REASON = "expected number, time, sender and text, with tabs between them";
@@ -69,10 +69,10 @@ type ReadableFile = Awaited<ReturnType<typeof openToRead>>;
  */
 export async function* readLog(path: string): AsyncGenerator<readonly LogEntry[]> {
   // Open the current file first: any part that is rotated afterwards is this file or a later one.
-  const fileOrError = await openLogFile(path).catch((error: UnreadableLog) => error);
-  using current = fileOrError instanceof UnreadableLog ? null : fileOrError;
+  const fileOrError = await openLogFile(path).catch((error: UnreadableLogError) => error);
+  using current = fileOrError instanceof UnreadableLogError ? null : fileOrError;
   const parts = await listPartsBefore(path, current);
-  const isMissing = fileOrError instanceof UnreadableLog &&
+  const isMissing = fileOrError instanceof UnreadableLogError &&
     fileOrError.cause instanceof Deno.errors.NotFound;
   if (current === null && !(isMissing && parts.length > 0)) throw fileOrError;
   for (const part of parts) {
@@ -86,7 +86,7 @@ async function openLogFile(path: string): Promise<ReadableFile> {
   try {
     return await openToRead(path);
   } catch (error) {
-    throw new UnreadableLog(`${path}: ${fileReason(error)}`, { cause: error });
+    throw new UnreadableLogError(`${path}: ${describeFileError(error)}`, { cause: error });
   }
 }
 
@@ -100,7 +100,7 @@ async function listPartsBefore(
   const parts = await listParts(path).catch(unlessTransient([]));
   if (currentInfo === null) return parts;
   for (const [i, part] of parts.entries()) {
-    if (isAtPath(currentInfo, part)) return parts.slice(0, i);
+    if (isFileAtPath(currentInfo, part)) return parts.slice(0, i);
   }
   return parts;
 }
@@ -110,7 +110,7 @@ async function* readFile(file: ReadableFile, path: string): AsyncGenerator<reado
   const chunk = new Uint8Array(CHUNK_BYTES);
   for (let count: number | null = 0; count !== null;) {
     count = await file.read(chunk).catch((error) => {
-      throw new UnreadableLog(`${path}: ${fileReason(error)}`, { cause: error });
+      throw new UnreadableLogError(`${path}: ${describeFileError(error)}`, { cause: error });
     });
     const entries: LogEntry[] = [];
     try {
@@ -168,7 +168,7 @@ export class LogParser {
       this.#hidesLines ||= bytes.includes(NEWLINE, zeroIndex);
     }
     if (this.#partialLine.length > MAX_LINE_BYTES) throw this.#damagedError("it is too long");
-    if (this.#bytesSinceZero > UNSAFE_BYTES) throw this.#damagedError("it has zero bytes");
+    if (this.#bytesSinceZero > MAX_UNSYNCED_BYTES) throw this.#damagedError("it has zero bytes");
   }
 
   end(entries: LogEntry[]): void {
@@ -181,7 +181,7 @@ export class LogParser {
     if (rest !== "" && !isLinePrefix(rest)) {
       const isJoinedLines = /^(?:#|\d+\t)/.test(rest);
       throw isJoinedLines
-        ? new UnreadableLog(`${this.#path}: ${LINE_ENDS}`)
+        ? new UnreadableLogError(`${this.#path}: ${BAD_LINE_ENDINGS_REASON}`)
         : this.#damagedError(BAD_COLUMNS_REASON);
     }
     entries.push({
@@ -195,14 +195,14 @@ export class LogParser {
   #rejectOtherFormats(head: Buffer): void {
     const text = head.toString("latin1", 0, 32);
     const [, reason] = SIGNATURES.find(([start]) => start.test(text)) ?? [];
-    if (reason !== undefined) throw new UnreadableLog(`${this.#path}: ${reason}`);
+    if (reason !== undefined) throw new UnreadableLogError(`${this.#path}: ${reason}`);
   }
 
   #parse(bytes: Uint8Array): LogEntry | null {
     const text = this.#decode(bytes).replace(/(?<!\r)\r+$/, "");
     if (text.trim() === "") return null;
     if (hasInnerCr(text)) {
-      throw new UnreadableLog(`${this.#path}: ${LINE_ENDS}`);
+      throw new UnreadableLogError(`${this.#path}: ${BAD_LINE_ENDINGS_REASON}`);
     }
     if (text.startsWith("#")) {
       const marker = parseMarkerLine(text.trimEnd());
@@ -224,8 +224,10 @@ export class LogParser {
     }
   }
 
-  #damagedError(reason: string): UnreadableLog {
-    if (!this.#hasEntries) return new UnreadableLog(`${this.#path}: ${NOT_A_LOG_REASON}`);
-    return new UnreadableLog(`${this.#path}:${this.#lineNumber}: the line is damaged: ${reason}`);
+  #damagedError(reason: string): UnreadableLogError {
+    if (!this.#hasEntries) return new UnreadableLogError(`${this.#path}: ${NOT_A_LOG_REASON}`);
+    return new UnreadableLogError(
+      `${this.#path}:${this.#lineNumber}: the line is damaged: ${reason}`,
+    );
   }
 }

@@ -10,7 +10,11 @@
  * part's name.
  */
 
-import { directoryPrefix, isAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
+import {
+  directoryPrefix,
+  isFileAtPath,
+  syncParentFolder,
+} from "../../persistent/host/file_paths.ts";
 
 /** When to start a new file: before the log would exceed this many bytes, or on a new day. */
 export type Rotation = number | "daily";
@@ -50,7 +54,7 @@ export async function listParts(log: string): Promise<string[]> {
  * @param bytes The initial contents of the new file.
  * @throws {Error} from Deno. In that case `bytes` haven't been written to any file.
  */
-export async function rotate(
+export async function rotateLog(
   log: string,
   { mode, writtenAt }: { readonly mode: number | null; readonly writtenAt: number },
   bytes: Uint8Array,
@@ -89,7 +93,7 @@ export async function undoRotation(log: string, logInfo: Deno.FileInfo): Promise
   if (logInfo.nlink === 1) return;
   // Nothing can have been rotated in a folder that can't be listed.
   for (const part of await listParts(log).catch(() => [])) {
-    if (!isAtPath(logInfo, part)) continue;
+    if (!isFileAtPath(logInfo, part)) continue;
     await Deno.remove(tempPathFor(await resolveLink(log))).catch(() => {}); // It may not have been created yet.
     await Deno.remove(part);
   }

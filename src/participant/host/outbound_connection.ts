@@ -12,15 +12,15 @@ import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { pause } from "../../os/pause.ts";
 import {
   type CoordinatorSelector,
-  NoAnswer,
-  ProtocolMismatch,
+  NoAnswerError,
+  ProtocolMismatchError,
 } from "../../persistent/host/coordinator_selector.ts";
 import { ReconnectBackoff } from "../../persistent/protocol/reconnect_backoff.ts";
 import {
   decodeCoordinatorReply,
   decodeDeliveryMessage,
-  type Open,
-  type Receive,
+  type OpenMessage,
+  type ReceiveMessage,
 } from "../../persistent/wire/persistent_messages.ts";
 import type { DeliveryReceiver } from "./delivery_receiver.ts";
 
@@ -35,7 +35,7 @@ const STABLE_CONNECTION_MS: Millis = 1000;
 
 /** Keeps a delivery connection open for one session. */
 export class OutboundConnection {
-  readonly #receiveRequest: Receive;
+  readonly #receiveRequest: ReceiveMessage;
   readonly #receiver: DeliveryReceiver;
   readonly #selector: CoordinatorSelector;
   readonly #authenticator: Authenticator | undefined;
@@ -45,7 +45,7 @@ export class OutboundConnection {
 
   /** Starts connecting. */
   constructor(
-    receive: Receive,
+    receive: ReceiveMessage,
     receiver: DeliveryReceiver,
     selector: CoordinatorSelector,
     authenticator: Authenticator | undefined,
@@ -74,7 +74,7 @@ export class OutboundConnection {
     while (!signal.aborted) {
       if (await this.#connectToAny() >= STABLE_CONNECTION_MS) backoff.reset();
       // The jitter spreads out the members that lost their coordinator at the same time.
-      await pause(backoff.after(0) * (1 + Math.random()) / 2, signal);
+      await pause(backoff.nextAttemptAt(0) * (1 + Math.random()) / 2, signal);
     }
   }
 
@@ -116,12 +116,14 @@ export class OutboundConnection {
 }
 
 /** @throws {Error} with a one-line message if the reply to `receive` isn't `open`. */
-async function awaitOpen(connection: TcpConnection, address: Address): Promise<Open> {
+async function awaitOpen(connection: TcpConnection, address: Address): Promise<OpenMessage> {
   const message = await connection.receive();
-  if (message === undefined) throw new NoAnswer(address, connection.closeReason ?? "no answer");
+  if (message === undefined) {
+    throw new NoAnswerError(address, connection.closeReason ?? "no answer");
+  }
   const isRefusal = (message as { type?: unknown } | null)?.type === "error";
   const reply = isRefusal ? decodeCoordinatorReply(message) : decodeDeliveryMessage(message);
   if (reply.type === "open") return reply;
   if (reply.type === "error") throw new Error(reply.reason);
-  throw new ProtocolMismatch(address, 'expected "open" as the first message');
+  throw new ProtocolMismatchError(address, 'expected "open" as the first message');
 }

@@ -11,7 +11,7 @@ import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { pause } from "../../os/pause.ts";
 import { newRequestId } from "../../persistent/host/coordinator_client.ts";
-import { NoLeader } from "../../persistent/host/coordinator_selector.ts";
+import { NoLeaderError } from "../../persistent/host/coordinator_selector.ts";
 import { type Gap, logEndPosition, type LogUpdate } from "../../persistent/protocol/log_state.ts";
 import type {
   LinkCloseReason,
@@ -19,7 +19,7 @@ import type {
   Message,
   Reply,
 } from "../../persistent/protocol/messages.ts";
-import { type Command, Participant } from "../../persistent/protocol/participant.ts";
+import { Participant, type ParticipantCommand } from "../../persistent/protocol/participant.ts";
 import type {
   CommandName,
   ParticipantState,
@@ -64,7 +64,7 @@ const ID_CONFLICT_RETRY_MS: Millis = 250;
 const LOCK_RETRY_MS: Millis = 1000;
 
 /** A command that starts a session. */
-type StartCommand = Extract<Command, { readonly address: Address }>;
+type StartCommand = Extract<ParticipantCommand, { readonly address: Address }>;
 
 /** The delivery options of the command that started a session. */
 interface SessionOptions {
@@ -125,7 +125,7 @@ export class ParticipantHost {
     this.#requests = new ParticipantRequests(options, (reason) => this.#warnOnce(reason));
     this.#queue = queue;
     this.#queueSender = new QueueSender(this.#queue, {
-      refusal: () => this.#participant.refusal("msend"),
+      refusal: () => this.#participant.refusalReason("msend"),
       send: ({ request, payload }) => this.#multicast({ type: "msend", payload, queued: request }),
       onEvent: options.onEvent,
     });
@@ -142,7 +142,7 @@ export class ParticipantHost {
       onStateChange: (why) => this.#onStateChange(why),
     });
     log.setListener({
-      onDurable: (seq) => this.#route.logged(seq),
+      onDurable: (seq) => this.#route.acknowledgeLogged(seq),
       onLogged: (messages) => {
         for (const message of messages) options.onEvent({ type: "message", message });
       },
@@ -242,7 +242,7 @@ export class ParticipantHost {
 
   /** Ends the membership and closes the port. Refused if queued messages would be lost. */
   async deregister(): Promise<CommandOutcome> {
-    if (this.queued > 0 && this.#participant.refusal("deregister") === null) {
+    if (this.queued > 0 && this.#participant.refusalReason("deregister") === null) {
       const reason = this.state === "online"
         ? await this.sendQueued()
         : `${
@@ -257,12 +257,12 @@ export class ParticipantHost {
    * Multicasts a message after all queued ones. Resolves when the coordinator has stored it or,
    * while offline, when it is in the queue on disk.
    *
-   * @param payload At most `MAX_TEXT_BYTES`.
+   * @param payload At most `MAX_PAYLOAD_BYTES`.
    */
   async msend(payload: Uint8Array): Promise<MsendOutcome> {
-    if (this.#participant.queues) return await this.#enqueue(payload);
+    if (this.#participant.isQueueing) return await this.#enqueue(payload);
     const queueError = this.queued > 0 && this.state === "online" ? await this.sendQueued() : null;
-    const reason = queueError ?? this.#participant.refusal("msend");
+    const reason = queueError ?? this.#participant.refusalReason("msend");
     if (reason !== null) return { ok: false, reason };
     return await this.#multicast({ type: "msend", payload });
   }
@@ -289,7 +289,7 @@ export class ParticipantHost {
       logged: this.lastSeq,
       queued: this.queued,
       coordinator: coordinator instanceof Error ? null : coordinator,
-      ...(coordinator instanceof NoLeader ? { cause: coordinator.message } : {}),
+      ...(coordinator instanceof NoLeaderError ? { cause: coordinator.message } : {}),
     };
   }
 
@@ -348,7 +348,7 @@ export class ParticipantHost {
     this.#sessionOptions = sessionOptions;
     // Wait for the connection, or a short script would quit before any message could arrive.
     if (sessionOptions.mayFallBack || this.#route.isOutbound) {
-      await this.#route.established(signal);
+      await this.#route.waitUntilEstablished(signal);
       if (this.state !== "online") {
         return { ok: false, reason: `${this.#options.id} became ${this.state} while connecting` };
       }
@@ -377,7 +377,7 @@ export class ParticipantHost {
     return reason === null ? { ok: true, waiting: this.queued } : { ok: false, reason };
   }
 
-  async #multicast(command: Command): Promise<CommandOutcome> {
+  async #multicast(command: ParticipantCommand): Promise<CommandOutcome> {
     const outcome = await this.#execute(command);
     await this.#onStateChange(null);
     return outcome;
@@ -427,7 +427,7 @@ export class ParticipantHost {
     command: CommandName,
     action: () => Promise<CommandOutcome>,
   ): Promise<CommandOutcome> {
-    const reason = this.#participant.refusal(command);
+    const reason = this.#participant.refusalReason(command);
     if (reason !== null) return { ok: false, reason };
     if (this.#isCommandRunning) throw new Error("Commands must not overlap");
     this.#isCommandRunning = true;
@@ -442,19 +442,19 @@ export class ParticipantHost {
   }
 
   async #execute(
-    command: Command,
+    command: ParticipantCommand,
     timeoutMs = "address" in command ? this.#options.startTimeoutMs : undefined,
   ): Promise<CommandOutcome> {
-    const request = this.#participant.command(command, newRequestId());
+    const request = this.#participant.startCommand(command, newRequestId());
     const { state } = this.#log;
     let reply: Reply;
     try {
       reply = await this.#requests.send(request, timeoutMs);
     } catch (error) {
-      this.#participant.unanswered(request.request);
+      this.#participant.handleTimeout(request.request);
       return { ok: false, reason: (error as Error).message };
     }
-    this.#applyLogUpdate(this.#participant.answered(reply));
+    this.#applyLogUpdate(this.#participant.handleReply(reply));
     const { type } = request;
     if (reply.type === "error") {
       return { ok: false, reason: reply.reason, standing: reply.standing };
@@ -472,7 +472,7 @@ export class ParticipantHost {
    * dropped the old one's deduplication records.
    */
   #warnAboutDuplicate(): void {
-    if (!this.#queue.messages[0]?.isTried) return;
+    if (!this.#queue.messages[0]?.mayHaveBeenSent) return;
     const reason =
       "the first queued message was in flight when the earlier membership ended; it is sent " +
       "again, and others may get it twice";
@@ -480,7 +480,7 @@ export class ParticipantHost {
   }
 
   #applyLogUpdate({ markers, gaps }: LogUpdate): void {
-    this.#log.remark(markers);
+    this.#log.appendMarkers(markers);
     for (const gap of gaps) this.#options.onEvent({ type: "gap", gap });
   }
 
@@ -510,11 +510,11 @@ export class ParticipantHost {
 
   /** Requests the coordinator's status, and applies its view of this member. */
   async #refreshStatus(): Promise<CoordinatorStatus | Error> {
-    const { changes } = this.#participant;
+    const { stateVersion } = this.#participant;
     const status = await this.#requests.status();
     if (status instanceof Error) return status;
     const member = status.members.find(({ id }) => id === this.#options.id);
-    this.#participant.applyStatus(this.#participant.statusFrom(member), changes);
+    this.#participant.applyStatus(this.#participant.statusFrom(member), stateVersion);
     await this.#onStateChange(null);
     return status;
   }

@@ -114,7 +114,7 @@ export class ParticipantLog {
       events.onWarning(`${reason}; logging continues in the same file`);
   }
 
-  remark(markers: readonly LogMarker[]): void {
+  appendMarkers(markers: readonly LogMarker[]): void {
     for (const marker of markers) {
       this.#state = applyMarker(this.#state, marker);
       this.#lines.text(formatMarkerLine(marker));
@@ -163,7 +163,7 @@ export class ParticipantLog {
       const batch = this.#nextBatch;
       this.#nextBatch = emptyBatch();
       const state = this.#state;
-      if (await this.#writeBatch(this.#lines.lend())) {
+      if (await this.#writeBatch(this.#lines.borrow())) {
         this.#durableState = state;
         if (state.store === this.#state.store) this.#events?.onDurable(state.logged);
         if (batch.messages.length > 0) this.#events?.onLogged(batch.messages);

@@ -12,7 +12,11 @@
 import { LineBuffer, printableAscii } from "../../os/line_buffer.ts";
 import type { LogState } from "../../persistent/protocol/log_state.ts";
 import type { MemberId, Message } from "../../persistent/protocol/messages.ts";
-import { type Epoch, MAX_EPOCH_ID, MAX_EPOCHS } from "../../persistent/protocol/store_history.ts";
+import {
+  type Epoch,
+  MAX_EPOCH_ID_LENGTH,
+  MAX_EPOCHS,
+} from "../../persistent/protocol/store_history.ts";
 import { isDamagedMarker, parseMarkerLine } from "./log_markers.ts";
 
 // Matches control characters including C1, the separators that some programs treat as line breaks,
@@ -59,7 +63,7 @@ export class MessageLineWriter {
     if (at !== this.#at || sender !== this.#sender) this.#cacheColumns(at, sender);
     lines.number(seq);
     lines.append(this.#cachedColumns);
-    if (!lines.plain(payload, UNESCAPED_BYTES)) lines.text(formatPayload(payload));
+    if (!lines.appendIfUnescaped(payload, UNESCAPED_BYTES)) lines.text(formatPayload(payload));
     lines.text("\n");
   }
 
@@ -176,7 +180,7 @@ function escapeCharacter(character: string): string {
     Array.from(encoder.encode(character), (byte) => HEX_ESCAPES[byte]).join("");
 }
 
-export type LogBytes = Pick<Deno.FsFile, "read" | "seek">;
+export type SeekableFile = Pick<Deno.FsFile, "read" | "seek">;
 
 export interface LogTail {
   /** The log's owner, or null if the log is new. */
@@ -189,18 +193,19 @@ export interface LogTail {
 const CHUNK_BYTES = 64 * 1024;
 
 /** How much of a line to read: enough for the longest marker, which lists epochs. */
-const MAX_LINE_HEAD_BYTES = 16 + MAX_EPOCHS * (MAX_EPOCH_ID + 17);
+const MAX_LINE_HEAD_BYTES = 16 + MAX_EPOCHS * (MAX_EPOCH_ID_LENGTH + 17);
 
 /** The first line is a `store` marker. */
 const MAX_FIRST_LINE_BYTES = 400;
 
 /** The most that a machine crash can leave unwritten: all unacknowledged messages, escaped. */
-export const UNSAFE_BYTES = 5 * 1024 * 1024;
+export const MAX_UNSYNCED_BYTES = 5 * 1024 * 1024;
 
 const NEWLINE = 10;
 
 /** The error for a log whose last line is really several lines. */
-export const LINE_ENDS = "its lines don't end in LF or CRLF: save it with those line ends";
+export const BAD_LINE_ENDINGS_REASON =
+  "its lines don't end in LF or CRLF: save it with those line ends";
 
 /**
  * Reads a log of `size` bytes backwards to the last `store` marker, so that long logs open quickly.
@@ -208,7 +213,7 @@ export const LINE_ENDS = "its lines don't end in LF or CRLF: save it with those 
  *
  * @throws {SyntaxError} with a short reason if this isn't a participant's log.
  */
-export async function readLogTail(file: LogBytes, size: number): Promise<LogTail> {
+export async function readLogTail(file: SeekableFile, size: number): Promise<LogTail> {
   const [first, second] = await readRange(file, 0, 2);
   if (first === 0xff && second === 0xfe || first === 0xfe && second === 0xff) {
     throw new SyntaxError("it was saved in UTF-16: save it in UTF-8");
@@ -220,7 +225,7 @@ export async function readLogTail(file: LogBytes, size: number): Promise<LogTail
   let isMember = true;
   let epochs: readonly Epoch[] | undefined;
   for await (const head of readLineHeadsBackwards(file, length)) {
-    if (hasInnerCr(head)) throw new SyntaxError(LINE_ENDS);
+    if (hasInnerCr(head)) throw new SyntaxError(BAD_LINE_ENDINGS_REASON);
     const [, digits, time] = /^(\d{1,15})\t(\S*)/.exec(head) ?? [];
     if (digits !== undefined) {
       if (lastSeq === null) at = Date.parse(time!) || undefined;
@@ -254,8 +259,8 @@ function notALogError(): SyntaxError {
  * Returns the end of the last complete line. A machine crash may have left zeros in place of
  * unsynced data; valid lines contain no zeros.
  */
-async function endOfCompleteLines(file: LogBytes, size: number): Promise<number> {
-  const from = Math.max(0, size - UNSAFE_BYTES);
+async function endOfCompleteLines(file: SeekableFile, size: number): Promise<number> {
+  const from = Math.max(0, size - MAX_UNSYNCED_BYTES);
   const bytes = await readRange(file, from, size);
   const zeroIndex = bytes.indexOf(0);
   const intactBytes = zeroIndex < 0 ? bytes : bytes.subarray(0, zeroIndex);
@@ -267,14 +272,14 @@ async function endOfCompleteLines(file: LogBytes, size: number): Promise<number>
 /**
  * Everything after the last line break will be truncated, so it must not contain complete lines.
  */
-async function rejectJoinedLines(file: LogBytes, length: number, size: number): Promise<void> {
+async function rejectJoinedLines(file: SeekableFile, length: number, size: number): Promise<void> {
   const [rest = ""] = new TextDecoder().decode(await readRange(file, length, size)).split("\0", 1);
   if (!/^(?:# store |\d+\t)/.test(rest) || isLinePrefix(rest.trimEnd())) return;
-  throw new SyntaxError(LINE_ENDS);
+  throw new SyntaxError(BAD_LINE_ENDINGS_REASON);
 }
 
 /** Refuses to truncate anything that mpcomm can't have written. */
-async function rejectForeignTail(file: LogBytes, length: number, size: number) {
+async function rejectForeignTail(file: SeekableFile, length: number, size: number) {
   if (size - length > MAX_FIRST_LINE_BYTES) throw notALogError();
   const rest = await readRange(file, length, size);
   const text = new TextDecoder().decode(rest).replace(/\0+$/, "");
@@ -283,7 +288,7 @@ async function rejectForeignTail(file: LogBytes, length: number, size: number) {
 }
 
 /** Yields the start of each line before `end`, last line first. */
-async function* readLineHeadsBackwards(file: LogBytes, end: number): AsyncGenerator<string> {
+async function* readLineHeadsBackwards(file: SeekableFile, end: number): AsyncGenerator<string> {
   const decoder = new TextDecoder();
   /** The start of the previously read chunk, into which this chunk's last line may extend. */
   let carryOver = new Uint8Array(0);
@@ -311,7 +316,7 @@ function lineHeadAt(buffer: Uint8Array, start: number): Uint8Array {
 }
 
 /** Reads the bytes from `from` to `to`, or fewer if the file is shorter. */
-export async function readRange(file: LogBytes, from: number, to: number) {
+export async function readRange(file: SeekableFile, from: number, to: number) {
   const bytes = new Uint8Array(Math.max(0, to - from));
   await file.seek(from, Deno.SeekMode.Start);
   for (let at = 0; at < bytes.length;) {

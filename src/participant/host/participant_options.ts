@@ -43,13 +43,13 @@ export interface ParticipantHostOptions {
    *
    * @default {5000}
    */
-  readonly unconnectedMs?: Millis;
+  readonly disconnectedPollMs?: Millis;
   /**
    * How long the coordinator may be silent before its connection is closed.
    *
    * @default {10000}
    */
-  readonly silentMs?: Millis;
+  readonly heartbeatTimeoutMs?: Millis;
   /** Authenticates peers. By default every peer is accepted. */
   readonly authenticator?: Authenticator | undefined;
   readonly onEvent: (event: ParticipantEvent) => void;

@@ -113,7 +113,7 @@ export class ParticipantRequests {
 
   #singleAttemptOptions(): RequestOptions {
     const timeoutMs = SINGLE_ATTEMPT_TIMEOUT_MS * this.#selector.addresses.length;
-    return { timeoutMs, isOnce: true, signal: this.signal };
+    return { timeoutMs, isSingleAttempt: true, signal: this.signal };
   }
 
   #retryOptions(timeoutMs = this.#options.timeoutMs): RequestOptions {

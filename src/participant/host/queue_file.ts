@@ -6,9 +6,9 @@
  * file, it is rewritten from memory.
  */
 
-import { fileReason } from "../../os/files.ts";
+import { describeFileError } from "../../os/files.ts";
 import { TransientError } from "../../os/transient_error.ts";
-import { isAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
+import { isFileAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
 import type { MemberId } from "../../persistent/protocol/messages.ts";
 import { MessageQueue, type QueuedMessage } from "../../persistent/protocol/participant_queue.ts";
 import { readRange } from "./participant_log_line.ts";
@@ -16,7 +16,7 @@ import {
   checkQueueHeader,
   formatQueueHeader,
   formatQueueLine,
-  HEADER_BYTES,
+  MAX_QUEUE_HEADER_BYTES,
   parseQueue,
   STATUS_BYTES,
 } from "./queue_lines.ts";
@@ -66,7 +66,7 @@ export class QueueFile {
       return tornBytes;
     } catch (error) {
       this.#release();
-      const reason = error instanceof SyntaxError ? error.message : fileReason(error);
+      const reason = error instanceof SyntaxError ? error.message : describeFileError(error);
       throw new Error(`Cannot use ${this.path}: ${reason}`, { cause: error });
     }
   }
@@ -75,9 +75,9 @@ export class QueueFile {
   async add(request: string, payload: Uint8Array): Promise<string | null> {
     await this.load();
     return await this.#applyChange(async () => {
-      const refusal = this.#queue.refusal(payload);
+      const refusal = this.#queue.refusalReason(payload);
       if (refusal !== null) return refusal;
-      const message = { request, payload, isTried: false };
+      const message = { request, payload, mayHaveBeenSent: false };
       if (await this.#isIntact()) await this.#append(message);
       else await this.#rewrite([...this.messages, message]);
       this.#queue.add(message);
@@ -89,7 +89,7 @@ export class QueueFile {
   markTried(): Promise<void> {
     return this.#applyChange(async () => {
       await this.#writeStatus(STATUS_BYTES.tried);
-      this.#queue.markTried();
+      this.#queue.markSending();
     });
   }
 
@@ -114,7 +114,7 @@ export class QueueFile {
 
   #applyChange<T>(action: () => Promise<T>): Promise<T> {
     const result = this.#lastChange.then(action).catch((error) => {
-      throw new Error(`Cannot write ${this.path}: ${fileReason(error)}`, { cause: error });
+      throw new Error(`Cannot write ${this.path}: ${describeFileError(error)}`, { cause: error });
     });
     this.#lastChange = result.catch(() => {}); // The caller gets the error.
     return result;
@@ -131,7 +131,7 @@ export class QueueFile {
     const file = this.#file = await Deno.open(this.path, { read: true, write: true });
     if (!await file.tryLock(true)) throw new TransientError("another process is using it");
     const { size } = await file.stat();
-    checkQueueHeader(await readRange(file, 0, HEADER_BYTES), this.#id);
+    checkQueueHeader(await readRange(file, 0, MAX_QUEUE_HEADER_BYTES), this.#id);
     const { waiting, length } = parseQueue(await readRange(file, 0, size));
     if (waiting.length === 0) await this.#remove();
     else {
@@ -149,7 +149,7 @@ export class QueueFile {
   async #isIntact(): Promise<boolean> {
     if (this.#file === null) return false;
     const info = await this.#file.stat();
-    return info.size === this.#lengthBytes && isAtPath(info, this.path);
+    return info.size === this.#lengthBytes && isFileAtPath(info, this.path);
   }
 
   async #append(message: QueuedMessage): Promise<void> {

@@ -12,7 +12,7 @@
  * be torn, and needs no space on a full disk.
  */
 
-import { MAX_TEXT_BYTES, type MemberId } from "../../persistent/protocol/messages.ts";
+import { MAX_PAYLOAD_BYTES, type MemberId } from "../../persistent/protocol/messages.ts";
 import type { QueuedMessage } from "../../persistent/protocol/participant_queue.ts";
 import { formatPayload, parsePayload } from "./participant_log_line.ts";
 
@@ -22,7 +22,7 @@ const NEWLINE = 10;
 /** The status byte at the start of a line. */
 export const STATUS_BYTES = { waiting: "-", tried: "?", done: "+" } as const;
 
-export const HEADER_BYTES = 400;
+export const MAX_QUEUE_HEADER_BYTES = 400;
 
 export interface QueueContent {
   /** The messages that aren't done, each with the offset of its status byte. */
@@ -39,8 +39,8 @@ export function formatQueueHeader(id: MemberId): string {
 }
 
 /** Formats a message, including the line break. */
-export function formatQueueLine({ request, payload, isTried }: QueuedMessage): string {
-  return `${isTried ? STATUS_BYTES.tried : STATUS_BYTES.waiting}\t${request}\t${
+export function formatQueueLine({ request, payload, mayHaveBeenSent }: QueuedMessage): string {
+  return `${mayHaveBeenSent ? STATUS_BYTES.tried : STATUS_BYTES.waiting}\t${request}\t${
     formatPayload(payload)
   }\n`;
 }
@@ -82,10 +82,10 @@ export function parseQueue(bytes: Uint8Array): QueueContent {
         /^([-?+])\t([!-~]{1,64})\t([^\0\r\n]*)\r?\n$/.exec(text) ??
           [];
       const payload = parsePayload(escaped ?? "");
-      if (request === undefined || payload.length > MAX_TEXT_BYTES) {
+      if (request === undefined || payload.length > MAX_PAYLOAD_BYTES) {
         throw new SyntaxError(`line ${lineNumber} is damaged: fix or delete that line`);
       }
-      const message = { request, payload, isTried: status === STATUS_BYTES.tried };
+      const message = { request, payload, mayHaveBeenSent: status === STATUS_BYTES.tried };
       if (status !== STATUS_BYTES.done) waiting.push({ message, offset });
     }
     offset = end;

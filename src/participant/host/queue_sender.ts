@@ -67,7 +67,7 @@ export class QueueSender {
   async #sendAll(): Promise<string | null> {
     const queue = this.#queue;
     for (let first; (first = queue.messages[0]) !== undefined;) {
-      if (!first.isTried && this.#stopReason === null) await queue.markTried();
+      if (!first.mayHaveBeenSent && this.#stopReason === null) await queue.markTried();
       if (this.#stopReason !== null) return this.#stopReason;
       const outcome = await this.#owner.send(first);
       if (!outcome.ok) return outcome.reason;

@@ -12,7 +12,7 @@ import { setImmediate } from "node:timers";
 import type { Address } from "../../base/address.ts";
 import { encodeFrames, splitFrames } from "../../codec/framing.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { connectTcp, isOutdated } from "../../net/tcp_client.ts";
+import { connectTcp, hasAddressChanged } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { pause } from "../../os/pause.ts";
 import { CoordinatorClient, REQUEST_TIMEOUT_MS } from "../../persistent/host/coordinator_client.ts";
@@ -20,8 +20,8 @@ import {
   AttemptErrors,
   type Coordinators,
   CoordinatorSelector,
-  NoAnswer,
-  ProtocolMismatch,
+  NoAnswerError,
+  ProtocolMismatchError,
 } from "../../persistent/host/coordinator_selector.ts";
 import { ConnectionFence } from "../../persistent/protocol/fencing.ts";
 import type { MemberId, Reply, Request } from "../../persistent/protocol/messages.ts";
@@ -79,9 +79,9 @@ interface Channel {
    */
   isAwaitingToken: boolean;
   /** How many of the oldest pending requests have been sent with the current token. */
-  sent: number;
+  sentCount: number;
   /** How many of the next replies are for requests with a stale token. */
-  outdated: number;
+  staleReplyCount: number;
 }
 
 export class RequestStream {
@@ -113,7 +113,7 @@ export class RequestStream {
     this.#timeoutMs = options.timeoutMs ?? REQUEST_TIMEOUT_MS;
   }
 
-  get waiting(): number {
+  get pendingCount(): number {
     return this.#pending.length;
   }
 
@@ -194,7 +194,7 @@ export class RequestStream {
       this.#selector.markFailed(address);
       failures.add(address, error);
       const isRoundOver = ++failedAttempts % this.#selector.addresses.length === 0;
-      const retryAt = isRoundOver ? backoff.after(performance.now()) : performance.now();
+      const retryAt = isRoundOver ? backoff.nextAttemptAt(performance.now()) : performance.now();
       if (failures.isPermanent || retryAt - this.#lastProgressAt > this.#timeoutMs) {
         this.#fail(stallDiagnosis.explain(failures.error));
         break;
@@ -227,8 +227,8 @@ export class RequestStream {
       connection,
       fences: new Map(),
       isAwaitingToken: false,
-      sent: 0,
-      outdated: 0,
+      sentCount: 0,
+      staleReplyCount: 0,
     };
     const watchdog = setInterval(() => {
       exceededMs = this.#exceededTimeout(openedAt, attemptTimeoutMs);
@@ -237,7 +237,7 @@ export class RequestStream {
       if (isIdle) this.reconnect();
       else if (exceededMs !== null) connection.close();
       else if (this.#exceededTimeout(openedAt, ADDRESS_CHECK_MS) !== null) {
-        void isOutdated(connection, address).then((hasAddressChanged) =>
+        void hasAddressChanged(connection, address).then((hasAddressChanged) =>
           hasAddressChanged && connection.close()
         );
       }
@@ -268,7 +268,7 @@ export class RequestStream {
     const reason = exceededMs === null
       ? connection.closeReason
       : `no answer within ${exceededMs} ms`;
-    return new NoAnswer(address, reason ?? "no answer");
+    return new NoAnswerError(address, reason ?? "no answer");
   }
 
   #sendPending(): void {
@@ -276,8 +276,8 @@ export class RequestStream {
     const channel = this.#channel;
     if (channel === null) return;
     const requests: Request[] = [];
-    while (channel.sent < this.#pending.length && !channel.isAwaitingToken) {
-      const { request } = this.#pending[channel.sent++]!;
+    while (channel.sentCount < this.#pending.length && !channel.isAwaitingToken) {
+      const { request } = this.#pending[channel.sentCount++]!;
       const fence = channel.fences.getOrInsertComputed(request.id, newFence);
       requests.push(fence.stamp(request));
       channel.isAwaitingToken = !fence.isEstablished;
@@ -304,12 +304,12 @@ export class RequestStream {
   #handleReply(channel: Channel, message: unknown, address: Address): boolean {
     try {
       const reply = decodeCoordinatorReply(message);
-      if (channel.outdated > 0) {
-        channel.outdated--;
+      if (channel.staleReplyCount > 0) {
+        channel.staleReplyCount--;
         return false;
       }
       const oldest = this.#pending[0];
-      if (reply.type === "status" || oldest === undefined || channel.sent === 0) {
+      if (reply.type === "status" || oldest === undefined || channel.sentCount === 0) {
         throw new Error("it sent an answer without a request");
       }
       // The error for an unparsable request has no ID. It belongs to the oldest request, which is
@@ -317,13 +317,13 @@ export class RequestStream {
       const isUnparsed = reply.type === "error" && reply.request === "";
       const { request } = oldest.request;
       if (reply.request !== request && !isUnparsed) throw new Error("its answers are out of order");
-      channel.sent--;
+      channel.sentCount--;
       const mustRetry = channel.fences.get(oldest.request.id)!.mustRetry(reply);
       if (mustRetry) {
-        channel.outdated = channel.sent;
-        channel.sent = 0;
+        channel.staleReplyCount = channel.sentCount;
+        channel.sentCount = 0;
       }
-      if (channel.sent === 0) channel.isAwaitingToken = false;
+      if (channel.sentCount === 0) channel.isAwaitingToken = false;
       if (mustRetry) return false;
       this.#pending.shift();
       this.#pendingBytes -= oldest.bytes;
@@ -331,7 +331,7 @@ export class RequestStream {
       if (!this.#isFull) this.#signalCapacity();
       return true;
     } catch (error) {
-      throw new ProtocolMismatch(address, (error as Error).message);
+      throw new ProtocolMismatchError(address, (error as Error).message);
     }
   }
 

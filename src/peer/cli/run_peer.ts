@@ -7,7 +7,7 @@ import { nameList } from "../../cli/quote.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import { serve, type ServiceOptions } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
-import { stopAtEndOfInput } from "../../cli/terminal/standard_input.ts";
+import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { loadTopology } from "../../cli/topology_file.ts";
 import { warnAboutMalformed, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
@@ -17,7 +17,7 @@ import {
   type RegistrationState,
 } from "../../manager/host/manager_client.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
-import { knownRegion, type Topology } from "../../net/emulation/topology.ts";
+import { checkRegion, type Topology } from "../../net/emulation/topology.ts";
 import { JournalFile } from "../host/journal_file.ts";
 import { type PeerEvent, PeerHost } from "../host/peer_host.ts";
 import { PEER_METRICS } from "./peer_metrics.ts";
@@ -68,7 +68,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
           reportRegistration(state, terminal);
           if (state.type === "replaced") replaced.resolve();
         },
-        onHidden: (advice) => terminal.warn(advice),
+        onUnreachable: (advice) => terminal.warn(advice),
       },
     );
     try {
@@ -91,7 +91,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
       );
       await Promise.race([
         signals.untilStopped(),
-        stopAtEndOfInput(),
+        waitForEndOfLabInput(),
         peer.quit,
         exitOnReplacement,
       ]);
@@ -110,7 +110,7 @@ async function readTopology(options: PeerOptions, terminal: Terminal): Promise<T
   if (options.topology === undefined) return null;
   try {
     const topology = await loadTopology(options.topology, (text) => terminal.warn(text));
-    if (options.region !== undefined) knownRegion(topology, options.region);
+    if (options.region !== undefined) checkRegion(topology, options.region);
     return topology;
   } catch (error) {
     const option = error instanceof RangeError ? "--region" : "--topology";
@@ -144,11 +144,11 @@ function recordRun(event: PeerEvent, log: JournalFile, terminal: Terminal): void
   if (event.type !== "started" && event.type !== "ended") return;
   const { journal } = event;
   if (event.type === "ended") {
-    if (journal !== null) log.end(journal, event.complete);
+    if (journal !== null) log.endRun(journal, event.complete);
   } else if (journal === null) {
     terminal.warn("this run records no log, so nothing is added to the file in --log");
   } else {
-    log.begin(event, journal);
+    log.startRun(event, journal);
   }
 }
 
@@ -162,8 +162,10 @@ function printEvent(event: PeerEvent, terminal: Terminal): void {
       return;
     }
     case "progress": {
-      const { order, multicast, delivered, slow } = event;
-      const bottleneckNote = slow.length === 0 ? "" : `, held up by ${nameList(slow)}`;
+      const { order, multicast, delivered, slowMembers } = event;
+      const bottleneckNote = slowMembers.length === 0
+        ? ""
+        : `, held up by ${nameList(slowMembers)}`;
       return terminal.progress(
         `${order}: ${multicast} multicast, ${delivered} delivered${bottleneckNote}`,
       );

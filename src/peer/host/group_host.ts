@@ -21,8 +21,8 @@ import {
   type ViewSyncOutbox,
 } from "../../multicast/protocol/views/view_sync_group.ts";
 import { Workload, workloadRandom } from "../../multicast/protocol/workload.ts";
-import type { Load } from "../../multicast/wire/control_messages.ts";
-import { largerDatagramBytes, PATH_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
+import type { RunWorkload } from "../../multicast/wire/control_messages.ts";
+import { largerDatagramBytes, SAFE_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { pause } from "../../os/pause.ts";
@@ -43,7 +43,7 @@ const MAX_MULTICASTS_PER_TURN = 512;
  */
 const RTT_PROBE_INTERVAL_MS: Millis = 1000;
 
-export interface GroupHostOptions extends Load {
+export interface GroupHostOptions extends RunWorkload {
   /** Distinguishes this run's datagrams from others. */
   readonly run: number;
   readonly self: ProcessId;
@@ -57,7 +57,7 @@ export interface GroupHostOptions extends Load {
    *
    * @default {Infinity}
    */
-  readonly patienceMs?: Millis | undefined;
+  readonly failureTimeoutMs?: Millis | undefined;
   /**
    * Whether all members support path probes, side ports and rate reports. Implied by
    * `failureTimeoutMs`.
@@ -126,9 +126,9 @@ export class GroupHost {
   /** Replaces the journal if no log is kept; otherwise null. */
   readonly digest: DeliveryDigest | null;
   /** The number of deliveries whose payload differs from what the sender multicast. */
-  corrupted = 0;
+  corruptedCount = 0;
   /** The unreachable members, while the group has no quorum; otherwise empty. */
-  blockedBy: readonly ProcessId[] = [];
+  unreachableMembers: readonly ProcessId[] = [];
 
   /** @throws {RangeError} if the group is larger than 200 processes. */
   constructor(options: GroupHostOptions, socket: DatagramSocket) {
@@ -137,15 +137,15 @@ export class GroupHost {
     if (size > MAX_GROUP_SIZE) {
       throw new RangeError(`A group has at most ${MAX_GROUP_SIZE} processes, not ${size}`);
     }
-    const pathBytes = socket.payloadCapacity(PATH_DATAGRAM_BYTES);
-    const loopbackBytes = socket.payloadCapacity(options.loopbackBytes ?? PATH_DATAGRAM_BYTES);
+    const pathBytes = socket.payloadCapacity(SAFE_DATAGRAM_BYTES);
+    const loopbackBytes = socket.payloadCapacity(options.loopbackBytes ?? SAFE_DATAGRAM_BYTES);
     const isLocal = members.every(({ host }) => isLoopback(host));
     const isOneMachine = isLocal && links === null;
     const maxDatagramBytes = isOneMachine ? loopbackBytes : pathBytes;
     // Older members would count probes as malformed.
-    const { probes = options.patienceMs !== undefined } = options;
+    const { probes = options.failureTimeoutMs !== undefined } = options;
     const supportsProbes = probes && maxDatagramBytes === pathBytes;
-    const largerDatagrams = !supportsProbes
+    const largerDatagramSizes = !supportsProbes
       ? []
       : isLocal
       ? [loopbackBytes]
@@ -153,7 +153,7 @@ export class GroupHost {
     this.#options = options;
     this.#socket = socket;
     this.#initialCounts = { ...socket.counts };
-    this.#hasViewChanges = options.patienceMs !== undefined && order !== "none" && log;
+    this.#hasViewChanges = options.failureTimeoutMs !== undefined && order !== "none" && log;
     this.#awaitsStop = this.#hasViewChanges && options.stays === true;
     this.#links = new MemberLinks(
       {
@@ -181,7 +181,7 @@ export class GroupHost {
     this.digest = log ? null : new DeliveryDigest(self, size);
     this.#recorder = (this.journal ?? this.digest)!;
     const { fragmentBytes } = this.#network;
-    const failureTimeoutMs = this.#hasViewChanges ? options.patienceMs! : Infinity;
+    const failureTimeoutMs = this.#hasViewChanges ? options.failureTimeoutMs! : Infinity;
     this.#group = new ViewSyncGroup(
       members[self]!,
       {
@@ -189,7 +189,7 @@ export class GroupHost {
         fragmentBytes,
         failureTimeoutMs,
         datagramBytes: maxDatagramBytes,
-        largerDatagrams,
+        largerDatagramSizes,
         ...(isOneMachine ? { isLocal: true, limits: LOCAL_LIMITS } : {}),
       },
       this.#createOutbox(),
@@ -203,7 +203,7 @@ export class GroupHost {
   get group(): Readonly<
     Pick<
       ViewSyncGroup,
-      "state" | "waitingFor" | "multicastCount" | "deliveredCount" | "retransmitted"
+      "state" | "waitingFor" | "multicastCount" | "deliveredCount" | "retransmittedCount"
     >
   > {
     return this.#group;
@@ -228,7 +228,7 @@ export class GroupHost {
   }
 
   /** Whether every member has delivered everything. */
-  get complete(): boolean {
+  get isComplete(): boolean {
     return this.#isComplete;
   }
 
@@ -252,7 +252,7 @@ export class GroupHost {
    * slept; 0 if it hasn't.
    */
   get clockJumpMs(): Millis {
-    return this.#clock.aheadMs + this.#clock.backMs;
+    return this.#clock.forwardJumpsMs + this.#clock.backwardJumpsMs;
   }
 
   /** Called when no more faults are planned, so that the run can end after the last own message. */
@@ -272,7 +272,7 @@ export class GroupHost {
   }
 
   /** Called when the local kernel has proved that a member's process has exited. */
-  end(member: Member): Promise<void> {
+  markDead(member: Member): Promise<void> {
     return this.#afterLinkDelay(member, () => this.#group.markDead(member));
   }
 
@@ -309,7 +309,7 @@ export class GroupHost {
     const isDue = this.#group.deadline <= this.#now;
     if (isDue) this.#group.advance(this.#now);
     if (this.#multicastDue() || isDue) this.#group.tick(this.#now);
-    if (!this.#isComplete && this.#group.complete) {
+    if (!this.#isComplete && this.#group.areAllFinished) {
       this.#isComplete = true;
       this.#completed.resolve();
     }
@@ -347,13 +347,13 @@ export class GroupHost {
         // Older members don't support views.
         if (this.#hasViewChanges) network.sendViewMessage(to, message);
       },
-      multicasted: (seq, time, sizeBytes) => {
+      onMulticast: (seq, time, sizeBytes) => {
         this.#recorder.multicast(seq, time, this.#wallNow, sizeBytes);
       },
-      received: (sender, seq, time) => this.#recorder.receive(sender, seq, time, this.#wallNow),
+      onReceive: (sender, seq, time) => this.#recorder.receive(sender, seq, time, this.#wallNow),
       deliver: (sender, seq, time, payload) => this.#deliver(sender, seq, time, payload),
-      save: () => saveDeliveries(this.journal!),
-      restore: (state) => this.#restore(state),
+      saveState: () => saveDeliveries(this.journal!),
+      restoreState: (state) => this.#restore(state),
       onEvent: (event) => this.#handleEvent(event),
     };
   }
@@ -364,10 +364,10 @@ export class GroupHost {
       // they are delivered again, so skip those.
       if (this.#hasViewChanges && seq <= this.#ownDeliveredCount) return;
       this.#ownDeliveredCount = seq;
-      this.#workload.delivered(this.#now, this.#group.roundTripMs);
+      this.#workload.recordDelivery(this.#now, this.#group.roundTripMs);
     }
     this.#recorder.deliver(sender, seq, time, this.#wallNow);
-    if (!this.#payloads.check(sender, seq, payload)) this.corrupted++;
+    if (!this.#payloads.verify(sender, seq, payload)) this.corruptedCount++;
   }
 
   /** Applies a state transfer: the deliveries that this process missed. */
@@ -376,23 +376,23 @@ export class GroupHost {
     this.#restoredCount = sum(restoredCounts);
     const restoredOwn = restoredCounts[this.#options.self]!;
     this.#ownDeliveredCount += restoredOwn;
-    for (let i = restoredOwn; i > 0; i--) this.#workload.delivered(this.#now, 0);
+    for (let i = restoredOwn; i > 0; i--) this.#workload.recordDelivery(this.#now, 0);
   }
 
   #handleEvent(event: ViewSyncEvent): void {
     if (!this.#hasViewChanges) return;
     if (event.type !== "view" || event.number > 1) this.#options.onEvent?.(event);
-    if (event.type === "halted") this.blockedBy = event.from.map(({ id }) => id);
+    if (event.type === "halted") this.unreachableMembers = event.unreachable.map(({ id }) => id);
     if (event.type !== "view") return;
     this.#options.liveness?.watch(this.#options.run, this.#group.self, event.members);
     if (this.#isComplete) return; // The log is being handed over.
-    this.journal!.view({
+    this.journal!.recordView({
       after: this.journal!.length,
       restored: this.#restoredCount,
       number: event.number,
       members: event.members.map(({ id }) => id),
-      left: event.left.map(({ member, why }) => ({ process: member.id, why })),
-      since: this.#wallNow - (this.#now - Math.max(event.since, this.#startedAt)),
+      left: event.departures.map(({ member, why }) => ({ process: member.id, why })),
+      since: this.#wallNow - (this.#now - Math.max(event.blockedSince, this.#startedAt)),
       at: this.#wallNow,
     });
     this.#restoredCount = 0;
@@ -406,23 +406,23 @@ export class GroupHost {
    */
   #multicastDue(): boolean {
     const group = this.#group;
-    if (!group.ready) return false;
-    this.#workload.begin(this.#now);
-    if (this.#nextRttProbeAt <= this.#now && this.#workload.left > 0) {
+    if (!group.isReady) return false;
+    this.#workload.start(this.#now);
+    if (this.#nextRttProbeAt <= this.#now && this.#workload.remainingCount > 0) {
       group.measureRoundTrips(this.#now);
       this.#nextRttProbeAt = this.#now + RTT_PROBE_INTERVAL_MS;
     }
     let count = 0;
     while (
-      this.#workload.nextAt <= this.#now && group.writable && !this.#socket.isCongested &&
+      this.#workload.nextAt <= this.#now && group.isWritable && !this.#socket.isCongested &&
       count < MAX_MULTICASTS_PER_TURN
     ) {
-      this.#workload.take(this.#now);
-      const payload = this.#payloads.make(this.#options.self, group.multicastCount + 1);
+      this.#workload.recordMulticast(this.#now);
+      const payload = this.#payloads.create(this.#options.self, group.multicastCount + 1);
       group.multicast(payload, this.#now);
       count++;
     }
-    if (this.#workload.left === 0 && !this.#awaitsStop && group.state === "running") {
+    if (this.#workload.remainingCount === 0 && !this.#awaitsStop && group.state === "running") {
       group.stop(this.#now);
       count++;
     }
@@ -430,7 +430,7 @@ export class GroupHost {
   }
 
   #schedule(): void {
-    const nextMulticast = this.#group.writable ? this.#workload.nextAt : Infinity;
+    const nextMulticast = this.#group.isWritable ? this.#workload.nextAt : Infinity;
     const at = Math.min(this.#group.deadline, nextMulticast);
     if (at <= this.#now) {
       this.#socket.scheduleTurn();

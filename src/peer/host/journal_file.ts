@@ -16,7 +16,7 @@ import { dirname } from "node:path";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { Journal } from "../../history/journal.ts";
 import { formatJournal } from "../../history/json_lines.ts";
-import { fileReason } from "../../os/files.ts";
+import { describeFileError } from "../../os/files.ts";
 import { checkWritable } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
 
@@ -43,7 +43,7 @@ export interface LoggedRunStart {
 /** A run being written. */
 interface OpenRun extends LoggedRunStart {
   readonly journal: Journal;
-  readonly ended: AbortController;
+  readonly endController: AbortController;
   isComplete: boolean;
 }
 
@@ -105,24 +105,24 @@ export class JournalFile {
   }
 
   /** Starts writing a run, after any earlier ones, until {@linkcode endRun} is called. */
-  begin(start: LoggedRunStart, journal: Journal): void {
-    const run = { ...start, journal, ended: new AbortController(), isComplete: false };
+  startRun(start: LoggedRunStart, journal: Journal): void {
+    const run = { ...start, journal, endController: new AbortController(), isComplete: false };
     this.#openRuns.set(journal, run);
     this.#writeQueue = this.#writeQueue.then(() => this.#writeRun(run));
   }
 
   /** Ends a run, whose journal must no longer grow. `isComplete` means that it wasn't cut short. */
-  end(journal: Journal, isComplete: boolean): void {
+  endRun(journal: Journal, isComplete: boolean): void {
     const run = this.#openRuns.get(journal);
     if (run === undefined) return;
     this.#openRuns.delete(journal);
     run.isComplete = isComplete;
-    run.ended.abort();
+    run.endController.abort();
   }
 
   /** Flushes all runs and closes the file. */
   async close(): Promise<void> {
-    for (const journal of this.#openRuns.keys()) this.end(journal, false);
+    for (const journal of this.#openRuns.keys()) this.endRun(journal, false);
     await this.#writeQueue;
     this.#file?.close();
   }
@@ -132,14 +132,14 @@ export class JournalFile {
   }
 
   async #writeRun(open: OpenRun): Promise<void> {
-    const { journal, ended, order, process, size, name } = open;
+    const { journal, endController, order, process, size, name } = open;
     const run = open.run.toString(16).padStart(12, "0");
     try {
       await this.#write(toJsonLine({ event: "start", run, order, process, peers: size, name }));
       let writtenEvents = 0;
       let writtenViews = 0;
       while (true) {
-        const hasEnded = ended.signal.aborted;
+        const hasEnded = endController.signal.aborted;
         const length = journal.length;
         const views = journal.views.slice(writtenViews);
         for (const text of formatJournal(journal, writtenEvents, length, views)) {
@@ -148,7 +148,7 @@ export class JournalFile {
         writtenEvents = length;
         writtenViews += views.length;
         if (hasEnded) break;
-        await pause(FLUSH_INTERVAL_MS, ended.signal);
+        await pause(FLUSH_INTERVAL_MS, endController.signal);
       }
       await this.#write(toJsonLine({ event: "end", run, process, complete: open.isComplete }));
     } catch (error) {
@@ -185,7 +185,7 @@ function toJsonLine(event: Readonly<Record<string, unknown>>): string {
 }
 
 function describeWriteError(path: string, error: unknown): string {
-  return `Cannot write ${path}: ${fileReason(error)}`;
+  return `Cannot write ${path}: ${describeFileError(error)}`;
 }
 
 async function openExisting(path: string): Promise<Deno.FsFile | null> {

@@ -10,7 +10,7 @@
 import type { Millis } from "../../base/process.ts";
 import type { Journal } from "../../history/journal.ts";
 import {
-  type Log,
+  type LogReply,
   MAX_LOG_EVENTS,
   MAX_PAYLOAD_BYTES,
   type ViewInstalled,
@@ -25,7 +25,7 @@ export interface LogReceiver {
    * Sends a message, and resolves to false if the connection ends first. The caller may modify the
    * message once this returns.
    */
-  send(message: Log | ViewInstalled): Promise<boolean>;
+  send(message: LogReply | ViewInstalled): Promise<boolean>;
 }
 
 export class JournalTransfer {
@@ -77,7 +77,7 @@ export class JournalTransfer {
   }
 
   /** Yields the unsent events and views, up to event number `until`. */
-  *#unsentMessages(until = Infinity): Generator<Log | ViewInstalled> {
+  *#unsentMessages(until = Infinity): Generator<LogReply | ViewInstalled> {
     for (;;) {
       const view = this.#journal.views[this.#sentViews];
       const end = Math.min(until, view?.after ?? Infinity);
@@ -108,7 +108,7 @@ export function* journalChunks(
   journal: Journal,
   first = 0,
   last = Infinity,
-): Generator<Log> {
+): Generator<LogReply> {
   const { kind, sender, seq, time, at, size } = journal.columns();
   const end = Math.min(last, kind.length);
   for (let from = first; from < end; from += MAX_LOG_EVENTS) {
@@ -130,7 +130,7 @@ export function* journalChunks(
  *
  * @throws {TypeError} naming the invalid column and event.
  */
-export function appendChunk(journal: Journal, chunk: Log, limits: JournalLimits): void {
+export function appendChunk(journal: Journal, chunk: LogReply, limits: JournalLimits): void {
   const { kind } = chunk;
   if (journal.length + kind.length > limits.maxEvents) {
     throw new TypeError(`A log must not have more than ${limits.maxEvents} events`);
@@ -183,7 +183,7 @@ export function appendView(
   if (mentionedProcesses.some((process) => process >= processes)) {
     throw new TypeError(`Field members must have numbers below ${processes}`);
   }
-  journal.view(view);
+  journal.recordView(view);
 }
 
 function asBytes(column: Uint32Array | Int32Array | Float64Array): Uint8Array {
@@ -194,7 +194,7 @@ function asBytes(column: Uint32Array | Int32Array | Float64Array): Uint8Array {
  * Copies a column's bytes, because a typed array needs alignment and the message doesn't guarantee
  * it.
  */
-function column(chunk: Log, name: "sender" | "seq" | "time" | "at" | "size", width: number) {
+function column(chunk: LogReply, name: "sender" | "seq" | "time" | "at" | "size", width: number) {
   const bytes = chunk[name];
   if (bytes.length !== chunk.kind.length * width) {
     throw new TypeError(

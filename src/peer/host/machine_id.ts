@@ -5,7 +5,7 @@
  * and the MAC addresses, so that clones of a virtual machine differ. Containers on one machine may
  * differ too; their clocks are then not compared, which is safe.
  */
-export async function machineId(): Promise<string> {
+export async function computeMachineId(): Promise<string> {
   const parts = [orEmpty(() => Deno.hostname()), ...orEmpty(listMacAddresses).split(" ")];
   const bytes = new TextEncoder().encode(parts.join("\n"));
   const digest = await crypto.subtle.digest("SHA-256", bytes);

@@ -5,7 +5,7 @@ import type { Member } from "../../multicast/protocol/views/view.ts";
 import { PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import { LinkEmulator } from "../../net/emulation/link_emulator.ts";
-import { leastDelayMs, type LinkSpec } from "../../net/emulation/link_spec.ts";
+import { type LinkSpec, minOneWayDelayMs } from "../../net/emulation/link_spec.ts";
 import { SidePorts } from "./side_ports.ts";
 
 export interface MemberLinksOptions {
@@ -20,7 +20,7 @@ export interface MemberLinksOptions {
   readonly roundTripMs: (id: number) => Millis | null;
 }
 
-type Socket = Pick<DatagramSocket, "send" | "sendFromAll" | "openSidePorts">;
+type Socket = Pick<DatagramSocket, "send" | "sendFromAllPorts" | "openSidePorts">;
 
 export class MemberLinks {
   readonly #options: MemberLinksOptions;
@@ -51,7 +51,7 @@ export class MemberLinks {
       seed,
       process: self,
       transmit: this.#transmit,
-      areConstant: true,
+      areDatagramsImmutable: true,
       links: (to) => links(this.#slots.get(to)!),
     });
   }
@@ -88,7 +88,7 @@ export class MemberLinks {
   exitDetectionMs(member: Member): Millis {
     const { links } = this.#options;
     const slot = this.#slots.get(member.id);
-    const delayMs = links === null || slot === undefined ? 0 : 3 * leastDelayMs(links(slot));
+    const delayMs = links === null || slot === undefined ? 0 : 3 * minOneWayDelayMs(links(slot));
     return this.#remainingCutMs(member.id) + delayMs;
   }
 

@@ -32,7 +32,7 @@ export class Payloads {
   }
 
   /** Returns the payload of message `seq` of `sender`: `3:17 fox jumps over...`. */
-  make(sender: ProcessId, seq: number): Uint8Array {
+  create(sender: ProcessId, seq: number): Uint8Array {
     const payload = new Uint8Array(this.#sizeBytes);
     const at = writeHeader(payload, sender, seq);
     const offset = textOffset(sender, seq);
@@ -41,7 +41,7 @@ export class Payloads {
   }
 
   /** Returns whether this is exactly the payload of message `seq` of `sender`. */
-  check(sender: ProcessId, seq: number, payload: Uint8Array): boolean {
+  verify(sender: ProcessId, seq: number, payload: Uint8Array): boolean {
     if (payload.length !== this.#sizeBytes) return false;
     const at = writeHeader(this.#headerBuffer.subarray(0, payload.length), sender, seq);
     for (let i = 0; i < at; i++) {

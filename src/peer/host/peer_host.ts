@@ -16,7 +16,7 @@ import {
   type ControlReply,
   decodeControlRequest,
   type ReportedPath,
-  type Start,
+  type StartRequest,
 } from "../../multicast/wire/control_messages.ts";
 import { answerProbe, PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
@@ -30,8 +30,8 @@ import { LoadMeter } from "../../os/process_load.ts";
 import { startProgram } from "../../os/subprocess.ts";
 import { GroupHost } from "./group_host.ts";
 import { JournalTransfer } from "./journal_transfer.ts";
-import { machineId } from "./machine_id.ts";
-import { buildLinks, type LinkSource, minDelays, ownRegion } from "./run_links.ts";
+import { computeMachineId } from "./machine_id.ts";
+import { buildLinks, computeMinDelays, type LinkSource, ownRegion } from "./run_links.ts";
 import { RunOwner } from "./run_owner.ts";
 
 /** The interval of progress reports to the comparison server. */
@@ -76,13 +76,13 @@ export type PeerEvent =
     readonly multicast: number;
     readonly delivered: number;
     /** The members that limit this process's sending rate, themselves or through their network. */
-    readonly slow: readonly string[];
+    readonly slowMembers: readonly string[];
   }
   | { readonly type: "refused"; readonly reason: string }
-  | GroupEvent;
+  | MembershipEvent;
 
 /** A membership event during a run. Processes are identified by name. */
-export type GroupEvent =
+export type MembershipEvent =
   /** A new view. */
   | {
     readonly type: "view";
@@ -123,9 +123,9 @@ interface CurrentRun {
   readonly order: Order;
   readonly owner: RunOwner;
   /** Measures whether this process keeps up with the run. */
-  readonly load: LoadMeter;
+  readonly loadMeter: LoadMeter;
   /** Resolves when the comparison server cuts the run short. */
-  readonly cut: PromiseWithResolvers<void>;
+  readonly aborted: PromiseWithResolvers<void>;
   /** Resolves when the run is released. */
   readonly released: PromiseWithResolvers<void>;
 }
@@ -146,7 +146,7 @@ export class PeerHost implements DatagramHandler {
   #incompleteRuns = 0;
 
   /** The number of datagrams that arrived between runs. */
-  strays = 0;
+  strayDatagrams = 0;
 
   /**
    * Opens both ports.
@@ -156,7 +156,7 @@ export class PeerHost implements DatagramHandler {
   static async open(options: PeerHostOptions): Promise<PeerHost> {
     const peer = new PeerHost(options);
     const { listen, controlPort, authenticator } = options;
-    peer.#machineId = await machineId();
+    peer.#machineId = await computeMachineId();
     // If both ports have the same number, liveness connections share the control port.
     const sharesControlPort = controlPort !== 0 && controlPort === listen.port;
     peer.#socket = sharesControlPort
@@ -179,7 +179,7 @@ export class PeerHost implements DatagramHandler {
     this.#options = options;
     this.#liveness = new LivenessMonitor({
       onSuspect: (member) => void this.#run?.host.suspect(member),
-      onExit: (member) => void this.#run?.host.end(member),
+      onExit: (member) => void this.#run?.host.markDead(member),
       authenticator: options.authenticator,
     });
   }
@@ -233,7 +233,7 @@ export class PeerHost implements DatagramHandler {
   /** @ignore */
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
     if (bytes[0] === PROBE_FIRST_BYTE && this.#answerProbe(bytes, from)) return;
-    if (this.#run === null) this.strays++;
+    if (this.#run === null) this.strayDatagrams++;
     else this.#run.host.receive(bytes);
   }
 
@@ -257,7 +257,7 @@ export class PeerHost implements DatagramHandler {
       for await (const message of connection) {
         clearTimeout(timer);
         const run = this.#run?.owner.connection === connection ? this.#run : null;
-        run?.owner.heard();
+        run?.owner.recordMessage();
         let request;
         try {
           request = decodeControlRequest(message);
@@ -271,7 +271,7 @@ export class PeerHost implements DatagramHandler {
             await this.#start(request, connection);
             break;
           case "finish":
-            run?.cut.resolve();
+            run?.aborted.resolve();
             break;
           case "release":
             if (run !== null) this.#release();
@@ -294,7 +294,7 @@ export class PeerHost implements DatagramHandler {
             this.#quit.resolve();
             return;
           case "watch":
-            return await this.#liveness.hold(connection, request);
+            return await this.#liveness.acceptWatcher(connection, request);
         }
       }
     } finally {
@@ -304,17 +304,17 @@ export class PeerHost implements DatagramHandler {
     }
   }
 
-  async #start(start: Start, connection: TcpConnection): Promise<void> {
+  async #start(start: StartRequest, connection: TcpConnection): Promise<void> {
     if (this.#run?.owner.connection === connection) this.#release();
     let host: GroupHost;
     let links: ReturnType<typeof buildLinks>;
-    let load: LoadMeter;
+    let loadMeter: LoadMeter;
     try {
       const loopbackBytes = await loopbackDatagramBytes(
-        (this.#options.authenticator?.seal ?? null) !== null,
+        (this.#options.authenticator?.cipher ?? null) !== null,
       );
       const members = await this.#resolveMembers(start);
-      load = await LoadMeter.start();
+      loadMeter = await LoadMeter.start();
       // Another comparison server may start a run during any of these waits.
       while (this.#run !== null) await this.#releaseAbandoned(this.#run);
       const regions = start.members.map(({ region }) => region);
@@ -327,7 +327,7 @@ export class PeerHost implements DatagramHandler {
       host = new GroupHost(
         {
           ...settings,
-          patienceMs: failureTimeoutMs,
+          failureTimeoutMs,
           self,
           members,
           links,
@@ -349,8 +349,8 @@ export class PeerHost implements DatagramHandler {
       transfer: host.journal === null ? null : new JournalTransfer(host.journal, connection),
       order,
       owner: new RunOwner(connection, start.silenceMs),
-      load,
-      cut: Promise.withResolvers(),
+      loadMeter,
+      aborted: Promise.withResolvers(),
       released: Promise.withResolvers(),
     };
     this.#run = run;
@@ -369,7 +369,7 @@ export class PeerHost implements DatagramHandler {
         type: "accepted",
         machine: this.#machineId,
         region: ownRegion(this.#options, process),
-        delaysMs: minDelays(links, process, size),
+        delaysMs: computeMinDelays(links, process, size),
         hearsAlive: true,
         plays: true,
       } satisfies ControlReply,
@@ -388,49 +388,54 @@ export class PeerHost implements DatagramHandler {
     const timer = setInterval(() => {
       const { state, multicastCount: multicast, deliveredCount: delivered, waitingFor } =
         host.group;
-      const { blockedBy } = host;
+      const { unreachableMembers } = host;
       owner.send({
         type: "progress",
         state,
         multicast,
         delivered,
         waitingFor,
-        ...(blockedBy.length === 0 ? {} : { haltedBy: blockedBy }),
+        ...(unreachableMembers.length === 0 ? {} : { haltedBy: unreachableMembers }),
         ...(++reportCount % PATH_REPORT_PERIOD === 0 ? reportPaths(run) : {}),
       });
       const slowMembers = host.paths.filter(({ path }) => isThrottled(path))
         .map(({ to }) => to.name);
       const { order } = run;
-      this.#options.onEvent?.({ type: "progress", order, multicast, delivered, slow: slowMembers });
+      this.#options.onEvent?.({ type: "progress", order, multicast, delivered, slowMembers });
     }, PROGRESS_INTERVAL_MS);
     try {
-      await Promise.race([host.completed, run.cut.promise]);
+      await Promise.race([host.completed, run.aborted.promise]);
     } finally {
       clearInterval(timer);
       liveStream?.stop();
     }
-    const { complete } = host;
-    if (complete) this.#completeRuns++;
+    const { isComplete } = host;
+    if (isComplete) this.#completeRuns++;
     else this.#incompleteRuns++;
-    const waitingFor = complete ? [] : host.group.waitingFor;
+    const waitingFor = isComplete ? [] : host.group.waitingFor;
     const ports = [this.udp.port, ...this.#socket.sidePorts];
     const paths = reportPaths(run);
-    const load = run.load.read(ports);
+    const load = run.loadMeter.read(ports);
     // If the run was cut short, leave the group now: the journal must not grow during the transfer.
-    if (!complete) host.close();
-    this.#options.onEvent?.({ type: "ended", order: run.order, complete, journal: host.journal });
+    if (!isComplete) host.close();
+    this.#options.onEvent?.({
+      type: "ended",
+      order: run.order,
+      complete: isComplete,
+      journal: host.journal,
+    });
     if (this.#run !== run) return; // The connection is gone, so the journal is no longer needed.
     if (transfer !== null && !await transfer.sendRest()) return;
     await owner.send(
       {
         type: "end",
-        complete,
+        complete: isComplete,
         waitingFor,
         datagrams: host.datagrams,
         bytes: host.bytes,
         malformed: host.malformed,
-        corrupted: host.corrupted,
-        retransmitted: host.group.retransmitted,
+        corrupted: host.corruptedCount,
+        retransmitted: host.group.retransmittedCount,
         digest: host.digest?.summary() ?? null,
         clockJumpMs: host.clockJumpMs,
         ...paths,
@@ -452,24 +457,24 @@ export class PeerHost implements DatagramHandler {
    * @throws {Error} if that server is still alive.
    */
   async #releaseAbandoned(run: CurrentRun): Promise<void> {
-    if (!await run.owner.isGone()) throw new Error("It takes part in another run");
+    if (!await run.owner.hasTimedOut()) throw new Error("It takes part in another run");
     run.owner.connection.close();
     if (this.#run === run) this.#release();
   }
 
   #release(): void {
-    const { multicast, delivered, resent, malformed } = this.stats;
-    this.#totals = { ...EMPTY_GROUP_STATS, multicast, delivered, resent };
+    const { multicastCount, deliveredCount, retransmittedCount, malformed } = this.stats;
+    this.#totals = { ...EMPTY_GROUP_STATS, multicastCount, deliveredCount, retransmittedCount };
     this.#malformedCount = malformed;
     this.#run?.owner.release();
     this.#run?.host.close();
-    this.#run?.cut.resolve();
+    this.#run?.aborted.resolve();
     this.#run?.released.resolve();
     this.#run = null;
   }
 
   /** Resolves the members' addresses for this socket's IP version. */
-  async #resolveMembers(start: Start): Promise<Member[]> {
+  async #resolveMembers(start: StartRequest): Promise<Member[]> {
     const family = isIPv6(this.udp.host) ? 6 : 4;
     return await Promise.all(start.members.map(async ({ name, udp }, process) => {
       const member = { id: process, incarnation: 0, name, port: udp.port };
@@ -502,16 +507,16 @@ function reportPaths({ host, order }: CurrentRun): { paths?: readonly ReportedPa
   };
 }
 
-function toPeerEvent(event: ViewSyncEvent): GroupEvent {
+function toPeerEvent(event: ViewSyncEvent): MembershipEvent {
   const toNames = (members: readonly Member[]) => members.map(({ name }) => name);
   if (event.type === "outside") return event;
-  if (event.type === "halted") return { type: "halted", without: toNames(event.from) };
-  const { type, number, members, left } = event;
+  if (event.type === "halted") return { type: "halted", without: toNames(event.unreachable) };
+  const { type, number, members, departures } = event;
   return {
     type,
     number,
     members: toNames(members),
-    left: left.map(({ member: { name }, why }) => ({ name, why })),
+    left: departures.map(({ member: { name }, why }) => ({ name, why })),
   };
 }
 

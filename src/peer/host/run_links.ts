@@ -4,11 +4,11 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import {
   combineLinks,
   isPerfect,
-  leastDelayMs,
   type LinkSpec,
+  minOneWayDelayMs,
   PERFECT_LINK,
 } from "../../net/emulation/link_spec.ts";
-import { knownRegion, regionOf, type Topology } from "../../net/emulation/topology.ts";
+import { checkRegion, regionOf, type Topology } from "../../net/emulation/topology.ts";
 
 /** A process's link emulation settings. */
 export interface LinkSource {
@@ -29,7 +29,7 @@ export function ownRegion({ topology, region }: LinkSource, self: ProcessId): st
  * Returns the minimum one-way delay to each member, with null for the process itself. Returns null
  * if no link has a delay.
  */
-export function minDelays(
+export function computeMinDelays(
   links: ((to: ProcessId) => LinkSpec) | null,
   self: ProcessId,
   processes: number,
@@ -37,7 +37,7 @@ export function minDelays(
   if (links === null) return null;
   const delays = Array.from(
     { length: processes },
-    (_, to) => to === self ? null : leastDelayMs(links(to)),
+    (_, to) => to === self ? null : minOneWayDelayMs(links(to)),
   );
   return delays.some((delay) => delay !== null && delay > 0) ? delays : null;
 }
@@ -56,8 +56,8 @@ export function buildLinks(
   const { topology, link } = source;
   const specs = regions.map((region, process) => {
     const base = topology === null ? PERFECT_LINK : topology.link(
-      knownRegion(topology, source.region ?? regionOf(topology, self)),
-      knownRegion(topology, region ?? regionOf(topology, process)),
+      checkRegion(topology, source.region ?? regionOf(topology, self)),
+      checkRegion(topology, region ?? regionOf(topology, process)),
     );
     return combineLinks(base, link ?? {});
   });

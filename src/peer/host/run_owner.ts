@@ -34,14 +34,14 @@ export class RunOwner {
     if (heartbeatTimeoutMs !== undefined) connection.setDeadline(ABANDON_TIMEOUT_MS);
   }
 
-  heard(): void {
+  recordMessage(): void {
     this.#lastMessageAt = performance.now();
     this.#nextMessage.resolve();
     this.#nextMessage = Promise.withResolvers();
   }
 
   /** Waits for the owner's next message, and returns true if it times out. */
-  async isGone(): Promise<boolean> {
+  async hasTimedOut(): Promise<boolean> {
     if (this.#heartbeatTimeoutMs === undefined) return false;
     const lastMessageAt = this.#lastMessageAt;
     const remainingMs = lastMessageAt + this.#heartbeatTimeoutMs - performance.now();

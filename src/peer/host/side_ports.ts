@@ -12,7 +12,7 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import { decodePorts, encodePorts } from "../../multicast/wire/port_datagram.ts";
+import { decodePortMessage, encodePortMessage } from "../../multicast/wire/port_datagram.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 
 /** Members with a shorter round trip are nearby. A busy member may seem farther away at first. */
@@ -35,7 +35,7 @@ export interface SidePortsOptions {
   readonly run: number;
   /** This member's ID. */
   readonly self: number;
-  readonly socket: Pick<DatagramSocket, "send" | "sendFromAll" | "openSidePorts">;
+  readonly socket: Pick<DatagramSocket, "send" | "sendFromAllPorts" | "openSidePorts">;
   /** Returns a member's main address, or undefined for an unknown ID. */
   readonly addressOf: (id: number) => Deno.NetAddr | undefined;
   /** Returns the minimum round-trip time to a member, or null if it is unknown. */
@@ -44,20 +44,20 @@ export interface SidePortsOptions {
 
 interface SidePort {
   readonly address: Deno.NetAddr;
-  askedAt: Millis;
+  probedAt: Millis;
   answeredAt: Millis;
 }
 
 /** The known side ports of a member. */
 interface MemberPorts {
-  side: readonly SidePort[];
+  sidePorts: readonly SidePort[];
   /**
    * The round-robin position, its port (null for the main port), and the bytes left for that port.
    */
-  turn: number;
-  port: SidePort | null;
-  leftBytes: number;
-  askAt: Millis;
+  rotationIndex: number;
+  currentPort: SidePort | null;
+  remainingBytes: number;
+  nextProbeAt: Millis;
 }
 
 /** Manages this process's side ports, and tracks those of the members that it sends to. */
@@ -74,40 +74,48 @@ export class SidePorts {
     if (bytes < MIN_SIDE_PORT_BYTES) return address;
     let ports = this.#members.get(to);
     if (ports === undefined) {
-      ports = { side: [], turn: 0, port: null, leftBytes: BYTES_PER_PORT, askAt: -Infinity };
+      ports = {
+        sidePorts: [],
+        rotationIndex: 0,
+        currentPort: null,
+        remainingBytes: BYTES_PER_PORT,
+        nextProbeAt: -Infinity,
+      };
       this.#members.set(to, ports);
     }
-    ports.leftBytes -= bytes;
-    if (ports.leftBytes <= 0) this.#rotatePort(to, address, ports, now);
-    return ports.port !== null && isReachable(ports.port, now) ? ports.port.address : address;
+    ports.remainingBytes -= bytes;
+    if (ports.remainingBytes <= 0) this.#rotatePort(to, address, ports, now);
+    return ports.currentPort !== null && isReachable(ports.currentPort, now)
+      ? ports.currentPort.address
+      : address;
   }
 
   /** Handles a side-port message and returns true; returns false for any other datagram. */
   receive(datagram: Uint8Array, now: Millis): boolean {
-    const message = decodePorts(datagram);
+    const message = decodePortMessage(datagram);
     if (message === null) return false;
     const { run, self, socket, addressOf } = this.#options;
     const { from, port, ports } = message;
     const address = addressOf(from);
     if (message.run !== run || from === self || address === undefined) return true;
     if (ports === null) {
-      const answer = encodePorts({ run, from: self, port, ports: socket.openSidePorts() });
-      if (port === addressOf(self)?.port) socket.sendFromAll(answer, address);
+      const answer = encodePortMessage({ run, from: self, port, ports: socket.openSidePorts() });
+      if (port === addressOf(self)?.port) socket.sendFromAllPorts(answer, address);
       else socket.send(answer, address);
     } else this.#handleReply(from, address, port, ports, now);
     return true;
   }
 
   #rotatePort(to: number, address: Deno.NetAddr, ports: MemberPorts, now: Millis): void {
-    if (now >= ports.askAt) {
-      ports.askAt = now + PROBE_INTERVAL_MS;
+    if (now >= ports.nextProbeAt) {
+      ports.nextProbeAt = now + PROBE_INTERVAL_MS;
       if ((this.#options.roundTripMs(to) ?? 0) >= MIN_FAR_RTT_MS) this.#sendProbe(address);
-      else ports.side = [];
+      else ports.sidePorts = [];
     }
-    const reachablePorts = ports.side.filter((port) => isReachable(port, now));
-    ports.turn = (ports.turn + 1) % (reachablePorts.length + 1);
-    ports.port = reachablePorts[ports.turn - 1] ?? null;
-    ports.leftBytes = BYTES_PER_PORT;
+    const reachablePorts = ports.sidePorts.filter((port) => isReachable(port, now));
+    ports.rotationIndex = (ports.rotationIndex + 1) % (reachablePorts.length + 1);
+    ports.currentPort = reachablePorts[ports.rotationIndex - 1] ?? null;
+    ports.remainingBytes = BYTES_PER_PORT;
   }
 
   #handleReply(
@@ -119,24 +127,24 @@ export class SidePorts {
   ): void {
     const ports = this.#members.get(from);
     if (ports === undefined) return;
-    const probedPort = ports.side.find((sidePort) => sidePort.address.port === port);
+    const probedPort = ports.sidePorts.find((sidePort) => sidePort.address.port === port);
     if (probedPort !== undefined) probedPort.answeredAt = now;
     if (port !== address.port) return;
-    ports.side = side.map((portNumber) =>
-      ports.side.find((sidePort) => sidePort.address.port === portNumber) ??
-        { address: { ...address, port: portNumber }, askedAt: -Infinity, answeredAt: -Infinity }
+    ports.sidePorts = side.map((portNumber) =>
+      ports.sidePorts.find((sidePort) => sidePort.address.port === portNumber) ??
+        { address: { ...address, port: portNumber }, probedAt: -Infinity, answeredAt: -Infinity }
     );
-    for (const sidePort of ports.side) {
+    for (const sidePort of ports.sidePorts) {
       // The same reply arrives from every port, so don't probe again for each copy.
-      if (now < sidePort.askedAt + PROBE_INTERVAL_MS / 2) continue;
-      sidePort.askedAt = now;
+      if (now < sidePort.probedAt + PROBE_INTERVAL_MS / 2) continue;
+      sidePort.probedAt = now;
       this.#sendProbe(sidePort.address);
     }
   }
 
   #sendProbe(address: Deno.NetAddr): void {
     const { run, self, socket } = this.#options;
-    socket.send(encodePorts({ run, from: self, port: address.port, ports: null }), address);
+    socket.send(encodePortMessage({ run, from: self, port: address.port, ports: null }), address);
   }
 }
 

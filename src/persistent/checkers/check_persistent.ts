@@ -6,9 +6,9 @@
 
 import type { PersistentHistory } from "../history/persistent_history.ts";
 import { Timelines } from "../history/timelines.ts";
-import { checkGroupTime, checkLeaders } from "./leader_terms.ts";
+import { checkGroupTime, checkStaleLeaders } from "./leader_terms.ts";
 import { checkLogs } from "./logs.ts";
-import { checkPace } from "./pace.ts";
+import { checkLatencyBounds } from "./pace.ts";
 import { checkRequestOrder } from "./request_order.ts";
 import { checkTdRule } from "./td_rule.ts";
 import { PERSISTENT_PROPERTIES, type PersistentViolation, violationAt } from "./verdict.ts";
@@ -22,8 +22,8 @@ export function checkPersistent(history: PersistentHistory): PersistentViolation
     ...checkLogs(history, timelines),
     ...checkTdRule(history, timelines),
     checkRequestOrder(history),
-    checkPace(history),
-    checkLeaders(history),
+    checkLatencyBounds(history),
+    checkStaleLeaders(history),
     checkGroupTime(history),
   ];
   return PERSISTENT_PROPERTIES.flatMap((property) =>
@@ -43,7 +43,7 @@ function checkSequence(
   let last = { seq: 0, at: -Infinity };
   for (const [index, event] of events.entries()) {
     if (event.event === "restored") {
-      const inheritedMessages = timelines.at(index).inherited.filter((event) =>
+      const inheritedMessages = timelines.at(index).inheritedEvents.filter((event) =>
         event.event === "stored"
       );
       seqByRequest.clear();
@@ -54,7 +54,7 @@ function checkSequence(
     }
     if (event.event === "deleted" && event.hasLostAnswers) {
       for (const [key, seq] of seqByRequest) {
-        if (event.first <= seq && seq <= event.last) seqByRequest.delete(key);
+        if (event.first <= seq && seq <= event.lastIncluded) seqByRequest.delete(key);
       }
     }
     if (event.event !== "stored") continue;

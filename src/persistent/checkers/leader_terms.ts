@@ -14,15 +14,19 @@ const ROUNDING_ERROR_MS: Millis = 0.01;
  * Checks that no leader replied to a request that arrived after its term had ended, because its
  * state may be stale by then.
  */
-export function checkLeaders({ terms = [] }: PersistentHistory): PersistentViolation | null {
-  for (const [i, { leader, answered }] of terms.entries()) {
+export function checkStaleLeaders({ terms = [] }: PersistentHistory): PersistentViolation | null {
+  for (const [i, { leader, lastAnswered }] of terms.entries()) {
     const next = terms[i + 1];
-    if (next === undefined || answered === null || answered.arrivedAt <= next.storedAt) continue;
-    const requestText = answered.what === "status" ? "a status request" : "a request";
+    if (next === undefined || lastAnswered === null || lastAnswered.arrivedAt <= next.storedAt) {
+      continue;
+    }
+    const requestText = lastAnswered.kind === "status" ? "a status request" : "a request";
     const witness = `coordinator ${leader} answered ${requestText} that arrived ` +
-      `${Math.ceil(answered.arrivedAt - next.storedAt)} ms after coordinator ${next.leader} had ` +
+      `${
+        Math.ceil(lastAnswered.arrivedAt - next.storedAt)
+      } ms after coordinator ${next.leader} had ` +
       "taken over";
-    return violationAtTime("leader", witness, answered.arrivedAt);
+    return violationAtTime("leader", witness, lastAnswered.arrivedAt);
   }
   return null;
 }
@@ -33,9 +37,9 @@ export function checkLeaders({ terms = [] }: PersistentHistory): PersistentViola
  * because time in the store never decreases.
  */
 export function checkGroupTime({ terms = [] }: PersistentHistory): PersistentViolation | null {
-  for (const [i, { leader, storedAt, aheadMs, heard }] of terms.entries()) {
-    if (heard === null) continue;
-    const { term, roundTripMs } = heard;
+  for (const [i, { leader, storedAt, aheadMs, lastClockSync }] of terms.entries()) {
+    if (lastClockSync === null) continue;
+    const { term, roundTripMs } = lastClockSync;
     const syncedAheadMs = terms[term]!.aheadMs;
     const interveningAheadMs = terms.slice(term + 1, i).map(({ aheadMs }) => aheadMs);
     const maxAheadMs = Math.max(syncedAheadMs + roundTripMs, ...interveningAheadMs) +

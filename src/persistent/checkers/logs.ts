@@ -17,12 +17,12 @@
 
 import type {
   LoggedEvent,
+  MarkerEvent,
   MemberNumber,
   PersistentHistory,
-  RemarkedEvent,
   StoredEvent,
 } from "../history/persistent_history.ts";
-import type { KnownRestore, Timelines } from "../history/timelines.ts";
+import type { RecordedRestore, Timelines } from "../history/timelines.ts";
 import { type PersistentProperty, type PersistentViolation, violationAt } from "./verdict.ts";
 
 /** An error in a log. `problem` completes the sentence "the log of A ...". */
@@ -54,7 +54,7 @@ class LogChecker {
   }
 
   /** Checks the next message. */
-  append({ seq, at, sender, text }: LoggedEvent, index: number): LogError | null {
+  checkMessage({ seq, at, sender, text }: LoggedEvent, index: number): LogError | null {
     const timelines = this.#timelines;
     const message = timelines.find(index, seq, at, text);
     if (message?.sender !== sender) {
@@ -72,7 +72,7 @@ class LogChecker {
     }
     const error =
       this.#switchTimeline((earlier) => timelines.precedes(earlier, message), seq, index) ??
-        this.#checkRestoreMarker(timelines.knownBefore(message), seq);
+        this.#checkRestoreMarker(timelines.lastRestoreRecordedBefore(message), seq);
     this.#messages.push(message);
     this.#isMarkedLost.set(message, false);
     return error;
@@ -83,13 +83,17 @@ class LogChecker {
    *
    * @param deleted The numbers of the messages that have been deleted so far.
    */
-  checkMarker({ remark }: RemarkedEvent, index: number, deleted: ReadonlySet<number>): LogError | null {
+  checkMarker(
+    { marker }: MarkerEvent,
+    index: number,
+    deleted: ReadonlySet<number>,
+  ): LogError | null {
     const seq = this.#messages.at(-1)?.seq ?? 0;
-    switch (remark.type) {
+    switch (marker.type) {
       case "store": {
-        const isRenamed = this.#store !== null && this.#store !== remark.store;
+        const isRenamed = this.#store !== null && this.#store !== marker.store;
         const isExplained = this.#mayRenameStore;
-        this.#store = remark.store;
+        this.#store = marker.store;
         this.#firstStoreIndex = Math.min(this.#firstStoreIndex, index);
         this.#mayRenameStore = false;
         if (!isRenamed || isExplained) return null;
@@ -103,7 +107,7 @@ class LogChecker {
         this.#restoreMarkerIndex = index;
         this.#mayRenameStore = true;
         for (const message of this.#messages) {
-          const isInRange = remark.after < message.seq && message.seq <= remark.upTo;
+          const isInRange = marker.after < message.seq && message.seq <= marker.upTo;
           if (isInRange && this.#timelines.wasLost(message, index)) {
             this.#isMarkedLost.set(message, true);
           }
@@ -119,14 +123,14 @@ class LogChecker {
         if (this.#timelines.wasEmptied(index)) return null;
         return { property: "loss", problem: "wrongly records that its store was replaced", seq };
       case "deleted":
-        return this.#checkSkipped(remark.first, remark.last, index, deleted);
+        return this.#checkSkipped(marker.first, marker.last, index, deleted);
       case "deregistered":
         return null;
     }
   }
 
   /** Checks the log at the end of the run, if its process is online. */
-  end(index: number): LogError | null {
+  checkEnd(index: number): LogError | null {
     const { messages } = this.#timelines.at(index);
     const seq = this.#messages.at(-1)?.seq ?? 0;
     return this.#switchTimeline(
@@ -134,7 +138,7 @@ class LogChecker {
       Infinity,
       index,
     ) ??
-      this.#checkRestoreMarker(this.#timelines.knownAtEnd, seq);
+      this.#checkRestoreMarker(this.#timelines.lastRecordedRestore, seq);
   }
 
   /**
@@ -169,7 +173,7 @@ class LogChecker {
     return null;
   }
 
-  #checkRestoreMarker(restore: KnownRestore | undefined, seq: number): LogError | null {
+  #checkRestoreMarker(restore: RecordedRestore | undefined, seq: number): LogError | null {
     if (restore === undefined || restore.restoredIndex < this.#firstStoreIndex) return null;
     if (restore.restoredIndex < this.#restoreMarkerIndex) return null;
     return {
@@ -221,13 +225,13 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
     const event = events[index]!;
     switch (event.event) {
       case "logged":
-        report(event.member, index, logs[event.member]!.append(event, index));
+        report(event.member, index, logs[event.member]!.checkMessage(event, index));
         break;
       case "marker":
         report(event.member, index, logs[event.member]!.checkMarker(event, index, deleted));
         break;
       case "deleted":
-        for (let seq = event.first; seq <= event.last; seq++) deleted.add(seq);
+        for (let seq = event.first; seq <= event.lastIncluded; seq++) deleted.add(seq);
         break;
       case "register":
       case "reconnect":
@@ -240,7 +244,7 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
     }
   }
   for (const member of isSettled ? onlineMembers : []) {
-    report(member, events.length, logs[member]!.end(events.length));
+    report(member, events.length, logs[member]!.checkEnd(events.length));
   }
   return [...violations.values()];
 }

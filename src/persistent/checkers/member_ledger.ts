@@ -29,12 +29,12 @@
  */
 
 import type {
+  MarkerEvent,
   MemberNumber,
   MembershipChange,
-  RemarkedEvent,
   StoredEvent,
 } from "../history/persistent_history.ts";
-import type { KnownRestore } from "../history/timelines.ts";
+import type { RecordedRestore } from "../history/timelines.ts";
 
 /** The latest request that changed a member or its session. */
 interface LastRequest {
@@ -43,24 +43,24 @@ interface LastRequest {
   /** The log of the requesting process. */
   readonly log: MemberNumber;
   /** The latest restore that the store had recorded. */
-  readonly known: KnownRestore | undefined;
+  readonly recordedRestore: RecordedRestore | undefined;
 }
 
 /** One member, across all timelines. */
 export class MemberLedger {
   /** The messages in the logs of all the member's processes. */
-  readonly logged = new Set<StoredEvent>();
+  readonly loggedMessages = new Set<StoredEvent>();
   /** The messages that were due before a later message, or at the end, but weren't logged. */
-  readonly overdue: StoredEvent[] = [];
+  readonly overdueMessages: StoredEvent[] = [];
   /** The messages that the member may get, but is no longer owed. */
-  readonly waived = new Set<StoredEvent>();
+  readonly waivedMessages = new Set<StoredEvent>();
   /** The messages stored while it wasn't a member. Only tracked if the run has restores. */
   readonly storedWhileAbsent = new Set<StoredEvent>();
   /** Membership according to the latest change, even if a restore has undone that change. */
   isMember = false;
   lastRequest: LastRequest | null = null;
   /** For each log: its last message, or the number of the last message that it doesn't need. */
-  readonly ends = new Map<MemberNumber, StoredEvent | number>();
+  readonly logEnds = new Map<MemberNumber, StoredEvent | number>();
   /** For each log: whether it records a membership. A new log has no entry. */
   readonly #claims = new Map<MemberNumber, boolean>();
 
@@ -68,8 +68,10 @@ export class MemberLedger {
   readonly #claimsAtRequest = new Map<MemberNumber, boolean | undefined>();
 
   /** The first message that the member was owed and never got. */
-  get missing(): StoredEvent | undefined {
-    return this.overdue.find((message) => !this.logged.has(message) && !this.waived.has(message));
+  get firstMissingMessage(): StoredEvent | undefined {
+    return this.overdueMessages.find((message) =>
+      !this.loggedMessages.has(message) && !this.waivedMessages.has(message)
+    );
   }
 
   /** Returns whether the latest request from `log` may have carried the claim `isMember`. */
@@ -81,7 +83,7 @@ export class MemberLedger {
    * Returns whether a log shows the member's true state, because its process made the latest
    * change.
    */
-  isKnownTo(log: MemberNumber): boolean {
+  isAccurateIn(log: MemberNumber): boolean {
     return this.lastRequest?.log === log && this.#claims.get(log) === this.isMember &&
       this.#claimsAtRequest.get(log) === this.isMember;
   }
@@ -100,7 +102,7 @@ export class MemberLedger {
   /** Restores the membership, in cases where the store can't know when it started. */
   revive(): void {
     this.isMember = true;
-    for (const message of this.storedWhileAbsent) this.waived.add(message);
+    for (const message of this.storedWhileAbsent) this.waivedMessages.add(message);
     this.storedWhileAbsent.clear();
   }
 
@@ -109,18 +111,18 @@ export class MemberLedger {
    *
    * @param deleted The messages that have been deleted so far.
    */
-  recordRemark({ member: log, remark }: RemarkedEvent, deleted: ReadonlySet<StoredEvent>): void {
-    if (remark.type === "deleted") this.#waive(deleted, remark.first, remark.last);
-    if (remark.type === "deregistered") this.#claims.set(log, false);
-    if (remark.type !== "store") return;
-    if (!this.#claims.has(log)) this.#waive(deleted, 1, remark.after);
+  recordMarker({ member: log, marker }: MarkerEvent, deleted: ReadonlySet<StoredEvent>): void {
+    if (marker.type === "deleted") this.#waive(deleted, marker.first, marker.last);
+    if (marker.type === "deregistered") this.#claims.set(log, false);
+    if (marker.type !== "store") return;
+    if (!this.#claims.has(log)) this.#waive(deleted, 1, marker.after);
     this.#claims.set(log, true);
-    this.ends.set(log, remark.after);
+    this.logEnds.set(log, marker.after);
   }
 
   #waive(messages: ReadonlySet<StoredEvent>, first: number, last: number): void {
     for (const message of messages) {
-      if (first <= message.seq && message.seq <= last) this.waived.add(message);
+      if (first <= message.seq && message.seq <= last) this.waivedMessages.add(message);
     }
   }
 }

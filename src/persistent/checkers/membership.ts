@@ -53,7 +53,7 @@ export class Membership {
   #savedHeartbeatAt = 0;
 
   constructor(
-    { tdMs, silenceMs, giveUpMs = tdMs }: PersistentHistory,
+    { tdMs, heartbeatTimeoutMs, offlineTimeoutMs = tdMs }: PersistentHistory,
     stored: ReadonlyMap<number, StoredEvent>,
     member: MemberNumber,
     ledger: MemberLedger,
@@ -61,8 +61,8 @@ export class Membership {
     this.#ledger = ledger;
     this.log = member;
     this.#tdMs = tdMs;
-    this.#heartbeatTimeoutMs = silenceMs;
-    this.#offlineTimeoutMs = giveUpMs;
+    this.#heartbeatTimeoutMs = heartbeatTimeoutMs;
+    this.#offlineTimeoutMs = offlineTimeoutMs;
     this.#messages = stored;
   }
 
@@ -84,8 +84,8 @@ export class Membership {
     while (this.#checkedUpTo < seq) {
       const next = ++this.#checkedUpTo;
       const message = this.#messages.get(next);
-      if (message === undefined || this.#ledger.logged.has(message)) continue;
-      if (this.entitlement(next) === "must") this.#ledger.overdue.push(message);
+      if (message === undefined || this.#ledger.loggedMessages.has(message)) continue;
+      if (this.entitlement(next) === "must") this.#ledger.overdueMessages.push(message);
     }
   }
 
@@ -162,25 +162,25 @@ export class Membership {
   }
 
   /** Returns whether a process replaces a live one without asking to take over. */
-  isUnaskedTakeover(event: PersistentEvent): boolean {
+  isUnrequestedTakeover(event: PersistentEvent): boolean {
     if (event.event !== "register" && event.event !== "reconnect") return false;
     const { member, log = member, takeOver = true, at } = event;
     return !takeOver && log !== this.log && this.#isSurelyAlive(at);
   }
 
   /** Returns whether the member is marked offline too soon after a heartbeat. */
-  isGivenUpEarly(event: PersistentEvent): boolean {
+  isMarkedOfflineEarly(event: PersistentEvent): boolean {
     return event.event === "markedOffline" && this.isOnline &&
       event.at - this.#earliestOfflineAt < this.#offlineTimeoutMs;
   }
 
   /** Returns whether the coordinator ends a session that is still current. */
-  isDismissedWrongly(event: PersistentEvent): boolean {
+  isSessionEndedWrongly(event: PersistentEvent): boolean {
     return event.event === "dismissed" && this.isCurrentSession(event.session);
   }
 
   /** Returns whether a request comes from a process that had been replaced. */
-  isFromReplaced(event: PersistentEvent): boolean {
+  isFromReplacedProcess(event: PersistentEvent): boolean {
     const isRequest = event.event === "stored" || event.event === "disconnect" ||
       event.event === "deregister";
     return isRequest && event.session !== undefined && event.session !== this.#session;
@@ -206,7 +206,10 @@ export class Membership {
     for (let seq = this.#startSeq! + 1; seq <= lastSeq; seq++) {
       const message = this.#messages.get(seq)!;
       const isOld = message.at < at - this.#tdMs;
-      if (isOld && !this.#ledger.logged.has(message) && this.#entitlements.get(seq) !== "never") {
+      if (
+        isOld && !this.#ledger.loggedMessages.has(message) &&
+        this.#entitlements.get(seq) !== "never"
+      ) {
         this.#entitlements.set(seq, entitlement);
       }
     }

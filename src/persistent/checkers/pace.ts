@@ -12,26 +12,28 @@ const WAIT_DESCRIPTIONS: Readonly<Record<Exclude<WaitKind, "backoff">, string>> 
 };
 
 /** Returns the worst violation, or null. */
-export function checkPace({ waits = [], members }: PersistentHistory): PersistentViolation | null {
+export function checkLatencyBounds(
+  { waits = [], members }: PersistentHistory,
+): PersistentViolation | null {
   const [worst] = waits
     .filter((wait) => excessMs(wait) > 0)
     .sort((a, b) => excessMs(b) - excessMs(a));
   if (worst === undefined) return null;
-  const { what, member, at, tookMs, boundMs } = worst;
-  const duration = `${Math.round(tookMs)} ms`;
-  const witness = what === "backoff"
+  const { kind, member, at, durationMs, boundMs } = worst;
+  const duration = `${Math.round(durationMs)} ms`;
+  const witness = kind === "backoff"
     ? `the coordinator tried to connect to ${
       members[member]
     } again after ${duration}, but should ` +
       `wait for at least ${Math.floor(boundMs)} ms`
     : `${members[member]} waited ${duration} for ${
-      WAIT_DESCRIPTIONS[what]
+      WAIT_DESCRIPTIONS[kind]
     }, which should take at most ` +
       `${Math.ceil(boundMs)} ms`;
   return { property: "pace", witness, place: { message: null, processes: [member], at } };
 }
 
 /** Returns by how much a wait was too long, or a retry delay too short. */
-function excessMs({ what, tookMs, boundMs }: Wait): number {
-  return what === "backoff" ? boundMs - tookMs : tookMs - boundMs;
+function excessMs({ kind, durationMs, boundMs }: Wait): number {
+  return kind === "backoff" ? boundMs - durationMs : durationMs - boundMs;
 }

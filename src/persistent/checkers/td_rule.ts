@@ -13,7 +13,7 @@ import type {
   ReconciledEvent,
   StoredEvent,
 } from "../history/persistent_history.ts";
-import type { KnownRestore, Timeline, Timelines } from "../history/timelines.ts";
+import type { RecordedRestore, Timeline, Timelines } from "../history/timelines.ts";
 import { MemberLedger } from "./member_ledger.ts";
 import { Membership } from "./membership.ts";
 import { type PersistentProperty, type PersistentViolation, violationAt } from "./verdict.ts";
@@ -43,7 +43,7 @@ class TdChecker {
   readonly #violations = new Map<PersistentProperty, PersistentViolation>();
   #timeline!: Timeline;
   /** The restores that are recorded in the current timeline, oldest first. */
-  #recordedRestores: KnownRestore[] = [];
+  #recordedRestores: RecordedRestore[] = [];
   /** The members that the current timeline didn't inherit, and that haven't reconnected since. */
   #forgottenMembers = new Set<MemberNumber>();
 
@@ -75,7 +75,7 @@ class TdChecker {
         return;
       case "deleted":
         for (const [seq, message] of this.#timeline.messages) {
-          if (event.first <= seq && seq <= event.last) this.#deleted.add(message);
+          if (event.first <= seq && seq <= event.lastIncluded) this.#deleted.add(message);
         }
         return;
       case "accepted":
@@ -90,7 +90,7 @@ class TdChecker {
         return this.#onLogged(event.member, message ?? this.#timeline.messages.get(event.seq));
       }
       case "marker":
-        return this.#ledgers[this.#ownerOfLog(event.member)]!.recordRemark(event, this.#deleted);
+        return this.#ledgers[this.#ownerOfLog(event.member)]!.recordMarker(event, this.#deleted);
       case "requested":
         return this.#ledgers[this.#ownerOfLog(event.member)]!.recordRequest(event.member);
       case "refused":
@@ -107,10 +107,11 @@ class TdChecker {
       if (this.#history.isSettled && membership.isOnline && ledger.isMember) {
         membership.expectUpTo(this.#timeline.messages.size);
       }
-      const { missing } = ledger;
-      if (missing === undefined) continue;
-      const describe = (name: string) => `${name} is online and never got message ${missing.seq}`;
-      this.#report("promised", member, missing, describe);
+      const { firstMissingMessage } = ledger;
+      if (firstMissingMessage === undefined) continue;
+      const describe = (name: string) =>
+        `${name} is online and never got message ${firstMissingMessage.seq}`;
+      this.#report("promised", member, firstMissingMessage, describe);
     }
     return [...this.#violations.values()];
   }
@@ -169,8 +170,8 @@ class TdChecker {
   #onLogged(log: MemberNumber, message: StoredEvent | undefined): void {
     if (message === undefined) return;
     const ledger = this.#ledgers[this.#ownerOfLog(log)]!;
-    ledger.logged.add(message);
-    ledger.ends.set(log, message);
+    ledger.loggedMessages.add(message);
+    ledger.logEnds.set(log, message);
     const membership = this.#membershipFor(log, message);
     if (membership.log === log) membership.expectUpTo(message.seq);
   }
@@ -205,7 +206,7 @@ class TdChecker {
         return ledger.recordChange(event, {
           index,
           log: membership.log,
-          known: this.#recordedRestores.at(-1),
+          recordedRestore: this.#recordedRestores.at(-1),
         });
     }
   }
@@ -221,7 +222,7 @@ class TdChecker {
       for (const [member, membership] of this.#currentMemberships.entries()) {
         const isStillOwed = this.#forgottenMembers.has(member) && this.#ledgers[member]!.isMember;
         if (membership.entitlement(seq) !== "must" && !isStillOwed) {
-          this.#ledgers[member]!.waived.add(message);
+          this.#ledgers[member]!.waivedMessages.add(message);
         }
       }
     }
@@ -232,7 +233,7 @@ class TdChecker {
     const memberships = this.#ledgers.map((ledger, member) =>
       new Membership(this.#history, timeline.messages, member, ledger)
     );
-    for (const event of timeline.inherited) {
+    for (const event of timeline.inheritedEvents) {
       if (event.event === "restart") {
         for (const membership of memberships) membership.observe(event);
       } else if ("member" in event) {
@@ -252,7 +253,7 @@ class TdChecker {
     }
     this.#timeline = timeline;
     this.#memberships.set(timeline, memberships);
-    this.#recordedRestores = this.#timelines.knownIn(timeline);
+    this.#recordedRestores = this.#timelines.inheritedRecordedRestores(timeline);
     this.#forgottenMembers = new Set(
       memberships.keys().filter((member) => !memberships[member]!.isMember),
     );
@@ -262,19 +263,19 @@ class TdChecker {
    * A member that has registered again may get the messages that a restore brings back along with
    * its earlier membership.
    */
-  #allowRestoredMessages(ledger: MemberLedger, { messages, restores }: Timeline): void {
+  #allowRestoredMessages(ledger: MemberLedger, { messages, restoreIndexes }: Timeline): void {
     for (const message of messages.values()) {
       if (
-        this.#timelines.wasLost(message, restores.at(-1)!) &&
+        this.#timelines.wasLost(message, restoreIndexes.at(-1)!) &&
         ledger.storedWhileAbsent.delete(message)
       ) {
-        ledger.waived.add(message);
+        ledger.waivedMessages.add(message);
       }
     }
   }
 
   #onRestoreRecorded(event: PersistentEvent): void {
-    const restore = this.#timelines.recordedBy(event);
+    const restore = this.#timelines.restoreRecordedBy(event);
     if (restore !== undefined) this.#recordedRestores.push(restore);
     else if (event.event === "renamed") {
       const witness = "the store was renamed, but there was no restore";
@@ -287,10 +288,10 @@ class TdChecker {
    * Returns the first restore since the member's latest request, provided that it is recorded and
    * that `log` shows the member's true state.
    */
-  #findDetectableRestore(member: MemberNumber, log: MemberNumber): KnownRestore | undefined {
+  #findDetectableRestore(member: MemberNumber, log: MemberNumber): RecordedRestore | undefined {
     const ledger = this.#ledgers[member]!;
-    if (!ledger.isKnownTo(log)) return undefined;
-    const first = this.#timeline.restores.find((index) => index > ledger.lastRequest!.index);
+    if (!ledger.isAccurateIn(log)) return undefined;
+    const first = this.#timeline.restoreIndexes.find((index) => index > ledger.lastRequest!.index);
     return this.#recordedRestores.find(({ restoredIndex }) => restoredIndex === first);
   }
 
@@ -305,13 +306,15 @@ class TdChecker {
     if (!isReadmitted) return void (ledger.isMember = false);
     const retained = new Set(this.#retainedMessages(member, log, index));
     for (const message of this.#storedBefore(index)) {
-      if (!retained.has(message)) ledger.waived.add(message);
+      if (!retained.has(message)) ledger.waivedMessages.add(message);
     }
     const { lastRequest } = ledger;
-    const earlierRestore = this.#recordedRestores.findLast(({ knownIndex }) =>
-      knownIndex < (lastRequest?.index ?? 0)
+    const earlierRestore = this.#recordedRestores.findLast(({ recordedIndex }) =>
+      recordedIndex < (lastRequest?.index ?? 0)
     );
-    if (earlierRestore !== undefined && earlierRestore !== lastRequest!.known) ledger.revive();
+    if (earlierRestore !== undefined && earlierRestore !== lastRequest!.recordedRestore) {
+      ledger.revive();
+    }
   }
 
   /**
@@ -326,7 +329,7 @@ class TdChecker {
     if (!this.#forgottenMembers.delete(member)) return;
     const owedMessage = this.#retainedMessages(member, log, index).find((message) =>
       message.at >= at - this.#history.tdMs && !this.#deleted.has(message) &&
-      !ledger.logged.has(message)
+      !ledger.loggedMessages.has(message)
     );
     if (
       owedMessage === undefined ||
@@ -345,23 +348,23 @@ class TdChecker {
    * caller applies td.
    */
   #retainedMessages(member: MemberNumber, log: MemberNumber, index: number): StoredEvent[] {
-    const { isMember, ends } = this.#ledgers[member]!;
+    const { isMember, logEnds } = this.#ledgers[member]!;
     const restore = isMember ? this.#findDetectableRestore(member, log) : undefined;
     if (restore === undefined) return [];
-    const backup = this.#timelines.at(restore.restoredIndex).inherited.filter((event) =>
+    const backup = this.#timelines.at(restore.restoredIndex).inheritedEvents.filter((event) =>
       event.event === "stored"
     );
-    const logEnd = ends.get(log)!;
+    const logEnd = logEnds.get(log)!;
     if (
       typeof logEnd === "number" ? logEnd < backup.length : backup.slice(0, -1).includes(logEnd)
     ) {
       return [];
     }
-    const { tdMs, giveUpMs = tdMs } = this.#history;
+    const { tdMs, offlineTimeoutMs = tdMs } = this.#history;
     const retained = this.#storedBefore(index)
-      .filter((message) => this.#timelines.indexOf(message) > restore.knownIndex);
+      .filter((message) => this.#timelines.indexOf(message) > restore.recordedIndex);
     const isTooLate = retained.length > 0 &&
-      retained.at(-1)!.at - this.#recordedAt(restore) > giveUpMs;
+      retained.at(-1)!.at - this.#recordedAt(restore) > offlineTimeoutMs;
     return isTooLate ? [] : retained;
   }
 
@@ -371,8 +374,8 @@ class TdChecker {
   }
 
   /** Returns when a restore was recorded, by the coordinator's clock. */
-  #recordedAt({ knownIndex }: KnownRestore): Millis {
-    for (const event of this.#history.events.slice(knownIndex)) {
+  #recordedAt({ recordedIndex }: RecordedRestore): Millis {
+    for (const event of this.#history.events.slice(recordedIndex)) {
       if (event.event === "renamed" || event.event === "restart") return event.at;
     }
     return Infinity;
@@ -388,17 +391,17 @@ function describeSessionViolation(
   membership: Membership,
   name: string,
 ): string | null {
-  if (membership.isFromReplaced(event)) {
+  if (membership.isFromReplacedProcess(event)) {
     const subject = event.event === "stored" ? `message ${event.seq}` : `its ${event.event}`;
     return `a process of ${name} that had been replaced was granted ${subject}`;
   }
-  if (membership.isGivenUpEarly(event)) {
+  if (membership.isMarkedOfflineEarly(event)) {
     return `the coordinator marked ${name} offline despite a recent heartbeat`;
   }
-  if (membership.isDismissedWrongly(event)) {
+  if (membership.isSessionEndedWrongly(event)) {
     return `${name} was wrongly notified that its session had ended`;
   }
-  if (!membership.isUnaskedTakeover(event)) return null;
+  if (!membership.isUnrequestedTakeover(event)) return null;
   return `another process replaced ${name}, which was still alive`;
 }
 

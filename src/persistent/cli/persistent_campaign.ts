@@ -3,7 +3,7 @@
 import { counted } from "../../report/model/formats.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
-import { type FinishedRun, simulatorViolations } from "../../simulation/cli/finished_run.ts";
+import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
 import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
@@ -20,14 +20,11 @@ import {
   type PersistentSimulationOptions,
 } from "../simulator/persistent_simulation_options.ts";
 import { drawPersistentRun } from "../simulator/persistent_swarm.ts";
+import { drawIsReplicated, drawReplicatedRun } from "../simulator/replication/replication_swarm.ts";
 import {
-  drawReplicatedRun,
-  isDrawnReplicated,
-} from "../simulator/replication/replication_swarm.ts";
-import {
+  defaultPersistentRun,
   PERSISTENT_KNOBS,
-  PERSISTENT_SIZES,
-  plainPersistentRun,
+  PERSISTENT_SHRINK_MINIMUMS,
   type SimulatePersistentOptions,
 } from "./persistent_knobs.ts";
 
@@ -69,7 +66,7 @@ export function planPersistentCampaign(
     settings: [...(isSwarm ? ["--swarm"] : []), ...PERSISTENT_KNOBS.toArgs(options)],
     commandLine: {
       knobs: PERSISTENT_KNOBS,
-      sizes: PERSISTENT_SIZES,
+      shrinkMinimums: PERSISTENT_SHRINK_MINIMUMS,
       describe: ({ participants, messages }) =>
         `${counted(participants, "participant")}, ${counted(messages, "message")} each`,
       plan: (overrides) =>
@@ -85,11 +82,11 @@ export function planPersistentCampaign(
       ...Object.values(REPLICATION_COVERAGE_POINTS),
     ],
     source: { module: import.meta.url, data: options },
-    run(seed) {
+    getRunOptions(seed) {
       const baseOptions = baseRun(
         seed,
         isSwarm,
-        usesServers(options, bug) ?? (isSwarm && isDrawnReplicated(seed)),
+        usesServers(options, bug) ?? (isSwarm && drawIsReplicated(seed)),
       );
       const overrides = PERSISTENT_KNOBS.apply(baseOptions, options);
       const run = bug === null ? overrides : { ...overrides, makers: bug.makers };
@@ -97,11 +94,14 @@ export function planPersistentCampaign(
       return { ...run, faultPeriodMs: defaultFaultPeriodMs(run) };
     },
     simulate: (run) => new PersistentSimulation(run),
-    check: (_, result) => ({ violations: findPersistentViolations(result), notDemanded: [] }),
+    check: (_, result) => ({
+      violations: findPersistentViolations(result),
+      optionalViolations: [],
+    }),
     writeArtifacts: (keptRuns, terminal) => reportCampaign(keptRuns, PERSISTENT_REPORTER, terminal),
     costs: PERSISTENT_COSTS,
     zeroCounts: noPersistentFaultCounts(),
-    rows: (faults) => [
+    listCountRows: (faults) => [
       ["connections broken", faults.broken],
       ["  with neither side being told", faults.halfOpen],
       ["partitions between coordinator and participant", faults.cuts],
@@ -169,23 +169,23 @@ function baseRun(
   isReplicated: boolean,
 ): PersistentSimulationOptions {
   if (isSwarm) return isReplicated ? drawReplicatedRun(seed) : drawPersistentRun(seed);
-  return { ...plainPersistentRun(seed), ...(isReplicated ? { servers: DEFAULT_SERVERS } : {}) };
+  return { ...defaultPersistentRun(seed), ...(isReplicated ? { servers: DEFAULT_SERVERS } : {}) };
 }
 
 /** Returns the violations of a run: those in its history, and those that the simulator detected. */
 export function findPersistentViolations(
   result: PersistentSimulationResult,
 ): readonly FoundViolation[] {
-  return [...checkPersistent(result.history), ...simulatorViolations(result)];
+  return [...checkPersistent(result.history), ...findSimulatorViolations(result)];
 }
 
 export const PERSISTENT_REPORTER: RunReporter<PersistentRun> = {
   title: ({ options: { participants, seed } }) =>
     `Persistent multicast among ${counted(participants, "participant")}, seed ${seed}`,
-  part: ({ options, result, verdict: { violations } }, campaign) => ({
+  createPart: ({ options, result, verdict: { violations } }, campaign) => ({
     persistent: persistentReport({
       history: result.history,
-      seenAt: result.seenAt,
+      eventTimes: result.eventTimes,
       endAt: result.virtualMs,
       spans: result.spans,
       healedAt: options.faultPeriodMs,

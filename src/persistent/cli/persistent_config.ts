@@ -30,8 +30,8 @@ import {
 import { parseSeconds } from "../../cli/values/numbers.ts";
 import { parsePath } from "../../cli/values/path.ts";
 import { valueParser } from "../../cli/values/value_parser.ts";
-import { inContext, readTextFile } from "../../os/files.ts";
-import { isMemberId, MAX_ID } from "../protocol/messages.ts";
+import { readTextFile, withErrorLocation } from "../../os/files.ts";
+import { isMemberId, MAX_ID_LENGTH } from "../protocol/messages.ts";
 
 const MAX_FILE_BYTES = 64 * 1024;
 
@@ -106,7 +106,7 @@ const PARTICIPANT_SCHEMA = new FileSchema({
     port: ["coordinator port", "server port"],
   },
   columns: ["id", "log", "coordinator", "port"],
-  texts: ["id", "log"],
+  freeTextFields: ["id", "log"],
   expected: "ID, log and coordinator",
 });
 
@@ -203,7 +203,7 @@ function readSetting<Field extends string, T>(
 ): T {
   const text = config.find(field);
   const location = `${path}:${config.lineOf(field)}`;
-  if (text !== undefined) return inContext(location, () => parse(text));
+  if (text !== undefined) return withErrorLocation(location, () => parse(text));
   throw new SyntaxError(`${location}: expected ${label}, found the end of the file`);
 }
 
@@ -217,12 +217,12 @@ export function parseMemberId(text: string): string {
   checkValidUtf8(text);
   if (isMemberId(text) && !text.startsWith("-")) return text;
   throw new SyntaxError(
-    `expected an ID of 1 to ${MAX_ID} characters, without spaces or a hyphen at the start, got ${
+    `expected an ID of 1 to ${MAX_ID_LENGTH} characters, without spaces or a hyphen at the start, got ${
       quote(text)
     }`,
   );
 }
 
-export function memberId(): ValueParser<"sync", string> {
+export function memberIdParser(): ValueParser<"sync", string> {
   return valueParser({ metavar: "ID", example: "a", parse: parseMemberId, format: String });
 }

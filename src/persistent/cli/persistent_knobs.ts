@@ -32,10 +32,10 @@ export const PERSISTENT_KNOBS = new KnobSet<PersistentSimulationOptions>(
 );
 
 /** The knobs that determine the size of a run, with the smallest value that shrinking tries. */
-export const PERSISTENT_SIZES = { "--participants": 1, "--messages": 1, "--payload": 0 };
+export const PERSISTENT_SHRINK_MINIMUMS = { "--participants": 1, "--messages": 1, "--payload": 0 };
 
 /** Returns the run in which every knob has its default. */
-export function plainPersistentRun(seed: number): PersistentSimulationOptions {
+export function defaultPersistentRun(seed: number): PersistentSimulationOptions {
   return {
     seed,
     ...settingDefaults(PERSISTENT_LOAD_KNOBS),

@@ -1,7 +1,10 @@
 /** `mpcomm simulate persistent`: simulates persistent multicast. */
 
 import type { Command } from "../../cli/command.ts";
-import { campaignNotes, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
+import {
+  campaignHelpParagraphs,
+  runSimulateCommand,
+} from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { PERSISTENT_BUGS } from "../simulator/persistent_bugs.ts";
 import { parser, type SimulatePersistentOptions } from "./persistent_knobs.ts";
@@ -17,7 +20,7 @@ export const command: Command<SimulatePersistentOptions> = {
     "messages that it was promised.",
     "With --coordinators or --servers, and in some --swarm runs, the store is on servers that " +
     "crash, lag and lose calls, and the leadership moves between coordinators.",
-    ...campaignNotes("members"),
+    ...campaignHelpParagraphs("members"),
   ],
   parser,
   examples: {

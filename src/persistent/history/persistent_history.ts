@@ -58,7 +58,7 @@ export interface RestoredEvent {
    * The latest change that the restored state includes: a grant, `markedOffline` or an earlier restore.
    * Null for an empty store. An earlier restore may have lost this change.
    */
-  readonly last: PersistentEvent | null;
+  readonly lastIncluded: PersistentEvent | null;
   /** Whether the next coordinator can detect the restore without any member's log. */
   readonly isRecorded: boolean;
 }
@@ -67,7 +67,7 @@ export interface RestoredEvent {
 export interface DeletedEvent {
   readonly event: "deleted";
   readonly first: number;
-  readonly last: number;
+  readonly lastIncluded: number;
   /**
    * Whether the stored replies to their requests were lost too, so that a retry may be stored
    * again.
@@ -88,10 +88,10 @@ export type ReconciledEvent =
   );
 
 /** A marker (a line other than a message) became durable in a participant's log. */
-export interface RemarkedEvent {
+export interface MarkerEvent {
   readonly event: "marker";
   readonly member: MemberNumber;
-  readonly remark:
+  readonly marker:
     /** The participant is a member of the named store, and continues above `after`. */
     | { readonly type: "store"; readonly store: string; readonly after: number }
     | { readonly type: "deregistered" | "replaced" }
@@ -105,7 +105,7 @@ export type PersistentEvent =
   | RestoredEvent
   | DeletedEvent
   | ReconciledEvent
-  | RemarkedEvent
+  | MarkerEvent
   /** The coordinator detected a restore and renamed the store, at `at` by its clock. */
   | { readonly event: "renamed"; readonly at: Millis }
   /** A participant's process sent a new request. It has at most one outstanding. */
@@ -166,11 +166,11 @@ export type WaitKind = "message" | "reply" | "heartbeat" | "detection" | "connec
 
 /** The duration of a wait, excluding faults and the time to recover from them. */
 export interface Wait {
-  readonly what: WaitKind;
+  readonly kind: WaitKind;
   readonly member: MemberNumber;
   /** When the wait ended, by the observer's clock. */
   readonly at: Millis;
-  readonly tookMs: Millis;
+  readonly durationMs: Millis;
   /** The longest allowed duration in this run; for `backoff`, the shortest. */
   readonly boundMs: Millis;
 }
@@ -187,9 +187,9 @@ export interface TermRecord {
    * The term that the leader last synchronized its clock with, and the round trip of that exchange;
    * null if it never did. A leader's own earlier term has a round trip of 0.
    */
-  readonly heard: { readonly term: number; readonly roundTripMs: Millis } | null;
+  readonly lastClockSync: { readonly term: number; readonly roundTripMs: Millis } | null;
   /** The latest-arriving request that the leader replied to; null if it replied to nothing. */
-  readonly answered: { readonly what: "request" | "status"; readonly arrivedAt: Millis } | null;
+  readonly lastAnswered: { readonly kind: "request" | "status"; readonly arrivedAt: Millis } | null;
 }
 
 export interface PersistentHistory {
@@ -201,9 +201,9 @@ export interface PersistentHistory {
   readonly waits?: readonly Wait[];
   readonly tdMs: Millis;
   /** A member that sent a heartbeat within this time may count as alive. */
-  readonly silenceMs: Millis;
+  readonly heartbeatTimeoutMs: Millis;
   /** The coordinator must not mark a member offline after a shorter silence than this. */
-  readonly giveUpMs?: Millis;
+  readonly offlineTimeoutMs?: Millis;
   /** In chronological order. */
   readonly events: readonly PersistentEvent[];
   /** In the order of their first entries; omitted for a single coordinator with a file. */

@@ -10,20 +10,20 @@ import type { PersistentEvent, RestoredEvent, StoredEvent } from "./persistent_h
 /** The period of the store from its creation or a restore until the next restore. */
 export interface Timeline {
   /** The events that led to the restored state, oldest first. */
-  readonly inherited: readonly PersistentEvent[];
+  readonly inheritedEvents: readonly PersistentEvent[];
   /**
    * The indexes of the restores among those events, and of the restore that started this timeline.
    */
-  readonly restores: readonly number[];
+  readonly restoreIndexes: readonly number[];
   /** Inherited and new messages, by number. If two have the same number, the first one wins. */
   readonly messages: ReadonlyMap<number, StoredEvent>;
 }
 
 /** A restore that the store has recorded. Indexes are positions in the history's events. */
-export interface KnownRestore {
+export interface RecordedRestore {
   readonly restoredIndex: number;
   /** When the restore was recorded: immediately, or once a member's log revealed it. */
-  readonly knownIndex: number;
+  readonly recordedIndex: number;
 }
 
 interface MutableTimeline extends Timeline {
@@ -37,7 +37,7 @@ interface MessageOrigin {
   readonly index: number;
   readonly timeline: Timeline;
   /** The latest restore that the store had recorded. */
-  readonly known: KnownRestore | undefined;
+  readonly lastRecordedRestore: RecordedRestore | undefined;
   /** The index of the first restore that lost the message. */
   lostIndex: number;
 }
@@ -47,31 +47,31 @@ export class Timelines {
   readonly #events: readonly PersistentEvent[];
   readonly #timelines: MutableTimeline[] = [{
     startIndex: 0,
-    inherited: [],
-    restores: [],
+    inheritedEvents: [],
+    restoreIndexes: [],
     messages: new Map(),
   }];
   readonly #origins = new Map<StoredEvent, MessageOrigin>();
   readonly #bySeq = new Map<number, StoredEvent[]>();
   /** By the event that recorded the restore. */
-  readonly #recordedRestores = new Map<PersistentEvent, KnownRestore>();
+  readonly #recordedRestores = new Map<PersistentEvent, RecordedRestore>();
   /** The latest restore that the store has recorded at the end of the run. */
-  readonly knownAtEnd: KnownRestore | undefined;
+  readonly lastRecordedRestore: RecordedRestore | undefined;
 
   constructor(events: readonly PersistentEvent[]) {
     this.#events = events;
-    let lastRecordedRestore: KnownRestore | undefined;
+    let lastRecordedRestore: RecordedRestore | undefined;
     for (let index = 0; index < events.length; index++) {
       const event = events[index]!;
       if (event.event === "restored") {
-        lastRecordedRestore = this.knownIn(this.#restore(event, index)).at(-1);
+        lastRecordedRestore = this.inheritedRecordedRestores(this.#restore(event, index)).at(-1);
       }
       const timeline = this.#timelines.at(-1)!;
       const recordsRestore = event.event === "restored"
         ? event.isRecorded
         : event.event === "renamed";
       if (recordsRestore && this.#timelines.length > 1) {
-        lastRecordedRestore = { restoredIndex: timeline.startIndex, knownIndex: index };
+        lastRecordedRestore = { restoredIndex: timeline.startIndex, recordedIndex: index };
         this.#recordedRestores.set(event, lastRecordedRestore);
       }
       if (event.event !== "stored") continue;
@@ -80,27 +80,32 @@ export class Timelines {
       this.#origins.set(event, {
         index,
         timeline,
-        known: lastRecordedRestore,
+        lastRecordedRestore,
         lostIndex: Infinity,
       });
     }
-    this.knownAtEnd = lastRecordedRestore;
+    this.lastRecordedRestore = lastRecordedRestore;
   }
 
   /** Returns whether the store lost everything, possibly including its name, before this event. */
   wasEmptied(index: number): boolean {
-    return this.#timelines.slice(1).some(({ startIndex, inherited }) =>
-      startIndex < index && inherited.length === 0
+    return this.#timelines.slice(1).some(({ startIndex, inheritedEvents }) =>
+      startIndex < index && inheritedEvents.length === 0
     );
   }
 
-  #restore({ last }: RestoredEvent, startIndex: number): Timeline {
-    const end = last === null ? -1 : this.#events.indexOf(last);
-    if (last !== null && end < 0) throw new RangeError("A backup ends with an unknown event");
+  #restore({ lastIncluded }: RestoredEvent, startIndex: number): Timeline {
+    const end = lastIncluded === null ? -1 : this.#events.indexOf(lastIncluded);
+    if (lastIncluded !== null && end < 0) {
+      throw new RangeError("A backup ends with an unknown event");
+    }
     const source = this.#at(Math.max(0, end));
-    const inherited = [...source.inherited, ...this.#events.slice(source.startIndex, end + 1)];
+    const inheritedEvents = [
+      ...source.inheritedEvents,
+      ...this.#events.slice(source.startIndex, end + 1),
+    ];
     const messages = new Map<number, StoredEvent>();
-    for (const event of inherited) {
+    for (const event of inheritedEvents) {
       if (event.event === "stored") messages.getOrInsert(event.seq, event);
     }
     for (const [message, origin] of this.#origins) {
@@ -110,8 +115,8 @@ export class Timelines {
     }
     this.#timelines.push({
       startIndex,
-      inherited,
-      restores: [...source.restores, startIndex],
+      inheritedEvents,
+      restoreIndexes: [...source.restoreIndexes, startIndex],
       messages,
     });
     return this.#timelines.at(-1)!;
@@ -179,17 +184,17 @@ export class Timelines {
   }
 
   /** Returns the latest restore that the store had recorded when it stored the message. */
-  knownBefore(message: StoredEvent): KnownRestore | undefined {
-    return this.#origins.get(message)!.known;
+  lastRestoreRecordedBefore(message: StoredEvent): RecordedRestore | undefined {
+    return this.#origins.get(message)!.lastRecordedRestore;
   }
 
   /** Returns the restore that an event recorded, if any. */
-  recordedBy(event: PersistentEvent): KnownRestore | undefined {
+  restoreRecordedBy(event: PersistentEvent): RecordedRestore | undefined {
     return this.#recordedRestores.get(event);
   }
 
   /** Returns the recorded restores that a timeline inherits from its backup, oldest first. */
-  knownIn({ inherited }: Timeline): KnownRestore[] {
-    return inherited.flatMap((event) => this.#recordedRestores.get(event) ?? []);
+  inheritedRecordedRestores({ inheritedEvents }: Timeline): RecordedRestore[] {
+    return inheritedEvents.flatMap((event) => this.#recordedRestores.get(event) ?? []);
   }
 }

@@ -29,9 +29,9 @@ import {
   AttemptErrors,
   type Coordinators,
   CoordinatorSelector,
-  NoAnswer,
-  NoLeader,
-  ProtocolMismatch,
+  NoAnswerError,
+  NoLeaderError,
+  ProtocolMismatchError,
 } from "./coordinator_selector.ts";
 import { StallDiagnosis, type StallOptions } from "./stall_diagnosis.ts";
 
@@ -47,7 +47,7 @@ export interface RequestOptions {
    *
    * @default {false}
    */
-  readonly isOnce?: boolean;
+  readonly isSingleAttempt?: boolean;
   /** Cancels the request. */
   readonly signal?: AbortSignal;
   /** Called once with the reason if the first round of attempts fails and the client retries. */
@@ -86,7 +86,7 @@ export function memberToJson(
 }
 
 /** A well-formed but unexpected reply. The server is known to be a coordinator. */
-class UnexpectedReplyError extends ProtocolMismatch {}
+class UnexpectedReplyError extends ProtocolMismatchError {}
 
 /** An operation on a connection to the coordinator at `address`. */
 type Operation<T> = (connection: TcpConnection, address: Address) => Promise<T>;
@@ -112,7 +112,7 @@ export class CoordinatorClient {
    * been executed.
    */
   async send(request: Request, options: RequestOptions = {}): Promise<Reply> {
-    const { timeoutMs = REQUEST_TIMEOUT_MS, isOnce: isSingleAttempt, signal, onCause } = options;
+    const { timeoutMs = REQUEST_TIMEOUT_MS, isSingleAttempt, signal, onCause } = options;
     const startedAt = performance.now();
     using diagnosis = isSingleAttempt
       ? null
@@ -178,8 +178,7 @@ export class CoordinatorClient {
 
   /** Connects and runs an operation, retrying until it succeeds or times out. */
   async #withRetries<T>(
-    { timeoutMs = REQUEST_TIMEOUT_MS, isOnce: isSingleAttempt = false, signal, onWarning }:
-      RequestOptions,
+    { timeoutMs = REQUEST_TIMEOUT_MS, isSingleAttempt = false, signal, onWarning }: RequestOptions,
     operation: Operation<T>,
   ): Promise<T> {
     const deadline = performance.now() + timeoutMs;
@@ -206,7 +205,7 @@ export class CoordinatorClient {
         if (performance.now() >= deadline) break;
       }
       if (failures.isPermanent) throw await this.#explainMismatch(failures.error);
-      const retryAt = isSingleAttempt ? Infinity : backoff.after(performance.now());
+      const retryAt = isSingleAttempt ? Infinity : backoff.nextAttemptAt(performance.now());
       if (retryAt >= deadline) throw failures.error;
       if (round === 1) onWarning?.(failures.error.message);
       await pause(retryAt - performance.now(), signal);
@@ -271,7 +270,7 @@ async function exchangeStatus(
     return status;
   }
   throw isNoLeaderReply(reply)
-    ? new NoLeader(reply.reason)
+    ? new NoLeaderError(reply.reason)
     : new UnexpectedReplyError(address, reply.reason);
 }
 
@@ -284,13 +283,13 @@ async function exchange(
   const message = await connection.receive();
   if (message === undefined) {
     const reason = connection.closeReason ?? "no answer";
-    throw connection.malformed
-      ? new ProtocolMismatch(address, reason)
-      : new NoAnswer(address, reason);
+    throw connection.isMalformed
+      ? new ProtocolMismatchError(address, reason)
+      : new NoAnswerError(address, reason);
   }
   try {
     return decodeCoordinatorReply(message);
   } catch (error) {
-    throw new ProtocolMismatch(address, (error as Error).message);
+    throw new ProtocolMismatchError(address, (error as Error).message);
   }
 }

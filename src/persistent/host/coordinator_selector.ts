@@ -18,21 +18,21 @@ export type Coordinators = Address | readonly Address[];
 const ATTEMPT_TIMEOUT_MS: Millis = 3000;
 
 /** A coordinator was reached but didn't answer. */
-export class NoAnswer extends Error {
+export class NoAnswerError extends Error {
   constructor(address: Address, readonly reason: string) {
     super(`No answer from the coordinator at ${formatAddress(address)} (${reason})`);
   }
 }
 
 /** The reply is invalid, so retrying at this address is pointless. */
-export class ProtocolMismatch extends Error {
+export class ProtocolMismatchError extends Error {
   constructor(address: Address, reason: string) {
     super(`${formatAddress(address)} isn't a coordinator, or runs another version: ${reason}`);
   }
 }
 
 /** A coordinator reports that there is no leader. The message has the reason. */
-export class NoLeader extends Error {}
+export class NoLeaderError extends Error {}
 
 /** Tracks which coordinator to try first. Clients that share a selector fail over together. */
 export class CoordinatorSelector {
@@ -88,7 +88,7 @@ export class AttemptErrors {
   /** Whether none of the addresses belongs to a coordinator. */
   get isPermanent(): boolean {
     return this.#addresses.every((address) =>
-      this.#errors.get(address) instanceof ProtocolMismatch
+      this.#errors.get(address) instanceof ProtocolMismatchError
     );
   }
 
@@ -96,7 +96,7 @@ export class AttemptErrors {
   get error(): Error {
     const errors = [...this.#errors.values()];
     if (this.#addresses.length === 1) return errors[0]!;
-    const noLeader = errors.find((error) => error instanceof NoLeader);
+    const noLeader = errors.find((error) => error instanceof NoLeaderError);
     if (noLeader !== undefined) return noLeader;
     const attempts = this.#addresses.flatMap((address) => {
       const error = this.#errors.get(address);
@@ -108,7 +108,9 @@ export class AttemptErrors {
   add(address: Address, error: Error): void {
     // The last attempt has little time left, so its timeout must not hide a coordinator's
     // explanation.
-    if (this.#errors.get(address) instanceof NoLeader && error instanceof NoAnswer) return;
+    if (this.#errors.get(address) instanceof NoLeaderError && error instanceof NoAnswerError) {
+      return;
+    }
     this.#errors.set(address, error);
   }
 
@@ -119,8 +121,8 @@ export class AttemptErrors {
 }
 
 function summarizeError(error: Error): string {
-  if (error instanceof NoAnswer) return error.reason;
-  if (error instanceof ProtocolMismatch) return "not a coordinator, or another version";
+  if (error instanceof NoAnswerError) return error.reason;
+  if (error instanceof ProtocolMismatchError) return "not a coordinator, or another version";
   if (error.cause instanceof RejectedError) {
     return `rejected the connection: ${error.cause.message}`;
   }

@@ -6,7 +6,7 @@
 import * as durable from "../../os/durable_file.ts";
 
 /** Whether `path` refers to this file. */
-export function isAtPath({ ino, dev }: Deno.FileInfo, path: string): boolean {
+export function isFileAtPath({ ino, dev }: Deno.FileInfo, path: string): boolean {
   try {
     const current = Deno.statSync(path);
     return current.ino === ino && current.dev === dev;

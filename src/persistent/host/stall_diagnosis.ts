@@ -9,7 +9,7 @@
 
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
-import { NoAnswer, NoLeader } from "./coordinator_selector.ts";
+import { NoAnswerError, NoLeaderError } from "./coordinator_selector.ts";
 
 /**
  * A request counts as stalled after this time, or sooner with a short timeout. This exceeds a
@@ -49,8 +49,8 @@ interface Stall {
   /** The latest cause that each coordinator has reported. */
   readonly causes: Map<Address, string>;
   /** When each coordinator may be probed again. Infinity while a probe is in flight. */
-  readonly probeAt: Map<Address, Millis>;
-  readonly reported: Set<string>;
+  readonly nextProbeAt: Map<Address, Millis>;
+  readonly reportedCauses: Set<string>;
 }
 
 /** Probes all coordinators while a client's request is stalled. */
@@ -104,24 +104,24 @@ export class StallDiagnosis implements Disposable {
     );
     if (remainingMs > 0) return;
     const stall = this.#stall = this.#currentStall ??
-      { since, causes: new Map(), probeAt: new Map(), reported: new Set() };
+      { since, causes: new Map(), nextProbeAt: new Map(), reportedCauses: new Set() };
     for (const address of this.#addresses) {
-      if (now >= (stall.probeAt.get(address) ?? now)) void this.#runProbe(address, stall);
+      if (now >= (stall.nextProbeAt.get(address) ?? now)) void this.#runProbe(address, stall);
     }
   }
 
   async #runProbe(address: Address, stall: Stall): Promise<void> {
     const { signal } = this.#abortController ??= new AbortController();
-    stall.probeAt.set(address, Infinity);
+    stall.nextProbeAt.set(address, Infinity);
     const error = await this.#probe(address, signal).then(() => null, (error: Error) => error);
     if (signal.aborted || stall !== this.#currentStall) return;
-    stall.probeAt.set(address, performance.now() + (error === null ? BUSY_RETRY_MS : 0));
+    stall.nextProbeAt.set(address, performance.now() + (error === null ? BUSY_RETRY_MS : 0));
     // A coordinator closes its connections when its term ends, which doesn't mean that the cause is
     // gone.
-    if (error instanceof NoAnswer) return;
-    if (!(error instanceof NoLeader)) return void stall.causes.delete(address);
+    if (error instanceof NoAnswerError) return;
+    if (!(error instanceof NoLeaderError)) return void stall.causes.delete(address);
     stall.causes.set(address, error.message);
-    if (!stall.reported.has(error.message)) this.#options.onCause?.(error.message);
-    stall.reported.add(error.message);
+    if (!stall.reportedCauses.has(error.message)) this.#options.onCause?.(error.message);
+    stall.reportedCauses.add(error.message);
   }
 }

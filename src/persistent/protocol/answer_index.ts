@@ -11,7 +11,7 @@
  */
 
 /** The default capacity. Must be a power of two. */
-export const ANSWERS_KEPT = 2 ** 20;
+export const DEFAULT_ANSWER_CAPACITY = 2 ** 20;
 
 /**
  * 32-bit words per entry: three for the hash, and one for the distance to the previous entry in the

@@ -35,12 +35,12 @@ import {
   startsSession,
 } from "./messages.ts";
 import { isOutbound } from "./outbound_address.ts";
-import { Presence } from "./presence.ts";
+import { MemberLiveness } from "./presence.ts";
 import { type PushOptions, PushScheduler } from "./push_scheduler.ts";
 import { Recovery } from "./recovery.ts";
 import { type Member, Roster } from "./roster.ts";
 import type { LogPosition, StoreHistory } from "./store_history.ts";
-import { cursorAfterReturn, latestTime, prunableUpTo, SteadyClock } from "./td_rule.ts";
+import { cursorAfterReconnect, latestTime, prunableUpTo, SteadyClock } from "./td_rule.ts";
 
 /** A delivery connection is closed and reopened after this many missed heartbeats. */
 const LINK_TIMEOUT_HEARTBEATS = 10;
@@ -52,7 +52,7 @@ const ANSWER_PRUNINGS_PER_RETENTION = 5;
 
 /** The parts of a coordinator that the simulator replaces to inject bugs. */
 export interface CoordinatorParts {
-  readonly cursorAfterReturn: typeof cursorAfterReturn;
+  readonly cursorAfterReconnect: typeof cursorAfterReconnect;
   makeLink(link: number, session: string, position: number): DeliveryLink;
   makeTokens(epoch: string): FencingTokens;
   makeRecovery(...parameters: ConstructorParameters<typeof Recovery>): Recovery;
@@ -60,7 +60,7 @@ export interface CoordinatorParts {
 
 /** The production implementations. */
 export const COORDINATOR_PARTS: CoordinatorParts = {
-  cursorAfterReturn,
+  cursorAfterReconnect,
   makeLink: (link, session, position) => new DeliveryLink(link, session, position),
   makeTokens: (epoch) => new FencingTokens(epoch),
   makeRecovery: (...parameters) => new Recovery(...parameters),
@@ -112,7 +112,7 @@ export interface MemberView {
 export type CoordinatorCore = Pick<
   Coordinator,
   | "deadline"
-  | "delivered"
+  | "deliveredCount"
   | "members"
   | "expectsConnection"
   | "request"
@@ -136,7 +136,7 @@ export class Coordinator {
   readonly #log: MessageLog;
   readonly #outbox: CoordinatorOutbox;
   readonly #parts: CoordinatorParts;
-  readonly #presence: Presence;
+  readonly #presence: MemberLiveness;
   /** Looks up messages by their real age, correcting for clock jumps. */
   readonly #ageIndex: Pick<MessageLog, "firstSince">;
   readonly #startedAt: Millis;
@@ -183,9 +183,9 @@ export class Coordinator {
     this.#parts = parts;
     const clock = new SteadyClock(latestTime(log), now);
     this.#startedAt = clock.read(now);
-    this.#ageIndex = { firstSince: (time) => log.firstSince(clock.shownAt(time)) };
+    this.#ageIndex = { firstSince: (time) => log.firstSince(clock.readingAt(time)) };
     this.#roster = new Roster(log, this.#startedAt);
-    this.#presence = new Presence(this.#roster, clock, this.#startedAt, limits.heartbeatMs);
+    this.#presence = new MemberLiveness(this.#roster, clock, this.#startedAt, limits.heartbeatMs);
     this.#tokens = parts.makeTokens(options.epoch);
     this.#recovery = parts.makeRecovery(
       log,
@@ -197,13 +197,13 @@ export class Coordinator {
       options.tdMs,
       log,
       this.#roster,
-      parts.cursorAfterReturn,
+      parts.cursorAfterReconnect,
       this.#ageIndex,
       this.#presence,
       this.#recovery,
     );
     this.#pushScheduler = new PushScheduler(log, outbox, options, limits);
-    this.#offlineTimeoutMs = Math.max(options.tdMs, limits.giveUpMs);
+    this.#offlineTimeoutMs = Math.max(options.tdMs, limits.offlineTimeoutMs);
     this.#prunedAt = this.#startedAt;
     this.#maintenanceAt = now + limits.heartbeatMs;
     this.#links = new DeliveryLinks({
@@ -211,7 +211,7 @@ export class Coordinator {
       outbox,
       roster: this.#roster,
       presence: this.#presence,
-      pushes: this.#pushScheduler,
+      pushScheduler: this.#pushScheduler,
       makeLink: parts.makeLink,
     });
     this.#links.reconcile(this.#roster.values(), log.store, now);
@@ -223,13 +223,13 @@ export class Coordinator {
   }
 
   /** The number of messages acknowledged since the start, counted once per member. */
-  get delivered(): number {
-    return this.#links.delivered;
+  get deliveredCount(): number {
+    return this.#links.deliveredCount;
   }
 
   /** Returns all members, sorted by ID. */
   members(now: Millis): MemberView[] {
-    const at = this.#presence.time(now);
+    const at = this.#presence.readClock(now);
     const views: MemberView[] = [];
     for (const member of this.#roster.values()) {
       const { record, link } = member;
@@ -243,8 +243,8 @@ export class Coordinator {
         backlog: record.state === "online"
           ? Math.max(0, this.#pushScheduler.lastSeq - member.cursor)
           : this.#rules.pendingCount(member, at),
-        inFlight: link?.inFlight ?? 0,
-        lastAckAgeMs: member.hasSentHeartbeat ? at - member.aliveAt : null,
+        inFlight: link?.inFlightCount ?? 0,
+        lastAckAgeMs: member.hasSentHeartbeat ? at - member.lastHeartbeatAt : null,
         offlineMs: offlineSince === null ? null : Math.max(0, at - offlineSince),
       });
     }
@@ -275,7 +275,7 @@ export class Coordinator {
     const seq = this.#findAnswer(request, key);
     if (seq !== undefined) PERSISTENT_COVERAGE_POINTS.duplicateRequest.hit();
     const reply = seq === undefined
-      ? this.#execute(request, key, this.#presence.time(now))
+      ? this.#execute(request, key, this.#presence.readClock(now))
       : this.#okReply(request.request, seq);
     this.#replies.push({ connection, reply, request });
   }
@@ -286,7 +286,7 @@ export class Coordinator {
       const queued = this.#roster.get(request.id)?.record?.queued;
       if (queued?.request === request.request) return queued.seq;
     }
-    return this.#log.seqOfRequest(key);
+    return this.#log.findAnswer(key);
   }
 
   #execute(request: Request, key: string, now: Millis): Reply {
@@ -294,7 +294,7 @@ export class Coordinator {
       this.#recovery.checkLog(request.position, now);
       this.#rules.reconcile(request, now);
     }
-    const refusal = this.#rules.refuse(request, now);
+    const refusal = this.#rules.findRefusal(request, now);
     if (refusal !== null) return { type: "error", request: request.request, ...refusal };
     const storeFullReason = request.type === "msend" ? this.#reserveSpace(request) : null;
     if (storeFullReason !== null) return notStoredReply(request.request, storeFullReason);
@@ -303,7 +303,7 @@ export class Coordinator {
       return this.#okReply(request.request, this.#append(request, key, now));
     }
     const seq = this.#rules.apply(request, now);
-    this.#log.remember(key, seq, now);
+    this.#log.recordAnswer(key, seq, now);
     return this.#okReply(request.request, seq);
   }
 
@@ -392,7 +392,7 @@ export class Coordinator {
   tick(now: Millis): void {
     if (now < this.#maintenanceAt) return;
     this.#maintenanceAt = now + this.#limits.heartbeatMs;
-    const at = this.#presence.time(now);
+    const at = this.#presence.readClock(now);
     for (const member of this.#roster.values()) {
       if (member.record?.state === "online") this.#checkMember(member, at, now);
     }
@@ -400,13 +400,13 @@ export class Coordinator {
   }
 
   #checkMember(member: Member, at: Millis, now: Millis): void {
-    const silentMs = at - member.aliveAt;
+    const silentMs = at - member.lastHeartbeatAt;
     if (silentMs > this.#presence.timeoutMs) {
       PERSISTENT_COVERAGE_POINTS.suspected.hit();
       this.#presence.suspect(member);
     }
     if (silentMs > LINK_TIMEOUT_HEARTBEATS * this.#limits.heartbeatMs && member.link !== null) {
-      PERSISTENT_COVERAGE_POINTS.silentDropped.hit();
+      PERSISTENT_COVERAGE_POINTS.silentLinkClosed.hit();
       this.#links.reopen(member, "silent", now);
     }
     const { suspectedSince, cursor, record } = member;
@@ -426,10 +426,10 @@ export class Coordinator {
     const { tdMs } = this.#options;
     const upTo = Math.min(
       prunableUpTo(this.#roster.values(), this.#log, tdMs, this.#ageIndex),
-      this.#recovery.keptAbove(tdMs, this.#offlineTimeoutMs, this.#ageIndex),
+      this.#recovery.retentionBoundary(tdMs, this.#offlineTimeoutMs, this.#ageIndex),
     );
     const hasPrunable = upTo > this.#prunedUpTo;
-    const { rememberMs: answerRetentionMs } = this.#limits;
+    const { answerRetentionMs } = this.#limits;
     if (!hasPrunable && at - this.#prunedAt < answerRetentionMs / ANSWER_PRUNINGS_PER_RETENTION) {
       return;
     }
@@ -437,11 +437,11 @@ export class Coordinator {
     // retrying.
     const mayPruneAnswers = at - this.#startedAt > answerRetentionMs;
     if (hasPrunable) PERSISTENT_COVERAGE_POINTS.pruned.hit();
-    if (mayPruneAnswers) PERSISTENT_COVERAGE_POINTS.answersForgotten.hit();
+    if (mayPruneAnswers) PERSISTENT_COVERAGE_POINTS.answersPruned.hit();
     this.#log.prune(upTo, mayPruneAnswers ? at - answerRetentionMs : 0);
     for (const member of this.#roster.values()) {
       if (member.record === null || member.cursor >= upTo) continue;
-      PERSISTENT_COVERAGE_POINTS.prunedPast.hit();
+      PERSISTENT_COVERAGE_POINTS.prunedPastCursor.hit();
       // The member has been silent for longer than td, so it loses these messages even if it turns
       // out to be alive, unless the batch fails.
       this.#roster.save(member, { cursor: upTo });

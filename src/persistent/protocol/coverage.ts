@@ -6,41 +6,41 @@ import { CoveragePoint } from "../../base/coverage.ts";
 export const PERSISTENT_COVERAGE_POINTS = {
   // Requests.
   duplicateRequest: new CoveragePoint("a duplicate request got the same answer"),
-  answersForgotten: new CoveragePoint("old answers were pruned"),
+  answersPruned: new CoveragePoint("old answers were pruned"),
   batchFailed: new CoveragePoint("the store failed, and a batch was rolled back"),
   takeOverRefused: new CoveragePoint("a process was prevented from replacing a live one"),
-  replacedRefused: new CoveragePoint("a process that had been replaced was refused"),
+  replacedProcessRefused: new CoveragePoint("a process that had been replaced was refused"),
   sessionlessRefused: new CoveragePoint(
     "an old process was prevented from disconnecting a live one",
   ),
   fenced: new CoveragePoint("a request with an outdated fencing token was refused"),
   // Restores.
-  restoreNoticed: new CoveragePoint("a participant's log showed that the store had been restored"),
+  restoreDetected: new CoveragePoint("a participant's log showed that the store had been restored"),
   readmitted: new CoveragePoint("a member that a restore had removed was readmitted"),
-  revivedRemoved: new CoveragePoint("a member that a restore had revived was removed again"),
-  deletedSkipped: new CoveragePoint(
+  revivedMemberRemoved: new CoveragePoint("a member that a restore had revived was removed again"),
+  deletedMessagesSkipped: new CoveragePoint(
     "a member skipped messages that had been deleted from the store",
   ),
   // Members.
-  returnedInTime: new CoveragePoint("a member reconnected within td"),
-  returnedLate: new CoveragePoint("a member reconnected after td, and missed messages"),
+  reconnectedInTime: new CoveragePoint("a member reconnected within td"),
+  reconnectedLate: new CoveragePoint("a member reconnected after td, and missed messages"),
   moved: new CoveragePoint("a member moved to a new address"),
   suspected: new CoveragePoint("a member's heartbeats timed out"),
   markedOffline: new CoveragePoint("a silent online member was marked offline"),
   pruned: new CoveragePoint("messages were pruned"),
-  prunedPast: new CoveragePoint("messages that a silent member hadn't received were pruned"),
+  prunedPastCursor: new CoveragePoint("messages that a silent member hadn't received were pruned"),
   pauseDetected: new CoveragePoint("the coordinator detected that it had been paused"),
   // Connections.
-  silentDropped: new CoveragePoint("a silent delivery connection was closed"),
+  silentLinkClosed: new CoveragePoint("a silent delivery connection was closed"),
   openedTooLate: new CoveragePoint("a delivery connection opened after its session had ended"),
-  slowestRetry: new CoveragePoint("the reconnection backoff reached its maximum"),
+  maxBackoffReached: new CoveragePoint("the reconnection backoff reached its maximum"),
   windowFull: new CoveragePoint("a member's window was full"),
   readFromStore: new CoveragePoint(
     "a member was so far behind that messages were read from the store",
   ),
-  recentForgotten: new CoveragePoint("cached messages were evicted"),
+  cacheEvicted: new CoveragePoint("cached messages were evicted"),
   // Participants.
-  repeatedDropped: new CoveragePoint("a participant dropped duplicate messages"),
+  duplicatesDropped: new CoveragePoint("a participant dropped duplicate messages"),
   attemptRefused: new CoveragePoint("a participant refused a connection for another session"),
   linkReplaced: new CoveragePoint("a new connection replaced a participant's open one"),
   stateCorrected: new CoveragePoint("a participant corrected its state from the coordinator's"),
@@ -57,13 +57,13 @@ export const REPLICATION_COVERAGE_POINTS = {
   appendAckLost: new CoveragePoint(
     "an entry turned out to be stored although its acknowledgement was lost",
   ),
-  batchCut: new CoveragePoint("a batch was split into several entries"),
+  batchSplit: new CoveragePoint("a batch was split into several entries"),
   bisected: new CoveragePoint("an entry was searched for in the stream"),
   purged: new CoveragePoint("entries were deleted from the stream"),
   reopened: new CoveragePoint(
     "a coordinator was so far behind that it restarted from the checkpoint",
   ),
-  trimNoticed: new CoveragePoint("a leader detected that entries had been deleted externally"),
+  trimDetected: new CoveragePoint("a leader detected that entries had been deleted externally"),
   deletionRecorded: new CoveragePoint(
     "a leader recorded that messages were missing from the stream",
   ),

@@ -9,7 +9,7 @@ import type { Message } from "./messages.ts";
 import type { RecentMessages } from "./recent_messages.ts";
 
 /** The limit on the data in flight to one member. */
-export interface Window {
+export interface WindowLimits {
   readonly messages: number;
   /** Payload bytes. A larger message is sent on its own. */
   readonly bytes: number;
@@ -23,7 +23,7 @@ export interface MessageSource {
 
 export class DeliveryLink {
   /** The connection ID that the host assigned. */
-  readonly link: number;
+  readonly linkId: number;
   /** The member's session. */
   readonly session: string;
   /** All messages up to this one have been sent or skipped. Never below `#acknowledgedUpTo`. */
@@ -35,18 +35,18 @@ export class DeliveryLink {
   #missingUpTo: number | null = null;
 
   constructor(link: number, session: string, position: number) {
-    this.link = link;
+    this.linkId = link;
     this.session = session;
     this.#sentUpTo = this.#acknowledgedUpTo = position;
   }
 
   /** All messages up to this one have been sent or skipped. */
-  get sent(): number {
+  get sentUpTo(): number {
     return this.#sentUpTo;
   }
 
   /** The number of messages in flight. */
-  get inFlight(): number {
+  get inFlightCount(): number {
     return this.#sentUpTo - this.#acknowledgedUpTo;
   }
 
@@ -55,23 +55,23 @@ export class DeliveryLink {
    * sequence number. Otherwise null.
    */
   get skipTo(): number | null {
-    return this.inFlight === 0 ? this.#missingUpTo : null;
+    return this.inFlightCount === 0 ? this.#missingUpTo : null;
   }
 
   /**
    * Returns the next messages to send and marks them as sent. Returns null if there is nothing to
    * send or the window is full.
    */
-  next({ log, recent }: MessageSource, window: Window): readonly Message[] | null {
+  takeNextPage({ log, recent }: MessageSource, window: WindowLimits): readonly Message[] | null {
     this.#missingUpTo = null;
     if (this.#sentUpTo >= recent.lastSeq) return null;
-    const messages = window.messages - this.inFlight;
+    const messages = window.messages - this.inFlightCount;
     const bytes = window.bytes - this.#inFlightBytes;
     if (messages <= 0 || bytes <= 0) {
       PERSISTENT_COVERAGE_POINTS.windowFull.hit();
       return null;
     }
-    let page = recent.after(this.#sentUpTo);
+    let page = recent.messagesAfter(this.#sentUpTo);
     if (page === null) {
       PERSISTENT_COVERAGE_POINTS.readFromStore.hit();
       page = log.read(this.#sentUpTo, window.messages, window.bytes);
@@ -83,7 +83,7 @@ export class DeliveryLink {
     if (page.length > window.messages) page = page.slice(0, window.messages);
     const pageBytes = payloadBytes(page);
     const fits = page.length <= messages && pageBytes <= bytes;
-    if (page.length === 0 || (!fits && this.inFlight > 0)) return null;
+    if (page.length === 0 || (!fits && this.inFlightCount > 0)) return null;
     this.#send(page, pageBytes);
     return page;
   }

@@ -9,7 +9,7 @@ import type { DeliveryLink } from "./delivery_link.ts";
 import type { CoordinatorOutbox } from "./message_log.ts";
 import type { LinkCloseReason, MemberId } from "./messages.ts";
 import { isOutbound } from "./outbound_address.ts";
-import type { Presence } from "./presence.ts";
+import type { MemberLiveness } from "./presence.ts";
 import type { PushScheduler } from "./push_scheduler.ts";
 import type { Recovery } from "./recovery.ts";
 import type { Member, Roster } from "./roster.ts";
@@ -19,8 +19,8 @@ export interface DeliveryLinksContext {
   readonly recovery: Recovery;
   readonly outbox: CoordinatorOutbox;
   readonly roster: Roster;
-  readonly presence: Presence;
-  readonly pushes: PushScheduler;
+  readonly presence: MemberLiveness;
+  readonly pushScheduler: PushScheduler;
   makeLink(link: number, session: string, position: number): DeliveryLink;
 }
 
@@ -53,7 +53,7 @@ export class DeliveryLinks {
   }
 
   /** The number of acknowledged messages, counted once per member. */
-  get delivered(): number {
+  get deliveredCount(): number {
     return this.#deliveredCount;
   }
 
@@ -74,22 +74,22 @@ export class DeliveryLinks {
     at?: Millis,
     divergedEnd?: LogPosition,
   ): void {
-    const { outbox, roster, presence, pushes, makeLink } = this.#context;
+    const { outbox, roster, presence, pushScheduler, makeLink } = this.#context;
     const member = roster.get(id);
-    if (member?.connecting === session) member.connecting = null;
+    if (member?.connectingSession === session) member.connectingSession = null;
     if (member === undefined || !isCurrentSession(member, session) || member.link !== null) {
       PERSISTENT_COVERAGE_POINTS.openedTooLate.hit();
       this.#lateLinks.push({ link, id, session });
-    } else if (!this.#isConsistent(member, loggedUpTo, presence.time(now), at, divergedEnd)) {
+    } else if (!this.#isConsistent(member, loggedUpTo, presence.readClock(now), at, divergedEnd)) {
       outbox.closeLink(link, "invalid");
       this.#retryLater(member, now);
     } else {
       member.cursor = Math.max(member.cursor, loggedUpTo);
       member.link = makeLink(link, session, member.cursor);
       this.#membersByLink.set(link, member);
-      pushes.wake(member);
+      pushScheduler.wake(member);
       member.backoff.reset();
-      presence.recordHeartbeat(member, presence.time(now));
+      presence.recordHeartbeat(member, presence.readClock(now));
     }
   }
 
@@ -104,23 +104,23 @@ export class DeliveryLinks {
     at: Millis | undefined,
     divergedEnd: LogPosition | undefined,
   ): boolean {
-    const { recovery, pushes } = this.#context;
+    const { recovery, pushScheduler } = this.#context;
     if (divergedEnd !== undefined) {
       recovery.checkLog(divergedEnd, time);
       return false;
     }
     return member.dialedStore === this.#store && !recovery.checkLastMessage(loggedUpTo, at, time) &&
-      loggedUpTo <= pushes.lastSeq;
+      loggedUpTo <= pushScheduler.lastSeq;
   }
 
   /** See {@linkcode Coordinator.linkFailed}. */
   failed(id: MemberId, session: string, now: Millis, hasExited: boolean): void {
     const { roster, presence } = this.#context;
     const member = roster.get(id);
-    if (member === undefined || member.connecting !== session) return;
-    member.connecting = null;
+    if (member === undefined || member.connectingSession !== session) return;
+    member.connectingSession = null;
     if (!isCurrentSession(member, session)) return;
-    presence.time(now);
+    presence.readClock(now);
     member.hasExited = hasExited;
     presence.suspect(member);
     this.#retryLater(member, now);
@@ -128,10 +128,10 @@ export class DeliveryLinks {
 
   /** See {@linkcode Coordinator.acknowledged}. */
   acknowledged(link: number, seq: number, now: Millis): void {
-    const { presence, pushes } = this.#context;
+    const { presence, pushScheduler } = this.#context;
     const member = this.#membersByLink.get(link);
     if (member === undefined) return; // Closed in the meantime.
-    if (!member.link!.acknowledge(seq, pushes.lastSeq)) {
+    if (!member.link!.acknowledge(seq, pushScheduler.lastSeq)) {
       this.reopen(member, "invalid", now);
       presence.suspect(member);
       return;
@@ -140,8 +140,8 @@ export class DeliveryLinks {
     if (!isCurrentSession(member, member.link!.session)) return;
     this.#deliveredCount += Math.max(0, seq - member.cursor);
     member.cursor = Math.max(member.cursor, seq);
-    if (member.link!.sent < pushes.lastSeq) pushes.wake(member);
-    presence.recordHeartbeat(member, presence.time(now));
+    if (member.link!.sentUpTo < pushScheduler.lastSeq) pushScheduler.wake(member);
+    presence.recordHeartbeat(member, presence.readClock(now));
   }
 
   closed(link: number, now: Millis): void {
@@ -152,7 +152,7 @@ export class DeliveryLinks {
     this.#membersByLink.delete(link);
     member.link = null;
     if (!isCurrentSession(member, session)) return;
-    presence.time(now);
+    presence.readClock(now);
     presence.suspect(member);
     this.#retryLater(member, now);
   }
@@ -170,7 +170,7 @@ export class DeliveryLinks {
    * learns of the gap from the new connection, which starts after them.
    */
   skip(member: Member, last: number, now: Millis): void {
-    PERSISTENT_COVERAGE_POINTS.deletedSkipped.hit();
+    PERSISTENT_COVERAGE_POINTS.deletedMessagesSkipped.hit();
     member.cursor = Math.max(member.cursor, last);
     this.reopen(member, "invalid", now);
   }
@@ -200,12 +200,15 @@ export class DeliveryLinks {
     if (record?.state !== "online") {
       member.retryAt = Infinity;
     } else if (
-      member.dialed !== record.session || member.isAwaited !== isOutbound(record.address)
+      member.dialedSession !== record.session ||
+      member.awaitsParticipant !== isOutbound(record.address)
     ) {
       if (member.link !== null) this.#drop(member, "invalid"); // The direction has changed.
       member.backoff.reset();
       this.#connect(member);
-    } else if (member.link === null && member.connecting === null && member.retryAt === Infinity) {
+    } else if (
+      member.link === null && member.connectingSession === null && member.retryAt === Infinity
+    ) {
       this.#connect(member); // A failed batch tried to replace this session.
     }
   }
@@ -223,24 +226,24 @@ export class DeliveryLinks {
   #connect(member: Member): void {
     const { id, address, session } = member.record!;
     member.retryAt = Infinity;
-    member.dialed = member.connecting = session;
-    member.isAwaited = isOutbound(address);
+    member.dialedSession = member.connectingSession = session;
+    member.awaitsParticipant = isOutbound(address);
     const { timeline } = this.#context.recovery;
     member.dialedStore = timeline.store;
     this.#context.outbox.connect(id, address, session, member.cursor, timeline);
   }
 
   #drop(member: Member, reason: LinkCloseReason): void {
-    const { link } = member.link!;
-    this.#context.outbox.closeLink(link, reason);
-    this.#membersByLink.delete(link);
+    const { linkId } = member.link!;
+    this.#context.outbox.closeLink(linkId, reason);
+    this.#membersByLink.delete(linkId);
     member.link = null;
   }
 
   #retryLater(member: Member, now: Millis): void {
     // No backoff is needed for an outbound participant: waiting is free, and the participant backs
     // off itself.
-    member.retryAt = member.isAwaited ? now : member.backoff.after(now);
+    member.retryAt = member.awaitsParticipant ? now : member.backoff.nextAttemptAt(now);
     this.#retryAt = Math.min(this.#retryAt, member.retryAt);
   }
 }

@@ -4,18 +4,18 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import { MAX_TEXT_BYTES } from "./messages.ts";
+import { MAX_PAYLOAD_BYTES } from "./messages.ts";
 
 export interface CoordinatorLimits {
   /** The participants' heartbeat interval. The heartbeat timeouts are multiples of it. */
   readonly heartbeatMs: Millis;
   /** How long answers are kept to deduplicate retries. Must be longer than any client retries. */
-  readonly rememberMs: Millis;
+  readonly answerRetentionMs: Millis;
   /**
    * An online member is marked offline after a silence of td or of this time, whichever is longer.
    * Until then its messages aren't pruned, since its machine may be asleep or the network down.
    */
-  readonly giveUpMs: Millis;
+  readonly offlineTimeoutMs: Millis;
   /** At most this many payload bytes are in flight to one member. */
   readonly windowBytes: number;
   /**
@@ -24,16 +24,16 @@ export interface CoordinatorLimits {
    */
   readonly pageMessages: number;
   /** How many recent messages to cache in memory: many turns' worth. */
-  readonly keptMessages: number;
+  readonly cachedMessages: number;
 }
 
 export const COORDINATOR_LIMITS: CoordinatorLimits = {
   heartbeatMs: 1000,
-  rememberMs: 300_000,
-  giveUpMs: 3_600_000,
-  windowBytes: MAX_TEXT_BYTES + 1024,
+  answerRetentionMs: 300_000,
+  offlineTimeoutMs: 3_600_000,
+  windowBytes: MAX_PAYLOAD_BYTES + 1024,
   pageMessages: 64,
-  keptMessages: 8192,
+  cachedMessages: 8192,
 };
 
 /**

@@ -9,14 +9,14 @@ import { type Page, splitIntoPages } from "./recent_messages.ts";
 const MAX_PAGE_MESSAGES = 256;
 
 /** The size of one read: a full window. */
-export const LOAD_MESSAGES = 4096;
-export const LOAD_BYTES = 1024 * 1024;
+export const MAX_LOAD_MESSAGES = 4096;
+export const MAX_LOAD_BYTES = 1024 * 1024;
 
 /** The cache's capacity: several reads. */
 const MAX_CACHED_PAGES = 128;
 const MAX_CACHED_BYTES = 8 * 1024 * 1024;
 
-export class LoadedMessages {
+export class PageCache {
   /** In the order in which they were read. */
   readonly #pages: Page[] = [];
   #bytes = 0;
@@ -27,7 +27,7 @@ export class LoadedMessages {
   add(messages: readonly Message[]): void {
     for (
       const page of splitIntoPages(
-        takeMessages(messages, 0, LOAD_MESSAGES, LOAD_BYTES),
+        takeMessages(messages, 0, MAX_LOAD_MESSAGES, MAX_LOAD_BYTES),
         MAX_PAGE_MESSAGES,
       )
     ) {
@@ -43,7 +43,7 @@ export class LoadedMessages {
    * Returns messages after `seq` within both limits, but at least one. Returns null if the next
    * message isn't cached.
    */
-  after(seq: number, maxMessages: number, maxBytes: number): readonly Message[] | null {
+  messagesAfter(seq: number, maxMessages: number, maxBytes: number): readonly Message[] | null {
     const page = this.#pages.findLast(({ messages }) =>
       messages[0]!.seq <= seq + 1 && seq < messages.at(-1)!.seq
     );

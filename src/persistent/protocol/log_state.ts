@@ -6,12 +6,12 @@
 import type { Millis } from "../../base/process.ts";
 import type { MemberId } from "./messages.ts";
 import {
+  compareLogWithStore,
   type Deletion,
   type Epoch,
   type LogPosition,
+  type LogRelation,
   type Loss,
-  relate,
-  type Relation,
   type Timeline,
 } from "./store_history.ts";
 
@@ -83,13 +83,13 @@ export interface Offer extends Timeline {
   readonly id: MemberId;
   readonly after: number;
   /** The request being granted, which included the end of the log. Null within a session. */
-  readonly granted: "register" | "reconnect" | null;
+  readonly grantedRequest: "register" | "reconnect" | null;
 }
 
 /** The result of applying an offer to a log. */
-export interface Continuation extends LogUpdate {
+export interface OfferResult extends LogUpdate {
   /** The log agrees with the offered store up to this message. */
-  readonly kept: number;
+  readonly agreedUpTo: number;
 }
 
 /** Returns the state after a marker. */
@@ -128,14 +128,16 @@ export function logEndPosition(state: LogState): LogPosition | undefined {
 /**
  * Applies an offer to a log. Returns null if the store was restored and hasn't recorded that yet.
  */
-export function continueLog(state: LogState, offer: Offer): Continuation | null {
+export function applyOffer(state: LogState, offer: Offer): OfferResult | null {
   const position = logEndPosition(state);
-  const relation: Relation = position ? relate(position, offer) : { type: "unrelated" };
+  const relation: LogRelation = position
+    ? compareLogWithStore(position, offer)
+    : { type: "unrelated" };
   if (relation.type === "diverged") return null;
   const agreedUpTo = relation.type === "same"
     ? state.logged
     : relation.type === "restored"
-    ? relation.kept
+    ? relation.agreedUpTo
     : 0;
   const gaps = findGaps(state, offer, relation, agreedUpTo);
   const markers: LogMarker[] = gaps.filter((gap) =>
@@ -149,21 +151,21 @@ export function continueLog(state: LogState, offer: Offer): Continuation | null 
 
   const previousEpochs = isNewSection ? [] : state.epochs ?? [];
   // A log without epochs may have diverged unnoticed, unless the coordinator has checked its end.
-  const isVerified = previousEpochs.length > 0 || isNewSection || offer.granted !== null ||
+  const isVerified = previousEpochs.length > 0 || isNewSection || offer.grantedRequest !== null ||
     after === agreedUpTo;
   const epochs = offer.history?.epochs ?? [];
   if (isVerified && epochs.at(-1)?.id !== previousEpochs.at(-1)?.id) {
     markers.push({ type: "epochs", epochs });
   }
-  return { markers, gaps, kept: agreedUpTo };
+  return { markers, gaps, agreedUpTo };
 }
 
-function findGaps(state: LogState, offer: Offer, relation: Relation, agreedUpTo: number): Gap[] {
-  const { after, granted, history } = offer;
+function findGaps(state: LogState, offer: Offer, relation: LogRelation, agreedUpTo: number): Gap[] {
+  const { after, grantedRequest, history } = offer;
   const gaps: Gap[] = relation.type === "restored"
     ? relation.losses.map((loss) => ({ type: "restored", ...loss }))
     : [];
-  const isNewMember = granted === "register";
+  const isNewMember = grantedRequest === "register";
   if (isNewMember && !state.isMember) return gaps;
   if (state.store === null) {
     // A member that has acknowledged nothing since a restore may not have been notified of it.

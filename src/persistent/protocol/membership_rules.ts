@@ -12,10 +12,10 @@ import {
   type Request,
 } from "./messages.ts";
 import { describeLocation } from "./outbound_address.ts";
-import type { Presence } from "./presence.ts";
+import type { MemberLiveness } from "./presence.ts";
 import type { Recovery } from "./recovery.ts";
 import type { Member, Roster } from "./roster.ts";
-import type { cursorAfterReturn } from "./td_rule.ts";
+import type { cursorAfterReconnect } from "./td_rule.ts";
 
 export interface Refusal {
   readonly reason: string;
@@ -29,18 +29,18 @@ export class MembershipRules {
   readonly #tdMs: Millis;
   readonly #log: MessageLog;
   readonly #roster: Roster;
-  readonly #cursorAfterReconnect: typeof cursorAfterReturn;
+  readonly #cursorAfterReconnect: typeof cursorAfterReconnect;
   readonly #ageIndex: Pick<MessageLog, "firstSince">;
-  readonly #presence: Presence;
+  readonly #presence: MemberLiveness;
   readonly #recovery: Recovery;
 
   constructor(
     tdMs: Millis,
     log: MessageLog,
     roster: Roster,
-    tdRule: typeof cursorAfterReturn,
+    tdRule: typeof cursorAfterReconnect,
     ageIndex: Pick<MessageLog, "firstSince">,
-    presence: Presence,
+    presence: MemberLiveness,
     recovery: Recovery,
   ) {
     this.#recovery = recovery;
@@ -58,13 +58,13 @@ export class MembershipRules {
    */
   reconcile(request: RegisterRequest | ReconnectRequest, now: Millis): void {
     const { id, position, address } = request;
-    const relation = this.#recovery.restoreAfter(id, position);
+    const relation = this.#recovery.findUndoingRestore(id, position);
     if (relation === undefined || position === undefined) return;
     const member = this.#roster.get(id);
     if (member?.record) {
       // A process with a different log may have taken over the member.
       if (position.isMember || member.hasSentHeartbeat) return;
-      PERSISTENT_COVERAGE_POINTS.revivedRemoved.hit();
+      PERSISTENT_COVERAGE_POINTS.revivedMemberRemoved.hit();
       this.#remove(member);
       return;
     }
@@ -84,7 +84,7 @@ export class MembershipRules {
   }
 
   /** Returns the reason to refuse a request, or null if it is allowed. */
-  refuse(request: Request, now: Millis): Refusal | null {
+  findRefusal(request: Request, now: Millis): Refusal | null {
     const { type, id } = request;
     const member = this.#roster.get(id);
     const record = member?.record ?? null;
@@ -98,7 +98,7 @@ export class MembershipRules {
         this.#refuseIfPending(member, request, now);
     }
     if (request.session !== undefined && request.session !== record.session) {
-      PERSISTENT_COVERAGE_POINTS.replacedRefused.hit();
+      PERSISTENT_COVERAGE_POINTS.replacedProcessRefused.hit();
       return { reason: `Another process has taken over ${id}`, standing: "replaced" };
     }
     const isLeaving = type === "disconnect" || type === "deregister";
@@ -165,8 +165,8 @@ export class MembershipRules {
 
   #reconnect(request: ReconnectRequest, member: Member, now: Millis): number {
     const cursor = this.#resumeCursor(member, now);
-    const { returnedInTime, returnedLate } = PERSISTENT_COVERAGE_POINTS;
-    (cursor === member.cursor ? returnedInTime : returnedLate).hit();
+    const { reconnectedInTime, reconnectedLate } = PERSISTENT_COVERAGE_POINTS;
+    (cursor === member.cursor ? reconnectedInTime : reconnectedLate).hit();
     return this.#startSession(request, cursor, now);
   }
 
@@ -181,10 +181,13 @@ export class MembershipRules {
     return cursor;
   }
 
-  #resumeCursor(member: Member, arrival: Millis): number {
+  #resumeCursor(member: Member, arrivedAt: Millis): number {
     const { cursor } = member;
-    const since = this.#offlineSince(member, arrival);
-    return this.#cursorAfterReconnect({ cursor, since, arrival, tdMs: this.#tdMs }, this.#ageIndex);
+    const offlineSince = this.#offlineSince(member, arrivedAt);
+    return this.#cursorAfterReconnect(
+      { cursor, offlineSince, arrivedAt, tdMs: this.#tdMs },
+      this.#ageIndex,
+    );
   }
 
   /**
@@ -194,7 +197,9 @@ export class MembershipRules {
   #offlineSince(member: Member, now: Millis): Millis {
     const { state, offlineSince } = member.record!;
     if (state === "offline") return offlineSince!;
-    return this.#presence.isAlive(member, now) ? now : member.suspectedSince ?? member.aliveAt;
+    return this.#presence.isAlive(member, now)
+      ? now
+      : member.suspectedSince ?? member.lastHeartbeatAt;
   }
 }
 

@@ -58,14 +58,14 @@ export class MemoryMessageLog implements MessageLog {
       this.#messages.pop();
       this.#lastAt = previous;
     });
-    this.remember(request, message.seq, message.at);
+    this.recordAnswer(request, message.seq, message.at);
   }
 
-  remember(request: string, seq: number, at: Millis): void {
+  recordAnswer(request: string, seq: number, at: Millis): void {
     setWithUndo(this.#answers, request, { seq, at }, this.#undoLog);
   }
 
-  seqOfRequest(request: string): number | undefined {
+  findAnswer(request: string): number | undefined {
     return this.#answers.get(request)?.seq;
   }
 

@@ -61,12 +61,12 @@ export interface MessageLog extends HistoryLog {
    * Records the answer to a request that creates no message. `at` is the time of the answer, in ms
    * since the epoch.
    */
-  remember(request: string, seq: number, at: number): void;
+  recordAnswer(request: string, seq: number, at: number): void;
   /**
    * Returns the sequence number that answered the request with this key, or undefined if it is
    * unknown or has been pruned.
    */
-  seqOfRequest(request: string): number | undefined;
+  findAnswer(request: string): number | undefined;
 
   /**
    * Returns consecutive messages after `after`, starting at the first one that the store still has.

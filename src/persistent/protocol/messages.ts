@@ -8,21 +8,21 @@ import type { History, LogPosition } from "./store_history.ts";
 
 // The wire layer validates histories against these limits.
 export {
-  MAX_CHANGED,
+  MAX_CHANGED_MEMBERS,
   MAX_DELETIONS,
-  MAX_EPOCH_ID,
+  MAX_EPOCH_ID_LENGTH,
   MAX_EPOCHS,
   MAX_RESTORES,
 } from "./store_history.ts";
 
 /** The longest member ID, in characters. */
-export const MAX_ID = 64;
+export const MAX_ID_LENGTH = 64;
 
 /** The longest request ID, in characters. */
-export const MAX_REQUEST = 64;
+export const MAX_REQUEST_ID_LENGTH = 64;
 
 /** The maximum payload size. With its envelope, a message fits a 1 MiB frame. */
-export const MAX_TEXT_BYTES = 1024 * 1024 - 1024;
+export const MAX_PAYLOAD_BYTES = 1024 * 1024 - 1024;
 
 /** The maximum number of registered members. */
 export const MAX_MEMBERS = 1000;
@@ -32,15 +32,15 @@ export const MAX_MEMBERS = 1000;
  * coordinator's memory; a majority of the servers has it, possibly not on disk; it is on disk, at a
  * majority of the servers if the store is replicated.
  */
-export const ACKNOWLEDGEMENTS = ["memory", "majority", "disk"] as const;
+export const DURABILITY_LEVELS = ["memory", "majority", "disk"] as const;
 
-/** A member's name: 1 to `MAX_ID` characters, no white space or control characters. */
+/** A member's name: 1 to `MAX_ID_LENGTH` characters, no white space or control characters. */
 export type MemberId = string;
 
 /** The fields common to all requests. */
 interface RequestBase {
   /**
-   * An idempotency key of 1 to `MAX_REQUEST` characters, chosen by the client and unique among the
+   * An idempotency key of 1 to `MAX_REQUEST_ID_LENGTH` characters, chosen by the client and unique among the
    * member's requests. A retry reuses it, so that the request is executed only once.
    */
   readonly request: string;
@@ -188,7 +188,8 @@ export function startsSession(request: Request): request is RegisterRequest | Re
 
 export function isMemberId(text: string): boolean {
   // deno-lint-ignore no-control-regex -- control characters are what it looks for.
-  return text.length >= 1 && text.length <= MAX_ID && !/[\s\u0000-\u001f\u007f-\u009f]/.test(text);
+  return text.length >= 1 && text.length <= MAX_ID_LENGTH &&
+    !/[\s\u0000-\u001f\u007f-\u009f]/.test(text);
 }
 
 /** Formats a range as `message 3` or `messages 3 to 5`. */

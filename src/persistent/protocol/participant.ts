@@ -9,7 +9,7 @@
  *
  * - Getters: `state`, `isListening`, `queues`, `session`, `sessionStart`, `deadline`.
  * - User commands: `command`, followed by `answered` or `unanswered`.
- * - Status: `changes` before the request; `statusFrom`, `applyStatus` and `move` after the reply.
+ * - Status: `stateVersion` before the request; `statusFrom`, `applyStatus` and `move` after the reply.
  * - Delivery connections: `open`, `deliver`, `linkClosed`.
  * - Log and clock: `logged`, `acknowledgement`.
  */
@@ -20,7 +20,7 @@ import type { Millis } from "../../base/process.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import {
   applyMarker,
-  continueLog,
+  applyOffer,
   logEndPosition,
   type LogState,
   type LogUpdate,
@@ -40,9 +40,9 @@ import type {
 import {
   COMMAND_TABLE,
   type CommandName,
-  LISTENING,
-  OK_TABLE,
+  LISTENING_STATES,
   type ParticipantState,
+  STATE_AFTER_OK,
 } from "./participant_states.ts";
 import type { LogPosition, Timeline } from "./store_history.ts";
 
@@ -50,7 +50,7 @@ import type { LogPosition, Timeline } from "./store_history.ts";
 export const HEARTBEAT_MS: Millis = 1000;
 
 /** A command with its arguments. */
-export type Command =
+export type ParticipantCommand =
   | {
     readonly type: "join" | "register" | "reconnect";
     /** The address that the host is already listening on. */
@@ -157,14 +157,14 @@ export class Participant {
    * it once this is false.
    */
   get isListening(): boolean {
-    return LISTENING.has(this.#state);
+    return LISTENING_STATES.has(this.#state);
   }
 
   /**
    * Whether `msend` goes to the offline queue. False after another process has taken over, so that
    * a script that continues here learns that its messages won't be sent.
    */
-  get queues(): boolean {
+  get isQueueing(): boolean {
     return "queues" in COMMAND_TABLE[this.#state].msend && !this.#isReplaced;
   }
 
@@ -186,7 +186,7 @@ export class Participant {
   // --- commands
 
   /** Returns the reason why a command isn't allowed in the current state, or null if it is. */
-  refusal(command: CommandName): string | null {
+  refusalReason(command: CommandName): string | null {
     const effect = COMMAND_TABLE[this.#state][command];
     if ("refused" in effect && this.#state === "unregistered" && this.#logState.store === null) {
       // The coordinator may have a member with this ID that uses another log.
@@ -202,9 +202,9 @@ export class Participant {
    * @param request The ID for the new request.
    * @throws {BrokenInvariant} If the command isn't allowed.
    */
-  command(command: Command, request: string): Exclude<Request, MoveRequest> {
+  startCommand(command: ParticipantCommand, request: string): Exclude<Request, MoveRequest> {
     const effect = COMMAND_TABLE[this.#state][command.type];
-    assert("waits" in effect && !effect.queues, "the command is allowed in this state");
+    assert("pendingState" in effect && !effect.queues, "the command is allowed in this state");
     const baseFields = { request, id: this.#id };
     if (command.type === "msend") {
       const { payload, queued } = command;
@@ -213,7 +213,7 @@ export class Participant {
     }
     this.#previousState = this.#state;
     this.#stateVersion++;
-    this.#state = effect.waits;
+    this.#state = effect.pendingState;
     this.#pendingRequest = request;
     if (!("address" in command)) {
       return { type: command.type, ...baseFields, ...this.#sessionField() };
@@ -235,7 +235,7 @@ export class Participant {
   }
 
   /** Handles a reply. */
-  answered(reply: Reply): LogUpdate {
+  handleReply(reply: Reply): LogUpdate {
     let update = NO_UPDATE;
     if (reply.request === this.#pendingRequest) {
       if (reply.type === "ok") update = this.#handleGrant(reply);
@@ -243,7 +243,7 @@ export class Participant {
       if (reply.type === "error" && this.#session === reply.request) {
         this.#session = this.#previousSession;
       }
-      this.#enterState(reply.type === "ok" ? OK_TABLE[this.#state]! : this.#previousState);
+      this.#enterState(reply.type === "ok" ? STATE_AFTER_OK[this.#state]! : this.#previousState);
     }
     if (reply.type === "error" && this.#pendingRequest === null) this.#adoptStatus(reply.standing);
     return update;
@@ -262,7 +262,7 @@ export class Participant {
   }
 
   /** The type of the pending request, if it starts a session. */
-  get #pendingSessionType(): Offer["granted"] {
+  get #pendingSessionType(): Offer["grantedRequest"] {
     if (this.#state === "registering") return "register";
     return this.#state === "reconnecting" ? "reconnect" : null;
   }
@@ -271,26 +271,32 @@ export class Participant {
    * Continues the log with a store's messages after `after`. Returns null if the log has diverged
    * from that store.
    */
-  #continueLog({ store, history, after }: Omit<Offer, "id" | "granted">): LogUpdate | null {
-    const granted = this.#sessionStart === null ? this.#pendingSessionType : null;
-    const result = continueLog(this.#logState, { store, history, after, id: this.#id, granted });
+  #continueLog({ store, history, after }: Omit<Offer, "id" | "grantedRequest">): LogUpdate | null {
+    const grantedRequest = this.#sessionStart === null ? this.#pendingSessionType : null;
+    const result = applyOffer(this.#logState, {
+      store,
+      history,
+      after,
+      id: this.#id,
+      grantedRequest,
+    });
     if (result === null) return null;
     this.#logState = result.markers.reduce(applyMarker, this.#logState);
     // Messages up to `after` won't be redelivered, even if they are still being written.
-    this.#syncedUpTo = Math.max(after, Math.min(this.#syncedUpTo, result.kept));
+    this.#syncedUpTo = Math.max(after, Math.min(this.#syncedUpTo, result.agreedUpTo));
     this.#sessionStart ??= this.#logState.logged;
     return { markers: result.markers, gaps: result.gaps };
   }
 
   /** Handles a request that timed out. It may or may not have been executed. */
-  unanswered(request: string): void {
+  handleTimeout(request: string): void {
     if (request !== this.#pendingRequest) return;
     this.#pendingRequest = null;
     this.#enterState(this.#previousState);
   }
 
   /** A counter that increases with every state change. */
-  get changes(): number {
+  get stateVersion(): number {
     return this.#stateVersion;
   }
 
@@ -388,20 +394,20 @@ export class Participant {
     const receivedUpTo = this.#logState.logged;
     if (first > receivedUpTo + 1) return null;
     const newMessages = messages.slice(receivedUpTo + 1 - first);
-    if (newMessages.length < messages.length) PERSISTENT_COVERAGE_POINTS.repeatedDropped.hit();
+    if (newMessages.length < messages.length) PERSISTENT_COVERAGE_POINTS.duplicatesDropped.hit();
     const last = newMessages.at(-1);
     if (last !== undefined) this.#logState = { ...this.#logState, logged: last.seq, at: last.at };
     return newMessages;
   }
 
   /** Records that all messages up to `seq` are on disk. */
-  logged(seq: number): void {
+  markSynced(seq: number): void {
     if (seq > this.#logState.logged) return; // The message is from the previous store.
     this.#syncedUpTo = Math.max(this.#syncedUpTo, seq);
   }
 
   /** Returns the acknowledgement to send now and marks it as sent. Returns null if none is due. */
-  acknowledgement(now: Millis): { readonly link: number; readonly seq: number } | null {
+  takeAcknowledgement(now: Millis): { readonly link: number; readonly seq: number } | null {
     if (this.#link === null) return null;
     if (this.#syncedUpTo === this.#acknowledgedUpTo && now < this.#acknowledgeAt) return null;
     this.#acknowledgedUpTo = this.#syncedUpTo;

@@ -15,16 +15,16 @@ import { assert } from "../../base/assert.ts";
  * The maximum number of queued messages. They are sent one at a time, and later commands wait for
  * them.
  */
-export const QUEUE_MESSAGES_MAX = 10_000;
+export const MAX_QUEUE_MESSAGES = 10_000;
 
 /** The maximum total payload size. The queue is also held in memory. */
-export const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
+export const MAX_QUEUE_BYTES = 16 * 1024 * 1024;
 
 export interface QueuedMessage {
   readonly request: string;
   readonly payload: Uint8Array;
   /** Whether the message may have been sent, so that the coordinator may already have it. */
-  readonly isTried: boolean;
+  readonly mayHaveBeenSent: boolean;
 }
 
 /** A FIFO queue. The host applies each change after writing it to disk. */
@@ -37,11 +37,11 @@ export class MessageQueue {
   }
 
   /** Returns the reason why this payload doesn't fit, or null if it does. */
-  refusal(payload: Uint8Array): string | null {
-    const limit = this.#messages.length >= QUEUE_MESSAGES_MAX
-      ? `${QUEUE_MESSAGES_MAX} messages`
-      : this.#bytes + payload.length > QUEUE_BYTES_MAX
-      ? `${QUEUE_BYTES_MAX / 2 ** 20} MiB`
+  refusalReason(payload: Uint8Array): string | null {
+    const limit = this.#messages.length >= MAX_QUEUE_MESSAGES
+      ? `${MAX_QUEUE_MESSAGES} messages`
+      : this.#bytes + payload.length > MAX_QUEUE_BYTES
+      ? `${MAX_QUEUE_BYTES / 2 ** 20} MiB`
       : null;
     return limit && `The queue holds at most ${limit}: join to send the queued messages`;
   }
@@ -52,10 +52,10 @@ export class MessageQueue {
   }
 
   /** Marks the first message as about to be sent. */
-  markTried(): void {
+  markSending(): void {
     const [first] = this.#messages;
     assert(first !== undefined, "the queue has a message to send");
-    this.#messages[0] = { ...first, isTried: true };
+    this.#messages[0] = { ...first, mayHaveBeenSent: true };
   }
 
   /** Removes the first message, which the coordinator has stored. */

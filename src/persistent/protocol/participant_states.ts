@@ -17,7 +17,7 @@ export const PARTICIPANT_STATES = [
 
 export type ParticipantState = (typeof PARTICIPANT_STATES)[number];
 
-export const COMMANDS = [
+export const PARTICIPANT_COMMANDS = [
   "join",
   "register",
   "deregister",
@@ -26,22 +26,24 @@ export const COMMANDS = [
   "msend",
 ] as const;
 
-export type CommandName = (typeof COMMANDS)[number];
+export type CommandName = (typeof PARTICIPANT_COMMANDS)[number];
 
 /**
  * The effect of each command in one state. A command either sends a request and enters the state
- * `waits` until the reply arrives, or is refused with a reason. A command that `queues` sends
+ * `pendingState` until the reply arrives, or is refused with a reason. A command that `queues` sends
  * nothing yet.
  */
 export type CommandRow = Readonly<
   Record<
     CommandName,
-    { readonly waits: ParticipantState; readonly queues?: true } | { readonly refused: string }
+    { readonly pendingState: ParticipantState; readonly queues?: true } | {
+      readonly refused: string;
+    }
   >
 >;
 
 const refuse = (reason: string) => ({ refused: reason });
-const waitIn = (state: ParticipantState) => ({ waits: state });
+const waitIn = (state: ParticipantState) => ({ pendingState: state });
 
 const NOT_REGISTERED = refuse("not registered: join first");
 const DEREGISTERED = refuse("deregistered: join first");
@@ -76,7 +78,7 @@ export const COMMAND_TABLE: Readonly<Record<ParticipantState, CommandRow>> = {
     deregister: waitIn("deregistering"),
     disconnect: refuse("already offline"),
     reconnect: waitIn("reconnecting"),
-    msend: { waits: "offline", queues: true },
+    msend: { pendingState: "offline", queues: true },
   },
   reconnecting: BUSY_ROW,
   deregistering: BUSY_ROW,
@@ -94,7 +96,7 @@ export const COMMAND_TABLE: Readonly<Record<ParticipantState, CommandRow>> = {
  * The state that an `ok` reply leads to from each waiting state. After an error or a timeout, the
  * participant returns to its previous state, unless the coordinator reports a different one.
  */
-export const OK_TABLE: Readonly<Partial<Record<ParticipantState, ParticipantState>>> = {
+export const STATE_AFTER_OK: Readonly<Partial<Record<ParticipantState, ParticipantState>>> = {
   registering: "online",
   disconnecting: "offline",
   reconnecting: "online",
@@ -105,10 +107,10 @@ export const OK_TABLE: Readonly<Partial<Record<ParticipantState, ParticipantStat
  * The states in which messages may arrive. The participant listens from before its request until
  * its departure is confirmed.
  */
-export const LISTENING: ReadonlySet<ParticipantState> = new Set(
+export const LISTENING_STATES: ReadonlySet<ParticipantState> = new Set(
   ["registering", "reconnecting", "online", "disconnecting", "deregistering"] as const,
 );
 
 function forAllCommands(effect: CommandRow[CommandName]): CommandRow {
-  return Object.fromEntries(COMMANDS.map((command) => [command, effect])) as CommandRow;
+  return Object.fromEntries(PARTICIPANT_COMMANDS.map((command) => [command, effect])) as CommandRow;
 }

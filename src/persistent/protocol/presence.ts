@@ -13,7 +13,7 @@ import type { SteadyClock } from "./td_rule.ts";
  */
 const PAUSE_THRESHOLD_HEARTBEATS = 1.5;
 
-export class Presence {
+export class MemberLiveness {
   readonly #roster: Roster;
   readonly #clock: SteadyClock;
   readonly #pauseThresholdMs: Millis;
@@ -31,13 +31,13 @@ export class Presence {
   }
 
   /** Reads the clock, and detects whether the coordinator has been paused. */
-  time(now: Millis): Millis {
+  readClock(now: Millis): Millis {
     const at = this.#clock.read(now);
     if (at - this.#lastReadAt > this.#pauseThresholdMs) {
       PERSISTENT_COVERAGE_POINTS.pauseDetected.hit();
       // Don't count the pause as silence: members that appeared alive still do, as after a restart.
       for (const member of this.#roster.values()) {
-        if (member.suspectedSince === null) member.aliveAt = at;
+        if (member.suspectedSince === null) member.lastHeartbeatAt = at;
       }
     }
     return this.#lastReadAt = at;
@@ -49,7 +49,7 @@ export class Presence {
    */
   clockSetAhead(ms: Millis, now: Millis): void {
     const jumpMs = this.#clock.setAhead(ms, now);
-    const at = this.time(now);
+    const at = this.readClock(now);
     for (const member of this.#roster.values()) {
       const { record } = member;
       if (record === null || record.offlineSince === null) continue;
@@ -60,7 +60,7 @@ export class Presence {
   }
 
   recordHeartbeat(member: Member, now: Millis): void {
-    member.aliveAt = now;
+    member.lastHeartbeatAt = now;
     member.hasSentHeartbeat = true;
     member.hasExited = false;
     member.suspectedSince = null;
@@ -68,14 +68,15 @@ export class Presence {
   }
 
   /** Whether the member's process appears to be alive and reachable. */
-  isAlive({ record, aliveAt, suspectedSince }: Member, now: Millis): boolean {
-    return record!.state === "online" && suspectedSince === null && now - aliveAt <= this.timeoutMs;
+  isAlive({ record, lastHeartbeatAt, suspectedSince }: Member, now: Millis): boolean {
+    return record!.state === "online" && suspectedSince === null &&
+      now - lastHeartbeatAt <= this.timeoutMs;
   }
 
   /** Marks a member as suspected, as of its last heartbeat. */
   suspect(member: Member): void {
     if (member.suspectedSince !== null) return;
-    member.suspectedSince = member.aliveAt;
+    member.suspectedSince = member.lastHeartbeatAt;
     this.#roster.save(member, { offlineSince: member.suspectedSince });
   }
 }

@@ -9,7 +9,7 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import type { Window } from "./delivery_link.ts";
+import type { WindowLimits } from "./delivery_link.ts";
 import type { CoordinatorLimits } from "./limits.ts";
 import type { CoordinatorOutbox, MessageLog } from "./message_log.ts";
 import type { Message } from "./messages.ts";
@@ -46,7 +46,7 @@ export interface PushOptions {
    * Multiplies the pause while the coordinator is busy, which leaves more time for senders
    * (default: 1).
    */
-  readonly busyPauseTimes?: number;
+  readonly busyPauseFactor?: number;
 }
 
 /** Pushes committed messages to members. */
@@ -54,7 +54,7 @@ export class PushScheduler {
   readonly #log: MessageLog;
   readonly #outbox: CoordinatorOutbox;
   readonly #recentMessages: RecentMessages;
-  readonly #window: Window;
+  readonly #window: WindowLimits;
   readonly #pauseMs: Millis;
   readonly #busyFactor: number;
   /** When the latest batch arrived, and the moving average of the gap between batches. */
@@ -75,7 +75,7 @@ export class PushScheduler {
   constructor(
     log: MessageLog,
     outbox: CoordinatorOutbox,
-    { windowMessages = 256, pushPauseMs = 0, busyPauseTimes: busyPauseFactor = 1 }: PushOptions,
+    { windowMessages = 256, pushPauseMs = 0, busyPauseFactor = 1 }: PushOptions,
     limits: CoordinatorLimits,
   ) {
     this.#log = log;
@@ -101,7 +101,8 @@ export class PushScheduler {
    * thousands of messages at a time.
    */
   messageAt(seq: number): Message | undefined {
-    const [message] = this.#recentMessages.after(seq - 1) ?? this.#log.read(seq - 1, 1, Infinity);
+    const [message] = this.#recentMessages.messagesAfter(seq - 1) ??
+      this.#log.read(seq - 1, 1, Infinity);
     return message?.seq === seq ? message : undefined;
   }
 
@@ -163,18 +164,18 @@ export class PushScheduler {
   #isBehind({ link }: Member): boolean {
     if (link === null) return false;
     const { messages, bytes } = this.#window;
-    return this.lastSeq - link.sent > messages / 2 ||
-      this.#recentMessages.bytesAfter(link.sent) > bytes / 2;
+    return this.lastSeq - link.sentUpTo > messages / 2 ||
+      this.#recentMessages.bytesAfter(link.sentUpTo) > bytes / 2;
   }
 
   /** Returns whether there was anything to send. */
   #pushTo({ link }: Member): boolean {
     if (link === null) return false; // The connection has closed in the meantime.
     const source = { log: this.#log, recent: this.#recentMessages };
-    const { sent } = link;
-    for (let page; (page = link.next(source, this.#window)) !== null;) {
-      this.#outbox.deliver(link.link, page);
+    const { sentUpTo } = link;
+    for (let page; (page = link.takeNextPage(source, this.#window)) !== null;) {
+      this.#outbox.deliver(link.linkId, page);
     }
-    return link.sent !== sent;
+    return link.sentUpTo !== sentUpTo;
   }
 }

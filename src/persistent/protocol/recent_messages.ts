@@ -74,7 +74,7 @@ export class RecentMessages {
   /**
    * Returns the rest of the page after `seq`, or null if the messages must be read from the store.
    */
-  after(seq: number): readonly Message[] | null {
+  messagesAfter(seq: number): readonly Message[] | null {
     const page = this.#find(seq + 1);
     if (page === null) return null;
     const first = page.messages[0]!.seq;
@@ -93,8 +93,8 @@ export class RecentMessages {
   }
 
   #evict(): void {
-    while (this.#messageCount > this.#limits.keptMessages || this.#bytes > MAX_CACHED_BYTES) {
-      PERSISTENT_COVERAGE_POINTS.recentForgotten.hit();
+    while (this.#messageCount > this.#limits.cachedMessages || this.#bytes > MAX_CACHED_BYTES) {
+      PERSISTENT_COVERAGE_POINTS.cacheEvicted.hit();
       const { messages, bytes } = this.#pages[this.#firstPageIndex++]!;
       this.#messageCount -= messages.length;
       this.#bytes -= bytes;

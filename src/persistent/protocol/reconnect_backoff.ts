@@ -15,8 +15,8 @@ export class ReconnectBackoff extends Backoff {
   }
 
   /** Returns the time of the next attempt, and doubles the following delay. */
-  after(now: Millis): Millis {
-    if (this.delayMs === MAX_DELAY_MS) PERSISTENT_COVERAGE_POINTS.slowestRetry.hit();
+  nextAttemptAt(now: Millis): Millis {
+    if (this.delayMs === MAX_DELAY_MS) PERSISTENT_COVERAGE_POINTS.maxBackoffReached.hit();
     return now + this.next();
   }
 }

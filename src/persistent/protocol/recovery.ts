@@ -8,13 +8,13 @@ import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import type { MessageLog } from "./message_log.ts";
 import type { MemberId, Message } from "./messages.ts";
 import {
+  compareLogWithStore,
   type Epoch,
   type LogPosition,
+  type LogRelation,
   type Loss,
-  MAX_CHANGED,
+  MAX_CHANGED_MEMBERS,
   recordRestore,
-  relate,
-  type Relation,
   type Restore,
   type Timeline,
   withEpoch,
@@ -78,7 +78,7 @@ export class Recovery {
 
   /** Returns whether a log contradicts the store. If so, records the restore in the open batch. */
   checkLog(position: LogPosition, now: Millis): boolean {
-    const relation = relate(position, this.timeline);
+    const relation = compareLogWithStore(position, this.timeline);
     if (relation.type === "same") return this.checkLastMessage(position.logged, position.at, now);
     if (relation.type !== "diverged") return false;
     const { loss } = relation;
@@ -106,7 +106,7 @@ export class Recovery {
     const log = this.#log;
     const count = (this.#restoresInRun ?? 0) + 1;
     if (count > MAX_RESTORES_PER_RUN) return;
-    PERSISTENT_COVERAGE_POINTS.restoreNoticed.hit();
+    PERSISTENT_COVERAGE_POINTS.restoreDetected.hit();
     const id = `${this.#epoch.id}+${count}`;
     const epochs = withEpoch(this.#epochs, { id, after: log.lastSeq });
     log.saveHistory(log.store, { ...log.history, epochs });
@@ -119,12 +119,12 @@ export class Recovery {
    * Returns the restore that may have undone the membership recorded in a log. Returns undefined if
    * there was no restore, or if the member has registered or deregistered since.
    */
-  restoreAfter(
+  findUndoingRestore(
     id: MemberId,
     position: LogPosition | undefined,
-  ): Extract<Relation, { type: "restored" }> | undefined {
+  ): Extract<LogRelation, { type: "restored" }> | undefined {
     if (position === undefined || this.#hasChanged(id)) return undefined;
-    const relation = relate(position, this.timeline);
+    const relation = compareLogWithStore(position, this.timeline);
     return relation.type === "restored" ? relation : undefined;
   }
 
@@ -137,7 +137,7 @@ export class Recovery {
 
   #hasChanged(id: MemberId): boolean {
     const { changed } = this.#log.history;
-    return changed.length >= MAX_CHANGED || changed.includes(id);
+    return changed.length >= MAX_CHANGED_MEMBERS || changed.includes(id);
   }
 
   /**
@@ -146,7 +146,7 @@ export class Recovery {
    * and get the same timeout as a silent member. Like {@linkcode prunableUpTo}, this uses the time
    * of the latest message.
    */
-  keptAbove(
+  retentionBoundary(
     tdMs: Millis,
     offlineTimeoutMs: Millis,
     ageIndex: Pick<MessageLog, "firstSince">,

@@ -14,7 +14,7 @@ interface Progress {
   /** The member needs no message up to this one. Never below the record's cursor. */
   cursor: number;
   /** The time of the last heartbeat. */
-  aliveAt: Millis;
+  lastHeartbeatAt: Millis;
   /**
    * The time since which an online member has been suspected, or null while it appears alive. The
    * record has the same value, unless the store has failed since.
@@ -28,7 +28,7 @@ export class Member implements Progress {
   /** The stored record, including the open batch. Null if it isn't a member. */
   record: MemberRecord | null;
   cursor: number;
-  aliveAt: Millis;
+  lastHeartbeatAt: Millis;
   suspectedSince: Millis | null;
   /** Whether the member has sent a heartbeat since the coordinator started. */
   hasSentHeartbeat = false;
@@ -36,13 +36,13 @@ export class Member implements Progress {
   hasExited = false;
   link: DeliveryLink | null = null;
   /** The session for which a connection attempt is in progress, if any. */
-  connecting: string | null = null;
+  connectingSession: string | null = null;
   /** The session of the last connection attempt. */
-  dialed: string | null = null;
+  dialedSession: string | null = null;
   /** The store's name at that attempt. */
   dialedStore: string | null = null;
   /** Whether that attempt waits for the participant to connect. */
-  isAwaited = false;
+  awaitsParticipant = false;
   /** When to retry connecting. */
   retryAt: Millis = Infinity;
   readonly backoff = new ReconnectBackoff();
@@ -51,7 +51,7 @@ export class Member implements Progress {
     this.id = id;
     this.record = record;
     this.cursor = record?.cursor ?? 0;
-    this.aliveAt = now;
+    this.lastHeartbeatAt = now;
     this.suspectedSince = record?.state === "online" ? record.offlineSince : null;
   }
 }
@@ -103,12 +103,12 @@ export class Roster {
     const member = this.#members.get(record.id) ?? new Member(record.id, null, now);
     this.#members.set(record.id, member);
     const undo = this.#saveUndo(member);
-    const { cursor, aliveAt: lastHeartbeatAt, suspectedSince } = member;
-    undo.progress ??= { cursor, aliveAt: lastHeartbeatAt, suspectedSince };
+    const { cursor, lastHeartbeatAt, suspectedSince } = member;
+    undo.progress ??= { cursor, lastHeartbeatAt, suspectedSince };
     if (member.record === null) this.#size++;
     member.record = record;
     member.cursor = record.cursor;
-    member.aliveAt = now;
+    member.lastHeartbeatAt = now;
     member.suspectedSince = null;
     member.hasExited = false;
     this.#log.saveMember(record);

@@ -11,7 +11,7 @@
 import type { Millis } from "../../base/process.ts";
 
 /** The maximum length of an epoch ID, which is printable ASCII without spaces. */
-export const MAX_EPOCH_ID = 24;
+export const MAX_EPOCH_ID_LENGTH = 24;
 
 /** How many of the latest epochs, restores and deletions a store remembers. */
 export const MAX_EPOCHS = 128;
@@ -19,7 +19,7 @@ export const MAX_RESTORES = 16;
 export const MAX_DELETIONS = 64;
 
 /** The maximum length of a store's list of members that have changed since a restore. */
-export const MAX_CHANGED = 256;
+export const MAX_CHANGED_MEMBERS = 256;
 
 /** The length of the prefix that all names of a store share. A name has at most 64 characters. */
 const NAME_PREFIX_LENGTH = 24;
@@ -110,13 +110,13 @@ export interface LogPosition {
 export type Loss = Pick<Restore, "after" | "upTo">;
 
 /** How a log relates to a store. */
-export type Relation =
+export type LogRelation =
   | { readonly type: "same" }
   | { readonly type: "unrelated" }
   /** The store has been restored since the log was written. They agree up to `kept`. */
   | {
     readonly type: "restored";
-    readonly kept: number;
+    readonly agreedUpTo: number;
     readonly losses: readonly Loss[];
     /** The first restore since the log was last connected. */
     readonly restore: Restore;
@@ -183,7 +183,10 @@ export function showsRestore(position: LogPosition, store: string, lastSeq: numb
 }
 
 /** Compares a log with a store. The coordinator and the participant reach the same result. */
-export function relate(position: LogPosition, { store, history }: Timeline): Relation {
+export function compareLogWithStore(
+  position: LogPosition,
+  { store, history }: Timeline,
+): LogRelation {
   const isSameName = position.store === store;
   if (history === undefined) return { type: isSameName ? "same" : "unrelated" };
   const fork = findFork(position.epochs, history.epochs);
@@ -191,7 +194,7 @@ export function relate(position: LogPosition, { store, history }: Timeline): Rel
   const logEnd = Math.max(position.logged, position.epochs.at(-1)?.after ?? 0);
 
   if (isSameName) {
-    const after = fork?.shared ?? divergenceLowerBound(position.epochs, history.epochs, logEnd);
+    const after = fork?.sharedUpTo ?? divergenceLowerBound(position.epochs, history.epochs, logEnd);
     return logEnd > after ? { type: "diverged", loss: { after, upTo: logEnd } } : { type: "same" };
   }
 
@@ -203,12 +206,12 @@ export function relate(position: LogPosition, { store, history }: Timeline): Rel
     return { type: "unrelated" };
   }
   const laterRestores = restores.slice(isNameLost ? -1 : first);
-  const after = fork?.shared ??
+  const after = fork?.sharedUpTo ??
     agreedSeqWithoutEpochs(position.epochs, history, laterRestores, isNameLost);
   const recordedRestore = restores.findLast((restore) => restore.after === after);
   // The restored state had at least the rest of the last epoch that the log shares.
   const matchingRestore = restores.slice(Math.max(0, first)).find((restore) =>
-    restoredEnd(restore) >= (fork?.theirs ?? 0)
+    restoredEnd(restore) >= (fork?.storeEpochEnd ?? 0)
   );
   if (
     isNameLost && (matchingRestore === undefined || logEnd > after && recordedRestore === undefined)
@@ -218,11 +221,14 @@ export function relate(position: LogPosition, { store, history }: Timeline): Rel
 
   const losses = laterRestores.map(({ after, upTo }) => ({ after, upTo }));
   const restore = matchingRestore ?? restores.at(-1)!;
-  const isAhead = isNameLost || logEnd > after || fork !== null && fork.shared < fork.theirs;
-  if (logEnd <= after) return { type: "restored", kept: position.logged, losses, restore, isAhead };
+  const isAhead = isNameLost || logEnd > after ||
+    fork !== null && fork.sharedUpTo < fork.storeEpochEnd;
+  if (logEnd <= after) {
+    return { type: "restored", agreedUpTo: position.logged, losses, restore, isAhead };
+  }
   return {
     type: "restored",
-    kept: Math.min(position.logged, after),
+    agreedUpTo: Math.min(position.logged, after),
     losses: [
       { after, upTo: Math.max(logEnd, recordedRestore?.upTo ?? 0) },
       ...losses.filter((other) => other.after !== after),
@@ -240,9 +246,9 @@ function restoredEnd({ after, membersAfter = after }: Restore): number {
 /** The end of the last epoch that two lists share. Infinity if it is the current epoch. */
 interface Fork {
   /** The last message number that they agree on. */
-  readonly shared: number;
+  readonly sharedUpTo: number;
   /** The end of that epoch in the store's list. */
-  readonly theirs: number;
+  readonly storeEpochEnd: number;
 }
 
 /** Returns null if the lists have no epoch in common. */
@@ -251,7 +257,7 @@ function findFork(logEpochs: readonly Epoch[], storeEpochs: readonly Epoch[]): F
     const j = storeEpochs.findLastIndex(({ id }) => id === logEpochs[i]!.id);
     if (j < 0) continue;
     const end = storeEpochs[j + 1]?.after ?? Infinity;
-    return { shared: Math.min(logEpochs[i + 1]?.after ?? Infinity, end), theirs: end };
+    return { sharedUpTo: Math.min(logEpochs[i + 1]?.after ?? Infinity, end), storeEpochEnd: end };
   }
   return null;
 }
@@ -296,6 +302,9 @@ function divergenceLowerBound(
 }
 
 /** Whether a history records all of these messages as deleted. */
-export function isRecorded({ deletions }: StoreHistory, { first, last }: Deletion): boolean {
+export function isDeletionRecorded(
+  { deletions }: StoreHistory,
+  { first, last }: Deletion,
+): boolean {
   return deletions.some((deletion) => deletion.first <= first && last <= deletion.last);
 }

@@ -16,19 +16,19 @@ export interface Reconnection {
   /** The member has all messages up to this one. */
   readonly cursor: number;
   /** The time since which the member counts as offline. */
-  readonly since: Millis;
+  readonly offlineSince: Millis;
   /** When the member's request arrived. */
-  readonly arrival: Millis;
+  readonly arrivedAt: Millis;
   readonly tdMs: Millis;
 }
 
 /** Returns the sequence number after which a reconnecting member resumes. */
-export function cursorAfterReturn(
+export function cursorAfterReconnect(
   reconnection: Reconnection,
   log: Pick<MessageLog, "firstSince">,
 ): number {
-  const { cursor, since, arrival, tdMs } = reconnection;
-  const cutoffTime = arrival - since <= tdMs ? 0 : arrival - tdMs;
+  const { cursor, offlineSince, arrivedAt, tdMs } = reconnection;
+  const cutoffTime = arrivedAt - offlineSince <= tdMs ? 0 : arrivedAt - tdMs;
   return Math.max(cursor, log.firstSince(cutoffTime) - 1);
 }
 
@@ -112,7 +112,7 @@ export class SteadyClock {
    * Converts a time that was computed backwards from now into the value that this clock showed
    * then.
    */
-  shownAt(time: Millis): Millis {
+  readingAt(time: Millis): Millis {
     return time < this.#adjustedAt ? time - this.#adjustmentMs : time;
   }
 }

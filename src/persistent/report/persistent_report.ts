@@ -2,11 +2,11 @@
 
 import type { Millis } from "../../base/process.ts";
 import {
+  buildSimulatedRunReport,
   type FoundViolation,
   roundToMicros,
   type SimulatedRunInput,
   type SimulatedRunReport,
-  simulatedRunReport,
   truncateText,
 } from "../../report/simulated_run.ts";
 import type {
@@ -35,7 +35,7 @@ export interface PersistentReport extends SimulatedRunReport {
   readonly messages: readonly MulticastMessage[];
   /** The number of stored messages that the report omits. */
   readonly messagesOmitted: number;
-  /** When senders received acknowledgements; at most the first `MESSAGES_MAX`. */
+  /** When senders received acknowledgements; at most the first `MAX_REPORT_MESSAGES`. */
   readonly acknowledged: readonly (readonly [at: Millis, member: MemberNumber, seq: number])[];
   /** By violated property: the second message that its violation involves, if any. */
   readonly otherSeqs: Readonly<Record<string, number>>;
@@ -74,11 +74,11 @@ export interface MulticastMessage {
 }
 
 /** The maximum numbers of deliveries and messages in a report. */
-export const DELIVERIES_MAX = 20_000;
-export const MESSAGES_MAX = 5000;
+export const MAX_REPORT_DELIVERIES = 20_000;
+export const MAX_REPORT_MESSAGES = 5000;
 
 /** The description of each property, as shown in the report. */
-export const PERSISTENT_DESCRIPTIONS: Readonly<Record<string, string>> = {
+export const PERSISTENT_PROPERTY_DESCRIPTIONS: Readonly<Record<string, string>> = {
   durable:
     "Messages that were acknowledged to their senders stay stored, except in a restore or deletion",
   once: "No request is stored twice, and no message is in a log twice",
@@ -96,7 +96,7 @@ export const PERSISTENT_DESCRIPTIONS: Readonly<Record<string, string>> = {
 };
 
 /** The additional properties of replicated coordinators. */
-export const TERM_DESCRIPTIONS: Readonly<Record<string, string>> = {
+export const REPLICATION_PROPERTY_DESCRIPTIONS: Readonly<Record<string, string>> = {
   leader: "No coordinator answers a request that it received after another one had taken over",
   time: "A new leader's clock continues from the time that it received from an earlier leader",
 };
@@ -105,7 +105,7 @@ export interface PersistentReportInput extends SimulatedRunInput {
   readonly history: PersistentHistory;
   readonly violations: readonly (FoundViolation & { readonly otherSeq?: number })[];
   /** When each event of the history happened, on the observer's clock. */
-  readonly seenAt: readonly Millis[];
+  readonly eventTimes: readonly Millis[];
   readonly endAt: Millis;
   readonly immediateMs: Millis;
 }
@@ -120,7 +120,7 @@ export function persistentReport(input: PersistentReportInput): PersistentReport
   );
   const immediate = delays.filter((delayMs) => delayMs <= immediateMs).length;
   return {
-    ...simulatedRunReport(input, endAt, propertyDescriptions(history)),
+    ...buildSimulatedRunReport(input, endAt, propertyDescriptions(history)),
     members: history.members,
     tdMs: history.tdMs,
     immediateMs,
@@ -140,10 +140,10 @@ export function persistentReport(input: PersistentReportInput): PersistentReport
 
 /** The latency bounds (`pace`) aren't checked if the store is on external servers. */
 function propertyDescriptions({ terms }: PersistentHistory): Readonly<Record<string, string>> {
-  const { pace: _, ...otherDescriptions } = PERSISTENT_DESCRIPTIONS;
+  const { pace: _, ...otherDescriptions } = PERSISTENT_PROPERTY_DESCRIPTIONS;
   return terms === undefined
-    ? PERSISTENT_DESCRIPTIONS
-    : { ...otherDescriptions, ...TERM_DESCRIPTIONS };
+    ? PERSISTENT_PROPERTY_DESCRIPTIONS
+    : { ...otherDescriptions, ...REPLICATION_PROPERTY_DESCRIPTIONS };
 }
 
 /** The state after each change. */
@@ -161,7 +161,7 @@ interface OpenPeriod extends Pick<MemberPeriod, "state" | "from" | "begunBy"> {
 }
 
 function memberPeriods(
-  { history, seenAt, endAt }: PersistentReportInput,
+  { history, eventTimes, endAt }: PersistentReportInput,
   timelines: Timelines,
 ): MemberPeriod[] {
   const openPeriods = new Map<MemberNumber, OpenPeriod>();
@@ -179,10 +179,10 @@ function memberPeriods(
     periods.push({ member, ...period, to, missesUntil, ...cause });
   };
   for (const [i, event] of history.events.entries()) {
-    const at = roundToMicros(seenAt[i]!);
+    const at = roundToMicros(eventTimes[i]!);
     if (event.event === "stored") sentMessages.push({ sentAt: event.at, seenAt: at });
     if (event.event === "restored") {
-      const changes = timelines.at(i).inherited.filter(changesState);
+      const changes = timelines.at(i).inheritedEvents.filter(changesState);
       for (const member of history.members.keys()) {
         const change = changes.findLast((change) => change.member === member);
         const period = change === undefined ? null : periodAfter(change, at);
@@ -257,18 +257,18 @@ function missedUntil(offline: OfflinePeriod, sentMessages: readonly SentMessage[
 }
 
 function collectAcknowledgements(
-  { history: { events }, seenAt }: PersistentReportInput,
+  { history: { events }, eventTimes }: PersistentReportInput,
 ): PersistentReport["acknowledged"] {
   const allAcknowledgements = events.flatMap((event, i) =>
     event.event === "acknowledged"
-      ? [[roundToMicros(seenAt[i]!), event.member, event.seq] as const]
+      ? [[roundToMicros(eventTimes[i]!), event.member, event.seq] as const]
       : []
   );
-  return allAcknowledgements.slice(0, MESSAGES_MAX);
+  return allAcknowledgements.slice(0, MAX_REPORT_MESSAGES);
 }
 
 function collectMessages(
-  { history, seenAt }: PersistentReportInput,
+  { history, eventTimes }: PersistentReportInput,
   timelines: Timelines,
 ): MulticastMessage[] {
   const messages = new Map<
@@ -278,7 +278,7 @@ function collectMessages(
   for (const [i, event] of history.events.entries()) {
     if (event.event === "stored") {
       const { seq, sender, text } = event;
-      const storedAt = roundToMicros(seenAt[i]!);
+      const storedAt = roundToMicros(eventTimes[i]!);
       const key = timelines.keyOf(event);
       const identifiers = key === String(seq) ? { seq } : { seq, key };
       messages.set(event, {
@@ -293,18 +293,18 @@ function collectMessages(
       const { member, seq, at, text } = event;
       const message = timelines.find(i, seq, at, text) ?? timelines.find(i, seq);
       if (message !== undefined) {
-        messages.get(message)?.deliveries.push([member, roundToMicros(seenAt[i]!)]);
+        messages.get(message)?.deliveries.push([member, roundToMicros(eventTimes[i]!)]);
       }
     }
   }
   return [...messages.values()];
 }
 
-/** Returns the longest prefix within `MESSAGES_MAX` and `DELIVERIES_MAX`. */
+/** Returns the longest prefix within `MAX_REPORT_MESSAGES` and `MAX_REPORT_DELIVERIES`. */
 function truncateToFit(messages: readonly MulticastMessage[]): MulticastMessage[] {
-  let remainingDeliveries = DELIVERIES_MAX;
+  let remainingDeliveries = MAX_REPORT_DELIVERIES;
   const count = messages.findIndex(({ deliveries }, i) =>
-    i >= MESSAGES_MAX || (remainingDeliveries -= deliveries.length) < 0
+    i >= MAX_REPORT_MESSAGES || (remainingDeliveries -= deliveries.length) < 0
   );
   return messages.slice(0, count < 0 ? messages.length : count);
 }

@@ -14,9 +14,9 @@ export interface CoordinatorGroup {
   /** The leader's view of the members; null if there is no leader. */
   readonly members: MemberView[] | null;
   /** The number of open delivery connections. */
-  readonly openLinks: number;
+  readonly openLinkCount: number;
   /** Why the coordinators haven't settled yet; null if they have. */
-  readonly unsettled: string | null;
+  readonly unsettledReason: string | null;
   /** The terms so far, if the coordinators are replicated. */
   readonly terms?: readonly TermRecord[];
 
@@ -34,17 +34,17 @@ export interface CoordinatorGroup {
   /** Makes writes to the store fail for a while. */
   failStore(): void;
   /** Chooses a coordinator as the target of a network fault. */
-  pick(): number;
+  pickCoordinator(): number;
   /**
    * Called when a firewall rejects a coordinator's connections until `until`, possibly including
    * the one to its store.
    */
-  rejected?(coordinator: number, until: Millis): void;
+  onRejected?(coordinator: number, until: Millis): void;
   /**
    * Called when a coordinator's machine gets a new address. Participants reach it by name, but
    * other coordinators use the address.
    */
-  moved?(coordinator: number): void;
+  onAddressChanged?(coordinator: number): void;
   /** Ends the fault period. */
   heal(): void;
 }

@@ -23,9 +23,9 @@ export class DeliveryCosts {
   #restartedAt: Millis | null = null;
   #loggedCount = 0;
   /** The messages sent to members, counted once per recipient. */
-  sent = 0;
+  sentCount = 0;
   /** The number of connection attempts. */
-  dials = 0;
+  connectionAttempts = 0;
 
   constructor(options: PersistentSimulationOptions, time: VirtualTime) {
     const { faults, syncMaxMs, pushPauseMs } = options;
@@ -33,23 +33,23 @@ export class DeliveryCosts {
     this.#expectedMs = 1 + faults.delayMeanMs + syncMaxMs / 2 + pushPauseMs;
   }
 
-  restarted(): void {
+  recordRestart(): void {
     this.#restartedAt = this.#time.nowMs;
   }
 
   /** Records a restore to a state that ends with message `lastSeq`. */
-  restored(lastSeq: number): void {
+  recordRestore(lastSeq: number): void {
     this.#storedAt.splice(lastSeq + 1);
     this.#catchingUp.clear();
   }
 
   /** Records that a member reconnected when the latest message was `lastSeq`. */
-  returned(member: MemberNumber, lastSeq: number): void {
+  recordReconnect(member: MemberNumber, lastSeq: number): void {
     this.#catchingUp.set(member, { at: this.#time.nowMs, lastSeq });
   }
 
   /** Records that the messages up to `seq` are on the coordinator's disk. */
-  stored(seq: number): void {
+  recordStored(seq: number): void {
     const { nowMs } = this.#time;
     while (this.#storedAt.length <= seq) this.#storedAt.push(nowMs);
   }
@@ -58,7 +58,7 @@ export class DeliveryCosts {
    * Records that a member logged a message. No fault has affected the member since
    * `faultFreeSince`.
    */
-  logged(member: MemberNumber, seq: number, faultFreeSince: Millis): void {
+  recordLogged(member: MemberNumber, seq: number, faultFreeSince: Millis): void {
     const { nowMs } = this.#time;
     const storedAt = this.#storedAt[seq] ?? nowMs;
     this.#loggedCount++;
@@ -85,8 +85,8 @@ export class DeliveryCosts {
     add("return", this.#catchUpTimesMs, 0.5);
     add("restart", this.#restartLatenciesMs, 0.5);
     if (this.#loggedCount > 0) {
-      costs.copies = this.sent / this.#loggedCount;
-      costs.connections = this.dials / this.#loggedCount;
+      costs.copies = this.sentCount / this.#loggedCount;
+      costs.connections = this.connectionAttempts / this.#loggedCount;
     }
     return costs;
   }

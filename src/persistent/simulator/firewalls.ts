@@ -33,21 +33,21 @@ export type BlockMode = "reject" | "drop";
  * - `absent`: the process with that session has exited.
  * - `blocked`: a firewall rejects the connection, or another machine now has the address.
  */
-export type Refusal = "absent" | "blocked";
+export type ConnectionRefusal = "absent" | "blocked";
 
 /** A participant's or a coordinator's machine. */
-export type Site = { readonly machine: MachineNumber } | { readonly coordinator: number };
+export type MachineRef = { readonly machine: MachineNumber } | { readonly coordinator: number };
 
 /** A firewall in front of a machine. */
 export interface Firewall {
-  readonly site: Site;
+  readonly site: MachineRef;
   /**
    * Which connections are blocked, by the side that opens them. Blocking only one kind is a one-way
    * fault.
    */
   readonly blocksFromCoordinator: boolean;
   readonly blocksToCoordinator: boolean;
-  readonly block: BlockMode;
+  readonly blockMode: BlockMode;
   readonly until: Millis;
 }
 
@@ -56,7 +56,7 @@ export class Firewalls {
   readonly #time: VirtualTime;
   readonly #firewalls: Firewall[] = [];
   /** The address changes, in order. */
-  readonly #addressChanges: Site[] = [];
+  readonly #addressChanges: MachineRef[] = [];
 
   constructor(time: VirtualTime) {
     this.#time = time;
@@ -72,32 +72,33 @@ export class Firewalls {
   }
 
   /** Gives a machine a new address, which silently breaks its existing connections. */
-  move(site: Site): void {
+  changeAddress(site: MachineRef): void {
     this.#addressChanges.push(site);
   }
 
   /**
    * Returns how a packet is blocked on a connection that was opened in `epoch`; null if it passes.
    */
-  blockOf(route: Route, epoch: number = this.epoch): BlockMode | null {
+  findBlockMode(route: Route, epoch: number = this.epoch): BlockMode | null {
     for (let i = epoch; i < this.#addressChanges.length; i++) {
       if (isEndpoint(this.#addressChanges[i]!, route)) return "drop";
     }
     for (
-      const { site, blocksFromCoordinator, blocksToCoordinator, block, until } of this.#firewalls
+      const { site, blocksFromCoordinator, blocksToCoordinator, blockMode, until } of this
+        .#firewalls
     ) {
       const isMatch = route.isFromCoordinator ? blocksFromCoordinator : blocksToCoordinator;
-      if (isMatch && this.#time.nowMs < until && isEndpoint(site, route)) return block;
+      if (isMatch && this.#time.nowMs < until && isEndpoint(site, route)) return blockMode;
     }
     return null;
   }
 
   /** Returns whether a coordinator accepts connections from the other coordinators. */
   isOpen(coordinator: number): boolean {
-    return this.blockOf({ machine: -1, coordinator, isFromCoordinator: false }) === null;
+    return this.findBlockMode({ machine: -1, coordinator, isFromCoordinator: false }) === null;
   }
 }
 
-function isEndpoint(site: Site, { machine, coordinator }: Endpoints): boolean {
+function isEndpoint(site: MachineRef, { machine, coordinator }: Endpoints): boolean {
   return "machine" in site ? site.machine === machine : site.coordinator === coordinator;
 }

@@ -8,7 +8,7 @@ import type {
 } from "../history/persistent_history.ts";
 import type { MemberRecord } from "../protocol/message_log.ts";
 import { type MemberId, type Message, type Request, startsSession } from "../protocol/messages.ts";
-import { decodeText } from "./payload_text.ts";
+import { decodePayload } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 
 interface Grant {
@@ -30,17 +30,17 @@ export function grantedEvent(
   { message, lastSeq, at }: Grant,
 ): PersistentEvent | null {
   if (request.type === "move") return null;
-  const member = world.numberOf(request.id);
+  const member = world.memberNumber(request.id);
   const { request: requestId } = request;
   if (request.type === "msend") {
-    const text = decodeText(request.payload);
+    const text = decodePayload(request.payload);
     const { seq, at: assignedAt } = message!;
     const stored = { event: "stored", seq, sender: member, request: requestId, text } as const;
     return { ...stored, session: request.session, at: assignedAt, handledAt: at };
   }
   const change: MembershipChange = { event: request.type, member, request: requestId, lastSeq, at };
   if (!("address" in request)) return { ...change, session: request.session };
-  const log = world.machineAt(request.address).number;
+  const log = world.machineAt(request.address).machineNumber;
   const { takeOver } = request;
   return log === member ? { ...change, takeOver } : { ...change, takeOver, log };
 }
@@ -64,8 +64,8 @@ export function reconciledEvent(
 ): ReconciledEvent | null {
   if (!startsSession(request) || record?.state === "online") return null;
   const subject = {
-    member: world.numberOf(id),
-    log: world.machineAt(request.address).number,
+    member: world.memberNumber(id),
+    log: world.machineAt(request.address).machineNumber,
     lastSeq,
   };
   if (record === null) return { event: "removed", ...subject };

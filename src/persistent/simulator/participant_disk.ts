@@ -8,7 +8,7 @@ import type { Random } from "../../base/random.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 import { applyMarker, type LogMarker, type LogState } from "../protocol/log_state.ts";
 import type { Message } from "../protocol/messages.ts";
-import { decodeText } from "./payload_text.ts";
+import { decodePayload } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 
 type LogLine = Message | LogMarker;
@@ -16,9 +16,9 @@ type LogLine = Message | LogMarker;
 /** The disk outlives the processes that write to it. */
 export class ParticipantDisk {
   /** The state that a process finds when it starts. */
-  durable: LogState = { store: null, logged: 0, isMember: false };
+  durableState: LogState = { store: null, logged: 0, isMember: false };
   /** The state after all writes, durable or not. */
-  written: LogState = this.durable;
+  writtenState: LogState = this.durableState;
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #logNumber: MemberNumber;
@@ -32,7 +32,7 @@ export class ParticipantDisk {
   #failsUntil: Millis = 0;
   #crashCount = 0;
 
-  /** @param onSynced Called when more lines are durable. The next sync waits for `proceed`. */
+  /** @param onSynced Called when more lines are durable. The next sync waits for `startNextSync`. */
   constructor(
     world: PersistentWorld,
     random: Random,
@@ -57,7 +57,7 @@ export class ParticipantDisk {
 
   /** Appends lines to the log. */
   write(lines: readonly LogLine[]): void {
-    this.written = stateAfter(this.written, lines);
+    this.writtenState = stateAfter(this.writtenState, lines);
     this.#unsyncedLines.push(...lines);
     this.#sync();
   }
@@ -69,7 +69,7 @@ export class ParticipantDisk {
   }
 
   /** Starts the next sync, after the process has handled the previous one. */
-  proceed(): void {
+  startNextSync(): void {
     this.#isBusy = false;
     this.#sync();
     const flush = this.#flush;
@@ -82,7 +82,7 @@ export class ParticipantDisk {
   crash(): void {
     this.#crashCount++;
     this.#makeDurable(this.#random.below(this.#unsyncedLines.length + 1));
-    this.written = this.durable;
+    this.writtenState = this.durableState;
     this.#unsyncedLines = [];
     this.#flush = null;
     this.#isBusy = false;
@@ -105,24 +105,24 @@ export class ParticipantDisk {
 
   #makeDurable(count: number): void {
     const lines = this.#unsyncedLines.splice(0, count);
-    this.durable = stateAfter(this.durable, lines);
+    this.durableState = stateAfter(this.durableState, lines);
     if (this.#flush !== null) this.#flush.remaining -= count;
     const member = this.#logNumber;
     for (const line of lines) {
       if ("seq" in line) {
         const { seq, at, payload } = line;
-        const sender = this.#world.numberOf(line.sender);
+        const sender = this.#world.memberNumber(line.sender);
         this.#world.observe({
           event: "logged",
           member,
           seq,
           at,
           sender,
-          text: decodeText(payload),
+          text: decodePayload(payload),
         });
-        this.#world.waitTracker.logged(member, seq);
+        this.#world.waitTracker.recordLogged(member, seq);
       } else if (line.type !== "epochs") {
-        this.#world.observe({ event: "marker", member, remark: line });
+        this.#world.observe({ event: "marker", member, marker: line });
       }
     }
   }

@@ -7,13 +7,13 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { PersistentSimulationOptions } from "./persistent_simulation_options.ts";
-import { NOTICE_MAX_MS } from "./simulated_connection.ts";
+import { MAX_BREAK_DETECTION_MS } from "./simulated_connection.ts";
 
 /** The heartbeat interval of participants, unless the run overrides it. */
 export const DEFAULT_HEARTBEAT_MS: Millis = 1000;
 
 /** How long the coordinator waits for a silent member, unless the run overrides it. */
-export const DEFAULT_GIVE_UP_MS: Millis = 3_600_000;
+export const DEFAULT_OFFLINE_TIMEOUT_MS: Millis = 3_600_000;
 
 /** A silent connection is closed after this many missed heartbeats. */
 const MAX_MISSED_HEARTBEATS = 10;
@@ -47,7 +47,7 @@ export class PersistentBounds {
    *
    * @param oneWayMs The longest one-way delay so far.
    */
-  answerMs(oneWayMs: Millis): Millis {
+  maxReplyMs(oneWayMs: Millis): Millis {
     return 2 * oneWayMs + TURN_MAX_MS;
   }
 
@@ -56,22 +56,22 @@ export class PersistentBounds {
    * acknowledged, which makes room for the next. Writing the next may have to wait for another
    * sync.
    */
-  messageMs(oneWayMs: Millis): Millis {
+  maxMessageGapMs(oneWayMs: Millis): Millis {
     return 2 * (oneWayMs + this.#syncMs + TURN_MAX_MS) + this.#pushPauseMs + TURN_MAX_MS;
   }
 
   /** From the decision to connect until messages can be sent. */
-  connectionMs(oneWayMs: Millis): Millis {
+  maxConnectMs(oneWayMs: Millis): Millis {
     return 2 * oneWayMs + 2 * TURN_MAX_MS;
   }
 
   /** The longest time from a failure to the next attempt, after `failures` consecutive failures. */
-  retryMs(failures: number): Millis {
-    return this.pauseMs(failures) + ROUNDING_ERROR_MS + TURN_MAX_MS;
+  maxRetryDelayMs(failures: number): Millis {
+    return this.minRetryDelayMs(failures) + ROUNDING_ERROR_MS + TURN_MAX_MS;
   }
 
   /** The shortest time from a failure to the next attempt. */
-  pauseMs(failures: number): Millis {
+  minRetryDelayMs(failures: number): Millis {
     const backoffMs = RETRY_MIN_MS * 2 ** Math.max(0, failures - 1);
     return Math.min(RETRY_MAX_MS, backoffMs) - ROUNDING_ERROR_MS;
   }
@@ -82,12 +82,12 @@ export class PersistentBounds {
   }
 
   /** The time to detect a half-open connection. Heartbeats are checked once per interval. */
-  get silentMs(): Millis {
+  get halfOpenDetectionMs(): Millis {
     return (MAX_MISSED_HEARTBEATS + 2) * this.#heartbeatMs;
   }
 
   /** The time to detect a broken connection if both sides are notified. */
-  get noticeMs(): Millis {
-    return NOTICE_MAX_MS;
+  get breakDetectionMs(): Millis {
+    return MAX_BREAK_DETECTION_MS;
   }
 }

@@ -7,7 +7,7 @@ import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { Coordinator, type CoordinatorOptions } from "../protocol/coordinator.ts";
-import { DeliveryLink, type MessageSource, type Window } from "../protocol/delivery_link.ts";
+import { DeliveryLink, type MessageSource, type WindowLimits } from "../protocol/delivery_link.ts";
 import type { CoordinatorOutbox, MessageLog } from "../protocol/message_log.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { type OpenParams, type OpenResult, Participant } from "../protocol/participant.ts";
@@ -62,7 +62,7 @@ const BUGS: readonly PersistentBug[] = [
       "times are compared in whole seconds, so members get messages that are up to a second too " +
       "old, or miss some that they should get",
     caughtBy: "forbidden",
-    makers: withParts({ cursorAfterReturn: cursorInSeconds }),
+    makers: withParts({ cursorAfterReconnect: cursorInSeconds }),
   },
   {
     // correct: a message that is already in the log isn't written again
@@ -95,7 +95,7 @@ const BUGS: readonly PersistentBug[] = [
       "the coordinator doesn't recognize a repeated request, so a message whose acknowledgement " +
       "was lost is multicast twice",
     caughtBy: "once",
-    makers: withLog(() => ({ seqOfRequest: () => undefined })),
+    makers: withLog(() => ({ findAnswer: () => undefined })),
   },
   {
     // correct: offline for longer than td: deliver the messages sent in the last td
@@ -105,7 +105,7 @@ const BUGS: readonly PersistentBug[] = [
       "td is used as a number of messages, so a member that was away for longer gets one message " +
       "for each second of td, however old they are",
     caughtBy: "promised",
-    makers: withParts({ cursorAfterReturn: cursorByCount }),
+    makers: withParts({ cursorAfterReconnect: cursorByCount }),
   },
   {
     // correct: connect to the member's current address
@@ -255,16 +255,16 @@ class LiveFirstLink extends DeliveryLink {
   #liveLink: DeliveryLink | null = null;
   #missedMessages: readonly Message[] = [];
 
-  override next(source: MessageSource, window: Window): readonly Message[] | null {
+  override takeNextPage(source: MessageSource, window: WindowLimits): readonly Message[] | null {
     if (this.#liveLink === null) {
       const { lastSeq } = source.recent;
-      if (this.sent < lastSeq) {
-        this.#missedMessages = source.log.read(this.sent, Infinity, Infinity);
+      if (this.sentUpTo < lastSeq) {
+        this.#missedMessages = source.log.read(this.sentUpTo, Infinity, Infinity);
       }
-      this.#liveLink = new DeliveryLink(this.link, this.session, lastSeq);
+      this.#liveLink = new DeliveryLink(this.linkId, this.session, lastSeq);
       return null;
     }
-    return this.#liveLink.next(source, window) ?? this.#replay();
+    return this.#liveLink.takeNextPage(source, window) ?? this.#replay();
   }
 
   override acknowledge(seq: number, lastSeq: number): boolean {
@@ -280,15 +280,15 @@ class LiveFirstLink extends DeliveryLink {
 
 function cursorInSeconds(reconnect: Reconnection, log: Pick<MessageLog, "firstSince">): number {
   const inSeconds = (ms: Millis) => Math.floor(ms / 1000);
-  const arrival = inSeconds(reconnect.arrival);
+  const arrival = inSeconds(reconnect.arrivedAt);
   const td = inSeconds(reconnect.tdMs);
-  const oldest = arrival - inSeconds(reconnect.since) <= td ? 0 : (arrival - td) * 1000;
+  const oldest = arrival - inSeconds(reconnect.offlineSince) <= td ? 0 : (arrival - td) * 1000;
   return Math.max(reconnect.cursor, log.firstSince(oldest) - 1);
 }
 
 function cursorByCount(reconnect: Reconnection, log: Pick<MessageLog, "firstSince">): number {
-  const { cursor, since, arrival, tdMs } = reconnect;
-  if (arrival - since <= tdMs) return cursor;
+  const { cursor, offlineSince, arrivedAt, tdMs } = reconnect;
+  if (arrivedAt - offlineSince <= tdMs) return cursor;
   const lastSeq = log.firstSince(Infinity) - 1;
   return Math.max(cursor, lastSeq - Math.ceil(tdMs / 1000));
 }
@@ -307,7 +307,7 @@ class NoDedupParticipant extends Participant {
 class EarlyAckParticipant extends Participant {
   override deliver(link: number, messages: readonly Message[]): readonly Message[] | null {
     const newMessages = super.deliver(link, messages);
-    if (newMessages !== null) this.logged(messages.at(-1)!.seq);
+    if (newMessages !== null) this.markSynced(messages.at(-1)!.seq);
     return newMessages;
   }
 }
@@ -327,7 +327,7 @@ class OverreportingParticipant extends Participant {
     if (result.type !== "opened" || result.update.markers.some(({ type }) => type === "store")) {
       return result;
     }
-    this.logged(this.#lastReceivedSeq);
+    this.markSynced(this.#lastReceivedSeq);
     return { ...result, logged: Math.max(result.logged, this.#lastReceivedSeq) };
   }
 
@@ -342,15 +342,15 @@ class OverreportingParticipant extends Participant {
 class PerPageAckLink extends DeliveryLink {
   readonly #pageEnds: number[] = [];
 
-  override next(source: MessageSource, window: Window): readonly Message[] | null {
-    const page = super.next(source, window);
+  override takeNextPage(source: MessageSource, window: WindowLimits): readonly Message[] | null {
+    const page = super.takeNextPage(source, window);
     if (page !== null) this.#pageEnds.push(page.at(-1)!.seq);
     return page;
   }
 
   override acknowledge(seq: number, lastSeq: number): boolean {
     // Messages from an earlier connection were never in this window.
-    const isEarlier = seq > this.sent;
+    const isEarlier = seq > this.sentUpTo;
     if (!isEarlier && seq !== this.#pageEnds[0]) return true;
     this.#pageEnds.shift();
     return super.acknowledge(seq, lastSeq);

@@ -17,8 +17,8 @@ import type { MemberView } from "../protocol/coordinator.ts";
 import { MISSED_HEARTBEATS } from "../protocol/limits.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { CoordinatorGroup } from "./coordinator_group.ts";
-import type { BlockMode, Site } from "./firewalls.ts";
-import { DEFAULT_GIVE_UP_MS, DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
+import type { BlockMode, MachineRef } from "./firewalls.ts";
+import { DEFAULT_HEARTBEAT_MS, DEFAULT_OFFLINE_TIMEOUT_MS } from "./persistent_bounds.ts";
 import {
   noPersistentFaultCounts,
   type PersistentFaultCounts,
@@ -83,7 +83,7 @@ export interface PersistentSimulationResult extends WorldResult {
   readonly history: PersistentHistory;
   readonly faults: PersistentFaultCounts;
   /** The virtual time of each event in the history. */
-  readonly seenAt: readonly Millis[];
+  readonly eventTimes: readonly Millis[];
   /** Why the run didn't settle in time after healing; null if it did. */
   readonly unsettled: string | null;
   /** The number of messages stored, and of messages logged by all participants together. */
@@ -139,7 +139,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       return super.advance(maxEvents);
     } catch (error) {
       if (!(error instanceof BrokenInvariant)) throw error;
-      this.defect(`invariant violated: ${error.message}`);
+      this.reportDefect(`invariant violated: ${error.message}`);
       return true;
     }
   }
@@ -148,7 +148,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.#events.push(event);
     this.#eventTimes.push(this.time.nowMs);
     const { member = 0, seq = 0 } = event as { readonly member?: number; readonly seq?: number };
-    this.time.note(
+    this.time.addToTrace(
       (seq * MAX_TRACED_MEMBERS + member) * MAX_EVENT_KINDS + EVENT_CODES[event.event],
     );
   }
@@ -161,7 +161,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.#undoneEvents.delete(event);
   }
 
-  numberOf(id: MemberId): number {
+  memberNumber(id: MemberId): number {
     return this.#memberNumbers.get(id)!;
   }
 
@@ -170,17 +170,17 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   }
 
   queryStatus(
-    { number: machineNumber, coordinator, id }: ParticipantMachine,
+    { machineNumber, coordinator, id }: ParticipantMachine,
     onAnswer: (member: MemberView | undefined) => void,
   ): void {
     const endpoints = { machine: machineNumber, coordinator, isFromCoordinator: false };
-    if (this.net.firewalls.blockOf(endpoints) !== null) return;
+    if (this.net.firewalls.findBlockMode(endpoints) !== null) return;
     const answer = (members: readonly MemberView[]) => {
       const member = members.find((member) => member.id === id);
-      this.time.at(this.net.arrivalMs(endpoints, false), () => onAnswer(member));
+      this.time.at(this.net.drawArrivalTime(endpoints, false), () => onAnswer(member));
     };
     const ask = () => this.coordinatorGroup.status(coordinator, answer);
-    this.time.at(this.net.arrivalMs(endpoints, true), ask);
+    this.time.at(this.net.drawArrivalTime(endpoints, true), ask);
   }
 
   /** Returns the result of the finished run. */
@@ -188,7 +188,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const { tdMs, heartbeatMs = DEFAULT_HEARTBEAT_MS } = this.options;
     const isCommitted = (_: unknown, i: number) => !this.#undoneEvents.has(this.#events[i]!);
     const events = this.#undoneEvents.size === 0 ? this.#events : this.#events.filter(isCommitted);
-    const seenAt = this.#undoneEvents.size === 0
+    const eventTimes = this.#undoneEvents.size === 0
       ? this.#eventTimes
       : this.#eventTimes.filter(isCommitted);
     let stored = 0;
@@ -205,13 +205,16 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
         owners: this.#participants.map(({ member }) => member),
         waits: this.waitTracker.waits,
         tdMs,
-        silenceMs: MISSED_HEARTBEATS * heartbeatMs,
-        giveUpMs: Math.max(tdMs, this.options.giveUpMs ?? DEFAULT_GIVE_UP_MS),
+        heartbeatTimeoutMs: MISSED_HEARTBEATS * heartbeatMs,
+        offlineTimeoutMs: Math.max(
+          tdMs,
+          this.options.offlineTimeoutMs ?? DEFAULT_OFFLINE_TIMEOUT_MS,
+        ),
         events,
         ...(terms === undefined ? {} : { terms }),
         isSettled: this.isOver && this.isHealed,
       },
-      seenAt,
+      eventTimes,
       faults: { ...this.counts, returnsAtTd: countReconnectsAtTd(events, tdMs) },
       unsettled: this.#unsettledReason,
       stored,
@@ -224,7 +227,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   /** Starts a process for a member, on a new machine. */
   #addParticipant(host: string, member: number): SimulatedUser {
     const machineNumber = this.#participants.length;
-    const machine = { host, number: machineNumber, id: memberName(member), member };
+    const machine = { host, machineNumber, id: memberName(member), member };
     const participant = new SimulatedParticipant(
       this,
       randomStream(this.options, STREAM.participant, machineNumber),
@@ -232,7 +235,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     );
     const random = randomStream(this.options, STREAM.workload, machineNumber);
     const user = new SimulatedUser(this, random, participant);
-    participant.onForcedOffline = () => user.forcedOffline();
+    participant.onForcedOffline = () => user.onForcedOffline();
     participant.onPlannedCrash = () => this.#crash(machineNumber);
     this.#participantsByHost.set(participant.hostName, participant);
     this.#participants.push(participant);
@@ -244,22 +247,22 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   // --- faults
 
-  override schedule(count: number, fault: () => void): void {
-    super.schedule(count, fault);
+  override scheduleFaults(count: number, fault: () => void): void {
+    super.scheduleFaults(count, fault);
   }
 
   #scheduleFaults(): void {
     const { faults } = this.options;
-    this.schedule(faults.coordinatorCrashes, () => this.coordinatorGroup.crash());
-    this.schedule(faults.coordinatorSleeps, () => this.coordinatorGroup.sleep());
-    this.schedule(faults.participantCrashes, () => this.#crashParticipant());
-    this.schedule(faults.pauses, () => this.#pauseParticipant());
-    this.schedule(faults.cuts, () => this.#cutParticipant());
-    this.schedule(faults.diskFailures, () => this.#failDisk());
-    this.schedule(faults.twins, () => this.#startDuplicate());
-    this.schedule(faults.storeFailures, () => this.coordinatorGroup.failStore());
-    this.schedule(faults.firewalls, () => this.#addFirewall());
-    this.schedule(faults.addressChanges, () => this.#changeAddress());
+    this.scheduleFaults(faults.coordinatorCrashes, () => this.coordinatorGroup.crash());
+    this.scheduleFaults(faults.coordinatorSleeps, () => this.coordinatorGroup.sleep());
+    this.scheduleFaults(faults.participantCrashes, () => this.#crashParticipant());
+    this.scheduleFaults(faults.pauses, () => this.#pauseParticipant());
+    this.scheduleFaults(faults.cuts, () => this.#cutParticipant());
+    this.scheduleFaults(faults.diskFailures, () => this.#failDisk());
+    this.scheduleFaults(faults.duplicateIds, () => this.#startDuplicate());
+    this.scheduleFaults(faults.storeFailures, () => this.coordinatorGroup.failStore());
+    this.scheduleFaults(faults.firewalls, () => this.#addFirewall());
+    this.scheduleFaults(faults.addressChanges, () => this.#changeAddress());
   }
 
   drawFaultEnd(maxMs: Millis): Millis {
@@ -284,7 +287,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
    */
   #recordFault(machineNumber: number | null, end: Millis, kind: "clog" | "store"): void {
     this.waitTracker.faultStarted(machineNumber);
-    this.spans.begin(kind, machineNumber);
+    this.spans.start(kind, machineNumber);
     this.time.at(end, () => {
       this.waitTracker.faultEnded(machineNumber);
       this.spans.end(kind, machineNumber);
@@ -292,7 +295,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   }
 
   #cutParticipant(): void {
-    const { number: machineNumber } = this.#pickParticipant();
+    const { machineNumber } = this.#pickParticipant();
     const isBothWays = this.random.chance(0.5);
     const isToCoordinator = this.random.chance(0.5);
     const end = this.drawFaultEnd(this.options.faults.cutMaxMs);
@@ -304,10 +307,10 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.#recordFault(machineNumber, end, "clog");
   }
 
-  #pickMachine(): Site {
+  #pickMachine(): MachineRef {
     return this.random.chance(COORDINATOR_FAULT_SHARE)
-      ? { coordinator: this.coordinatorGroup.pick() }
-      : { machine: this.#pickParticipant().number };
+      ? { coordinator: this.coordinatorGroup.pickCoordinator() }
+      : { machine: this.#pickParticipant().machineNumber };
   }
 
   #pickBlockMode(): BlockMode {
@@ -316,34 +319,34 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   #addFirewall(): void {
     const site = this.#pickMachine();
-    const block = this.#pickBlockMode();
+    const blockMode = this.#pickBlockMode();
     const isBothWays = this.random.chance(0.4);
     const isFromCoordinator = this.random.chance(0.6);
     const until = this.drawFaultEnd(this.options.faults.firewallMaxMs);
     this.counts.firewalls++;
-    if (block === "reject") this.counts.rejectingFirewalls++;
+    if (blockMode === "reject") this.counts.rejectingFirewalls++;
     if (!isBothWays) this.counts.oneWayFirewalls++;
     this.net.firewalls.add({
       site,
       blocksFromCoordinator: isBothWays || isFromCoordinator,
       blocksToCoordinator: isBothWays || !isFromCoordinator,
-      block,
+      blockMode,
       until,
     });
     this.#recordFault("machine" in site ? site.machine : null, until, "clog");
-    if ("coordinator" in site && block === "reject") {
-      this.coordinatorGroup.rejected?.(site.coordinator, until);
+    if ("coordinator" in site && blockMode === "reject") {
+      this.coordinatorGroup.onRejected?.(site.coordinator, until);
     }
   }
 
   #changeAddress(): void {
     const site = this.#pickMachine();
-    const block = this.#pickBlockMode();
+    const blockMode = this.#pickBlockMode();
     this.counts.addressChanges++;
-    this.net.firewalls.move(site);
+    this.net.firewalls.changeAddress(site);
     if ("machine" in site) {
       const participant = this.#participants[site.machine]!;
-      participant.move(block);
+      participant.changeAddress(blockMode);
       this.#participantsByHost.set(participant.hostName, participant);
       return;
     }
@@ -353,11 +356,11 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       site,
       blocksFromCoordinator: false,
       blocksToCoordinator: true,
-      block,
+      blockMode,
       until,
     });
     this.#recordFault(null, until, "clog");
-    this.coordinatorGroup.moved?.(site.coordinator);
+    this.coordinatorGroup.onAddressChanged?.(site.coordinator);
   }
 
   #failDisk(): void {
@@ -365,7 +368,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const end = this.drawFaultEnd(this.options.faults.diskFailureMaxMs);
     this.counts.diskFailures++;
     participant.failDisk(end, this.options.faults.repeatCrashRate > 0);
-    this.#recordFault(participant.number, end, "store");
+    this.#recordFault(participant.machineNumber, end, "store");
   }
 
   /** Starts a duplicate process for a member, as when a command is run twice. */
@@ -374,7 +377,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const host = `${memberName(member)}/2`;
     if (this.#participants.some((other) => other.host === host)) return;
     this.counts.twins++;
-    this.#users[member]!.duplicateStarted();
+    this.#users[member]!.onDuplicateStarted();
     this.#addParticipant(host, member).start();
   }
 
@@ -397,7 +400,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   /** Crashes a participant immediately, or between receiving a message and acknowledging it. */
   #crashParticipant(): void {
     const participant = this.#pickParticipant();
-    if (this.random.chance(0.5)) this.#crash(participant.number);
+    if (this.random.chance(0.5)) this.#crash(participant.machineNumber);
     else participant.crashAfter(this.random.below(PARTICIPANT_CRASH_STEPS));
   }
 
@@ -411,7 +414,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     if (participant.state === null) return false;
     participant.crash();
     this.spans.end("pause", p);
-    this.spans.begin("crash", p);
+    this.spans.start("crash", p);
     return true;
   }
 
@@ -422,18 +425,18 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.#startLater(this.random.between(0, downMaxMs), () => {
       if (this.isHealed && this.#isDuplicate(p)) return;
       participant.start();
-      this.spans.up(p);
+      this.spans.endDowntime(p);
       if (this.isHealed) participant.heal();
-      this.#users[p]!.restarted();
+      this.#users[p]!.onRestarted();
       this.#maybeCrashAgain();
     });
   }
 
   #pauseParticipant(): void {
     const participant = this.#pickParticipant();
-    const p = participant.number;
+    const p = participant.machineNumber;
     participant.pause();
-    if (participant.isPaused) this.spans.begin("pause", p);
+    if (participant.isPaused) this.spans.start("pause", p);
     this.time.after(this.random.between(0, this.options.faults.pauseMaxMs), () => {
       participant.resume();
       this.spans.end("pause", p);
@@ -468,8 +471,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   /** Returns why the run can't end yet, or null. */
   #findUnsettled(): string | null {
-    const { members, unsettled } = this.coordinatorGroup;
-    if (unsettled !== null) return unsettled;
+    const { members, unsettledReason } = this.coordinatorGroup;
+    if (unsettledReason !== null) return unsettledReason;
     if (members === null) return "the coordinator is down";
     for (let p = 0; p < this.options.participants; p++) {
       const { id, state, isWriting } = this.#participants[p]!;
@@ -482,7 +485,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       if (member.backlog > 0) return `${id} has not acknowledged ${member.backlog} messages`;
     }
     const connected = members.filter(({ connected }) => connected).length;
-    const orphanedLinks = this.coordinatorGroup.openLinks - connected;
+    const orphanedLinks = this.coordinatorGroup.openLinkCount - connected;
     return orphanedLinks === 0
       ? null
       : `${orphanedLinks} delivery connections are open without a member`;

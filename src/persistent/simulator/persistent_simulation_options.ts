@@ -13,6 +13,7 @@ import {
   DURATION,
   duration,
   fault,
+  FAULT_COUNT,
   faultDefaults,
   type FaultValues,
   HOUR_MS,
@@ -23,7 +24,6 @@ import {
   setting,
   type SettingValues,
   SHARE,
-  TIMES,
 } from "../../simulation/simulator/knob.ts";
 import {
   Coordinator,
@@ -36,7 +36,7 @@ import type { LogState } from "../protocol/log_state.ts";
 import type { CoordinatorOutbox } from "../protocol/message_log.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import { Participant } from "../protocol/participant.ts";
-import type { Refusal } from "./firewalls.ts";
+import type { ConnectionRefusal } from "./firewalls.ts";
 import {
   NO_REPLICATION_FAULTS,
   noReplicationFaultCounts,
@@ -58,7 +58,7 @@ export interface PersistentFactories extends ReplicationFactories {
    * Whether the coordinator's host treats a refused connection as proof that the participant has
    * exited.
    */
-  readonly isProofOfExit?: (refusal: Refusal) => boolean;
+  readonly isProofOfExit?: (refusal: ConnectionRefusal) => boolean;
 }
 
 export const REAL_PROTOCOLS: PersistentFactories = {
@@ -145,12 +145,12 @@ const LIMIT_KNOBS = {
     duration(10, HOUR_MS),
     "Time between a participant's heartbeats; other timeouts are derived from it (default: 1s)",
   ),
-  rememberMs: optional(
+  answerRetentionMs: optional(
     ["--dedup-window", "--remember"],
     DURATION,
     "How long the coordinator keeps its answers, to repeat them for retried requests (default: 5m)",
   ),
-  giveUpMs: optional(
+  offlineTimeoutMs: optional(
     ["--member-timeout", "--give-up"],
     DURATION,
     "The coordinator stops waiting for an online member that is silent for td and at least this time " +
@@ -166,7 +166,7 @@ const LIMIT_KNOBS = {
     count(1, 100_000),
     "Largest number of messages in one batch to a participant (default: 64)",
   ),
-  keptMessages: optional(
+  cachedMessages: optional(
     ["--cached-messages", "--kept"],
     count(1, 1_000_000),
     "How many messages the coordinator keeps in memory (default: 8192)",
@@ -194,14 +194,14 @@ export const PERSISTENT_FAULT_KNOBS = {
   /** Messages sent during a cut arrive after it. */
   cuts: fault(
     "--cuts",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often the link between the coordinator and a participant is cut, in one direction or both",
   ),
   cutMaxMs: fault("--cut-max", DURATION, 2000, "Longest time that a link is cut"),
   firewalls: fault(
     "--firewalls",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often a firewall in front of a participant or a coordinator blocks connections, in one " +
       "direction or both",
@@ -209,7 +209,7 @@ export const PERSISTENT_FAULT_KNOBS = {
   firewallMaxMs: fault("--firewall-max", DURATION, 20_000, "Longest time that a firewall blocks"),
   addressChanges: fault(
     "--address-changes",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often the machine of a running participant or coordinator gets a new address",
   ),
@@ -234,7 +234,7 @@ export const PERSISTENT_FAULT_KNOBS = {
   lateMaxMs: fault("--late-max", DURATION, 20_000, "Longest delay of such a request"),
   restores: fault(
     "--restores",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often a single coordinator's file is restored from a backup of an arbitrary earlier time",
   ),
@@ -247,17 +247,22 @@ export const PERSISTENT_FAULT_KNOBS = {
   ),
   deletions: fault(
     "--deletions",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often messages are deleted from a single coordinator's file: the oldest, some, or all",
   ),
   coordinatorCrashes: fault(
     "--coordinator-crashes",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often the coordinator crashes, between any two of its steps; skipped if it is down",
   ),
-  participantCrashes: fault("--participant-crashes", TIMES, 0, "How often a participant crashes"),
+  participantCrashes: fault(
+    "--participant-crashes",
+    FAULT_COUNT,
+    0,
+    "How often a participant crashes",
+  ),
   /** The second crash hits the same process, or one that takes part in its recovery. */
   repeatCrashRate: fault(
     ["--repeat-crashes", "--relapses"],
@@ -279,7 +284,7 @@ export const PERSISTENT_FAULT_KNOBS = {
   ),
   coordinatorSleeps: fault(
     "--coordinator-sleeps",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often the coordinator's machine sleeps; its clock keeps running",
   ),
@@ -288,7 +293,7 @@ export const PERSISTENT_FAULT_KNOBS = {
   pauseMaxMs: PROCESS_KNOBS.pauseMaxMs,
   storeFailures: fault(
     "--store-failures",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often the coordinator's store fails, as when the disk is full",
   ),
@@ -298,16 +303,21 @@ export const PERSISTENT_FAULT_KNOBS = {
     500,
     "Longest time that the store fails",
   ),
-  diskFailures: fault("--disk-failures", TIMES, 0, "How often a participant can't write its log"),
+  diskFailures: fault(
+    "--disk-failures",
+    FAULT_COUNT,
+    0,
+    "How often a participant can't write its log",
+  ),
   diskFailureMaxMs: fault(
     "--disk-failure-max",
     DURATION,
     1000,
     "Longest time that a participant can't write its log",
   ),
-  twins: fault(
+  duplicateIds: fault(
     ["--duplicate-ids", "--twins"],
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often a second process is started with the ID of a participant, on another machine",
   ),

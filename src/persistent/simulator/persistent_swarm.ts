@@ -131,7 +131,7 @@ function drawFaults(
     storeFailureMaxMs: between(1, 500),
     diskFailures: maybeUpTo(3, 0.4),
     diskFailureMaxMs: between(1, 2000),
-    twins: maybeUpTo(2, 0.2),
+    duplicateIds: maybeUpTo(2, 0.2),
     ...NO_REPLICATION_FAULTS,
   };
 }
@@ -150,12 +150,12 @@ function drawLimits(
     limits.heartbeatMs = heartbeatMs;
     if (random.chance(0.5)) {
       const lateMs = cutMaxMs + sleepMaxMs + DELAY_TAIL_FACTOR * delayMeanMs;
-      limits.rememberMs = Math.ceil(REQUEST_LIFETIME_HEARTBEATS * heartbeatMs + lateMs);
+      limits.answerRetentionMs = Math.ceil(REQUEST_LIFETIME_HEARTBEATS * heartbeatMs + lateMs);
     }
-    if (random.chance(0.3)) limits.giveUpMs = (4 + random.below(20)) * heartbeatMs;
+    if (random.chance(0.3)) limits.offlineTimeoutMs = (4 + random.below(20)) * heartbeatMs;
   }
   if (random.chance(0.3)) limits.windowBytes = 1 + random.below(300);
   if (random.chance(0.4)) limits.pageMessages = 1 + random.below(5);
-  if (random.chance(0.4)) limits.keptMessages = 1 + random.below(30);
+  if (random.chance(0.4)) limits.cachedMessages = 1 + random.below(30);
   return limits;
 }

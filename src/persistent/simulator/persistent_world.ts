@@ -23,12 +23,12 @@ import type { WaitTracker } from "./wait_tracker.ts";
 
 /** A participant's machine, as the network sees it. */
 export interface ParticipantMachine {
-  readonly number: MemberNumber;
+  readonly machineNumber: MemberNumber;
   readonly id: MemberId;
   /** The coordinator that the participant sends its requests to. */
   readonly coordinator: number;
   /** Returns how a connection to `host` fails; null if that is the machine's current address. */
-  blockAt(host: string): BlockMode | null;
+  blockModeForHost(host: string): BlockMode | null;
   /** Accepts a delivery connection. Returns null if no process listens at `address`. */
   accept(address: Address, connection: DeliveryConnection): ConnectionEnd<Delivery> | null;
 }
@@ -49,7 +49,7 @@ export interface PersistentWorld {
   /** Puts back an undone event that took effect after all. */
   redo(event: PersistentEvent): void;
 
-  numberOf(id: MemberId): MemberNumber;
+  memberNumber(id: MemberId): MemberNumber;
   machineAt(address: Address): ParticipantMachine;
   /** Asks the machine's coordinator for its member's status. There may be no answer. */
   queryStatus(
@@ -58,7 +58,7 @@ export interface PersistentWorld {
   ): void;
 
   /** Schedules `count` faults at random times in the fault period. */
-  schedule(count: number, fault: () => void): void;
+  scheduleFaults(count: number, fault: () => void): void;
   /** Draws the end of a fault that starts now: within `maxMs`, and within the fault period. */
   drawFaultEnd(maxMs: Millis): Millis;
   /** Calls `start` after a random downtime, with the step that the machine's clock has made. */

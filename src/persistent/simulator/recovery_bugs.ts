@@ -119,11 +119,11 @@ function withAlteredHistory(change: (history: History) => History): PersistentFa
  */
 function ignoringLogs(isIgnored: (position: LogPosition) => boolean): PersistentFactories {
   class TrustingRecovery extends Recovery {
-    override restoreAfter(
+    override findUndoingRestore(
       id: MemberId,
       position: LogPosition | undefined,
-    ): ReturnType<Recovery["restoreAfter"]> {
-      return position && isIgnored(position) ? undefined : super.restoreAfter(id, position);
+    ): ReturnType<Recovery["findUndoingRestore"]> {
+      return position && isIgnored(position) ? undefined : super.findUndoingRestore(id, position);
     }
   }
   return withParts({ makeRecovery: (...parameters) => new TrustingRecovery(...parameters) });
@@ -160,8 +160,10 @@ class RewindingParticipant extends Participant {
     this.#store = log.store;
   }
 
-  override answered(reply: Reply): LogUpdate {
-    return super.answered(reply.type === "ok" && reply.history ? this.#stripHistory(reply) : reply);
+  override handleReply(reply: Reply): LogUpdate {
+    return super.handleReply(
+      reply.type === "ok" && reply.history ? this.#stripHistory(reply) : reply,
+    );
   }
 
   override open(link: number, args: OpenParams, now: Millis): OpenResult {

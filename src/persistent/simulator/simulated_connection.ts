@@ -15,7 +15,7 @@ import { type Endpoints, Firewalls, type MachineNumber, type Route } from "./fir
 import type { PersistentFaultCounts, PersistentFaults } from "./persistent_simulation_options.ts";
 
 /** The longest time to notice a broken connection. */
-export const NOTICE_MAX_MS: Millis = 200;
+export const MAX_BREAK_DETECTION_MS: Millis = 200;
 
 /**
  * The callbacks of one side of a connection. There are no calls after `closed`, or after that side
@@ -33,7 +33,7 @@ export type Delivery =
   | { readonly type: "end"; readonly why: LinkCloseReason };
 
 /** The participant's messages on a delivery connection. */
-export type DeliveryAnswer =
+export type SimulatedDeliveryReply =
   | {
     readonly type: "opened";
     readonly logged: number;
@@ -47,7 +47,7 @@ export type DeliveryAnswer =
   | { readonly type: "refused" };
 
 /** A connection from the coordinator to a participant. */
-export type DeliveryConnection = SimulatedConnection<DeliveryAnswer, Delivery>;
+export type DeliveryConnection = SimulatedConnection<SimulatedDeliveryReply, Delivery>;
 
 /** A connection from a participant to the coordinator. */
 export type RequestConnection = SimulatedConnection<Reply, Request>;
@@ -64,7 +64,7 @@ export class SimulatedTcpNetwork {
   readonly counts: PersistentFaultCounts;
   readonly firewalls: Firewalls;
   /** The longest one-way delay so far, excluding cuts. */
-  longestMs: Millis = 0;
+  maxDelayMs: Millis = 0;
   /** Until when each direction is cut, by participant machine. */
   readonly #toCoordinatorCutUntil: Millis[] = [];
   readonly #fromCoordinatorCutUntil: Millis[] = [];
@@ -98,14 +98,14 @@ export class SimulatedTcpNetwork {
   }
 
   /** Cuts a coordinator off from all participants until `until`. */
-  cutOff(coordinator: number, until: Millis): void {
+  isolateCoordinator(coordinator: number, until: Millis): void {
     this.#coordinatorCutUntil[coordinator] = until;
   }
 
   /** Draws the arrival time of a message that is sent now. */
-  arrivalMs({ machine, coordinator }: Endpoints, isToCoordinator: boolean): Millis {
+  drawArrivalTime({ machine, coordinator }: Endpoints, isToCoordinator: boolean): Millis {
     const delayMs = this.#drawDelayMs();
-    if (delayMs > this.longestMs) this.longestMs = delayMs;
+    if (delayMs > this.maxDelayMs) this.maxDelayMs = delayMs;
     const cuts = isToCoordinator ? this.#toCoordinatorCutUntil : this.#fromCoordinatorCutUntil;
     const cutUntil = Math.max(cuts[machine] ?? 0, this.#coordinatorCutUntil[coordinator] ?? 0);
     return Math.max(this.time.nowMs, cutUntil) + delayMs;
@@ -118,21 +118,21 @@ export class SimulatedTcpNetwork {
   }
 
   /** Draws whether a break goes unnoticed by both sides. */
-  isSilentBreak(): boolean {
+  drawIsSilentBreak(): boolean {
     const { silentBreakRate } = this.#faults;
     return silentBreakRate > 0 && this.#random.chance(silentBreakRate);
   }
 
   /** Draws whether this send breaks the connection, and after how long; null if it doesn't. */
-  breaksAfterMs(): Millis | null {
+  drawBreakDelayMs(): Millis | null {
     const { breakRate } = this.#faults;
     if (breakRate === 0 || !this.#random.chance(breakRate)) return null;
     return this.#random.between(0, 2 * this.#faults.delayMeanMs + 1);
   }
 
   /** Draws how long a side takes to notice a break. */
-  noticeMs(): Millis {
-    return this.#random.between(0, NOTICE_MAX_MS);
+  drawDetectionDelayMs(): Millis {
+    return this.#random.between(0, MAX_BREAK_DETECTION_MS);
   }
 }
 
@@ -141,7 +141,7 @@ interface Side<In> {
   readonly end: ConnectionEnd<In>;
   readonly isCoordinator: boolean;
   /** The earliest arrival of this side's next message, which keeps the order. */
-  nextMs: Millis;
+  nextArrivalAt: Millis;
   isClosed: boolean;
 }
 
@@ -164,8 +164,18 @@ export class SimulatedConnection<ToCaller, ToCallee> {
     this.#route = route;
     this.#epoch = net.firewalls.epoch;
     const { isFromCoordinator } = route;
-    this.#caller = { end: caller, isCoordinator: isFromCoordinator, nextMs: 0, isClosed: false };
-    this.#callee = { end: callee, isCoordinator: !isFromCoordinator, nextMs: 0, isClosed: false };
+    this.#caller = {
+      end: caller,
+      isCoordinator: isFromCoordinator,
+      nextArrivalAt: 0,
+      isClosed: false,
+    };
+    this.#callee = {
+      end: callee,
+      isCoordinator: !isFromCoordinator,
+      nextArrivalAt: 0,
+      isClosed: false,
+    };
   }
 
   /** Whether the connection is broken, even if neither side has noticed. */
@@ -200,7 +210,7 @@ export class SimulatedConnection<ToCaller, ToCallee> {
 
   /** Breaks the connection, losing the messages in flight. */
   break(): void {
-    if (!this.#isBroken) this.#break(this.#net.isSilentBreak());
+    if (!this.#isBroken) this.#break(this.#net.drawIsSilentBreak());
   }
 
   #break(isSilent: boolean): void {
@@ -211,13 +221,13 @@ export class SimulatedConnection<ToCaller, ToCallee> {
       return;
     }
     for (const side of [this.#caller, this.#callee]) {
-      this.#net.time.after(this.#net.noticeMs(), () => this.#finish(side));
+      this.#net.time.after(this.#net.drawDetectionDelayMs(), () => this.#finish(side));
     }
   }
 
   #send<In>(from: Side<unknown>, to: Side<In>, message: In): void {
     if (from.isClosed) return;
-    const breaksAfterMs = this.#net.breaksAfterMs();
+    const breaksAfterMs = this.#net.drawBreakDelayMs();
     if (breaksAfterMs !== null) {
       this.#net.counts.broken++;
       this.#net.time.after(breaksAfterMs, () => this.break());
@@ -233,12 +243,12 @@ export class SimulatedConnection<ToCaller, ToCallee> {
 
   #transmit(to: Side<unknown>, action: () => void): void {
     const { time, firewalls } = this.#net;
-    const block = this.#isBroken ? null : firewalls.blockOf(this.#route, this.#epoch);
+    const block = this.#isBroken ? null : firewalls.findBlockMode(this.#route, this.#epoch);
     if (block === "reject") this.#route.onRejected?.();
     if (block !== null) return this.#break(block === "drop");
-    const arrivalMs = this.#net.arrivalMs(this.#route, to.isCoordinator);
-    to.nextMs = Math.max(to.nextMs, arrivalMs);
-    time.at(to.nextMs, () => {
+    const arrivalMs = this.#net.drawArrivalTime(this.#route, to.isCoordinator);
+    to.nextArrivalAt = Math.max(to.nextArrivalAt, arrivalMs);
+    time.at(to.nextArrivalAt, () => {
       if (!this.#isBroken && !to.isClosed) action();
     });
   }

@@ -17,8 +17,12 @@ import { grantedEvent, reconciledEvent } from "./granted_event.ts";
 import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import { overriddenLimits, type PersistentFactories } from "./persistent_simulation_options.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
-import type { ConnectionEnd, DeliveryAnswer, RequestConnection } from "./simulated_connection.ts";
-import { type ServedLink, SimulatedLinks } from "./simulated_links.ts";
+import type {
+  ConnectionEnd,
+  RequestConnection,
+  SimulatedDeliveryReply,
+} from "./simulated_connection.ts";
+import { type LinkInfo, SimulatedLinks } from "./simulated_links.ts";
 import { SimulatedStore } from "./simulated_store.ts";
 import { StoreOperator } from "./store_operator.ts";
 
@@ -49,7 +53,7 @@ interface Incarnation {
   unsavedHeartbeats: { isUnsaved: boolean }[];
   /** When the store last failed. */
   failedAtMs: Millis;
-  turnIsDue: boolean;
+  isTurnDue: boolean;
   readonly timer: DeadlineTimer;
 }
 
@@ -64,7 +68,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   /** Null while the process is down. */
   #process: Incarnation | null = null;
   /** A planned crash, after `left` more steps of kind `step`, or of any kind if that is null. */
-  #plannedCrash: { readonly step: CoordinatorStep | null; left: number } | null = null;
+  #plannedCrash: { readonly step: CoordinatorStep | null; remainingSteps: number } | null = null;
   /** Whether the coordinator is down or asleep. */
   #isUnavailable = false;
   /** Whether the coordinator is in its periodic tick. */
@@ -86,10 +90,10 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#clockOffsetMs = 1_000_000 + random.below(1_000_000);
     this.store.host = {
       beforeCommit: () => this.#step("commit"),
-      committed: () => this.#onCommitted(),
-      failed: () => this.#onCommitFailed(),
-      saved: (id, record) => this.#onSaved(id, record),
-      renamed: () => this.#observe({ event: "renamed", at: this.clockMs }),
+      onCommitted: () => this.#onCommitted(),
+      onCommitFailed: () => this.#onCommitFailed(),
+      onMemberSaved: (id, record) => this.#onSaved(id, record),
+      onRenamed: () => this.#observe({ event: "renamed", at: this.clockMs }),
     };
     this.operator = new StoreOperator(world, random, this.store);
   }
@@ -101,7 +105,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   /** The number of open delivery connections. */
   get openLinks(): number {
-    return this.#process?.links.open ?? 0;
+    return this.#process?.links.openCount ?? 0;
   }
 
   get isAwake(): boolean {
@@ -157,14 +161,14 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       batch: [],
       unsavedHeartbeats: [],
       failedAtMs: -Infinity,
-      turnIsDue: false,
+      isTurnDue: false,
       timer: new DeadlineTimer(time, () => this.#onDeadline(incarnation)),
     };
     this.#process = incarnation;
     this.#lastId++;
     if (!isFirstStart) {
       this.#world.observe({ event: "restart", at: this.clockMs });
-      this.#world.waitTracker.restarted();
+      this.#world.waitTracker.recordRestart();
       this.#markAvailable();
     }
     for (const dial of pendingDials) dial();
@@ -177,7 +181,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
    */
   crashAfter(steps: number, step: CoordinatorStep | null): void {
     if (this.#process === null || this.#plannedCrash !== null) return;
-    this.#plannedCrash = { step, left: steps };
+    this.#plannedCrash = { step, remainingSteps: steps };
     const incarnation = this.#process;
     if (steps === 0 && step === null) this.crash();
     else this.#world.time.after(500, () => this.#crashOnTimeout(incarnation));
@@ -207,7 +211,9 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   #step(step: CoordinatorStep): boolean {
     const plannedCrash = this.#plannedCrash;
     if (this.#isDead || plannedCrash === null) return !this.#isDead;
-    if (plannedCrash.step !== null && plannedCrash.step !== step || plannedCrash.left-- > 0) {
+    if (
+      plannedCrash.step !== null && plannedCrash.step !== step || plannedCrash.remainingSteps-- > 0
+    ) {
       return true;
     }
     // Nothing that the process does from now on has any effect. It is torn down after the turn.
@@ -273,15 +279,15 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   #endTurnSoon(): void {
     const incarnation = this.#process!;
-    if (incarnation.turnIsDue) return;
-    incarnation.turnIsDue = true;
+    if (incarnation.isTurnDue) return;
+    incarnation.isTurnDue = true;
     const delayMs = this.#random.chance(0.5) ? 0 : this.#random.between(0, TURN_MAX_MS);
     this.#world.time.after(delayMs, () => this.#gate.run(() => this.#endTurn(incarnation)));
   }
 
   #endTurn(incarnation: Incarnation): void {
     if (this.#process !== incarnation || this.#isDead) return;
-    incarnation.turnIsDue = false;
+    incarnation.isTurnDue = false;
     const { core } = incarnation;
     const now = this.#hostNow();
     if (core.deadline <= now) {
@@ -304,17 +310,17 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   #onDeadline(incarnation: Incarnation): void {
     this.#gate.run(() => {
-      if (!incarnation.turnIsDue) this.#endTurn(incarnation);
+      if (!incarnation.isTurnDue) this.#endTurn(incarnation);
     });
   }
 
   #onCommitted(): void {
     const { batch } = this.#process!;
     if (batch.length > 0) {
-      this.#world.waitTracker.granted(batch);
+      this.#world.waitTracker.recordCommit(batch);
       this.#process!.batch = [];
     }
-    this.operator.committed(batch);
+    this.operator.onCommitted(batch);
     this.#step("committed");
   }
 
@@ -325,7 +331,11 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       const event = reconciledEvent(this.#world, this.#request, { id, record, lastSeq });
       if (event !== null) this.#observe(event);
     } else if (this.#isTicking && record?.state === "offline") {
-      this.#observe({ event: "markedOffline", member: this.#world.numberOf(id), at: this.clockMs });
+      this.#observe({
+        event: "markedOffline",
+        member: this.#world.memberNumber(id),
+        at: this.clockMs,
+      });
     }
   }
 
@@ -365,7 +375,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#request = request;
     core.request(connection, request, now);
     this.#request = null;
-    const granted = store.takeGranted();
+    const granted = store.takeGrant();
     if (granted === null) return;
     const event = grantedEvent(this.#world, request, {
       message: granted.message,
@@ -398,7 +408,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     timeline: Timeline,
   ): void {
     if (!this.#step("connect")) return;
-    this.#world.waitTracker.dialed(session);
+    this.#world.waitTracker.recordDial(session);
     const args = { ...timeline, id, session, after };
     this.#process!.links.connect(++this.#lastId, address, args);
   }
@@ -407,18 +417,18 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     return new SimulatedLinks(this.#world, {
       coordinator: 0,
       whenRunning: (action) => this.#gate.run(action),
-      received: (linkInfo, answer) =>
+      onReply: (linkInfo, answer) =>
         this.#handleInput(owner(), (core, now) => {
           if (answer.type === "opened") return this.#onOpened(linkInfo, answer, now);
           this.#observeAlive(linkInfo.id, linkInfo.session);
           core.acknowledged(linkInfo.link, answer.seq, now);
         }),
-      failed: (linkInfo, hasExited) =>
+      onFailed: (linkInfo, hasExited) =>
         this.#handleInput(owner(), (core, now) => {
           this.#observeLost(linkInfo);
           core.linkFailed(linkInfo.id, linkInfo.session, now, hasExited);
         }),
-      closed: (linkInfo) =>
+      onClosed: (linkInfo) =>
         this.#handleInput(owner(), (core, now) => {
           this.#observeLost(linkInfo);
           core.linkClosed(linkInfo.link, now);
@@ -431,26 +441,26 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
    * as failed.
    */
   #onOpened(
-    { link, id, session }: ServedLink,
-    { logged, at, diverged }: Extract<DeliveryAnswer, { type: "opened" }>,
+    { link, id, session }: LinkInfo,
+    { logged, at, diverged }: Extract<SimulatedDeliveryReply, { type: "opened" }>,
     now: Millis,
   ): void {
     const { core, links } = this.#process!;
     core.linkOpened(link, id, session, logged, now, at, diverged);
     if (!links.has(link) || this.#isDead) return;
     this.#observeAlive(id, session);
-    this.#world.waitTracker.connected(session, logged);
+    this.#world.waitTracker.recordConnect(session, logged);
   }
 
   /** Records that a member's connection has ended or couldn't be opened. */
-  #observeLost({ id, session }: ServedLink): void {
-    this.#world.waitTracker.disconnected(session);
-    this.#world.observe({ event: "lost", member: this.#world.numberOf(id), session });
+  #observeLost({ id, session }: LinkInfo): void {
+    this.#world.waitTracker.recordDisconnect(session);
+    this.#world.observe({ event: "lost", member: this.#world.memberNumber(id), session });
   }
 
   /** Records a heartbeat, which counts as soon as it arrives. */
   #observeAlive(id: MemberId, session: string): void {
-    const member = this.#world.numberOf(id);
+    const member = this.#world.memberNumber(id);
     const heartbeat = {
       event: "alive" as const,
       member,
@@ -459,13 +469,13 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       isUnsaved: false,
     };
     this.#world.observe(heartbeat);
-    this.#world.waitTracker.heartbeat(session);
+    this.#world.waitTracker.recordHeartbeat(session);
     this.#process!.unsavedHeartbeats.push(heartbeat);
   }
 
   deliver(link: number, messages: readonly Message[]): void {
     if (!this.#step("deliver")) return;
-    this.#world.waitTracker.costs.sent += messages.length;
+    this.#world.waitTracker.costs.sentCount += messages.length;
     this.#process!.links.deliver(link, messages);
   }
 
@@ -474,9 +484,9 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     const linkInfo = this.#process!.links.close(link, reason);
     if (linkInfo === undefined) return;
     const { session } = linkInfo;
-    const member = this.#world.numberOf(linkInfo.id);
+    const member = this.#world.memberNumber(linkInfo.id);
     if (reason === "silent" || reason === "invalid") {
-      this.#world.waitTracker.disconnected(session, reason === "silent");
+      this.#world.waitTracker.recordDisconnect(session, reason === "silent");
     } else this.#world.observe({ event: "dismissed", member, session });
   }
 }

@@ -3,22 +3,22 @@
 import type { Address } from "../../base/address.ts";
 import type { LinkCloseReason, MemberId, Message } from "../protocol/messages.ts";
 import type { OpenParams } from "../protocol/participant.ts";
-import type { Refusal } from "./firewalls.ts";
+import type { ConnectionRefusal } from "./firewalls.ts";
 import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import {
   type ConnectionEnd,
   type Delivery,
-  type DeliveryAnswer,
   type DeliveryConnection,
   SimulatedConnection,
+  type SimulatedDeliveryReply,
 } from "./simulated_connection.ts";
 
 /** The connect timeout, in heartbeat intervals. */
 const CONNECT_TIMEOUT_HEARTBEATS = 5;
 
 /** A delivery connection, with its member and session. */
-export interface ServedLink {
+export interface LinkInfo {
   readonly link: number;
   readonly id: MemberId;
   readonly session: string;
@@ -31,17 +31,17 @@ export interface LinksHost {
   /** Runs `action` as soon as the process isn't paused. */
   whenRunning(action: () => void): void;
   /** Called when the participant accepts the connection or sends an acknowledgement. */
-  received(linkInfo: ServedLink, answer: Exclude<DeliveryAnswer, { type: "refused" }>): void;
+  onReply(linkInfo: LinkInfo, answer: Exclude<SimulatedDeliveryReply, { type: "refused" }>): void;
   /**
    * Called when the connection couldn't be opened; `hasExited` if the participant is known to have
    * exited.
    */
-  failed(linkInfo: ServedLink, hasExited: boolean): void;
+  onFailed(linkInfo: LinkInfo, hasExited: boolean): void;
   /** Called when an open connection has ended. */
-  closed(linkInfo: ServedLink): void;
+  onClosed(linkInfo: LinkInfo): void;
 }
 
-interface LinkState extends ServedLink {
+interface LinkState extends LinkInfo {
   readonly connection: DeliveryConnection;
   /** Whether the participant has replied. */
   isOpened: boolean;
@@ -58,7 +58,7 @@ export class SimulatedLinks {
   }
 
   /** The number of open connections. */
-  get open(): number {
+  get openCount(): number {
     return this.#links.values().filter(({ isOpened }) => isOpened).toArray().length;
   }
 
@@ -74,26 +74,26 @@ export class SimulatedLinks {
     let hasExited = false;
     const fail = () => {
       isAttemptOver = true;
-      host.failed(linkInfo, hasExited);
+      host.onFailed(linkInfo, hasExited);
     };
-    const end: ConnectionEnd<DeliveryAnswer> = {
+    const end: ConnectionEnd<SimulatedDeliveryReply> = {
       receive: (answer) =>
         host.whenRunning(() => {
           if (!this.#links.has(link)) return; // Timed out or closed.
           if (answer.type === "refused") return void (hasExited = true);
           linkInfo.isOpened = isAttemptOver = true;
-          host.received(linkInfo, answer);
+          host.onReply(linkInfo, answer);
         }),
       closed: () =>
         host.whenRunning(() => {
           if (!this.#links.delete(link)) return; // Timed out or closed.
-          if (isAttemptOver) host.closed(linkInfo);
+          if (isAttemptOver) host.onClosed(linkInfo);
           else fail();
         }),
     };
     // A real host asks the kernel, whose answer is reliable.
     const { isProofOfExit = (refusal) => refusal === "absent" } = this.#world.options.makers!;
-    const onRefused = (refusal: Refusal) => hasExited = isProofOfExit(refusal);
+    const onRefused = (refusal: ConnectionRefusal) => hasExited = isProofOfExit(refusal);
     const connection = connectToParticipant(this.#world, host.coordinator, address, end, onRefused);
     const linkInfo = {
       link,
@@ -119,7 +119,7 @@ export class SimulatedLinks {
   }
 
   /** Sends the reason and closes a connection. Returns the link, unless it was already closed. */
-  close(link: number, reason: LinkCloseReason): ServedLink | undefined {
+  close(link: number, reason: LinkCloseReason): LinkInfo | undefined {
     const linkInfo = this.#links.get(link);
     this.#links.delete(link);
     linkInfo?.connection.sendToCallee({ type: "end", why: reason });
@@ -144,21 +144,21 @@ function connectToParticipant(
   world: PersistentWorld,
   coordinator: number,
   address: Address,
-  end: ConnectionEnd<DeliveryAnswer>,
-  onRefused: (refusal: Refusal) => void,
+  end: ConnectionEnd<SimulatedDeliveryReply>,
+  onRefused: (refusal: ConnectionRefusal) => void,
 ): DeliveryConnection {
   let callee: ConnectionEnd<Delivery> | null = null;
   const machine = world.machineAt(address);
   const route = {
-    machine: machine.number,
+    machine: machine.machineNumber,
     coordinator,
     isFromCoordinator: true,
-    onBreak: (isSilent: boolean) => world.waitTracker.broken(machine.number, isSilent),
+    onBreak: (isSilent: boolean) => world.waitTracker.recordBreak(machine.machineNumber, isSilent),
     onRejected: () => onRefused("blocked"),
   };
   const connection: DeliveryConnection = new SimulatedConnection(world.net, route, end, {
     receive: (message) => {
-      const block = callee === null ? machine.blockAt(address.host) : null;
+      const block = callee === null ? machine.blockModeForHost(address.host) : null;
       if (block === "drop") return;
       if (message.type === "open" && block === null) callee = machine.accept(address, connection);
       if (callee === null) {

@@ -10,7 +10,7 @@ import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 import type { MemberId, Reply, Request } from "../protocol/messages.ts";
-import type { Command, Participant } from "../protocol/participant.ts";
+import type { Participant, ParticipantCommand } from "../protocol/participant.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { BlockMode } from "./firewalls.ts";
 import { ParticipantDisk } from "./participant_disk.ts";
@@ -45,7 +45,7 @@ interface Incarnation {
 export interface MachineIdentity {
   readonly host: string;
   /** The index among all participant machines, which also identifies the log. */
-  readonly number: MemberNumber;
+  readonly machineNumber: MemberNumber;
   /** The member that the machine acts for. */
   readonly id: MemberId;
   readonly member: MemberNumber;
@@ -55,7 +55,7 @@ export type CommandOutcome = "ok" | "refused" | "unanswered";
 
 export class SimulatedParticipant implements MachineIdentity {
   readonly host: string;
-  readonly number: MemberNumber;
+  readonly machineNumber: MemberNumber;
   readonly id: MemberId;
   readonly member: MemberNumber;
   /** The coordinator that requests go to. The machines start with different ones. */
@@ -85,16 +85,16 @@ export class SimulatedParticipant implements MachineIdentity {
   constructor(
     world: PersistentWorld,
     random: Random,
-    { host, number, id, member }: MachineIdentity,
+    { host, machineNumber, id, member }: MachineIdentity,
   ) {
     this.#world = world;
     this.#random = random;
     this.host = host;
-    this.number = number;
+    this.machineNumber = machineNumber;
     this.id = id;
     this.member = member;
-    this.coordinator = number % (world.options.coordinators ?? 1);
-    this.#disk = new ParticipantDisk(world, random, number, () => this.#onSynced());
+    this.coordinator = machineNumber % (world.options.coordinators ?? 1);
+    this.#disk = new ParticipantDisk(world, random, machineNumber, () => this.#onSynced());
     this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
   }
 
@@ -110,15 +110,15 @@ export class SimulatedParticipant implements MachineIdentity {
   }
 
   /** Gives the machine a new address. Connections to the old one are blocked by `block`. */
-  move(block: BlockMode): void {
+  changeAddress(block: BlockMode): void {
     this.#oldHosts.set(this.hostName, block);
     if (this.#isUnreachable) return;
     this.#isUnreachable = true;
-    this.#world.waitTracker.faultStarted(this.number);
-    this.#world.spans.begin("clog", this.number);
+    this.#world.waitTracker.faultStarted(this.machineNumber);
+    this.#world.spans.start("clog", this.machineNumber);
   }
 
-  blockAt(host: string): BlockMode | null {
+  blockModeForHost(host: string): BlockMode | null {
     return this.#oldHosts.get(host) ?? null;
   }
 
@@ -172,7 +172,7 @@ export class SimulatedParticipant implements MachineIdentity {
     const gate = new PauseGate();
     const whenRunning = (action: () => void) => gate.run(action);
     const incarnation: Incarnation = {
-      core: makers.makeParticipant(this.id, this.#disk.durable, heartbeatMs),
+      core: makers.makeParticipant(this.id, this.#disk.durableState, heartbeatMs),
       address: { host: this.hostName, port: 0 },
       links: new Map(),
       requests: new SimulatedRequests(this.#world, this.#random, this, whenRunning),
@@ -190,7 +190,7 @@ export class SimulatedParticipant implements MachineIdentity {
     const incarnation = this.#process;
     if (incarnation === null) return;
     this.#world.counts.participantCrashes++;
-    if (incarnation.gate.isPaused) this.#world.waitTracker.faultEnded(this.number);
+    if (incarnation.gate.isPaused) this.#world.waitTracker.faultEnded(this.machineNumber);
     incarnation.gate.crash();
     this.#process = null;
     this.#stepsUntilCrash = null;
@@ -207,47 +207,55 @@ export class SimulatedParticipant implements MachineIdentity {
   pause(): void {
     if (!this.#process?.gate.pause()) return;
     this.#world.counts.paused++;
-    this.#world.waitTracker.faultStarted(this.number);
+    this.#world.waitTracker.faultStarted(this.machineNumber);
   }
 
   resume(): void {
     if (!this.#process?.gate.isPaused) return;
-    this.#world.waitTracker.faultEnded(this.number);
+    this.#world.waitTracker.faultEnded(this.machineNumber);
     this.#process.gate.resume();
   }
 
   // --- commands
 
   /** Returns why a command would be refused, or null. */
-  refusal(command: CommandName): string | null {
-    return this.#process === null ? "down" : this.#process.core.refusal(command);
+  refusalReason(command: CommandName): string | null {
+    return this.#process === null ? "down" : this.#process.core.refusalReason(command);
   }
 
   /** Runs a command and reports its outcome. After a crash, `onOutcome` isn't called. */
-  command(
+  runCommand(
     name: CommandName,
     payload: Uint8Array,
     onOutcome: (outcome: CommandOutcome) => void,
   ): void {
     const incarnation = this.#process!;
     incarnation.gate.run(() => {
-      if (incarnation.core.refusal(name) !== null) return onOutcome("refused");
-      const request = incarnation.core.command(
+      if (incarnation.core.refusalReason(name) !== null) return onOutcome("refused");
+      const request = incarnation.core.startCommand(
         this.#makeCommand(incarnation, name, payload),
         `${this.host}-${++this.#requestCount}`,
       );
-      this.#world.observe({ event: "requested", member: this.number, request: request.request });
+      this.#world.observe({
+        event: "requested",
+        member: this.machineNumber,
+        request: request.request,
+      });
       const onAnswer = (reply: Reply | null) =>
         this.#onReply(incarnation, request, reply, onOutcome);
       incarnation.requests.send(request, onAnswer);
     });
   }
 
-  #makeCommand(incarnation: Incarnation, name: CommandName, payload: Uint8Array): Command {
+  #makeCommand(
+    incarnation: Incarnation,
+    name: CommandName,
+    payload: Uint8Array,
+  ): ParticipantCommand {
     if (name === "msend") return { type: name, payload };
     if (name === "disconnect" || name === "deregister") return { type: name };
     // Often reuse the same port.
-    const port = this.number * PORTS_PER_MACHINE + 1 +
+    const port = this.machineNumber * PORTS_PER_MACHINE + 1 +
       this.#random.below(this.#random.chance(0.5) ? 1 : PORTS_PER_MACHINE);
     const address = incarnation.address = { host: this.hostName, port };
     return { type: name, address, takeOver: this.#alwaysTakesOver || this.#random.chance(0.5) };
@@ -264,12 +272,12 @@ export class SimulatedParticipant implements MachineIdentity {
     onOutcome: (outcome: CommandOutcome) => void,
   ): void {
     if (reply === null) {
-      core.unanswered(request);
+      core.handleTimeout(request);
       return onOutcome("unanswered");
     }
-    this.#disk.write(core.answered(reply).markers);
+    this.#disk.write(core.handleReply(reply).markers);
     if (reply.type === "error") {
-      this.#world.observe({ event: "refused", member: this.number, request });
+      this.#world.observe({ event: "refused", member: this.machineNumber, request });
       return onOutcome("refused");
     }
     if (type !== "msend") return this.#disk.flush(() => onOutcome("ok"));
@@ -296,12 +304,14 @@ export class SimulatedParticipant implements MachineIdentity {
     if (core.state !== "online" || links.values().some((link) => !link.isBroken)) return;
     // A real host closes a connection on which the coordinator's heartbeats have stopped.
     for (const link of links.keys()) this.#closeLink(incarnation, link);
-    const { changes } = core;
+    const { stateVersion } = core;
     this.#world.queryStatus(this, (member) =>
       incarnation.gate.run(() => {
-        core.applyStatus(core.statusFrom(member), changes);
+        core.applyStatus(core.statusFrom(member), stateVersion);
         if (core.state !== "online") this.onForcedOffline();
-        else if (core.changes === changes) this.#reportAddress(incarnation, member!.address);
+        else if (core.stateVersion === stateVersion) {
+          this.#reportAddress(incarnation, member!.address);
+        }
       }));
   }
 
@@ -311,7 +321,7 @@ export class SimulatedParticipant implements MachineIdentity {
    */
   #reportAddress(incarnation: Incarnation, coordinatorView: Address): void {
     const { core } = incarnation;
-    const { changes } = core;
+    const { stateVersion } = core;
     incarnation.address = { host: this.hostName, port: incarnation.address.port };
     const request = core.move(
       incarnation.address,
@@ -322,7 +332,7 @@ export class SimulatedParticipant implements MachineIdentity {
     this.#requestCount++;
     incarnation.requests.sendOnce(request, (reply) => {
       if (reply.type === "ok" || reply.standing === undefined) return;
-      core.applyStatus(reply.standing, changes);
+      core.applyStatus(reply.standing, stateVersion);
       if (core.state !== "online") this.onForcedOffline();
     });
   }
@@ -335,8 +345,8 @@ export class SimulatedParticipant implements MachineIdentity {
     if (incarnation.address.host !== host || incarnation.address.port !== port) return null;
     if (this.#isUnreachable) {
       this.#isUnreachable = false;
-      this.#world.waitTracker.faultEnded(this.number);
-      this.#world.spans.end("clog", this.number);
+      this.#world.waitTracker.faultEnded(this.machineNumber);
+      this.#world.spans.end("clog", this.machineNumber);
     }
     const link = ++this.#linkCount;
     incarnation.links.set(link, connection);
@@ -366,8 +376,8 @@ export class SimulatedParticipant implements MachineIdentity {
         if (answer.replaces !== null) this.#closeLink(incarnation, answer.replaces);
         this.#disk.write(answer.update.markers);
         const { logged } = answer;
-        const { written } = this.#disk;
-        const at = written.logged === logged ? written.at : undefined;
+        const { writtenState } = this.#disk;
+        const at = writtenState.logged === logged ? writtenState.at : undefined;
         links.get(link)?.sendToCaller({ type: "opened", logged, at });
         this.#injectCrash(incarnation);
         return incarnation.timer.fireBy(incarnation.core.deadline);
@@ -376,7 +386,7 @@ export class SimulatedParticipant implements MachineIdentity {
         const newMessages = core.deliver(link, message.messages);
         if (newMessages === null) return this.#closeLink(incarnation, link);
         for (const { seq, at } of newMessages) {
-          this.#world.observe({ event: "accepted", member: this.number, seq, at });
+          this.#world.observe({ event: "accepted", member: this.machineNumber, seq, at });
         }
         this.#disk.write(newMessages);
         // Only a participant with a planted bug has anything to acknowledge yet.
@@ -421,10 +431,12 @@ export class SimulatedParticipant implements MachineIdentity {
     const incarnation = this.#process!;
     this.#step();
     incarnation.gate.run(() => {
-      const { durable, written } = this.#disk;
-      if (durable.store === written.store) incarnation.core.logged(durable.logged);
+      const { durableState, writtenState } = this.#disk;
+      if (durableState.store === writtenState.store) {
+        incarnation.core.markSynced(durableState.logged);
+      }
       this.#acknowledgeSoon(incarnation);
-      this.#disk.proceed();
+      this.#disk.startNextSync();
     });
   }
 
@@ -435,7 +447,7 @@ export class SimulatedParticipant implements MachineIdentity {
   }
 
   #acknowledge(incarnation: Incarnation): void {
-    const acknowledgement = incarnation.core.acknowledgement(this.#world.time.nowMs);
+    const acknowledgement = incarnation.core.takeAcknowledgement(this.#world.time.nowMs);
     if (acknowledgement !== null) {
       const { link, seq } = acknowledgement;
       incarnation.links.get(link)?.sendToCaller({ type: "logged", seq });

@@ -37,7 +37,7 @@ const IGNORE_REPLY: ConnectionEnd<Reply> = { receive: () => {}, closed: () => {}
 
 /** The machine that sends the requests. */
 export interface RequestSource {
-  readonly number: MemberNumber;
+  readonly machineNumber: MemberNumber;
   /** The coordinator that requests go to. */
   coordinator: number;
 }
@@ -53,7 +53,7 @@ interface Channel {
 interface PendingRequest {
   readonly request: Request;
   /** No attempt starts after this time. */
-  giveUpAt: Millis;
+  deadline: Millis;
   readonly onAnswer: (reply: Reply | null) => void;
 }
 
@@ -62,7 +62,7 @@ interface Exchange {
   readonly pending: PendingRequest;
   readonly channel: Channel;
   /** The request with its token. */
-  readonly sent: Request;
+  readonly stampedRequest: Request;
   readonly sentAt: Millis;
   /** Whether the request has neither arrived nor been delayed. */
   isInFlight: boolean;
@@ -107,7 +107,7 @@ export class SimulatedRequests {
     }
     const deadline = this.#world.time.nowMs +
       MAX_ATTEMPTS * (1 + RETRY_DELAY_HEARTBEATS) * this.#heartbeatMs;
-    this.#attempt({ request, giveUpAt: deadline, onAnswer }, this.#persistentChannel);
+    this.#attempt({ request, deadline, onAnswer }, this.#persistentChannel);
   }
 
   /** Sends a request once, on a separate connection. There may be no reply. */
@@ -134,22 +134,22 @@ export class SimulatedRequests {
   /** Sends a request on `openChannel`, or on a new channel if that is null. */
   #attempt(pending: PendingRequest, openChannel: Channel | null): void {
     const { time, options: { faults: { lateRate } } } = this.#world;
-    if (time.nowMs > pending.giveUpAt) {
+    if (time.nowMs > pending.deadline) {
       this.#persistentChannel = null;
       return pending.onAnswer(null);
     }
     const channel = openChannel ?? this.#openChannel();
     if (pending.request.type === "msend") this.#persistentChannel = channel;
-    const sent = channel.fence.stamp(pending.request);
-    const exchange = { pending, channel, sent, sentAt: time.nowMs, isInFlight: true };
+    const stampedRequest = channel.fence.stamp(pending.request);
+    const exchange = { pending, channel, stampedRequest, sentAt: time.nowMs, isInFlight: true };
     this.#exchange = exchange;
     if (lateRate > 0 && time.nowMs < this.#faultsEndAt && this.#random.chance(lateRate)) {
       this.#delay(exchange);
       this.#world.counts.broken++;
       channel.connection.break();
       // The user may abort, as with Ctrl-C.
-      if (this.#random.chance(0.5)) pending.giveUpAt = time.nowMs;
-    } else channel.connection.sendToCallee(sent);
+      if (this.#random.chance(0.5)) pending.deadline = time.nowMs;
+    } else channel.connection.sendToCallee(stampedRequest);
     this.#awaitAnswer();
   }
 
@@ -174,7 +174,7 @@ export class SimulatedRequests {
     const exchange = this.#exchange;
     if (exchange?.channel !== channel) return; // The attempt was abandoned.
     this.#exchange = null;
-    this.#world.waitTracker.answered(this.#machine.number, exchange.sentAt);
+    this.#world.waitTracker.recordReply(this.#machine.machineNumber, exchange.sentAt);
     if (channel.fence.mustRetry(reply)) return this.#attempt(exchange.pending, channel);
     if (channel !== this.#persistentChannel) channel.connection.releaseCaller();
     const { repeatRate } = this.#world.options.faults;
@@ -196,7 +196,9 @@ export class SimulatedRequests {
         if (time.nowMs - sentAt < this.#heartbeatMs - TIME_RESOLUTION_MS) {
           return this.#awaitAnswer();
         }
-        if (!channel.connection.isBroken) waitTracker.answered(this.#machine.number, sentAt);
+        if (!channel.connection.isBroken) {
+          waitTracker.recordReply(this.#machine.machineNumber, sentAt);
+        }
         this.#retry(exchange);
       }));
   }
@@ -232,15 +234,17 @@ export class SimulatedRequests {
     const maxDelayMs = Math.min(faults.lateMaxMs, this.#faultsEndAt - time.nowMs);
     time.after(this.#random.between(0, maxDelayMs), () => {
       counts.lateRequests++;
-      this.#connect(exchange.channel.coordinator, IGNORE_REPLY).sendToCallee(exchange.sent);
+      this.#connect(exchange.channel.coordinator, IGNORE_REPLY).sendToCallee(
+        exchange.stampedRequest,
+      );
     });
   }
 
   /** Delivers a request again, some time after it was granted. */
-  #sendDuplicate({ sent }: Exchange): void {
+  #sendDuplicate({ stampedRequest }: Exchange): void {
     this.#world.time.after(this.#random.between(0, this.#heartbeatMs), () => {
       this.#world.counts.repeated++;
-      this.#connect(this.#machine.coordinator, IGNORE_REPLY).sendToCallee(sent);
+      this.#connect(this.#machine.coordinator, IGNORE_REPLY).sendToCallee(stampedRequest);
     });
   }
 
@@ -253,7 +257,7 @@ export class SimulatedRequests {
     onArrival?: () => void,
   ): RequestConnection {
     let callee: ConnectionEnd<Request> | null = null;
-    const route = { machine: this.#machine.number, coordinator, isFromCoordinator: false };
+    const route = { machine: this.#machine.machineNumber, coordinator, isFromCoordinator: false };
     const connection: RequestConnection = new SimulatedConnection(this.#world.net, route, end, {
       receive: (request) => {
         onArrival?.();

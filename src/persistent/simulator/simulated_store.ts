@@ -11,13 +11,13 @@ export interface StoreHost {
   /** Returns whether the process is still alive. If not, the commit doesn't happen. */
   beforeCommit(): boolean;
   /** The batch is durable. */
-  committed(): void;
+  onCommitted(): void;
   /** The batch could not be committed. */
-  failed(): void;
+  onCommitFailed(): void;
   /** The open batch replaces or removes a member's record. */
-  saved(id: MemberId, record: MemberRecord | null): void;
+  onMemberSaved(id: MemberId, record: MemberRecord | null): void;
   /** The open batch renames the store. */
-  renamed(): void;
+  onRenamed(): void;
 }
 
 /** An in-memory store that reports its changes. */
@@ -28,7 +28,7 @@ export class SimulatedStore extends MemoryMessageLog {
   #pendingGrant: { readonly message: Message | null } | null = null;
 
   /** Returns the grant since the last call, if any. Its message is null for a membership change. */
-  takeGranted(): { readonly message: Message | null } | null {
+  takeGrant(): { readonly message: Message | null } | null {
     const granted = this.#pendingGrant;
     this.#pendingGrant = null;
     return granted;
@@ -39,23 +39,23 @@ export class SimulatedStore extends MemoryMessageLog {
     this.#pendingGrant = { message };
   }
 
-  override remember(request: string, seq: number, at: Millis): void {
-    super.remember(request, seq, at);
+  override recordAnswer(request: string, seq: number, at: Millis): void {
+    super.recordAnswer(request, seq, at);
     this.#pendingGrant = { message: null };
   }
 
   override saveMember(record: MemberRecord): void {
     super.saveMember(record);
-    this.host?.saved(record.id, record);
+    this.host?.onMemberSaved(record.id, record);
   }
 
   override removeMember(id: MemberId): void {
     super.removeMember(id);
-    this.host?.saved(id, null);
+    this.host?.onMemberSaved(id, null);
   }
 
   override saveHistory(store: string, history: StoreHistory): void {
-    if (store !== this.store) this.host?.renamed();
+    if (store !== this.store) this.host?.onRenamed();
     super.saveHistory(store, history);
   }
 
@@ -103,10 +103,10 @@ export class SimulatedStore extends MemoryMessageLog {
     try {
       super.commit();
     } catch (error) {
-      this.host?.failed();
+      this.host?.onCommitFailed();
       throw error;
     }
-    this.host?.committed();
+    this.host?.onCommitted();
   }
 
   /** The latest timestamp in the store. */

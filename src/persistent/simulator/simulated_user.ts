@@ -3,7 +3,7 @@
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { CommandName } from "../protocol/participant_states.ts";
-import { encodeText } from "./payload_text.ts";
+import { encodePayload } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import type { CommandOutcome, SimulatedParticipant } from "./simulated_participant.ts";
 
@@ -41,18 +41,18 @@ export class SimulatedUser {
   }
 
   /** Called when the participant's process has restarted. */
-  restarted(): void {
+  onRestarted(): void {
     this.#isWaiting = false;
     this.#scheduleCommand(this.#drawPauseMs());
   }
 
   /** Called when the participant has gone offline without a command. */
-  forcedOffline(): void {
+  onForcedOffline(): void {
     if (!this.#isWaiting) this.#scheduleCommand(this.#random.between(0, RETRY_MAX_MS));
   }
 
   /** Called when another process starts using the same ID. */
-  duplicateStarted(): void {
+  onDuplicateStarted(): void {
     this.#hasDuplicate = true;
   }
 
@@ -94,7 +94,7 @@ export class SimulatedUser {
     if (command === null) return;
     this.#isWaiting = true;
     const payload = command === "msend" ? this.#nextPayload() : new Uint8Array();
-    this.#participant.command(command, payload, (outcome) => this.#onOutcome(command, outcome));
+    this.#participant.runCommand(command, payload, (outcome) => this.#onOutcome(command, outcome));
   }
 
   #chooseCommand(): CommandName | null {
@@ -126,7 +126,7 @@ export class SimulatedUser {
     const text = `${this.#participant.host}:${++this.#sentCount}`;
     const { payloadBytes } = this.#world.options;
     const length = Math.max(text.length, this.#random.below(payloadBytes + 1));
-    return encodeText(text.padEnd(length, "."));
+    return encodePayload(text.padEnd(length, "."));
   }
 
   #onOutcome(command: CommandName, outcome: CommandOutcome): void {

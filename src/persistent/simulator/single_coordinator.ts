@@ -9,10 +9,10 @@ import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts
 import { COORDINATOR_STEPS, SimulatedCoordinator } from "./simulated_coordinator.ts";
 
 /** A coordinator crashes within this many steps. */
-export const CRASH_STEPS = 12;
+export const MAX_STEPS_BEFORE_CRASH = 12;
 
 export class SingleCoordinator implements CoordinatorGroup {
-  readonly unsettled = null;
+  readonly unsettledReason = null;
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #coordinator: SimulatedCoordinator;
@@ -32,13 +32,13 @@ export class SingleCoordinator implements CoordinatorGroup {
     return this.#coordinator.members;
   }
 
-  get openLinks(): number {
+  get openLinkCount(): number {
     return this.#coordinator.openLinks;
   }
 
   start(): void {
     this.#coordinator.start(0);
-    this.#coordinator.operator.plan(() => this.#coordinator.crash());
+    this.#coordinator.operator.scheduleActions(() => this.#coordinator.crash());
   }
 
   accept(_: number, connection: RequestConnection): ConnectionEnd<Request> | null {
@@ -53,8 +53,9 @@ export class SingleCoordinator implements CoordinatorGroup {
   /** Crashes the coordinator after a random number of steps, or at a specific kind of step. */
   crash(): void {
     const random = this.#random;
-    if (random.chance(0.5)) this.#coordinator.crashAfter(random.below(CRASH_STEPS), null);
-    else {
+    if (random.chance(0.5)) {
+      this.#coordinator.crashAfter(random.below(MAX_STEPS_BEFORE_CRASH), null);
+    } else {
       const step = COORDINATOR_STEPS[random.below(COORDINATOR_STEPS.length)]!;
       this.#coordinator.crashAfter(random.below(2), step);
     }
@@ -63,7 +64,7 @@ export class SingleCoordinator implements CoordinatorGroup {
   sleep(): void {
     if (!this.#coordinator.sleep()) return;
     const { spans, time, options } = this.#world;
-    spans.begin("pause", null);
+    spans.start("pause", null);
     time.after(this.#random.between(0, options.faults.sleepMaxMs), () => this.#wake());
   }
 
@@ -72,7 +73,7 @@ export class SingleCoordinator implements CoordinatorGroup {
     if (store.failure !== null) return;
     const { spans, waitTracker, time, options } = this.#world;
     store.failure = "the disk is full";
-    spans.begin("store", null);
+    spans.start("store", null);
     waitTracker.faultStarted(null);
     time.at(this.#world.drawFaultEnd(options.faults.storeFailureMaxMs), () => {
       store.failure = null;
@@ -81,7 +82,7 @@ export class SingleCoordinator implements CoordinatorGroup {
     });
   }
 
-  pick(): number {
+  pickCoordinator(): number {
     return 0;
   }
 
@@ -98,10 +99,10 @@ export class SingleCoordinator implements CoordinatorGroup {
   #restart(): void {
     const { spans } = this.#world;
     spans.end("pause", null);
-    spans.begin("crash", null);
+    spans.start("crash", null);
     this.#world.restartCoordinator((stepMs) => {
       spans.end("crash", null);
-      if (stepMs !== 0) spans.note("clock", null);
+      if (stepMs !== 0) spans.addInstantFault("clock", null);
       this.#coordinator.start(stepMs);
     });
   }

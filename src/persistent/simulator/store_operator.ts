@@ -16,7 +16,7 @@ const BACKUP_REUSE_SHARE = 0.3;
 /** A copy of the store, and the latest change in it. */
 interface Backup {
   readonly copy: SimulatedStore;
-  last: PersistentEvent | null;
+  lastChange: PersistentEvent | null;
 }
 
 export class StoreOperator {
@@ -42,7 +42,7 @@ export class StoreOperator {
    *
    * @param stop Kills the coordinator, unless it is down.
    */
-  plan(stop: () => void): void {
+  scheduleActions(stop: () => void): void {
     const { time, options: { faults, faultPeriodMs } } = this.#world;
     const random = this.#random;
     const drawTimes = (count: number) =>
@@ -63,7 +63,7 @@ export class StoreOperator {
   }
 
   /** Called when the store has committed a batch with these changes. */
-  committed(changes: readonly PersistentEvent[]): void {
+  onCommitted(changes: readonly PersistentEvent[]): void {
     this.#lastChange = changes.at(-1) ?? this.#lastChange;
     if (this.#dueBackups.length > 0) this.#makeBackups();
   }
@@ -78,7 +78,7 @@ export class StoreOperator {
   }
 
   #planBackup(before: Millis): Backup {
-    const backup = { copy: new SimulatedStore(this.#store.store), last: null };
+    const backup = { copy: new SimulatedStore(this.#store.store), lastChange: null };
     this.#world.time.at(this.#random.between(0, before), () => this.#dueBackups.push(backup));
     return backup;
   }
@@ -86,11 +86,11 @@ export class StoreOperator {
   #makeBackups(): void {
     for (const backup of this.#dueBackups.splice(0)) {
       backup.copy.copyFrom(this.#store);
-      backup.last = this.#lastChange;
+      backup.lastChange = this.#lastChange;
     }
   }
 
-  #restore({ copy, last }: Backup, now: Millis): void {
+  #restore({ copy, lastChange }: Backup, now: Millis): void {
     const { counts, spans, waitTracker, options: { faults } } = this.#world;
     const store = this.#store;
     const lastSeqBefore = store.lastSeq;
@@ -108,13 +108,13 @@ export class StoreOperator {
       counts.recordedRestores++;
     }
     counts.restores++;
-    this.#lastChange = { event: "restored", last, isRecorded };
+    this.#lastChange = { event: "restored", lastIncluded: lastChange, isRecorded };
     this.#world.observe(this.#lastChange);
-    for (const { first, last } of store.deletions) {
-      this.#world.observe({ event: "deleted", first, last });
+    for (const { first, last: lastIncluded } of store.deletions) {
+      this.#world.observe({ event: "deleted", first, lastIncluded });
     }
-    waitTracker.restored(after);
-    spans.note("restore", null);
+    waitTracker.recordRestore(after);
+    spans.addInstantFault("restore", null);
   }
 
   /** Deletes the oldest messages, some in the middle, or all. */
@@ -126,10 +126,10 @@ export class StoreOperator {
     if (oldest > newest) return; // All messages were pruned, because no member needs them.
     const kind = random.below(3);
     const first = kind === 1 ? oldest + random.below(newest - oldest + 1) : oldest;
-    const last = kind === 2 ? newest : first + random.below(newest - first + 1);
-    store.delete({ first, last });
+    const lastIncluded = kind === 2 ? newest : first + random.below(newest - first + 1);
+    store.delete({ first, last: lastIncluded });
     this.#world.counts.deletions++;
-    this.#world.observe({ event: "deleted", first, last });
-    this.#world.spans.note("deletion", null);
+    this.#world.observe({ event: "deleted", first, lastIncluded });
+    this.#world.spans.addInstantFault("deletion", null);
   }
 }

@@ -20,19 +20,19 @@ import type { SimulatedTcpNetwork } from "./simulated_connection.ts";
 
 /** The tracked state of a participant's process. */
 interface TrackedProcess {
-  readonly number: MemberNumber;
+  readonly machineNumber: MemberNumber;
   /** The member that the process acts for. */
   readonly owner: MemberNumber;
   /** The number of faults that currently affect the process. */
   activeFaults: number;
   /** The normal bounds apply from this time on. */
-  calmAt: Millis;
+  faultFreeSince: Millis;
   /** The process's session, if the coordinator is serving it. */
   session: string | null;
   /** Since when the delivery connection may be half-open; null if it isn't. */
-  deadSince: Millis | null;
+  halfOpenSince: Millis | null;
   /** The log is complete up to this message. */
-  logged: number;
+  loggedUpTo: number;
   /** Since when the next message has been owed; null if the log is up to date. */
   owedSince: Millis | null;
   /** The number of consecutive failed connection attempts. */
@@ -41,9 +41,9 @@ interface TrackedProcess {
    * Whether the coordinator must have counted those failures too, which it doesn't while its store
    * is failing.
    */
-  isCounted: boolean;
+  areFailuresCounted: boolean;
   /** When the last heartbeat arrived on the current connection; null if none has. */
-  heardAt: Millis | null;
+  lastHeartbeatAt: Millis | null;
   /** Since when the next connection attempt has been pending; null if none is. */
   redialSince: Millis | null;
 }
@@ -72,17 +72,17 @@ export class WaitTracker {
   /** Starts tracking a new process that acts for member `owner`. */
   add(owner: MemberNumber): void {
     this.#processes.push({
-      number: this.#processes.length,
+      machineNumber: this.#processes.length,
       owner,
       activeFaults: this.#globalFaults,
-      calmAt: 0,
+      faultFreeSince: 0,
       session: null,
-      deadSince: null,
-      logged: 0,
+      halfOpenSince: null,
+      loggedUpTo: 0,
       owedSince: null,
       failures: 0,
-      isCounted: this.#globalFaults === 0,
-      heardAt: null,
+      areFailuresCounted: this.#globalFaults === 0,
+      lastHeartbeatAt: null,
       redialSince: null,
     });
   }
@@ -96,7 +96,7 @@ export class WaitTracker {
       tracked.activeFaults++;
       if (machineNumber === null) {
         tracked.redialSince = null;
-        tracked.isCounted = false;
+        tracked.areFailuresCounted = false;
       }
     }
   }
@@ -107,19 +107,19 @@ export class WaitTracker {
     for (const tracked of this.#affectedProcesses(machineNumber)) {
       tracked.activeFaults--;
       // A coordinator that was asleep restarts its silence timers.
-      if (machineNumber === null && tracked.deadSince !== null) {
-        tracked.deadSince = this.#net.time.nowMs;
+      if (machineNumber === null && tracked.halfOpenSince !== null) {
+        tracked.halfOpenSince = this.#net.time.nowMs;
       }
-      this.#allowRecovery(tracked, this.#bounds.retryMs(tracked.failures));
+      this.#allowRecovery(tracked, this.#bounds.maxRetryDelayMs(tracked.failures));
     }
   }
 
   /** Records that a delivery connection broke; `isSilent` if neither side is notified. */
-  broken(machineNumber: MemberNumber, isSilent: boolean): void {
+  recordBreak(machineNumber: MemberNumber, isSilent: boolean): void {
     const tracked = this.#processes[machineNumber]!;
-    if (isSilent) tracked.deadSince ??= this.#net.time.nowMs;
-    tracked.heardAt = null;
-    this.#allowRecovery(tracked, this.#bounds.noticeMs);
+    if (isSilent) tracked.halfOpenSince ??= this.#net.time.nowMs;
+    tracked.lastHeartbeatAt = null;
+    this.#allowRecovery(tracked, this.#bounds.breakDetectionMs);
   }
 
   #affectedProcesses(machineNumber: MemberNumber | null): readonly TrackedProcess[] {
@@ -131,15 +131,15 @@ export class WaitTracker {
    * `untilDialedMs`.
    */
   #allowRecovery(tracked: TrackedProcess, untilDialedMs: Millis): void {
-    const { longestMs, time } = this.#net;
-    const silentMs = tracked.deadSince === null ? 0 : this.#bounds.silentMs;
-    const recoveryMs = untilDialedMs + silentMs + this.#bounds.connectionMs(longestMs);
-    tracked.calmAt = Math.max(tracked.calmAt, time.nowMs + recoveryMs);
+    const { maxDelayMs, time } = this.#net;
+    const silentMs = tracked.halfOpenSince === null ? 0 : this.#bounds.halfOpenDetectionMs;
+    const recoveryMs = untilDialedMs + silentMs + this.#bounds.maxConnectMs(maxDelayMs);
+    tracked.faultFreeSince = Math.max(tracked.faultFreeSince, time.nowMs + recoveryMs);
   }
 
   /** Records a restart of the coordinator, which resets its retry counters. */
-  restarted(): void {
-    this.costs.restarted();
+  recordRestart(): void {
+    this.costs.recordRestart();
     for (const tracked of this.#processes) tracked.failures = 0;
   }
 
@@ -147,19 +147,19 @@ export class WaitTracker {
    * Records a restore to a state that ends with message `lastSeq`. All current sessions may be
    * lost.
    */
-  restored(lastSeq: number): void {
+  recordRestore(lastSeq: number): void {
     this.#lastSeq = lastSeq;
-    this.costs.restored(lastSeq);
+    this.costs.recordRestore(lastSeq);
     for (const tracked of this.#processes) {
       this.#endSessions(tracked.owner);
-      tracked.logged = 0;
+      tracked.loggedUpTo = 0;
     }
   }
 
   // --- sessions
 
   /** Records events that have reached the coordinator's disk. */
-  granted(events: readonly PersistentEvent[]): void {
+  recordCommit(events: readonly PersistentEvent[]): void {
     for (const event of events) {
       if (event.event === "stored") this.#recordStored(event.seq);
       else if (event.event === "register" || event.event === "reconnect") {
@@ -173,9 +173,9 @@ export class WaitTracker {
     const tracked = this.#processes[machineNumber]!;
     this.#endSessions(tracked.owner);
     tracked.session = session;
-    tracked.deadSince = null;
+    tracked.halfOpenSince = null;
     tracked.failures = 0;
-    this.costs.returned(machineNumber, this.#lastSeq);
+    this.costs.recordReconnect(machineNumber, this.#lastSeq);
     this.#allowRecovery(tracked, 0);
   }
 
@@ -186,7 +186,7 @@ export class WaitTracker {
       tracked.session =
         tracked.owedSince =
         tracked.redialSince =
-        tracked.heardAt =
+        tracked.lastHeartbeatAt =
           null;
     }
   }
@@ -198,55 +198,62 @@ export class WaitTracker {
   // --- delivery connections
 
   /** Records a connection attempt by the coordinator. */
-  dialed(session: string): void {
-    this.costs.dials++;
+  recordDial(session: string): void {
+    this.costs.connectionAttempts++;
     const tracked = this.#findBySession(session);
     if (tracked === undefined || tracked.redialSince === null) return;
-    const boundMs = this.#bounds.retryMs(tracked.failures);
+    const boundMs = this.#bounds.maxRetryDelayMs(tracked.failures);
     this.#recordWait("connection", tracked, tracked.redialSince, boundMs);
-    const pauseMs = this.#bounds.pauseMs(tracked.failures);
-    if (tracked.isCounted) this.#recordWait("backoff", tracked, tracked.redialSince, pauseMs);
+    const pauseMs = this.#bounds.minRetryDelayMs(tracked.failures);
+    if (tracked.areFailuresCounted) {
+      this.#recordWait("backoff", tracked, tracked.redialSince, pauseMs);
+    }
     tracked.redialSince = null;
   }
 
   /** Records that the coordinator has noticed a failed attempt or a closed connection. */
-  disconnected(session: string, isSilent = false): void {
+  recordDisconnect(session: string, isSilent = false): void {
     const tracked = this.#findBySession(session);
     if (tracked === undefined) return;
     tracked.failures++;
-    if (!isSilent) tracked.heardAt = null;
-    if (tracked.deadSince !== null) {
-      this.#recordWait("detection", tracked, tracked.deadSince, this.#bounds.silentMs);
-      tracked.deadSince = null;
+    if (!isSilent) tracked.lastHeartbeatAt = null;
+    if (tracked.halfOpenSince !== null) {
+      this.#recordWait(
+        "detection",
+        tracked,
+        tracked.halfOpenSince,
+        this.#bounds.halfOpenDetectionMs,
+      );
+      tracked.halfOpenSince = null;
     }
     tracked.redialSince = this.#net.time.nowMs;
-    this.#allowRecovery(tracked, this.#bounds.retryMs(tracked.failures));
+    this.#allowRecovery(tracked, this.#bounds.maxRetryDelayMs(tracked.failures));
   }
 
   /** Records a new delivery connection to a process whose log is complete up to `logged`. */
-  connected(session: string, loggedUpTo: number): void {
+  recordConnect(session: string, loggedUpTo: number): void {
     const tracked = this.#findBySession(session);
     if (tracked === undefined) return;
     tracked.failures = 0;
-    tracked.isCounted = this.#globalFaults === 0;
-    tracked.deadSince = null;
+    tracked.areFailuresCounted = this.#globalFaults === 0;
+    tracked.halfOpenSince = null;
     tracked.redialSince = null;
     this.#advanceLog(tracked, loggedUpTo);
   }
 
   /** Records a heartbeat from a process. */
-  heartbeat(session: string): void {
+  recordHeartbeat(session: string): void {
     const tracked = this.#findBySession(session);
     if (tracked === undefined) return;
-    const { heardAt: lastHeartbeatAt, calmAt: faultFreeSince } = tracked;
-    tracked.heardAt = this.#net.time.nowMs;
-    tracked.deadSince = null;
+    const { lastHeartbeatAt, faultFreeSince } = tracked;
+    tracked.lastHeartbeatAt = this.#net.time.nowMs;
+    tracked.halfOpenSince = null;
     if (lastHeartbeatAt === null || lastHeartbeatAt < faultFreeSince) return;
     this.#recordWait(
       "heartbeat",
       tracked,
       lastHeartbeatAt,
-      this.#bounds.heartbeatMs(this.#net.longestMs),
+      this.#bounds.heartbeatMs(this.#net.maxDelayMs),
     );
   }
 
@@ -255,40 +262,49 @@ export class WaitTracker {
   /** Records that the messages up to `seq` are on the coordinator's disk. */
   #recordStored(seq: number): void {
     this.#lastSeq = Math.max(this.#lastSeq, seq);
-    this.costs.stored(seq);
+    this.costs.recordStored(seq);
     for (const tracked of this.#processes) {
       if (tracked.session !== null) tracked.owedSince ??= this.#net.time.nowMs;
     }
   }
 
   /** Records a logged message. */
-  logged(machineNumber: MemberNumber, seq: number): void {
+  recordLogged(machineNumber: MemberNumber, seq: number): void {
     const tracked = this.#processes[machineNumber]!;
     if (tracked.owedSince !== null) {
-      const since = Math.max(tracked.owedSince, tracked.calmAt);
-      this.#recordWait("message", tracked, since, this.#bounds.messageMs(this.#net.longestMs));
+      const since = Math.max(tracked.owedSince, tracked.faultFreeSince);
+      this.#recordWait(
+        "message",
+        tracked,
+        since,
+        this.#bounds.maxMessageGapMs(this.#net.maxDelayMs),
+      );
     }
-    this.costs.logged(machineNumber, seq, tracked.activeFaults === 0 ? tracked.calmAt : Infinity);
+    this.costs.recordLogged(
+      machineNumber,
+      seq,
+      tracked.activeFaults === 0 ? tracked.faultFreeSince : Infinity,
+    );
     this.#advanceLog(tracked, seq);
   }
 
   /** Records the end of the wait for a reply to a request that was sent at `since`. */
-  answered(machineNumber: MemberNumber, since: Millis): void {
+  recordReply(machineNumber: MemberNumber, since: Millis): void {
     const tracked = this.#processes[machineNumber]!;
-    if (since < tracked.calmAt) return;
-    this.#recordWait("reply", tracked, since, this.#bounds.answerMs(this.#net.longestMs));
+    if (since < tracked.faultFreeSince) return;
+    this.#recordWait("reply", tracked, since, this.#bounds.maxReplyMs(this.#net.maxDelayMs));
   }
 
   #advanceLog(tracked: TrackedProcess, loggedUpTo: number): void {
-    tracked.logged = Math.max(tracked.logged, loggedUpTo);
-    const isOwed = tracked.session !== null && tracked.logged < this.#lastSeq;
+    tracked.loggedUpTo = Math.max(tracked.loggedUpTo, loggedUpTo);
+    const isOwed = tracked.session !== null && tracked.loggedUpTo < this.#lastSeq;
     tracked.owedSince = isOwed ? this.#net.time.nowMs : null;
   }
 
   /** Records a wait that ends now, if it is the worst of its kind. */
   #recordWait(
     kind: WaitKind,
-    { number: machineNumber, activeFaults }: TrackedProcess,
+    { machineNumber, activeFaults }: TrackedProcess,
     since: Millis,
     boundMs: Millis,
   ): void {
@@ -299,10 +315,10 @@ export class WaitTracker {
     const excessMs = kind === "backoff" ? boundMs - durationMs : durationMs - boundMs;
     if (worst !== undefined && excessMs <= worst.excessMs) return;
     this.#worstWaits.set(kind, {
-      what: kind,
+      kind,
       member: machineNumber,
       at,
-      tookMs: durationMs,
+      durationMs,
       boundMs,
       excessMs,
     });

@@ -8,7 +8,7 @@
 import { MAX_FRAME_BYTES } from "../../codec/framing.ts";
 import { MsgpackReader } from "../../codec/msgpack_reader.ts";
 import { MsgpackWriter } from "../../codec/msgpack_writer.ts";
-import { isMemberId, MAX_TEXT_BYTES, type Message } from "../protocol/messages.ts";
+import { isMemberId, MAX_PAYLOAD_BYTES, type Message } from "../protocol/messages.ts";
 import { MESSAGE_HEADER_BYTES, writeColumns } from "./message_columns.ts";
 
 /**
@@ -22,7 +22,7 @@ const encoder = new TextEncoder();
 const DELIVER_PREFIX = Uint8Array.fromHex("83a474797065a764656c69766572a56669727374");
 const MESSAGES_KEY = encoder.encode("messages");
 
-export class DeliverFrames {
+export class DeliverEncoder {
   readonly #out = new MsgpackWriter(4 + MAX_FRAME_BYTES);
 
   /**
@@ -62,14 +62,14 @@ export function readDeliver(body: Uint8Array): Message[] | null {
     return null;
   }
   const first = reader.begin(body, DELIVER_PREFIX.length, body.length).count();
-  const count = reader.skip(MESSAGES_KEY) ? reader.array() / 3 : 0;
+  const count = reader.matchString(MESSAGES_KEY) ? reader.array() / 3 : 0;
   const messages: Message[] = [];
   let previousSender: string | null = null;
   while (messages.length < count) {
     const at = reader.count();
     const sender: string | null = reader.ascii(previousSender);
     const payload = reader.binary();
-    if (sender === null || payload === null || payload.length > MAX_TEXT_BYTES) return null;
+    if (sender === null || payload === null || payload.length > MAX_PAYLOAD_BYTES) return null;
     if (sender !== previousSender && !isMemberId(sender)) return null;
     messages.push({ seq: first + messages.length, at, sender: previousSender = sender, payload });
   }

@@ -12,9 +12,9 @@ import {
   text,
 } from "../../codec/validation.ts";
 import {
-  MAX_CHANGED,
+  MAX_CHANGED_MEMBERS,
   MAX_DELETIONS,
-  MAX_EPOCH_ID,
+  MAX_EPOCH_ID_LENGTH,
   MAX_EPOCHS,
   MAX_RESTORES,
 } from "../protocol/messages.ts";
@@ -33,10 +33,13 @@ const store = text(1, 64);
 
 /** Restricted because epoch IDs are written to logs without escaping. */
 const epochId: Check<string> = (value, field) => {
-  if (typeof value === "string" && value.length <= MAX_EPOCH_ID && /^[!-~]+$/.test(value)) {
+  if (typeof value === "string" && value.length <= MAX_EPOCH_ID_LENGTH && /^[!-~]+$/.test(value)) {
     return value;
   }
-  throw invalidField(field, `1 to ${MAX_EPOCH_ID} printable ASCII characters without spaces`);
+  throw invalidField(
+    field,
+    `1 to ${MAX_EPOCH_ID_LENGTH} printable ASCII characters without spaces`,
+  );
 };
 
 const epochs = array(record<Epoch>({ id: epochId, after: count }), MAX_EPOCHS);
@@ -59,7 +62,7 @@ export const history: Check<History> = record<History>(HISTORY_SHAPE);
 
 export const storeHistory: Check<StoreHistory> = record<StoreHistory>({
   ...HISTORY_SHAPE,
-  changed: array(memberId, MAX_CHANGED),
+  changed: array(memberId, MAX_CHANGED_MEMBERS),
 });
 
 export const logPosition: Check<LogPosition> = record<LogPosition>({

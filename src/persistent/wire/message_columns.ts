@@ -4,8 +4,8 @@ import type { MsgpackWriter } from "../../codec/msgpack_writer.ts";
 import { bytes, type Check, integer } from "../../codec/validation.ts";
 import {
   isMemberId,
-  MAX_ID,
-  MAX_TEXT_BYTES,
+  MAX_ID_LENGTH,
+  MAX_PAYLOAD_BYTES,
   type MemberId,
   type Message,
 } from "../protocol/messages.ts";
@@ -13,17 +13,17 @@ import {
 export const memberId: Check<MemberId> = (value, field) => {
   if (typeof value === "string" && isMemberId(value)) return value;
   throw new TypeError(
-    `Field ${field} must be 1 to ${MAX_ID} characters without spaces and control characters`,
+    `Field ${field} must be 1 to ${MAX_ID_LENGTH} characters without spaces and control characters`,
   );
 };
 
 const time = integer(0, Number.MAX_SAFE_INTEGER);
-const payload = bytes(MAX_TEXT_BYTES);
+const payload = bytes(MAX_PAYLOAD_BYTES);
 
 /**
  * The maximum overhead of a message: a time, a sender of 64 characters, and the length prefixes.
  */
-export const MESSAGE_HEADER_BYTES = 9 + (2 + 3 * MAX_ID) + 5;
+export const MESSAGE_HEADER_BYTES = 9 + (2 + 3 * MAX_ID_LENGTH) + 5;
 
 /** Writes the columns of the messages from index `from` to `end`, without building the array. */
 export function writeColumns(

@@ -26,22 +26,22 @@ import {
   bytes,
   type Check,
   integer,
-  inUtf8,
   messages,
   nullable,
   number,
   oneOf,
   optional,
   record,
+  requireUtf8,
   text,
 } from "../../codec/validation.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
 import {
-  ACKNOWLEDGEMENTS,
+  DURABILITY_LEVELS,
   type LinkCloseReason,
   MAX_MEMBERS,
-  MAX_REQUEST,
-  MAX_TEXT_BYTES,
+  MAX_PAYLOAD_BYTES,
+  MAX_REQUEST_ID_LENGTH,
   type MemberId,
   type Message,
   type Reply,
@@ -60,7 +60,7 @@ const MAX_NUMBER = Number.MAX_SAFE_INTEGER;
 export type CoordinatorRequest = Request | { readonly type: "status" };
 
 /** The coordinator's throughput in the last few seconds. */
-export interface Rates {
+export interface ThroughputRates {
   readonly storedPerSecond: number;
   /** Acknowledged messages per second, counted once per member. */
   readonly deliveredPerSecond: number;
@@ -76,7 +76,7 @@ export interface ServerView {
 
 /** The durability that an acknowledgement guarantees. Field names are part of the wire format. */
 export interface Acknowledgement {
-  readonly means: (typeof ACKNOWLEDGEMENTS)[number];
+  readonly means: (typeof DURABILITY_LEVELS)[number];
   /** Only for a replicated store. */
   readonly servers?: readonly ServerView[] | undefined;
   /** Why the level isn't `disk` on these servers. */
@@ -94,7 +94,7 @@ export interface CoordinatorStatus {
   readonly kept: number;
   /** Milliseconds since the coordinator started. */
   readonly uptimeMs: number;
-  readonly rates: Rates;
+  readonly rates: ThroughputRates;
   /** Sorted by ID. */
   readonly members: readonly MemberView[];
   /** The connections that the coordinator has refused. */
@@ -126,21 +126,21 @@ export type CoordinatorReply = Reply | ({ readonly type: "status" } & Coordinato
  * The first message of a participant that opens a delivery connection itself. The coordinator answers
  * with `open`, or with an `error` and closes.
  */
-export interface Receive {
+export interface ReceiveMessage {
   readonly type: "receive";
   readonly id: MemberId;
   readonly session: string;
 }
 
 /** Opens a delivery connection: messages after number `after` will follow. */
-export interface Open extends OpenParams {
+export interface OpenMessage extends OpenParams {
   readonly type: "open";
   /** Whether the coordinator will send `alive` every second to a participant that asks for it. */
   readonly alive?: boolean;
 }
 
 /** The coordinator's heartbeat. */
-export interface Alive {
+export interface AliveMessage {
   readonly type: "alive";
 }
 
@@ -148,19 +148,19 @@ export interface Alive {
  * Consecutive messages. The first may have any sequence number above the last one delivered. On the
  * wire they are columns in one flat array.
  */
-export interface Deliver {
+export interface DeliverMessage {
   readonly type: "deliver";
   readonly messages: readonly Message[];
 }
 
 /** The last message before the coordinator closes the connection. */
-export interface Close {
+export interface CloseMessage {
   readonly type: "close";
   readonly why: LinkCloseReason;
 }
 
 /** The coordinator's messages on a delivery connection. */
-export type DeliveryMessage = Open | Deliver | Close | Alive;
+export type DeliveryMessage = OpenMessage | DeliverMessage | CloseMessage | AliveMessage;
 
 /** The participant's messages on a delivery connection. */
 export type DeliveryReply =
@@ -197,12 +197,12 @@ export type DeliveryReply =
 
 // --- validation
 
-const request: Check<string> = text(1, MAX_REQUEST);
+const request: Check<string> = text(1, MAX_REQUEST_ID_LENGTH);
 const session = request;
 const seq = integer(0, MAX_NUMBER);
 const store = text(1, 64);
 const reason = text(0, 1000);
-const token = optional(text(0, MAX_REQUEST));
+const token = optional(text(0, MAX_REQUEST_ID_LENGTH));
 const position = optional(logPosition);
 
 /** Defaults to false. */
@@ -223,7 +223,7 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
   // stored keep working.
   register: {
     request,
-    id: inUtf8(memberId),
+    id: requireUtf8(memberId),
     address,
     takeOver: flag,
     unlessWaiting: optional(boolean),
@@ -238,7 +238,7 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
     request,
     id: memberId,
     session: optional(session),
-    payload: bytes(MAX_TEXT_BYTES),
+    payload: bytes(MAX_PAYLOAD_BYTES),
     queued: optional(boolean),
     token,
   },
@@ -255,11 +255,11 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
 >({
   ok: { request, seq, store, history: optional(history) },
   error: {
-    request: text(0, MAX_REQUEST),
+    request: text(0, MAX_REQUEST_ID_LENGTH),
     reason,
     code: optional(text(1, 64)),
     standing: optional(oneOf(MEMBER_STATUSES)),
-    token: optional(text(1, MAX_REQUEST)),
+    token: optional(text(1, MAX_REQUEST_ID_LENGTH)),
   },
   status: {
     store,
@@ -267,7 +267,7 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
     lastSeq: seq,
     kept: integer(0, MAX_NUMBER),
     uptimeMs: number(0, MAX_NUMBER),
-    rates: record<Rates>({
+    rates: record<ThroughputRates>({
       storedPerSecond: number(0, MAX_NUMBER),
       deliveredPerSecond: number(0, MAX_NUMBER),
     }),
@@ -286,7 +286,7 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
     ),
     refused: refusals,
     acknowledgement: optional(record<Acknowledgement>({
-      means: oneOf(ACKNOWLEDGEMENTS),
+      means: oneOf(DURABILITY_LEVELS),
       servers: optional(array(
         record<ServerView>({
           name: text(0, 1000),
@@ -309,7 +309,7 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
  *
  * @throws {TypeError} naming the invalid field.
  */
-export const decodeReceive: (value: unknown) => Receive = messages<Receive>({
+export const decodeReceive: (value: unknown) => ReceiveMessage = messages<ReceiveMessage>({
   receive: { id: memberId, session },
 });
 
@@ -339,7 +339,7 @@ interface DeliverColumns {
   readonly messages: readonly unknown[];
 }
 
-const decodeColumns = messages<Open | DeliverColumns | Close | Alive>({
+const decodeColumns = messages<OpenMessage | DeliverColumns | CloseMessage | AliveMessage>({
   open: {
     store,
     history: optional(history),

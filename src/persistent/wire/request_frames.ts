@@ -11,8 +11,8 @@ import { MsgpackReader } from "../../codec/msgpack_reader.ts";
 import { MsgpackWriter } from "../../codec/msgpack_writer.ts";
 import {
   isMemberId,
-  MAX_REQUEST,
-  MAX_TEXT_BYTES,
+  MAX_PAYLOAD_BYTES,
+  MAX_REQUEST_ID_LENGTH,
   type MsendRequest,
   type Reply,
 } from "../protocol/messages.ts";
@@ -48,15 +48,15 @@ export class MsendReader {
     let token: string | null | undefined;
     let payload: Uint8Array | null = null;
     for (let fieldCount = reader.map(); fieldCount > 0; fieldCount--) {
-      if (reader.skip(TYPE)) isMsend = reader.skip(MSEND);
-      else if (reader.skip(REQUEST)) request = reader.ascii();
-      else if (reader.skip(ID)) id = reader.ascii(this.#lastValidId);
-      else if (reader.skip(PAYLOAD)) payload = reader.binary();
-      else if (reader.skip(SESSION)) session = reader.ascii();
-      else if (reader.skip(TOKEN)) token = this.#lastToken = reader.ascii(this.#lastToken);
+      if (reader.matchString(TYPE)) isMsend = reader.matchString(MSEND);
+      else if (reader.matchString(REQUEST)) request = reader.ascii();
+      else if (reader.matchString(ID)) id = reader.ascii(this.#lastValidId);
+      else if (reader.matchString(PAYLOAD)) payload = reader.binary();
+      else if (reader.matchString(SESSION)) session = reader.ascii();
+      else if (reader.matchString(TOKEN)) token = this.#lastToken = reader.ascii(this.#lastToken);
       else return null;
     }
-    if (!isMsend || !reader.isDone || payload === null || payload.length > MAX_TEXT_BYTES) {
+    if (!isMsend || !reader.isDone || payload === null || payload.length > MAX_PAYLOAD_BYTES) {
       return null;
     }
     if (!isRequestId(request) || id === null || id !== this.#lastValidId && !isMemberId(id)) {
@@ -70,7 +70,7 @@ export class MsendReader {
 }
 
 function isRequestId(text: string | null): text is string {
-  return text !== null && text.length >= 1 && text.length <= MAX_REQUEST;
+  return text !== null && text.length >= 1 && text.length <= MAX_REQUEST_ID_LENGTH;
 }
 
 /** An upper bound on the size of a reply, including the longest history. */

@@ -25,7 +25,7 @@ import {
   text,
 } from "../../codec/validation.ts";
 import type { Answer, MemberRecord } from "../protocol/message_log.ts";
-import { MAX_MEMBERS, MAX_REQUEST, type Message } from "../protocol/messages.ts";
+import { MAX_MEMBERS, MAX_REQUEST_ID_LENGTH, type Message } from "../protocol/messages.ts";
 import type {
   Checkpoint,
   Entry,
@@ -45,7 +45,7 @@ import {
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 const time = number(0, Number.MAX_SAFE_INTEGER);
-const request = text(1, MAX_REQUEST);
+const request = text(1, MAX_REQUEST_ID_LENGTH);
 const name = text(0, 64);
 
 const ARRAY_HEADER_BYTES = 5;
@@ -131,7 +131,7 @@ export function decodeHistory(bytes: Uint8Array): StoreHistory {
 }
 
 /** Encodes a checkpoint, a pong or a history into a new buffer. */
-export function encodePlain(value: Checkpoint | Pong | StoreHistory): Uint8Array {
+export function encodeMetadata(value: Checkpoint | Pong | StoreHistory): Uint8Array {
   return encodeValue(value).slice();
 }
 

@@ -4,20 +4,20 @@ import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { isRelayed, sendReportToLab } from "../../cli/lab_relay.ts";
 import { undoOnFailure } from "../../cli/rollback.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { fileReason, overwrite } from "../../os/files.ts";
+import { describeFileError, overwrite } from "../../os/files.ts";
 import { checkWritable, makeFolders } from "../../os/new_paths.ts";
 import { HTML_PREFIX } from "../html_prefix.ts";
 import type { ReportData } from "../report_data.ts";
 
 /** Identifies a type of output file, so that files of other types are never overwritten. */
-export interface FileKind {
+export interface OutputFileType {
   /** Every file of this type starts with this text. */
   readonly prefix: string;
   /** The name for error messages, with its article. */
   readonly name: string;
 }
 
-const REPORT_FILE_TYPE: FileKind = { prefix: HTML_PREFIX, name: "an mpcomm report" };
+const REPORT_FILE_TYPE: OutputFileType = { prefix: HTML_PREFIX, name: "an mpcomm report" };
 
 /**
  * Checks that an output file can be written, without changing it or leaving a new file behind.
@@ -35,7 +35,7 @@ export async function checkOutputFile(
     // If the path is a symbolic link, the newly created file is its target.
     if (!exists) await Deno.remove(await Deno.realPath(file));
   } catch (error) {
-    throw inputError(error, option, `Cannot write ${file}: ${fileReason(error)}`);
+    throw inputError(error, option, `Cannot write ${file}: ${describeFileError(error)}`);
   }
 }
 
@@ -43,7 +43,7 @@ export async function checkOutputFile(
 async function checkOverwritable(
   file: string,
   option: string,
-  { prefix, name }: FileKind,
+  { prefix, name }: OutputFileType,
 ): Promise<boolean> {
   const info = await Deno.stat(file).catch(() => null); // If `stat` failed, the caller's attempt to open the file reports the error.
   if (info === null || !info.isFile || info.size === 0) return info !== null;
@@ -66,7 +66,7 @@ async function readPrefix(file: string, option: string, length: number): Promise
     }
     return new TextDecoder().decode(bytes.subarray(0, bytesRead));
   } catch (error) {
-    throw inputError(error, option, `Cannot read ${file}: ${fileReason(error)}`);
+    throw inputError(error, option, `Cannot read ${file}: ${describeFileError(error)}`);
   }
 }
 
@@ -80,14 +80,14 @@ export async function writeReport(
   data: ReportData,
   terminal: Terminal,
 ): Promise<void> {
-  const { htmlReport } = await import("../html_report.ts");
+  const { renderReportHtml } = await import("../html_report.ts");
   try {
     // The lab writes the file and prints its path.
-    if (isRelayed()) return sendReportToLab(htmlReport(data));
-    const page = htmlReport(data);
+    if (isRelayed()) return sendReportToLab(renderReportHtml(data));
+    const page = renderReportHtml(data);
     await overwrite(file, () => Deno.writeTextFile(file, page));
   } catch (error) {
-    throw new Error(`Cannot write ${file}: ${fileReason(error)}`, { cause: error });
+    throw new Error(`Cannot write ${file}: ${describeFileError(error)}`, { cause: error });
   }
   announceReport(file, terminal);
 }
@@ -113,6 +113,6 @@ export async function makeOutputFolder(
     undoOnFailure(terminal, makeFolders(folder));
     await checkWritable(folder);
   } catch (error) {
-    throw inputError(error, option, `Cannot write to ${folder}: ${fileReason(error)}`);
+    throw inputError(error, option, `Cannot write to ${folder}: ${describeFileError(error)}`);
   }
 }

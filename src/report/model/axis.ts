@@ -34,7 +34,7 @@ const IMMEDIATE_OFFSET = 0.5;
  *
  * @param gapBefore How many columns to leave free before an event.
  */
-export function orderAxis(
+export function buildOrderAxis(
   index: EventIndex,
   isShown: (event: number) => boolean = () => true,
   gapBefore: ReadonlyMap<number, number> = new Map(),
@@ -70,7 +70,7 @@ export function orderAxis(
 }
 
 /** Lays out events by time. Returns null if a time is missing. */
-export function timeAxis(index: EventIndex): Axis | null {
+export function buildTimeAxis(index: EventIndex): Axis | null {
   const { at, process } = index.columns;
   const positions = new Float64Array(index.length);
   const latest = new Float64Array(index.processes).fill(-Infinity);

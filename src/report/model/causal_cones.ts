@@ -29,7 +29,7 @@ export interface CausalCones {
 }
 
 /** Finds the past and the future of an event, in time O(E) for E events. */
-export function causalCones(index: EventIndex, event: number): CausalCones {
+export function findCausalCones(index: EventIndex, event: number): CausalCones {
   const relations = new Uint8Array(index.length);
   markPast(index, event, relations);
   markFuture(index, event, relations);

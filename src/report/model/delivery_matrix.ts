@@ -40,7 +40,9 @@ export class DeliveryMatrix {
     this.#rounds = rounds;
     this.#hasLog = processes.map(({ hasLog }) => hasLog);
     this.#senderNames = senderNames(processes);
-    const starts = views.flatMap((view) => view.starts).filter(({ restored }) => restored > 0);
+    const starts = views.flatMap((view) => view.installations).filter(({ restored }) =>
+      restored > 0
+    );
     this.#restoredRanges = processes.map((_, process) =>
       starts.filter((start) => start.process === process)
         .map(({ delivered, restored }) => [delivered - restored, delivered])

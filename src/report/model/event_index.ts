@@ -6,7 +6,7 @@
  * its cause is treated as having no cause.
  */
 
-import { MessageNumbers } from "../../history/message_numbers.ts";
+import { MessageNumbering } from "../../history/message_numbers.ts";
 import { DELIVER, type EventColumns, MULTICAST, RECEIVE } from "../event_columns.ts";
 
 /** The event number that stands for "no event". */
@@ -42,7 +42,7 @@ export class EventIndex {
   readonly #lanes: readonly Int32Array[];
   readonly #deliveries: readonly Int32Array[];
   readonly #deliveredBefore: readonly number[];
-  readonly #messageNumbers = new MessageNumbers();
+  readonly #messageNumbers = new MessageNumbering();
   readonly #senders: Uint32Array;
   readonly #seqs: Uint32Array;
   readonly #multicasts: Int32Array;
@@ -69,7 +69,7 @@ export class EventIndex {
     this.processes = processes;
     this.#deliveredBefore = deliveredBefore;
     this.messageOf = this.#numberMessages();
-    ({ senders: this.#senders, seqs: this.#seqs } = this.#messageNumbers.names());
+    ({ senders: this.#senders, seqs: this.#seqs } = this.#messageNumbers.messageIds());
     this.rankOf = new Int32Array(this.length);
     this.positionOf = new Int32Array(this.length).fill(NONE);
     ({ lanes: this.#lanes, deliveries: this.#deliveries } = this.#sortByProcess());
@@ -125,7 +125,7 @@ export class EventIndex {
   }
 
   /** Whether any of a sender's messages from `first` to `last` has an event. */
-  hasAny(sender: number, first: number, last: number): boolean {
+  hasMessagesInRange(sender: number, first: number, last: number): boolean {
     const { sender: senders, seq } = this.columns;
     return senders.some((eventSender, e) =>
       eventSender === sender && first <= seq[e]! && seq[e]! <= last

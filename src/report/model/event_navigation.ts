@@ -27,7 +27,7 @@ export function nextInLane(
  * {@linkcode NONE}. Prefers a delivery if the given event is a delivery, and any other kind
  * otherwise.
  */
-export function nextOfMessage(
+export function nextEventOfMessage(
   index: EventIndex,
   event: number,
   step: 1 | -1,
@@ -48,7 +48,7 @@ export function nextOfMessage(
  * Returns the event after (`step` 1) or before (-1) `current`, wrapping around; {@linkcode NONE} if
  * there are no events.
  */
-export function nextAmong(events: Iterable<number>, current: number, step: 1 | -1): number {
+export function nextEventCyclic(events: Iterable<number>, current: number, step: 1 | -1): number {
   const sorted = [...events].sort((a, b) => (a - b) * step);
   return sorted.find((event) => (event - current) * step > 0) ?? sorted[0] ?? NONE;
 }
@@ -58,7 +58,7 @@ export function nextAmong(events: Iterable<number>, current: number, step: 1 | -
  * (which have a ring), immediate deliveries inside a multicast, the multicast (which has a label),
  * other deliveries, and finally receipts.
  */
-export function stackingOrder(
+export function sortByStackingOrder(
   { index, violations }: Pick<Scene, "index" | "violations">,
   events: readonly number[],
 ): number[] {

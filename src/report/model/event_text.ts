@@ -25,7 +25,7 @@ export interface EventContext {
    * Names other causes of deliveries that logs don't record, such as acknowledgements; null if
    * there are none.
    */
-  readonly unlogged: string | null;
+  readonly unloggedCauses: string | null;
   /** The views; null if the membership never changed. */
   readonly group: GroupHistory | null;
 }
@@ -46,11 +46,11 @@ export function describeEvent(context: EventContext, event: number): string {
     ? describeReceipt(context, event)
     : describeDelivery(context, event);
   const clock = Number.isNaN(time[event]!) ? [] : [`logical time ${time[event]}`];
-  return `${eventHeadline(context, event)} ${parenthesize([...details, ...clock])}`.trim();
+  return `${formatEventHeadline(context, event)} ${parenthesize([...details, ...clock])}`.trim();
 }
 
 /** Returns a headline such as "p3 delivered 2:17". */
-export function eventHeadline({ index, names }: EventContext, event: number): string {
+export function formatEventHeadline({ index, names }: EventContext, event: number): string {
   const { kind, process } = index.columns;
   const verb = ["multicast", "received", "delivered"][kind[event]!]!;
   const name = names[process[event]!] ?? `p${process[event]}`;
@@ -59,7 +59,7 @@ export function eventHeadline({ index, names }: EventContext, event: number): st
 
 /** Describes the sizes of the causal past and future, without the final full stop. */
 export function describeCones(
-  { extent, unlogged: unloggedCauses }: Pick<EventContext, "extent" | "unlogged">,
+  { extent, unloggedCauses }: Pick<EventContext, "extent" | "unloggedCauses">,
   { counts }: CausalCones,
 ): string {
   return `Causal past: ${plural(counts[PAST]!, "event")}, future: ${

@@ -6,11 +6,11 @@
 import { MULTICAST } from "../event_columns.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 import type { Scene } from "./scene.ts";
-import { relatedEvents } from "./violation_events.ts";
+import { findRelatedEvents } from "./violation_events.ts";
 
 export interface Excerpt {
   /** The processes that have no lane. */
-  readonly hidden: ReadonlySet<number>;
+  readonly hiddenProcesses: ReadonlySet<number>;
   /** The messages that are shown. */
   readonly messages: readonly number[];
   /** Where in the run the excerpt lies, such as "around a violation". */
@@ -33,11 +33,11 @@ const MAX_EVENTS = 150;
  * Returns the excerpt around an event ({@linkcode NONE} for the start of the run), or null if the
  * whole run fits. Events that a violation names take priority over nearby ones.
  */
-export function excerptAround(
+export function chooseExcerpt(
   { index, violations }: Pick<Scene, "index" | "violations">,
   event: number,
 ): Excerpt | null {
-  const violationEvents = relatedEvents(index, violations, event);
+  const violationEvents = findRelatedEvents(index, violations, event);
   const priorityEvents = event === NONE ? [] : [...violationEvents, event];
   const description = event === NONE
     ? "from the beginning"
@@ -54,9 +54,9 @@ export function excerptAround(
     [...new Set([...priorityEvents.map((e) => process[e]!), ...senders, ...allProcesses])]
       .filter((p) => p < index.processes).slice(0, MAX_PROCESSES),
   );
-  const hidden = new Set(allProcesses.filter((p) => !shownProcesses.has(p)));
+  const hiddenProcesses = new Set(allProcesses.filter((p) => !shownProcesses.has(p)));
   return {
-    hidden,
+    hiddenProcesses,
     messages: selectNearbyMessages(index, priorityEvents, shownProcesses),
     description,
   };

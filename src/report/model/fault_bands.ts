@@ -21,7 +21,7 @@ export interface FaultBand {
 const MAX_ROWS = 3;
 
 /** Prepares the faults of a trace; `startAt` is when the run's first event happened. */
-export function faultBands(
+export function buildFaultBands(
   trace: NetworkTrace,
   startAt: number,
   names: readonly string[],
@@ -78,7 +78,9 @@ export function describeAffected(
   const sides = first === undefined ? null : findSides(links, names.length, first.from);
   if (sides === null) return `${links.length} links`;
   const formatSide = (side: readonly number[]) => side.map(nameOf).join(", ");
-  return `${formatSide(sides.here)} ${sides.isOneWay ? "→" : "|"} ${formatSide(sides.there)}`;
+  return `${formatSide(sides.sourceSide)} ${sides.isOneWay ? "→" : "|"} ${
+    formatSide(sides.targetSide)
+  }`;
 }
 
 /**
@@ -89,7 +91,7 @@ function findSides(
   links: TracedFault["links"],
   processes: number,
   member: number,
-): { here: number[]; there: number[]; isOneWay: boolean } | null {
+): { sourceSide: number[]; targetSide: number[]; isOneWay: boolean } | null {
   const linkKeys = new Set(links.map(({ from, to }) => from * processes + to));
   const allProcesses = Array.from({ length: processes }, (_, p) => p);
   const targetSide = allProcesses.filter((p) => linkKeys.has(member * processes + p));
@@ -103,5 +105,5 @@ function findSides(
     forward !== pairs || forward + backward !== linkKeys.size ||
     (backward !== 0 && backward !== pairs)
   ) return null;
-  return { here: sourceSide, there: targetSide, isOneWay: backward === 0 };
+  return { sourceSide, targetSide, isOneWay: backward === 0 };
 }

@@ -29,9 +29,9 @@ export interface FlightLine {
   /** {@linkcode NONE} if the message has no events. */
   readonly message: number;
   /** The multicast that sent the copy; {@linkcode NONE} if the copy was sent later. */
-  readonly from: number;
+  readonly sendEvent: number;
   /** The receipt (or delivery) that the copy caused, or {@linkcode NONE}. */
-  readonly to: number;
+  readonly arrivalEvent: number;
   /**
    * When the copy was sent, and when it arrived, in milliseconds since the run's first event. A
    * lost copy is due after the link's typical delay, but no later than the end of the partition
@@ -54,7 +54,7 @@ const TYPICAL_QUANTILE = 0.1;
  * @param startAt The time of the run's first event.
  * @param isExcerpt Whether the events are only a part of the run.
  */
-export function flightLines(
+export function buildFlightLines(
   index: EventIndex,
   trace: NetworkTrace,
   startAt: number,
@@ -67,7 +67,7 @@ export function flightLines(
   const typicalDelays = new TypicalDelays(trace.flights);
   const dueTime = (flight: Flight) =>
     flight.arrivedAt ??
-      Math.min(flight.sentAt + typicalDelays.of(flight), partitionEnd(trace, flight));
+      Math.min(flight.sentAt + typicalDelays.get(flight), partitionEnd(trace, flight));
   return trace.flights.map((flight) => {
     const sentAt = flight.sentAt - startAt;
     const dueAt = dueTime(flight) - startAt;
@@ -76,17 +76,17 @@ export function flightLines(
     const isSentByMulticast = multicast !== NONE &&
       index.columns.process[multicast] === flight.from &&
       Math.abs(index.columns.at[multicast]! - sentAt) < TOLERANCE_MS;
-    const hasArrived = flight.fate === "arrived";
-    const to = hasArrived ? findArrival(index, message, flight.to, dueAt) : NONE;
+    const hasArrived = flight.outcome === "arrived";
+    const arrivalEvent = hasArrived ? findArrival(index, message, flight.to, dueAt) : NONE;
     return {
       flight,
       style: flightStyle(flight),
       message,
-      from: isSentByMulticast ? multicast : NONE,
-      to,
+      sendEvent: isSentByMulticast ? multicast : NONE,
+      arrivalEvent,
       sentAt,
       dueAt,
-      isIgnored: hasArrived && message >= 0 && to === NONE && dueAt < knownUntil,
+      isIgnored: hasArrived && message >= 0 && arrivalEvent === NONE && dueAt < knownUntil,
     };
   });
 }
@@ -97,17 +97,17 @@ export function isStub({ style }: FlightLine): boolean {
 }
 
 /** Returns the axis position at which a copy's line starts. */
-export function lineStart({ from, sentAt }: FlightLine, axis: Axis): number {
-  return from === NONE ? axis.positionAt(sentAt) : axis.positions[from]!;
+export function lineStart({ sendEvent, sentAt }: FlightLine, axis: Axis): number {
+  return sendEvent === NONE ? axis.positionAt(sentAt) : axis.positions[sendEvent]!;
 }
 
 /** Returns the axis position at which the line ends, or would have ended. */
-export function lineEnd({ to, dueAt }: FlightLine, axis: Axis): number {
-  return to === NONE ? axis.positionAt(dueAt) : axis.positions[to]!;
+export function lineEnd({ arrivalEvent, dueAt }: FlightLine, axis: Axis): number {
+  return arrivalEvent === NONE ? axis.positionAt(dueAt) : axis.positions[arrivalEvent]!;
 }
 
-function flightStyle({ fate, isDuplicate, isRetransmission }: Flight): FlightStyle {
-  if (fate !== "arrived") return fate;
+function flightStyle({ outcome, isDuplicate, isRetransmission }: Flight): FlightStyle {
+  if (outcome !== "arrived") return outcome;
   return isDuplicate ? "duplicate" : isRetransmission ? "retransmission" : "message";
 }
 
@@ -137,7 +137,7 @@ class TypicalDelays {
     this.#overall = typicalDelay(arrived) ?? 1;
   }
 
-  of(flight: Flight): number {
+  get(flight: Flight): number {
     return this.#byLink.get(linkKey(flight)) ?? this.#overall;
   }
 }
@@ -155,8 +155,8 @@ function typicalDelay(arrived: readonly Flight[]): number | undefined {
  * Returns the end of the partition that dropped a copy; Infinity for other copies, or if it never
  * ended.
  */
-function partitionEnd({ faults }: NetworkTrace, { fate, from, to, sentAt }: Flight): number {
-  if (fate !== "cut") return Infinity;
+function partitionEnd({ faults }: NetworkTrace, { outcome, from, to, sentAt }: Flight): number {
+  if (outcome !== "cut") return Infinity;
   const ends = faults.filter(({ kind, at, end, links }) =>
     kind === "partition" && at <= sentAt && sentAt <= (end ?? Infinity) &&
     links.some((link) => link.from === from && link.to === to)

@@ -33,7 +33,7 @@ export function formatAverage(total: number | null, count: number | null): strin
  * @param processes Null if not known yet.
  * @param senders Only the first `senders` processes multicast; null if all do.
  */
-export function describeSize(
+export function describeRunSize(
   processes: number | null,
   messagesPerSender: number,
   senders: number | null,
@@ -63,13 +63,13 @@ export function formatPercent(fraction: number): string {
 }
 
 /** Formats a time since the start of the run in seconds, as on the axes. */
-export function formatAt(ms: number): string {
+export function formatTimestamp(ms: number): string {
   return `${(ms / 1000).toFixed(ms >= 1000 ? 3 : 4)} s`;
 }
 
 /** Like `formatTimestamp`, but returns a dash for null. */
-export function formatOptionalAt(ms: number | null): string {
-  return ms === null ? "–" : formatAt(ms);
+export function formatOptionalTimestamp(ms: number | null): string {
+  return ms === null ? "–" : formatTimestamp(ms);
 }
 
 /** Formats a duration with about three significant digits. */

@@ -1,28 +1,28 @@
 /** The membership of the group over time: the views of a run, linked to its events. */
 
-import type { OrderReport, ReportedView, ViewStart } from "../report_data.ts";
+import type { MulticastRunReport, ReportedView, ViewInstallation } from "../report_data.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 
 /** The number of columns that the order axis leaves free to show a stall. */
 export const STALL_COLUMNS = 3;
 
 /** The installation of a view at one process. */
-export interface LinkedStart extends ViewStart {
+export interface LinkedInstallation extends ViewInstallation {
   readonly view: ReportedView;
   /** The process's events just before and just after the installation, or {@linkcode NONE}. */
-  readonly before: number;
-  readonly after: number;
+  readonly eventBefore: number;
+  readonly eventAfter: number;
 }
 
 /** A view, linked to events. */
 export interface LinkedView {
   readonly view: ReportedView;
-  readonly starts: readonly LinkedStart[];
+  readonly installations: readonly LinkedInstallation[];
   /**
    * The first event after the members started to stall; {@linkcode NONE} if there is none, and for
    * the first view.
    */
-  readonly pause: number;
+  readonly stallEvent: number;
 }
 
 /** The views of a run whose membership changed. */
@@ -32,23 +32,24 @@ export class GroupHistory {
   /** By event: 1 for a delivery that was received by state transfer. */
   readonly isRestored: Uint8Array;
   readonly #index: EventIndex;
-  readonly #installationsByProcess: readonly (readonly LinkedStart[])[];
+  readonly #installationsByProcess: readonly (readonly LinkedInstallation[])[];
 
-  constructor(index: EventIndex, views: readonly ReportedView[], log: OrderReport["log"]) {
+  constructor(index: EventIndex, views: readonly ReportedView[], log: MulticastRunReport["log"]) {
     this.#index = index;
     const first = log?.first ?? 0;
     const end = first + index.length;
     // An excerpt doesn't show views that were installed after it.
-    const isLater = ({ starts }: ReportedView) =>
-      end < (log?.total ?? end) && starts.every(({ position }) => position >= end);
+    const isLater = ({ installations }: ReportedView) =>
+      end < (log?.total ?? end) && installations.every(({ position }) => position >= end);
     this.views = views.filter((view) => !isLater(view)).map((view, i) => ({
       view,
-      starts: view.starts.map((start) => this.#link(view, start, first)),
-      pause: i === 0
-        ? NONE
-        : firstEventAfter(index, Math.min(...view.starts.map(({ since }) => since))),
+      installations: view.installations.map((start) => this.#link(view, start, first)),
+      stallEvent: i === 0 ? NONE : firstEventAfter(
+        index,
+        Math.min(...view.installations.map(({ stalledSince }) => stalledSince)),
+      ),
     }));
-    const allInstallations = this.views.flatMap(({ starts }) => starts);
+    const allInstallations = this.views.flatMap(({ installations }) => installations);
     this.#installationsByProcess = Array.from(
       { length: index.processes },
       (_, process) => allInstallations.filter((start) => start.process === process),
@@ -57,7 +58,7 @@ export class GroupHistory {
   }
 
   /** Returns the view installations of a process, in order. */
-  startsOf(process: number): readonly LinkedStart[] {
+  installationsAt(process: number): readonly LinkedInstallation[] {
     return this.#installationsByProcess[process] ?? [];
   }
 
@@ -90,28 +91,30 @@ export class GroupHistory {
   droppedAt(arrival: number): number {
     const { process } = this.#index.columns;
     const sender = this.#index.senderOf(this.#index.messageOf[arrival]!);
-    return this.startsOf(process[arrival]!).find(({ view, isJoiner, before, after }) =>
-      after !== NONE && after > arrival && before >= arrival &&
+    return this.installationsAt(process[arrival]!).find((
+      { view, isJoiner, eventBefore, eventAfter },
+    ) =>
+      eventAfter !== NONE && eventAfter > arrival && eventBefore >= arrival &&
       (!view.members.includes(sender) || isJoiner)
-    )?.after ?? NONE;
+    )?.eventAfter ?? NONE;
   }
 
-  #link(view: ReportedView, start: ViewStart, first: number): LinkedStart {
+  #link(view: ReportedView, start: ViewInstallation, first: number): LinkedInstallation {
     const lane = this.#index.lane(start.process);
     const next = lane.findIndex((event) => event + first >= start.position);
     return {
       ...start,
       view,
-      before: (next < 0 ? lane.at(-1) : lane[next - 1]) ?? NONE,
-      after: lane[next] ?? NONE,
+      eventBefore: (next < 0 ? lane.at(-1) : lane[next - 1]) ?? NONE,
+      eventAfter: lane[next] ?? NONE,
     };
   }
 
-  #findRestored(starts: readonly LinkedStart[]): Uint8Array {
+  #findRestored(starts: readonly LinkedInstallation[]): Uint8Array {
     const isRestored = new Uint8Array(this.#index.length);
-    for (const { process, before, restored } of starts) {
-      if (restored === 0 || before === NONE) continue;
-      const end = this.#index.rankOf[before]! + 1;
+    for (const { process, eventBefore, restored } of starts) {
+      if (restored === 0 || eventBefore === NONE) continue;
+      const end = this.#index.rankOf[eventBefore]! + 1;
       const lane = this.#index.lane(process);
       for (const event of lane.subarray(Math.max(0, end - restored), end)) isRestored[event] = 1;
     }

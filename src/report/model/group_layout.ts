@@ -6,7 +6,7 @@
 import type { ReportedView } from "../report_data.ts";
 import type { Axis } from "./axis.ts";
 import { NONE } from "./event_index.ts";
-import { type LinkedStart, type LinkedView, STALL_COLUMNS } from "./group_history.ts";
+import { type LinkedInstallation, type LinkedView, STALL_COLUMNS } from "./group_history.ts";
 import type { Scene } from "./scene.ts";
 
 export interface AxisSpan {
@@ -20,8 +20,8 @@ export interface ViewBand extends AxisSpan {
 }
 
 /** The installation of a view at a process. The span is the stall that preceded it. */
-export interface ShownStart extends AxisSpan {
-  readonly start: LinkedStart;
+export interface InstallationSpan extends AxisSpan {
+  readonly installation: LinkedInstallation;
   readonly at: number;
 }
 
@@ -31,22 +31,22 @@ export interface LaneSegment extends AxisSpan {
   readonly isMember: boolean;
 }
 
-export interface LaneEnd {
+export interface LaneExit {
   readonly at: number;
-  readonly why: "crashed" | "left";
+  readonly reason: "crashed" | "left";
 }
 
 /** One process's membership over time. */
 export interface LaneHistory {
   /** In order. Nothing is known about the process outside these segments. */
   readonly segments: readonly LaneSegment[];
-  readonly end: LaneEnd | null;
+  readonly end: LaneExit | null;
 }
 
 export interface GroupLayout {
   readonly bands: readonly ViewBand[];
   /** The installations of all views except the first. */
-  readonly starts: readonly ShownStart[];
+  readonly installations: readonly InstallationSpan[];
   /** By process. */
   readonly lanes: readonly LaneHistory[];
 }
@@ -56,12 +56,13 @@ export function layOutGroup(scene: Scene, axis: Axis): GroupLayout | null {
   const { group, index } = scene;
   if (group === null) return null;
   const spans = group.views.map((linked) =>
-    linked.starts.map((start) => layOutInstallation(axis, linked, start))
+    linked.installations.map((start) => layOutInstallation(axis, linked, start))
   );
   const bandStarts = group.views.map(({ view }, i) =>
-    i === 0
-      ? -Infinity
-      : Math.min(...spans[i]!.map(({ at }) => at), view.starts.length === 0 ? axis.end : Infinity)
+    i === 0 ? -Infinity : Math.min(
+      ...spans[i]!.map(({ at }) => at),
+      view.installations.length === 0 ? axis.end : Infinity,
+    )
   );
   const bands = group.views.map(({ view }, i) => ({
     view,
@@ -70,7 +71,7 @@ export function layOutGroup(scene: Scene, axis: Axis): GroupLayout | null {
   }));
   return {
     bands,
-    starts: spans.slice(1).flat(),
+    installations: spans.slice(1).flat(),
     lanes: Array.from(
       { length: index.processes },
       (_, process) => buildLaneHistory(scene, axis, bands, spans.flat(), process),
@@ -78,31 +79,47 @@ export function layOutGroup(scene: Scene, axis: Axis): GroupLayout | null {
   };
 }
 
-function layOutInstallation(axis: Axis, { pause }: LinkedView, start: LinkedStart): ShownStart {
+function layOutInstallation(
+  axis: Axis,
+  { stallEvent }: LinkedView,
+  installation: LinkedInstallation,
+): InstallationSpan {
   if (axis.kind === "time") {
-    return { start, from: start.since, to: start.at, at: start.at };
+    return {
+      installation,
+      from: installation.stalledSince,
+      to: installation.at,
+      at: installation.at,
+    };
   }
   const { positions } = axis;
   // The old view's last deliveries lie between the gap in the axis and `at`.
-  const to = pause === NONE ? axis.positionAt(start.since) : positions[pause]! - 0.5;
-  const min = Math.max(to, start.before === NONE ? -Infinity : positions[start.before]!);
-  const max = start.after === NONE ? Infinity : positions[start.after]! - 0.5;
-  const at = Math.max(min, Math.min(axis.positionAt(start.at), max));
-  return start.isJoiner
-    ? { start, from: at, to: at, at }
-    : { start, from: to - STALL_COLUMNS + 1, to, at };
+  const to = stallEvent === NONE
+    ? axis.positionAt(installation.stalledSince)
+    : positions[stallEvent]! - 0.5;
+  const min = Math.max(
+    to,
+    installation.eventBefore === NONE ? -Infinity : positions[installation.eventBefore]!,
+  );
+  const max = installation.eventAfter === NONE
+    ? Infinity
+    : positions[installation.eventAfter]! - 0.5;
+  const at = Math.max(min, Math.min(axis.positionAt(installation.at), max));
+  return installation.isJoiner
+    ? { installation, from: at, to: at, at }
+    : { installation, from: to - STALL_COLUMNS + 1, to, at };
 }
 
 function buildLaneHistory(
   scene: Scene,
   axis: Axis,
   bands: readonly ViewBand[],
-  starts: readonly ShownStart[],
+  starts: readonly InstallationSpan[],
   process: number,
 ): LaneHistory {
   const spansByView = new Map(
-    starts.filter(({ start }) => start.process === process)
-      .map((spans) => [spans.start.view, spans]),
+    starts.filter(({ installation }) => installation.process === process)
+      .map((spans) => [spans.installation.view, spans]),
   );
   const segments: LaneSegment[] = [];
   for (const { view, from, to } of bands) {
@@ -114,7 +131,7 @@ function buildLaneHistory(
     if (last === undefined && !isMember) continue; // The process hadn't started yet.
     const segmentStart = isMember && from !== -Infinity ? start?.at ?? from : from;
     if (last !== undefined) segments[segments.length - 1] = { ...last, to: segmentStart };
-    if (last?.isMember === isMember && start?.start.isJoiner !== true) {
+    if (last?.isMember === isMember && start?.installation.isJoiner !== true) {
       segments[segments.length - 1] = { ...last, to };
     } else segments.push({ from: segmentStart, to, isMember });
   }
@@ -132,11 +149,11 @@ function findLaneExit(
   { faults, group, index }: Scene,
   axis: Axis,
   process: number,
-): LaneEnd | null {
+): LaneExit | null {
   const crash = faults.find(({ fault }) => fault.kind === "crash" && fault.process === process);
-  if (crash !== undefined) return { at: axis.positionAt(crash.from), why: "crashed" };
-  const why = group!.exitReason(process);
-  if (why === null) return null;
+  if (crash !== undefined) return { at: axis.positionAt(crash.from), reason: "crashed" };
+  const reason = group!.exitReason(process);
+  if (reason === null) return null;
   const last = index.lane(process).at(-1);
-  return { at: last === undefined ? axis.start : axis.positions[last]!, why };
+  return { at: last === undefined ? axis.start : axis.positions[last]!, reason };
 }

@@ -14,9 +14,9 @@ import type { FaultBand } from "./fault_bands.ts";
 export interface HoldBack {
   readonly message: number;
   /** Its receipt, or its multicast. */
-  readonly from: number;
+  readonly arrivalEvent: number;
   /** Its delivery; {@linkcode NONE} if it is missing. */
-  readonly to: number;
+  readonly deliveryEvent: number;
   /**
    * For an undelivered message, the event at which it was discarded; {@linkcode NONE} if it waited
    * until the end.
@@ -67,12 +67,18 @@ function findHoldBacksAt(
   for (const e of index.lane(process)) {
     for (const row of rowsFreedAt.get(e) ?? []) insertSorted(freeRows, row);
     if (!isIncluded(index.messageOf[e]!) || !isHeldBack(index, e)) continue;
-    const to = index.deliveryOf[e]!;
+    const deliveryEvent = index.deliveryOf[e]!;
     const row = freeRows.shift() ?? rows++;
-    const dropEvent = to === NONE ? droppedAt(e) : NONE;
-    const end = to === NONE ? dropEvent : to;
+    const dropEvent = deliveryEvent === NONE ? droppedAt(e) : NONE;
+    const end = deliveryEvent === NONE ? dropEvent : deliveryEvent;
     if (end !== NONE) rowsFreedAt.set(end, [...rowsFreedAt.get(end) ?? [], row]);
-    entries.push({ message: index.messageOf[e]!, from: e, to, droppedAt: dropEvent, row });
+    entries.push({
+      message: index.messageOf[e]!,
+      arrivalEvent: e,
+      deliveryEvent,
+      droppedAt: dropEvent,
+      row,
+    });
   }
   return { holdBacks: entries, rows };
 }
@@ -98,13 +104,17 @@ function isWaiting(index: EventIndex, event: number): boolean {
 }
 
 /** Returns the number of waiting messages after each event of a lane. */
-export function queueLengths(index: EventIndex, process: number, lane: HoldBackLane): Uint32Array {
+export function computeQueueLengths(
+  index: EventIndex,
+  process: number,
+  lane: HoldBackLane,
+): Uint32Array {
   const events = index.lane(process);
   const lengths = new Uint32Array(events.length);
   const deltas = new Int32Array(events.length + 1);
-  for (const { from, to, droppedAt } of lane.holdBacks) {
-    deltas[index.rankOf[from]!]!++;
-    const end = to === NONE ? droppedAt : to;
+  for (const { arrivalEvent, deliveryEvent, droppedAt } of lane.holdBacks) {
+    deltas[index.rankOf[arrivalEvent]!]!++;
+    const end = deliveryEvent === NONE ? droppedAt : deliveryEvent;
     if (end !== NONE) deltas[index.rankOf[end]!]!--;
   }
   let length = 0;
@@ -116,7 +126,7 @@ export function queueLengths(index: EventIndex, process: number, lane: HoldBackL
  * Returns the position at which a process stopped waiting for undelivered messages: its crash, or
  * the end of the run.
  */
-export function endOfWait(
+export function findEndOfWait(
   axis: Axis,
   faults: readonly Pick<FaultBand, "fault" | "from">[],
   process: number,

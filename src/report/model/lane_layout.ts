@@ -3,9 +3,9 @@
 /** Lanes from top to bottom, in pixels. */
 export interface LaneLayout {
   /** The processes that have a lane. */
-  readonly shown: readonly number[];
+  readonly shownProcesses: readonly number[];
   /** By process: the position of its lane; NaN if it has none. */
-  readonly yOf: Float64Array;
+  readonly yByProcess: Float64Array;
   /** The distance between lanes. */
   readonly gap: number;
   /** The space for bars below a lane. */
@@ -47,15 +47,15 @@ export function layOutLanes(
   const barSpace = Math.max(6, gap * 0.64);
   const footer = hasBars ? Math.max(FOOTER_PX, Math.ceil(barSpace)) : FOOTER_PX;
   return {
-    shown: shownProcesses,
-    yOf: yByProcess,
+    shownProcesses,
+    yByProcess,
     gap,
     barSpace,
     height: top + Math.max(0, shownProcesses.length - 1) * gap + footer,
   };
 }
 
-export type Span = readonly [from: number, to: number];
+export type PixelRange = readonly [from: number, to: number];
 
 /**
  * Returns the free position nearest to `preferredX` and at most `maxShift` away, or null. The label
@@ -64,8 +64,8 @@ export type Span = readonly [from: number, to: number];
 export function findLabelPosition(
   preferredX: number,
   halfWidth: number,
-  occupied: readonly Span[],
-  { apart: minGap, reach: maxShift }: { readonly apart: number; readonly reach: number },
+  occupied: readonly PixelRange[],
+  { minGap, maxShift }: { readonly minGap: number; readonly maxShift: number },
 ): number | null {
   const distance = halfWidth + minGap;
   const isFree = (x: number) =>

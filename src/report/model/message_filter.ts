@@ -60,12 +60,12 @@ export class MessageFilter {
     return new MessageFilter(terms.join(", "), ranges);
   }
 
-  get isAll(): boolean {
+  get matchesAll(): boolean {
     return this.#ranges.length === 0;
   }
 
   has(sender: number, seq: number): boolean {
-    return this.isAll ||
+    return this.matchesAll ||
       this.#ranges.some((range) =>
         range.sender === sender && range.first <= seq && seq <= range.last
       );

@@ -1,27 +1,31 @@
 /** The data from which a diagram is drawn, independent of the viewport. */
 
-import { hasMembershipChange, isDemanded } from "../checked_properties.ts";
+import { hasMembershipChange, isPropertyRequired } from "../checked_properties.ts";
 import type { EventColumns } from "../event_columns.ts";
-import type { OrderReport } from "../report_data.ts";
-import { type Axis, type AxisKind, clocksAgree, orderAxis, timeAxis } from "./axis.ts";
+import type { MulticastRunReport } from "../report_data.ts";
+import { type Axis, type AxisKind, buildOrderAxis, buildTimeAxis, clocksAgree } from "./axis.ts";
 import { EventIndex, NONE } from "./event_index.ts";
 import type { EventContext, RunExtent } from "./event_text.ts";
-import { type FaultBand, faultBands } from "./fault_bands.ts";
-import { type FlightLine, flightLines } from "./flight_lines.ts";
+import { buildFaultBands, type FaultBand } from "./fault_bands.ts";
+import { buildFlightLines, type FlightLine } from "./flight_lines.ts";
 import { processLabels, senderNames } from "./formats.ts";
 import { GroupHistory, STALL_COLUMNS } from "./group_history.ts";
-import { openingViolation, type ViolationEvent, violationEvents } from "./violation_events.ts";
+import {
+  findInitialViolation,
+  findViolationEvents,
+  type ViolationEvent,
+} from "./violation_events.ts";
 
 /** A run, prepared for a diagram. */
 export interface Scene extends EventContext {
-  readonly report: OrderReport;
+  readonly report: MulticastRunReport;
   readonly axes: Readonly<Record<AxisKind, Axis | null>>;
   /** The events that are shown, in order. */
-  readonly shown: Int32Array;
+  readonly shownEvents: Int32Array;
   /** Whether the diagram opens at a membership change, unless a required property was violated. */
   readonly opensAtViewChange: boolean;
   /** The violation at which the diagram opens; null to open at the start. */
-  readonly opening: ViolationEvent | null;
+  readonly initialViolation: ViolationEvent | null;
   readonly violations: readonly ViolationEvent[];
   readonly flights: readonly FlightLine[];
   /** By event: 1 if the network trace shows how its message arrived. */
@@ -33,7 +37,7 @@ export interface Scene extends EventContext {
   readonly healedAt: number | null;
 }
 
-export function createScene(report: OrderReport, events: EventColumns): Scene {
+export function createScene(report: MulticastRunReport, events: EventColumns): Scene {
   const { log, trace, verdicts, processes } = report;
   const index = new EventIndex(
     events,
@@ -43,11 +47,11 @@ export function createScene(report: OrderReport, events: EventColumns): Scene {
   );
   const names = processLabels(processes);
   const startAt = log?.startAt ?? 0;
-  const time = timeAxis(index);
-  const sharesClock = report.event.latencyOf === "last-delivery" && time !== null &&
+  const time = buildTimeAxis(index);
+  const sharesClock = report.summary.latencyOf === "last-delivery" && time !== null &&
     clocksAgree(index);
   const extent = runExtent(report, index);
-  const flights = trace === null ? [] : flightLines(index, trace, startAt, extent === "part");
+  const flights = trace === null ? [] : buildFlightLines(index, trace, startAt, extent === "part");
   const group = report.views === undefined ? null : new GroupHistory(index, report.views, log);
   const isVisible = (event: number) => group === null || group.isRestored[event] === 0;
   const opensAtViewChange = hasMembershipChange(report);
@@ -57,21 +61,24 @@ export function createScene(report: OrderReport, events: EventColumns): Scene {
     names,
     sharesClock,
     extent,
-    unlogged: UNLOGGED_CAUSES.get(report.event.order) ?? null,
-    axes: { order: orderAxis(index, isVisible, stallGaps(group)), time },
-    shown: Int32Array.from(events.kind, (_, event) => event).filter(isVisible),
+    unloggedCauses: UNLOGGED_CAUSES.get(report.summary.order) ?? null,
+    axes: { order: buildOrderAxis(index, isVisible, stallGaps(group)), time },
+    shownEvents: Int32Array.from(events.kind, (_, event) => event).filter(isVisible),
     opensAtViewChange,
-    opening: openingViolation(index, opensAtViewChange ? verdicts.filter(isDemanded) : verdicts),
-    violations: violationEvents(index, verdicts),
+    initialViolation: findInitialViolation(
+      index,
+      opensAtViewChange ? verdicts.filter(isPropertyRequired) : verdicts,
+    ),
+    violations: findViolationEvents(index, verdicts),
     flights,
     isTraced: findTraced(index, flights),
     inTransit: extent === "growing"
-      ? messagesInTransit(
+      ? findMessagesInTransit(
         index,
         (process) => processes[process]!.isComplete && (group === null || group.isMember(process)),
       )
       : [],
-    faults: trace === null ? [] : faultBands(trace, startAt, names),
+    faults: trace === null ? [] : buildFaultBands(trace, startAt, names),
     healedAt: trace === null || trace.healedAt === null ? null : trace.healedAt - startAt,
     group,
   };
@@ -81,14 +88,16 @@ export function createScene(report: OrderReport, events: EventColumns): Scene {
 export function filterScene(scene: Scene, isShown: (event: number) => boolean): Scene {
   const { index, axes, group } = scene;
   const isVisible = (event: number) => isShown(event) && (group?.isRestored[event] ?? 0) === 0;
-  const shown = Int32Array.from(index.columns.kind, (_, event) => event).filter(isVisible);
-  if (shown.length === index.length && scene.shown.length === index.length) return scene;
-  const order = orderAxis(index, isVisible, stallGaps(group));
-  return { ...scene, shown, axes: { ...axes, order } };
+  const shownEvents = Int32Array.from(index.columns.kind, (_, event) => event).filter(isVisible);
+  if (shownEvents.length === index.length && scene.shownEvents.length === index.length) {
+    return scene;
+  }
+  const order = buildOrderAxis(index, isVisible, stallGaps(group));
+  return { ...scene, shownEvents, axes: { ...axes, order } };
 }
 
 function stallGaps(group: GroupHistory | null): ReadonlyMap<number, number> {
-  const stallEvents = group?.views.map(({ pause }) => pause) ?? [];
+  const stallEvents = group?.views.map(({ stallEvent }) => stallEvent) ?? [];
   return new Map(stallEvents.filter((event) => event !== NONE).map((e) => [e, STALL_COLUMNS]));
 }
 
@@ -101,10 +110,10 @@ const UNLOGGED_CAUSES: ReadonlyMap<string, string> = new Map([
   ["sequencer", "the sequencer's numbers"],
 ]);
 
-function runExtent({ log, event }: OrderReport, index: EventIndex): RunExtent {
+function runExtent({ log, summary }: MulticastRunReport, index: EventIndex): RunExtent {
   if (log !== null && index.length < log.total) return "part";
   // A run with logs gets its message count only when it finishes.
-  return log !== null && event.messages === null ? "growing" : "whole";
+  return log !== null && summary.messages === null ? "growing" : "whole";
 }
 
 function findTraced(index: EventIndex, flights: readonly FlightLine[]): Uint8Array {
@@ -120,12 +129,12 @@ function findTraced(index: EventIndex, flights: readonly FlightLine[]): Uint8Arr
 
 /** A message that a process hasn't received yet. */
 export interface MessageInTransit {
-  readonly from: number;
-  readonly to: number;
+  readonly multicastEvent: number;
+  readonly receiver: number;
 }
 
 /** Finds the messages in transit to the processes that report all of their events. */
-export function messagesInTransit(
+export function findMessagesInTransit(
   index: EventIndex,
   reportsAllEvents: (process: number) => boolean,
 ): MessageInTransit[] {
@@ -136,10 +145,12 @@ export function messagesInTransit(
   const lastMessageSeen = new Int32Array(processes).fill(NONE);
   const inTransit: MessageInTransit[] = [];
   for (let message = 0; message < messages; message++) {
-    const from = index.multicastOf(message);
-    if (from === NONE) continue;
+    const multicastEvent = index.multicastOf(message);
+    if (multicastEvent === NONE) continue;
     for (const event of index.eventsOf(message)) lastMessageSeen[process[event]!] = message;
-    for (const to of receivers) if (lastMessageSeen[to] !== message) inTransit.push({ from, to });
+    for (const receiver of receivers) {
+      if (lastMessageSeen[receiver] !== message) inTransit.push({ multicastEvent, receiver });
+    }
   }
   return inTransit;
 }

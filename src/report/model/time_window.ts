@@ -43,7 +43,7 @@ export class TimeWindow {
     this.#scene = scene;
     this.#width = width;
     this.#axisKind = scene.axes[kind] === null ? "order" : kind;
-    const initialEvent = scene.opening?.event ?? NONE;
+    const initialEvent = scene.initialViolation?.event ?? NONE;
     this.#updateFullRange();
     this.#viewport = this.#viewportAround(initialEvent);
     this.#widenToViolations(initialEvent);
@@ -54,7 +54,7 @@ export class TimeWindow {
   }
 
   /** The whole run, with a margin at both ends. */
-  get whole(): Viewport {
+  get fullRange(): Viewport {
     return this.#fullRange;
   }
 
@@ -82,7 +82,7 @@ export class TimeWindow {
 
   /** Switches to a differently filtered scene of the same run, staying at about the same events. */
   refilter(scene: Scene): void {
-    const middle = (this.edge("first") + this.edge("last")) >> 1;
+    const middle = (this.edgeEvent("first") + this.edgeEvent("last")) >> 1;
     this.#scene = scene;
     if (this.#axisKind === "time") return;
     this.#updateFullRange();
@@ -96,8 +96,8 @@ export class TimeWindow {
    */
   setAxis(kind: AxisKind, event: number): void {
     if (this.#scene.axes[kind] === null || kind === this.#axisKind) return;
-    const first = this.edge("first");
-    const last = this.edge("last");
+    const first = this.edgeEvent("first");
+    const last = this.edgeEvent("last");
     this.#axisKind = kind;
     this.#updateFullRange();
     this.#viewport = this.#viewportBetween(first, last);
@@ -119,7 +119,7 @@ export class TimeWindow {
   }
 
   /** Returns the first or last visible event, or that of the whole run if none is visible. */
-  edge(end: "first" | "last"): number {
+  edgeEvent(end: "first" | "last"): number {
     const { positions } = this.axis;
     const { start, end: last } = this.#viewport;
     const isInside = (position: number) => position >= start && position <= last;
@@ -223,23 +223,23 @@ export class TimeWindow {
     const { start, end } = this.axis;
     const minSpan = MIN_SPAN[this.#axisKind];
     const span = Math.max(end - start, minSpan);
-    const fraction = Math.min(1, INITIAL_EVENTS / Math.max(1, this.#scene.shown.length));
+    const fraction = Math.min(1, INITIAL_EVENTS / Math.max(1, this.#scene.shownEvents.length));
     const padding = Math.max(span * fraction * PADDING, minSpan / 8);
     this.#fullRange = { start: start - padding, end: start + span + padding };
   }
 
   /** Returns a window of the initial size around an event. */
   #viewportAround(event: number): Viewport {
-    const { shown } = this.#scene;
-    const shownCount = shown.length;
+    const { shownEvents } = this.#scene;
+    const shownCount = shownEvents.length;
     if (shownCount === 0) return this.#fullRange;
     const padding = Math.max(MIN_INITIAL_EVENTS, Math.round(this.#width() / EVENT_PX));
     const count = Math.min(INITIAL_EVENTS, padding);
-    const rank = upperBound(shown, event) - 1;
+    const rank = upperBound(shownEvents, event) - 1;
     const first = Math.max(0, Math.min(rank - (count >> 1), shownCount - count));
     const window = this.#viewportBetween(
-      shown[first]!,
-      shown[Math.min(shownCount, first + count) - 1]!,
+      shownEvents[first]!,
+      shownEvents[Math.min(shownCount, first + count) - 1]!,
     );
     if (event === NONE) return window;
     return this.#clamp(revealPosition(window, this.axis.positions[event]!));

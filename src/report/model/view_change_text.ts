@@ -2,7 +2,7 @@
 
 import { plural } from "../../base/plural.ts";
 import type { Departure } from "../../history/journal.ts";
-import type { ReportedView, ViewStart } from "../report_data.ts";
+import type { ReportedView, ViewInstallation } from "../report_data.ts";
 import { formatMillis } from "./event_text.ts";
 
 /** The verb for each reason for leaving, in the singular and the plural. */
@@ -13,7 +13,7 @@ const DEPARTURE_VERBS: Readonly<Record<Departure, readonly [singular: string, pl
 };
 
 /** Describes the members that left or joined: "p2 crashed", "p0 and p1 rejoined". */
-export function describeChanges(
+export function describeMembershipChanges(
   { left, joined, number }: ReportedView,
   views: readonly ReportedView[],
   names: readonly string[],
@@ -49,14 +49,14 @@ export function memberNames({ members }: ReportedView, names: readonly string[])
 }
 
 /** Summarizes the cost of all view changes, without a full stop. Returns null if it is unknown. */
-export function describeCosts(views: readonly ReportedView[]): string | null {
-  const costs = views.slice(1).flatMap((view) => viewCost(view) ?? []);
+export function describeViewChangeCosts(views: readonly ReportedView[]): string | null {
+  const costs = views.slice(1).flatMap((view) => computeViewChangeCost(view) ?? []);
   if (costs.length === 0) return null;
-  const max = (select: (cost: ViewCost) => number) => Math.max(...costs.map(select));
+  const max = (select: (cost: ViewChangeCost) => number) => Math.max(...costs.map(select));
   return `the longest stall was ${formatMillis(max((cost) => cost.stallMs))}` +
-    (max((cost) => cost.waiting) === 0
+    (max((cost) => cost.waitingMessages) === 0
       ? ""
-      : `, and messages waited for up to ${formatMillis(max((cost) => cost.longestMs))}`);
+      : `, and messages waited for up to ${formatMillis(max((cost) => cost.longestWaitMs))}`);
 }
 
 /** Describes a view, in a sentence without a full stop. */
@@ -65,14 +65,14 @@ export function describeView(
   views: readonly ReportedView[],
   names: readonly string[],
 ): string {
-  const changes = describeChanges(view, views, names);
+  const changes = describeMembershipChanges(view, views, names);
   return `View ${view.number}: ${memberNames(view, names)}` +
     (changes.length === 0 ? "" : ` (${changes.join(", ")})`);
 }
 
 /** Describes how one process installed a view, in a sentence without a full stop. */
-export function describeStart(
-  { process, isJoiner, at, since, restored, waiting, longestMs }: ViewStart,
+export function describeInstallation(
+  { process, isJoiner, at, stalledSince, restored, delayedCount, longestMs }: ViewInstallation,
   view: ReportedView,
   views: readonly ReportedView[],
   names: readonly string[],
@@ -84,32 +84,32 @@ export function describeStart(
       : `recovered ${plural(restored, "missed delivery", "missed deliveries")} by state transfer`;
     return `${name} joined in view ${view.number}, and ${transferText}`;
   }
-  const changes = describeChanges(view, views, names);
-  const waitText = waiting === 0
+  const changes = describeMembershipChanges(view, views, names);
+  const waitText = delayedCount === 0
     ? "no message waited for it"
-    : `${plural(waiting, "message")} waited for it, for up to ${formatMillis(longestMs)}`;
-  return `${name} stalled for ${formatMillis(at - since)} before view ` +
+    : `${plural(delayedCount, "message")} waited for it, for up to ${formatMillis(longestMs)}`;
+  return `${name} stalled for ${formatMillis(at - stalledSince)} before view ` +
     `${view.number}${
       changes.length === 0 ? "" : `, because ${changes.join(" and ")}`
     }; ${waitText}`;
 }
 
 /** The longest stall before a view, and the messages that it delayed. */
-export interface ViewCost {
+export interface ViewChangeCost {
   readonly stallMs: number;
   /** The largest number of waiting messages at any one process. */
-  readonly waiting: number;
-  readonly longestMs: number;
+  readonly waitingMessages: number;
+  readonly longestWaitMs: number;
 }
 
 /** Returns the cost of a view change to the surviving members, or null if no log records it. */
-export function viewCost({ starts }: ReportedView): ViewCost | null {
-  const survivors = starts.filter(({ isJoiner }) => !isJoiner);
+export function computeViewChangeCost({ installations }: ReportedView): ViewChangeCost | null {
+  const survivors = installations.filter(({ isJoiner }) => !isJoiner);
   if (survivors.length === 0) return null;
   return {
-    stallMs: Math.max(...survivors.map(({ at, since }) => at - since)),
-    waiting: Math.max(...survivors.map(({ waiting }) => waiting)),
-    longestMs: Math.max(...survivors.map(({ longestMs }) => longestMs)),
+    stallMs: Math.max(...survivors.map(({ at, stalledSince }) => at - stalledSince)),
+    waitingMessages: Math.max(...survivors.map(({ delayedCount }) => delayedCount)),
+    longestWaitMs: Math.max(...survivors.map(({ longestMs }) => longestMs)),
   };
 }
 

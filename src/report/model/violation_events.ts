@@ -1,18 +1,18 @@
 /** Maps violations to events, and finds where a diagram opens. */
 
-import { countsEvents, isDemanded } from "../checked_properties.ts";
+import { isLocatedByEvent, isPropertyRequired } from "../checked_properties.ts";
 import { DELIVER } from "../event_columns.ts";
-import type { ReportedSighting, ReportedVerdict } from "../report_data.ts";
+import type { ReportedVerdict, ViolatingDelivery } from "../report_data.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 
 /** Returns the event that a checker pointed to, or {@linkcode NONE} if it is missing. */
-export function eventOfSighting(
+export function findDeliveryEvent(
   index: EventIndex,
   property: string,
-  { process, position, message }: ReportedSighting,
+  { process, position, message }: ViolatingDelivery,
 ): number {
   if (process >= index.processes || position < 0) return NONE;
-  const event = countsEvents(property)
+  const event = isLocatedByEvent(property)
     ? index.lane(process)[position] ?? NONE
     : index.deliveryAt(process, position);
   if (event === NONE) return NONE;
@@ -24,9 +24,11 @@ export function eventOfSighting(
  * Returns the first event of a verdict's violation. A message that was never delivered is
  * represented by its multicast.
  */
-export function eventOfVerdict(index: EventIndex, verdict: ReportedVerdict): number {
-  const { property, sightings } = verdict;
-  const deliveries = sightings.map((sighting) => eventOfSighting(index, property, sighting));
+export function findVerdictEvent(index: EventIndex, verdict: ReportedVerdict): number {
+  const { property, violatingDeliveries } = verdict;
+  const deliveries = violatingDeliveries.map((sighting) =>
+    findDeliveryEvent(index, property, sighting)
+  );
   return deliveries.find((event) => event !== NONE) ?? findMarkedEvents(index, verdict)[0] ?? NONE;
 }
 
@@ -34,9 +36,12 @@ export function eventOfVerdict(index: EventIndex, verdict: ReportedVerdict): num
  * Returns the events of a violation. A missing delivery is represented by the message's last event
  * at that process, or else by its multicast.
  */
-function findMarkedEvents(index: EventIndex, { property, sightings }: ReportedVerdict): number[] {
-  return sightings.map((sighting) => {
-    if (sighting.position >= 0) return eventOfSighting(index, property, sighting);
+function findMarkedEvents(
+  index: EventIndex,
+  { property, violatingDeliveries }: ReportedVerdict,
+): number[] {
+  return violatingDeliveries.map((sighting) => {
+    if (sighting.position >= 0) return findDeliveryEvent(index, property, sighting);
     const message = findMessage(index, sighting.message);
     if (message < 0) return NONE;
     return lastEventAt(index, message, sighting.process) ?? index.multicastOf(message);
@@ -53,19 +58,19 @@ export interface ViolationEvent {
  * Returns the violation at which a diagram opens: the earliest one of a required property, or else
  * of any property. Returns null if there is none.
  */
-export function openingViolation(
+export function findInitialViolation(
   index: EventIndex,
   verdicts: readonly ReportedVerdict[],
 ): ViolationEvent | null {
   const located = verdicts.filter(({ outcome }) => outcome === "violated")
-    .map((verdict) => ({ event: eventOfVerdict(index, verdict), verdict }))
+    .map((verdict) => ({ event: findVerdictEvent(index, verdict), verdict }))
     .filter(({ event }) => event !== NONE)
     .sort((a, b) => a.event - b.event);
-  return located.find(({ verdict }) => isDemanded(verdict)) ?? located[0] ?? null;
+  return located.find(({ verdict }) => isPropertyRequired(verdict)) ?? located[0] ?? null;
 }
 
 /** Returns the events of all violations. */
-export function violationEvents(
+export function findViolationEvents(
   index: EventIndex,
   verdicts: readonly ReportedVerdict[],
 ): ViolationEvent[] {
@@ -88,7 +93,7 @@ export function violationsAt(violations: readonly ViolationEvent[], event: numbe
  * the multicasts and arrivals of their messages, and each sender's earlier deliveries of the other
  * messages.
  */
-export function relatedEvents(
+export function findRelatedEvents(
   index: EventIndex,
   violations: readonly ViolationEvent[],
   event: number,

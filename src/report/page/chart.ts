@@ -60,11 +60,11 @@ export interface ChartOptions {
   /** Draws the plot for a width in CSS pixels. */
   readonly draw: (width: number) => Element;
   /** The minimum width in CSS pixels; on a narrower screen, the plot scrolls. */
-  readonly widthMin?: number;
+  readonly minWidth?: number;
   /** Whether the plot can be clicked. */
   readonly isInteractive?: boolean;
   /** Content between the title and the plot. */
-  readonly above?: Node | null;
+  readonly header?: Node | null;
   /** The legend, below the plot. */
   readonly legend?: Node | null;
   /** Creates a table of the same data. Called when the user first opens it. */
@@ -83,14 +83,14 @@ const MIN_WIDTH_PX = 280;
 
 /** Creates a chart, which is drawn once it is in the document. */
 export function createChart(options: ChartOptions): Chart {
-  const { title, description, draw, widthMin: minWidth = MIN_WIDTH_PX } = options;
+  const { title, description, draw, minWidth = MIN_WIDTH_PX } = options;
   const role = options.isInteractive ? "group" : "img";
   const plot = h("div", { class: "plot scroll", role, "aria-label": `${title}. ${description}` });
   const element = h(
     "figure",
     { class: "picture" },
     h("figcaption", {}, h("h3", {}, title)),
-    options.above ?? null,
+    options.header ?? null,
     plot,
     options.legend ?? null,
     options.table ? collapsibleTable(title, options.table) : null,

@@ -55,7 +55,7 @@ const MAX_PIXELS = 12e6;
  * Resizes and clears a canvas. Returns a context that paints in CSS pixels; null if the browser
  * has none.
  */
-export function context2d(
+export function resetCanvas(
   canvas: HTMLCanvasElement,
   width: number,
   height: number,

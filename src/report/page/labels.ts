@@ -1,18 +1,18 @@
 /** The names, colours and line styles of runs, which are the same in all plots. */
 
-import type { OrderReport } from "../report_data.ts";
+import type { MulticastRunReport } from "../report_data.ts";
 
 /** A run with its display name and style. */
-export interface NamedOrder {
+export interface StyledRun {
   readonly name: string;
-  readonly report: OrderReport;
+  readonly report: MulticastRunReport;
   readonly color: string;
   /** The dash pattern, so that lines differ by more than their colour. */
   readonly dashes: string;
 }
 
 /** Dash patterns for lines, one for each colour. */
-export const DASHES: readonly string[] = [
+export const RUN_DASHES: readonly string[] = [
   "none",
   "7 3",
   "2 3",
@@ -24,13 +24,13 @@ export const DASHES: readonly string[] = [
 ];
 
 /** Assigns a name and a style to each run of a report. */
-export function namedOrders(runs: readonly OrderReport[]): NamedOrder[] {
-  const names = orderNames(runs);
+export function styleRuns(runs: readonly MulticastRunReport[]): StyledRun[] {
+  const names = nameRuns(runs);
   return runs.map((report, i) => ({
     name: names[i]!,
     report,
     color: `var(--s${i % 8})`,
-    dashes: DASHES[i % DASHES.length]!,
+    dashes: RUN_DASHES[i % RUN_DASHES.length]!,
   }));
 }
 
@@ -66,7 +66,7 @@ const ARROW = " → ";
  * Formats `from → to` in at most `maxLength` characters. A long name is shortened in the middle,
  * and a short name leaves its spare space to the other one.
  */
-export function shortPair(from: string, to: string, maxLength: number): string {
+export function formatShortPair(from: string, to: string, maxLength: number): string {
   const available = maxLength - ARROW.length;
   const half = Math.floor(available / 2);
   return [
@@ -92,8 +92,8 @@ function shorten(name: string, maxLength: number): string {
 }
 
 /** Returns a name for each run: its order, numbered if several runs have the same order. */
-export function orderNames(runs: readonly OrderReport[]): string[] {
-  const names = runs.map(({ event }) => event.order);
+export function nameRuns(runs: readonly MulticastRunReport[]): string[] {
+  const names = runs.map(({ summary }) => summary.order);
   return names.map((name, i) => {
     const sameOrderRuns = names.flatMap((otherName, j) => otherName === name ? [j] : []);
     return sameOrderRuns.length === 1 ? name : `${name} (${sameOrderRuns.indexOf(i) + 1})`;

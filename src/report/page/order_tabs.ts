@@ -1,7 +1,7 @@
 /** Tabs that choose the run shown in the diagram and the matrix. */
 
 import { h } from "./elements.ts";
-import { orderNames } from "./labels.ts";
+import { nameRuns } from "./labels.ts";
 import type { PageContext, Section } from "./section.ts";
 
 /**
@@ -18,9 +18,9 @@ export function withOrderTabs(sections: readonly Section[]): Section {
 
 /** Creates a tab for each run; null if there is only one run. */
 function createOrderTabs({ report, selection }: PageContext): HTMLElement | null {
-  if (report.orders.length < 2) return null;
-  const choose = (order: number) => selection.select({ order });
-  const tabs = orderNames(report.orders).map((name, order) =>
+  if (report.runs.length < 2) return null;
+  const choose = (runIndex: number) => selection.select({ runIndex });
+  const tabs = nameRuns(report.runs).map((name, order) =>
     h("button", { type: "button", role: "tab", onclick: () => choose(order) }, name)
   );
   const show = (selectedIndex: number) =>
@@ -30,14 +30,14 @@ function createOrderTabs({ report, selection }: PageContext): HTMLElement | null
     });
   const handleKey = (event: Event) => {
     const { key } = event as KeyboardEvent;
-    const next = tabForKey(selection.current.order, tabs.length, key);
+    const next = tabForKey(selection.current.runIndex, tabs.length, key);
     if (next === null) return;
     event.preventDefault();
     choose(next);
     tabs[next]!.focus();
   };
-  show(selection.current.order);
-  selection.onChange(({ order }) => show(order));
+  show(selection.current.runIndex);
+  selection.onChange(({ runIndex }) => show(runIndex));
   const list = h(
     "div",
     {

@@ -4,11 +4,11 @@ import type { EventColumns } from "../event_columns.ts";
 import { EventIndex } from "../model/event_index.ts";
 import { senderNames } from "../model/formats.ts";
 import { unpackLog, unpackMatrix } from "../packed_log.ts";
-import type { OrderReport } from "../report_data.ts";
-import type { LoadedOrder } from "./section.ts";
+import type { MulticastRunReport } from "../report_data.ts";
+import type { LoadedRun } from "./section.ts";
 
 /** Returns the report as JSON, or null if the page has none. */
-export function reportText(): string | null {
+export function readReportJson(): string | null {
   return document.getElementById("report")?.textContent ?? null;
 }
 
@@ -28,11 +28,11 @@ export function pageRoot(): HTMLElement {
  *
  * @throws {Error} If a log is corrupt.
  */
-export function loadOrders(reports: readonly OrderReport[]): Promise<LoadedOrder[]> {
+export function loadRuns(reports: readonly MulticastRunReport[]): Promise<LoadedRun[]> {
   return Promise.all(reports.map(loadRun));
 }
 
-async function loadRun(report: OrderReport): Promise<LoadedOrder> {
+async function loadRun(report: MulticastRunReport): Promise<LoadedRun> {
   const { log, matrix, processes } = report;
   return {
     report,
@@ -44,7 +44,7 @@ async function loadRun(report: OrderReport): Promise<LoadedOrder> {
 const indexCache = new WeakMap<EventColumns, EventIndex>();
 
 /** Returns the cached index of a run's events; null without logs. */
-export function getEventIndex({ events, report }: LoadedOrder): EventIndex | null {
+export function getEventIndex({ events, report }: LoadedRun): EventIndex | null {
   if (events === null) return null;
   let index = indexCache.get(events);
   if (index === undefined) {

@@ -1,13 +1,13 @@
 /** The data and the selection that all sections of the page share. */
 
 import type { DeliveredRounds, EventColumns } from "../event_columns.ts";
-import type { OrderReport, ReportData } from "../report_data.ts";
+import type { MulticastRunReport, ReportData } from "../report_data.ts";
 
 export type { DeliveredRounds };
 
 /** A run, unpacked. */
-export interface LoadedOrder {
-  readonly report: OrderReport;
+export interface LoadedRun {
+  readonly report: MulticastRunReport;
   /** The events in the report; null without logs. */
   readonly events: EventColumns | null;
   /**
@@ -20,7 +20,7 @@ export interface LoadedOrder {
 /** The input of every section. */
 export interface PageContext {
   readonly report: ReportData;
-  readonly orders: readonly LoadedOrder[];
+  readonly runs: readonly LoadedRun[];
   /** The selection, which all sections follow. */
   readonly selection: Selection;
 }
@@ -31,9 +31,9 @@ export interface PageContext {
  */
 export type Section = (context: PageContext) => HTMLElement | null;
 
-export interface Selected {
+export interface SelectionState {
   /** The index of the run in the report. */
-  readonly order: number;
+  readonly runIndex: number;
   /** The index of an event in the run's columns; null for none. */
   readonly event: number | null;
   /** Whether the diagram should scroll to the event, and the page to the diagram. */
@@ -42,22 +42,22 @@ export interface Selected {
 
 /** Holds the selection, and notifies listeners when it changes. */
 export class Selection {
-  readonly #listeners: ((selected: Selected) => void)[] = [];
-  #selected: Selected = { order: 0, event: null, reveal: false };
+  readonly #listeners: ((selected: SelectionState) => void)[] = [];
+  #selected: SelectionState = { runIndex: 0, event: null, reveal: false };
 
-  get current(): Selected {
+  get current(): SelectionState {
     return this.#selected;
   }
 
   /** Updates the given fields. Selecting another run also clears the event. */
-  select(change: Partial<Selected>): void {
-    const isOtherRun = change.order !== undefined && change.order !== this.#selected.order;
+  select(change: Partial<SelectionState>): void {
+    const isOtherRun = change.runIndex !== undefined && change.runIndex !== this.#selected.runIndex;
     const event = isOtherRun ? null : this.#selected.event;
     this.#selected = { ...this.#selected, event, reveal: false, ...change };
     for (const listener of this.#listeners) listener(this.#selected);
   }
 
-  onChange(listener: (selected: Selected) => void): void {
+  onChange(listener: (selected: SelectionState) => void): void {
     this.#listeners.push(listener);
   }
 }

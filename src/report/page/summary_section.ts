@@ -5,8 +5,8 @@ import type { PageContext } from "./section.ts";
 
 /** Creates the section; null if a protocol's own section shows the findings. */
 export function summarySection({ report }: PageContext): HTMLElement | null {
-  const { orders, ring, gossip, persistent, testRun = null, summary } = report;
-  const hasOwnSection = orders.length > 0 || (ring ?? gossip ?? persistent ?? testRun) !== null;
+  const { runs, ring, gossip, persistent, testRun = null, summary } = report;
+  const hasOwnSection = runs.length > 0 || (ring ?? gossip ?? persistent ?? testRun) !== null;
   if (hasOwnSection || summary.length === 0) return null;
   const sentences = summary.map((sentence) => h("p", { class: "prose" }, sentence));
   return sectionElement("verdict", "Verdict", ...sentences);

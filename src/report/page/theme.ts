@@ -29,7 +29,7 @@ export function processCanvasColor(process: number): string {
 }
 
 /** Creates the button that switches the theme. */
-export function themeButton(): HTMLElement {
+export function createThemeButton(): HTMLElement {
   const button = h("button", { type: "button", class: "theme", onclick: toggleTheme });
   const updateLabel = () => {
     button.textContent = currentTheme() === "dark" ? "Light theme" : "Dark theme";

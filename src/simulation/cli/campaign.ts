@@ -11,15 +11,15 @@ import {
   type CampaignOptions,
   type CampaignPlan,
   type CampaignState,
-  type KeptRun,
   nthSeed,
+  type SelectedRun,
 } from "./campaign_plan.ts";
 import { CampaignPrinter } from "./campaign_printer.ts";
 import { compareCosts } from "./compare_costs.ts";
 import { printCosts } from "./cost_table.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
-import { baselineCosts, readCosts } from "./reference_costs.ts";
-import { SAVED_RUN } from "./save_run.ts";
+import { loadBaselineCosts, readCosts } from "./reference_costs.ts";
+import { SAVED_RUN_FILE_KIND } from "./save_run.ts";
 import { SimulationTally } from "./simulation_tally.ts";
 import { WorkerPool } from "./worker_pool.ts";
 import { Yielder } from "./yielder.ts";
@@ -44,7 +44,9 @@ export async function runCampaign<Run extends FinishedRun>(
   const earlierCosts = options.compare === undefined
     ? null
     : await readCosts(options.compare, plan);
-  if (options.save !== undefined) await checkOutputFile(options.save, "--save", SAVED_RUN);
+  if (options.save !== undefined) {
+    await checkOutputFile(options.save, "--save", SAVED_RUN_FILE_KIND);
+  }
   using signals = catchSignals({ terminal });
   const campaign = new Campaign(plan, options, signals.stop);
   const { seed, tally } = campaign;
@@ -52,14 +54,14 @@ export async function runCampaign<Run extends FinishedRun>(
   printer.printStart(seed);
   await campaign.run(printer);
   terminal.progress("");
-  const baseline = plan.isDefault ? await baselineCosts(plan) : null;
+  const baseline = plan.isDefault ? await loadBaselineCosts(plan) : null;
   const comparisons = baseline === null ? [] : compareCosts(tally.costs, baseline);
   printer.printCostRegression(seed, tally, comparisons);
   printer.printTotals(seed, tally);
   printer.printUncovered(tally);
   printCosts(tally, { earlier: earlierCosts, baseline }, plan, terminal);
   await onEnd?.(campaign);
-  await keepRun(campaign, terminal);
+  await processSelectedRun(campaign, terminal);
   printer.printHint(tally, options);
   return signals.exitCode(campaignExitCode(campaign));
 }
@@ -79,8 +81,8 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
   readonly seed: number;
   readonly tally: SimulationTally<Run>;
   /** The first run that caught the planted bug, or else the first that failed. */
-  failed: FinishedRun | null = null;
-  last: FinishedRun | null = null;
+  failedRun: FinishedRun | null = null;
+  lastRun: FinishedRun | null = null;
   /** Runs from the main thread. Unlike the summaries that workers send, these are complete. */
   readonly #completeRuns = new WeakSet<FinishedRun>();
 
@@ -89,7 +91,7 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
     this.options = options;
     this.stop = stop;
     this.seed = options.seed ?? crypto.getRandomValues(new Uint32Array(1))[0]!;
-    this.tally = new SimulationTally(plan.notDemanded ?? [], plan.zeroCounts);
+    this.tally = new SimulationTally(plan.optionalProperties ?? [], plan.zeroCounts);
   }
 
   /** Simulates the runs, and prints violations as they occur. */
@@ -103,12 +105,12 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
     const stopsAtFailure = runs === Infinity && this.options.shrink;
     for await (const run of this.#finishedRuns(runs, yielder)) {
       this.tally.add(run);
-      this.last = run;
+      this.lastRun = run;
       this.#recordFailure(run);
       if (each) printer.printRun(run);
       printer.printViolations(run);
       await printer.waitForReader(this.stop);
-      if (stopsWhenCaught ? this.isCaught(run) : stopsAtFailure && this.failed !== null) return;
+      if (stopsWhenCaught ? this.isCaught(run) : stopsAtFailure && this.failedRun !== null) return;
     }
   }
 
@@ -123,7 +125,7 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
     const { seed } = run.options;
     const neverAborted = new AbortController().signal;
     const yielder = new Yielder(neverAborted, () => terminal.progress(`Repeating seed ${seed}`));
-    const repeatedRun = await simulateRun(this.plan, this.plan.run(seed), yielder);
+    const repeatedRun = await simulateRun(this.plan, this.plan.getRunOptions(seed), yielder);
     terminal.progress("");
     return repeatedRun!;
   }
@@ -140,13 +142,13 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
   async *#finishedRuns(runs: number, yielder: Yielder): AsyncGenerator<FinishedRun, void> {
     const { plan: { source }, options: { jobs = navigator.hardwareConcurrency }, stop } = this;
     const getSeed = (i: number) => nthSeed(this.seed, i);
-    using pool = new WorkerPool({ source, seedOf: getSeed, runs, jobs, stop });
+    using pool = new WorkerPool({ source, getSeed, runs, jobs, stop });
     while (await yielder.maybeYield()) {
-      const batch = pool.take();
+      const batch = pool.takeBatch();
       if (batch === undefined) {
-        const seed = pool.claim();
+        const seed = pool.claimSeed();
         if (seed === null) return;
-        const run = await simulateRun(this.plan, this.plan.run(seed), yielder);
+        const run = await simulateRun(this.plan, this.plan.getRunOptions(seed), yielder);
         if (run === null) return;
         this.#completeRuns.add(run);
         yield run;
@@ -163,8 +165,8 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
 
   #recordFailure(run: FinishedRun): void {
     if (run.verdict.violations.length === 0) return;
-    if (this.failed === null || (this.isCaught(run) && !this.isCaught(this.failed))) {
-      this.failed = run;
+    if (this.failedRun === null || (this.isCaught(run) && !this.isCaught(this.failedRun))) {
+      this.failedRun = run;
     }
   }
 }
@@ -173,20 +175,25 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
  * Selects a run (the first that failed, or else the last), and shrinks, saves and reports it as the
  * options request.
  */
-export async function keepRun<Run extends FinishedRun>(
+export async function processSelectedRun<Run extends FinishedRun>(
   campaign: CampaignState<Run>,
   terminal: Terminal,
 ): Promise<void> {
-  const { options: { shrink, save, report, history, seconds = false }, plan, failed, last, stop } =
-    campaign;
+  const {
+    options: { shrink, save, report, history, seconds = false },
+    plan,
+    failedRun,
+    lastRun,
+    stop,
+  } = campaign;
   // A user who interrupted the campaign won't want to wait for shrinking.
-  const shouldShrink = shrink && failed !== null && !stop.aborted;
+  const shouldShrink = shrink && failedRun !== null && !stop.aborted;
   const writesFiles = [save, report, history].some((file) => file !== undefined);
   if (!shouldShrink && !writesFiles && !seconds) return;
-  const selected = failed ?? last;
+  const selected = failedRun ?? lastRun;
   if (selected === null) return terminal.print("Nothing was saved: no run finished.");
   const run = await campaign.completeRun(selected, terminal);
-  let selection: KeptRun<Run> = { run, campaign, plan, isShrunk: false };
+  let selection: SelectedRun<Run> = { run, campaign, plan, isShrunk: false };
   if (shouldShrink) {
     const { shrinkRun } = await import("./shrink_run.ts");
     selection = await shrinkRun(selection, terminal);

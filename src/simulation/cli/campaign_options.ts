@@ -10,7 +10,7 @@ import { file } from "../../cli/values/path.ts";
 import type { SavedTopology } from "../host/trace_file.ts";
 import type { BugDescription, CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
-import { seedFrom, warnIfOtherVersion } from "./replay_command.ts";
+import { seedFromOption, warnIfOtherVersion } from "./replay_command.ts";
 
 /** The value of `--bug` that lists all planted bugs. */
 const LIST_BUGS = "list";
@@ -24,7 +24,7 @@ export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
       "Seed of the first run (default: a new one, which is printed); each further run uses " +
         "the next one",
     ),
-    seedFrom,
+    seedFrom: seedFromOption,
     runs: maybe(
       "--runs",
       runCount(),
@@ -41,7 +41,7 @@ export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
     each: toggle(["--each"], "Print each run, with its hash"),
     bug: maybe(
       "--bug",
-      word({ metavar: "NAME", noun: "bug", known: [...bugs.keys(), LIST_BUGS] }),
+      word({ metavar: "NAME", noun: "bug", keywords: [...bugs.keys(), LIST_BUGS] }),
       "Run the protocol with a planted bug; list explains all of them",
     ),
     compare: maybe(
@@ -70,7 +70,7 @@ export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
  * Returns the closing paragraphs of a campaign's help. `group` names the simulated system, such as
  * "ring".
  */
-export function campaignNotes(group: string): string[] {
+export function campaignHelpParagraphs(group: string): string[] {
   return [
     `With --swarm, each seed determines its own ${group}, load and faults, except where the ` +
     "options below fix them. This is the default if you give none of them. Otherwise, omitted " +

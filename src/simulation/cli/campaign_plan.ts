@@ -56,22 +56,22 @@ export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   /**
    * Returns the options of the run with this seed. Knobs override the values that a swarm draws.
    */
-  run(seed: number): Run["options"];
+  getRunOptions(seed: number): Run["options"];
 
   /** Explains the notation of a witness that was just printed. */
   explain?(witness: string, terminal: Terminal): void;
 
   /** Properties that are checked and reported, but whose violation doesn't fail the run. */
-  readonly notDemanded?: readonly string[];
+  readonly optionalProperties?: readonly string[];
   /** Writes the report and the logs of a run, if the user asked for them. */
-  writeArtifacts(selection: KeptRun<Run>, terminal: Terminal): Promise<void>;
+  writeArtifacts(selection: SelectedRun<Run>, terminal: Terminal): Promise<void>;
 
   /** The fault counts, all zero. */
   readonly zeroCounts: FaultCountsOf<Run>;
   /** Returns the fault counts as table rows. An indented name is a part of the row above it. */
-  rows(counts: FaultCountsOf<Run>): [name: string, count: number][];
+  listCountRows(counts: FaultCountsOf<Run>): [name: string, count: number][];
   /** Returns the fields that this simulator adds to the campaign's JSON event. */
-  fields?(tally: SimulationTally<Run>): Readonly<Record<string, unknown>>;
+  extraJsonFields?(tally: SimulationTally<Run>): Readonly<Record<string, unknown>>;
   /** Returns whether no run had any fault, so that little was tested. */
   hadNoFaults(counts: FaultCountsOf<Run>): boolean;
   /** The options to suggest in that case. */
@@ -95,13 +95,13 @@ export interface RunCommandLine<Run extends FinishedRun> {
    * The knobs that determine a run's size, each with its smallest useful value. They are always
    * written out.
    */
-  readonly sizes: Readonly<Record<string, number>>;
+  readonly shrinkMinimums: Readonly<Record<string, number>>;
   /** Returns the options of a run that aren't knobs. */
   otherOptions?(run: Run["options"]): OptionValues;
   /** Returns the links between regions, if the run has any. */
   topology?(): SavedTopology | null;
   /** The budget for shrinking, in simulated events. */
-  readonly shrinkingEvents?: number;
+  readonly shrinkBudgetEvents?: number;
   /** Describes the size of a run in a few words. */
   describe(run: Run["options"]): string;
   /** Throws a UsageError if knobs contradict each other. The delays are checked separately. */
@@ -138,14 +138,14 @@ export interface CampaignState<Run extends FinishedRun> {
   readonly options: CampaignOptions;
   readonly stop: AbortSignal;
   readonly tally: SimulationTally<Run>;
-  readonly failed: FinishedRun | null;
-  readonly last: FinishedRun | null;
+  readonly failedRun: FinishedRun | null;
+  readonly lastRun: FinishedRun | null;
   completeRun(run: FinishedRun, terminal: Terminal): Promise<Run>;
   isCaught(run: FinishedRun): boolean;
 }
 
 /** The run selected for saving and reporting. */
-export interface KeptRun<Run extends FinishedRun> {
+export interface SelectedRun<Run extends FinishedRun> {
   readonly run: Run;
   readonly campaign: CampaignState<Run>;
   /** The plan that repeats the run: the campaign's own, unless the run was shrunk. */

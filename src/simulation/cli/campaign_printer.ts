@@ -8,10 +8,10 @@ import { grouped } from "../../report/model/event_text.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { FaultCounts } from "../simulator/faults.ts";
 import type { CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
-import type { ComparedCost } from "./compare_costs.ts";
+import type { CostComparison } from "./compare_costs.ts";
 import type { FinishedRun } from "./finished_run.ts";
-import { replayCommand } from "./replay_command.ts";
-import { neverHappened, type SimulationTally } from "./simulation_tally.ts";
+import { formatReplayCommand } from "./replay_command.ts";
+import { findCoverageGaps, type SimulationTally } from "./simulation_tally.ts";
 
 /**
  * At most this many violations of each required property are printed, and one of any other
@@ -73,9 +73,9 @@ export class CampaignPrinter<Run extends FinishedRun> {
 
   /** Prints a run's violations, up to the limit for each property. */
   printViolations(run: FinishedRun): void {
-    const { violations, notDemanded } = run.verdict;
+    const { violations, optionalViolations } = run.verdict;
     for (const violation of violations) this.#printViolation(run, violation, true);
-    for (const violation of notDemanded) this.#printViolation(run, violation, false);
+    for (const violation of optionalViolations) this.#printViolation(run, violation, false);
   }
 
   #printViolation(
@@ -87,7 +87,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
     this.#violationCounts.set(property, count);
     if (count > (promised ? MAX_PRINTED_VIOLATIONS : 1)) return;
     const terminal = this.#terminal;
-    const replay = replayCommand(this.#plan, seed);
+    const replay = formatReplayCommand(this.#plan, seed);
     terminal.event({ event: "violation", seed, property, witness, replay, promised, traceHash });
     const outcome = promised ? terminal.red("was violated") : "does not hold (not promised)";
     terminal.result(`seed ${seed}: ${property} ${outcome}: ${witness}.`);
@@ -102,9 +102,9 @@ export class CampaignPrinter<Run extends FinishedRun> {
   printCostRegression(
     seed: number,
     tally: SimulationTally<Run>,
-    comparisons: readonly ComparedCost[],
+    comparisons: readonly CostComparison[],
   ): void {
-    const getPValue = ({ change }: ComparedCost) => change?.isMore ? change.chance : 1;
+    const getPValue = ({ change }: CostComparison) => change?.isMore ? change.chance : 1;
     const [worst] = comparisons.toSorted((a, b) => getPValue(a) - getPValue(b));
     if (worst === undefined || !worst.change?.isMore) return;
     const plan = this.#plan;
@@ -116,9 +116,9 @@ export class CampaignPrinter<Run extends FinishedRun> {
         grouped(Math.round(expected))
       } in ` +
       `the baseline, this was above ${value}: ${plan.costs[kind] ?? kind}`;
-    const replay = replayCommand(plan, seed, plan.settings, tally.runs);
+    const replay = formatReplayCommand(plan, seed, plan.settings, tally.runs);
     const { traceHash } = tally;
-    tally.violationsOf.set(property, 1);
+    tally.violationCounts.set(property, 1);
     terminal.event({
       event: "violation",
       seed,
@@ -167,12 +167,12 @@ export class CampaignPrinter<Run extends FinishedRun> {
       traceHash: tally.traceHash,
       timesRealTime: tally.timesRealTime,
       failedRuns: tally.failedRuns,
-      violationsOf: Object.fromEntries(tally.violationsOf),
+      violationsOf: Object.fromEntries(tally.violationCounts),
       swarm: isSwarm,
       bug: bug?.name ?? null,
       neverHappened: this.#findUncovered(tally),
       costs: tally.costs.stats,
-      ...this.#plan.fields?.(tally),
+      ...this.#plan.extraJsonFields?.(tally),
     };
   }
 
@@ -180,17 +180,17 @@ export class CampaignPrinter<Run extends FinishedRun> {
   #createTotalsRows(seed: number, tally: SimulationTally<Run>): string[][] {
     const count = (value: number) => value === 0 ? "0" : this.#terminal.red(grouped(value));
     const countRows: [string, number][] = [
-      ...[...tally.notPromised].map(([property, runs]): [string, number] => [
+      ...[...tally.optionalViolationCounts].map(([property, runs]): [string, number] => [
         `runs without ${property} (not promised)`,
         runs,
       ]),
-      ...this.#plan.rows(tally.faults),
+      ...this.#plan.listCountRows(tally.faults),
     ];
     return [
       ["seed", String(seed)],
       ["runs", grouped(tally.runs)],
       ["violations", count(tally.violations)],
-      ...[...tally.violationsOf].map(([property, runs]) => [`  ${property}`, count(runs)]),
+      ...[...tally.violationCounts].map(([property, runs]) => [`  ${property}`, count(runs)]),
       ...(tally.runs > 1 ? [["runs per minute", grouped(tally.runsPerMinute)]] : []),
       ["events", grouped(tally.events)],
       ["virtual time", `${grouped(Math.round(tally.virtualSeconds))} s`],
@@ -215,7 +215,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
   #findUncovered(tally: SimulationTally<Run>): string[] | undefined {
     const { isDefault, bug } = this.#plan;
     if (!isDefault || bug !== null || tally.runs < FULL_COVERAGE_RUNS) return undefined;
-    return neverHappened(this.#plan, tally);
+    return findCoverageGaps(this.#plan, tally);
   }
 
   printHint(tally: SimulationTally<Run>, options: CampaignOptions): void {
@@ -268,7 +268,7 @@ function removeZeroRows(rows: readonly [name: string, count: number][]): [string
 }
 
 /** Returns table rows for the faults of datagrams. */
-export function datagramRows(counts: FaultCounts): [name: string, count: number][] {
+export function listDatagramRows(counts: FaultCounts): [name: string, count: number][] {
   return [
     ["datagrams lost", counts.lost],
     ["datagrams duplicated", counts.duplicated],

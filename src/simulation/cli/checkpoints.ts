@@ -35,7 +35,7 @@ export async function recordCheckpoints(
 }
 
 /** Returns the virtual time of the last checkpoint that a simulation matches. */
-export async function lastMatchingTime(
+export async function findLastMatchingTime(
   simulation: TracedSimulation,
   { every, hashes }: SavedRun["marks"],
   yielder: Yielder,

@@ -11,7 +11,7 @@ import { hypergeometricTail } from "./hypergeometric.ts";
 const FALSE_ALARM_PROBABILITY = 1e-9;
 
 /** One kind of cost in two campaigns. The field names are part of the JSON output. */
-export interface ComparedCost {
+export interface CostComparison {
   readonly kind: string;
   readonly now: CostStats;
   readonly before: CostStats;
@@ -39,7 +39,7 @@ export interface CostChange {
  * Compares each cost that both campaigns measured. Only the runs that measured a cost are counted,
  * so a change shows even in a cost that few runs have.
  */
-export function compareCosts(tally: CostTally, earlierCosts: CampaignCosts): ComparedCost[] {
+export function compareCosts(tally: CostTally, earlierCosts: CampaignCosts): CostComparison[] {
   const { stats } = tally;
   const kinds = Object.keys(stats).filter((kind) => Object.hasOwn(earlierCosts, kind));
   const testCount = 2 * sumBy(kinds, (kind) => earlierCosts[kind]!.above.length);
@@ -49,7 +49,7 @@ export function compareCosts(tally: CostTally, earlierCosts: CampaignCosts): Com
     let change: CostChange | null = null;
     let lowestPValue = FALSE_ALARM_PROBABILITY / testCount;
     for (const [value, runsBefore] of before.above) {
-      const runs = tally.above(kind, value);
+      const runs = tally.countAbove(kind, value);
       const marked = runs + runsBefore;
       const all = now.runs + before.runs;
       const expected = runsBefore / before.runs * now.runs;

@@ -44,7 +44,7 @@ export class CostTally {
   }
 
   /** Returns the number of runs whose cost was above `value`. */
-  above(kind: string, value: number): number {
+  countAbove(kind: string, value: number): number {
     let runs = 0;
     for (const [cost, count] of this.#histograms.get(kind) ?? []) if (cost > value) runs += count;
     return runs;

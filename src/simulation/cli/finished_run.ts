@@ -3,7 +3,7 @@
 import type { CoveragePoint } from "../../base/coverage.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { Costs } from "../simulator/costs.ts";
-import type { Seeded } from "../simulator/streams.ts";
+import type { SeedOptions } from "../simulator/streams.ts";
 import type { TracedSimulation } from "./checkpoints.ts";
 import { runInSlices, type Yielder } from "./yielder.ts";
 
@@ -12,7 +12,7 @@ export interface SimulationVerdict {
   /** Violations of required properties. */
   readonly violations: readonly FoundViolation[];
   /** Violations of other properties, which don't fail the run. */
-  readonly notDemanded: readonly FoundViolation[];
+  readonly optionalViolations: readonly FoundViolation[];
 }
 
 /** The part of the result that all simulators share. */
@@ -27,7 +27,7 @@ interface SimulationOutcome {
 
 /** A finished run of any protocol. */
 export interface FinishedRun<
-  Options extends Seeded = Seeded,
+  Options extends SeedOptions = SeedOptions,
   Result extends SimulationOutcome = SimulationOutcome,
 > {
   readonly options: Options;
@@ -36,7 +36,7 @@ export interface FinishedRun<
   /** How often the run hit each coverage point of its plan. */
   readonly coverageHits: readonly number[];
   /** The real time that the simulation took, excluding the checkers. */
-  readonly tookMs: number;
+  readonly elapsedMs: number;
 }
 
 /** The type of a run's fault counts. */
@@ -98,7 +98,7 @@ async function simulateAndCheck<Run extends FinishedRun>(
  * Returns the violations that the simulator detects itself, because no history shows them: a system
  * that didn't recover after healing, and an internal defect.
  */
-export function simulatorViolations(
+export function findSimulatorViolations(
   { unsettled = null, defect = null }: { unsettled?: string | null; defect?: string | null },
 ): FoundViolation[] {
   const witness = `the run didn't finish in time after everything had healed: ${unsettled}`;

@@ -9,7 +9,7 @@ import { UsageError } from "../../cli/exit_codes.ts";
 import { maybe, renamed } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
 import { bitRate } from "../../cli/values/bit_rate.ts";
-import { plannedCuts, plannedIntervals, plannedMoments } from "../../cli/values/fault_plan.ts";
+import { intervalFaults, plannedPartitions, pointFaults } from "../../cli/values/fault_plan.ts";
 import { keywordList, word } from "../../cli/values/keywords.ts";
 import { powerOfTwo, wholeNumber } from "../../cli/values/numbers.ts";
 import {
@@ -22,11 +22,11 @@ import {
 import { valueParser } from "../../cli/values/value_parser.ts";
 import {
   HOUR_MS,
-  type Kind,
   type Knob,
   type KnobTable,
   readKnob,
   toFields,
+  type ValueKind,
   type ValueOf,
   type ValueSyntax,
 } from "../simulator/knob.ts";
@@ -59,7 +59,7 @@ export function knobOptions<Table extends KnobTable>(table: Table): KnobOptions<
 }
 
 /** Returns the parser for a kind of value. */
-export function createParser<T>(kind: Kind<T>): ValueParser<"sync", T> {
+export function createParser<T>(kind: ValueKind<T>): ValueParser<"sync", T> {
   return createUntypedParser(kind) as ValueParser<"sync", T>;
 }
 
@@ -86,11 +86,11 @@ function createUntypedParser(syntax: ValueSyntax): ValueParser<"sync", unknown> 
     case "interval":
       return interval(HOUR_MS);
     case "planned-moments":
-      return plannedMoments();
+      return pointFaults();
     case "planned-pauses":
-      return plannedIntervals();
+      return intervalFaults();
     case "planned-cuts":
-      return plannedCuts();
+      return plannedPartitions();
   }
 }
 

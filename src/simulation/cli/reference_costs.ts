@@ -17,7 +17,7 @@ interface CampaignKind {
  * Returns the baseline costs of a default swarm; null if none are recorded. `deno run -A
  * scripts/baseline_costs.ts` records them.
  */
-export async function baselineCosts(
+export async function loadBaselineCosts(
   { protocol, order }: CampaignKind,
 ): Promise<CampaignCosts | null> {
   const { default: baseline } = await import("./baseline_costs.json", { with: { type: "json" } });

@@ -13,7 +13,7 @@ import type { CampaignPlan } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
 
 /** The parser of `--seed-from`, which carries the version. */
-export const seedFrom = maybe(
+export const seedFromOption = maybe(
   "--seed-from",
   valueParser({ metavar: "VERSION", example: "0.1.0", parse: parseVersion, format: String }),
   "The version of mpcomm that printed the seed, as given in replay commands; another version " +
@@ -32,7 +32,7 @@ function parseVersion(text: string): string {
  * @param runs The value of `--runs`, or null to omit it. Without it, a planted bug runs until it is
  * caught.
  */
-export function replayCommand<Run extends FinishedRun>(
+export function formatReplayCommand<Run extends FinishedRun>(
   plan: Pick<CampaignPlan<Run>, "protocol" | "mode" | "order" | "bug" | "settings" | "file">,
   seed: number,
   settings = plan.settings,

@@ -6,13 +6,13 @@ import type { OutputOptions } from "../../cli/options.ts";
 import { parseOptions } from "../../cli/parse_options.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { BUILD } from "../../cli/version.ts";
-import { readRun, type SavedRun, type SavedTopology } from "../host/trace_file.ts";
-import { TraceDraws } from "../simulator/trace_draws.ts";
+import { BUILD_DESCRIPTION } from "../../cli/version.ts";
+import { readSavedRun, type SavedRun, type SavedTopology } from "../host/trace_file.ts";
+import { RecordingStreamSource } from "../simulator/trace_draws.ts";
 import { withOverrides } from "../simulator/with_overrides.ts";
 import { type Campaign, runCampaign } from "./campaign.ts";
 import type { CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
-import { lastMatchingTime } from "./checkpoints.ts";
+import { findLastMatchingTime } from "./checkpoints.ts";
 import type { FinishedRun } from "./finished_run.ts";
 import { Yielder } from "./yielder.ts";
 
@@ -52,7 +52,7 @@ export async function replayRun<
   load: (options: Options, topology: SavedTopology | null) => Promise<CampaignPlan<Run>>,
   legacyDefaults: readonly string[] = [],
 ): Promise<number> {
-  const saved = await readRun(file).catch((error) => {
+  const saved = await readSavedRun(file).catch((error) => {
     throw inputError(error, "--replay");
   });
   const savedOptions = readOptions(saved, file, command, legacyDefaults);
@@ -95,7 +95,7 @@ function readOptions<Options extends OutputOptions>(
     return { ...savedOptions, seed, runs: 1 };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    const origin = version === BUILD
+    const origin = version === BUILD_DESCRIPTION
       ? "damaged"
       : `damaged, or saved by another mpcomm, ${version}`;
     throw inputError(error, `--replay: ${file}: ${origin}`);
@@ -137,22 +137,25 @@ function createReplayPlan<Run extends FinishedRun>(
   file: string,
 ): CampaignPlan<Run> {
   return withOverrides(plan, {
-    run: () => ({ ...plan.run(seed), draws: new TraceDraws(seed, streams) }),
+    getRunOptions: () => ({
+      ...plan.getRunOptions(seed),
+      draws: new RecordingStreamSource(seed, streams),
+    }),
     file,
   });
 }
 
 /** Reports whether the replayed run matches the saved one, or when it diverged. */
 async function reportDivergence<Run extends FinishedRun>(
-  { plan, last, stop }: Campaign<Run>,
+  { plan, lastRun, stop }: Campaign<Run>,
   saved: SavedRun,
   terminal: Terminal,
 ): Promise<void> {
-  if (last === null) return;
+  if (lastRun === null) return;
   const { version } = saved;
-  const isSame = last.result.traceHash === saved.traceHash;
-  const matchingMs = isSame ? last.result.virtualMs : await lastMatchingTime(
-    plan.simulate(plan.run(saved.seed)),
+  const isSame = lastRun.result.traceHash === saved.traceHash;
+  const matchingMs = isSame ? lastRun.result.virtualMs : await findLastMatchingTime(
+    plan.simulate(plan.getRunOptions(saved.seed)),
     saved.marks,
     new Yielder(stop, () => {}),
   );

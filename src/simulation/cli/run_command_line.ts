@@ -4,10 +4,10 @@ import { UsageError } from "../../cli/exit_codes.ts";
 import type { RunCommandLine } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
 import { checkDelays, type OptionValues } from "./knobs.ts";
-import type { Candidate, ShrinkRules } from "./shrink.ts";
+import type { ShrinkCandidate, ShrinkRules } from "./shrink.ts";
 
 /** Returns whether the command line accepts these options together. */
-export function isAllowed<Run extends FinishedRun>(
+export function areOptionsValid<Run extends FinishedRun>(
   { check }: RunCommandLine<Run>,
   options: OptionValues,
 ): boolean {
@@ -22,26 +22,30 @@ export function isAllowed<Run extends FinishedRun>(
 }
 
 /** Returns the rules for shrinking a run with these options. */
-export function shrinkRules<Run extends FinishedRun>(
-  { knobs, sizes, plan }: RunCommandLine<Run>,
-  { seed, options }: Candidate,
+export function createShrinkRules<Run extends FinishedRun>(
+  { knobs, shrinkMinimums, plan }: RunCommandLine<Run>,
+  { seed, options }: ShrinkCandidate,
 ): ShrinkRules {
-  const sizeOptions = Object.fromEntries(Object.keys(sizes).map((flag) => [flag, options[flag]]));
-  return { knobs, sizes, defaults: knobs.read(plan(sizeOptions).run(seed)) };
+  const sizeOptions = Object.fromEntries(
+    Object.keys(shrinkMinimums).map((flag) => [flag, options[flag]]),
+  );
+  return { knobs, shrinkMinimums, defaults: knobs.read(plan(sizeOptions).getRunOptions(seed)) };
 }
 
 /** Returns the run's size knobs that are plain counts, for JSON output. */
-export function sizeCounts<Run extends FinishedRun>(
-  { knobs, sizes }: RunCommandLine<Run>,
+export function readSizeCounts<Run extends FinishedRun>(
+  { knobs, shrinkMinimums }: RunCommandLine<Run>,
   run: Run["options"],
 ): Readonly<Record<string, number>> {
   const values = Object.entries(knobs.read(run) as Readonly<Record<string, number>>);
-  const counts = values.filter(([flag, value]) => flag in sizes && knobs.isCount(flag, value));
+  const counts = values.filter(([flag, value]) =>
+    flag in shrinkMinimums && knobs.isCount(flag, value)
+  );
   return Object.fromEntries(counts.map(([flag, value]) => [flag.slice(2), value]));
 }
 
 /** Returns all options of a run, including those that have their default. */
-export function allOptions<Run extends FinishedRun>(
+export function readAllOptions<Run extends FinishedRun>(
   { knobs, otherOptions }: RunCommandLine<Run>,
   run: Run["options"],
 ): OptionValues {
@@ -49,7 +53,7 @@ export function allOptions<Run extends FinishedRun>(
 }
 
 /** Returns the command-line arguments of each option. */
-export function optionArgs<Run extends FinishedRun>(
+export function toOptionArgs<Run extends FinishedRun>(
   { knobs }: RunCommandLine<Run>,
   options: OptionValues,
 ): string[][] {
@@ -61,7 +65,7 @@ export function optionArgs<Run extends FinishedRun>(
 }
 
 /** Returns a minimal set of options that produces the same run. */
-export function minimalOptions<Run extends FinishedRun>(
+export function findMinimalOptions<Run extends FinishedRun>(
   commandLine: RunCommandLine<Run>,
   run: Run["options"],
 ): OptionValues {
@@ -70,11 +74,11 @@ export function minimalOptions<Run extends FinishedRun>(
     return JSON.stringify([knobs.toArgs(knobs.read(candidate)), otherOptions?.(candidate)]);
   };
   const expected = fingerprint(run);
-  let options = allOptions(commandLine, run);
+  let options = readAllOptions(commandLine, run);
   for (const flag of Object.keys(options)) {
-    if (flag in commandLine.sizes) continue;
+    if (flag in commandLine.shrinkMinimums) continue;
     const { [flag]: _, ...reducedOptions } = options;
-    if (fingerprint(commandLine.plan(reducedOptions).run(run.seed)) === expected) {
+    if (fingerprint(commandLine.plan(reducedOptions).getRunOptions(run.seed)) === expected) {
       options = reducedOptions;
     }
   }
@@ -82,9 +86,9 @@ export function minimalOptions<Run extends FinishedRun>(
 }
 
 /** Returns the arguments of a minimal command line for a run. */
-export function minimalArgs<Run extends FinishedRun>(
+export function findMinimalArgs<Run extends FinishedRun>(
   commandLine: RunCommandLine<Run>,
   run: Run["options"],
 ): string[] {
-  return optionArgs(commandLine, minimalOptions(commandLine, run)).flat();
+  return toOptionArgs(commandLine, findMinimalOptions(commandLine, run)).flat();
 }

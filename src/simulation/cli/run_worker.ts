@@ -57,7 +57,7 @@ async function simulateAll<Run extends FinishedRun>(
   const yielder = new Yielder(new AbortController().signal, () => {});
   try {
     for (const seed of seeds) {
-      runs.push(summarizeRun((await simulateRun(plan, plan.run(seed), yielder))!));
+      runs.push(summarizeRun((await simulateRun(plan, plan.getRunOptions(seed), yielder))!));
     }
     return { runs };
   } catch (error) {
@@ -70,7 +70,7 @@ async function simulateAll<Run extends FinishedRun>(
  * simulating it again.
  */
 function summarizeRun(
-  { options, result, verdict, coverageHits, tookMs }: FinishedRun,
+  { options, result, verdict, coverageHits, elapsedMs }: FinishedRun,
 ): FinishedRun {
   const { events, virtualMs, faults, traceHash, costs } = result;
   return {
@@ -78,6 +78,6 @@ function summarizeRun(
     result: { events, virtualMs, faults, traceHash, ...(costs === undefined ? {} : { costs }) },
     verdict,
     coverageHits,
-    tookMs,
+    elapsedMs,
   };
 }

@@ -6,18 +6,21 @@
 import { assert } from "../../base/assert.ts";
 import { oneLine } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { BUILD } from "../../cli/version.ts";
-import type { FileKind } from "../../report/cli/write_report.ts";
-import { type SavedRun, TRACE_PREFIX, writeRun } from "../host/trace_file.ts";
-import { TraceDraws } from "../simulator/trace_draws.ts";
-import type { KeptRun } from "./campaign_plan.ts";
+import { BUILD_DESCRIPTION } from "../../cli/version.ts";
+import type { OutputFileType } from "../../report/cli/write_report.ts";
+import { SAVED_RUN_PREFIX, type SavedRun, writeSavedRun } from "../host/trace_file.ts";
+import { RecordingStreamSource } from "../simulator/trace_draws.ts";
+import type { SelectedRun } from "./campaign_plan.ts";
 import { checkpointInterval, recordCheckpoints } from "./checkpoints.ts";
 import type { FinishedRun } from "./finished_run.ts";
-import { allOptions, optionArgs } from "./run_command_line.ts";
+import { readAllOptions, toOptionArgs } from "./run_command_line.ts";
 import { Yielder } from "./yielder.ts";
 
 /** Identifies saved runs, so that `--save` overwrites no other kind of file. */
-export const SAVED_RUN: FileKind = { prefix: TRACE_PREFIX, name: "a saved run" };
+export const SAVED_RUN_FILE_KIND: OutputFileType = {
+  prefix: SAVED_RUN_PREFIX,
+  name: "a saved run",
+};
 
 /**
  * Saves a run, and prints the file's name.
@@ -26,7 +29,7 @@ export const SAVED_RUN: FileKind = { prefix: TRACE_PREFIX, name: "a saved run" }
  */
 export async function saveRun<Run extends FinishedRun>(
   file: string,
-  selection: KeptRun<Run>,
+  selection: SelectedRun<Run>,
   terminal: Terminal,
 ): Promise<void> {
   // Not interruptible: the user wants the results of an interrupted campaign too.
@@ -34,7 +37,7 @@ export async function saveRun<Run extends FinishedRun>(
   const yielder = new Yielder(neverAborted, () => terminal.progress("Saving the run"));
   const savedRun = await recordRun(selection, yielder);
   terminal.progress("");
-  await writeRun(file, savedRun);
+  await writeSavedRun(file, savedRun);
   const { seed } = selection.run.options;
   terminal.event({ event: "saved", file, seed });
   terminal.print(`Saved run: ${file}`);
@@ -42,17 +45,17 @@ export async function saveRun<Run extends FinishedRun>(
 
 /** Simulates a run again, and records the random numbers that it draws. */
 export async function recordRun<Run extends FinishedRun>(
-  { run, plan }: Pick<KeptRun<Run>, "run" | "plan">,
+  { run, plan }: Pick<SelectedRun<Run>, "run" | "plan">,
   yielder: Yielder,
 ): Promise<SavedRun> {
   const { options, result, verdict } = run;
   const { draws: earlierDraws } = options;
-  const draws = new TraceDraws(
+  const draws = new RecordingStreamSource(
     options.seed,
-    earlierDraws instanceof TraceDraws ? earlierDraws.recorded : {},
+    earlierDraws instanceof RecordingStreamSource ? earlierDraws.recordedStates : {},
   );
   const simulation = plan.simulate({ ...options, draws });
-  const args = optionArgs(plan.commandLine, allOptions(plan.commandLine, options));
+  const args = toOptionArgs(plan.commandLine, readAllOptions(plan.commandLine, options));
   const every = checkpointInterval(result.events);
   const hashes = await recordCheckpoints(simulation, every, yielder);
   assert(
@@ -60,7 +63,7 @@ export async function recordRun<Run extends FinishedRun>(
     "recording a run's random numbers doesn't change the run",
   );
   return {
-    version: BUILD,
+    version: BUILD_DESCRIPTION,
     protocol: plan.protocol,
     seed: options.seed,
     options: [
@@ -74,6 +77,6 @@ export async function recordRun<Run extends FinishedRun>(
     })),
     traceHash: result.traceHash,
     marks: { every, hashes },
-    streams: draws.recorded,
+    streams: draws.recordedStates,
   };
 }

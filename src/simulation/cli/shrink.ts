@@ -27,7 +27,7 @@ const DEADLINE_FLAGS: ReadonlySet<string> = new Set(["--recovery", "--liveness"]
 const SINGLE_STEP_DISTANCE = 16;
 
 /** A run as its seed and command-line options. */
-export interface Candidate {
+export interface ShrinkCandidate {
   readonly seed: number;
   readonly options: OptionValues;
 }
@@ -35,7 +35,7 @@ export interface Candidate {
 /** Defines which values count as simpler. */
 export interface ShrinkRules {
   /** The smallest value of each knob that is minimized. */
-  readonly sizes: Readonly<Record<string, number>>;
+  readonly shrinkMinimums: Readonly<Record<string, number>>;
   /** The default values of the other knobs. */
   readonly defaults: OptionValues;
   readonly knobs: {
@@ -45,16 +45,16 @@ export interface ShrinkRules {
 }
 
 /** Returns whether a candidate fails in the same way, or null to end the search. */
-export type FailureTest = (candidate: Candidate) => Promise<boolean | null>;
+export type FailureTest = (candidate: ShrinkCandidate) => Promise<boolean | null>;
 
 /** Returns a smaller run that fails, or `run` itself if the search finds none. */
 export async function shrink(
-  run: Candidate,
+  run: ShrinkCandidate,
   rules: ShrinkRules,
   stillFails: FailureTest,
-): Promise<Candidate> {
+): Promise<ShrinkCandidate> {
   const search = new ShrinkSearch(run, rules, stillFails);
-  for (const seedCount of SEEDS_PER_PASS) while (await search.pass(seedCount));
+  for (const seedCount of SEEDS_PER_PASS) while (await search.runPass(seedCount));
   return search.smallest;
 }
 
@@ -64,20 +64,20 @@ class ShrinkSearch {
   /** Candidates that didn't fail. */
   readonly #passingCandidates = new Set<string>();
   #isOver = false;
-  smallest: Candidate;
+  smallest: ShrinkCandidate;
 
-  constructor(run: Candidate, rules: ShrinkRules, stillFails: FailureTest) {
+  constructor(run: ShrinkCandidate, rules: ShrinkRules, stillFails: FailureTest) {
     this.smallest = run;
     this.#rules = rules;
     this.#stillFails = stillFails;
   }
 
   /** Tries to simplify each option. Returns whether another pass could make progress. */
-  async pass(seedCount: number): Promise<boolean> {
+  async runPass(seedCount: number): Promise<boolean> {
     const previousSmallest = this.smallest;
-    const { sizes } = this.#rules;
+    const { shrinkMinimums } = this.#rules;
     const flags = Object.keys(previousSmallest.options).filter((flag) => !DEADLINE_FLAGS.has(flag));
-    const isSize = (flag: string) => flag in sizes;
+    const isSize = (flag: string) => flag in shrinkMinimums;
     await this.#omit(flags.filter((flag) => !isSize(flag)), seedCount);
     // Sizes come first, because they make all further runs shorter.
     for (const flag of flags.filter(isSize)) await this.#simplify(flag, seedCount);
@@ -122,9 +122,9 @@ class ShrinkSearch {
     if (Array.isArray(value)) return listSingletons(value);
     if (isRange(value)) return listSimplerRanges(value);
     if (typeof value !== "number") return [];
-    const { sizes, defaults, knobs } = this.#rules;
+    const { shrinkMinimums, defaults, knobs } = this.#rules;
     const isCount = knobs.isCount(flag, value);
-    const minimum = sizes[flag];
+    const minimum = shrinkMinimums[flag];
     if (minimum !== undefined) return listSmallerSizes(value, minimum, isCount);
     if (!isCount) return listRoundedValues(value);
     const defaultValue = defaults[flag];

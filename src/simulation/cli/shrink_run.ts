@@ -4,10 +4,15 @@
  */
 
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import type { KeptRun } from "./campaign_plan.ts";
+import type { SelectedRun } from "./campaign_plan.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
-import { replayCommand } from "./replay_command.ts";
-import { isAllowed, minimalOptions, shrinkRules, sizeCounts } from "./run_command_line.ts";
+import { formatReplayCommand } from "./replay_command.ts";
+import {
+  areOptionsValid,
+  createShrinkRules,
+  findMinimalOptions,
+  readSizeCounts,
+} from "./run_command_line.ts";
 import { type FailureTest, shrink } from "./shrink.ts";
 import { Yielder } from "./yielder.ts";
 
@@ -18,11 +23,11 @@ const DEFAULT_BUDGET_EVENTS = 1_000_000;
 
 /** Searches for a smaller run that violates the same property, and prints it. */
 export async function shrinkRun<Run extends FinishedRun>(
-  selection: KeptRun<Run>,
+  selection: SelectedRun<Run>,
   terminal: Terminal,
-): Promise<KeptRun<Run>> {
+): Promise<SelectedRun<Run>> {
   const { run: { options, verdict }, campaign, plan: { commandLine, bug } } = selection;
-  const { shrinkingEvents = DEFAULT_BUDGET_EVENTS } = commandLine;
+  const { shrinkBudgetEvents = DEFAULT_BUDGET_EVENTS } = commandLine;
   const property = campaign.isCaught(selection.run)
     ? bug!.caughtBy
     : verdict.violations[0]!.property;
@@ -37,10 +42,10 @@ export async function shrinkRun<Run extends FinishedRun>(
     () => terminal.progress(`Shrinking: ${triedCount} runs tried`),
   );
   const stillFails: FailureTest = async ({ seed, options }) => {
-    if (triedCount >= MAX_CANDIDATES || eventCount >= shrinkingEvents) return null;
-    if (!isAllowed(commandLine, options)) return false;
+    if (triedCount >= MAX_CANDIDATES || eventCount >= shrinkBudgetEvents) return null;
+    if (!areOptionsValid(commandLine, options)) return false;
     const plan = commandLine.plan(options);
-    const run = await simulateRun(plan, plan.run(seed), yielder);
+    const run = await simulateRun(plan, plan.getRunOptions(seed), yielder);
     if (run === null) return null;
     triedCount++;
     eventCount += run.result.events;
@@ -48,19 +53,19 @@ export async function shrinkRun<Run extends FinishedRun>(
     smallest = { run, campaign, plan, isShrunk: true };
     return true;
   };
-  const initial = { seed: options.seed, options: minimalOptions(commandLine, options) };
+  const initial = { seed: options.seed, options: findMinimalOptions(commandLine, options) };
   // Check the initial run first: a saved run may no longer fail with the numbers that its seed
   // draws now.
   if (await stillFails(initial)) {
-    await shrink(initial, shrinkRules(commandLine, initial), stillFails);
+    await shrink(initial, createShrinkRules(commandLine, initial), stillFails);
   }
   terminal.progress("");
 
   const { run, plan } = smallest;
   const { seed } = run.options;
   const { witness } = findViolation(run)!;
-  const replay = replayCommand(plan, seed);
-  const sizes = sizeCounts(commandLine, run.options);
+  const replay = formatReplayCommand(plan, seed);
+  const sizes = readSizeCounts(commandLine, run.options);
   terminal.event({
     event: "shrunk",
     seed,

@@ -1,16 +1,16 @@
 /** Builds the HTML report of a campaign's run, for all simulators except ordered multicast. */
 
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { BUILD } from "../../cli/version.ts";
+import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
 import { grouped } from "../../report/model/event_text.ts";
 import { REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
-import type { ShownRun } from "../../report/simulated_run.ts";
-import type { BugDescription, KeptRun } from "./campaign_plan.ts";
+import type { ReportedRun } from "../../report/simulated_run.ts";
+import type { BugDescription, SelectedRun } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
-import { replayCommand } from "./replay_command.ts";
-import { minimalArgs } from "./run_command_line.ts";
+import { formatReplayCommand } from "./replay_command.ts";
+import { findMinimalArgs } from "./run_command_line.ts";
 
 /** The simulator-specific part of a report. */
 export type ReportPart = Partial<Pick<ReportData, "ring" | "gossip" | "persistent" | "summary">>;
@@ -19,7 +19,7 @@ export type ReportPart = Partial<Pick<ReportData, "ring" | "gossip" | "persisten
 export interface RunReporter<Run> {
   /** Returns a short description of the run. */
   title(run: Run): string;
-  part(run: Run, campaign: Omit<ShownRun, "properties">): ReportPart;
+  createPart(run: Run, campaign: Omit<ReportedRun, "properties">): ReportPart;
 }
 
 /**
@@ -28,42 +28,42 @@ export interface RunReporter<Run> {
  * @throws {Error} naming the file, if it can't be written.
  */
 export async function reportCampaign<Run extends FinishedRun>(
-  { run, plan, campaign: { options: { report: file }, tally }, isShrunk }: KeptRun<Run>,
+  { run, plan, campaign: { options: { report: file }, tally }, isShrunk }: SelectedRun<Run>,
   reporter: RunReporter<Run>,
   terminal: Terminal,
 ): Promise<void> {
   if (file === undefined) return;
   const { options: { seed }, result: { faults, traceHash } } = run;
   const { runs, failedRuns } = tally;
-  const data = reportData({
+  const data = createReportData({
     title: reporter.title(run),
     provenance: {
-      version: BUILD,
-      command: `${replayCommand(plan, seed)} ${commandLine(["--report", file])}`,
+      version: BUILD_DESCRIPTION,
+      command: `${formatReplayCommand(plan, seed)} ${commandLine(["--report", file])}`,
       facts: [
         ["Seed", String(seed)],
         ["Runs", formatRunCounts(tally)],
-        ...bugFacts(plan.bug),
-        ["Options", commandLine(minimalArgs(plan.commandLine, run.options))],
+        ...listBugFacts(plan.bug),
+        ["Options", commandLine(findMinimalArgs(plan.commandLine, run.options))],
         ["Trace hash", traceHash],
       ],
     },
     summary: [describeOutcome(tally, run, isShrunk)],
-    ...reporter.part(run, { seed, runs, failedRuns, counts: plan.rows(faults) }),
+    ...reporter.createPart(run, { seed, runs, failedRuns, counts: plan.listCountRows(faults) }),
   });
   await writeReport(file, data, terminal);
 }
 
 /** Returns the data of a report that has no runs of ordered multicast. */
-export function reportData(
+export function createReportData(
   parts: Pick<ReportData, "title" | "provenance" | "summary"> & ReportPart,
 ): ReportData {
   const emptyParts = { ring: null, gossip: null, persistent: null };
-  return { format: REPORT_FORMAT, orders: [], ...emptyParts, ...parts };
+  return { format: REPORT_FORMAT, runs: [], ...emptyParts, ...parts };
 }
 
 /** Returns the report's row about the planted bug, if there is one. */
-export function bugFacts(bug: BugDescription | null): [name: string, value: string][] {
+export function listBugFacts(bug: BugDescription | null): [name: string, value: string][] {
   return bug === null ? [] : [["Planted bug", `${bug.name}: ${bug.explanation}`]];
 }
 
@@ -74,7 +74,7 @@ export function bugFacts(bug: BugDescription | null): [name: string, value: stri
  * @param propertyNoun The term for a checked property, such as "promised property".
  */
 export function describeOutcome(
-  { runs, failedRuns }: Pick<ShownRun, "runs" | "failedRuns">,
+  { runs, failedRuns }: Pick<ReportedRun, "runs" | "failedRuns">,
   { options: { seed }, verdict: { violations } }: FinishedRun,
   isShrunk: boolean,
   propertyNoun = "promised property",
@@ -99,7 +99,7 @@ export function describeOutcome(
 
 /** Formats the number of runs and of failed runs. */
 export function formatRunCounts(
-  { runs, failedRuns }: Pick<ShownRun, "runs" | "failedRuns">,
+  { runs, failedRuns }: Pick<ReportedRun, "runs" | "failedRuns">,
 ): string {
   return `${grouped(runs)}, of which ${grouped(failedRuns)} failed`;
 }

@@ -21,9 +21,9 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
   /**
    * For each required property, the number of runs that violated it, in order of first appearance.
    */
-  readonly violationsOf = new Map<string, number>();
+  readonly violationCounts = new Map<string, number>();
   /** For each optional property, the number of runs that violated it. */
-  readonly notPromised = new Map<string, number>();
+  readonly optionalViolationCounts = new Map<string, number>();
   readonly costs = new CostTally();
   /** How often the runs hit each coverage point of the plan. */
   readonly coverageHits: number[] = [];
@@ -35,16 +35,16 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
    */
   constructor(optionalProperties: readonly string[], faults: FaultCountsOf<Run>) {
     this.faults = faults;
-    for (const property of optionalProperties) this.notPromised.set(property, 0);
+    for (const property of optionalProperties) this.optionalViolationCounts.set(property, 0);
   }
 
   /** Adds a run. The hash depends on the order of the runs. */
-  add({ result, verdict, coverageHits, tookMs }: FinishedRun): void {
+  add({ result, verdict, coverageHits, elapsedMs }: FinishedRun): void {
     this.runs++;
     this.#endedAt = performance.now();
     if (verdict.violations.length > 0) this.failedRuns++;
     this.events += result.events;
-    this.#simulationMs += tookMs;
+    this.#simulationMs += elapsedMs;
     this.#virtualMs += result.virtualMs;
     const counts = this.faults as Record<string, number>;
     addFaultCounts(counts, result.faults as Record<string, number>);
@@ -54,13 +54,15 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
     this.costs.add(result.costs ?? {});
     this.#lastRunHash = result.traceHash;
     this.#hash.addHash(result.traceHash);
-    for (const { property } of verdict.violations) increment(this.violationsOf, property);
-    for (const { property } of verdict.notDemanded) increment(this.notPromised, property);
+    for (const { property } of verdict.violations) increment(this.violationCounts, property);
+    for (const { property } of verdict.optionalViolations) {
+      increment(this.optionalViolationCounts, property);
+    }
   }
 
   /** The number of violations, counting each property once per run. */
   get violations(): number {
-    return sum([...this.violationsOf.values()]);
+    return sum([...this.violationCounts.values()]);
   }
 
   /** The throughput of all threads together. */
@@ -96,12 +98,14 @@ function increment(counts: Map<string, number>, key: string): void {
 /**
  * Returns the faults and other events that never happened, and the coverage points that no run hit.
  */
-export function neverHappened<Run extends FinishedRun>(
-  plan: RunPlan<Run> & { rows(counts: FaultCountsOf<Run>): [name: string, count: number][] },
+export function findCoverageGaps<Run extends FinishedRun>(
+  plan: RunPlan<Run> & {
+    listCountRows(counts: FaultCountsOf<Run>): [name: string, count: number][];
+  },
   { faults, coverageHits }: SimulationTally<Run>,
 ): string[] {
   let parentName = "";
-  const events = plan.rows(faults).flatMap(([name, count]) => {
+  const events = plan.listCountRows(faults).flatMap(([name, count]) => {
     const isSubRow = name.startsWith(" ");
     if (!isSubRow) parentName = name;
     return count > 0 ? [] : [isSubRow ? `${parentName}: ${name.trim()}` : name];

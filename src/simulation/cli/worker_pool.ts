@@ -53,9 +53,9 @@ export class WorkerPool implements Disposable {
    * @param stop Resolves all pending batches when aborted.
    */
   constructor(
-    { source, seedOf: getSeed, runs, jobs, stop }: {
+    { source, getSeed, runs, jobs, stop }: {
       source: RunSource;
-      seedOf: (i: number) => number;
+      getSeed: (i: number) => number;
       runs: number;
       jobs: number;
       stop: AbortSignal;
@@ -71,14 +71,14 @@ export class WorkerPool implements Disposable {
   }
 
   /** Returns the next batch, or undefined if no worker has been assigned one. */
-  take(): Promise<RunResponse> | undefined {
+  takeBatch(): Promise<RunResponse> | undefined {
     const batch = this.#batches.shift();
     for (const thread of this.#threads) this.#assignBatch(thread);
     return batch?.promise;
   }
 
   /** Reserves the next run for the main thread, and returns its seed; null if no run is left. */
-  claim(): number | null {
+  claimSeed(): number | null {
     return this.#nextRunIndex < this.#runCount ? this.#getSeed(this.#nextRunIndex++) : null;
   }
 

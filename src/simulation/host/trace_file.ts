@@ -18,7 +18,7 @@ import {
 } from "../../codec/validation.ts";
 import type { DirectedLink } from "../../net/emulation/topology.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
-import { fileReason, overwrite, readTextFile } from "../../os/files.ts";
+import { describeFileError, overwrite, readTextFile } from "../../os/files.ts";
 
 const FORMAT_VERSION = 1;
 
@@ -28,7 +28,7 @@ const MAX_FILE_BYTES = 16 * 2 ** 20;
 const FILE_KIND = "simulated run";
 
 /** Every saved run starts with this text, whatever its format version. */
-export const TRACE_PREFIX = `{\n  "mpcomm": "${FILE_KIND}",`;
+export const SAVED_RUN_PREFIX = `{\n  "mpcomm": "${FILE_KIND}",`;
 
 /** The links between the regions of a topology. */
 export interface SavedTopology {
@@ -95,10 +95,10 @@ const checkSavedRun = record<SavedRun>({
  *
  * @throws {Error} with a one-line message that names the file and the problem.
  */
-export async function readRun(path: string): Promise<SavedRun> {
+export async function readSavedRun(path: string): Promise<SavedRun> {
   const text = await readTextFile(path, MAX_FILE_BYTES);
   try {
-    return parseRun(text);
+    return parseSavedRun(text);
   } catch (error) {
     throw new Error(`${path}: ${(error as Error).message}`, { cause: error });
   }
@@ -109,12 +109,12 @@ export async function readRun(path: string): Promise<SavedRun> {
  *
  * @throws {Error} with a one-line message.
  */
-export function parseRun(text: string): SavedRun {
+export function parseSavedRun(text: string): SavedRun {
   let contents: unknown;
   try {
     contents = JSON.parse(text);
   } catch {
-    const hasPrefix = text.startsWith(TRACE_PREFIX);
+    const hasPrefix = text.startsWith(SAVED_RUN_PREFIX);
     throw new Error(hasPrefix ? "cut off or damaged" : "not a run that --save has written");
   }
   const { mpcomm, format } = (contents ?? {}) as { mpcomm?: unknown; format?: unknown };
@@ -132,7 +132,7 @@ export function parseRun(text: string): SavedRun {
   }
 }
 
-export function formatRun(run: SavedRun): string {
+export function formatSavedRun(run: SavedRun): string {
   return `${JSON.stringify({ mpcomm: FILE_KIND, format: FORMAT_VERSION, ...run }, null, 2)}\n`;
 }
 
@@ -141,8 +141,8 @@ export function formatRun(run: SavedRun): string {
  *
  * @throws {Error} naming the file, if it can't be written.
  */
-export async function writeRun(path: string, run: SavedRun): Promise<void> {
-  const text = formatRun(run);
+export async function writeSavedRun(path: string, run: SavedRun): Promise<void> {
+  const text = formatSavedRun(run);
   try {
     // Replace the target of a symbolic link, not the link.
     const target = await Deno.realPath(path).catch(() => path);
@@ -151,7 +151,7 @@ export async function writeRun(path: string, run: SavedRun): Promise<void> {
     if (info !== null && !info.isFile) return await Deno.writeTextFile(target, text);
     await replaceFile(target, text);
   } catch (error) {
-    throw new Error(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
+    throw new Error(`Cannot write ${path}: ${describeFileError(error)}`, { cause: error });
   }
 }
 

@@ -13,30 +13,30 @@
 import type { Millis } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import {
-  DatagramSeal,
-  type DatagramSealOptions,
-  SEAL_RULES,
+  ALL_REPLAY_DEFENCES,
+  DatagramCipher,
+  type DatagramCipherOptions,
   SESSION_BYTES,
 } from "../../codec/encryption/datagram_seal.ts";
 import { SEALED_OVERHEAD_BYTES } from "../../codec/encryption/envelope.ts";
 
 /** Creates the datagram cipher of a process. A planted bug supplies a faulty one. */
-export type MakeSeal = (
-  options: DatagramSealOptions<number>,
+export type MakeCipher = (
+  options: DatagramCipherOptions<number>,
   slot: number,
-) => DatagramSeal<number>;
+) => DatagramCipher<number>;
 
 /** A planted bug in datagram authentication, for all protocols that send datagrams. */
-export interface SealBug {
+export interface AuthenticationBug {
   /** The value of `--bug`, which is part of the command-line interface. */
   readonly name: string;
   /** Describes the bug and its effect in one sentence, without a final period. */
   readonly explanation: string;
-  readonly makeSeal: MakeSeal;
+  readonly makeCipher: MakeCipher;
 }
 
 /** Each comment compares the correct behaviour with the bug. */
-export const SEAL_BUGS: readonly SealBug[] = [
+export const CIPHER_BUGS: readonly AuthenticationBug[] = [
   {
     // correct: each process draws a session, from which its key is derived
     // bug:     a restarted process reuses the session of its predecessor on the machine
@@ -44,8 +44,8 @@ export const SEAL_BUGS: readonly SealBug[] = [
     explanation:
       "a restarted process has the same key and counts its datagrams from 1, so two datagrams " +
       "are sealed with the same nonce, and an attacker learns about both",
-    makeSeal: (options, slot) =>
-      new DatagramSeal({ ...options, session: new Uint8Array(SESSION_BYTES).fill(slot + 1) }),
+    makeCipher: (options, slot) =>
+      new DatagramCipher({ ...options, session: new Uint8Array(SESSION_BYTES).fill(slot + 1) }),
   },
   {
     // correct: accept a datagram once its sender has proven that it is live
@@ -54,7 +54,8 @@ export const SEAL_BUGS: readonly SealBug[] = [
     explanation:
       "datagrams of a sender that has exited are still accepted, so an attacker can replay to a " +
       "new process the datagrams that were sent to an earlier one",
-    makeSeal: (options) => new DatagramSeal(options, { ...SEAL_RULES, verifiesFreshness: false }),
+    makeCipher: (options) =>
+      new DatagramCipher(options, { ...ALL_REPLAY_DEFENCES, verifiesFreshness: false }),
   },
   {
     // correct: a process recognizes and rejects its own datagrams
@@ -63,7 +64,8 @@ export const SEAL_BUGS: readonly SealBug[] = [
     explanation:
       "a process accepts its own datagrams as another's, so an attacker can reflect them back to " +
       "it",
-    makeSeal: (options) => new DatagramSeal(options, { ...SEAL_RULES, rejectsReflections: false }),
+    makeCipher: (options) =>
+      new DatagramCipher(options, { ...ALL_REPLAY_DEFENCES, rejectsReflections: false }),
   },
 ];
 
@@ -99,7 +101,7 @@ const ATTACKS = ["modify", "truncate", "replay", "reflect", "redirect", "forge"]
 export interface AttackerOptions {
   /** A PRNG stream that only the attacker uses. */
   readonly random: Random;
-  readonly makeSeal?: MakeSeal | undefined;
+  readonly makeCipher?: MakeCipher | undefined;
   /** Called when an attack succeeds. */
   readonly onDefect: (description: string) => void;
 }
@@ -109,7 +111,7 @@ export class Attacker {
   readonly #options: AttackerOptions;
   readonly #rate: number;
   readonly #secret: Uint8Array;
-  readonly #ciphers: (DatagramSeal<number> | null)[];
+  readonly #ciphers: (DatagramCipher<number> | null)[];
   readonly #captured: CapturedDatagram[] = [];
   /** The datagram sealed with each session and number, to detect nonce reuse. */
   readonly #datagramsByNonce = new Map<string, Uint8Array>();
@@ -133,11 +135,11 @@ export class Attacker {
   /** Creates the cipher of a process that has started on a machine. */
   processStarted(slot: number): void {
     this.#startedAt[slot] = ++this.#eventCount;
-    const makeCipher = this.#options.makeSeal ?? ((options) => new DatagramSeal(options));
+    const makeCipher = this.#options.makeCipher ?? ((options) => new DatagramCipher(options));
     this.#ciphers[slot] = makeCipher({
       secret: this.#secret,
       session: this.#drawBytes(SESSION_BYTES),
-      keyOf: String,
+      addressKey: String,
       send: (datagram, to) => this.#send(datagram, slot, to),
     }, slot);
   }

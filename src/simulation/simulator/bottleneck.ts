@@ -4,9 +4,9 @@ import type { Millis } from "../../base/process.ts";
 import type { Micros } from "./virtual_time.ts";
 
 /** The IPv6 and UDP headers of a datagram. */
-export const HEADER_BYTES = 48;
+export const IP_UDP_HEADER_BYTES = 48;
 
-export interface Capacity {
+export interface LinkCapacity {
   /** The rate at which packets are serialized onto the link. */
   readonly bytesPerSecond: number;
   /** The size of the queue. Packets that don't fit are dropped. */
@@ -18,13 +18,13 @@ export interface Capacity {
 }
 
 /** The queues of all links. */
-export class Bottlenecks {
-  readonly #capacity: Capacity;
+export class LinkQueues {
+  readonly #capacity: LinkCapacity;
   /** For each link, when the last queued packet will have left. */
   readonly #busyUntil: Float64Array;
 
   /** Creates `links` links with the same capacity. */
-  constructor(linkCount: number, capacity: Capacity) {
+  constructor(linkCount: number, capacity: LinkCapacity) {
     this.#capacity = capacity;
     this.#busyUntil = new Float64Array(linkCount);
   }

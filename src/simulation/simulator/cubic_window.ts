@@ -16,7 +16,7 @@ const CUBIC_ALPHA = 3 * (1 - CUBIC_BETA) / (1 + CUBIC_BETA);
 interface Epoch {
   readonly startedAt: number;
   /** K in the RFC: the time to regain the window that was in use before the loss. */
-  readonly regainAfter: number;
+  readonly secondsToPlateau: number;
 }
 
 export class CubicWindow {
@@ -46,13 +46,13 @@ export class CubicWindow {
   }
 
   /** Handles an acknowledged segment. Times are in seconds. */
-  acknowledged(now: number, roundTrip: number): void {
+  onAck(now: number, roundTrip: number): void {
     if (this.isInSlowStart) {
       this.#segments++;
       return;
     }
     const epoch = this.#epoch ??= this.#startEpoch(now);
-    const curve = (at: number) => CUBIC_C * (at - epoch.regainAfter) ** 3 + this.#plateau;
+    const curve = (at: number) => CUBIC_C * (at - epoch.secondsToPlateau) ** 3 + this.#plateau;
     const elapsed = now - epoch.startedAt;
     this.#renoWindow += (this.#renoWindow < this.#priorWindow ? CUBIC_ALPHA : 1) / this.#segments;
     if (curve(elapsed) < this.#renoWindow) {
@@ -64,7 +64,7 @@ export class CubicWindow {
   }
 
   /** Handles the first loss in a round trip. */
-  lost(): void {
+  onLoss(): void {
     this.#priorWindow = this.#segments;
     // Fast convergence: after a loss below the plateau, yield bandwidth to other flows.
     const hasReachedPlateau = this.#segments >= this.#plateau;
@@ -74,8 +74,8 @@ export class CubicWindow {
   }
 
   /** Handles a retransmission timeout. */
-  timedOut(): void {
-    this.lost();
+  onTimeout(): void {
+    this.onLoss();
     this.#plateau = 0;
     this.#segments = 1;
   }
@@ -85,7 +85,7 @@ export class CubicWindow {
     this.#plateau = Math.max(this.#plateau, this.#segments);
     return {
       startedAt,
-      regainAfter: cubeRoot((this.#plateau - this.#segments) / CUBIC_C),
+      secondsToPlateau: cubeRoot((this.#plateau - this.#segments) / CUBIC_C),
     };
   }
 }

@@ -46,7 +46,7 @@ export function scheduleFaults(
   for (let i = 0; i < faults.pauses; i++) {
     schedule.push({ kind: "pause", process: random.below(size), ...drawPeriod(faults.pauseMaxMs) });
   }
-  for (const process of chooseSome(size, Math.min(faults.crashes, size - 1), random)) {
+  for (const process of sampleProcesses(size, Math.min(faults.crashes, size - 1), random)) {
     const at = Math.floor(random.between(0, period));
     schedule.push({ kind: "crash", process, at, end: Infinity });
   }
@@ -58,7 +58,7 @@ export function scheduleFaults(
   }
   for (let i = 0; i < faults.partitions; i++) {
     const mode = faults.partitionModes[random.below(faults.partitionModes.length)]!;
-    const links = cutLinks(mode, size, random);
+    const links = drawPartitionLinks(mode, size, random);
     schedule.push({ kind: "partition", mode, links, ...drawPeriod(faults.partitionMaxMs) });
   }
   return schedule;
@@ -68,7 +68,7 @@ export function scheduleFaults(
  * Draws the links between two processes that can't reach each other, in one or both directions.
  * `size` must be at least 2.
  */
-export function drawBrokenPair(size: number, random: Random): Link[] {
+export function drawLinkCut(size: number, random: Random): Link[] {
   const from = random.below(size);
   const to = (from + 1 + random.below(size - 1)) % size;
   const isBidirectional = random.chance(0.5);
@@ -76,7 +76,7 @@ export function drawBrokenPair(size: number, random: Random): Link[] {
 }
 
 /** Draws `count` distinct processes from 0 to `size - 1`. */
-export function chooseSome(size: number, count: number, random: Random): ProcessId[] {
+export function sampleProcesses(size: number, count: number, random: Random): ProcessId[] {
   const processes = Array.from({ length: size }, (_, p) => p);
   for (let i = 0; i < count; i++) {
     const j = i + random.below(size - i);
@@ -88,9 +88,9 @@ export function chooseSome(size: number, count: number, random: Random): Process
 /**
  * Draws a partition into two sides, and returns the links that it cuts. `size` must be at least 2.
  */
-export function cutLinks(mode: PartitionMode, size: number, random: Random): Link[] {
+export function drawPartitionLinks(mode: PartitionMode, size: number, random: Random): Link[] {
   const count = mode === "isolate" ? 1 : 1 + random.below(size - 1);
-  const side = new Set(chooseSome(size, count, random));
+  const side = new Set(sampleProcesses(size, count, random));
   const links: Link[] = [];
   for (let from = 0; from < size; from++) {
     for (let to = 0; to < size; to++) {

@@ -28,7 +28,7 @@ export class FaultSpans {
   }
 
   /** Records the start of a fault, unless it is already active. */
-  begin(kind: FaultKind, process: ProcessId | null): void {
+  start(kind: FaultKind, process: ProcessId | null): void {
     if (this.#findActive(kind, process) === undefined) this.#add(kind, process, [], null);
   }
 
@@ -39,7 +39,7 @@ export class FaultSpans {
   }
 
   /** Records that a process has started, which ends its downtime. */
-  up(process: ProcessId): void {
+  endDowntime(process: ProcessId): void {
     for (const kind of DOWNTIME_KINDS) this.end(kind, process);
   }
 
@@ -49,7 +49,7 @@ export class FaultSpans {
   }
 
   /** Records an instantaneous fault. */
-  note(kind: FaultKind, process: ProcessId | null): void {
+  addInstantFault(kind: FaultKind, process: ProcessId | null): void {
     this.#add(kind, process, [], this.#time.nowMs);
   }
 

@@ -6,6 +6,7 @@ import {
   count,
   DURATION,
   fault,
+  FAULT_COUNT,
   faultDefaults,
   type FaultValues,
   MEMORY_SIZE,
@@ -14,7 +15,6 @@ import {
   setting,
   SHARE,
   someOf,
-  TIMES,
 } from "./knob.ts";
 
 export const PARTITION_MODES = ["symmetric", "one-way", "isolate"] as const;
@@ -22,7 +22,7 @@ export const PARTITION_MODES = ["symmetric", "one-way", "isolate"] as const;
 export type PartitionMode = (typeof PARTITION_MODES)[number];
 
 /** The longest extra delay of a reordered datagram. */
-export const REORDER_MS: Millis = 50;
+export const MAX_REORDER_DELAY_MS: Millis = 50;
 
 /** The delay and loss of datagrams. If the mean delay equals the minimum, links preserve order. */
 export const DELIVERY_KNOBS = {
@@ -44,9 +44,9 @@ export const DISORDER_KNOBS = {
     "--reorder",
     SHARE,
     0,
-    `Share of datagrams that are held back by up to ${REORDER_MS}ms, so that later ones overtake them`,
+    `Share of datagrams that are held back by up to ${MAX_REORDER_DELAY_MS}ms, so that later ones overtake them`,
   ),
-  strangerRate: fault(
+  attackerRate: fault(
     ["--attacker", "--stranger"],
     SHARE,
     0,
@@ -55,7 +55,7 @@ export const DISORDER_KNOBS = {
   ),
   clogs: fault(
     "--clogs",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often a link is blocked in one direction; datagrams sent meanwhile arrive afterwards",
   ),
@@ -73,7 +73,7 @@ export const PARTITION_KNOBS = {
   ),
   partitionModes: fault(
     "--partition-mode",
-    someOf({ metavar: "MODE", noun: "partition mode", known: PARTITION_MODES }),
+    someOf({ metavar: "MODE", noun: "partition mode", keywords: PARTITION_MODES }),
     PARTITION_MODES,
     "Kinds of partition: symmetric (nothing passes between two halves), one-way (nothing " +
       "passes in one direction), isolate (one process is cut off)",
@@ -82,10 +82,10 @@ export const PARTITION_KNOBS = {
 
 /** Paused, crashed and slow processes. A paused process neither receives nor runs its timers. */
 export const PROCESS_KNOBS = {
-  pauses: fault("--pauses", TIMES, 0, "How often a process is paused, as by SIGSTOP"),
+  pauses: fault("--pauses", FAULT_COUNT, 0, "How often a process is paused, as by SIGSTOP"),
   pauseMaxMs: fault("--pause-max", DURATION, 2000, "Longest pause"),
   /** Each simulator decides whether a crashed process restarts, and whether its group continues. */
-  crashes: fault("--crashes", TIMES, 0, "How often a process crashes"),
+  crashes: fault("--crashes", FAULT_COUNT, 0, "How often a process crashes"),
   slow: fault("--slow", count(0, 100), 0, "Number of processes that are slow to receive"),
   slowMs: fault("--slow-delay", DURATION, 1, "How long a slow process takes for each datagram"),
   bufferBytes: fault(
@@ -106,7 +106,7 @@ export const NO_FAULTS: Faults = faultDefaults(COMMON_KNOBS);
 
 /** Further faults of nodes that restart, and that have their own clocks. */
 export const MACHINE_KNOBS = {
-  leaves: fault("--leaves", TIMES, 0, "How often a node leaves gracefully"),
+  leaves: fault("--leaves", FAULT_COUNT, 0, "How often a node leaves gracefully"),
   downMaxMs: fault(
     "--down-max",
     DURATION,
@@ -116,13 +116,18 @@ export const MACHINE_KNOBS = {
   /** A cut lasts for up to `partitionMaxMs`. */
   linkCuts: fault(
     "--link-cuts",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often two nodes can't reach each other, in one or both directions, while others " +
       "reach both",
   ),
   driftRate: fault("--drift", SHARE, 0, "Largest difference in speed between two clocks"),
-  lateMaxMs: fault("--late-max", DURATION, 0, "Longest time by which a node's timers fire late"),
+  timerDelayMaxMs: fault(
+    "--late-max",
+    DURATION,
+    0,
+    "Longest time by which a node's timers fire late",
+  ),
 };
 
 /** The faults of a system whose nodes restart after a crash or a leave. */
@@ -183,7 +188,7 @@ export interface FaultCounts {
   swallowed: number;
 }
 
-export function noFaultCounts(): FaultCounts {
+export function zeroFaultCounts(): FaultCounts {
   return {
     lost: 0,
     duplicated: 0,

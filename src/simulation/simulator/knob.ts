@@ -38,14 +38,14 @@ export type ValueSyntax =
   | { readonly type: "planned-moments" | "planned-pauses" | "planned-cuts" };
 
 /** A syntax whose values have the type `T`. The field `example` exists only to carry that type. */
-export type Kind<T> = ValueSyntax & { readonly example?: T };
+export type ValueKind<T> = ValueSyntax & { readonly example?: T };
 
 interface Choices<Choice extends string> {
   /** The placeholder in the help. */
   readonly metavar: string;
   /** The name of a choice in error messages. */
   readonly noun: string;
-  readonly known: readonly Choice[];
+  readonly keywords: readonly Choice[];
 }
 
 /** A range of durations from which the simulator draws uniformly. */
@@ -55,40 +55,40 @@ export interface Interval {
 }
 
 /** A whole number. */
-export function count(min: number, max: number, metavar = "N"): Kind<number> {
+export function count(min: number, max: number, metavar = "N"): ValueKind<number> {
   return { type: "count", min, max, metavar };
 }
 
-export function powerOfTwo(min: number, max: number): Kind<number> {
+export function powerOfTwo(min: number, max: number): ValueKind<number> {
   return { type: "power-of-two", min, max };
 }
 
-export function bytes(min: number, max: number): Kind<number> {
+export function bytes(min: number, max: number): ValueKind<number> {
   return { type: "bytes", min, max };
 }
 
-export function duration(minMs: Millis, maxMs: Millis): Kind<Millis> {
+export function duration(minMs: Millis, maxMs: Millis): ValueKind<Millis> {
   return { type: "duration", minMs, maxMs };
 }
 
 /** A duration, or null for the keyword `off`. */
-export function durationOr(off: string, minMs: Millis, maxMs: Millis): Kind<Millis | null> {
+export function durationOr(off: string, minMs: Millis, maxMs: Millis): ValueKind<Millis | null> {
   return { type: "duration", minMs, maxMs, off };
 }
 
-export function oneOf<const Choice extends string>(choices: Choices<Choice>): Kind<Choice> {
+export function oneOf<const Choice extends string>(choices: Choices<Choice>): ValueKind<Choice> {
   return { type: "choice", ...choices };
 }
 
 /** A comma-separated list of choices. */
 export function someOf<const Choice extends string>(
   choices: Choices<Choice>,
-): Kind<readonly Choice[]> {
+): ValueKind<readonly Choice[]> {
   return { type: "choices", ...choices };
 }
 
 /** How many times a fault occurs in the fault period. */
-export const TIMES = count(0, 1000);
+export const FAULT_COUNT = count(0, 1000);
 export const DURATION = duration(0, HOUR_MS);
 /** For timers that repeat: with a period of zero, virtual time would not advance. */
 export const POSITIVE_DURATION = duration(1, HOUR_MS);
@@ -99,13 +99,13 @@ export const MEMORY_SIZE = bytes(0, 1024 * MIB_BYTES);
 /** From IPv6's minimum MTU to the largest datagram with its headers. */
 export const MTU = bytes(1280, 65_535);
 /** A share or probability from 0 to 1, written as a percentage. */
-export const SHARE: Kind<number> = { type: "share" };
-export const SWITCH: Kind<boolean> = { type: "switch" };
+export const SHARE: ValueKind<number> = { type: "share" };
+export const SWITCH: ValueKind<boolean> = { type: "switch" };
 /** Stored in bytes per second, but written in bits per second. */
-export const BIT_RATE: Kind<number> = { type: "bit-rate" };
-export const PLANNED_MOMENTS: Kind<FaultPlan["crashes"]> = { type: "planned-moments" };
-export const PLANNED_PAUSES: Kind<FaultPlan["stops"]> = { type: "planned-pauses" };
-export const PLANNED_CUTS: Kind<FaultPlan["cuts"]> = { type: "planned-cuts" };
+export const BIT_RATE: ValueKind<number> = { type: "bit-rate" };
+export const PLANNED_TIMES: ValueKind<FaultPlan["crashes"]> = { type: "planned-moments" };
+export const PLANNED_PAUSES: ValueKind<FaultPlan["stops"]> = { type: "planned-pauses" };
+export const PLANNED_CUTS: ValueKind<FaultPlan["cuts"]> = { type: "planned-cuts" };
 
 export type Flag = `--${string}`;
 
@@ -120,13 +120,13 @@ type FlagNames<F extends Flag> = F | readonly [flag: F, former: Flag];
  * - `optional`: in the run itself, and only if the option is given.
  * - `range`: in two fields of the run, the knob's key followed by `MinMs` and by `MaxMs`.
  */
-export type Scope = "fault" | "setting" | "optional" | "range";
+export type KnobScope = "fault" | "setting" | "optional" | "range";
 
-export interface Knob<T = unknown, F extends Flag = Flag, S extends Scope = Scope> {
+export interface Knob<T = unknown, F extends Flag = Flag, S extends KnobScope = KnobScope> {
   readonly scope: S;
   readonly flag: F;
   readonly formerFlag: Flag | undefined;
-  readonly kind: Kind<T>;
+  readonly kind: ValueKind<T>;
   /** Undefined for optional knobs. */
   readonly default: T | undefined;
   /** The help appends the default, unless this text states it as `(default: ...)`. */
@@ -141,7 +141,7 @@ export type KnobsFor<Fields> = { readonly [Field in keyof Fields]?: Knob<Fields[
 /** Declares a field of `run.faults`. */
 export function fault<T, F extends Flag>(
   names: FlagNames<F>,
-  kind: Kind<T>,
+  kind: ValueKind<T>,
   defaultValue: NoInfer<T>,
   help: string,
 ): Knob<T, F, "fault"> {
@@ -151,7 +151,7 @@ export function fault<T, F extends Flag>(
 /** Declares a field of the run. */
 export function setting<T, F extends Flag>(
   names: FlagNames<F>,
-  kind: Kind<T>,
+  kind: ValueKind<T>,
   defaultValue: NoInfer<T>,
   help: string,
 ): Knob<T, F, "setting"> {
@@ -161,7 +161,7 @@ export function setting<T, F extends Flag>(
 /** Declares a field that the run may omit. Its help must state what applies then. */
 export function optional<T, F extends Flag>(
   names: FlagNames<F>,
-  kind: Kind<T>,
+  kind: ValueKind<T>,
   help: string,
 ): Knob<T, F, "optional"> {
   return { scope: "optional", ...splitNames(names), kind, default: undefined, help };
@@ -188,7 +188,7 @@ function splitNames<F extends Flag>(
 export type ValueOf<K> = K extends Knob<infer T> ? T : never;
 
 /** The fields that the knobs of one scope declare. */
-type ScopeValues<Table, S extends Scope> = {
+type ScopeValues<Table, S extends KnobScope> = {
   readonly [Field in keyof Table as Table[Field] extends { scope: S } ? Field : never]: ValueOf<
     Table[Field]
   >;

@@ -48,14 +48,14 @@ export class MachineClock {
   }
 
   /** Returns the virtual time at which the clock reads `reading`, assuming that it doesn't stop. */
-  trueTime(reading: Millis): Millis {
+  toVirtualTime(reading: Millis): Millis {
     return (reading - this.#offsetMs) / this.#rate;
   }
 
   /** Runs `action` when the clock reads `reading`, plus a delay of `lateMs`. */
   at(reading: Millis, lateMs: Millis, action: () => void): void {
     // The extra microsecond compensates for rounding between the two clocks.
-    const atMs = Math.max(this.#time.nowMs, this.trueTime(reading)) + lateMs + 0.001;
+    const atMs = Math.max(this.#time.nowMs, this.toVirtualTime(reading)) + lateMs + 0.001;
     this.#time.at(atMs, action);
   }
 }
@@ -66,14 +66,14 @@ interface MachineWorld {
       /** How many bytes the machine buffers for a paused process; further datagrams are lost. */
       readonly bufferBytes: number;
       /** The maximum delay of a timer. */
-      readonly lateMaxMs: Millis;
+      readonly timerDelayMaxMs: Millis;
     };
   };
   readonly time: VirtualTime;
   readonly counts: { crashed: number; left: number; overflowed: number };
   readonly spans: FaultSpans;
   /** Called when a process has started on a machine. */
-  begun(process: ProcessId): void;
+  onProcessStart(process: ProcessId): void;
   /** Reports an error that the history doesn't show. */
   defect(description: string): void;
 }
@@ -105,7 +105,7 @@ export class SimulatedMachine<
   protected readonly random: Random;
   /** The running process; null while the machine is down. */
   protected process: Process | null = null;
-  protected isInTurn = false;
+  protected isInProtocol = false;
   /** The number of overlapping pauses in effect. */
   #pauseCount = 0;
   /** The input that arrived during a pause, in order. */
@@ -135,7 +135,7 @@ export class SimulatedMachine<
 
   pause(): void {
     this.#pauseCount++;
-    this.world.spans.begin("pause", this.self);
+    this.world.spans.start("pause", this.self);
   }
 
   /** Ends one pause. The process continues when the last one has ended. */
@@ -167,14 +167,14 @@ export class SimulatedMachine<
   protected registerProcess(process: Process): void {
     this.process = process;
     this.#tickCount = 0;
-    this.world.spans.up(this.self);
-    this.world.begun(this.self);
+    this.world.spans.endDowntime(this.self);
+    this.world.onProcessStart(this.self);
   }
 
   /** Removes the process and its queued input. */
   protected removeProcess(reason: "crash" | "leave"): void {
     this.world.counts[reason === "crash" ? "crashed" : "left"]++;
-    this.world.spans.begin(reason, this.self);
+    this.world.spans.start(reason, this.self);
     this.world.spans.end("pause", this.self);
     this.process = null;
     this.#pauseCount = 0;
@@ -186,7 +186,7 @@ export class SimulatedMachine<
    * Returns whether the process can receive a datagram of this size. During a pause, this reserves
    * buffer space.
    */
-  protected hasRoom(bytes: number): boolean {
+  protected reserveBuffer(bytes: number): boolean {
     if (!this.isPaused) return true;
     const { bufferBytes } = this.world.options.faults;
     const isFull = this.#bufferedBytes + bytes > bufferBytes;
@@ -215,8 +215,8 @@ export class SimulatedMachine<
     const { deadline } = process.node;
     if (deadline === Infinity || !this.needsTimer(deadline, process.tickAt)) return;
     process.tickAt = deadline;
-    const { lateMaxMs } = this.world.options.faults;
-    const lateMs = lateMaxMs > 0 ? this.random.between(0, lateMaxMs) : 0;
+    const { timerDelayMaxMs } = this.world.options.faults;
+    const lateMs = timerDelayMaxMs > 0 ? this.random.between(0, timerDelayMaxMs) : 0;
     this.clock.at(deadline, lateMs, () => {
       if (this.process !== process || process.tickAt !== deadline || this.isPaused) return;
       this.#tick();
@@ -247,13 +247,13 @@ export class SimulatedMachine<
   }
 
   #callProtocol(work: () => void): void {
-    this.isInTurn = true;
+    this.isInProtocol = true;
     try {
       work();
     } catch (error) {
       if (!(error instanceof BrokenInvariant)) throw error;
       this.world.defect(`node ${this.self}: it does not hold that ${error.message}`);
     }
-    this.isInTurn = false;
+    this.isInProtocol = false;
   }
 }

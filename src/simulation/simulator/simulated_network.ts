@@ -3,9 +3,9 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { Attacker, type AttackerOptions } from "./attacker.ts";
-import { Bottlenecks, type Capacity } from "./bottleneck.ts";
+import { type LinkCapacity, LinkQueues } from "./bottleneck.ts";
 import type { Fault } from "./fault_schedule.ts";
-import { type FaultCounts, type Faults, REORDER_MS } from "./faults.ts";
+import { type FaultCounts, type Faults, MAX_REORDER_DELAY_MS } from "./faults.ts";
 import type { Micros } from "./virtual_time.ts";
 
 /** A link of a topology. The run's faults apply on top of the link's own behaviour. */
@@ -29,7 +29,7 @@ export interface SimulatedNetworkOptions {
   /** The links of a topology; null if links add no delay or faults. */
   readonly links: SimulatedLinks | null;
   /** The capacity of each link; unlimited if omitted. */
-  readonly capacity?: Capacity | undefined;
+  readonly capacity?: LinkCapacity | undefined;
   /** The PRNG stream reserved for links. */
   readonly random: Random;
   /** Counts faults as they occur. */
@@ -57,7 +57,7 @@ export class SimulatedNetwork {
   /** When each link's clog ends. */
   readonly #cloggedUntil: Float64Array;
   /** Null if capacity is unlimited. */
-  readonly #linkQueues: Bottlenecks | null;
+  readonly #linkQueues: LinkQueues | null;
   readonly #attacker: Attacker | null;
   #isHealed = false;
 
@@ -73,10 +73,10 @@ export class SimulatedNetwork {
     );
     this.#cutCounts = new Uint8Array(size * size);
     this.#cloggedUntil = new Float64Array(size * size);
-    this.#linkQueues = capacity === undefined ? null : new Bottlenecks(size * size, capacity);
-    this.#attacker = attacker === undefined || faults.strangerRate === 0
+    this.#linkQueues = capacity === undefined ? null : new LinkQueues(size * size, capacity);
+    this.#attacker = attacker === undefined || faults.attackerRate === 0
       ? null
-      : new Attacker(size, faults.strangerRate, attacker);
+      : new Attacker(size, faults.attackerRate, attacker);
   }
 
   /** Registers a process that has started on a machine. Must be called before the process sends. */
@@ -142,7 +142,7 @@ export class SimulatedNetwork {
   }
 
   /** Undoes one cut. */
-  join(from: ProcessId, to: ProcessId): void {
+  restoreLink(from: ProcessId, to: ProcessId): void {
     this.#cutCounts[from * this.#size + to]! -= 1;
   }
 
@@ -178,7 +178,7 @@ export class SimulatedNetwork {
     }
     if (this.#meanExtraDelayMs > 0) delayMs += this.#random.exponential(this.#meanExtraDelayMs);
     if (this.#occurs(reorderRate, topologyLink?.reorderRate)) {
-      delayMs += this.#random.between(0, REORDER_MS);
+      delayMs += this.#random.between(0, MAX_REORDER_DELAY_MS);
     }
     return delayMs;
   }
@@ -194,7 +194,7 @@ export class SimulatedNetwork {
 }
 
 /** Detects datagrams that arrive after one sent later over the same link. */
-export class ArrivalOrder {
+export class ReorderDetector {
   readonly #size: number;
   /** The highest datagram number that has arrived on each link. */
   readonly #highestArrived: Float64Array;
@@ -212,12 +212,12 @@ export class ArrivalOrder {
   }
 
   /** Returns the number of a new datagram. */
-  sent(): number {
+  nextNumber(): number {
     return ++this.#sentCount;
   }
 
   /** Records an arrival; returns whether another datagram overtook it. */
-  isOvertaken(number: number, from: ProcessId, to: ProcessId): boolean {
+  recordArrival(number: number, from: ProcessId, to: ProcessId): boolean {
     const link = from * this.#size + to;
     if (number < this.#highestArrived[link]!) return true;
     this.#highestArrived[link] = number;
@@ -244,15 +244,15 @@ export type CopyOutcome = "arrived" | "overflowed" | "unheard";
 
 /** Observes all events as they happen. Times are virtual, in milliseconds. */
 export interface NetworkObserver {
-  sent(datagram: SentDatagram, now: Millis): void;
+  onSend(datagram: SentDatagram, now: Millis): void;
   /**
    * Reports the outcome of a copy of datagram `number`: the original, or the network's duplicate.
    * Cut and lost datagrams have no copies, and some copies are still in flight when the run ends.
    */
-  settled(number: number, isDuplicate: boolean, outcome: CopyOutcome, now: Millis): void;
+  onOutcome(number: number, isDuplicate: boolean, outcome: CopyOutcome, now: Millis): void;
   /** Reports that a process is slow until `end`. */
-  slowed(process: ProcessId, end: Millis): void;
+  onSlowProcess(process: ProcessId, end: Millis): void;
   /** Reports the start of a fault. */
-  faultStarted(fault: Fault): void;
-  healed(now: Millis): void;
+  onFaultStart(fault: Fault): void;
+  onHeal(now: Millis): void;
 }

@@ -6,18 +6,18 @@
 import { Random } from "../../base/random.ts";
 
 /** A source of PRNG streams that replaces the seed. */
-export interface Draws {
+export interface StreamSource {
   stream(labels: readonly number[]): Random;
 }
 
 /** The options that determine a run's random numbers. */
-export interface Seeded {
+export interface SeedOptions {
   readonly seed: number;
   /** Records or replays the streams. If undefined, they are derived from the seed. */
-  readonly draws?: Draws;
+  readonly draws?: StreamSource;
 }
 
 /** Returns the run's PRNG stream with these labels. */
-export function randomStream({ seed, draws }: Seeded, ...labels: readonly number[]): Random {
+export function randomStream({ seed, draws }: SeedOptions, ...labels: readonly number[]): Random {
   return draws?.stream(labels) ?? new Random([seed, ...labels]);
 }

@@ -26,7 +26,7 @@ const MAX_RTT_GROWTH_MS: Millis = 16;
 const MIN_RTT_SAMPLES = 8;
 
 /** Sends a packet to the other end, and calls `arrive` when it gets there. */
-export type Send = (bytes: number, arrive: () => void) => void;
+export type SendPacket = (bytes: number, arrive: () => void) => void;
 
 /** A received copy of a segment. */
 interface Arrival {
@@ -37,8 +37,8 @@ interface Arrival {
 /** Both ends of a connection. */
 export class TcpFlow {
   readonly #time: VirtualTime;
-  readonly #send: Send;
-  readonly #sendAck: Send;
+  readonly #send: SendPacket;
+  readonly #sendAck: SendPacket;
   /** Called when a segment arrives for the first time. */
   readonly #onSegment: () => void;
   readonly #window = new CubicWindow();
@@ -75,10 +75,10 @@ export class TcpFlow {
 
   /** Starts sending immediately. */
   constructor(
-    { time, send, answer: sendAck, onSegment }: {
+    { time, send, sendAck, onSegment }: {
       readonly time: VirtualTime;
-      readonly send: Send;
-      readonly answer: Send;
+      readonly send: SendPacket;
+      readonly sendAck: SendPacket;
       readonly onSegment: () => void;
     },
   ) {
@@ -127,7 +127,7 @@ export class TcpFlow {
     this.#latestSentAt = Math.max(this.#latestSentAt, sentAt);
     this.#lostSegments.delete(segment);
     if (!this.#inFlight.delete(segment) || sentAt <= this.#reducedAt) return;
-    this.#window.acknowledged(now / 1000, this.#smoothedRttMs / 1000);
+    this.#window.onAck(now / 1000, this.#smoothedRttMs / 1000);
   }
 
   /**
@@ -142,7 +142,7 @@ export class TcpFlow {
       this.#lostSegments.add(segment);
       if (sentAt <= this.#reducedAt) continue;
       this.#reducedAt = this.#time.nowMs;
-      this.#window.lost();
+      this.#window.onLoss();
     }
   }
 
@@ -191,7 +191,7 @@ export class TcpFlow {
     for (const segment of this.#inFlight.keys()) this.#lostSegments.add(segment);
     this.#inFlight.clear();
     this.#reducedAt = this.#time.nowMs;
-    this.#window.timedOut();
+    this.#window.onTimeout();
     this.#fillWindow();
   }
 }

@@ -8,7 +8,7 @@
 
 import { Random, seededGenerator } from "../../base/random.ts";
 import { Xoshiro128 } from "../../base/xoshiro128.ts";
-import type { Draws } from "./streams.ts";
+import type { StreamSource } from "./streams.ts";
 
 /**
  * The generator states as 32 hexadecimal digits each, keyed by their streams' comma-separated
@@ -19,7 +19,7 @@ export type StreamStates = Readonly<Record<string, string>>;
 const WORD_DIGITS = 8;
 
 /** Replays the saved streams, and records every stream that is used. */
-export class TraceDraws implements Draws {
+export class RecordingStreamSource implements StreamSource {
   readonly #seed: number;
   readonly #savedStates: StreamStates;
   readonly #recordedStates = new Map<string, string>();
@@ -31,7 +31,7 @@ export class TraceDraws implements Draws {
   }
 
   /** The streams that the run has used so far. */
-  get recorded(): StreamStates {
+  get recordedStates(): StreamStates {
     return Object.fromEntries(this.#recordedStates);
   }
 

@@ -27,7 +27,7 @@ export class VirtualTime {
 
   /** When the next action runs; Infinity if none is scheduled. */
   get nextDue(): Micros {
-    return this.#deferredActions.length > 0 ? this.#now : this.#queue.nextDue;
+    return this.#deferredActions.length > 0 ? this.#now : this.#queue.nextDueAt;
   }
 
   /** The number of actions run so far. */
@@ -61,17 +61,17 @@ export class VirtualTime {
   }
 
   /** Adds a number to the trace hash. */
-  note(value: number): void {
+  addToTrace(value: number): void {
     this.#hash.add(value);
   }
 
   /** Runs the next action. Returns false if no action is scheduled. */
   step(): boolean {
-    const { nextDue } = this.#queue;
-    const isDeferred = this.#deferredActions.length > 0 && nextDue > this.#now;
+    const { nextDueAt } = this.#queue;
+    const isDeferred = this.#deferredActions.length > 0 && nextDueAt > this.#now;
     const action = isDeferred ? this.#deferredActions.shift() : this.#queue.pop();
     if (action === undefined) return false;
-    if (!isDeferred) this.#now = nextDue;
+    if (!isDeferred) this.#now = nextDueAt;
     this.#eventCount++;
     this.#hash.add(this.#now);
     action();

@@ -60,7 +60,7 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
   }
 
   /** Ends the run because of an error that the history doesn't show. */
-  defect(description: string): void {
+  reportDefect(description: string): void {
     this.#defect ??= description;
     this.end();
   }
@@ -81,7 +81,7 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
   }
 
   /** Schedules `count` faults at random times of the fault period. */
-  protected schedule(count: number, fault: () => void): void {
+  protected scheduleFaults(count: number, fault: () => void): void {
     for (let i = 0; i < count; i++) {
       this.time.at(this.random.between(0, this.options.faultPeriodMs), () => {
         if (!this.isHealed) fault();
@@ -96,7 +96,7 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
       this.#eventsBeforeWindow = events;
     }
     if (events - this.#eventsBeforeWindow > MAX_EVENTS_PER_SECOND) {
-      this.defect("virtual time has stopped advancing");
+      this.reportDefect("virtual time has stopped advancing");
     }
   }
 }

@@ -7,7 +7,7 @@ import { separates } from "../../base/fault_plan.ts";
 import { plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import { crashedNodes, type RunRecord } from "../history/run_history.ts";
-import { at, seconds } from "./finding.ts";
+import { formatAt, formatSeconds } from "./finding.ts";
 
 /** A message sent this long before a cut may still be in flight when the cut starts. */
 const IN_FLIGHT_MS = 200;
@@ -21,7 +21,7 @@ export function explainMissing(record: RunRecord, from: number, to: number, sinc
   const crash = plan.crashes.find(({ process }) => process === from);
   if (crash !== undefined && crashedNodes(record).has(from)) {
     return `n${from} crashed ${
-      at(crash.atMs)
+      formatAt(crash.atMs)
     }: do the others forward what they received from it, and ` +
       "does it wait for them where it has to?";
   }
@@ -31,8 +31,8 @@ export function explainMissing(record: RunRecord, from: number, to: number, sinc
   );
   const retransmitHint = "is a message retransmitted until it is acknowledged?";
   if (cut !== undefined) {
-    const start = seconds(cut.fromMs);
-    const end = seconds(cut.untilMs);
+    const start = formatSeconds(cut.fromMs);
+    const end = formatSeconds(cut.untilMs);
     const lossNote = traffic.lost === 0
       ? ""
       : `, and the network lost ${plural(traffic.lost, "message")}`;
@@ -55,7 +55,9 @@ export function explainRestart(
     nodes.includes(process) && atMs > since
   );
   if (restart === undefined) return null;
-  return `n${restart.process} was killed, and restarted ${at(restart.atMs)}: does it persist its ` +
+  return `n${restart.process} was killed, and restarted ${
+    formatAt(restart.atMs)
+  }: does it persist its ` +
     "state before it answers, and load it at init?";
 }
 

@@ -17,7 +17,13 @@ import {
 import { explainRestart } from "./advice.ts";
 import { checkCounter } from "./counters.ts";
 import { isStillConverging } from "./eventual.ts";
-import { at, finding, inconclusive, succeeded, type Violation } from "./finding.ts";
+import {
+  createFinding,
+  formatAt,
+  inconclusiveFinding,
+  successfulRequests,
+  type Violation,
+} from "./finding.ts";
 import { checkIsolation } from "./isolation/isolation.ts";
 import type { IsolationLevel } from "./isolation/transactions.ts";
 import { checkLogs } from "./logs.ts";
@@ -29,7 +35,7 @@ const ECHO = { property: "echo", description: "An answer echoes its request" };
 const UNIQUENESS = { property: "uniqueness", description: "No id is issued twice" };
 
 function checkEcho({ requests }: RunRecord): Finding[] {
-  const mismatch = succeeded(requests, "echo").find(({ body, answer }) =>
+  const mismatch = successfulRequests(requests, "echo").find(({ body, answer }) =>
     answer!.echo !== body.echo
   );
   const violation = mismatch && {
@@ -38,24 +44,26 @@ function checkEcho({ requests }: RunRecord): Finding[] {
     }`,
     requests: [mismatch],
   };
-  return [finding(ECHO, violation ?? null)];
+  return [createFinding(ECHO, violation ?? null)];
 }
 
 function checkUniqueIds(record: RunRecord): Finding[] {
-  return [finding(UNIQUENESS, findDuplicateId(record))];
+  return [createFinding(UNIQUENESS, findDuplicateId(record))];
 }
 
 function findDuplicateId(record: RunRecord): Violation | null {
   const requestsById = new Map<string, Request>();
-  for (const request of succeeded(record.requests, "generate")) {
+  for (const request of successfulRequests(record.requests, "generate")) {
     const { id } = request.answer!;
     const earlier = requestsById.getOrInsert(canonicalJson(id), request);
     if (earlier === request) continue;
     const isSameNode = earlier.node === request.node;
     return {
       sentence:
-        `n${earlier.node} gave out the id ${briefJson(id)} ${at(earlier.answeredAt)}, and ` +
-        `n${request.node} gave it out ${isSameNode ? "again" : "too"} ${at(request.answeredAt)}`,
+        `n${earlier.node} gave out the id ${briefJson(id)} ${formatAt(earlier.answeredAt)}, and ` +
+        `n${request.node} gave it out ${isSameNode ? "again" : "too"} ${
+          formatAt(request.answeredAt)
+        }`,
       advice: isSameNode
         ? explainRestart(record, [request.node], earlier.answeredAt)
         : "Each node counts independently: is the node's name part of its ids?",
@@ -112,8 +120,14 @@ export function checkRun(record: RunRecord, claims: Claims): CheckResult {
   const { nodeError, endedAt } = record;
   // After a node error, missing data may simply not have arrived yet, so check nothing else.
   const findings = nodeError === null
-    ? [finding(PROTOCOL, null), checkAvailability(record, claims), ...checkWorkload(record, claims)]
-    : [finding(PROTOCOL, { ...nodeError, requests: [], nodes: [nodeError.node], at: endedAt })];
+    ? [
+      createFinding(PROTOCOL, null),
+      checkAvailability(record, claims),
+      ...checkWorkload(record, claims),
+    ]
+    : [
+      createFinding(PROTOCOL, { ...nodeError, requests: [], nodes: [nodeError.node], at: endedAt }),
+    ];
   const promised = findings.filter(({ isPromised }) => isPromised);
   const violated = promised.filter(({ outcome }) => outcome === "violated");
   // A run ends at the first permanent violation, when the nodes may not have caught up yet.
@@ -126,7 +140,7 @@ export function checkRun(record: RunRecord, claims: Claims): CheckResult {
       ? findings
       : findings.map((result) =>
         result.mayResolve
-          ? inconclusive(result, "the run ended before nodes had caught up")
+          ? inconclusiveFinding(result, "the run ended before nodes had caught up")
           : result
       ),
     reason: reason?.mayResolve && isStillConverging(record)
@@ -193,10 +207,10 @@ function checkAvailability(record: RunRecord, { availability, timeoutMs }: Claim
     } didn't succeed in time, and ${shareText} must; the first: ${
       describeOutcome(unsuccessful[0]!)
     }`;
-    return finding(property, { sentence, requests: [unsuccessful[0]!] });
+    return createFinding(property, { sentence, requests: [unsuccessful[0]!] });
   }
   if (record.requests.every(({ isFinal }) => isFinal)) {
-    return inconclusive(property, "no request was sent");
+    return inconclusiveFinding(property, "no request was sent");
   }
   for (const [type, ofSameType] of Map.groupBy(record.requests, ({ body }) => body.type)) {
     if (ofSameType.some(({ outcome }) => outcome === "ok")) continue;
@@ -206,27 +220,27 @@ function checkAvailability(record: RunRecord, { availability, timeoutMs }: Claim
     const isUnsupported = ofSameType.every(({ answer }) =>
       UNSUPPORTED_CODES.includes(answer?.code)
     );
-    if (!isUnsupported) return inconclusive(property, sentence);
+    if (!isUnsupported) return inconclusiveFinding(property, sentence);
     const advice = "Is this the workload that the program was written for?";
-    return finding(property, { sentence, advice, requests: [ofSameType.at(-1)!] });
+    return createFinding(property, { sentence, advice, requests: [ofSameType.at(-1)!] });
   }
   const successes = eligible.filter(({ outcome }) => outcome === "ok").length;
   if (successes < MIN_SUCCESS_FRACTION * eligible.length) {
     const shareText = `only ${successes} of ${plural(eligible.length, "request")} succeeded`;
-    return inconclusive(
+    return inconclusiveFinding(
       property,
       `${shareText}; the last that didn't: ${describeOutcome(unsuccessful.at(-1)!)}`,
     );
   }
-  return finding(property, null);
+  return createFinding(property, null);
 }
 
 function describeOutcome(
   { node, body, answer, outcome, requestedAt, answeredAt }: Request,
 ): string {
-  const requestText = `n${node} was asked ${briefJson(body)} ${at(requestedAt)}`;
+  const requestText = `n${node} was asked ${briefJson(body)} ${formatAt(requestedAt)}`;
   if (answer === null) return `${requestText}, and never answered`;
-  if (outcome === "ok") return `${requestText}, and answered only ${at(answeredAt)}`;
+  if (outcome === "ok") return `${requestText}, and answered only ${formatAt(answeredAt)}`;
   const text = answer.text === undefined ? "" : `: ${briefJson(answer.text)}`;
   return `${requestText}, and answered with error ${answer.code}${text}`;
 }

@@ -7,8 +7,15 @@ import { plural } from "../../base/plural.ts";
 import { sumBy } from "../../base/sum.ts";
 import type { Finding, Request, RunRecord } from "../history/run_history.ts";
 import { explainDuplicate, explainMissing } from "./advice.ts";
-import { finalAnswers, formatRunEnd, requiredWrites } from "./eventual.ts";
-import { at, finding, first, ofType, succeeded, type Violation } from "./finding.ts";
+import { collectFinalAnswers, formatRunEnd, requiredWritePredicate } from "./eventual.ts";
+import {
+  createFinding,
+  firstViolation,
+  formatAt,
+  requestsOfType,
+  successfulRequests,
+  type Violation,
+} from "./finding.ts";
 
 const INTEGRITY = {
   property: "integrity",
@@ -27,18 +34,23 @@ const deltaOf = ({ body }: Request) => body.delta as number;
 const valueOf = ({ answer }: Request) => answer!.value as number;
 
 export function checkCounter(record: RunRecord, isUniform: boolean): Finding[] {
-  const adds = ofType(record.requests, "add").filter(({ outcome }) => outcome !== "failed");
-  const { latest, unanswered } = finalAnswers(record, "read");
-  const isRequired = requiredWrites(record, isUniform);
+  const adds = requestsOfType(record.requests, "add").filter(({ outcome }) => outcome !== "failed");
+  const { latest, unanswered } = collectFinalAnswers(record, "read");
+  const isRequired = requiredWritePredicate(record, isUniform);
   return [
-    finding(INTEGRITY, first(findOutOfRange(record, adds))),
-    finding(VALIDITY, unanswered ?? first(findWrongSums(record, adds, isRequired, latest))),
-    finding(AGREEMENT, findDifference(record, latest)),
+    createFinding(INTEGRITY, firstViolation(findOutOfRange(record, adds))),
+    createFinding(
+      VALIDITY,
+      unanswered ?? firstViolation(findWrongSums(record, adds, isRequired, latest)),
+    ),
+    createFinding(AGREEMENT, findDifference(record, latest)),
   ];
 }
 
 function* findOutOfRange(record: RunRecord, adds: readonly Request[]): Generator<Violation> {
-  const reads = succeeded(record.requests, "read").sort((a, b) => a.answeredAt - b.answeredAt);
+  const reads = successfulRequests(record.requests, "read").sort((a, b) =>
+    a.answeredAt - b.answeredAt
+  );
   let min = 0;
   let max = 0;
   let next = 0;
@@ -51,7 +63,7 @@ function* findOutOfRange(record: RunRecord, adds: readonly Request[]): Generator
     if (value >= min && value <= max) continue;
     const bound = value > max ? `at most ${max}` : `at least ${min}`;
     yield {
-      sentence: `n${read.node} showed ${value} ${at(read.answeredAt)}, but the ${
+      sentence: `n${read.node} showed ${value} ${formatAt(read.answeredAt)}, but the ${
         plural(next, "add")
       } until then can come to ${bound}, unless one is counted twice`,
       advice: explainDuplicate(record),

@@ -5,13 +5,16 @@
 
 import { canonicalJson } from "../../base/json_text.ts";
 import { allNodes, crashedNodes, type Request, type RunRecord } from "../history/run_history.ts";
-import { seconds, type Violation } from "./finding.ts";
+import { formatSeconds, type Violation } from "./finding.ts";
 
 /**
  * Returns a predicate for whether a write must be visible eventually. Writes acknowledged by a node
  * that crashes permanently may be lost, unless the program claims to be uniform.
  */
-export function requiredWrites(record: RunRecord, isUniform: boolean): (write: Request) => boolean {
+export function requiredWritePredicate(
+  record: RunRecord,
+  isUniform: boolean,
+): (write: Request) => boolean {
   const crashed = crashedNodes(record);
   return ({ outcome, node }) => outcome === "ok" && (isUniform || !crashed.has(node));
 }
@@ -25,7 +28,7 @@ export interface FinalAnswers {
 }
 
 /** Collects the answers to the final requests of a type. */
-export function finalAnswers(record: RunRecord, type: string): FinalAnswers {
+export function collectFinalAnswers(record: RunRecord, type: string): FinalAnswers {
   const lastRequests = new Map<number, Request>();
   const lastSuccesses = new Map<number, Request>();
   for (const request of record.requests) {
@@ -68,5 +71,7 @@ export function isStillConverging({ requests, deliveries, healedAt, endedAt }: R
 
 /** Formats the end of a run: "10.0 s after the end of requests and faults". */
 export function formatRunEnd({ healedAt, endedAt }: RunRecord): string {
-  return `${seconds(Math.max(0, endedAt - healedAt), 1)} after the end of requests and faults`;
+  return `${
+    formatSeconds(Math.max(0, endedAt - healedAt), 1)
+  } after the end of requests and faults`;
 }

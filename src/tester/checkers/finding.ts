@@ -20,7 +20,7 @@ export interface Violation extends Partial<Pick<Witness, "nodes" | "at" | "deliv
 }
 
 /** Creates the finding for a violation, or the finding that the property holds if there is none. */
-export function finding(property: Property, violation: Violation | null): Finding {
+export function createFinding(property: Property, violation: Violation | null): Finding {
   const passed: Finding = {
     isPromised: true,
     ...property,
@@ -39,12 +39,12 @@ export function finding(property: Property, violation: Violation | null): Findin
 }
 
 /** Creates an inconclusive finding with its reason. */
-export function inconclusive(property: Property, sentence: string): Finding {
-  return { ...finding(property, null), outcome: "inconclusive", sentence };
+export function inconclusiveFinding(property: Property, sentence: string): Finding {
+  return { ...createFinding(property, null), outcome: "inconclusive", sentence };
 }
 
 /** Returns the first violation, or null. */
-export function first(violations: Iterable<Violation>): Violation | null {
+export function firstViolation(violations: Iterable<Violation>): Violation | null {
   for (const violation of violations) return violation;
   return null;
 }
@@ -54,20 +54,20 @@ function observedAt({ requestedAt, answeredAt }: Request): Millis {
 }
 
 /** Formats a time: "at 1.203 s". */
-export function at(ms: Millis): string {
-  return `at ${seconds(ms)}`;
+export function formatAt(ms: Millis): string {
+  return `at ${formatSeconds(ms)}`;
 }
 
 /** Formats a duration: "1.203 s". */
-export function seconds(ms: Millis, digits = 3): string {
+export function formatSeconds(ms: Millis, digits = 3): string {
   return `${(ms / 1000).toFixed(digits)} s`;
 }
 
-export function ofType(requests: readonly Request[], type: string): Request[] {
+export function requestsOfType(requests: readonly Request[], type: string): Request[] {
   return requests.filter(({ body }) => body.type === type);
 }
 
 /** Returns the successful requests of one type. */
-export function succeeded(requests: readonly Request[], type: string): Request[] {
+export function successfulRequests(requests: readonly Request[], type: string): Request[] {
   return requests.filter(({ body, outcome }) => outcome === "ok" && body.type === type);
 }

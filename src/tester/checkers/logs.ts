@@ -6,8 +6,15 @@
 import { briefJson } from "../../base/json_text.ts";
 import type { Finding, Request, RunRecord } from "../history/run_history.ts";
 import { explainDuplicate, explainMissing } from "./advice.ts";
-import { finalAnswers, formatRunEnd, requiredWrites } from "./eventual.ts";
-import { at, finding, first, ofType, succeeded, type Violation } from "./finding.ts";
+import { collectFinalAnswers, formatRunEnd, requiredWritePredicate } from "./eventual.ts";
+import {
+  createFinding,
+  firstViolation,
+  formatAt,
+  requestsOfType,
+  successfulRequests,
+  type Violation,
+} from "./finding.ts";
 
 const PROPERTIES = {
   integrity: "A log contains only messages that were sent to it, and no duplicates",
@@ -34,19 +41,21 @@ type Logs = ReadonlyMap<string, readonly Observation[]>;
 export function checkLogs(record: RunRecord, isUniform: boolean): Finding[] {
   const { requests } = record;
   const observations = requests.flatMap(extractObservations);
-  const isRequired = requiredWrites(record, isUniform);
+  const isRequired = requiredWritePredicate(record, isUniform);
   const required = observations.filter(({ request }) => isRequired(request));
   const logs = buildLogs(required);
   const violations: Record<keyof typeof PROPERTIES, Violation | null> = {
-    integrity: first(findUnsent(record, observations)) ?? first(findDuplicates(record, required)),
-    uniqueness: first(findOffsetConflicts(required)),
-    order: first(findOutOfOrder(requests)),
-    completeness: first(findGaps(requests.filter(isRequired), logs)),
-    resumption: first(findSkippedOnResume(requests, logs)),
-    validity: finalAnswers(record, "poll").unanswered ?? first(findMissingMessages(record, logs)),
+    integrity: firstViolation(findUnsent(record, observations)) ??
+      firstViolation(findDuplicates(record, required)),
+    uniqueness: firstViolation(findOffsetConflicts(required)),
+    order: firstViolation(findOutOfOrder(requests)),
+    completeness: firstViolation(findGaps(requests.filter(isRequired), logs)),
+    resumption: firstViolation(findSkippedOnResume(requests, logs)),
+    validity: collectFinalAnswers(record, "poll").unanswered ??
+      firstViolation(findMissingMessages(record, logs)),
   };
   return Object.entries(PROPERTIES).map(([property, description]) =>
-    finding({ property, description }, violations[property as keyof typeof PROPERTIES])
+    createFinding({ property, description }, violations[property as keyof typeof PROPERTIES])
   );
 }
 
@@ -86,14 +95,16 @@ function describeObservation(
   { key, offset, message, request: { node, body, answeredAt } }: Observation,
 ): string {
   return `n${node} ${body.type === "send" ? "put" : "showed"} ${briefJson(message)} at offset ` +
-    `${offset} of log ${briefJson(key)} ${at(answeredAt)}`;
+    `${offset} of log ${briefJson(key)} ${formatAt(answeredAt)}`;
 }
 
 function* findUnsent(
   record: RunRecord,
   observations: readonly Observation[],
 ): Generator<Violation> {
-  const sends = new Map(ofType(record.requests, "send").map((send) => [send.body.msg, send]));
+  const sends = new Map(
+    requestsOfType(record.requests, "send").map((send) => [send.body.msg, send]),
+  );
   for (const observation of observations) {
     const { key, message, request } = observation;
     const send = sends.get(message);
@@ -150,7 +161,7 @@ function* findOffsetConflicts(observations: readonly Observation[]): Generator<V
 }
 
 function* findOutOfOrder(requests: readonly Request[]): Generator<Violation> {
-  for (const poll of succeeded(requests, "poll")) {
+  for (const poll of successfulRequests(requests, "poll")) {
     for (const [key, entries] of polledEntries(poll)) {
       const from = readOffsets(poll.body)[key] ?? -Infinity;
       const index = entries.findIndex(([offset], i) =>
@@ -166,7 +177,7 @@ function* findOutOfOrder(requests: readonly Request[]): Generator<Violation> {
     }
   }
   const latest = new Map<string, Observation>();
-  for (const send of succeeded(requests, "send").flatMap(extractObservations)) {
+  for (const send of successfulRequests(requests, "send").flatMap(extractObservations)) {
     const { request } = send;
     const earlier = latest.get(`${request.client} ${send.key}`);
     latest.set(`${request.client} ${send.key}`, send);
@@ -182,7 +193,7 @@ function* findOutOfOrder(requests: readonly Request[]): Generator<Violation> {
 }
 
 function* findGaps(requests: readonly Request[], logs: Logs): Generator<Violation> {
-  for (const poll of succeeded(requests, "poll")) {
+  for (const poll of successfulRequests(requests, "poll")) {
     for (const [key, entries] of polledEntries(poll)) {
       const from = readOffsets(poll.body)[key];
       const last = entries.at(-1)?.[0];
@@ -195,7 +206,7 @@ function* findGaps(requests: readonly Request[], logs: Logs): Generator<Violatio
       yield {
         sentence:
           `${describeObservation(skipped)}, but n${poll.node} omitted it from a poll from offset ` +
-          `${from} to ${last} ${at(poll.answeredAt)}`,
+          `${from} to ${last} ${formatAt(poll.answeredAt)}`,
         advice: "A consumer moves on, and never gets it: does a poll stop at the first offset " +
           "whose message isn't there yet?",
         requests: [skipped.request, poll],
@@ -205,8 +216,10 @@ function* findGaps(requests: readonly Request[], logs: Logs): Generator<Violatio
 }
 
 function* findSkippedOnResume(requests: readonly Request[], logs: Logs): Generator<Violation> {
-  const commits = ofType(requests, "commit_offsets").filter(({ outcome }) => outcome !== "failed");
-  const lists = succeeded(requests, "list_committed_offsets")
+  const commits = requestsOfType(requests, "commit_offsets").filter(({ outcome }) =>
+    outcome !== "failed"
+  );
+  const lists = successfulRequests(requests, "list_committed_offsets")
     .sort((a, b) => a.answeredAt - b.answeredAt);
   const highestCommits = new Map<string, number>();
   let next = 0;
@@ -224,7 +237,9 @@ function* findSkippedOnResume(requests: readonly Request[], logs: Logs): Generat
       if (skipped === undefined) continue;
       yield {
         sentence:
-          `n${list.node} reported ${at(list.answeredAt)} that log ${briefJson(key)} is committed ` +
+          `n${list.node} reported ${formatAt(list.answeredAt)} that log ${
+            briefJson(key)
+          } is committed ` +
           `up to ${listedOffset}, but no client had committed offset ${skipped.offset}`,
         requests: [skipped.request, list],
       };
@@ -233,7 +248,7 @@ function* findSkippedOnResume(requests: readonly Request[], logs: Logs): Generat
 }
 
 function* findMissingMessages(record: RunRecord, logs: Logs): Generator<Violation> {
-  const finalPolls = succeeded(record.requests, "poll").filter(({ isFinal }) => isFinal);
+  const finalPolls = successfulRequests(record.requests, "poll").filter(({ isFinal }) => isFinal);
   for (const [node, polls] of Map.groupBy(finalPolls, ({ node }) => node)) {
     const polledMessages = new Set(
       polls.flatMap(extractObservations).map(({ message }) => message),

@@ -27,7 +27,7 @@ import {
   type RunRecord,
 } from "../history/run_history.ts";
 import { explainDuplicate, explainMissing } from "./advice.ts";
-import { at, finding, type Violation } from "./finding.ts";
+import { createFinding, formatAt, type Violation } from "./finding.ts";
 
 /** The orders that a program can claim. `reliable` means no order at all. */
 export const CLAIMED_ORDERS = ["reliable", "fifo", "causal", "total"] as const;
@@ -60,7 +60,7 @@ const ADVICE: Readonly<Partial<Record<Property, string>>> = {
 /** The journals of a test run, and the checkers' verdicts on them. */
 export interface CheckedDeliveries {
   readonly run: Run;
-  readonly judgement: CheckResult;
+  readonly checkResult: CheckResult;
 }
 
 /** Builds the journals and checks them. */
@@ -88,7 +88,7 @@ export function checkDeliveries(record: RunRecord, isUniform: boolean): CheckedD
   const names = allNodes(record).map((node) => `n${node}`);
   return {
     run: { ...run, incomplete: crashed },
-    judgement: { ...checkResult, verdicts: verdictsWithLogNames(verdicts, names) },
+    checkResult: { ...checkResult, verdicts: verdictsWithLogNames(verdicts, names) },
   };
 }
 
@@ -97,12 +97,12 @@ export function checkMulticast(
   orders: readonly ClaimedOrder[],
   isUniform: boolean,
 ): Finding[] {
-  const { verdicts } = checkDeliveries(record, isUniform).judgement;
+  const { verdicts } = checkDeliveries(record, isUniform).checkResult;
   const promised = new Set<string>(["integrity", "validity", "agreement", ...orders]);
   if (promised.has("causal")) promised.add("fifo");
   return (Object.keys(DESCRIPTIONS) as Property[]).map((property) => {
     const { witness } = verdicts[property];
-    return finding(
+    return createFinding(
       { property, description: DESCRIPTIONS[property], isPromised: promised.has(property) },
       (property === "integrity" ? findUnknownMessage(record) : null) ??
         (witness && toViolation(record, witness)) ??
@@ -112,7 +112,7 @@ export function checkMulticast(
 }
 
 /** Returns the time until the last delivery, for each message that all live nodes delivered. */
-export function lastDeliveryTimes(record: RunRecord): number[] {
+export function lastDeliveryLatencies(record: RunRecord): number[] {
   const crashed = crashedNodes(record);
   const requests = requestsByMessage(record);
   const liveDeliveries = record.deliveries.filter(({ node }) => !crashed.has(node));
@@ -182,7 +182,7 @@ function findUnknownMessage(record: RunRecord): Violation | null {
   const { node, message } = delivery;
   return {
     sentence: `n${node} delivered ${briefJson(message)} ${
-      at(delivery.at)
+      formatAt(delivery.at)
     }, which no node multicast`,
     advice: 'The "message" of a delivery must be that of the request, unchanged',
     requests: [],
@@ -203,7 +203,7 @@ function findUnanswered(record: RunRecord): Violation | null {
   const { node, body, requestedAt } = request;
   return {
     sentence: `n${node} was asked to multicast ${body.message} ${
-      at(requestedAt)
+      formatAt(requestedAt)
     }, and never answered`,
     advice: "Each multicast needs a multicast_ok: the node gets its next request only after that",
     requests: [request],

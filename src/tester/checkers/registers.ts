@@ -4,7 +4,7 @@ import { checkLinearizability } from "../../judge/checkers/linearizability.ts";
 import type { Operation } from "../../judge/history/operation.ts";
 import type { Finding, Request, RunRecord } from "../history/run_history.ts";
 import { explainRestart } from "./advice.ts";
-import { finding, inconclusive } from "./finding.ts";
+import { createFinding, inconclusiveFinding } from "./finding.ts";
 
 const LINEARIZABILITY = {
   property: "linearizability",
@@ -19,14 +19,14 @@ export function checkRegisters(record: RunRecord): Finding[] {
   const { outcome, violations: [violation], undecidedKeys } = checkLinearizability(requests.keys());
   if (outcome === "inconclusive") {
     const reason = `the requests for ${undecidedKeys[0]} allow too many orders to try them all`;
-    return [inconclusive(LINEARIZABILITY, reason)];
+    return [inconclusiveFinding(LINEARIZABILITY, reason)];
   }
-  if (violation === undefined) return [finding(LINEARIZABILITY, null)];
+  if (violation === undefined) return [createFinding(LINEARIZABILITY, null)];
   const involved = violation.operations.map((operation) => requests.get(operation)!);
   const firstRequestedAt = Math.min(...involved.map(({ requestedAt }) => requestedAt));
   const rejectedRequest = involved.find(({ outcome }) => outcome === "failed");
   const nodes = involved.map(({ node }) => node);
-  return [finding(LINEARIZABILITY, {
+  return [createFinding(LINEARIZABILITY, {
     sentence: `${violation.sentence} (in seconds)`,
     advice: rejectedRequest !== undefined
       ? `n${rejectedRequest.node} answered with error ${

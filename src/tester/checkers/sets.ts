@@ -9,21 +9,28 @@ import { plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Finding, Request, RunRecord } from "../history/run_history.ts";
 import { explainDuplicate, explainMissing } from "./advice.ts";
-import { finalAnswers, formatRunEnd, requiredWrites } from "./eventual.ts";
-import { at, finding, first, ofType, succeeded, type Violation } from "./finding.ts";
+import { collectFinalAnswers, formatRunEnd, requiredWritePredicate } from "./eventual.ts";
+import {
+  createFinding,
+  firstViolation,
+  formatAt,
+  requestsOfType,
+  successfulRequests,
+  type Violation,
+} from "./finding.ts";
 
 /** The request types and field names of a set workload. */
 export interface SetSchema {
   /** The type of the request that adds an element, and the field that holds the element. */
-  readonly add: string;
-  readonly element: string;
+  readonly addType: string;
+  readonly elementField: string;
   /** The field of a read's answer that holds the elements. */
-  readonly elements: string;
+  readonly readField: string;
 }
 
 export const SET_SCHEMAS = {
-  "broadcast": { add: "broadcast", element: "message", elements: "messages" },
-  "g-set": { add: "add", element: "element", elements: "value" },
+  "broadcast": { addType: "broadcast", elementField: "message", readField: "messages" },
+  "g-set": { addType: "add", elementField: "element", readField: "value" },
 } as const satisfies Record<string, SetSchema>;
 
 const INTEGRITY = {
@@ -52,20 +59,22 @@ class ObservedSet {
   readonly schema: SetSchema;
 
   constructor({ requests }: RunRecord, schema: SetSchema) {
-    this.adds = new Map(ofType(requests, schema.add).map((add) => [add.body[schema.element], add]));
-    this.reads = succeeded(requests, "read");
+    this.adds = new Map(
+      requestsOfType(requests, schema.addType).map((add) => [add.body[schema.elementField], add]),
+    );
+    this.reads = successfulRequests(requests, "read");
     this.schema = schema;
   }
 
   elementsOf({ answer }: Request): readonly unknown[] {
-    return answer![this.schema.elements] as readonly unknown[] | null ?? [];
+    return answer![this.schema.readField] as readonly unknown[] | null ?? [];
   }
 }
 
 export function checkSet(record: RunRecord, schema: SetSchema, isUniform: boolean): Finding[] {
   const set = new ObservedSet(record, schema);
-  const isRequired = requiredWrites(record, isUniform);
-  const { latest, unanswered } = finalAnswers(record, "read");
+  const isRequired = requiredWritePredicate(record, isUniform);
+  const { latest, unanswered } = collectFinalAnswers(record, "read");
   const acknowledged = new Map([...set.adds].filter(([, add]) => isRequired(add)));
   const firstReads = new Map<unknown, Request>();
   for (const read of set.reads.filter(isRequired)) {
@@ -74,12 +83,12 @@ export function checkSet(record: RunRecord, schema: SetSchema, isUniform: boolea
     }
   }
   const firstMissing = (required: ReadonlyMap<unknown, Request>, verb: string) =>
-    first(findMissing(record, set, latest, required, verb));
+    firstViolation(findMissing(record, set, latest, required, verb));
   return [
-    finding(INTEGRITY, first(findUnadded(set))),
-    finding(VALIDITY, unanswered ?? firstMissing(acknowledged, "acknowledged")),
-    finding(AGREEMENT, firstMissing(firstReads, "showed")),
-    finding(UNIQUENESS, first(findDuplicates(record, set))),
+    createFinding(INTEGRITY, firstViolation(findUnadded(set))),
+    createFinding(VALIDITY, unanswered ?? firstMissing(acknowledged, "acknowledged")),
+    createFinding(AGREEMENT, firstMissing(firstReads, "showed")),
+    createFinding(UNIQUENESS, firstViolation(findDuplicates(record, set))),
   ];
 }
 
@@ -90,7 +99,7 @@ function* findUnadded(set: ObservedSet): Generator<Violation> {
       if (add !== undefined && add.outcome !== "failed" && add.requestedAt <= read.answeredAt) {
         continue;
       }
-      const readText = `n${read.node} showed ${briefJson(element)} ${at(read.answeredAt)}`;
+      const readText = `n${read.node} showed ${briefJson(element)} ${formatAt(read.answeredAt)}`;
       yield add?.outcome === "failed"
         ? {
           sentence: `${readText}, although n${add.node} had refused it with error ${
@@ -127,7 +136,9 @@ function* findMissing(
     const origin = set.adds.get(element)!;
     yield {
       sentence:
-        `n${node} ${verb} ${briefJson(element)} ${at(answeredAt)}, but n${read.node} is missing ` +
+        `n${node} ${verb} ${briefJson(element)} ${
+          formatAt(answeredAt)
+        }, but n${read.node} is missing ` +
         `it${othersText} ${formatRunEnd(record)}`,
       advice: explainMissing(record, origin.node, read.node, origin.requestedAt),
       requests: [missing[0]![1], read],
@@ -142,7 +153,9 @@ function* findDuplicates(record: RunRecord, set: ObservedSet): Generator<Violati
     const seen = new Set<unknown>();
     for (const element of set.elementsOf(read)) {
       if (seen.size === seen.add(element).size) {
-        const sentence = `n${read.node} showed ${briefJson(element)} twice ${at(read.answeredAt)}`;
+        const sentence = `n${read.node} showed ${briefJson(element)} twice ${
+          formatAt(read.answeredAt)
+        }`;
         yield { sentence, advice: explainDuplicate(record), requests: [read] };
       }
     }
@@ -154,7 +167,7 @@ function* findDuplicates(record: RunRecord, set: ObservedSet): Generator<Violati
  * missed it started. Maelstrom calls this the stable latency. Final reads don't count, because they
  * come in rounds.
  */
-export function staleTimes(record: RunRecord, schema: SetSchema): Millis[] {
+export function computeStaleTimes(record: RunRecord, schema: SetSchema): Millis[] {
   const set = new ObservedSet(record, schema);
   const adds = [...set.adds].filter(([, add]) => add.outcome === "ok");
   const staleMsByElement = new Map<unknown, Millis>();

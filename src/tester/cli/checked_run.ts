@@ -4,7 +4,7 @@ import type { Topology } from "../../net/emulation/topology.ts";
 import { type CheckResult, checkRun } from "../checkers/check_run.ts";
 import { executeRun, type RunHooks, type RunResult } from "../host/test_run_host.ts";
 import { DEFAULTS } from "./test_options.ts";
-import { runSettings, type SeededTest, testClaims } from "./test_settings.ts";
+import { buildRunSettings, type SeededTest, testClaims } from "./test_settings.ts";
 
 /** A run with its verdict. */
 export interface CheckedRun extends RunResult, CheckResult {
@@ -19,7 +19,7 @@ export function createRunner(topology: Topology | null, hooks: Omit<RunHooks, "s
   return async (test, stop) => {
     const { command, memoryBytes = DEFAULTS.memoryBytes } = test;
     // Shrinking may have removed the topology.
-    const settings = runSettings(test, test.topology === undefined ? null : topology);
+    const settings = buildRunSettings(test, test.topology === undefined ? null : topology);
     const run = await executeRun(settings, { command, memoryBytes }, { ...hooks, stop });
     return run && { ...run, ...checkRun(run.record, testClaims(test)), test };
   };

@@ -22,7 +22,7 @@ import { outputOptions } from "../../cli/options.ts";
 import { parseOptions } from "../../cli/parse_options.ts";
 import { quote } from "../../cli/quote.ts";
 import { parseKeyword } from "../../cli/values/keywords.ts";
-import { inContext, readTextFile } from "../../os/files.ts";
+import { readTextFile, withErrorLocation } from "../../os/files.ts";
 import { commandLine, shellSplit } from "../../os/shell_quote.ts";
 import { type WorkloadName, WORKLOADS } from "../protocol/messages.ts";
 import {
@@ -39,7 +39,7 @@ import {
 import { checkTest, inapplicableFlags } from "./test_settings.ts";
 
 /** One student's program for one workload, which is a cell of the results table. */
-export interface Assignment {
+export interface Submission {
   readonly name: string;
   /** The column of the results table: the workload, and the options that the roster gives it. */
   readonly column: string;
@@ -66,8 +66,8 @@ function rosterSchema(columns: readonly Field[]): FileSchema<Field> {
       command: ["program", "cmd", "run", "bin"],
     },
     columns,
-    isRestVerbatim: true,
-    texts: ["name", "folder", "email"],
+    isLastColumnVerbatim: true,
+    freeTextFields: ["name", "folder", "email"],
     allowsLeadingHash: true,
     lists: ["class", "students", "programs", "tests", "submissions"],
     expected: columns.join(" ").toUpperCase(),
@@ -91,31 +91,31 @@ const ROW_COMMAND = {
  * @throws {Error} If the file is unreadable or invalid. The message is one line, with the file name
  * and line number.
  */
-export async function loadClass(
+export async function loadRoster(
   path: string,
   workload: WorkloadName | undefined,
   commonFlags: TestFlags,
   warn: Warn,
-): Promise<Assignment[]> {
+): Promise<Submission[]> {
   const text = await readTextFile(path, MAX_FILE_BYTES);
-  return await parseClass(text, path, workload, commonFlags, warn);
+  return await parseRoster(text, path, workload, commonFlags, warn);
 }
 
 /** Like `loadRoster`, but from text. Throws a SyntaxError if the text is invalid. */
-export async function parseClass(
+export async function parseRoster(
   text: string,
   path: string,
   workload: WorkloadName | undefined,
   commonFlags: TestFlags,
   warn: Warn = () => {},
-): Promise<Assignment[]> {
+): Promise<Submission[]> {
   const schema = rosterSchema(workload ? ["name", "command"] : ["name", "workload", "command"]);
-  const submissions = new Map<string, Assignment>();
+  const submissions = new Map<string, Submission>();
   const read = (entry: Entry<Field>) =>
     parseSubmissions(entry, dirname(path), workload, commonFlags);
   const firstLines = new Map<string, number>();
   for (const entry of await readEntries(text, path, schema, { check: read, warn })) {
-    inContext(`${path}:${entry.line}`, () => {
+    withErrorLocation(`${path}:${entry.line}`, () => {
       const command = entry.find("command") ?? "";
       if (/[^\\][,;]$/.test(command)) warn(describeTrailingSeparator(command, entry.line, path));
       firstLines.getOrInsert(parseName(entry), entry.line);
@@ -151,7 +151,7 @@ export async function parseClass(
  * Whether a command contains a workload name followed by another word, which suggests that lines
  * were joined.
  */
-function looksLikeJoinedLines({ test: { command } }: Assignment): boolean {
+function looksLikeJoinedLines({ test: { command } }: Submission): boolean {
   const tokens = command.join(" ").split(/[\s,;|]+/).slice(1, -1);
   return WORKLOADS.some((workload) => tokens.includes(workload));
 }
@@ -165,13 +165,13 @@ function parseSubmissions(
   baseFolder: string,
   fixedWorkload: WorkloadName | undefined,
   commonFlags: TestFlags,
-): Assignment[] {
+): Submission[] {
   const name = parseName(entry);
   const workloadList = fixedWorkload === undefined
     ? entry.get("workload")
     : entry.find("workload") ?? fixedWorkload;
   const workloads = workloadList.toLowerCase().split(/[\s,;]+/).filter(Boolean)
-    .map((word) => parseKeyword(word, { noun: "workload", known: WORKLOADS }));
+    .map((word) => parseKeyword(word, { noun: "workload", keywords: WORKLOADS }));
   if (workloads.length === 0) {
     throw new SyntaxError(`expected a workload, found ${quote(workloadList)}`);
   }

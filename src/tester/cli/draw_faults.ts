@@ -2,9 +2,9 @@
 
 import type {
   FaultPlan,
-  PlannedCut,
-  PlannedInterval,
-  PlannedMoment,
+  IntervalFault,
+  PlannedPartition,
+  PointFault,
 } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
@@ -21,16 +21,16 @@ export type FaultKind = (typeof FAULT_KINDS)[number];
 const MAX_SCALE_MS = 30_000;
 
 /** Generates consecutive faults, cycling through the kinds in a shuffled order. */
-export function drawFaults(
+export function generateFaults(
   kinds: readonly FaultKind[],
   nodes: number,
   timeMs: Millis,
   random: Random,
 ): FaultPlan {
-  const crashes: PlannedMoment[] = [];
-  const restarts: PlannedMoment[] = [];
-  const stops: PlannedInterval[] = [];
-  const cuts: PlannedCut[] = [];
+  const crashes: PointFault[] = [];
+  const restarts: PointFault[] = [];
+  const stops: IntervalFault[] = [];
+  const cuts: PlannedPartition[] = [];
   const scaleMs = Math.min(timeMs, MAX_SCALE_MS);
   const stepMs = scaleMs >= 500 ? 10 : 1;
   const drawDuration = (min: number, max: number) =>

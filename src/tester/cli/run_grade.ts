@@ -10,19 +10,19 @@ import { join, resolve } from "node:path";
 import { plural } from "../../base/plural.ts";
 import { formatTable } from "../../base/table.ts";
 import { EXIT_FAILURE, inputError } from "../../cli/exit_codes.ts";
-import { printable } from "../../cli/quote.ts";
+import { escapeControls } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { LAB_VARIABLE } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkTopologyRereadable } from "../../cli/topology_file.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../net/emulation/topologies.ts";
-import { fileReason } from "../../os/files.ts";
+import { describeFileError } from "../../os/files.ts";
 import { spawnSelf } from "../../os/self_command.ts";
 import { isTransient } from "../../os/transient_error.ts";
 import { checkOutputFile, makeOutputFolder } from "../../report/cli/write_report.ts";
 import type { Verdict } from "../checkers/check_run.ts";
 import { findInParallel } from "./checked_run.ts";
-import { type Assignment, loadClass } from "./class_file.ts";
+import { loadRoster, type Submission } from "./class_file.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
 import { testArgs, type TestOptions } from "./test_options.ts";
 import { styleVerdict } from "./test_output.ts";
@@ -58,7 +58,7 @@ export async function runGrade(
   } = options;
   const warn = (text: string) => terminal.warn(text);
   const commonFlags = { ...options, seed, maxTimeMs };
-  const submissions = await loadClass(file, options.workload, commonFlags, warn)
+  const submissions = await loadRoster(file, options.workload, commonFlags, warn)
     .catch((error) => Promise.reject(inputError(error)));
   for (const topology of new Set(submissions.map(({ test }) => test.topology))) {
     if (topology !== undefined) await checkTopologyRereadable(topology);
@@ -71,7 +71,7 @@ export async function runGrade(
   terminal.print(
     `Grading ${plural(submissions.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
   );
-  const grades = new Map<Assignment, Grade>();
+  const grades = new Map<Submission, Grade>();
   const showProgress = () =>
     terminal.progress(`${grades.size} of ${submissions.length} are graded`);
   showProgress();
@@ -102,8 +102,8 @@ export async function runGrade(
  * test could even start, all pages are kept.
  */
 async function removeStalePages(
-  pages: ReadonlyMap<Assignment, string>,
-  grades: ReadonlyMap<Assignment, Grade>,
+  pages: ReadonlyMap<Submission, string>,
+  grades: ReadonlyMap<Submission, Grade>,
 ): Promise<void> {
   if (!grades.values().some(({ runs, verdict }) => runs > 0 || verdict !== "inconclusive")) return;
   for (const [submission, page] of pages) {
@@ -117,7 +117,7 @@ function isReportMissing(grade: Grade | undefined): boolean {
 }
 
 /** Assigns each test a report file. The names are unique even on case-insensitive file systems. */
-function assignPages(submissions: readonly Assignment[], folder?: string): Map<Assignment, string> {
+function assignPages(submissions: readonly Submission[], folder?: string): Map<Submission, string> {
   const counts = new Map<string, number>();
   return new Map(
     folder === undefined ? [] : submissions.map((submission) => {
@@ -131,7 +131,7 @@ function assignPages(submissions: readonly Assignment[], folder?: string): Map<A
 }
 
 async function gradeSubmission(
-  { test, folder }: Assignment,
+  { test, folder }: Submission,
   page: string | null,
   stop: AbortSignal,
 ): Promise<Grade> {
@@ -154,7 +154,7 @@ async function gradeSubmission(
   } catch (error) {
     return gradeWithoutRun(
       isTransient(error) ? "inconclusive" : "wrong",
-      `${folder}: ${fileReason(error)}`,
+      `${folder}: ${describeFileError(error)}`,
     );
   }
   // The test runs in another folder, so a topology file needs an absolute path.
@@ -216,8 +216,8 @@ async function gradeSubmission(
 
 /** Formats the table, followed by the reason for each verdict other than "right". */
 function formatGrades(
-  submissions: readonly Assignment[],
-  grades: ReadonlyMap<Assignment, Grade>,
+  submissions: readonly Submission[],
+  grades: ReadonlyMap<Submission, Grade>,
   terminal: Terminal,
 ): string {
   const columns = [...new Set(submissions.map(({ column }) => column))];
@@ -234,10 +234,10 @@ function formatGrades(
         if (verdict !== undefined) return styleVerdict(verdict, terminal);
         return verdicts.has(column) ? "not graded" : "-";
       });
-      return [printable(name), ...cells, `${passedCount} of ${studentSubmissions.length}`];
+      return [escapeControls(name), ...cells, `${passedCount} of ${studentSubmissions.length}`];
     },
   );
-  const table = formatTable(["name", ...columns.map(printable), "right"], rows, {
+  const table = formatTable(["name", ...columns.map(escapeControls), "right"], rows, {
     styleHeader: terminal.bold,
     maxWidth: terminal.tableWidth,
   });
@@ -250,7 +250,7 @@ function formatGrades(
     const stderrNote = property === "protocol" && stderr.length > 0
       ? ` Its stderr ends: ${stderr.at(-1)}`
       : "";
-    return printable(
+    return escapeControls(
       `${submission.name}, ${submission.column}: ${prefix}${sentence}.${stderrNote}`,
     );
   });

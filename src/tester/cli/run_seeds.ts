@@ -3,9 +3,9 @@
 import { plural } from "../../base/plural.ts";
 import { sum } from "../../base/sum.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED, inputError } from "../../cli/exit_codes.ts";
-import { nameList, printable } from "../../cli/quote.ts";
+import { escapeControls, nameList } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
-import { stopAtEndOfInput } from "../../cli/terminal/standard_input.ts";
+import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { findCommand } from "../../os/find_command.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
@@ -19,6 +19,7 @@ import { type CheckedRun, createRunner, findInParallel, type Runner } from "./ch
 import { shrink, type ShrinkResult } from "./shrink.ts";
 import type { TestOptions, TestSpec } from "./test_options.ts";
 import {
+  createTracer,
   describeSize,
   explainFailure,
   printTables,
@@ -26,7 +27,6 @@ import {
   styleVerdict,
   testCommandLine,
   testRunEvent,
-  tracer,
 } from "./test_output.ts";
 import { checkTest, loadTestTopology, testClaims, withSeed } from "./test_settings.ts";
 
@@ -44,7 +44,7 @@ interface Tally {
    * The run to show: the first wrong one, or else the first right one, or else the first
    * inconclusive one.
    */
-  shown: CheckedRun | null;
+  representative: CheckedRun | null;
 }
 
 /** Returns a random seed that is short enough to type. */
@@ -64,20 +64,20 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   let isSingleRun = runs === 1;
   const run = createRunner(await loadTestTopology(test, (text) => terminal.warn(text)), {
     isTranscribed: report !== undefined,
-    listen: options.trace ? (timeOf) => tracer(terminal, timeOf) : undefined,
+    createListener: options.trace ? (timeOf) => createTracer(terminal, timeOf) : undefined,
     onProgress: (phase, record) => isSingleRun && terminal.progress(describePhase(phase, record)),
   });
   using signals = catchSignals({ terminal });
-  void stopAtEndOfInput().then(() => signals.interrupt()); // Only happens under --grade.
+  void waitForEndOfLabInput().then(() => signals.interrupt()); // Only happens under --grade.
   using limit = startTimeLimit(test.maxTimeMs);
   const stop = AbortSignal.any([signals.stop, limit.signal]);
   const seeds = runs === 1 ? `seed ${seed}` : `up to ${runs} seeds from ${seed} on`;
   terminal.print(
-    `Testing ${printable(commandLine(test.command))} with ${describeClaim(test)}: ` +
+    `Testing ${escapeControls(commandLine(test.command))} with ${describeClaim(test)}: ` +
       `${describeSize(test)}, ${seeds}.`,
   );
 
-  const { counts, shown: representative } = await trySeeds(test, run, jobs, stop, terminal);
+  const { counts, representative } = await trySeeds(test, run, jobs, stop, terminal);
   const completedRuns = counts.right + counts.wrong + counts.inconclusive;
   const isInterrupted = counts.wrong === 0 && completedRuns < runs;
   const verdict = isInterrupted ? "inconclusive" : representative!.verdict;
@@ -118,9 +118,9 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   });
   const reported = shrunk?.smallest ?? representative;
   if (report !== undefined && reported !== null) {
-    const { testReport } = await import("./test_report.ts");
+    const { buildTestReport } = await import("./test_report.ts");
     const summary = `${capitalize(reported.verdict)}: ${describeVerdict(reported, counts)[0]}`;
-    await writeReport(report, await testReport(reported, [summary], report), terminal);
+    await writeReport(report, await buildTestReport(reported, [summary], report), terminal);
   }
   return signals.exitCode(EXIT_CODES[verdict]);
 }
@@ -154,7 +154,7 @@ async function trySeeds(
   terminal: Terminal,
 ): Promise<Tally> {
   const { runs = 1 } = test;
-  const tally: Tally = { counts: { right: 0, wrong: 0, inconclusive: 0 }, shown: null };
+  const tally: Tally = { counts: { right: 0, wrong: 0, inconclusive: 0 }, representative: null };
   const displayPriority: readonly (Verdict | undefined)[] = [
     undefined,
     "inconclusive",
@@ -172,16 +172,19 @@ async function trySeeds(
     if (terminal.json) terminal.event(testRunEvent(checkedRun));
     tally.counts[checkedRun.verdict]++;
     if (
-      displayPriority.indexOf(checkedRun.verdict) > displayPriority.indexOf(tally.shown?.verdict)
-    ) tally.shown = checkedRun;
+      displayPriority.indexOf(checkedRun.verdict) >
+        displayPriority.indexOf(tally.representative?.verdict)
+    ) tally.representative = checkedRun;
     showProgress();
     return checkedRun.verdict === "wrong" ? checkedRun : null;
   });
   terminal.progress("");
-  if (runs > 1 && tally.shown !== null) {
+  if (runs > 1 && tally.representative !== null) {
     const completedRuns = sum(Object.values(tally.counts));
     terminal.print(
-      `After ${plural(completedRuns, "run")}, this is the one of seed ${tally.shown.test.seed}:`,
+      `After ${
+        plural(completedRuns, "run")
+      }, this is the one of seed ${tally.representative.test.seed}:`,
     );
   }
   return tally;
@@ -236,7 +239,9 @@ function describeVerdict(
 }
 
 function describeHowToRepeat(test: TestSpec): string {
-  return `To repeat it, as closely as real processes allow:\n  ${printable(testCommandLine(test))}`;
+  return `To repeat it, as closely as real processes allow:\n  ${
+    escapeControls(testCommandLine(test))
+  }`;
 }
 
 async function shrinkAndPrint(
@@ -271,7 +276,7 @@ async function shrinkAndPrint(
     repeats === 0
       ? "It may not fail each time:"
       : `It failed again in ${failures} of ${repeats} repeats:`,
-    `  ${printable(testCommandLine(smallest.test))}`,
+    `  ${escapeControls(testCommandLine(smallest.test))}`,
   ].join("\n"));
   return shrunk;
 }

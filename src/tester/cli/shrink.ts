@@ -7,7 +7,7 @@
 
 import { pause } from "../../os/pause.ts";
 import { type CheckedRun, findInParallel, type Runner } from "./checked_run.ts";
-import { smallerTests } from "./smaller_tests.ts";
+import { generateSmallerTests } from "./smaller_tests.ts";
 import { DEFAULTS, testArgs } from "./test_options.ts";
 import type { SeededTest } from "./test_settings.ts";
 
@@ -122,7 +122,9 @@ async function* search(
   const testKey = (test: SeededTest) => testArgs(test).join(" ");
   try {
     for (let run: CheckedRun | null = start;;) {
-      const tests: [string, SeededTest][] = [...smallerTests(run.test, run.reason!.witness!)]
+      const tests: [string, SeededTest][] = [
+        ...generateSmallerTests(run.test, run.reason!.witness!),
+      ]
         .filter(([, test]) => !passedTests.has(testKey(test)))
         .sort(([a], [b]) => Number(ineffectiveChanges.has(a)) - Number(ineffectiveChanges.has(b)));
       run = await findInParallel(

@@ -1,10 +1,10 @@
 /** Generates the candidates for shrinking: tests with fewer faults, nodes or requests. */
 
-import { type FaultPlan, NO_PLAN, restartAfter } from "../../base/fault_plan.ts";
+import { EMPTY_FAULT_PLAN, type FaultPlan, restartAfter } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { firstFaultOption } from "../../multicast/cli/fault_options.ts";
-import { checkTest, type SeededTest, testSize } from "./test_settings.ts";
+import { checkTest, resolveTestSize, type SeededTest } from "./test_settings.ts";
 
 /** Where and when a run failed. */
 export interface FailureLocation {
@@ -24,8 +24,11 @@ const FEW_NODES = 5;
 /**
  * Returns smaller tests, keyed by the name of their change, with the most aggressive changes first.
  */
-export function smallerTests(run: SeededTest, failure: FailureLocation): Map<string, SeededTest> {
-  const { nodes, rate, timeMs } = testSize(run);
+export function generateSmallerTests(
+  run: SeededTest,
+  failure: FailureLocation,
+): Map<string, SeededTest> {
+  const { nodes, rate, timeMs } = resolveTestSize(run);
   const test = { ...run, timeMs };
   const tests = new Map<string, SeededTest>();
   const addCandidate = (name: string, isSmaller: boolean, change: Partial<SeededTest>) => {
@@ -33,7 +36,7 @@ export function smallerTests(run: SeededTest, failure: FailureLocation): Map<str
   };
   const untilMs = Math.max(MIN_TIME_MS, Math.ceil(1.1 * failure.at / 10) * 10 + 10);
   addCandidate("end sooner", failure.at >= 0 && untilMs < 0.8 * timeMs, truncate(test, untilMs));
-  addCandidate("no faults", firstFaultOption(test) !== null, NO_PLAN);
+  addCandidate("no faults", firstFaultOption(test) !== null, EMPTY_FAULT_PLAN);
   addCandidate(
     "steady links",
     Object.keys(test.link ?? {}).some((linkOption) => linkOption !== "delayMs"),

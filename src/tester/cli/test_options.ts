@@ -14,7 +14,7 @@ import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import { maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
-import { plannedCuts, plannedIntervals, plannedMoments } from "../../cli/values/fault_plan.ts";
+import { intervalFaults, plannedPartitions, pointFaults } from "../../cli/values/fault_plan.ts";
 import { keywordList, word } from "../../cli/values/keywords.ts";
 import { link, linkOption } from "../../cli/values/link.ts";
 import { parseSeconds, wholeNumber } from "../../cli/values/numbers.ts";
@@ -28,9 +28,9 @@ import { formatDuration } from "../../os/parse_quantity.ts";
 import { ISOLATION_LEVELS } from "../checkers/isolation/transactions.ts";
 import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
 import {
-  CLIENTS_MAX,
+  MAX_CLIENTS,
+  MAX_NODES,
   NEIGHBOURHOODS,
-  NODES_MAX,
   type WorkloadName,
   WORKLOADS,
 } from "../protocol/messages.ts";
@@ -58,32 +58,32 @@ export const ECHO_DEFAULTS = { nodes: 1, timeMs: 300, availability: 1 } as const
 
 /** The name and the value parser of each option, by field. */
 const OPTION_PARSERS = {
-  nodes: ["--nodes", wholeNumber("N", { min: 1, max: NODES_MAX })],
-  clients: ["--clients", wholeNumber("N", { min: 1, max: CLIENTS_MAX })],
+  nodes: ["--nodes", wholeNumber("N", { min: 1, max: MAX_NODES })],
+  clients: ["--clients", wholeNumber("N", { min: 1, max: MAX_CLIENTS })],
   rate: ["--rate", requestRate()],
   timeMs: ["--time", loadTime()],
   neighbours: [
     "--neighbours",
-    word({ metavar: "SHAPE", noun: "shape of neighbours", known: NEIGHBOURHOODS }),
+    word({ metavar: "SHAPE", noun: "shape of neighbours", keywords: NEIGHBOURHOODS }),
   ],
-  order: ["--order", keywordList({ metavar: "ORDER", noun: "order", known: CLAIMED_ORDERS })],
+  order: ["--order", keywordList({ metavar: "ORDER", noun: "order", keywords: CLAIMED_ORDERS })],
   isolation: [
     "--isolation",
-    word({ metavar: "LEVEL", noun: "isolation level", known: ISOLATION_LEVELS }),
+    word({ metavar: "LEVEL", noun: "isolation level", keywords: ISOLATION_LEVELS }),
   ],
   availability: ["--availability", withSynonym(percentage(), "total", "100%")],
   timeoutMs: ["--timeout", duration({ minMs: 10, maxMs: HOUR_MS })],
   settleMs: ["--settle", duration({ minMs: 0, maxMs: HOUR_MS })],
   topology: ["--topology", topology()],
   link: ["--link", { ...link(), format: formatLinkOverride }],
-  cuts: ["--cut", withNodeNames(plannedCuts())],
-  crashes: ["--crash", withNodeNames(plannedMoments())],
-  restarts: ["--restart", withNodeNames(plannedMoments())],
-  stops: ["--stop", withNodeNames(plannedIntervals())],
+  cuts: ["--cut", withNodeNames(plannedPartitions())],
+  crashes: ["--crash", withNodeNames(pointFaults())],
+  restarts: ["--restart", withNodeNames(pointFaults())],
+  stops: ["--stop", withNodeNames(intervalFaults())],
   faults: [
     "--faults",
     withSynonym(
-      keywordList({ metavar: "FAULT", noun: "kind of fault", known: FAULT_KINDS }),
+      keywordList({ metavar: "FAULT", noun: "kind of fault", keywords: FAULT_KINDS }),
       "partition",
       "cut",
     ),
@@ -201,7 +201,7 @@ export const runOptions = object("Runs", {
 export const testParser = merge(
   object("Arguments", {
     workload: maybeArgument(
-      word({ metavar: "WORKLOAD", noun: "workload", known: WORKLOADS }),
+      word({ metavar: "WORKLOAD", noun: "workload", keywords: WORKLOADS }),
       `The requests that clients send: ${WORKLOADS.join(", ")}`,
     ),
     command: multiple(

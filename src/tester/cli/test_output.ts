@@ -7,24 +7,24 @@
 import { briefJson, truncate } from "../../base/json_text.ts";
 import { plural } from "../../base/plural.ts";
 import { formatTable } from "../../base/table.ts";
-import { printable } from "../../cli/quote.ts";
+import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import type { Verdict } from "../checkers/check_run.ts";
-import { lastDeliveryTimes } from "../checkers/multicast.ts";
-import { SET_SCHEMAS, staleTimes } from "../checkers/sets.ts";
+import { lastDeliveryLatencies } from "../checkers/multicast.ts";
+import { computeStaleTimes, SET_SCHEMAS } from "../checkers/sets.ts";
 import type { Finding, TranscriptListener } from "../host/test_run_host.ts";
 import { nodeName } from "../protocol/messages.ts";
 import {
   describeSummary,
   requestTable,
-  type RunSummary,
   summarize,
+  type TestRunStats,
 } from "../report/run_summary.ts";
 import type { CheckedRun } from "./checked_run.ts";
 import { testArgs, type TestSpec } from "./test_options.ts";
-import { testSize } from "./test_settings.ts";
+import { resolveTestSize } from "./test_settings.ts";
 
 const MAX_TRACED_LENGTH = 400;
 
@@ -35,17 +35,19 @@ export function testCommandLine(test: TestSpec, ...extra: readonly string[]): st
 
 /** Formats a size such as "5 nodes, 100 requests a second for 5s". */
 export function describeSize(test: TestSpec): string {
-  const { nodes, rate, timeMs } = testSize(test);
+  const { nodes, rate, timeMs } = resolveTestSize(test);
   return `${plural(nodes, "node")}, ${plural(rate, "request")} a second for ${
     formatDuration(timeMs)
   }`;
 }
 
 /** Computes the statistics of a run. */
-export function summarizeRun({ test: { workload }, record }: CheckedRun): RunSummary {
-  if (workload === "multicast") return summarize(record, { delivered: lastDeliveryTimes(record) });
+export function summarizeRun({ test: { workload }, record }: CheckedRun): TestRunStats {
+  if (workload === "multicast") {
+    return summarize(record, { delivered: lastDeliveryLatencies(record) });
+  }
   if (workload !== "broadcast" && workload !== "g-set") return summarize(record);
-  return summarize(record, { stale: staleTimes(record, SET_SCHEMAS[workload]) });
+  return summarize(record, { stale: computeStaleTimes(record, SET_SCHEMAS[workload]) });
 }
 
 /** Builds the `trial` JSON event for a run. */
@@ -55,7 +57,7 @@ export function testRunEvent(run: CheckedRun): Readonly<Record<string, unknown>>
     event: "trial",
     workload: test.workload,
     seed: test.seed,
-    nodes: testSize(test).nodes,
+    nodes: resolveTestSize(test).nodes,
     verdict,
     ...reasonFields(run),
     properties: findings.map(({ property, isPromised, outcome, sentence }) => (
@@ -104,12 +106,12 @@ export function printTables(run: CheckedRun, terminal: Terminal): void {
       : outcome === "inconclusive"
       ? property === run.reason?.property
         ? outcome
-        : printable(`${outcome}: ${truncate(sentence!, 60)}`)
+        : escapeControls(`${outcome}: ${truncate(sentence!, 60)}`)
       : terminal[outcome === "holds" ? "green" : "red"](outcome),
   ]);
   const blocks = [
     rows.length > 0 && formatTable(header, rows, { ...style, alignRight: [1, 2, 3, 4, 5, 6, 7] }),
-    describeSummary(summary, run.record.isFull).join("\n"),
+    describeSummary(summary, run.record.hitAnswerLimit).join("\n"),
     formatTable(["property", "verdict"], verdicts, style),
   ];
   terminal.print(`\n${blocks.filter(Boolean).join("\n\n")}\n`);
@@ -134,7 +136,7 @@ export function explainFailure(run: CheckedRun): string[] {
     ...advice === null ? [] : [withFullStop(advice)],
     ...stderrLines(run),
   ]
-    .map(printable);
+    .map(escapeControls);
 }
 
 /** Returns the stderr lines that may explain a failure, with a heading. */
@@ -154,7 +156,7 @@ function withFullStop(sentence: string): string {
 }
 
 /** Prints each message when it arrives or is dropped, and each line of stderr. */
-export function tracer(
+export function createTracer(
   terminal: Terminal,
   toRunTime: (at: number) => number | null,
 ): TranscriptListener {
@@ -162,10 +164,10 @@ export function tracer(
     const atMs = toRunTime(at);
     if (terminal.json) return terminal.event({ ...event, atMs });
     const time = atMs === null ? "start" : (atMs / 1000).toFixed(4);
-    terminal.result(`${terminal.dim(time.padStart(8))}  ${printable(text)}`);
+    terminal.result(`${terminal.dim(time.padStart(8))}  ${escapeControls(text)}`);
   };
   return {
-    onFlight({ from, to, body, endedAt, fate: outcome, isDuplicate }) {
+    onFlight({ from, to, body, endedAt, outcome, isDuplicate }) {
       const suffix = outcome !== "arrived" ? ` (${outcome})` : isDuplicate ? " (again)" : "";
       const event = { event: "message", from, to, body, fate: outcome, duplicate: isDuplicate };
       print(endedAt, `${from} -> ${to}${suffix} ${briefJson(body, MAX_TRACED_LENGTH)}`, event);

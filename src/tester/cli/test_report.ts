@@ -1,20 +1,24 @@
 /** Builds the report of a test run. For `multicast`, it includes the same diagrams as `compare`. */
 
-import { BUILD } from "../../cli/version.ts";
-import { reportRun } from "../../multicast/cli/multicast_report.ts";
-import { runEvent } from "../../multicast/cli/run_verdicts.ts";
+import { BUILD_DESCRIPTION } from "../../cli/version.ts";
+import { buildRunReport } from "../../multicast/cli/multicast_report.ts";
+import { buildRunSummary } from "../../multicast/cli/run_verdicts.ts";
 import { commandLine } from "../../os/shell_quote.ts";
-import { type OrderReport, REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
+import {
+  type MulticastRunReport,
+  REPORT_FORMAT,
+  type ReportData,
+} from "../../report/report_data.ts";
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import { checkDeliveries } from "../checkers/multicast.ts";
 import { nodeName } from "../protocol/messages.ts";
 import { describeSummary } from "../report/run_summary.ts";
-import { testRunReport } from "../report/test_run_report.ts";
+import { buildTestRunReport } from "../report/test_run_report.ts";
 import type { CheckedRun } from "./checked_run.ts";
 import { describeSize, stderrLines, summarizeRun, testCommandLine } from "./test_output.ts";
 
 /** Builds the report. `verdictText` is the verdict, in sentences. */
-export async function testReport(
+export async function buildTestReport(
   run: CheckedRun,
   verdictText: readonly string[],
   file: string,
@@ -26,47 +30,49 @@ export async function testReport(
     format: REPORT_FORMAT,
     title: `${test.workload}: ${commandLine(test.command)}`,
     provenance: {
-      version: BUILD,
+      version: BUILD_DESCRIPTION,
       command: testCommandLine(test, "--report", file),
       facts: [["Run", describeSize(test)], ["Seed", String(test.seed)]],
     },
     summary: verdictText,
-    orders: hasDeliveries ? [await buildDeliveryReport(run)] : [],
+    runs: hasDeliveries ? [await buildDeliveryReport(run)] : [],
     ring: null,
     gossip: null,
     persistent: null,
-    testRun: testRunReport({
+    testRun: buildTestRunReport({
       ...run,
       stderrExcerpt: stderrLines(run),
       summary,
-      statsText: describeSummary(summary, record.isFull),
+      statsText: describeSummary(summary, record.hitAnswerLimit),
     }),
   };
 }
 
-async function buildDeliveryReport({ test, record, findings }: CheckedRun): Promise<OrderReport> {
-  const { run, judgement } = checkDeliveries(record, test.uniform);
+async function buildDeliveryReport(
+  { test, record, findings }: CheckedRun,
+): Promise<MulticastRunReport> {
+  const { run, checkResult } = checkDeliveries(record, test.uniform);
   const names = Array.from({ length: record.nodes }, (_, node) => nodeName(node));
   const requiredProperties = REPORTED_PROPERTIES.filter((name) =>
     findings.some(({ property, isPromised }) => property === name && isPromised)
   );
-  const event = runEvent({
+  const summary = buildRunSummary({
     order: "none",
     demanded: requiredProperties,
     peers: record.nodes,
     messagesPerPeer: 0,
     latencyOf: "last-delivery",
     measuresRate: false,
-  }, judgement);
-  const report = await reportRun(
-    { event, judgement, run, names, logNames: names, regions: [], delays: null, trace: null },
+  }, checkResult);
+  const report = await buildRunReport(
+    { summary, checkResult, run, names, logNames: names, regions: [], delays: null, trace: null },
   );
   return {
     ...report,
     // This isn't one of mpcomm's orders, so the program's claims count as its promises.
-    event: { ...event, order: "Multicasts and deliveries", promised: requiredProperties },
-    verdicts: report.verdicts.map(({ isDemanded = false, ...verdict }) => (
-      { ...verdict, isPromised: isDemanded }
+    summary: { ...summary, order: "Multicasts and deliveries", promised: requiredProperties },
+    verdicts: report.verdicts.map(({ isRequired = false, ...verdict }) => (
+      { ...verdict, isPromised: isRequired }
     )),
     latency: null,
   };

@@ -14,8 +14,8 @@ import { regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { type Claims, interimVerdict } from "../checkers/check_run.ts";
 import type { TestRunSettings } from "../host/test_run_host.ts";
-import { NEIGHBOURHOODS, REQUESTS_MAX, type WorkloadName } from "../protocol/messages.ts";
-import { drawFaults } from "./draw_faults.ts";
+import { MAX_REQUESTS, NEIGHBOURHOODS, type WorkloadName } from "../protocol/messages.ts";
+import { generateFaults } from "./draw_faults.ts";
 import {
   DEFAULTS,
   ECHO_DEFAULTS,
@@ -60,7 +60,7 @@ export function inapplicableFlags(flags: TestFlags, workload: WorkloadName): (ke
 }
 
 /** Returns the size of a test, with defaults filled in. */
-export function testSize(
+export function resolveTestSize(
   test: TestSpec,
 ): { nodes: number; clients: number; rate: number; timeMs: Millis } {
   const defaults = test.workload === "echo" ? ECHO_DEFAULTS : DEFAULTS;
@@ -79,7 +79,7 @@ function planEndMs({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
 /** @throws {UsageError} If the test can't be run. The message names the option. */
 export function checkTest(test: TestSpec): void {
   const { workload, faults } = test;
-  const { nodes, clients, rate, timeMs } = testSize(test);
+  const { nodes, clients, rate, timeMs } = resolveTestSize(test);
   const reject = (text: string) => {
     throw new UsageError(text);
   };
@@ -95,9 +95,9 @@ export function checkTest(test: TestSpec): void {
     );
   }
   if (clients < nodes) reject(`--clients: each of the ${nodes} nodes needs one, got ${clients}`);
-  if (rate * timeMs / 1000 > REQUESTS_MAX) {
+  if (rate * timeMs / 1000 > MAX_REQUESTS) {
     reject(
-      `--rate: a run has at most ${REQUESTS_MAX} requests: use a lower rate, or a shorter --time`,
+      `--rate: a run has at most ${MAX_REQUESTS} requests: use a lower rate, or a shorter --time`,
     );
   }
   if (planEndMs(test) > timeMs) {
@@ -138,8 +138,8 @@ export async function loadTestTopology(
 export function withSeed(test: TestSpec, seed: number): SeededTest {
   const run = { ...test, seed, runs: undefined, maxTimeMs: undefined, faults: undefined };
   if (test.faults === undefined) return run;
-  const { nodes, timeMs } = testSize(test);
-  const plan = drawFaults(test.faults, nodes, timeMs, new Random([seed, Stream.faults]));
+  const { nodes, timeMs } = resolveTestSize(test);
+  const plan = generateFaults(test.faults, nodes, timeMs, new Random([seed, Stream.faults]));
   return { ...run, ...plan, timeMs };
 }
 
@@ -152,9 +152,9 @@ export function testClaims(test: TestSpec): Claims {
 }
 
 /** Returns the settings of a run. Services are in the region of the first node. */
-export function runSettings(test: SeededTest, topology: Topology | null): TestRunSettings {
+export function buildRunSettings(test: SeededTest, topology: Topology | null): TestRunSettings {
   const { workload, seed, neighbours = DEFAULTS.neighbours, settleMs = DEFAULTS.settleMs } = test;
-  const size = testSize(test);
+  const size = resolveTestSize(test);
   const claims = testClaims(test);
   const linkSpec = (from: number, to: number) => {
     const [a, b] = [from, to].map((endpoint) =>
@@ -179,7 +179,7 @@ export function runSettings(test: SeededTest, topology: Topology | null): TestRu
     ...size,
     plan: pickPlan(test),
     timeoutMs: claims.timeoutMs,
-    awaitsAll: claims.availability > 0,
+    awaitsAllAnswers: claims.availability > 0,
     linkOf(from, to) {
       const spec = linkSpec(from, to);
       const linkModel = new LinkModel(spec, new Random([seed, Stream.links, from, to]));

@@ -186,7 +186,7 @@ export class NodeProcess {
     });
   }
 
-  setStopped(isPaused: boolean): void {
+  setPaused(isPaused: boolean): void {
     this.#isPaused = isPaused;
     this.#signal(isPaused ? "SIGSTOP" : "SIGCONT");
   }
@@ -227,13 +227,14 @@ export class NodeProcess {
         advice: "Look for something that only grows, or allow more with --max-memory",
       });
     }
-    const { lines, rest: { length } } = this.#lines;
+    const { lines, partialLine: { length } } = this.#lines;
     if (
       this.#isPaused || lines !== this.#unterminated.lines || length !== this.#unterminated.length
     ) {
       this.#unterminated = { lines, length, since: now };
     } else if (
-      now - this.#unterminated.since >= NEWLINE_TIMEOUT_MS && isCompleteMessage(this.#lines.rest)
+      now - this.#unterminated.since >= NEWLINE_TIMEOUT_MS &&
+      isCompleteMessage(this.#lines.partialLine)
     ) {
       this.#fail("output", this.#missingNewlineDiagnostic());
     }
@@ -245,7 +246,7 @@ export class NodeProcess {
    */
   async explainSilence({ sentence }: NodeError): Promise<Diagnostic | null> {
     this.#isFinished = true;
-    if (isCompleteMessage(this.#lines.rest)) {
+    if (isCompleteMessage(this.#lines.partialLine)) {
       const { sentence: problem, advice } = this.#missingNewlineDiagnostic();
       return { sentence: `${nodeName(this.#node)} ${problem}`, advice };
     }
@@ -256,7 +257,7 @@ export class NodeProcess {
     );
     this.#child.stdin.end();
     await waitAtMost(DRAIN_TIMEOUT_MS, this.#closed.promise);
-    const line = (this.#lines.rest + lateOutput).split("\n").find((outputLine) =>
+    const line = (this.#lines.partialLine + lateOutput).split("\n").find((outputLine) =>
       outputLine.includes("_ok")
     );
     if (line === undefined) return null;
@@ -272,7 +273,7 @@ export class NodeProcess {
     return {
       sentence:
         `printed a message without a line break after it: ${
-          truncateLine(this.#lines.rest)
+          truncateLine(this.#lines.partialLine)
         } (line ` +
         `${this.#lines.lines + 1} of its output)`,
       advice: "End each message with a newline",

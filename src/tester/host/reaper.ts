@@ -14,7 +14,11 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Readable, Writable } from "node:stream";
 import { makeTemporaryFolder } from "../../os/files.ts";
-import { LIST_PROCESSES, parseProcesses, type ProcessTable } from "../../os/process_table.ts";
+import {
+  LIST_PROCESSES_SCRIPT,
+  parseProcesses,
+  type ProcessTable,
+} from "../../os/process_table.ts";
 import { startNodeChild } from "../../os/subprocess.ts";
 
 /** The environment variable that identifies all descendants of a node. */
@@ -34,7 +38,7 @@ while read -r order words; do
   case $order in
     groups) groups=$words ;;
     sweep) sweep "$words" ;;
-    list) ${LIST_PROCESSES}; printf '\\0%s\\0' "$page" ;;
+    list) ${LIST_PROCESSES_SCRIPT}; printf '\\0%s\\0' "$page" ;;
   esac
 done
 for group in $groups; do kill -s KILL -- "-$group"; done

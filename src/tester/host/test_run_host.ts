@@ -22,7 +22,9 @@ export interface RunHooks {
    * Creates a listener for messages and stderr as they occur. `toRunTime` converts their times to
    * the run's own, and returns null before the load phase.
    */
-  readonly listen?: ((toRunTime: (at: Millis) => Millis | null) => TranscriptListener) | undefined;
+  readonly createListener?:
+    | ((toRunTime: (at: Millis) => Millis | null) => TranscriptListener)
+    | undefined;
   /** Called four times a second. */
   readonly onProgress?: ((phase: Phase, record: RunRecord) => void) | undefined;
 }
@@ -92,7 +94,10 @@ class TestRunHost {
     this.#hooks = hooks;
     const toRunTime = (at: Millis) =>
       this.#testRun.loadStartedAt === null ? null : at - this.#testRun.loadStartedAt;
-    this.#transcript = new Transcript(hooks.isTranscribed, hooks.listen?.(toRunTime) ?? null);
+    this.#transcript = new Transcript(
+      hooks.isTranscribed,
+      hooks.createListener?.(toRunTime) ?? null,
+    );
     const interimVerdict = (record: RunRecord) =>
       this.#clock.whilePaused(() => settings.interimVerdict(record));
     this.#testRun = new TestRun({ ...settings, interimVerdict }, {
@@ -104,7 +109,7 @@ class TestRunHost {
       control: (node, action) => {
         if (action === "start") this.#start(node);
         else if (action === "kill") this.#nodes[node]!.crash();
-        else this.#nodes[node]!.setStopped(action === "stop");
+        else this.#nodes[node]!.setPaused(action === "stop");
       },
     });
   }
@@ -135,7 +140,7 @@ class TestRunHost {
     this.#transcript.close(this.#now());
     return record && {
       record,
-      transcript: this.#transcript.since(this.#testRun.loadStartedAt ?? 0),
+      transcript: this.#transcript.relativeTo(this.#testRun.loadStartedAt ?? 0),
       stderrExcerpt: this.#transcript.stderrExcerpt(record.nodeError?.node ?? null),
     };
   }

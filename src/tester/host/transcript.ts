@@ -88,13 +88,13 @@ export class Transcript {
       if (this.#isRecording && hasRoom) this.#stderrLines.push(entry);
       return true;
     });
-    stderr.lines.rest = stderr.lines.rest.slice(0, 2 * MAX_STDERR_LINE_LENGTH);
+    stderr.lines.partialLine = stderr.lines.partialLine.slice(0, 2 * MAX_STDERR_LINE_LENGTH);
   }
 
   /** Flushes unterminated lines. */
   close(at: Millis): void {
     for (const [node, { lines }] of this.#stderrs) {
-      if (lines.rest !== "") this.addStderr(node, Buffer.from("\n"), at);
+      if (lines.partialLine !== "") this.addStderr(node, Buffer.from("\n"), at);
     }
   }
 
@@ -114,7 +114,7 @@ export class Transcript {
   }
 
   /** Returns everything that was kept, with times relative to `origin` on the host's clock. */
-  since(origin: Millis): TranscriptData {
+  relativeTo(origin: Millis): TranscriptData {
     return {
       flights: this.#flights.map((flight) => (
         { ...flight, sentAt: flight.sentAt - origin, endedAt: flight.endedAt - origin }

@@ -1,7 +1,7 @@
 /** Classifies and validates the answers that clients receive. */
 
 import { briefJson } from "../../base/json_text.ts";
-import { type Body, DEFINITE_CODES } from "./messages.ts";
+import { type Body, DEFINITE_FAILURE_CODES } from "./messages.ts";
 import type { NodeError, RequestOutcome } from "./run_record.ts";
 import type { RequestBody, Workload } from "./workloads/workload.ts";
 
@@ -18,8 +18,8 @@ export function classifyAnswer(
   workload: Workload,
 ): RequestOutcome {
   if (answer.type !== "error") return "ok";
-  if (workload.results?.[request.type]?.includes(answer.code as number)) return "ok";
-  return DEFINITE_CODES.has(answer.code) ? "failed" : "unknown";
+  if (workload.validErrorCodes?.[request.type]?.includes(answer.code as number)) return "ok";
+  return DEFINITE_FAILURE_CODES.has(answer.code) ? "failed" : "unknown";
 }
 
 /**
@@ -49,5 +49,5 @@ export function validateAnswer(
   if (field === undefined) return null;
   const value = answer[field.name];
   if (value !== undefined && field.isValid(value, request)) return null;
-  return invalidAnswer(`"${expectedType}" needs a field "${field.name}" with ${field.kind}`);
+  return invalidAnswer(`"${expectedType}" needs a field "${field.name}" with ${field.expected}`);
 }

@@ -20,14 +20,14 @@ import type {
 } from "./workloads/workload.ts";
 
 /** `set-up` requests aren't checked and must succeed. `final` requests read the converged state. */
-export type Purpose = "set-up" | "load" | "final";
+export type RequestPurpose = "set-up" | "load" | "final";
 
 /** How many operations may be queued for a node's clients. */
 const MAX_BACKLOG = 16;
 
 interface Task {
   readonly steps: OperationSteps;
-  readonly purpose: Purpose;
+  readonly purpose: RequestPurpose;
   readonly timeoutMs: Millis;
 }
 
@@ -35,7 +35,7 @@ interface Client {
   readonly name: string;
   readonly node: number;
   /** Unanswered requests, by `msg_id`. */
-  readonly pending: Map<number, { readonly request: Request; readonly purpose: Purpose }>;
+  readonly pending: Map<number, { readonly request: Request; readonly purpose: RequestPurpose }>;
   /** The `msg_id` of the latest request, which the current task is waiting for. */
   lastId: number;
   /** Answers up to this `msg_id` are no longer expected, but still count if they arrive. */
@@ -79,7 +79,7 @@ export class Clients {
 
   /** The next time at which a client may time out. */
   get deadline(): Millis {
-    return this.#timeouts.nextDue;
+    return this.#timeouts.nextDueAt;
   }
 
   /** Whether no client is waiting. */
@@ -93,7 +93,7 @@ export class Clients {
   }
 
   /** An outstanding request of a type that no node has ever answered, or null. */
-  get ignored(): Request | null {
+  get ignoredRequest(): Request | null {
     return this.#outstanding().find(({ body }) => !this.#answeredTypes.has(body.type)) ?? null;
   }
 
@@ -171,7 +171,7 @@ export class Clients {
 
   /** Advances the clients that have timed out. */
   tick(now: Millis): void {
-    while (this.#timeouts.nextDue <= now) {
+    while (this.#timeouts.nextDueAt <= now) {
       const [client, id] = this.#timeouts.pop()!;
       if (client.lastId === id) this.#advance(client, null, now);
     }
@@ -186,7 +186,7 @@ export class Clients {
   #startOperation(
     client: Client,
     operation: ClientOperation,
-    purpose: Purpose,
+    purpose: RequestPurpose,
     timeoutMs: Millis,
     now: Millis,
   ): void {
@@ -216,7 +216,7 @@ export class Clients {
     client.task = null;
   }
 
-  #sendRequest(client: Client, body: RequestBody, purpose: Purpose, now: Millis): Request {
+  #sendRequest(client: Client, body: RequestBody, purpose: RequestPurpose, now: Millis): Request {
     const { name, node } = client;
     const id = ++client.lastId;
     const request: Request = {

@@ -48,7 +48,7 @@ export const SERVICES = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"] as const;
 export type ServiceName = (typeof SERVICES)[number];
 
 /** The destination to which a node reports its deliveries. */
-export const APPLICATION = "app";
+export const APPLICATION_ADDRESS = "app";
 
 /** The variable that names a node's data folder, which survives crashes. */
 export const DATA_VARIABLE = "MPCOMM_DATA";
@@ -65,12 +65,22 @@ export const ErrorCode = {
 } as const;
 
 /** The codes that mean that a request definitely had no effect. All others are indeterminate. */
-export const DEFINITE_CODES: ReadonlySet<unknown> = new Set([1, 10, 11, 12, 14, 20, 21, 22, 30]);
+export const DEFINITE_FAILURE_CODES: ReadonlySet<unknown> = new Set([
+  1,
+  10,
+  11,
+  12,
+  14,
+  20,
+  21,
+  22,
+  30,
+]);
 
 /** The maximum numbers of nodes, clients and requests in a test run. */
-export const NODES_MAX = 200;
-export const CLIENTS_MAX = 2000;
-export const REQUESTS_MAX = 1_000_000;
+export const MAX_NODES = 200;
+export const MAX_CLIENTS = 2000;
+export const MAX_REQUESTS = 1_000_000;
 
 /** The maximum length of a node's output line, in characters. */
-export const LINE_LENGTH_MAX = 16 * 2 ** 20;
+export const MAX_LINE_LENGTH = 16 * 2 ** 20;

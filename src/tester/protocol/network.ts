@@ -6,11 +6,11 @@
  */
 
 import { DueQueue } from "../../base/due_queue.ts";
-import { type PlannedCut, separates } from "../../base/fault_plan.ts";
+import { type PlannedPartition, separates } from "../../base/fault_plan.ts";
 import { truncate } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Message } from "./messages.ts";
-import type { Fate, Traffic } from "./run_record.ts";
+import type { FlightOutcome, Traffic } from "./run_record.ts";
 
 /** One direction between two nodes. */
 export interface Link {
@@ -31,7 +31,7 @@ export interface Packet {
 }
 
 /** Receives packets when they arrive or are dropped. It may send other packets synchronously. */
-export type PacketSink = (packet: Packet, outcome: Fate, now: Millis) => void;
+export type PacketSink = (packet: Packet, outcome: FlightOutcome, now: Millis) => void;
 
 /** The limit on data in flight. Each message counts `MESSAGE_OVERHEAD_CHARS` extra. */
 const MAX_IN_FLIGHT_CHARS = 2 ** 28;
@@ -65,7 +65,7 @@ export class Network {
   readonly #sink: PacketSink;
   readonly #queue = new DueQueue<Packet>();
   /** The end time of each cut, kept while a message sent before then may still be in flight. */
-  readonly #cuts = new Map<PlannedCut, Millis>();
+  readonly #cuts = new Map<PlannedPartition, Millis>();
   #longestDelayMs = 0;
   #inFlightChars = 0;
 
@@ -78,7 +78,7 @@ export class Network {
 
   /** When the next message arrives. */
   get deadline(): Millis {
-    return this.#queue.nextDue;
+    return this.#queue.nextDueAt;
   }
 
   /** Whether the data in flight exceeds the limit. */
@@ -87,12 +87,12 @@ export class Network {
   }
 
   /** Starts a partition. */
-  cut(cut: PlannedCut): void {
+  cut(cut: PlannedPartition): void {
     this.#cuts.set(cut, Infinity);
   }
 
   /** Ends a partition. */
-  heal(cut: PlannedCut, now: Millis): void {
+  heal(cut: PlannedPartition, now: Millis): void {
     for (const [oldCut, endedAt] of this.#cuts) {
       if (endedAt + this.#longestDelayMs < now) this.#cuts.delete(oldCut);
     }

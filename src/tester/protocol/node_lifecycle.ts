@@ -70,26 +70,26 @@ export class NodeLifecycle {
   }
 
   /** The node that has timed out, or null. */
-  get timedOut(): SetUpTimeout | null {
+  get expiredSetUp(): SetUpTimeout | null {
     if (this.#context.now() < this.deadline) return null;
     const node = this.#firstUnreadyNode()!;
     return { node, type: this.#awaitedTypes.get(node)!, waitedMs: this.#setUpTimeoutMs };
   }
 
-  get all(): number[] {
+  get allNodes(): number[] {
     return [...this.#pauseCounts.keys()];
   }
 
   /** Whether a node is alive and set up. */
   isReady(node: number): boolean {
-    return !this.#context.router.dead.has(node) && !this.#awaitedTypes.has(node);
+    return !this.#context.router.deadNodes.has(node) && !this.#awaitedTypes.has(node);
   }
 
   start(node: number): void {
     const { router, control, hostNow } = this.#context;
     router.setAlive(node, true, hostNow());
     control(node, "start");
-    const names = this.all.map(nodeName);
+    const names = this.allNodes.map(nodeName);
     this.#sendSetUp(node, { type: "init", node_id: names[node], node_ids: names });
   }
 
@@ -103,7 +103,7 @@ export class NodeLifecycle {
   }
 
   /** Starts (1) or ends (-1) a pause. Pauses may overlap. */
-  stop(node: number, delta: 1 | -1): void {
+  changePauseCount(node: number, delta: 1 | -1): void {
     const wasPaused = this.#pauseCounts[node]! > 0;
     const isPaused = (this.#pauseCounts[node] = Math.max(0, this.#pauseCounts[node]! + delta)) > 0;
     if (wasPaused === isPaused) return;
@@ -124,7 +124,7 @@ export class NodeLifecycle {
     router.releaseHeld(node, hostNow());
     if (!this.#isStarting || !this.areReady) return;
     this.#isStarting = false;
-    if (needsSetUp) { for (const otherNode of this.all) this.#sendSetUp(otherNode, setUp); }
+    if (needsSetUp) { for (const otherNode of this.allNodes) this.#sendSetUp(otherNode, setUp); }
   }
 
   get #setUpTimeoutMs(): Millis {

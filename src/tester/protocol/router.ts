@@ -6,9 +6,9 @@ import { briefJson } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { Diagnostic } from "./answers.ts";
-import { APPLICATION, type Body, type Message, nodeName, SERVICES } from "./messages.ts";
+import { APPLICATION_ADDRESS, type Body, type Message, nodeName, SERVICES } from "./messages.ts";
 import { type Link, Network, type Packet } from "./network.ts";
-import type { Fate, Flight } from "./run_record.ts";
+import type { Flight, FlightOutcome } from "./run_record.ts";
 import { createServices, type Service } from "./services.ts";
 
 export interface RouterOutbox {
@@ -35,7 +35,7 @@ const MAX_HELD_MESSAGES = 10_000;
 export class Router {
   readonly network: Network;
   /** The nodes that currently have no process. */
-  readonly dead = new Set<number>();
+  readonly deadNodes = new Set<number>();
   /**
    * The messages held for nodes that aren't set up yet. A program with a thread for each message
    * would otherwise answer a peer before it has learned its own name.
@@ -68,17 +68,19 @@ export class Router {
         advice: `"src" is the node's own name: keep the "node_id" that came with init`,
       };
     }
-    if (this.#addressesByName.has(dest) || isClient(dest) || dest === APPLICATION) return null;
+    if (this.#addressesByName.has(dest) || isClient(dest) || dest === APPLICATION_ADDRESS) {
+      return null;
+    }
     return {
       sentence: `sent ${briefJson(body)} to ${briefJson(dest)}, which is not a known name`,
       advice: `"dest" is one of the "node_ids" that came with init, the "src" of a request, ` +
-        `${APPLICATION} for a delivery, or a service: ${SERVICES.join(", ")}`,
+        `${APPLICATION_ADDRESS} for a delivery, or a service: ${SERVICES.join(", ")}`,
     };
   }
 
   /** Records that a node's process has started or died. */
   setAlive(node: number, isAlive: boolean, now: Millis): void {
-    this.dead[isAlive ? "delete" : "add"](node);
+    this.deadNodes[isAlive ? "delete" : "add"](node);
     if (isAlive) this.#heldPackets.set(node, []);
     else this.releaseHeld(node, now);
   }
@@ -133,19 +135,19 @@ export class Router {
       endedAt: now,
       sentRank: this.#nextRank,
       endedRank: this.#nextRank++,
-      fate: "arrived",
+      outcome: "arrived",
       isDuplicate: false,
     });
   }
 
-  readonly #handleArrival = (packet: Packet, networkOutcome: Fate, now: Millis): void => {
+  readonly #handleArrival = (packet: Packet, networkOutcome: FlightOutcome, now: Millis): void => {
     const { from, to, message, sentAt, sentRank, isDuplicate } = packet;
     const heldPackets = networkOutcome === "arrived" ? this.#heldPackets.get(to) : undefined;
     if (heldPackets !== undefined && heldPackets.length < MAX_HELD_MESSAGES) {
       return void heldPackets.push(packet);
     }
-    const isUnreachable = heldPackets !== undefined || this.dead.has(to);
-    const fate = networkOutcome === "arrived" && isUnreachable ? "unheard" : networkOutcome;
+    const isUnreachable = heldPackets !== undefined || this.deadNodes.has(to);
+    const outcome = networkOutcome === "arrived" && isUnreachable ? "unheard" : networkOutcome;
     this.#context.outbox.observe?.({
       from: this.#names[from]!,
       to: this.#names[to]!,
@@ -153,12 +155,12 @@ export class Router {
       length: message.line.length,
       sentAt,
       endedAt: now,
-      fate,
+      outcome,
       isDuplicate,
       sentRank,
       endedRank: this.#nextRank++,
     });
-    if (fate !== "arrived") return;
+    if (outcome !== "arrived") return;
     if (to >= this.#context.nodes) return this.#callService(packet, now);
     if (message.dest !== this.#names[to]) return this.#sendToClient(to, message, now);
     // Maelstrom gives each message an id, and some programs require one.

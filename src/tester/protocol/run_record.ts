@@ -42,7 +42,7 @@ export interface Delivery {
  * What happened to a message. "cut": dropped by a partition. "unheard": the receiver was dead.
  * "underway": still in flight when the run ended. These values appear in JSON output.
  */
-export type Fate = "arrived" | "lost" | "cut" | "unheard" | "underway";
+export type FlightOutcome = "arrived" | "lost" | "cut" | "unheard" | "underway";
 
 /** One copy of a message, from sending to arrival or loss. Times are on the host's clock. */
 export interface Flight {
@@ -57,7 +57,7 @@ export interface Flight {
   /** Sequence numbers that order the two events among others with the same time. */
   readonly sentRank: number;
   readonly endedRank: number;
-  readonly fate: Fate;
+  readonly outcome: FlightOutcome;
   /** Whether the network created this copy. */
   readonly isDuplicate: boolean;
 }
@@ -108,6 +108,6 @@ export interface RunRecord {
   /** How many requests weren't sent because all clients of their node were busy. */
   readonly skipped: number;
   /** Whether requests ended early because the answers reached their size limit. */
-  readonly isFull: boolean;
+  readonly hitAnswerLimit: boolean;
   readonly nodeError: NodeError | null;
 }

@@ -27,7 +27,7 @@ export function createServices(random: Random): Readonly<Record<ServiceName, Ser
 /** The result of a request: an answer, and the key's new value if it was written. */
 interface Effect {
   readonly answer: Body;
-  readonly written?: unknown;
+  readonly newValue?: unknown;
 }
 
 /** Applies a request to a key. `value` is undefined if the key doesn't exist. */
@@ -37,7 +37,7 @@ function apply(request: Body, value: unknown): Effect {
     case "read":
       return value === undefined ? missing() : { answer: { type: "read_ok", value } };
     case "write":
-      return { answer: { type: "write_ok" }, written: request.value ?? null };
+      return { answer: { type: "write_ok" }, newValue: request.value ?? null };
     case "cas":
       if (value === undefined) {
         if (request.create_if_not_exists !== true) return missing();
@@ -45,7 +45,7 @@ function apply(request: Body, value: unknown): Effect {
         const text = `current value ${briefJson(value)} is not ${briefJson(request.from ?? null)}`;
         return failure(ErrorCode.preconditionFailed, text);
       }
-      return { answer: { type: "cas_ok" }, written: request.to ?? null };
+      return { answer: { type: "cas_ok" }, newValue: request.to ?? null };
     default:
       return unsupported(request, "read, write and cas");
   }
@@ -67,7 +67,7 @@ function createLinearizableStore(): Service {
   const values = new Map<string, unknown>();
   return (request) => {
     const key = canonicalJson(request.key);
-    const { answer, written: newValue } = apply(request, values.get(key));
+    const { answer, newValue } = apply(request, values.get(key));
     if (newValue !== undefined) values.set(key, newValue);
     return answer;
   };
@@ -81,7 +81,7 @@ function createLinearizableStore(): Service {
 function createSequentialStore(random: Random): Service {
   const values = new Map<string, unknown>();
   /** The latest writes, oldest first, with the values that they replaced. */
-  const undoLog: { readonly key: string; readonly before: unknown }[] = [];
+  const undoLog: { readonly key: string; readonly oldValue: unknown }[] = [];
   /** How many writes each node has seen. */
   const writesSeen = new Map<string, number>();
   let writes = 0;
@@ -91,17 +91,17 @@ function createSequentialStore(random: Random): Service {
       Math.min(undoLog.length, writes - (writesSeen.get(from) ?? 0)) + 1,
     );
     const nextWrite = undoLog.slice(undoLog.length - lagWrites).find((write) => write.key === key);
-    const pastValue = nextWrite === undefined ? values.get(key) : nextWrite.before;
+    const pastValue = nextWrite === undefined ? values.get(key) : nextWrite.oldValue;
     const pastEffect = apply(request, pastValue);
     const isSame = (value: unknown) =>
       pastValue !== undefined && canonicalJson(value) === canonicalJson(pastValue);
-    if (pastEffect.written === undefined || isSame(pastEffect.written)) {
+    if (pastEffect.newValue === undefined || isSame(pastEffect.newValue)) {
       writesSeen.set(from, writes - lagWrites);
       return pastEffect.answer;
     }
-    const { answer, written: newValue } = apply(request, values.get(key));
+    const { answer, newValue } = apply(request, values.get(key));
     if (newValue !== undefined) {
-      if (undoLog.push({ key, before: values.get(key) }) > MAX_STALE_WRITES) undoLog.shift();
+      if (undoLog.push({ key, oldValue: values.get(key) }) > MAX_STALE_WRITES) undoLog.shift();
       values.set(key, newValue);
       writes++;
     }
@@ -129,7 +129,7 @@ function createLastWriteWinsStore(random: Random): Service {
       receiver.set(key, gossiped);
     }
     const replica = randomReplica();
-    const { answer, written: newValue } = apply(request, replica.get(key)?.value);
+    const { answer, newValue } = apply(request, replica.get(key)?.value);
     if (newValue !== undefined) replica.set(key, { value: newValue, time: ++time });
     return answer;
   };

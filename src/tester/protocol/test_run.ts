@@ -21,7 +21,7 @@ import { Random } from "../../base/random.ts";
 import type { Diagnostic } from "./answers.ts";
 import { Clients } from "./clients.ts";
 import { ConvergencePoller, type InterimVerdict } from "./convergence.ts";
-import { APPLICATION, type Message, nodeName } from "./messages.ts";
+import { APPLICATION_ADDRESS, type Message, nodeName } from "./messages.ts";
 import type { Link } from "./network.ts";
 import { type NodeAction, NodeLifecycle, type SetUpTimeout } from "./node_lifecycle.ts";
 import { Router, type RouterOutbox } from "./router.ts";
@@ -43,7 +43,7 @@ export interface TestRunSettings extends WorkloadSettings {
   /** How long nodes may still differ after the faults have ended. */
   readonly settleMs: Millis;
   /** Whether unanswered requests count against the program, which makes them worth waiting for. */
-  readonly awaitsAll: boolean;
+  readonly awaitsAllAnswers: boolean;
   /** The longest delay of a link. */
   readonly delayMs: Millis;
   /** Nodes are numbered first, then services. */
@@ -152,7 +152,7 @@ export class TestRun {
   /** When `tick` next has work to do, on the host's clock. */
   get deadline(): Millis {
     const nextDue = Math.min(
-      this.#schedule.nextDue,
+      this.#schedule.nextDueAt,
       this.#nextOperationAt,
       this.#drainEndsAt,
       this.#nodes.deadline,
@@ -175,14 +175,14 @@ export class TestRun {
       traffic: this.#router.network.traffic,
       healedAt: this.#healedAt,
       endedAt: this.#now,
-      isFull: this.#answerCharacters > MAX_ANSWER_CHARS,
+      hitAnswerLimit: this.#answerCharacters > MAX_ANSWER_CHARS,
       nodeError: this.#nodeError,
     };
   }
 
   /** Starts all nodes. The host's clock must read 0. */
   start(): void {
-    for (const node of this.#nodes.all) this.#nodes.start(node);
+    for (const node of this.#nodes.allNodes) this.#nodes.start(node);
   }
 
   /** Handles a message that a node printed. */
@@ -201,14 +201,14 @@ export class TestRun {
     this.#setTime(hostNow);
     if (this.#phase === "start" && this.#nodes.areReady) this.#startLoad();
     // Run these in time order even if the host is late, so that the seed determines what happens.
-    while (Math.min(this.#schedule.nextDue, this.#nextOperationAt) <= this.#now) {
-      if (this.#schedule.nextDue <= this.#nextOperationAt) this.#schedule.pop()!();
+    while (Math.min(this.#schedule.nextDueAt, this.#nextOperationAt) <= this.#now) {
+      if (this.#schedule.nextDueAt <= this.#nextOperationAt) this.#schedule.pop()!();
       else this.#addOperation();
     }
     this.#router.network.tick(hostNow);
     this.#clients.tick(this.#now);
-    const { timedOut } = this.#nodes;
-    if (timedOut !== null) this.#failOnTimeout(timedOut);
+    const { expiredSetUp } = this.#nodes;
+    if (expiredSetUp !== null) this.#failOnTimeout(expiredSetUp);
     if (this.#phase === "drain") this.#drain();
     if (this.#phase === "settle" && this.#poller!.tick(this.#now)) this.end(null, hostNow);
   }
@@ -246,7 +246,7 @@ export class TestRun {
   /** Handles a node's message to a client or to the application. */
   #handleClientMessage(node: number, message: Message): void {
     const { dest, body, line } = message;
-    const isDelivery = dest === APPLICATION || body.type === "deliver";
+    const isDelivery = dest === APPLICATION_ADDRESS || body.type === "deliver";
     if (isDelivery && this.#settings.workload === "multicast") {
       return this.#handleDelivery(node, message);
     }
@@ -290,8 +290,8 @@ export class TestRun {
     this.#now = 0;
     network.isFaulty = true;
     for (const { process, fromMs, untilMs } of stops) {
-      schedule.push(fromMs, () => nodes.stop(process, 1));
-      schedule.push(untilMs, () => nodes.stop(process, -1));
+      schedule.push(fromMs, () => nodes.changePauseCount(process, 1));
+      schedule.push(untilMs, () => nodes.changePauseCount(process, -1));
     }
     for (const { process, atMs } of crashes) schedule.push(atMs, () => nodes.crash(process));
     for (const { process, atMs } of restarts) schedule.push(atMs, () => nodes.start(process));
@@ -332,25 +332,29 @@ export class TestRun {
   #drain(): void {
     // The faults aren't over until every restarted node is up.
     if (!this.#nodes.areReady) return this.#startDrain();
-    const { awaitsAll: awaitsAllAnswers, plan, timeoutMs } = this.#settings;
+    const { awaitsAllAnswers, plan, timeoutMs } = this.#settings;
     const isPastDeadline = this.#now >= this.#drainEndsAt;
     if (!isPastDeadline && !this.#clients.areIdle) return;
-    const { ignored, hasOutstanding } = this.#clients;
-    if (!isPastDeadline && (ignored !== null || awaitsAllAnswers && hasOutstanding)) return;
+    const { ignoredRequest, hasOutstanding } = this.#clients;
+    if (!isPastDeadline && (ignoredRequest !== null || awaitsAllAnswers && hasOutstanding)) return;
     this.#drainEndsAt = Infinity;
     // If messages were lost, a correct program may still be waiting for them.
     const { messages, lost, cut } = this.#router.network.traffic;
     const isExcused = messages > 0 && lost + cut + plan.crashes.length > 0;
-    const { final } = this.#workload;
-    if (ignored !== null && !isExcused) {
-      this.#failOnTimeout({ node: ignored.node, type: ignored.body.type, waitedMs: timeoutMs });
-    } else if (final === undefined) this.end(null, this.#hostNow);
-    else this.#settle(final);
+    const { finalOperation } = this.#workload;
+    if (ignoredRequest !== null && !isExcused) {
+      this.#failOnTimeout({
+        node: ignoredRequest.node,
+        type: ignoredRequest.body.type,
+        waitedMs: timeoutMs,
+      });
+    } else if (finalOperation === undefined) this.end(null, this.#hostNow);
+    else this.#settle(finalOperation);
   }
 
   #settle(final: ClientOperation): void {
     const { settleMs, delayMs, timeoutMs, interimVerdict } = this.#settings;
-    const liveNodes = this.#nodes.all.filter((node) => this.#nodes.isReady(node));
+    const liveNodes = this.#nodes.allNodes.filter((node) => this.#nodes.isReady(node));
     this.#phase = "settle";
     for (const node of liveNodes) this.#clients.abandon(node);
     this.#poller = new ConvergencePoller({

@@ -4,15 +4,15 @@ import { formatInteger } from "../../base/plural.ts";
 import { briefJson } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
 import type { FaultSpan } from "../../history/network_trace.ts";
-import { excerptStart } from "../../report/checked_properties.ts";
+import { chooseExcerptStart } from "../../report/checked_properties.ts";
 import { describeLinks } from "../../report/model/lanes/fault_bars.ts";
-import { faultSteps } from "../../report/model/steps/fault_steps.ts";
+import { buildFaultSteps } from "../../report/model/steps/fault_steps.ts";
 import { roundToMicros } from "../../report/simulated_run.ts";
 import {
   allNodes,
-  type Fate,
   type Finding,
   type Flight,
+  type FlightOutcome,
   type RunRecord,
   type TranscriptData,
 } from "../history/run_history.ts";
@@ -35,15 +35,15 @@ export interface DiagramEvent {
    */
   readonly text?: string;
   /** The other end of a message: a lane, or a client. */
-  readonly other?: number | string;
+  readonly peer?: number | string;
   /** Only for messages on the network. */
-  readonly fate?: Fate;
+  readonly outcome?: FlightOutcome;
   readonly isDuplicate?: true;
   /**
    * The index of the event at the message's other end; absent if there is none, or if it was
    * omitted.
    */
-  readonly twin?: number;
+  readonly pairedEvent?: number;
   /** Whether the event is evidence for the violation. */
   readonly isWitness?: true;
 }
@@ -60,7 +60,7 @@ const MAX_TEXT_LENGTH = 300;
 const MAX_WITNESS_TEXT_LENGTH = 5000;
 
 /** An event before its index is known. */
-interface DraftEvent extends Omit<DiagramEvent, "twin"> {
+interface DraftEvent extends Omit<DiagramEvent, "pairedEvent"> {
   /** Orders events with the same time. */
   readonly rank: number;
   readonly flight?: Flight;
@@ -123,35 +123,39 @@ function flightDrafts(
   laneByName: ReadonlyMap<string, number>,
   isWitness: boolean,
 ): DraftEvent[] {
-  const { from, to, body, sentAt, endedAt, sentRank, endedRank, fate, isDuplicate } = flight;
+  const { from, to, body, sentAt, endedAt, sentRank, endedRank, outcome, isDuplicate } = flight;
   const source = laneByName.get(from);
   const target = laneByName.get(to);
   const sendFields = { at: sentAt, rank: sentRank, flight, ...isWitness && { isWitness } };
-  if (source === undefined) return [{ ...sendFields, kind: "request", lane: target!, other: from }];
+  if (source === undefined) return [{ ...sendFields, kind: "request", lane: target!, peer: from }];
   if (target === undefined) {
     return [{
       ...sendFields,
       kind: isDelivery(to, body) ? "delivery" : "answer",
       lane: source,
-      other: to,
+      peer: to,
     }];
   }
-  const copyFields: Pick<DraftEvent, "fate" | "flight" | "isDuplicate"> = { fate, flight, ...isDuplicate && { isDuplicate } };
+  const copyFields: Pick<DraftEvent, "outcome" | "flight" | "isDuplicate"> = {
+    outcome,
+    flight,
+    ...isDuplicate && { isDuplicate },
+  };
   const send: DraftEvent = {
     ...sendFields,
     ...copyFields,
     kind: "send",
     lane: source,
-    other: target,
+    peer: target,
   };
-  if (fate !== "arrived") return [send];
+  if (outcome !== "arrived") return [send];
   return [send, {
     ...copyFields,
     at: endedAt,
     rank: endedRank,
     kind: "arrival",
     lane: target,
-    other: source,
+    peer: source,
   }];
 }
 
@@ -162,7 +166,7 @@ function faultDrafts(
 ): DraftEvent[] {
   const nameOf = ({ links, process }: FaultSpan) =>
     process === null ? describeLinks(links, names) : names[process]!;
-  const { started, ended } = faultSteps(faults, nameOf);
+  const { started, ended } = buildFaultSteps(faults, nameOf);
   const healed = healedAt <= endedAt && requests.length > 0
     ? [{ at: healedAt, text: "requests and faults end" }]
     : [];
@@ -174,7 +178,7 @@ function faultDrafts(
 /** Keeps the events near a time, and all faults and witnesses. */
 function takeExcerpt(drafts: readonly DraftEvent[], focus: Millis): DraftEvent[] {
   const index = drafts.findIndex(({ at }) => at >= focus);
-  const first = excerptStart(index < 0 ? drafts.length : index, drafts.length, MAX_EVENTS);
+  const first = chooseExcerptStart(index < 0 ? drafts.length : index, drafts.length, MAX_EVENTS);
   const excerpt: DraftEvent[] = [];
   let omittedCount = 0;
   const closeGap = (at: Millis) => {
@@ -200,7 +204,7 @@ function finalizeEvents(drafts: readonly DraftEvent[]): DiagramEvent[] {
     return {
       ...event,
       at: roundToMicros(event.at),
-      ...pairedEvent !== undefined && { twin: pairedEvent },
+      ...pairedEvent !== undefined && { pairedEvent },
       ...hasText &&
         {
           text: briefJson(flight.body, event.isWitness ? MAX_WITNESS_TEXT_LENGTH : MAX_TEXT_LENGTH),

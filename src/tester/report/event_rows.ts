@@ -14,7 +14,7 @@ export const EVENT_GROUPS = {
 
 /** Faults and the violation are always shown. */
 export interface RowFilter {
-  readonly hidden: ReadonlySet<EventKind>;
+  readonly hiddenKinds: ReadonlySet<EventKind>;
   /** Keeps only events on this lane, or messages from or to it; null for all lanes. */
   readonly lane: number | null;
   /** Keeps only events that contain this text. Numbers match only as a whole. */
@@ -32,7 +32,10 @@ const OUTCOME_SUFFIXES = {
 /**
  * Returns the indices of the events that pass the filter. Both ends of a message pass, or neither.
  */
-export function filterRows({ events }: RunDiagram, { hidden, lane, search }: RowFilter): number[] {
+export function filterRows(
+  { events }: RunDiagram,
+  { hiddenKinds, lane, search }: RowFilter,
+): number[] {
   const escapedSearch = search.trim().replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
   const pattern = new RegExp(
     `${/^\d/.test(escapedSearch) ? "(?<!\\d)" : ""}${escapedSearch}${
@@ -43,21 +46,24 @@ export function filterRows({ events }: RunDiagram, { hidden, lane, search }: Row
   return [...events.keys()].filter((index) => {
     const event = events[index]!;
     if (event.lane < 0) return true;
-    const isOnLane = lane === null || event.lane === lane || event.other === lane;
-    return isOnLane && !hidden.has(event.kind) && pattern.test(eventText(events, event));
+    const isOnLane = lane === null || event.lane === lane || event.peer === lane;
+    return isOnLane && !hiddenKinds.has(event.kind) && pattern.test(eventText(events, event));
   });
 }
 
 /** Returns a message's body, a line of stderr, or a sentence. */
-export function eventText(events: readonly DiagramEvent[], { text, twin }: DiagramEvent): string {
-  return text ?? events[twin!]!.text!;
+export function eventText(
+  events: readonly DiagramEvent[],
+  { text, pairedEvent }: DiagramEvent,
+): string {
+  return text ?? events[pairedEvent!]!.text!;
 }
 
 /** Returns a row's heading, such as "n0 sends to n1 (lost)". */
-export function eventHeading(lanes: readonly string[], event: DiagramEvent): string {
-  const { kind, lane, other, fate = "arrived", isDuplicate } = event;
+export function formatEventHeading(lanes: readonly string[], event: DiagramEvent): string {
+  const { kind, lane, peer, outcome = "arrived", isDuplicate } = event;
   const name = lanes[lane];
-  const peerName = typeof other === "number" ? lanes[other] : other;
+  const peerName = typeof peer === "number" ? lanes[peer] : peer;
   switch (kind) {
     case "request":
       return `${peerName} asks ${name}`;
@@ -67,7 +73,7 @@ export function eventHeading(lanes: readonly string[], event: DiagramEvent): str
       return `${name} delivers`;
     case "send":
       return `${name} sends to ${peerName}${isDuplicate ? " (duplicate)" : ""}${
-        OUTCOME_SUFFIXES[fate]
+        OUTCOME_SUFFIXES[outcome]
       }`;
     case "arrival":
       return `${name} receives from ${peerName}${isDuplicate ? " again" : ""}`;

@@ -26,7 +26,7 @@ export interface RequestSummary {
 /**
  * The statistics of a run. The field names, including `asked`, are part of the `trial` JSON event.
  */
-export interface RunSummary {
+export interface TestRunStats {
   readonly requests: readonly RequestSummary[];
   /** Requests that weren't sent because all clients of their node were busy. */
   readonly skipped: number;
@@ -49,7 +49,7 @@ export interface RunSummary {
 export function summarize(
   record: RunRecord,
   times: { readonly stale?: readonly number[]; readonly delivered?: readonly number[] } = {},
-): RunSummary {
+): TestRunStats {
   const { skipped, traffic: { messages, types, lost, cut, duplicated, lateness } } = record;
   const requests = record.requests.filter(({ isFinal }) => !isFinal);
   return {
@@ -111,7 +111,7 @@ function roundToThousandths(value: number): number {
 }
 
 /** Returns the header and the rows of the request table. */
-export function requestTable({ requests }: RunSummary): [string[], string[][]] {
+export function requestTable({ requests }: TestRunStats): [string[], string[][]] {
   return [
     ["request", "asked", "ok", "failed", "unknown", "p50", "p99", "max"],
     requests.map(({ type, asked, ok, failed, unknown, latencyMs }) => [
@@ -126,7 +126,7 @@ export function requestTable({ requests }: RunSummary): [string[], string[][]] {
 const LATENESS_WARNING_MS = 20;
 
 /** Describes the other statistics in sentences. */
-export function describeSummary(summary: RunSummary, hitAnswerLimit: boolean): string[] {
+export function describeSummary(summary: TestRunStats, hitAnswerLimit: boolean): string[] {
   const { requests, skipped, messages, lost, cut, duplicated, staleMs, deliveredMs, lateMs } =
     summary;
   const requestCount = sumBy(requests, ({ asked: requestCount }) => requestCount);

@@ -10,7 +10,7 @@ import {
   type TranscriptData,
 } from "../history/run_history.ts";
 import { buildDiagram, type RunDiagram } from "./diagram_events.ts";
-import type { RunSummary } from "./run_summary.ts";
+import type { TestRunStats } from "./run_summary.ts";
 
 /** A point of the latency chart. The latency is null if there was no answer. */
 export type TimedRequest = readonly [
@@ -25,7 +25,7 @@ export interface TestRunReport extends RunDiagram {
   /** The property that decided the verdict; null if the program passed. */
   readonly reason: string | null;
   readonly stderrExcerpt: readonly string[];
-  readonly summary: RunSummary;
+  readonly summary: TestRunStats;
   /** The statistics, as sentences. */
   readonly statsText: readonly string[];
   /** Whether all messages and all of stderr were kept during the run. */
@@ -47,7 +47,7 @@ export interface TestRunReportInput
 /** More dots than this would stall a browser. */
 const MAX_CHARTED_REQUESTS = 4000;
 
-export function testRunReport(input: TestRunReportInput): TestRunReport {
+export function buildTestRunReport(input: TestRunReportInput): TestRunReport {
   const {
     record,
     transcript,

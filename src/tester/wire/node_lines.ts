@@ -12,7 +12,7 @@
 
 import { briefJson, truncate } from "../../base/json_text.ts";
 import type { Diagnostic } from "../protocol/answers.ts";
-import { type Body, LINE_LENGTH_MAX, type Message } from "../protocol/messages.ts";
+import { type Body, MAX_LINE_LENGTH, type Message } from "../protocol/messages.ts";
 
 /** A number with this many digits may not fit in a double. */
 const LONG_NUMBER = /\d{16}/;
@@ -32,26 +32,26 @@ export class LineSplitter {
   /** The number of complete lines so far. */
   lines = 0;
   /** The text after the last newline. */
-  rest = "";
+  partialLine = "";
 
   /** Appends text and passes each completed line to `onLine`, until it returns false. */
   push(text: string, onLine: (line: string) => boolean): void {
     let start = 0;
     for (let end; (end = text.indexOf("\n", start)) >= 0; start = end + 1) {
-      const line = this.rest + text.slice(start, end);
-      this.rest = "";
+      const line = this.partialLine + text.slice(start, end);
+      this.partialLine = "";
       this.lines++;
       if (!onLine(line)) return;
     }
-    this.rest += text.slice(start);
+    this.partialLine += text.slice(start);
   }
 
   /** A diagnostic if the unterminated line is already too long; otherwise null. */
   get overflow(): Diagnostic | null {
-    if (this.rest.length <= LINE_LENGTH_MAX) return null;
+    if (this.partialLine.length <= MAX_LINE_LENGTH) return null;
     return {
-      sentence: `printed more than ${LINE_LENGTH_MAX / 2 ** 20} MiB without a line break: ${
-        truncateLine(this.rest)
+      sentence: `printed more than ${MAX_LINE_LENGTH / 2 ** 20} MiB without a line break: ${
+        truncateLine(this.partialLine)
       }`,
       advice: "End each message with a newline",
     };

@@ -3,8 +3,8 @@
 import type { ProcessId } from "../../base/process.ts";
 import { formatTime } from "../../history/violation_location.ts";
 import type {
-  LockAsked,
   LockGranted,
+  LockRequested,
   RingEvent,
   RingHistory,
   RingNodeState,
@@ -12,7 +12,7 @@ import type {
   TokenArrived,
 } from "../history/ring_history.ts";
 import { type Finding, findingAt } from "./finding.ts";
-import { findDelay } from "./latency.ts";
+import { findLatencyViolation } from "./latency.ts";
 import { findDisruption } from "./majority.ts";
 
 export interface RingViolation extends Finding {
@@ -128,14 +128,14 @@ function checkLiveness(history: RingHistory): RingViolation | null {
 }
 
 /** Finds a token that was replaced during a period without faults. */
-function findNeedlessReplacement({ events, calm }: RingHistory): Finding | null {
+function findNeedlessReplacement({ events, faultFreePeriods }: RingHistory): Finding | null {
   let last: TokenArrived | null = null;
   for (const event of events) {
     if (event.event !== "arrived") continue;
     const { epoch, node, at } = event;
     const period = last === null || epoch <= last.epoch
       ? undefined
-      : calm.find(({ since, until }) => at > since && at <= until);
+      : faultFreePeriods.find(({ since, until }) => at > since && at <= until);
     if (period !== undefined) {
       const witness =
         `at ${formatTime(at)} a new token of epoch ${epoch} arrived at node ${node}, although ` +
@@ -189,7 +189,7 @@ function findDisagreement({ nodes, finalStates, quietAt }: RingHistory): Finding
         `at the end, node ${node} had a view of ${state.members.length} of ${nodes} nodes`;
       return { witness };
     }
-    if (state.isCutOff) {
+    if (state.hasNoQuorum) {
       return { witness: `at the end, node ${node} reported no quorum` };
     }
     if (!isSameState(state, first!)) {
@@ -214,7 +214,7 @@ function describeState({ epoch, view, members }: RingNodeState): string {
 /** Checks that no request is waiting at the end. Skips a run that ended before the ring settled. */
 function checkServed({ events, settledAt, endAt }: RingHistory): RingViolation | null {
   if (endAt < settledAt) return null;
-  const waiting = new Map<number, LockAsked>();
+  const waiting = new Map<number, LockRequested>();
   for (const event of events) {
     if (event.event === "asked") waiting.set(event.request, event);
     else if (event.event === "granted" || event.event === "withdrawn") {
@@ -232,7 +232,7 @@ function checkServed({ events, settledAt, endAt }: RingHistory): RingViolation |
 
 /** A waiting request, and how often the token has arrived at each node since it was made. */
 interface Waiter {
-  readonly asked: LockAsked;
+  readonly asked: LockRequested;
   readonly arrivals: number[];
 }
 
@@ -296,7 +296,7 @@ class RotationChecker {
     if (asked.at <= this.#arrivedAt[node]!) return null;
     for (const { asked: earlier } of this.#waiters.values()) {
       const since = Math.max(earlier.at, this.#history.settledAt);
-      if (earlier.node === node || since + this.#history.noticeMs >= asked.at) continue;
+      if (earlier.node === node || since + this.#history.wantDeliveryMs >= asked.at) continue;
       const witness = `node ${node} got the lock at ${formatTime(at)} for a request made at ` +
         `${formatTime(asked.at)}, when the token was there and node ${earlier.node} had been ` +
         `waiting for it since ${formatTime(earlier.at)}`;
@@ -311,7 +311,7 @@ class RotationChecker {
 }
 
 function checkLatencyBound(history: RingHistory): RingViolation | null {
-  const finding = findDelay(history);
+  const finding = findLatencyViolation(history);
   return finding === null ? null : { property: "pace", ...finding };
 }
 

@@ -6,7 +6,7 @@ import type { RingHistory } from "../history/ring_history.ts";
 import { type Finding, findingAt } from "./finding.ts";
 
 /** Finds a wait or a recovery that took too long, or elections that came too fast. */
-export function findDelay(history: RingHistory): Finding | null {
+export function findLatencyViolation(history: RingHistory): Finding | null {
   return findLongWait(history) ?? findSlowRecovery(history) ?? findElectionStorm(history);
 }
 
@@ -15,9 +15,9 @@ export function findDelay(history: RingHistory): Finding | null {
  * to arrive, for the token and a lease, and for other users of the lock.
  */
 function findLongWait({ events, settledAt, bounds }: RingHistory): Finding | null {
-  const { noticeMs, hopMs, grantMs } = bounds;
+  const { wantDeliveryMs, hopMs, grantMs } = bounds;
   for (const wait of lockWaits(events, settledAt)) {
-    const limitMs = noticeMs + wait.hops * hopMs + (wait.grants + 1) * grantMs;
+    const limitMs = wantDeliveryMs + wait.hops * hopMs + (wait.grants + 1) * grantMs;
     if (wait.idleMs > limitMs) return findingAt(wait.asked, describeLongWait(wait, limitMs));
   }
   return null;
@@ -29,11 +29,13 @@ function describeLongWait({ asked, idleMs }: LockWait, limitMs: number): string 
 }
 
 /** Finds a slow recovery from a crash of the token's owner, when there was no other fault. */
-function findSlowRecovery({ events, crashes, bounds: { repairMs } }: RingHistory): Finding | null {
-  for (const { node, at, calmUntil } of crashes) {
-    if (calmUntil < at + repairMs) continue;
+function findSlowRecovery(
+  { events, crashes, bounds: { recoveryMs } }: RingHistory,
+): Finding | null {
+  for (const { node, at, faultFreeUntil } of crashes) {
+    if (faultFreeUntil < at + recoveryMs) continue;
     const nextArrival = events.find((event) => event.event === "arrived" && event.at > at);
-    if (nextArrival !== undefined && nextArrival.at <= at + repairMs) continue;
+    if (nextArrival !== undefined && nextArrival.at <= at + recoveryMs) continue;
     const replacedAtText = nextArrival === undefined ? "the end" : formatTime(nextArrival.at);
     const witness =
       `node ${node} crashed with the token at ${formatTime(at)}, and it wasn't replaced until ` +
@@ -49,7 +51,7 @@ function findSlowRecovery({ events, crashes, bounds: { repairMs } }: RingHistory
  */
 function findElectionStorm({ nodes, events, bounds: { campaigns } }: RingHistory): Finding | null {
   if (campaigns === undefined) return null;
-  const { processes, pauseMs } = campaigns;
+  const { processes, backoffMs } = campaigns;
   let epoch = 0;
   let tokensCreated = 0;
   for (const event of events) {
@@ -57,7 +59,7 @@ function findElectionStorm({ nodes, events, bounds: { campaigns } }: RingHistory
     epoch = event.epoch;
     tokensCreated++;
     // The sender and the receiver of a superseded token may campaign without backing off.
-    const maxEpoch = 2 * tokensCreated + processes + nodes * event.at / pauseMs;
+    const maxEpoch = 2 * tokensCreated + processes + nodes * event.at / backoffMs;
     if (epoch <= maxEpoch) continue;
     const witness =
       `a token of epoch ${epoch} arrived at node ${event.node} at ${formatTime(event.at)}, but ` +

@@ -5,7 +5,7 @@
 import type { Millis } from "../../base/process.ts";
 import { formatTime } from "../../history/violation_location.ts";
 import type {
-  LockAsked,
+  LockRequested,
   PersistentFault,
   RingEvent,
   RingHistory,
@@ -25,7 +25,7 @@ export function findDisruption({ events, persistentFault }: RingHistory): Findin
 /** Finds a request in the majority that waited too long while the lock was free. */
 function findStarvedRequest(events: readonly RingEvent[], fault: PersistentFault): Finding | null {
   const { since, until, healthy, waitMs } = fault;
-  const waiting = new Map<number, { readonly asked: LockAsked; idleMs: Millis }>();
+  const waiting = new Map<number, { readonly asked: LockRequested; idleMs: Millis }>();
   const activeGrants = new Set<number>();
   let countedUntil = since;
   const countIdleTimeUntil = (at: Millis) => {

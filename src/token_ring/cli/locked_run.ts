@@ -1,6 +1,6 @@
 /** Waits for the lock, runs a command while holding it, and then releases it. */
 
-import { printable } from "../../cli/quote.ts";
+import { escapeControls } from "../../cli/quote.ts";
 import type { Signals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { CommandError } from "../../os/find_command.ts";
@@ -9,7 +9,7 @@ import { pause } from "../../os/pause.ts";
 import { watchSigusr1 } from "../../os/sigusr1.ts";
 import { AwakeTimer } from "../host/awake_timer.ts";
 import type { GuardedCommand } from "../host/guard/guarded_command.ts";
-import type { RingEntry } from "../host/ring_entry.ts";
+import type { RingAccess } from "../host/ring_entry.ts";
 import type { LockListener } from "../host/ring_lock.ts";
 import { describeNoQuorum } from "./tokenring_output.ts";
 
@@ -30,7 +30,7 @@ export interface LockedRunOptions {
   /** How long to wait for the lock. */
   readonly timeoutMs: number;
   /** Connects to the local node, or starts a temporary one. */
-  readonly enter: () => Promise<RingEntry>;
+  readonly connect: () => Promise<RingAccess>;
 }
 
 export type LockedRunResult =
@@ -101,15 +101,15 @@ export class LockedRun {
   }
 
   /** Connects to a node or starts one, unless the run is stopped first. */
-  async #connect(): Promise<RingEntry | LockedRunResult> {
-    const connecting = this.#options.enter();
+  async #connect(): Promise<RingAccess | LockedRunResult> {
+    const connecting = this.#options.connect();
     const entry = await Promise.race([connecting, this.#interruption.promise]);
     if ("type" in entry) connecting.then((lateEntry) => lateEntry.leave(null), () => {});
     return entry;
   }
 
   /** Makes one lock request. */
-  async #attempt(entry: RingEntry): Promise<AttemptResult> {
+  async #attempt(entry: RingAccess): Promise<AttemptResult> {
     this.#isStarted = false;
     const attempt = Promise.withResolvers<AttemptResult>();
     using forwarding = new DisposableStack();
@@ -142,12 +142,12 @@ export class LockedRun {
     command: GuardedCommand,
     lossReason: () => string | null,
   ): Promise<AttemptResult> {
-    const { launched, ended } = command;
+    const { launched, exited } = command;
     try {
-      const { code, wasEnded } = await ended;
+      const { code, terminatedBy } = await exited;
       if (!await launched) return { type: "again" };
       const reason = lossReason() ??
-        (wasEnded === "lease" ? "its lease wasn't extended in time" : null);
+        (terminatedBy === "lease" ? "its lease wasn't extended in time" : null);
       return reason === null ? { type: "ended", code } : { type: "lost", reason };
     } catch (error) {
       const code = error instanceof CommandError ? error.exitCode : 1;
@@ -179,7 +179,7 @@ export class LockedRun {
       lost: (reason) => {
         if (!this.#isStarted) return result({ type: "again" });
         lost = reason;
-        command.lose();
+        command.handleLockLost();
       },
       refused: (reason) => {
         if (!this.#isStarted) result({ type: "failed", reason, code: 1 });
@@ -191,7 +191,7 @@ export class LockedRun {
       busy: (holder, fence) => {
         if (this.#isStarted) return;
         if (isTry) return result({ type: "busy", holder, fence });
-        this.#waitReason = `${printable(holder)} has it (fence ${fence})`;
+        this.#waitReason = `${escapeControls(holder)} has it (fence ${fence})`;
         terminal.progress(`Waiting for the lock: ${this.#waitReason}`);
       },
       quorum: (hasQuorum, reached, machines, waitsFor) => {

@@ -3,11 +3,11 @@
 import { type Address, formatAddress } from "../../base/address.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
-import { loadMembers, MEMBERS_MAX } from "../../cli/members_file.ts";
+import { DEFAULT_MAX_MEMBERS, loadMembers } from "../../cli/members_file.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { isIP, resolveAll } from "../../net/resolve.ts";
-import { MAX_RING_NODES, type RingMachine, toLines } from "../host/ring_machines.ts";
+import { MAX_RING_NODES, type RingMachine, toMachineLines } from "../host/ring_machines.ts";
 import { VoteFileError } from "../host/ring_node.ts";
 
 /**
@@ -16,7 +16,7 @@ import { VoteFileError } from "../host/ring_node.ts";
  * @throws {UsageError} naming the file and line, if it is invalid or has too many machines.
  */
 export async function loadMachines(path: string, warn: Warn): Promise<readonly RingMachine[]> {
-  const machines = await loadMembers(path, MEMBERS_MAX, warn).catch((error) => {
+  const machines = await loadMembers(path, DEFAULT_MAX_MEMBERS, warn).catch((error) => {
     throw inputError(error, "--machines");
   });
   if (machines.length > MAX_RING_NODES) {
@@ -82,7 +82,9 @@ export async function resolveListenAddress(
   if (advertise === undefined) return listen;
   const { name, address: listedAddress } = ownMachine;
   const address = { host: advertise.host, port: advertise.port || (listen ?? listedAddress).port };
-  const [advertisedLine, listedLine] = toLines([{ name, address }]).concat(toLines([ownMachine]));
+  const [advertisedLine, listedLine] = toMachineLines([{ name, address }]).concat(
+    toMachineLines([ownMachine]),
+  );
   if (advertisedLine === listedLine) return listen;
   const mismatch =
     `--advertise: the other nodes look for ${name} at ${formatAddress(listedAddress)}, as ` +

@@ -3,8 +3,8 @@
 import { counted } from "../../report/model/formats.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
-import { datagramRows } from "../../simulation/cli/campaign_printer.ts";
-import { type FinishedRun, simulatorViolations } from "../../simulation/cli/finished_run.ts";
+import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
+import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
 import { checkRing } from "../checkers/check_ring.ts";
@@ -18,9 +18,9 @@ import type { RingSimulationOptions } from "../simulator/ring_simulation_options
 import { RECOVERY_LEASES } from "../simulator/ring_simulation_options.ts";
 import { drawRingRun } from "../simulator/ring_swarm.ts";
 import {
-  plainRingRun,
+  defaultRingRun,
   RING_KNOBS,
-  RING_SIZES,
+  RING_SHRINK_MINIMUMS,
   type SimulateTokenringOptions,
 } from "./ring_knobs.ts";
 
@@ -43,7 +43,7 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
     settings: [...(isSwarm ? ["--swarm"] : []), ...RING_KNOBS.toArgs(options)],
     commandLine: {
       knobs: RING_KNOBS,
-      sizes: RING_SIZES,
+      shrinkMinimums: RING_SHRINK_MINIMUMS,
       describe: ({ nodes }) => counted(nodes, "node"),
       plan: (knobValues) =>
         planRingCampaign({ ...options, swarm: false, ...RING_KNOBS.unsetAll(), ...knobValues }),
@@ -51,8 +51,8 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
     coveragePoints: Object.values(RING_COVERAGE_POINTS),
     costs: RING_COSTS,
     source: { module: import.meta.url, data: options },
-    run(seed) {
-      const base = isSwarm ? drawRingRun(seed) : plainRingRun(seed);
+    getRunOptions(seed) {
+      const base = isSwarm ? drawRingRun(seed) : defaultRingRun(seed);
       const run = RING_KNOBS.apply(base, options);
       return {
         ...run,
@@ -61,17 +61,17 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
       };
     },
     simulate: (run) => new RingSimulation(run),
-    check: (_, result) => ({ violations: findRingViolations(result), notDemanded: [] }),
+    check: (_, result) => ({ violations: findRingViolations(result), optionalViolations: [] }),
     writeArtifacts: (keptRuns, terminal) => reportCampaign(keptRuns, RING_REPORTER, terminal),
     zeroCounts: noRingFaultCounts(),
-    rows: (counts) => [
+    listCountRows: (counts) => [
       ["grants of the lock", counts.grants],
       ["  ended by a lost lease", counts.leasesLost],
       ["  received after the lease", counts.late],
       ["requests withdrawn", counts.withdrawn],
       ["token hops", counts.hops],
       ["epochs with a token", counts.epochs],
-      ...datagramRows(counts),
+      ...listDatagramRows(counts),
       ["partitions", counts.partitions],
       ["  long-lived, of a minority", counts.lastingFaults],
       ["datagrams rejected", counts.rejected],
@@ -99,13 +99,13 @@ serveRuns(planRingCampaign);
 
 /** Returns the violations of a run: those in its history, and those that the simulator detected. */
 export function findRingViolations(result: RingSimulationResult): readonly FoundViolation[] {
-  return [...checkRing(result.history), ...simulatorViolations(result)];
+  return [...checkRing(result.history), ...findSimulatorViolations(result)];
 }
 
 export const RING_REPORTER: RunReporter<RingRun> = {
   title: ({ options: { nodes, seed } }) =>
     `A token ring of ${counted(nodes, "node")}, seed ${seed}`,
-  part: ({ options, result, verdict: { violations } }, campaign) => ({
+  createPart: ({ options, result, verdict: { violations } }, campaign) => ({
     ring: ringReport({
       history: result.history,
       spans: result.spans,

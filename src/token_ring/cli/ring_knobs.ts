@@ -30,10 +30,15 @@ export const RING_KNOBS = new KnobSet<RingSimulationOptions>(
 );
 
 /** The knobs that determine the size of a run, with the smallest value that shrinking tries. */
-export const RING_SIZES = { "--nodes": 2, "--users": 1, "--fault-period": 100, "--load": 0 };
+export const RING_SHRINK_MINIMUMS = {
+  "--nodes": 2,
+  "--users": 1,
+  "--fault-period": 100,
+  "--load": 0,
+};
 
 /** Returns the run in which every knob has its default. */
-export function plainRingRun(seed: number): RingSimulationOptions {
+export function defaultRingRun(seed: number): RingSimulationOptions {
   return {
     seed,
     ...settingDefaults(RING_LOAD_KNOBS),

@@ -11,7 +11,7 @@ import type { Authenticator } from "../../net/authenticator.ts";
 import { openPermanentNode } from "../host/permanent_node.ts";
 import { RingClient } from "../host/ring_client.ts";
 import { localNodeAddress, type RingMachine } from "../host/ring_machines.ts";
-import type { RingEvent, RingNode } from "../host/ring_node.ts";
+import type { RingHostEvent, RingNode } from "../host/ring_node.ts";
 import {
   asUsageError,
   findNodeIndex,
@@ -66,20 +66,20 @@ export async function runTokenring(
     if (listen === undefined) {
       warnIfBoundToLoopback(node.address.host, machines[position.self]!, machines, terminal);
     }
-    output.listening(node.address, machines.length, node.isStarted);
+    output.printListening(node.address, machines.length, node.isStarted);
     serve(terminal, authenticator, RING_METRICS, () => node.stats);
     subscribe((event) => session.handleEvent(event));
-    node.user = session;
+    node.commandHandler = session;
     if (options.start && !node.isStarted) session.runCommand("start");
     await prompt.open({ output, feed: (line) => session.feed(line) });
     await Promise.race([signals.untilStopped(), session.quit, node.failed]);
   } finally {
     prompt.close();
-    node.user = null;
-    session.end();
+    node.commandHandler = null;
+    session.releaseLock();
     await node.leave();
   }
-  return signals.exitCode(node.isExitUnsaved ? 1 : 0);
+  return signals.exitCode(node.hasFailedToRecordExit ? 1 : 0);
 }
 
 /**
@@ -87,28 +87,28 @@ export async function runTokenring(
  * events are buffered until a listener subscribes.
  */
 async function openNode(
-  { lease, pace, state, listen, dead }: TokenringOptions,
+  { lease, pace, state, listen, dead: deadNames }: TokenringOptions,
   authenticator: Authenticator,
   machines: readonly RingMachine[],
   position: RingPosition,
   output: TokenringOutput,
   stop: AbortSignal,
-): Promise<[RingNode, (listener: (event: RingEvent) => void) => void] | null> {
-  const bufferedEvents: RingEvent[] = [];
-  let onEvent = (event: RingEvent): void => {
-    if (event.type === "warning") output.report(event, false);
+): Promise<[RingNode, (listener: (event: RingHostEvent) => void) => void] | null> {
+  const bufferedEvents: RingHostEvent[] = [];
+  let onEvent = (event: RingHostEvent): void => {
+    if (event.type === "warning") output.printEvent(event, false);
     else bufferedEvents.push(event);
   };
   const options = {
     machines,
     ...position,
     leaseMs: lease,
-    paceMs: pace,
+    idleHoldMs: pace,
     stateFile: state,
     listen,
-    dead,
+    deadNames,
     authenticator,
-    onEvent: (event: RingEvent) => onEvent(event),
+    onEvent: (event: RingHostEvent) => onEvent(event),
   };
   const node = await openPermanentNode(options, stop).catch((error) => {
     throw asUsageError(error);

@@ -2,7 +2,7 @@
  * Runs `mpcomm tokenring ... start`, `lock` and `unlock`, which send a command to the running node.
  */
 
-import { printable } from "../../cli/quote.ts";
+import { escapeControls } from "../../cli/quote.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -46,7 +46,7 @@ export async function runTokenringAction(
   void signals.untilStopped().then(() => interruption.resolve(signals.exitCode(1)));
   const completion = client.command(command, {
     busy(holder, fence) {
-      const summary = `${printable(holder)} has the lock (fence ${fence})`;
+      const summary = `${escapeControls(holder)} has the lock (fence ${fence})`;
       waitReasonSuffix = `: ${summary}`;
       if (!options.try) return terminal.progress(`Waiting for the lock${waitReasonSuffix}`);
       output.refuse(command, summary);

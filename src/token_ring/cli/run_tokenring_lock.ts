@@ -1,13 +1,13 @@
 /** Runs `mpcomm tokenring ... lock -- COMMAND`. */
 
-import { printable } from "../../cli/quote.ts";
+import { escapeControls } from "../../cli/quote.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkEnvironmentIsInheritable } from "../../cli/user_command.ts";
 import { CommandError } from "../../os/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
-import { enterRing } from "../host/ring_entry.ts";
+import { connectOrStartNode } from "../host/ring_entry.ts";
 import type { TokenRingHostOptions } from "../host/ring_node.ts";
 import { LockedRun, type LockedRunResult } from "./locked_run.ts";
 import {
@@ -43,14 +43,14 @@ export async function runTokenringLock(
       signals,
       isTry: options.try,
       timeoutMs: options.timeout ?? Infinity,
-      enter: () => enterRing(node),
+      connect: () => connectOrStartNode(node),
     });
     const result = await run.run();
     return result.type === "stopped" ? signals.exitCode(1) : reportResult(result, terminal);
   } catch (error) {
     return reportFailure(error, terminal);
   } finally {
-    await command.abandon();
+    await command.close();
   }
 }
 
@@ -66,10 +66,10 @@ async function loadNodeOptions(
     self,
     next: resolveNext({ next, path, self }, machines),
     leaseMs: lease,
-    paceMs: pace,
+    idleHoldMs: pace,
     stateFile: state,
     listen: await resolveListenAddress(options, machines[self]!, terminal),
-    dead: options.dead,
+    deadNames: options.dead,
     authenticator: await createAuthenticator(options, terminal),
     onEvent: (event) => {
       if (event.type === "warning") terminal.warn(event.reason);
@@ -105,7 +105,7 @@ function reportResult(
       terminal.error(`the lock was lost while the command ran: ${result.reason}`);
       return EXIT_LOST;
     case "busy":
-      terminal.error(`${printable(result.holder)} has the lock (fence ${result.fence})`);
+      terminal.error(`${escapeControls(result.holder)} has the lock (fence ${result.fence})`);
       return EXIT_BUSY;
     case "timeout":
       terminal.error(

@@ -1,7 +1,10 @@
 /** `mpcomm simulate tokenring`: simulates the token ring and its lock. */
 
 import type { Command } from "../../cli/command.ts";
-import { campaignNotes, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
+import {
+  campaignHelpParagraphs,
+  runSimulateCommand,
+} from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { RING_BUGS } from "../simulator/ring_bugs.ts";
 import { parser, type SimulateTokenringOptions } from "./ring_knobs.ts";
@@ -15,7 +18,7 @@ export const command: Command<SimulateTokenringOptions> = {
     "even of the node that holds the lock. Every run is checked. While there are faults, no two " +
     "nodes may ever hold the lock at the same time. After everything has healed, there must be " +
     "one token, and every waiting node must get the lock within one rotation.",
-    ...campaignNotes("ring"),
+    ...campaignHelpParagraphs("ring"),
   ],
   parser,
   examples: {

@@ -26,7 +26,7 @@ import { MAX_LEASE_MS } from "../host/vote_file_format.ts";
 export const parser = merge(
   object("Arguments", {
     action: maybeArgument(
-      word({ metavar: "ACTION", noun: "action", known: [...RING_COMMANDS, "status"] }),
+      word({ metavar: "ACTION", noun: "action", keywords: [...RING_COMMANDS, "status"] }),
       "A command for the node that runs on this machine; lock -- COMMAND runs a program under the " +
         "lock",
     ),

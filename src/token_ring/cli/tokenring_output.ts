@@ -7,7 +7,7 @@ import { type Address, formatAddress } from "../../base/address.ts";
 import { nameList } from "../../cli/quote.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
-import type { RingEvent, RingNodeStatus } from "../host/ring_node.ts";
+import type { RingHostEvent, RingNodeStatus } from "../host/ring_node.ts";
 
 /** The minimum interval between two tokens in text output. */
 const TOKEN_PRINT_INTERVAL_MS = 1000;
@@ -24,7 +24,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
   #tokenPrintedAt = -Infinity;
 
   /** Prints the node's address, and how to start the ring. */
-  listening(address: Address, machines: number, isStarted: boolean): void {
+  printListening(address: Address, machines: number, isStarted: boolean): void {
     const formattedAddress = formatAddress(address);
     this.event({ event: "listening", address: formattedAddress, name: this.self, machines });
     const ring = machines === 1 ? "a ring of one" : `one of ${machines} machines`;
@@ -38,7 +38,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
    * Prints an event. If `isWaiting`, this node isn't announced as the holder, since `locked` prints
    * the grant.
    */
-  report(event: RingEvent, isWaiting: boolean): void {
+  printEvent(event: RingHostEvent, isWaiting: boolean): void {
     switch (event.type) {
       case "token":
         return this.#printToken(event.value, event.epoch);
@@ -56,7 +56,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
   }
 
   /** Reports a command from another terminal. */
-  relayed(command: string): void {
+  printRemoteCommand(command: string): void {
     this.notice(`From another terminal: ${command}`);
   }
 

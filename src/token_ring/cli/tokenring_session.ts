@@ -10,32 +10,41 @@ import type {
   LockHandle,
   LockListener,
 } from "../host/ring_lock.ts";
-import type { RingEvent, RingNode } from "../host/ring_node.ts";
+import type { RingHostEvent, RingNode } from "../host/ring_node.ts";
 import type { TokenringOutput } from "./tokenring_output.ts";
 import {
-  afterEvent,
   RING_COMMAND_TABLE,
   type RingCommand,
   type RingCommandRow,
   type RingState,
+  stateAfterEvent,
 } from "./tokenring_states.ts";
 
 /** The part of a node that a session uses. */
-export type RingPort = Pick<RingNode, "isStarted" | "expectsStart" | "start" | "lock" | "status">;
+export type SessionNode = Pick<
+  RingNode,
+  "isStarted" | "expectsStart" | "start" | "lock" | "status"
+>;
 
 export const TOKENRING_COMMANDS: SessionCommands<TokenringSession> = new SessionCommands({
   start: {
-    does: "create the token if it doesn't exist yet",
+    description: "create the token if it doesn't exist yet",
     run: (session) => session.runCommand("start"),
   },
-  lock: { does: "keep the token when it arrives", run: (session) => session.runCommand("lock") },
+  lock: {
+    description: "keep the token when it arrives",
+    run: (session) => session.runCommand("lock"),
+  },
   unlock: {
-    does: "release the token, or stop waiting for it",
+    description: "release the token, or stop waiting for it",
     run: (session) => session.runCommand("unlock"),
   },
-  status: { does: "show this node's status", run: (session) => session.status() },
-  help: { does: "show the commands", run: ({ output }) => output.help(TOKENRING_COMMANDS) },
-  quit: { does: "pass the token on and leave the ring", run: (session) => session.goodbye() },
+  status: { description: "show this node's status", run: (session) => session.status() },
+  help: { description: "show the commands", run: ({ output }) => output.help(TOKENRING_COMMANDS) },
+  quit: {
+    description: "pass the token on and leave the ring",
+    run: (session) => session.requestQuit(),
+  },
 }, { ignoresCase: true });
 
 const SUCCESS_MESSAGES: Readonly<Record<RingCommand, string>> = {
@@ -46,7 +55,7 @@ const SUCCESS_MESSAGES: Readonly<Record<RingCommand, string>> = {
 
 export class TokenringSession implements LockListener, CommandHandler {
   readonly output: TokenringOutput;
-  readonly #node: RingPort;
+  readonly #node: SessionNode;
   readonly #quitResolvers = Promise.withResolvers<void>();
   #state: RingState = "unstarted";
   #handle: LockHandle | null = null;
@@ -55,7 +64,7 @@ export class TokenringSession implements LockListener, CommandHandler {
    */
   #requester: CommandListener | null = null;
 
-  constructor(node: RingPort, output: TokenringOutput) {
+  constructor(node: SessionNode, output: TokenringOutput) {
     this.#node = node;
     this.output = output;
   }
@@ -67,12 +76,12 @@ export class TokenringSession implements LockListener, CommandHandler {
 
   /** Whether the user has the lock, waits for it, or neither. */
   get state(): RingState {
-    return this.#node.isStarted ? afterEvent(this.#state, "started") : this.#state;
+    return this.#node.isStarted ? stateAfterEvent(this.#state, "started") : this.#state;
   }
 
   /** Prints an event of the node. */
-  handleEvent(event: RingEvent): void {
-    this.output.report(event, this.#state === "waiting");
+  handleEvent(event: RingHostEvent): void {
+    this.output.printEvent(event, this.#state === "waiting");
   }
 
   /** Runs a line of input. */
@@ -104,7 +113,7 @@ export class TokenringSession implements LockListener, CommandHandler {
       requester.refused(this.#explainRefusal(command, outcome.refused));
       return () => {};
     }
-    this.output.relayed(command);
+    this.output.printRemoteCommand(command);
     if (command === "lock") this.#requester = requester;
     this.runCommand(command);
     if (command !== "lock") requester.done(successMessage(command, previousState), null);
@@ -118,13 +127,13 @@ export class TokenringSession implements LockListener, CommandHandler {
   }
 
   /** Resolves {@linkcode quit}, so that the node is closed. */
-  goodbye(): void {
+  requestQuit(): void {
     this.output.ok("quit", "goodbye");
     this.#quitResolvers.resolve();
   }
 
   /** Releases the lock, because the node is about to leave. */
-  end(): void {
+  releaseLock(): void {
     if (this.#handle !== null) this.#unlock(this.state, "the node is stopping");
     this.#state = "idle";
   }
@@ -132,7 +141,7 @@ export class TokenringSession implements LockListener, CommandHandler {
   // --- LockListener
 
   granted(fence: number): void {
-    this.#state = afterEvent(this.#state, "granted");
+    this.#state = stateAfterEvent(this.#state, "granted");
     this.output.locked(fence);
     this.#requester?.done(SUCCESS_MESSAGES.lock, fence);
   }
@@ -143,7 +152,7 @@ export class TokenringSession implements LockListener, CommandHandler {
 
   lost(reason: string): void {
     const { state } = this;
-    this.#state = afterEvent(state, "lost");
+    this.#state = stateAfterEvent(state, "lost");
     this.#handle = null;
     this.output.lost(reason);
     this.#dismissRequester(reason);

@@ -61,7 +61,7 @@ export const RING_EVENT_TABLE = {
 export type RingStateEvent = keyof typeof RING_EVENT_TABLE;
 
 /** Returns the state after an event, which may be unchanged. */
-export function afterEvent(state: RingState, event: RingStateEvent): RingState {
+export function stateAfterEvent(state: RingState, event: RingStateEvent): RingState {
   const row: Readonly<Partial<Record<RingState, RingState>>> = RING_EVENT_TABLE[event];
   return row[state] ?? state;
 }

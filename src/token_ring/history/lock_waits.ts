@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import type { LockAsked, LockGranted, RingEvent } from "./ring_history.ts";
+import type { LockGranted, LockRequested, RingEvent } from "./ring_history.ts";
 
 interface RunningTotals {
   /** How long the lock had been in use. */
@@ -15,7 +15,7 @@ interface RunningTotals {
 
 /** A granted request, with the totals during its wait. */
 export interface LockWait extends RunningTotals {
-  readonly asked: LockAsked;
+  readonly asked: LockRequested;
   readonly granted: LockGranted;
   /** How long it waited while the lock was free. */
   readonly idleMs: Millis;
@@ -23,7 +23,10 @@ export interface LockWait extends RunningTotals {
 
 /** Yields the waits that started at `since` or later, in the order of their grants. */
 export function* lockWaits(events: readonly RingEvent[], since: Millis): Generator<LockWait> {
-  const waiting = new Map<number, { readonly asked: LockAsked; readonly before: RunningTotals }>();
+  const waiting = new Map<
+    number,
+    { readonly asked: LockRequested; readonly totalsAtRequest: RunningTotals }
+  >();
   const activeGrants = new Set<number>();
   let inUseSince = 0;
   let inUseMs = 0;
@@ -36,7 +39,7 @@ export function* lockWaits(events: readonly RingEvent[], since: Millis): Generat
         if (event.at < since) break;
         waiting.set(event.request, {
           asked: event,
-          before: { inUseMs: inUseMsAt(event.at), hops, grants },
+          totalsAtRequest: { inUseMs: inUseMsAt(event.at), hops, grants },
         });
         break;
       case "arrived":
@@ -48,7 +51,7 @@ export function* lockWaits(events: readonly RingEvent[], since: Millis): Generat
       case "granted": {
         const wait = waiting.get(event.request);
         if (wait !== undefined) {
-          const { asked, before: totalsAtRequest } = wait;
+          const { asked, totalsAtRequest } = wait;
           const inUseDuringWaitMs = inUseMsAt(event.at) - totalsAtRequest.inUseMs;
           yield {
             asked,

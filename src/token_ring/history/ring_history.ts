@@ -10,7 +10,7 @@ interface RequestEvent {
 }
 
 /** A user at a node requested the lock. */
-export interface LockAsked extends RequestEvent {
+export interface LockRequested extends RequestEvent {
   readonly event: "asked";
 }
 
@@ -38,7 +38,7 @@ export interface TokenArrived {
 }
 
 export type RingEvent =
-  | LockAsked
+  | LockRequested
   /** The wait ended without a grant: the user cancelled it, or the node exited. */
   | ({ readonly event: "withdrawn" } & RequestEvent)
   | LockGranted
@@ -51,7 +51,7 @@ export interface RingNodeState {
   /** The view's number, and the nodes in it. */
   readonly view: number;
   readonly members: readonly ProcessId[];
-  readonly isCutOff: boolean;
+  readonly hasNoQuorum: boolean;
 }
 
 /** Upper bounds on latencies while there are no faults. */
@@ -61,14 +61,14 @@ export interface RingBounds {
   /** Getting a lease at the node that has the token. */
   readonly grantMs: Millis;
   /** Until the token's owner learns of a waiting node. */
-  readonly noticeMs: Millis;
+  readonly wantDeliveryMs: Millis;
   /** Replacing a lost token. */
-  readonly repairMs: Millis;
+  readonly recoveryMs: Millis;
   /**
    * Limits how often nodes ask for a new epoch: once per process, and once after each backoff.
    * Undefined if unknown.
    */
-  readonly campaigns?: { readonly processes: number; readonly pauseMs: Millis };
+  readonly campaigns?: { readonly processes: number; readonly backoffMs: Millis };
 }
 
 /** A crash of the node that had the token. */
@@ -76,7 +76,7 @@ export interface HolderCrash {
   readonly node: ProcessId;
   readonly at: Millis;
   /** There was no other fault from shortly before the crash until this time. */
-  readonly calmUntil: Millis;
+  readonly faultFreeUntil: Millis;
 }
 
 export interface Period {
@@ -114,12 +114,12 @@ export interface RingHistory {
   readonly quietAt: Millis;
   readonly endAt: Millis;
   /** Without faults, a node learns within this time that another is waiting. */
-  readonly noticeMs: Millis;
+  readonly wantDeliveryMs: Millis;
   readonly bounds: RingBounds;
   /** The crashes whose recovery time can be checked. */
   readonly crashes: readonly HolderCrash[];
   /** The periods that had no faults, nor any shortly before. */
-  readonly calm: readonly Period[];
+  readonly faultFreePeriods: readonly Period[];
   /** Undefined if the run had no persistent fault that can be checked. */
   readonly persistentFault?: PersistentFault;
   /** Each node's final state; null for a node that was down. */

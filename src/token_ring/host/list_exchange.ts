@@ -16,7 +16,7 @@ import {
   splitList,
 } from "../wire/list_datagrams.ts";
 import { RingCodecs } from "../wire/ring_codecs.ts";
-import { readGroup, type RingDatagrams } from "../wire/ring_datagrams.ts";
+import { readListId, type RingDatagramCodec } from "../wire/ring_datagrams.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import { describeDifferences } from "./ring_differences.ts";
 import { identifyRing, type RingDestinations } from "./ring_machines.ts";
@@ -49,7 +49,7 @@ const MAX_FOREIGN_LISTS = 16;
 interface ForeignList {
   /** The machines received so far, by number. */
   readonly machines: RingMachine[];
-  askedAt: Millis;
+  requestedAt: Millis;
   requests: number;
   /** Datagrams to decode once the list is known. */
   buffered: Uint8Array[];
@@ -67,7 +67,7 @@ export interface ListExchangeHost {
   /** The list ID, which identifies the machines and the lease. */
   readonly group: number;
   /** Whether the ring has a secret, so that its datagrams are encrypted. */
-  readonly isSealed: boolean;
+  readonly isEncrypted: boolean;
   readonly destinations: RingDestinations;
   readonly send: (bytes: Uint8Array, to: Address) => void;
   /** Handles a buffered datagram. */
@@ -79,7 +79,7 @@ export interface ListExchangeHost {
    * Called when `sender` runs with the list of another ring. `ageMs` is that ring's age, if it was
    * sent.
    */
-  readonly sawOtherList: (
+  readonly onOtherList: (
     sender: RingMachine,
     list: readonly RingMachine[],
     ageMs?: Millis,
@@ -94,18 +94,18 @@ export class ListExchange {
   readonly #warnings = new Set<string>();
 
   constructor(host: ListExchangeHost) {
-    const { self, machines, group, isSealed } = host;
+    const { self, machines, group, isEncrypted } = host;
     this.#host = host;
-    this.#codecs = new RingCodecs({ group, self, size: machines.length, isSealed });
+    this.#codecs = new RingCodecs({ group, self, size: machines.length, isEncrypted });
   }
 
   /** Returns whether this is a known list of this ring. */
-  knows(group: number): boolean {
-    return this.#codecs.knows(group);
+  isKnownList(group: number): boolean {
+    return this.#codecs.isKnownList(group);
   }
 
   /** Returns the codec for sending to a node. */
-  codecFor(node: ProcessId): RingDatagrams {
+  codecFor(node: ProcessId): RingDatagramCodec {
     return this.#codecs.codecFor(node);
   }
 
@@ -122,7 +122,7 @@ export class ListExchange {
 
   /** Handles a datagram that uses an unknown list. */
   #receiveUnknown(bytes: Uint8Array, from: Address): void {
-    const foreign = this.#getOrCreateForeignList(readGroup(bytes));
+    const foreign = this.#getOrCreateForeignList(readListId(bytes));
     const now = performance.now();
     const { senders } = foreign;
     const key = formatAddress(from);
@@ -132,9 +132,9 @@ export class ListExchange {
     }
     if (foreign.isOtherRing) return this.#announceToOtherRing(senders.get(key)!);
     if (foreign.buffered.push(bytes.slice()) > MAX_BUFFERED) foreign.buffered.shift();
-    if (now < foreign.askedAt + REQUEST_INTERVAL_MS) return;
-    foreign.askedAt = now;
-    if (++foreign.requests === MAX_REQUESTS && this.#host.destinations.isMachine(from)) {
+    if (now < foreign.requestedAt + REQUEST_INTERVAL_MS) return;
+    foreign.requestedAt = now;
+    if (++foreign.requests === MAX_REQUESTS && this.#host.destinations.hasAddress(from)) {
       this.#warn(
         `${formatAddress(from)} runs an earlier version of mpcomm, and has another --lease or ` +
           "another machines file: for that version, the order of the machines must be the same too",
@@ -142,7 +142,7 @@ export class ListExchange {
     }
     // A node that doesn't have our address in its file only answers requests that include a list.
     const parts = splitList(this.#host.machines);
-    this.#sendParts(foreign.requests === 1 ? [{ first: 0, machines: [] }] : parts, true, from);
+    this.#sendParts(foreign.requests === 1 ? [{ firstIndex: 0, machines: [] }] : parts, true, from);
   }
 
   /**
@@ -155,7 +155,9 @@ export class ListExchange {
     sender.sentAt = now;
     this.#sendParts(splitList(this.#host.machines), false, sender.address);
     const ageMs = this.#host.ageMs();
-    if (ageMs !== null) this.#sendParts([{ first: 0, machines: [], ageMs }], false, sender.address);
+    if (ageMs !== null) {
+      this.#sendParts([{ firstIndex: 0, machines: [], ageMs }], false, sender.address);
+    }
   }
 
   #getOrCreateForeignList(group: number): ForeignList {
@@ -165,7 +167,7 @@ export class ListExchange {
     if (this.#foreignLists.size >= MAX_FOREIGN_LISTS) this.#foreignLists.delete(oldest!);
     const foreign: ForeignList = {
       machines: [],
-      askedAt: -Infinity,
+      requestedAt: -Infinity,
       requests: 0,
       buffered: [],
       senders: new Map(),
@@ -180,10 +182,10 @@ export class ListExchange {
     const part = decodeListPart(bytes);
     if (part === null || sender === undefined) return false;
     const from = { host: sender.hostname, port: sender.port };
-    const isIncomplete = !this.knows(part.group) && this.#storePart(part, from);
+    const isIncomplete = !this.isKnownList(part.group) && this.#storePart(part, from);
     // Prevent amplification: an unknown host must send a list to get one.
-    const mayAnswer = part.machines.length > 0 || this.#host.destinations.isHost(from.host);
-    if (part.isQuestion && mayAnswer) {
+    const mayAnswer = part.machines.length > 0 || this.#host.destinations.hasHost(from.host);
+    if (part.wantsReply && mayAnswer) {
       this.#sendParts(splitList(this.#host.machines), isIncomplete, from);
     }
     return true;
@@ -191,17 +193,17 @@ export class ListExchange {
 
   /** Stores a part. Returns whether the list is still incomplete. */
   #storePart(
-    { group, from: senderIndex, leaseMs, size, first, machines, ageMs }: RingListPart,
+    { group, from: senderIndex, leaseMs, size, firstIndex, machines, ageMs }: RingListPart,
     from: Address,
   ): boolean {
     const foreign = this.#getOrCreateForeignList(group);
     // A list that has been verified against its ID is never changed.
     if (!foreign.isOtherRing) {
-      for (const [i, machine] of machines.entries()) foreign.machines[first + i] = machine;
+      for (const [i, machine] of machines.entries()) foreign.machines[firstIndex + i] = machine;
     }
     const list = Array.from({ length: size }, (_, i) => foreign.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
-    if (foreign.isOtherRing) this.#host.sawOtherList(list[senderIndex]!, list, ageMs);
+    if (foreign.isOtherRing) this.#host.onOtherList(list[senderIndex]!, list, ageMs);
     else void this.#verifyList(group, list, leaseMs, list[senderIndex]!, from);
     return false;
   }
@@ -225,18 +227,22 @@ export class ListExchange {
     const differences = describeDifferences({ machines: list, leaseMs }, this.#host);
     if (differences !== null) {
       const foreign = this.#getOrCreateForeignList(group);
-      if (foreign.isOtherRing) return this.#host.sawOtherList(sender, list);
+      if (foreign.isOtherRing) return this.#host.onOtherList(sender, list);
       foreign.isOtherRing = true;
       foreign.buffered = [];
       for (const sender of foreign.senders.values()) this.#announceToOtherRing(sender);
-      this.#host.sawOtherList(sender, list);
+      this.#host.onOtherList(sender, list);
       return this.#warn(`${name} (${formatAddress(from)}) is in another ring: ${differences}`);
     }
-    if (this.knows(group)) return;
+    if (this.isKnownList(group)) return;
     const theirNumbers = machines.map(({ name }) =>
       list.findIndex((machine) => machine.name === name)
     );
-    this.#codecs.learn(group, theirNumbers, machines.findIndex((machine) => machine.name === name));
+    this.#codecs.addList(
+      group,
+      theirNumbers,
+      machines.findIndex((machine) => machine.name === name),
+    );
     const buffered = this.#foreignLists.get(group)?.buffered ?? [];
     this.#foreignLists.delete(group);
     for (const bytes of buffered) this.#host.receive(bytes, from);
@@ -244,14 +250,14 @@ export class ListExchange {
 
   /** Sends parts of our list. */
   #sendParts(
-    parts: readonly Pick<RingListPart, "first" | "machines" | "ageMs">[],
-    isQuestion: boolean,
+    parts: readonly Pick<RingListPart, "firstIndex" | "machines" | "ageMs">[],
+    wantsReply: boolean,
     to: Address,
   ): void {
     const { self: from, leaseMs, machines, group } = this.#host;
     const size = machines.length;
     for (const part of parts) {
-      this.#host.send(encodeListPart({ group, from, leaseMs, isQuestion, size, ...part }), to);
+      this.#host.send(encodeListPart({ group, from, leaseMs, wantsReply, size, ...part }), to);
     }
   }
 

@@ -11,9 +11,9 @@ import {
   lineAddress,
   lineName,
   type RingMachine,
-  toLines,
+  toMachineLines,
 } from "./ring_machines.ts";
-import type { SwitchedFile } from "./ring_vote_file.ts";
+import type { StoppedMachineReport } from "./ring_vote_file.ts";
 import type { StoredLists } from "./vote_file_format.ts";
 
 const MAX_NAMES_IN_MESSAGE = 5;
@@ -21,7 +21,7 @@ const MAX_NAMES_IN_MESSAGE = 5;
 /** The maximum number of machines remembered from other nodes' lists. */
 const MAX_KNOWN_MACHINES = 2048;
 
-export class ListNames {
+export class MachineListTranslator {
   readonly #machines: readonly RingMachine[];
   readonly #lists: StoredLists;
   readonly #linesById = new Map<MachineId, string>();
@@ -39,7 +39,7 @@ export class ListNames {
    * Machines still listed at the same address are ignored, so that a `--dead` left in a service
    * file is harmless at the next change.
    */
-  history(deadNames: readonly string[]): ListHistory {
+  initialHistory(deadNames: readonly string[]): ListHistory {
     const { current, previous, floor: epochFloor, isUsed, own: ownLines } = this.#lists;
     const deadLines = this.#removedLines.filter((line) => deadNames.includes(lineName(line)));
     const successors = new Map<MachineId, MachineId>();
@@ -54,13 +54,13 @@ export class ListNames {
       floor: epochFloor,
       isUsed,
       ids: ownLines.map(computeMachineId),
-      dead: deadLines.map(computeMachineId),
+      deadIds: deadLines.map(computeMachineId),
       successors,
     };
   }
 
   /** Returns a warning about names in `--dead` that have no effect, or null. */
-  warnIgnoredDead(deadNames: readonly string[]): string | null {
+  describeIgnoredDeadNames(deadNames: readonly string[]): string | null {
     const removedNames = this.#removedLines.map(lineName);
     const ignoredNames = deadNames.filter((name) => !removedNames.includes(name));
     if (ignoredNames.length === 0) return null;
@@ -72,7 +72,7 @@ export class ListNames {
 
   /** Converts a stopped machine's file for the protocol. */
   toStoppedMachine(
-    { own: ownLines, previous, floor: epochFloor, quarantineMs }: SwitchedFile,
+    { own: ownLines, previous, floor: epochFloor, quarantineMs }: StoppedMachineReport,
   ): StoppedMachine {
     const lists = previous.map((list) => list.map(computeMachineId));
     return {
@@ -93,20 +93,20 @@ export class ListNames {
    * Records another node's list, and returns the IDs of that node and of its list. Returns null if
    * the list has the same machines as ours, or shares none.
    */
-  learn(
+  registerRemoteList(
     sender: RingMachine,
     machines: readonly RingMachine[],
   ): { readonly sender: MachineId; readonly list: MachineList } | null {
     const { current } = this.#lists;
-    const lines = toLines(machines);
+    const lines = toMachineLines(machines);
     const sharedCount = lines.filter((line) => current.includes(line)).length;
     const isSame = sharedCount === current.length && sharedCount === lines.length;
     if (sharedCount === 0 || isSame || this.#linesById.size > MAX_KNOWN_MACHINES) return null;
-    return { sender: computeMachineId(toLines([sender])[0]!), list: this.#register(lines) };
+    return { sender: computeMachineId(toMachineLines([sender])[0]!), list: this.#register(lines) };
   }
 
   /** Describes the wait in one or two sentences, without a final full stop. */
-  describe(wait: ListWait): string {
+  describeWait(wait: ListWait): string {
     switch (wait.reason) {
       case "previous-list": {
         const { missing, needed } = wait;

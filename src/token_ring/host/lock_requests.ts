@@ -2,12 +2,12 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { CallbackQueue } from "../../os/callback_queue.ts";
-import type { LockRequest } from "../protocol/outbox.ts";
+import type { LockRequestId } from "../protocol/outbox.ts";
 import type { LockListener } from "./ring_lock.ts";
 
 interface RequestEntry {
   readonly listener: LockListener;
-  readonly since: Millis;
+  readonly requestedAt: Millis;
   /** The fencing number, once granted. */
   fence: number | null;
 }
@@ -15,8 +15,8 @@ interface RequestEntry {
 /** All requests that are waiting for the lock or holding it. */
 export class LockRequests {
   readonly #callbacks: CallbackQueue;
-  readonly #entries = new Map<LockRequest, RequestEntry>();
-  #lastRequest: LockRequest = 0;
+  readonly #entries = new Map<LockRequestId, RequestEntry>();
+  #lastRequest: LockRequestId = 0;
 
   /** The number of grants, and their total waiting time. */
   readonly counts = { grants: 0, waitedMs: 0 };
@@ -30,7 +30,7 @@ export class LockRequests {
     return this.#entries.size === 0;
   }
 
-  get waiting(): number {
+  get waitingCount(): number {
     return [...this.#entries.values()].filter(({ fence }) => fence === null).length;
   }
 
@@ -39,17 +39,21 @@ export class LockRequests {
     return this.#entries.values().some(({ fence }) => fence !== null);
   }
 
-  add(listener: LockListener): LockRequest {
-    this.#entries.set(++this.#lastRequest, { listener, since: performance.now(), fence: null });
+  add(listener: LockListener): LockRequestId {
+    this.#entries.set(++this.#lastRequest, {
+      listener,
+      requestedAt: performance.now(),
+      fence: null,
+    });
     return this.#lastRequest;
   }
 
-  isWaiting(request: LockRequest): boolean {
+  isWaiting(request: LockRequestId): boolean {
     return this.#entries.get(request)?.fence === null;
   }
 
   /** Removes a request. Returns whether it held the lock, or null if it was already removed. */
-  remove(request: LockRequest): boolean | null {
+  remove(request: LockRequestId): boolean | null {
     const entry = this.#entries.get(request);
     this.#entries.delete(request);
     return entry === undefined ? null : entry.fence !== null;
@@ -57,38 +61,38 @@ export class LockRequests {
 
   /** Cancels all requests, because the node is stopping. */
   cancelAll(): void {
-    for (const request of this.#entries.keys()) this.lost(request, "the node is stopping");
+    for (const request of this.#entries.keys()) this.notifyLost(request, "the node is stopping");
   }
 
-  granted(request: LockRequest, fence: number, until: Millis, node: string): void {
+  notifyGranted(request: LockRequestId, fence: number, until: Millis, node: string): void {
     const entry = this.#entries.get(request);
     if (entry === undefined) return;
     entry.fence = fence;
     this.counts.grants++;
-    this.counts.waitedMs += performance.now() - entry.since;
+    this.counts.waitedMs += performance.now() - entry.requestedAt;
     this.#callbacks.add(() => entry.listener.granted(fence, until));
-    this.busy(node, fence);
+    this.notifyBusy(node, fence);
   }
 
-  extended(request: LockRequest, until: Millis): void {
+  notifyExtended(request: LockRequestId, until: Millis): void {
     const entry = this.#entries.get(request);
     if (entry !== undefined) this.#callbacks.add(() => entry.listener.extended(until));
   }
 
-  lost(request: LockRequest, reason: string): void {
+  notifyLost(request: LockRequestId, reason: string): void {
     const listener = this.#entries.get(request)?.listener;
     this.#entries.delete(request);
     if (listener) this.#callbacks.add(() => listener.lost(reason));
   }
 
   /** Notifies the waiting requests of the current holder. */
-  busy(holder: string, fence: number): void {
+  notifyBusy(holder: string, fence: number): void {
     for (const entry of this.#entries.values()) {
       if (entry.fence === null) this.#callbacks.add(() => entry.listener.busy(holder, fence));
     }
   }
 
-  quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
+  notifyQuorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
     for (const { listener } of this.#entries.values()) {
       this.#callbacks.add(() => listener.quorum(hasQuorum, reached, machines, waitsFor));
     }

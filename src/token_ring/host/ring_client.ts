@@ -15,7 +15,7 @@ import {
 } from "../wire/ring_control_messages.ts";
 import { AwakeTimer } from "./awake_timer.ts";
 import { MAX_CONTROL_FRAME_BYTES } from "./ring_control.ts";
-import type { Lockable, LockHandle, LockListener } from "./ring_lock.ts";
+import type { LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
 import type { RingNodeAddress } from "./ring_machines.ts";
 
 /** The kind of server, for error messages. */
@@ -24,7 +24,7 @@ const SERVER_KIND = "node of a token ring";
 const REPLY_TIMEOUT_MS: Millis = 5000;
 const TIMEOUT_REASON = "no reply within 5 s";
 
-export class RingClient implements Lockable {
+export class RingClient implements LockProvider {
   readonly #connection: TcpConnection;
   readonly #node: RingNodeAddress;
 

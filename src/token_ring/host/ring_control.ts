@@ -24,7 +24,7 @@ import {
   type RingTakeoverRequest,
   type RingTokensRequest,
 } from "../wire/ring_control_messages.ts";
-import type { CommandHandler, Lockable, LockHandle, LockListener } from "./ring_lock.ts";
+import type { CommandHandler, LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
 import type { TokenRingHost } from "./token_ring_host.ts";
 
 export const MAX_CONTROL_FRAME_BYTES = 64 * 1024;
@@ -40,7 +40,7 @@ const TOKEN_IDLE_TIMEOUT_MS: Millis = 10_000;
 
 /** The node that the control port serves. */
 export interface ControlledNode extends TokenRingHost {
-  readonly user: CommandHandler | null;
+  readonly commandHandler: CommandHandler | null;
   handOver(isRequesterWaiting: () => boolean): Promise<void>;
 }
 
@@ -82,7 +82,7 @@ export class RingControl {
   /** Serves a connection until it closes. */
   async serve(connection: TcpConnection): Promise<void> {
     const { host } = connection.remote;
-    if (!isLocal(connection) && !this.#host.isMachine(host)) return;
+    if (!isLocal(connection) && !this.#host.isMachineHost(host)) return;
     const timer = setTimeout(() => connection.close(), FIRST_REQUEST_TIMEOUT_MS);
     const request = await nextRequest(connection);
     clearTimeout(timer);
@@ -142,7 +142,7 @@ export class RingControl {
   async #serveCommand(connection: TcpConnection, { command }: RingCommandRequest): Promise<void> {
     const finalReply = Promise.withResolvers<RingReply>();
     const repeatField = command === "lock" && { willRepeat: true };
-    const cancel = this.#host.user?.execute(command, {
+    const cancel = this.#host.commandHandler?.execute(command, {
       done: (summary, fence) =>
         finalReply.resolve({ type: "done", story: summary, fence, ...repeatField }),
       refused: (reason) => finalReply.resolve({ type: "error", reason }),
@@ -251,7 +251,7 @@ export class RingControlSession implements LockListener {
   }
 
   /** Requests the lock. */
-  start(node: Lockable): void {
+  start(node: LockProvider): void {
     this.#handle = node.lock(this);
   }
 

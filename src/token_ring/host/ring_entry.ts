@@ -8,7 +8,7 @@ import { RejectedError } from "../../net/authenticator.ts";
 import { identifyServer } from "../../net/identify_server.ts";
 import { pause } from "../../os/pause.ts";
 import { RingClient } from "./ring_client.ts";
-import type { Lockable, LockHandle } from "./ring_lock.ts";
+import type { LockHandle, LockProvider } from "./ring_lock.ts";
 import { localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";
 import { isAddressInUse, RingNode } from "./ring_node.ts";
 import type { TokenRingHostOptions } from "./token_ring_host.ts";
@@ -24,7 +24,7 @@ const RETRY_DELAY_MS: Millis = 50;
 const UNLOCK_TIMEOUT_MS: Millis = 1000;
 
 /** A connection to a node, or a temporary node. */
-export interface RingEntry extends Lockable {
+export interface RingAccess extends LockProvider {
   /** Releases the lock, if it was requested, and then leaves the ring or disconnects. */
   leave(handle: LockHandle | null): Promise<void>;
 }
@@ -34,7 +34,7 @@ export interface RingEntry extends Lockable {
  *
  * @throws {Error} if neither is possible.
  */
-export async function enterRing(options: TokenRingHostOptions): Promise<RingEntry> {
+export async function connectOrStartNode(options: TokenRingHostOptions): Promise<RingAccess> {
   const address = await localNodeAddress(options);
   for (let attempts = 1;; attempts++) {
     try {
@@ -63,7 +63,7 @@ function nullUnlessRejected(error: Error): null {
  * Runs a node until it is no longer needed or a permanent node takes over. It creates the token if
  * none exists.
  */
-async function startTemporaryNode(options: TokenRingHostOptions): Promise<RingEntry> {
+async function startTemporaryNode(options: TokenRingHostOptions): Promise<RingAccess> {
   const node = await RingNode.open({ ...options, isTemporary: true });
   node.start();
   return {
@@ -78,7 +78,7 @@ async function startTemporaryNode(options: TokenRingHostOptions): Promise<RingEn
   };
 }
 
-async function connectToNode(address: RingNodeAddress): Promise<RingEntry> {
+async function connectToNode(address: RingNodeAddress): Promise<RingAccess> {
   const client = await RingClient.connect(address);
   return {
     lock: (listener) => client.lock(listener),

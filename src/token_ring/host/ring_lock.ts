@@ -56,6 +56,6 @@ export interface LockHandle {
   unlock(): Promise<void>;
 }
 
-export interface Lockable {
+export interface LockProvider {
   lock(listener: LockListener): LockHandle;
 }

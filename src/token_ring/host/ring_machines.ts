@@ -51,7 +51,7 @@ export async function computeRingId(machines: readonly RingMachine[]): Promise<s
 }
 
 /** Returns the machines as canonical `NAME HOST:PORT` lines, sorted by name. */
-export function toLines(machines: readonly RingMachine[]): string[] {
+export function toMachineLines(machines: readonly RingMachine[]): string[] {
   return canonicalize(machines).map(({ name, address }) => `${name} ${formatAddress(address)}`);
 }
 
@@ -164,7 +164,7 @@ export class RingDestinations {
 
   constructor(
     machines: readonly RingMachine[],
-    socket: Pick<DatagramSocket, "address" | "onHeard">,
+    socket: Pick<DatagramSocket, "address" | "onAccepted">,
   ) {
     this.#machines = machines;
     this.#addressBook = new AddressBook(socket);
@@ -180,14 +180,14 @@ export class RingDestinations {
   }
 
   /** Returns whether a machine in the file has this address. */
-  isMachine({ host, port }: Address): boolean {
+  hasAddress({ host, port }: Address): boolean {
     return this.#machines.some(({ address }, node) =>
       address.port === port && this.#resolvesTo(node, host)
     );
   }
 
   /** Returns whether a machine in the file has this IP address, at any port. */
-  isHost(host: string): boolean {
+  hasHost(host: string): boolean {
     return this.#machines.some((_, node) => this.#resolvesTo(node, host));
   }
 

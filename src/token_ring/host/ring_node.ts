@@ -10,7 +10,7 @@ import { TokenRingHost, type TokenRingHostOptions } from "./token_ring_host.ts";
 
 export { VoteFileError } from "./ring_vote_file.ts";
 export type { RingNodeStatus };
-export type { RingEvent, RingStats, TokenRingHostOptions } from "./token_ring_host.ts";
+export type { RingHostEvent, RingStats, TokenRingHostOptions } from "./token_ring_host.ts";
 
 /** How often to check whether the node can hand over its address. */
 const HANDOVER_POLL_MS: Millis = 100;
@@ -24,7 +24,7 @@ export class RingNode extends TokenRingHost {
   #bindRetryTimer: ReturnType<typeof setTimeout> | undefined;
   #leaving: Promise<void> | null = null;
   /** Runs the commands of other processes; null if the node doesn't accept commands. */
-  user: CommandHandler | null = null;
+  commandHandler: CommandHandler | null = null;
 
   /**
    * Binds the node's address and starts the node. If the TCP port is unavailable, the node warns,
@@ -39,7 +39,7 @@ export class RingNode extends TokenRingHost {
   }
 
   override get status(): RingNodeStatus {
-    return { ...super.status, ...(this.user !== null && { takesCommands: true }) };
+    return { ...super.status, ...(this.commandHandler !== null && { takesCommands: true }) };
   }
 
   /**

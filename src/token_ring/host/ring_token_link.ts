@@ -18,7 +18,7 @@ import type { ByteStream } from "../../net/tcp_connection.ts";
 import type { TokenMessage } from "../protocol/messages.ts";
 import type { RingCodecs } from "../wire/ring_codecs.ts";
 import type { RingTokensRequest } from "../wire/ring_control_messages.ts";
-import { MAX_TOKEN_BYTES, type RingDatagrams } from "../wire/ring_datagrams.ts";
+import { MAX_TOKEN_BYTES, type RingDatagramCodec } from "../wire/ring_datagrams.ts";
 import type { RingMachine } from "./ring_machines.ts";
 
 /** The delay before reconnecting after a failure. */
@@ -121,7 +121,7 @@ class TokenConnection {
   }
 
   /** Returns whether the token was written. */
-  send(message: TokenMessage, datagrams: RingDatagrams): boolean {
+  send(message: TokenMessage, datagrams: RingDatagramCodec): boolean {
     if (this.#connection === null || this.#isWriting) return false;
     this.#write(this.#connection, datagrams.writeToken(message, this.#buffer, HEADER_BYTES));
     return true;

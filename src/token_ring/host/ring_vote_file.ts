@@ -9,24 +9,24 @@
 import { basename, dirname, join } from "node:path";
 import type { Millis } from "../../base/process.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
-import { fileReason, readBoundedFile } from "../../os/files.ts";
-import { inFolder } from "../../os/new_paths.ts";
+import { describeFileError, readBoundedFile } from "../../os/files.ts";
+import { withNewFolder } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
 import { unlessTransient } from "../../os/transient_error.ts";
-import { MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
+import { MAX_PREVIOUS_LISTS, type Vote } from "../protocol/messages.ts";
 import { lineName } from "./ring_machines.ts";
 import {
-  inherit,
-  type Inheritance,
+  type InheritedState,
   isSameAddress,
   isSameRing,
   listsAfterSwitch,
+  mergeStateFiles,
   recoverList,
 } from "./state_inheritance.ts";
 import {
-  CONTENTS,
-  FORMAT,
+  checkVoteFileContents,
   type StoredLists,
+  VOTE_FILE_FORMAT,
   type VoteFileContents,
   type VoteFileOwner,
 } from "./vote_file_format.ts";
@@ -40,7 +40,7 @@ export class VoteFileError extends Error {
 }
 
 /** The report that a stopped machine would send if it were started with another node's list. */
-export interface SwitchedFile extends Pick<StoredLists, "own" | "previous" | "floor"> {
+export interface StoppedMachineReport extends Pick<StoredLists, "own" | "previous" | "floor"> {
   /** The longest time for which its last promise may still hold. */
   readonly quarantineMs: Millis;
 }
@@ -50,7 +50,7 @@ export class RingVoteFile {
   readonly path: string;
   readonly #lock: VoteFileLock | undefined;
   readonly #uptime: typeof Deno.osUptime;
-  readonly #switchedReports = new Map<string, SwitchedFile>();
+  readonly #switchedReports = new Map<string, StoppedMachineReport>();
   #contents: VoteFileContents & { readonly lists: StoredLists };
 
   /** How long the node must not vote, because an earlier process may have promised support. */
@@ -60,7 +60,7 @@ export class RingVoteFile {
    * New tokens should have a higher epoch than this, which comes from the state files of other
    * rings on this machine.
    */
-  readonly otherFloor: number;
+  readonly otherRingsEpochFloor: number;
 
   /** A warning about the files that were found, if any. */
   readonly warning: string | null;
@@ -79,7 +79,7 @@ export class RingVoteFile {
   ): Promise<RingVoteFile> {
     const storedContents = await readOwnFile(path, owner);
     const ownFiles = storedContents === null ? [] : [await recoverList(storedContents, owner)];
-    return new RingVoteFile(path, owner, inherit(owner, ownFiles, []), uptime);
+    return new RingVoteFile(path, owner, mergeStateFiles(owner, ownFiles, []), uptime);
   }
 
   /**
@@ -112,7 +112,7 @@ export class RingVoteFile {
         replacedPaths.push(otherPath);
       } else unrelatedFiles.push(other);
     }
-    const inheritance = inherit(owner, ownFiles, unrelatedFiles, predecessors);
+    const inheritance = mergeStateFiles(owner, ownFiles, unrelatedFiles, predecessors);
     const file = new RingVoteFile(path, owner, inheritance, Deno.osUptime);
     for (const other of replacedPaths) removeQuietly(other);
     return file;
@@ -121,27 +121,27 @@ export class RingVoteFile {
   private constructor(
     path: string,
     owner: VoteFileOwner,
-    { vote, lists, otherFloor: otherRingsEpochFloor, promised, warning }: Inheritance,
+    { vote, lists, otherRingsEpochFloor, filesWithPromises, warning }: InheritedState,
     uptime: typeof Deno.osUptime,
   ) {
-    if (lists.previous.length > MAX_PREVIOUS) {
+    if (lists.previous.length > MAX_PREVIOUS_LISTS) {
       throw new VoteFileError(
-        `${path}: more than ${MAX_PREVIOUS} changes of the machines are unfinished; start the node ` +
+        `${path}: more than ${MAX_PREVIOUS_LISTS} changes of the machines are unfinished; start the node ` +
           "with its last machines file, and finish that change first",
       );
     }
     this.path = path;
     this.warning = warning;
-    this.otherFloor = otherRingsEpochFloor;
+    this.otherRingsEpochFloor = otherRingsEpochFloor;
     this.#lock = owner.lock;
     this.#uptime = uptime;
     const { ring, list, node, leaseMs } = owner;
     this.quarantineMs = Math.max(
       0,
-      ...promised.map((file) => remainingQuarantineMs(file, leaseMs, uptime())),
+      ...filesWithPromises.map((file) => remainingQuarantineMs(file, leaseMs, uptime())),
     );
     this.#contents = {
-      format: FORMAT,
+      format: VOTE_FILE_FORMAT,
       ring: list,
       machines: ring,
       node,
@@ -188,7 +188,7 @@ export class RingVoteFile {
    *
    * @throws {VoteFileError} if a file can't be read or written.
    */
-  async switchStopped(): Promise<SwitchedFile[]> {
+  async switchStoppedMachines(): Promise<StoppedMachineReport[]> {
     const { lists: { current, previous }, leaseMs } = this.#contents;
     const listedNames = current.map(lineName);
     const lines = [...previous, ...this.#switchedReports.values().flatMap((file) => file.previous)]
@@ -200,7 +200,7 @@ export class RingVoteFile {
     ): file is VoteFileContents & { readonly lists: StoredLists } =>
       file?.lists !== undefined && !listedNames.includes(file.node) &&
       file.lists.own.some((line) => lines.includes(line));
-    const reports: SwitchedFile[] = [];
+    const reports: StoppedMachineReport[] = [];
     for (const [path, contentsBeforeLock] of await readSiblingFiles(this.path)) {
       if (this.#switchedReports.has(path) || !isRemoved(contentsBeforeLock)) continue;
       using lock = VoteFileLock.tryAcquire(path);
@@ -208,7 +208,7 @@ export class RingVoteFile {
       const file = await readVoteFile(path);
       if (!isRemoved(file)) continue;
       const { reported, stored } = listsAfterSwitch(file, current);
-      if (stored.previous.length > MAX_PREVIOUS) continue;
+      if (stored.previous.length > MAX_PREVIOUS_LISTS) continue;
       write(path, { ...file, lists: stored }, lock);
       const quarantineMs = remainingQuarantineMs(file, leaseMs, this.#uptime());
       const report = { ...reported, own: stored.own, quarantineMs };
@@ -267,7 +267,7 @@ function write(path: string, contents: VoteFileContents, lock: VoteFileLock | un
       rename: lock?.replace.bind(lock),
     });
   } catch (error) {
-    throw new VoteFileError(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
+    throw new VoteFileError(`Cannot write ${path}: ${describeFileError(error)}`, { cause: error });
   }
 }
 
@@ -345,7 +345,7 @@ async function readVoteFile(path: string): Promise<VoteFileContents | null> {
     bytes = await readBoundedFile(path, MAX_FILE_BYTES);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
-    throw new VoteFileError(`${path}: ${fileReason(error)}`, { cause: error });
+    throw new VoteFileError(`${path}: ${describeFileError(error)}`, { cause: error });
   }
   try {
     return parseVoteFile(bytes ?? new Uint8Array());
@@ -361,7 +361,7 @@ async function readVoteFile(path: string): Promise<VoteFileContents | null> {
 /** @throws {SyntaxError | TypeError} if the bytes aren't a valid state file. */
 export function parseVoteFile(bytes: Uint8Array): VoteFileContents {
   const json = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-  return CONTENTS(JSON.parse(json), "contents");
+  return checkVoteFileContents(JSON.parse(json), "contents");
 }
 
 /** Reads a file that must belong to this node. */
@@ -397,7 +397,7 @@ async function readSiblingFiles(path: string): Promise<[string, VoteFileContents
   } catch (error) {
     if (error instanceof VoteFileError) throw error;
     if (!(error instanceof Deno.errors.NotFound)) {
-      throw new VoteFileError(`${folder}: ${fileReason(error)}`, { cause: error });
+      throw new VoteFileError(`${folder}: ${describeFileError(error)}`, { cause: error });
     }
   }
   return siblings;
@@ -416,9 +416,9 @@ function removeQuietly(path: string): void {
 function writeCreatingFolder(path: string, write: () => void): void {
   const folder = dirname(path);
   try {
-    inFolder(folder, write);
+    withNewFolder(folder, write);
   } catch (error) {
     if (error instanceof VoteFileError) throw error;
-    throw new VoteFileError(`${folder}: ${fileReason(error)}`, { cause: error });
+    throw new VoteFileError(`${folder}: ${describeFileError(error)}`, { cause: error });
   }
 }

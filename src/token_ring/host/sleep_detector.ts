@@ -22,7 +22,7 @@ const MIN_CLOCK_STEP_MS: Millis = 2000;
 /** The clocks to compare. Tests replace them. */
 export interface SleepClocks {
   /** Jumps ahead of `performance.now()` when the machine sleeps or the clock is set. */
-  readonly wall: Pick<WallClock, "now" | "aheadMs">;
+  readonly wall: Pick<WallClock, "now" | "forwardJumpsMs">;
   /** Seconds since boot, including sleep. */
   readonly uptime: () => number;
   readonly monotonic: () => Millis;
@@ -47,9 +47,9 @@ export class SleepDetector {
   sleptMs(): Millis {
     const { wall } = this.#clocks;
     wall.now();
-    const jumpMs = wall.aheadMs - this.#wallAheadMs;
+    const jumpMs = wall.forwardJumpsMs - this.#wallAheadMs;
     if (jumpMs <= 0) return 0;
-    this.#wallAheadMs = wall.aheadMs;
+    this.#wallAheadMs = wall.forwardJumpsMs;
     const uptimeAheadMs = this.#measureUptimeAheadMs();
     const uptimeJumpMs = uptimeAheadMs - this.#uptimeAheadMs;
     this.#uptimeAheadMs = uptimeAheadMs;

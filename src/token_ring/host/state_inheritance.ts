@@ -5,11 +5,11 @@
 
 import { renumberedVote } from "../protocol/acceptor.ts";
 import { afterListChange } from "../protocol/list_change.ts";
-import { type ListState, MAX_EPOCH, MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
+import { type ListState, MAX_EPOCH, MAX_PREVIOUS_LISTS, type Vote } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
-import { computeRingId, lineAddress, lineName, toLines } from "./ring_machines.ts";
+import { computeRingId, lineAddress, lineName, toMachineLines } from "./ring_machines.ts";
 import {
-  MAX_EARLIER,
+  MAX_EARLIER_RINGS,
   type StoredLists,
   type VoteFileContents,
   type VoteFileOwner,
@@ -23,16 +23,16 @@ import {
 const MAX_LIST_GUESSES = 1024;
 
 /** The initial state of a new process. */
-export interface Inheritance {
+export interface InheritedState {
   readonly vote: Vote;
   readonly lists: StoredLists;
   /**
    * An epoch above those in other rings' files that `lists.floor` doesn't cover; 0 without such
    * files.
    */
-  readonly otherFloor: number;
+  readonly otherRingsEpochFloor: number;
   /** The files whose processes may have promised support that this process must honor. */
-  readonly promised: readonly VoteFileContents[];
+  readonly filesWithPromises: readonly VoteFileContents[];
   readonly warning: string | null;
 }
 
@@ -43,15 +43,15 @@ export interface Inheritance {
 export function isSameRing({ machines, lists }: VoteFileContents, owner: VoteFileOwner): boolean {
   if (machines === owner.ring) return true;
   if (lists === undefined) return false;
-  const addresses = new Set(toLines(owner.machines).map(lineAddress));
-  return lists.earlier.includes(owner.ring) || lists.bound === owner.bound ||
+  const addresses = new Set(toMachineLines(owner.machines).map(lineAddress));
+  return lists.earlier.includes(owner.ring) || lists.bound === owner.boundAddress ||
     lists.current.some((line) => addresses.has(lineAddress(line)));
 }
 
 /** Returns whether the file is from a node, of any name, that had the owner's address. */
 export function isSameAddress({ lists }: VoteFileContents, owner: VoteFileOwner): boolean {
-  const address = lineAddress(toLines([owner.machines[owner.self]!])[0]!);
-  return lists?.bound === owner.bound ||
+  const address = lineAddress(toMachineLines([owner.machines[owner.self]!])[0]!);
+  return lists?.bound === owner.boundAddress ||
     (lists?.own.some((line) => lineAddress(line) === address) ?? false);
 }
 
@@ -68,7 +68,7 @@ export async function recoverList(
   if (ring === undefined) return contents;
   for (const machines of sublists(owner.machines, owner.node).take(MAX_LIST_GUESSES)) {
     if (await computeRingId(machines) !== ring) continue;
-    const lists = { ...initialLists(owner), current: toLines(machines), isUsed: true };
+    const lists = { ...initialLists(owner), current: toMachineLines(machines), isUsed: true };
     return { ...contents, machines: ring, lists };
   }
   return contents;
@@ -82,12 +82,12 @@ export async function recoverList(
  * all raise the epoch floor, since a floor that is too high is harmless.
  * @param predecessors Files of nodes with other names that had this node's address.
  */
-export function inherit(
+export function mergeStateFiles(
   owner: VoteFileOwner,
   ownFiles: readonly VoteFileContents[],
   unrelated: readonly VoteFileContents[],
   predecessors: readonly VoteFileContents[] = [],
-): Inheritance {
+): InheritedState {
   // The first release's files don't name their ring. A vote that is too high is safe for any ring.
   const highestEpoch = Math.max(-1, ...ownFiles.map(({ epoch }) => epoch));
   const votes = [
@@ -118,8 +118,8 @@ export function inherit(
   return {
     vote: { epoch, candidate },
     lists,
-    otherFloor: ownFiles.length === 0 ? 0 : otherRingsEpochFloor,
-    promised: [
+    otherRingsEpochFloor: ownFiles.length === 0 ? 0 : otherRingsEpochFloor,
+    filesWithPromises: [
       ...votes,
       ...unknownListFiles.map((other) => ({ ...other, leaseMs: owner.leaseMs })),
     ],
@@ -156,10 +156,10 @@ function epochFloorAfter({ epoch, lists }: VoteFileContents): number {
   return Math.min(MAX_EPOCH, Math.max(lists?.floor ?? 0, epoch === 0 ? 0 : epoch + 1));
 }
 
-function initialLists({ machines, node, bound }: VoteFileOwner): StoredLists {
-  const current = toLines(machines);
+function initialLists({ machines, node, boundAddress }: VoteFileOwner): StoredLists {
+  const current = toMachineLines(machines);
   const own = current.filter((line) => lineName(line) === node);
-  return { current, previous: [], floor: 0, isUsed: false, own, earlier: [], bound };
+  return { current, previous: [], floor: 0, isUsed: false, own, earlier: [], bound: boundAddress };
 }
 
 /** Returns a file's lists after a change to the owner's list. */
@@ -187,8 +187,8 @@ function mergeLists(base: StoredLists, addition: StoredLists): StoredLists {
     previous: [...new Map(previous.map((list) => [list.join("\n"), list])).values()],
     floor: Math.max(base.floor, addition.floor),
     isUsed: base.isUsed || addition.isUsed,
-    own: [...new Set([...base.own, ...addition.own])].slice(0, MAX_PREVIOUS),
-    earlier: [...new Set([...base.earlier, ...addition.earlier])].slice(0, MAX_EARLIER),
+    own: [...new Set([...base.own, ...addition.own])].slice(0, MAX_PREVIOUS_LISTS),
+    earlier: [...new Set([...base.earlier, ...addition.earlier])].slice(0, MAX_EARLIER_RINGS),
     bound: base.bound,
   };
 }

@@ -8,17 +8,17 @@ import { type DatagramCounts, DatagramSocket } from "../../net/datagram_socket.t
 import { CallbackQueue } from "../../os/callback_queue.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { RingMessage, RingView, Token, Vote } from "../protocol/messages.ts";
-import type { LockRequest, TokenRingOutbox } from "../protocol/outbox.ts";
+import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
 import type { RingNodeStatus } from "../wire/ring_control_messages.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import { DelayedAcks } from "./delayed_acks.ts";
 import { ListExchange } from "./list_exchange.ts";
-import { ListNames } from "./list_names.ts";
+import { MachineListTranslator } from "./list_names.ts";
 import { LockRequests } from "./lock_requests.ts";
 import { describeDifferences } from "./ring_differences.ts";
-import type { Lockable, LockHandle, LockListener } from "./ring_lock.ts";
+import type { LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
 import {
   identifyRing,
   newIncarnation,
@@ -41,7 +41,7 @@ export interface TokenRingHostOptions {
   /** The lease duration, which must be the same on all nodes. */
   readonly leaseMs: Millis;
   /** How long each node keeps the token while no other node is waiting. */
-  readonly paceMs: Millis;
+  readonly idleHoldMs: Millis;
   /** The path of the state file; undefined for the default. */
   readonly stateFile: string | undefined;
   /** The address to bind; by default the node's address in the file. */
@@ -49,16 +49,16 @@ export interface TokenRingHostOptions {
   /**
    * Names of machines that are permanently gone, and are no longer listed with the same address.
    */
-  readonly dead?: readonly string[] | undefined;
+  readonly deadNames?: readonly string[] | undefined;
   /** Whether this node hands its address over to a permanent node on request. */
   readonly isTemporary?: boolean;
   /** Authenticates peers; by default all are admitted. */
   readonly authenticator?: Authenticator | undefined;
   /** Called for each event, after the node has handled it. */
-  readonly onEvent: (event: RingEvent) => void;
+  readonly onEvent: (event: RingHostEvent) => void;
 }
 
-export type RingEvent =
+export type RingHostEvent =
   /** The token has arrived. `value` is its sequence number, as in the JSON output. */
   | { readonly type: "token"; readonly value: number; readonly epoch: number }
   | { readonly type: "view"; readonly number: number; readonly members: readonly string[] }
@@ -101,7 +101,7 @@ const SWITCH_RETRY_MS: Millis = 500;
  */
 const AGE_TOLERANCE_MS: Millis = 250;
 
-export class TokenRingHost implements TokenRingOutbox, Lockable {
+export class TokenRingHost implements TokenRingOutbox, LockProvider {
   readonly #options: TokenRingHostOptions;
   readonly #socket: DatagramSocket;
   readonly #listExchange: ListExchange;
@@ -109,7 +109,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   readonly #tokenLink: RingTokenLink;
   readonly #voteFile: RingVoteFile;
   readonly #fileLock: DisposableStack;
-  readonly #listTranslator: ListNames;
+  readonly #listTranslator: MachineListTranslator;
   /** The current wait for a list change, and whether the user has been warned of it. */
   #listWait: { readonly text: string; readonly since: Millis; isReported: boolean } | null = null;
   /** When to look for stopped machines next; Infinity during a search. */
@@ -155,10 +155,10 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     }, options.authenticator);
     const fileLock = new DisposableStack();
     try {
-      const bound = formatAddress(socket.address);
+      const boundAddress = formatAddress(socket.address);
       const path = stateFile ?? requireDefaultVotePath(list, name);
       const lock = fileLock.use(new VoteFileLock(path, name));
-      const owner = { list, ring, machines, bound, node: name, self, leaseMs, lock };
+      const owner = { list, ring, machines, boundAddress, node: name, self, leaseMs, lock };
       const voteFile = stateFile === undefined
         ? await RingVoteFile.openDefault(owner, path)
         : await RingVoteFile.open(path, owner);
@@ -166,7 +166,9 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       if (voteFile.warning !== null) warn(voteFile.warning);
       await voteFile.waitForLongerLease(warn);
       host = new this(options, group, socket, voteFile, fileLock);
-      const deadNamesWarning = host.#listTranslator.warnIgnoredDead(options.dead ?? []);
+      const deadNamesWarning = host.#listTranslator.describeIgnoredDeadNames(
+        options.deadNames ?? [],
+      );
       if (deadNamesWarning !== null) warn(deadNamesWarning);
       socket.scheduleTurn();
       return host;
@@ -185,13 +187,13 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     fileLock: DisposableStack,
   ) {
     const incarnation = newIncarnation();
-    const { machines, self, next, leaseMs, paceMs } = options;
+    const { machines, self, next, leaseMs, idleHoldMs } = options;
     const { vote, quarantineMs } = voteFile;
     this.#options = options;
     this.#socket = socket;
     this.#voteFile = voteFile;
     this.#fileLock = fileLock;
-    this.#listTranslator = new ListNames(machines, voteFile.lists);
+    this.#listTranslator = new MachineListTranslator(machines, voteFile.lists);
     this.#isNewList = !voteFile.lists.isUsed || voteFile.lists.previous.length > 0;
     this.#destinations = new RingDestinations(machines, socket);
     this.#listExchange = new ListExchange({
@@ -199,7 +201,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       machines,
       leaseMs,
       group,
-      isSealed: (options.authenticator?.seal ?? null) !== null,
+      isEncrypted: (options.authenticator?.cipher ?? null) !== null,
       destinations: this.#destinations,
       send: (bytes, { host: hostname, port }) => {
         if (!this.#isClosed) socket.send(bytes, { transport: "udp", hostname, port });
@@ -212,8 +214,8 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
         if (!this.#isClosed) this.#emit({ type: "warning", reason });
       },
       ageMs: () => this.#ring.status.hasQuorum && this.#ring.listWait === null ? this.#ageMs : null,
-      sawOtherList: (sender, list, ageMs) => {
-        const remoteList = this.#listTranslator.learn(sender, list);
+      onOtherList: (sender, list, ageMs) => {
+        const remoteList = this.#listTranslator.registerRemoteList(sender, list);
         if (remoteList === null) return;
         const isOlder = ageMs !== undefined && ageMs + AGE_TOLERANCE_MS > this.#ageMs;
         this.#applyInput(() => {
@@ -236,12 +238,12 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
         incarnation,
         next,
         leaseMs,
-        paceMs,
+        idleHoldMs,
         vote,
         isQuarantined: quarantineMs > 0,
-        silentStartMs: FIRST_TOKEN_DELAY_MS,
-        otherFloor: voteFile.otherFloor,
-        history: this.#listTranslator.history(options.dead ?? []),
+        firstTokenDelayMs: FIRST_TOKEN_DELAY_MS,
+        otherRingsEpochFloor: voteFile.otherRingsEpochFloor,
+        history: this.#listTranslator.initialHistory(options.deadNames ?? []),
       },
       this,
       new Random([incarnation, self]),
@@ -263,8 +265,8 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   }
 
   /** Returns whether a machine in the file has this IP address. */
-  isMachine(host: string): boolean {
-    return this.#destinations.isHost(host);
+  isMachineHost(host: string): boolean {
+    return this.#destinations.hasHost(host);
   }
 
   /**
@@ -272,7 +274,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
    * and optionally in full. Returns null if they match.
    */
   describeMismatch(group: number, clientConfig?: RingConfig): string | null {
-    if (this.#listExchange.knows(group)) return null;
+    if (this.#listExchange.isKnownList(group)) return null;
     return clientConfig === undefined
       ? "it has another machines file, or another --lease"
       : describeDifferences(this.#options, clientConfig);
@@ -315,7 +317,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       hasQuorum,
       reached: this.#reachableCount,
       machines: this.#options.machines.length,
-      waiting: this.#requests.waiting,
+      waiting: this.#requests.waitingCount,
       malformed: this.malformed,
       isTemporary: this.#options.isTemporary ?? false,
       ...(waitsFor && { waitsFor }),
@@ -358,7 +360,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
    * Whether the state file couldn't be written on leaving, so that the next start has to wait for
    * one lease.
    */
-  get isExitUnsaved(): boolean {
+  get hasFailedToRecordExit(): boolean {
     return this.#hasFailedToRecordExit;
   }
 
@@ -424,7 +426,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     else this.#transmit(to, message);
   }
 
-  store(vote: Vote): void {
+  storeVote(vote: Vote): void {
     this.#persist(() => this.#voteFile.store(vote));
   }
 
@@ -432,7 +434,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#persist(() => this.#voteFile.storeList(floor, isComplete));
   }
 
-  arrived({ epoch, sequence }: Token): void {
+  tokenArrived({ epoch, sequence }: Token): void {
     this.#setHolder(null);
     this.#emitLater({ type: "token", value: sequence, epoch });
   }
@@ -441,7 +443,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#emitLater({ type: "view", number: view.number, members: this.#memberNames(view) });
   }
 
-  quorum(hasQuorum: boolean, reached: number): void {
+  quorumChanged(hasQuorum: boolean, reached: number): void {
     const machines = this.#options.machines.length;
     const needed = Math.floor(machines / 2) + 1;
     // Keep the count consistent with `hasQuorum`: a node that answered a moment ago may be about to
@@ -451,25 +453,25 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     if (hasQuorum) this.#quorumSince ??= performance.now();
     const waitsFor = this.#waitDescription;
     this.#emitLater({ type: "quorum", hasQuorum, reached, machines, waitsFor });
-    this.#requests.quorum(hasQuorum, reached, machines, waitsFor);
+    this.#requests.notifyQuorum(hasQuorum, reached, machines, waitsFor);
   }
 
-  granted(request: LockRequest, fence: number, leaseUntil: Millis): void {
+  granted(request: LockRequestId, fence: number, leaseUntil: Millis): void {
     this.#setHolder({ node: this.#options.self, fence });
-    this.#requests.granted(request, fence, leaseUntil, this.name);
+    this.#requests.notifyGranted(request, fence, leaseUntil, this.name);
   }
 
-  extended(request: LockRequest, leaseUntil: Millis): void {
-    this.#requests.extended(request, leaseUntil);
+  extended(request: LockRequestId, leaseUntil: Millis): void {
+    this.#requests.notifyExtended(request, leaseUntil);
   }
 
-  lost(request: LockRequest): void {
+  lost(request: LockRequestId): void {
     this.#setHolder(null);
-    this.#requests.lost(request, "the lease has expired: no majority extended it");
+    this.#requests.notifyLost(request, "the lease has expired: no majority extended it");
   }
 
   busy(holder: ProcessId, fence: number): void {
-    this.#requests.busy(this.#nodeName(holder), fence);
+    this.#requests.notifyBusy(this.#nodeName(holder), fence);
   }
 
   left(): void {
@@ -478,7 +480,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
 
   // --- locks
 
-  #createHandle(request: LockRequest): LockHandle {
+  #createHandle(request: LockRequestId): LockHandle {
     return {
       unlock: () => {
         this.#unlock(request);
@@ -487,7 +489,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     };
   }
 
-  #unlock(request: LockRequest): void {
+  #unlock(request: LockRequestId): void {
     const wasHolder = this.#requests.remove(request);
     if (wasHolder === null) return;
     if (wasHolder) this.#setHolder(null);
@@ -495,7 +497,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   }
 
   /** Notifies a new waiter of what is blocking it. */
-  #notifyWaiter(listener: LockListener, request: LockRequest): void {
+  #notifyWaiter(listener: LockListener, request: LockRequestId): void {
     const { hasQuorum } = this.#ring.status;
     const { machines, self } = this.#options;
     if (!this.#requests.isWaiting(request)) return;
@@ -522,7 +524,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
 
   get #waitDescription(): string | undefined {
     const { listWait } = this.#ring;
-    return listWait === null ? undefined : this.#listTranslator.describe(listWait);
+    return listWait === null ? undefined : this.#listTranslator.describeWait(listWait);
   }
 
   get #ageMs(): Millis {
@@ -535,15 +537,15 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
    */
   get #shouldSwitchStopped(): boolean {
     return this.#ring.listWait !== null && this.#voteFile.lists.previous.length > 0 &&
-      this.#ring.isListViable && this.#options.stateFile === undefined;
+      this.#ring.hasListMajority && this.#options.stateFile === undefined;
   }
 
   async #switchStoppedMachines(): Promise<void> {
     this.#stoppedSearchAt = Infinity;
     try {
-      for (const file of await this.#voteFile.switchStopped()) {
+      for (const file of await this.#voteFile.switchStoppedMachines()) {
         this.#applyInput(() =>
-          this.#ring.switched(this.#listTranslator.toStoppedMachine(file), this.#now())
+          this.#ring.addStoppedMachine(this.#listTranslator.toStoppedMachine(file), this.#now())
         );
       }
       this.#stoppedSearchAt = performance.now() + SWITCH_RETRY_MS;
@@ -575,11 +577,11 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#socket.scheduleTurn();
   }
 
-  #emit(event: RingEvent): void {
+  #emit(event: RingHostEvent): void {
     this.#options.onEvent(event);
   }
 
-  #emitLater(event: RingEvent): void {
+  #emitLater(event: RingHostEvent): void {
     this.#events.add(() => this.#emit(event));
   }
 

@@ -16,15 +16,15 @@ import {
   record,
   text,
 } from "../../codec/validation.ts";
-import { MAX_EPOCH, MAX_NODES, MAX_PREVIOUS } from "../protocol/messages.ts";
+import { MAX_EPOCH, MAX_NODES, MAX_PREVIOUS_LISTS } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
 import type { VoteFileLock } from "./vote_file_lock.ts";
 
 /** The file's first field. */
-export const FORMAT = "mpcomm token ring 1";
+export const VOTE_FILE_FORMAT = "mpcomm token ring 1";
 
 /** The maximum number of earlier rings that a file records. */
-export const MAX_EARLIER = 32;
+export const MAX_EARLIER_RINGS = 32;
 
 /** The node that a state file belongs to. */
 export interface VoteFileOwner {
@@ -36,7 +36,7 @@ export interface VoteFileOwner {
   readonly lock?: VoteFileLock;
   readonly machines: readonly RingMachine[];
   /** The `HOST:PORT` that the node has bound. */
-  readonly bound: string;
+  readonly boundAddress: string;
   /** The node's name. */
   readonly node: string;
   /** The node's index in `machines`. */
@@ -45,7 +45,7 @@ export interface VoteFileOwner {
 }
 
 export interface VoteFileContents {
-  readonly format: typeof FORMAT;
+  readonly format: typeof VOTE_FILE_FORMAT;
   /** Identifies the list whose node numbers the file uses. */
   readonly ring: string;
   /** Identifies the set of machines. Older releases omit it. */
@@ -82,8 +82,8 @@ export const MAX_LEASE_MS: Millis = 600_000;
 
 const checkMachineLine = text(1, 512);
 
-export const CONTENTS: Check<VoteFileContents> = record<VoteFileContents>({
-  format: oneOf([FORMAT]),
+export const checkVoteFileContents: Check<VoteFileContents> = record<VoteFileContents>({
+  format: oneOf([VOTE_FILE_FORMAT]),
   ring: text(1, 64),
   machines: optional(text(1, 64)),
   node: text(1, 128),
@@ -93,11 +93,11 @@ export const CONTENTS: Check<VoteFileContents> = record<VoteFileContents>({
   supportsUntilSeconds: nullable(number(0, Number.MAX_SAFE_INTEGER)),
   lists: optional(record<StoredLists>({
     current: array(checkMachineLine, MAX_NODES),
-    previous: array(array(checkMachineLine, MAX_NODES), MAX_PREVIOUS),
+    previous: array(array(checkMachineLine, MAX_NODES), MAX_PREVIOUS_LISTS),
     floor: integer(0, MAX_EPOCH),
     isUsed: boolean,
-    own: array(checkMachineLine, MAX_PREVIOUS),
-    earlier: array(text(1, 64), MAX_EARLIER),
+    own: array(checkMachineLine, MAX_PREVIOUS_LISTS),
+    earlier: array(text(1, 64), MAX_EARLIER_RINGS),
     bound: checkMachineLine,
   })),
 });

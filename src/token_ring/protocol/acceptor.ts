@@ -50,7 +50,7 @@ export class Acceptor {
   }
 
   /** The highest epoch voted in or seen. All lower epochs are superseded. */
-  get highest(): number {
+  get highestEpoch(): number {
     return this.#highestEpoch;
   }
 
@@ -90,14 +90,14 @@ export class Acceptor {
   }
 
   /** Casts a vote, which must be durable before it is sent. */
-  cast(epoch: number, candidate: ProcessId, now: Millis): Vote {
+  castVote(epoch: number, candidate: ProcessId, now: Millis): Vote {
     assert(this.mayVote(epoch, candidate, now), "a vote is only cast when it is allowed");
     this.#highestEpoch = epoch;
     return this.#vote = { epoch, candidate };
   }
 
   /** Withdraws the node's support for itself, once it no longer uses its lease. */
-  release(): void {
+  releaseOwnSupport(): void {
     this.#supportsSelfUntil = -Infinity;
   }
 }

@@ -5,10 +5,10 @@
 
 import { Backoff } from "../../base/backoff.ts";
 import type { Millis } from "../../base/process.ts";
-import type { RingTimes } from "./ring_options.ts";
+import type { RingTiming } from "./ring_options.ts";
 
 export class Announcements {
-  readonly #timing: RingTimes;
+  readonly #timing: RingTiming;
   /** When to send `want` next; Infinity if no request is waiting. */
   wantAt: Millis = Infinity;
   readonly #wantBackoff: Backoff;
@@ -20,30 +20,30 @@ export class Announcements {
   /** When to send `hello` next, if the node is in no view. */
   helloAt: Millis;
 
-  constructor(timing: RingTimes, now: Millis) {
+  constructor(timing: RingTiming, now: Millis) {
     this.#timing = timing;
     this.#wantBackoff = new Backoff(timing.wantFirstMs, timing.wantMaxMs);
     this.helloAt = now;
   }
 
-  wanted(now: Millis): void {
+  lockRequested(now: Millis): void {
     this.wantAt = Math.max(now, this.#tokenExpectedUntil);
     this.#wantBackoff.reset();
   }
 
   /** Called when the token has arrived, or no request is waiting. */
-  satisfied(): void {
+  stopWanting(): void {
     this.wantAt = Infinity;
   }
 
   /** If other nodes are waiting for the token, it will return soon. */
-  passed(areOthersWaiting: boolean, isWaiting: boolean, now: Millis): void {
+  tokenPassed(areOthersWaiting: boolean, isWaiting: boolean, now: Millis): void {
     if (areOthersWaiting) this.#tokenExpectedUntil = now + this.#timing.rotationMs;
     if (isWaiting) this.wantAt = now + this.#wantBackoff.delayMs;
   }
 
   /** The token's next owner must learn of the request immediately. */
-  lost(): void {
+  tokenDropped(): void {
     this.wantAt = -Infinity;
   }
 

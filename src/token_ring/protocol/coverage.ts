@@ -12,20 +12,20 @@ export const RING_COVERAGE_POINTS = {
   unreachableRemoved: new CoveragePoint("a member was removed because it couldn't be reached"),
   steppedDown: new CoveragePoint("a node without a quorum passed the token on and left the view"),
   supersededInUse: new CoveragePoint("a token was replaced while the lock was still in use"),
-  epochUsedUp: new CoveragePoint("a token had no grants left"),
+  epochExhausted: new CoveragePoint("a token had no grants left"),
   // The lock.
-  leaseOver: new CoveragePoint("a lease ran out while the lock was in use"),
+  leaseExpired: new CoveragePoint("a lease ran out while the lock was in use"),
   answerFromBeforeSleep: new CoveragePoint(
     "an answer arrived to a lease request from before a sleep",
   ),
-  withdrawnInTurn: new CoveragePoint("a request was withdrawn when it was about to be served"),
+  withdrawnWhenDue: new CoveragePoint("a request was withdrawn when it was about to be served"),
   // Elections.
   votedAgain: new CoveragePoint("a candidate asked again for a vote that it already had"),
   outdatedRefused: new CoveragePoint(
     "a candidate was refused by a node that had seen a later token",
   ),
   supporterRefused: new CoveragePoint("a candidate was refused because of a lease"),
-  overtaken: new CoveragePoint("a candidate abandoned its epoch for a higher one"),
+  campaignSuperseded: new CoveragePoint("a candidate abandoned its epoch for a higher one"),
   preVoteRefused: new CoveragePoint("a pre-vote was refused because the token was seen recently"),
   // Machine lists.
   changeCompleted: new CoveragePoint("a node ended its wait after a change of the list"),
@@ -33,8 +33,8 @@ export const RING_COVERAGE_POINTS = {
     "a node found that the others had completed a change of the list",
   ),
   // Members.
-  replaced: new CoveragePoint("a member was replaced by its machine's next process"),
+  memberReplaced: new CoveragePoint("a member was replaced by its machine's next process"),
   leftUnnoticed: new CoveragePoint("a node left before the others had noticed"),
-  alone: new CoveragePoint("a token had nowhere to go"),
+  noSuccessor: new CoveragePoint("a token had nowhere to go"),
   majorityLost: new CoveragePoint("a node found that it can't reach a majority"),
 } as const satisfies Readonly<Record<string, CoveragePoint>>;

@@ -21,7 +21,7 @@ import {
   type TokenVersion,
   type Vote,
 } from "./messages.ts";
-import type { RingTimes } from "./ring_options.ts";
+import type { RingTiming } from "./ring_options.ts";
 
 /** A vote request to broadcast. */
 interface Proposal {
@@ -46,25 +46,25 @@ export class Campaign {
   readonly epoch: number;
   readonly #voteCount = new Map<ProcessId, RingMember>();
   /** When to ask again. */
-  askAt: Millis;
+  retryAt: Millis;
   /** Whether the vote request has been sent. */
-  hasAsked = false;
+  hasRequestedVotes = false;
   /** The highest epoch voted in by any node that refused to vote in this one. */
-  highest: number;
+  highestRivalEpoch: number;
   /** The highest token sequence and view number that the candidate or any voter has seen. */
   sequence: number;
   viewNumber: number;
 
   constructor(epoch: number, lastToken: TokenVersion, viewNumber: number, now: Millis) {
     this.epoch = epoch;
-    this.askAt = now;
-    this.highest = epoch - 1;
+    this.retryAt = now;
+    this.highestRivalEpoch = epoch - 1;
     this.sequence = lastToken.sequence;
     this.viewNumber = viewNumber;
   }
 
   /** How many other nodes have voted. */
-  get votes(): number {
+  get voteCount(): number {
     return this.#voteCount.size;
   }
 
@@ -72,9 +72,9 @@ export class Campaign {
     return [...this.#voteCount.values()];
   }
 
-  voted(
+  addVote(
     node: ProcessId,
-    { incarnation, next, last: lastToken, viewNumber }: Omit<PromiseMessage, "type" | "epoch">,
+    { incarnation, next, lastToken, viewNumber }: Omit<PromiseMessage, "type" | "epoch">,
   ): void {
     this.#voteCount.set(node, { node, incarnation, next });
     this.sequence = Math.max(this.sequence, lastToken.sequence);
@@ -87,14 +87,14 @@ interface PreVote {
   /** The nodes that would vote. */
   readonly granted: Set<ProcessId>;
   /** When to start another round. */
-  askAt: Millis;
+  retryAt: Millis;
 }
 
 export class Election {
   readonly #self: ProcessId;
   readonly #votesNeeded: number;
   readonly #hasPreVote: boolean;
-  readonly #timing: RingTimes;
+  readonly #timing: RingTiming;
   readonly #acceptor: Acceptor;
   readonly #random: Random;
   /** When the election timer was last reset. */
@@ -118,7 +118,7 @@ export class Election {
     options: {
       readonly self: ProcessId;
       readonly votesNeeded: number;
-      readonly times: RingTimes;
+      readonly times: RingTiming;
       readonly hasPreVote: boolean;
     },
     acceptor: Acceptor,
@@ -142,7 +142,8 @@ export class Election {
 
   /** When `advance` must be called next. */
   get deadline(): Millis {
-    return this.#campaign?.askAt ?? this.#preVote?.askAt ?? this.#timerResetAt + this.#timeoutMs;
+    return this.#campaign?.retryAt ?? this.#preVote?.retryAt ??
+      this.#timerResetAt + this.#timeoutMs;
   }
 
   /**
@@ -152,7 +153,9 @@ export class Election {
    * node.
    */
   preVoteWaitMs(isBetterInformed: boolean, now: Millis): Millis {
-    const freshUntil = isBetterInformed ? -Infinity : this.#tokenSeenAt + this.#timing.freshMs;
+    const freshUntil = isBetterInformed
+      ? -Infinity
+      : this.#tokenSeenAt + this.#timing.heartbeatFreshMs;
     if (freshUntil > now) RING_COVERAGE_POINTS.preVoteRefused.hit();
     return Math.max(0, freshUntil - now, this.#acceptor.supportsUntil - now);
   }
@@ -163,25 +166,25 @@ export class Election {
    *
    * @param isOutdated Whether this node has seen a later token than the candidate.
    */
-  refusal(
+  checkVoteRequest(
     candidate: ProcessId,
     epoch: number,
     isOutdated: boolean,
     now: Millis,
-  ): Pick<Refuse, "promised" | "waitMs"> | null {
-    const { highest: receivePromise, supportsUntil } = this.#acceptor;
-    const freshMs = this.#timerResetAt + this.#timing.freshMs - now;
+  ): Pick<Refuse, "highestEpoch" | "waitMs"> | null {
+    const { highestEpoch: receivePromise, supportsUntil } = this.#acceptor;
+    const freshMs = this.#timerResetAt + this.#timing.heartbeatFreshMs - now;
     if (isOutdated && freshMs > 0 && epoch > receivePromise) {
       RING_COVERAGE_POINTS.outdatedRefused.hit();
-      return { promised: receivePromise, waitMs: freshMs };
+      return { highestEpoch: receivePromise, waitMs: freshMs };
     }
     // This node has requested votes for the same epoch, so it keeps its own vote.
-    if (this.#campaign?.epoch === epoch && this.#campaign.hasAsked) {
-      return { promised: epoch, waitMs: 0 };
+    if (this.#campaign?.epoch === epoch && this.#campaign.hasRequestedVotes) {
+      return { highestEpoch: epoch, waitMs: 0 };
     }
     if (this.#acceptor.mayVote(epoch, candidate, now)) return null;
     if (supportsUntil > now) RING_COVERAGE_POINTS.supporterRefused.hit();
-    return { promised: receivePromise, waitMs: Math.max(0, supportsUntil - now) };
+    return { highestEpoch: receivePromise, waitMs: Math.max(0, supportsUntil - now) };
   }
 
   /** Requests a token: campaigns at the given time, unless a token has been seen. */
@@ -192,7 +195,7 @@ export class Election {
   }
 
   /** Makes this node campaign only for epochs above this one. */
-  skipTo(epoch: number): void {
+  raiseEpochFloor(epoch: number): void {
     this.#epochFloor = Math.max(this.#epochFloor, epoch);
   }
 
@@ -211,7 +214,7 @@ export class Election {
    * Records a vote for another candidate, and gives it a shortened election timeout in which to
    * create its token.
    */
-  voted(now: Millis): void {
+  votedForOther(now: Millis): void {
     this.#timerResetAt = now;
     this.#campaign = null;
     this.#preVote = null;
@@ -219,26 +222,30 @@ export class Election {
   }
 
   /** Records that `epoch` has superseded the current token, and campaigns immediately. */
-  challenged(epoch: number, now: Millis): void {
+  tokenSuperseded(epoch: number, now: Millis): void {
     this.#epochFloor = Math.max(this.#epochFloor, epoch);
     if (this.#campaign === null) this.#shortenTimeout(0, now);
   }
 
   /** Handles a vote for this node. */
-  promised(from: ProcessId, message: PromiseMessage, now: Millis): void {
+  receivePromise(from: ProcessId, message: PromiseMessage, now: Millis): void {
     const { epoch } = message;
-    if (epoch === this.#campaign?.epoch) this.#campaign.voted(from, message);
+    if (epoch === this.#campaign?.epoch) this.#campaign.addVote(from, message);
     // An older release that is still in this epoch treats a pre-vote as a proposal.
     else if (epoch === PRE_VOTE_EPOCH) this.#receivePreVote(from, epoch, 0, now);
   }
 
   /** Handles a refusal, or the answer to a pre-vote. */
-  refused(from: ProcessId, { epoch, promised: receivePromise, waitMs }: Refuse, now: Millis): void {
+  receiveRefusal(
+    from: ProcessId,
+    { epoch, highestEpoch: receivePromise, waitMs }: Refuse,
+    now: Millis,
+  ): void {
     if (epoch === PRE_VOTE_EPOCH) this.#receivePreVote(from, receivePromise, waitMs, now);
     const campaign = this.#campaign;
     if (epoch !== campaign?.epoch) return;
-    campaign.highest = Math.max(campaign.highest, receivePromise);
-    if (waitMs > 0) campaign.askAt = Math.min(campaign.askAt, this.#withJitter(now + waitMs));
+    campaign.highestRivalEpoch = Math.max(campaign.highestRivalEpoch, receivePromise);
+    if (waitMs > 0) campaign.retryAt = Math.min(campaign.retryAt, this.#withJitter(now + waitMs));
   }
 
   /** Takes the next step if it is due. Returns the request to broadcast, if any. */
@@ -249,12 +256,12 @@ export class Election {
     this.#isTimeoutShortened = true;
     let campaign = this.#campaign;
     if (campaign === null || this.#isOutdated(campaign)) {
-      if (campaign !== null) RING_COVERAGE_POINTS.overtaken.hit();
+      if (campaign !== null) RING_COVERAGE_POINTS.campaignSuperseded.hit();
       this.#epochFloor = Math.max(
         this.#epochFloor,
-        this.#acceptor.highest,
+        this.#acceptor.highestEpoch,
         campaign?.epoch ?? 0,
-        campaign?.highest ?? 0,
+        campaign?.highestRivalEpoch ?? 0,
       );
       this.#campaign = null;
       this.#preVote = null;
@@ -268,12 +275,12 @@ export class Election {
       campaign = new Campaign(this.#epochFloor + 1, lastToken, viewNumber, now);
       this.#campaign = campaign;
     }
-    campaign.askAt = now + this.#retryDelayMs();
+    campaign.retryAt = now + this.#retryDelayMs();
     if (!this.#acceptor.mayVote(campaign.epoch, this.#self, now)) {
-      campaign.askAt = this.#withJitter(Math.max(now, this.#acceptor.supportsUntil));
+      campaign.retryAt = this.#withJitter(Math.max(now, this.#acceptor.supportsUntil));
       return null;
     }
-    campaign.hasAsked = true;
+    campaign.hasRequestedVotes = true;
     return { epoch: campaign.epoch, voters: campaign.voters };
   }
 
@@ -283,22 +290,22 @@ export class Election {
    * The candidate votes last, when its vote is decisive. Otherwise a losing candidate would refuse
    * the token that the others have.
    */
-  result(now: Millis): WonElection | null {
+  tryWin(now: Millis): WonElection | null {
     const campaign = this.#campaign;
-    if (campaign === null || campaign.votes + 1 < this.#votesNeeded) return null;
+    if (campaign === null || campaign.voteCount + 1 < this.#votesNeeded) return null;
     const { epoch } = campaign;
     // Regardless of the other votes, the stored vote keeps this node from creating the epoch's
     // token again after a restart.
     if (!this.#acceptor.mayVote(epoch, this.#self, now)) return null;
-    return { campaign, vote: this.#acceptor.cast(epoch, this.#self, now) };
+    return { campaign, vote: this.#acceptor.castVote(epoch, this.#self, now) };
   }
 
   /**
    * Returns whether a node has voted for another candidate or in a higher epoch, so that the
    * campaign may be impossible to win.
    */
-  #isOutdated({ epoch, highest }: Campaign): boolean {
-    return highest >= epoch || this.#acceptor.highest >= epoch;
+  #isOutdated({ epoch, highestRivalEpoch }: Campaign): boolean {
+    return highestRivalEpoch >= epoch || this.#acceptor.highestEpoch >= epoch;
   }
 
   /** Campaigns after `waitMs` unless a heartbeat arrives. */
@@ -322,7 +329,7 @@ export class Election {
       this.#shortenTimeout(this.#withJitter(supportsUntil) - now, now);
       return null;
     }
-    this.#preVote = { granted: new Set(), askAt: now + this.#retryDelayMs() };
+    this.#preVote = { granted: new Set(), retryAt: now + this.#retryDelayMs() };
     return { epoch: null, voters: [] };
   }
 
@@ -331,7 +338,7 @@ export class Election {
     if (preVote === null) return;
     this.#epochFloor = Math.max(this.#epochFloor, receivePromise);
     if (waitMs === 0) preVote.granted.add(from);
-    else preVote.askAt = Math.min(preVote.askAt, this.#withJitter(now + waitMs));
+    else preVote.retryAt = Math.min(preVote.retryAt, this.#withJitter(now + waitMs));
   }
 
   #retryDelayMs(): Millis {

@@ -4,21 +4,21 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { RingTimes, TokenRingOptions } from "./ring_options.ts";
+import type { RingTiming, TokenRingOptions } from "./ring_options.ts";
 
 /** Tracks the machines that this process hasn't heard from yet. */
-export class FirstStart {
+export class FirstTokenDelay {
   readonly #silentNodes = new Set<ProcessId>();
   /** All nodes hear from the last machine at the same moment, so their campaigns are staggered. */
   readonly #staggerMs: Millis;
   #until: Millis = -Infinity;
 
-  constructor(options: TokenRingOptions, times: RingTimes, now: Millis) {
-    const { self, size, vote, silentStartMs = 0 } = options;
-    this.#staggerMs = 2 * times.firstStartMs * self / size;
-    if (silentStartMs === 0 || vote.epoch > 0 || size === 1) return;
+  constructor(options: TokenRingOptions, times: RingTiming, now: Millis) {
+    const { self, size, vote, firstTokenDelayMs = 0 } = options;
+    this.#staggerMs = 2 * times.discoveryDelayMs * self / size;
+    if (firstTokenDelayMs === 0 || vote.epoch > 0 || size === 1) return;
     for (let node = 0; node < size; node++) if (node !== self) this.#silentNodes.add(node);
-    this.#until = now + silentStartMs;
+    this.#until = now + firstTokenDelayMs;
   }
 
   /** The node doesn't campaign before this time. */
@@ -27,7 +27,7 @@ export class FirstStart {
   }
 
   /** Records a message. Returns whether it is the first from that machine. */
-  heard(node: ProcessId, now: Millis): boolean {
+  recordMessage(node: ProcessId, now: Millis): boolean {
     if (!this.#silentNodes.delete(node)) return false;
     if (this.#silentNodes.size === 0) this.#until = Math.min(this.#until, now + this.#staggerMs);
     return true;

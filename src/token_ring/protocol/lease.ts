@@ -8,7 +8,7 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
-import { majorityOf, safeLeaseMs } from "./ring_options.ts";
+import { majoritySize, safeLeaseMs } from "./ring_options.ts";
 
 /** The lease on at most one epoch's token. */
 export class Lease {
@@ -23,21 +23,21 @@ export class Lease {
 
   constructor(leaseMs: Millis, nodes: number) {
     this.#durationMs = safeLeaseMs(leaseMs);
-    this.#majority = majorityOf(nodes);
+    this.#majority = majoritySize(nodes);
     this.#supportedAt = new Float64Array(nodes).fill(-Infinity);
   }
 
   /** Returns when the lease on this epoch's token expires. */
-  until(epoch: number): Millis {
+  expiresAt(epoch: number): Millis {
     return epoch === this.#epoch ? this.#expiresAt : -Infinity;
   }
 
-  end(): void {
+  release(): void {
     this.#epoch = 0;
   }
 
   /** Shortens the lease by a suspension that the clock didn't count. */
-  slept(sleptMs: Millis, now: Millis): void {
+  subtractSleep(sleptMs: Millis, now: Millis): void {
     this.#notBefore = now;
     this.#expiresAt -= sleptMs;
     for (const [node, at] of this.#supportedAt.entries()) this.#supportedAt[node] = at - sleptMs;
@@ -48,7 +48,7 @@ export class Lease {
    *
    * @returns whether this extends the lease.
    */
-  supported(epoch: number, node: ProcessId, sentAt: Millis): boolean {
+  recordSupport(epoch: number, node: ProcessId, sentAt: Millis): boolean {
     if (epoch !== this.#epoch) {
       this.#epoch = epoch;
       this.#supportedAt.fill(-Infinity);

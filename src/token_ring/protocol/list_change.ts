@@ -28,7 +28,7 @@ import {
   type Vote,
 } from "./messages.ts";
 import { broadcast, type TokenRingOutbox } from "./outbox.ts";
-import { type ListHistory, majorityOf, type TokenRingOptions } from "./ring_options.ts";
+import { type ListHistory, majoritySize, type TokenRingOptions } from "./ring_options.ts";
 
 /** The interval between queries. */
 const QUERY_INTERVAL_MS: Millis = 250;
@@ -37,10 +37,10 @@ const QUERY_INTERVAL_MS: Millis = 250;
  * Machines that are declared dead may have had tokens that no remaining node has seen. The ring
  * skips this many epochs to get above them.
  */
-export const DEAD_EPOCHS = 1000;
+export const EPOCHS_SKIPPED_FOR_DEAD = 1000;
 
 /** The history of a node that has never had another list. */
-const NO_HISTORY: ListHistory = { ids: [], previous: [], floor: 0, isUsed: true, dead: [] };
+const NO_HISTORY: ListHistory = { ids: [], previous: [], floor: 0, isUsed: true, deadIds: [] };
 
 /** Why a node takes no part in the ring yet. */
 export type ListWait =
@@ -138,13 +138,13 @@ export class ListChange {
   }
 
   /** All epochs of earlier lists are below this. */
-  get floor(): number {
+  get epochFloor(): number {
     return this.#state.floor;
   }
 
   /** Whether a majority of the current list has reported, this node included. */
-  get isViable(): boolean {
-    return this.#reports.size + 1 >= majorityOf(this.#options.size);
+  get hasMajorityReported(): boolean {
+    return this.#reports.size + 1 >= majoritySize(this.#options.size);
   }
 
   /** When `tick` must be called next, while the node waits. */
@@ -174,7 +174,7 @@ export class ListChange {
    * Queries a node that has just started, so that it learns of the change before it creates a
    * token.
    */
-  greeted(from: ProcessId): void {
+  receiveHello(from: ProcessId): void {
     this.#outbox.send(from, this.#query);
   }
 
@@ -182,7 +182,7 @@ export class ListChange {
    * Whether a token of this list ends the wait. A token doesn't prove that a previous list is
    * retired.
    */
-  get yieldsToToken(): boolean {
+  get endsOnToken(): boolean {
     return this.#state.previous.length === 0 && !this.#isYielding;
   }
 
@@ -195,7 +195,11 @@ export class ListChange {
   }
 
   /** Handles another node's request for a report. */
-  queried(from: ProcessId, { incarnation: to, isChanging }: ListQuery, now: Millis): void {
+  receiveQuery(
+    from: ProcessId,
+    { incarnation: toIncarnation, isChanging }: ListQuery,
+    now: Millis,
+  ): void {
     if (isChanging && !this.#isEstablished) this.#changingNodes.add(from);
     if (now >= this.#quarantineEndsAt) {
       if (isChanging) this.markUsed();
@@ -204,7 +208,7 @@ export class ListChange {
       const isEstablished = this.#isEstablished;
       this.#outbox.send(from, {
         type: "report",
-        to,
+        toIncarnation,
         floor: epochFloor,
         isEstablished,
         ids,
@@ -214,9 +218,9 @@ export class ListChange {
     if (this.#wait !== null || !this.#isEstablished) this.#updateWait(now);
   }
 
-  reported(from: ProcessId, report: ListReport, now: Millis): void {
+  receiveReport(from: ProcessId, report: ListReport, now: Millis): void {
     // A reply to an earlier process may come from a node that has changed its list again since.
-    if (report.to !== this.#options.incarnation || this.#wait === null) return;
+    if (report.toIncarnation !== this.#options.incarnation || this.#wait === null) return;
     this.#reports.set(from, report);
     for (const id of report.ids) if (!this.#firstReportAt.has(id)) this.#firstReportAt.set(id, now);
     if (report.previous.length === 0) this.#changingNodes.delete(from);
@@ -247,7 +251,7 @@ export class ListChange {
   }
 
   /** Records a stopped machine of a previous list whose state file was switched to this list. */
-  switched(machine: StoppedMachine, now: Millis): void {
+  addStoppedMachine(machine: StoppedMachine, now: Millis): void {
     if (this.#state.previous.length === 0) return;
     this.#stoppedInQuarantine.push({ machine, from: now + machine.quarantineMs });
     this.#updateWait(now);
@@ -272,13 +276,13 @@ export class ListChange {
 
   #updateChangeWait(now: Millis): void {
     // The ring already runs with this list, so the change was completed without this node.
-    if (this.#establishedCount() >= majorityOf(this.#options.size)) {
+    if (this.#establishedCount() >= majoritySize(this.#options.size)) {
       RING_COVERAGE_POINTS.changeJoined.hit();
       return this.#complete(0);
     }
     const ownIds = this.#history.ids;
     const deadIds = [
-      ...now >= this.#deadLeasesExpireAt ? this.#history.dead : [],
+      ...now >= this.#deadLeasesExpireAt ? this.#history.deadIds : [],
       ...this.#findReplacedMachines(now),
     ];
     for (const { machine, from } of this.#stoppedInQuarantine) {
@@ -289,7 +293,9 @@ export class ListChange {
       now >= this.#quarantineEndsAt &&
       hasMajorities(this.#state.previous, this.#findTrustedMachines(assumedIds));
     if (isDone(ownIds)) return this.#complete(0);
-    if (deadIds.length > 0 && isDone([...ownIds, ...deadIds])) return this.#complete(DEAD_EPOCHS);
+    if (deadIds.length > 0 && isDone([...ownIds, ...deadIds])) {
+      return this.#complete(EPOCHS_SKIPPED_FOR_DEAD);
+    }
     this.#wait = this.#computePreviousListWait([...ownIds, ...deadIds]);
   }
 
@@ -336,7 +342,7 @@ export class ListChange {
     const list = this.#state.previous.find((list) => !hasMajorities([list], presentIds));
     if (list !== undefined) {
       const missing = list.filter((id) => !presentIds.has(id));
-      const needed = majorityOf(list.length) - (list.length - missing.length);
+      const needed = majoritySize(list.length) - (list.length - missing.length);
       return { reason: "previous-list", missing, needed };
     }
     const trustedIds = this.#findTrustedMachines(assumedIds);
@@ -352,7 +358,7 @@ export class ListChange {
     const presentIds = this.#findTrustedMachines(this.#history.ids);
     for (const list of this.#otherLists.values()) {
       const missing = list.filter((id) => !presentIds.has(id));
-      if (missing.length >= majorityOf(list.length)) return { reason: "other-list", missing };
+      if (missing.length >= majoritySize(list.length)) return { reason: "other-list", missing };
     }
     return null;
   }
@@ -365,6 +371,6 @@ export class ListChange {
 /** Returns whether a majority of each list is present. */
 function hasMajorities(lists: readonly MachineList[], presentIds: ReadonlySet<MachineId>): boolean {
   return lists.every((list) =>
-    list.filter((id) => presentIds.has(id)).length >= majorityOf(list.length)
+    list.filter((id) => presentIds.has(id)).length >= majoritySize(list.length)
   );
 }

@@ -10,7 +10,7 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Lease } from "./lease.ts";
 import { fencingNumber, type Token } from "./messages.ts";
-import type { LockRequest, TokenRingOutbox } from "./outbox.ts";
+import type { LockRequestId, TokenRingOutbox } from "./outbox.ts";
 import type { TokenRingOptions } from "./ring_options.ts";
 
 /**
@@ -18,7 +18,7 @@ import type { TokenRingOptions } from "./ring_options.ts";
  * arrives are served before it moves on.
  */
 export class LockQueue {
-  #waiting: LockRequest[] = [];
+  #waiting: LockRequestId[] = [];
   /** How many requests must still be served before the token moves on. */
   #dueCount = 0;
 
@@ -31,20 +31,20 @@ export class LockQueue {
   }
 
   /** The next request to serve during this visit of the token; null if it may move on. */
-  get next(): LockRequest | null {
+  get next(): LockRequestId | null {
     return this.#dueCount > 0 ? this.#waiting[0]! : null;
   }
 
-  add(request: LockRequest): void {
+  add(request: LockRequestId): void {
     this.#waiting.push(request);
   }
 
-  remove(request: LockRequest): void {
+  remove(request: LockRequestId): void {
     const index = this.#waiting.indexOf(request);
     if (index < 0) return;
     this.#waiting.splice(index, 1);
     if (index >= this.#dueCount) return;
-    RING_COVERAGE_POINTS.withdrawnInTurn.hit();
+    RING_COVERAGE_POINTS.withdrawnWhenDue.hit();
     this.#dueCount--;
   }
 
@@ -54,7 +54,7 @@ export class LockQueue {
   }
 
   /** Removes and returns the next request. */
-  take(): LockRequest {
+  take(): LockRequestId {
     this.#dueCount--;
     return this.#waiting.shift()!;
   }
@@ -66,7 +66,7 @@ export class LockQueue {
 }
 
 interface Grant {
-  readonly request: LockRequest;
+  readonly request: LockRequestId;
   readonly epoch: number;
   readonly fence: number;
 }
@@ -92,7 +92,7 @@ export class LockGrants {
 
   /** When the current grant's lease expires; Infinity without a grant. */
   get deadline(): Millis {
-    return this.#grant === null ? Infinity : this.#lease.until(this.#grant.epoch);
+    return this.#grant === null ? Infinity : this.#lease.expiresAt(this.#grant.epoch);
   }
 
   /** Whether the lock is held here. */
@@ -101,17 +101,17 @@ export class LockGrants {
   }
 
   /** Whether the lock is free and a request must be granted before the token moves on. */
-  get isDue(): boolean {
+  get isGrantDue(): boolean {
     return this.#grant === null && this.queue.next !== null;
   }
 
   /** Whether the token must stay here for now. */
-  get isNeeded(): boolean {
+  get needsToken(): boolean {
     return this.#grant !== null || this.queue.next !== null;
   }
 
   /** Whether a request is waiting, for this visit of the token or the next. */
-  get isWanted(): boolean {
+  get hasWaitingRequests(): boolean {
     return !this.queue.isEmpty;
   }
 
@@ -125,7 +125,7 @@ export class LockGrants {
    *
    * @returns whether it held the lock.
    */
-  released(request: LockRequest): boolean {
+  release(request: LockRequestId): boolean {
     const wasHolder = this.#grant?.request === request;
     if (wasHolder) this.#grant = null;
     else this.queue.remove(request);
@@ -134,7 +134,7 @@ export class LockGrants {
 
   /** Returns whether enough lease is left for a grant. */
   mayGrant({ epoch }: Token, now: Millis): boolean {
-    return this.#lease.until(epoch) - now >= this.#leaseNeededMs;
+    return this.#lease.expiresAt(epoch) - now >= this.#leaseNeededMs;
   }
 
   /**
@@ -148,41 +148,41 @@ export class LockGrants {
     const request = this.queue.take();
     const fence = fencingNumber(updatedToken);
     this.#grant = { request, epoch, fence };
-    this.#outbox.granted(request, fence, this.#lease.until(epoch));
+    this.#outbox.granted(request, fence, this.#lease.expiresAt(epoch));
     return updatedToken;
   }
 
   /** Returns the remaining lease for this epoch; negative if it has expired. */
-  leaseLeftMs(epoch: number, now: Millis): Millis {
-    return this.#lease.until(epoch) - now;
+  remainingLeaseMs(epoch: number, now: Millis): Millis {
+    return this.#lease.expiresAt(epoch) - now;
   }
 
   /** Records a node's support for the token held here, in reply to a request sent at `sentAt`. */
-  supported(epoch: number, node: ProcessId, sentAt: Millis): void {
-    const isExtended = this.#lease.supported(epoch, node, sentAt);
+  recordSupport(epoch: number, node: ProcessId, sentAt: Millis): void {
+    const isExtended = this.#lease.recordSupport(epoch, node, sentAt);
     if (isExtended && this.#grant?.epoch === epoch) {
-      this.#outbox.extended(this.#grant.request, this.#lease.until(epoch));
+      this.#outbox.extended(this.#grant.request, this.#lease.expiresAt(epoch));
     }
   }
 
   /** Shortens the lease by a suspension that the clock didn't count. */
-  slept(sleptMs: Millis, now: Millis): void {
-    this.#lease.slept(sleptMs, now);
+  subtractSleep(sleptMs: Millis, now: Millis): void {
+    this.#lease.subtractSleep(sleptMs, now);
   }
 
   /** Revokes the current grant if its lease has expired. */
   expire(now: Millis): void {
     if (this.#grant === null || now < this.deadline) return;
-    RING_COVERAGE_POINTS.leaseOver.hit();
+    RING_COVERAGE_POINTS.leaseExpired.hit();
     const { request } = this.#grant;
     this.#grant = null;
     this.#outbox.lost(request);
   }
 
   /** Drops all requests, the grant and the lease, because the node is leaving. */
-  end(): void {
+  clear(): void {
     this.queue.clear();
     this.#grant = null;
-    this.#lease.end();
+    this.#lease.release();
   }
 }

@@ -8,8 +8,14 @@ import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import type { RingMember, RingView, Token } from "./messages.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
 import type { Reachability } from "./reachability.ts";
-import type { RingTimes, TokenRingOptions } from "./ring_options.ts";
-import { includes, inRingOrder, NO_VIEW, successor, withSuccessor } from "./ring_view.ts";
+import type { RingTiming, TokenRingOptions } from "./ring_options.ts";
+import {
+  findSuccessor,
+  NO_VIEW,
+  sortIntoRingOrder,
+  viewIncludes,
+  withSuccessor,
+} from "./ring_view.ts";
 
 interface MachineState {
   /** 0 until the first message from the machine. */
@@ -21,7 +27,7 @@ interface MachineState {
   /** The incarnation that has left, or 0. */
   leftIncarnation: number;
   /** When its last `want` expires. */
-  waitsUntil: Millis;
+  wantExpiresAt: Millis;
 }
 
 /** The next member, and the view to send with the token. */
@@ -35,7 +41,7 @@ export class Membership {
   readonly #self: ProcessId;
   readonly #incarnation: number;
   readonly #outbox: TokenRingOutbox;
-  readonly #timing: RingTimes;
+  readonly #timing: RingTiming;
   readonly #reachability: Reachability;
   readonly #machines: MachineState[];
   #view: RingView = NO_VIEW;
@@ -50,7 +56,7 @@ export class Membership {
   constructor(
     options: TokenRingOptions,
     outbox: TokenRingOutbox,
-    timing: RingTimes,
+    timing: RingTiming,
     reachability: Reachability,
   ) {
     this.#reachability = reachability;
@@ -64,7 +70,7 @@ export class Membership {
       wasSkipped: false,
       isJoining: false,
       leftIncarnation: 0,
-      waitsUntil: -Infinity,
+      wantExpiresAt: -Infinity,
     }));
   }
 
@@ -75,15 +81,15 @@ export class Membership {
     const machine = this.#machines[node]!;
     machine.next = next;
     if (machine.incarnation === incarnation) return;
-    if (machine.incarnation !== 0) RING_COVERAGE_POINTS.replaced.hit();
+    if (machine.incarnation !== 0) RING_COVERAGE_POINTS.memberReplaced.hit();
     this.#reachability.reset(node);
     machine.incarnation = incarnation;
-    machine.waitsUntil = -Infinity;
+    machine.wantExpiresAt = -Infinity;
     this.#needsRevision = true;
   }
 
   /** Records that a machine has answered this node. */
-  answered(node: ProcessId): void {
+  recordAnswer(node: ProcessId): void {
     const machine = this.#machines[node]!;
     machine.wasSkipped = false;
     if (machine.isJoining) this.#needsRevision = true;
@@ -95,15 +101,15 @@ export class Membership {
   }
 
   /** Records that this incarnation is leaving. */
-  left(node: ProcessId, incarnation: number): void {
+  recordLeave(node: ProcessId, incarnation: number): void {
     const machine = this.#machines[node]!;
     machine.leftIncarnation = incarnation;
     this.#needsRevision = true;
-    if (machine.incarnation === incarnation) machine.waitsUntil = -Infinity;
+    if (machine.incarnation === incarnation) machine.wantExpiresAt = -Infinity;
   }
 
-  wants(node: ProcessId, now: Millis): void {
-    this.#machines[node]!.waitsUntil = now + this.#timing.wantExpiryMs;
+  recordWant(node: ProcessId, now: Millis): void {
+    this.#machines[node]!.wantExpiresAt = now + this.#timing.wantExpiryMs;
   }
 
   // --- waiting nodes
@@ -112,7 +118,7 @@ export class Membership {
   hasWaiters(now: Millis): boolean {
     const { members } = this.#view;
     for (let i = 0; i < members.length; i++) {
-      if (this.#machines[members[i]!.node]!.waitsUntil > now) return true;
+      if (this.#machines[members[i]!.node]!.wantExpiresAt > now) return true;
     }
     return false;
   }
@@ -123,7 +129,7 @@ export class Membership {
     for (const { node } of members) {
       const isWaiting = node === this.#self
         ? isSelfWaiting
-        : this.#machines[node]!.waitsUntil > now;
+        : this.#machines[node]!.wantExpiresAt > now;
       if (isWaiting) waiting.push(node);
     }
     return waiting;
@@ -133,8 +139,8 @@ export class Membership {
    * Clears the `want` of each node that the token is about to visit. A node sends `want` again if
    * necessary.
    */
-  served(nodes: readonly ProcessId[]): void {
-    for (const node of nodes) this.#machines[node]!.waitsUntil = -Infinity;
+  clearWants(nodes: readonly ProcessId[]): void {
+    for (const node of nodes) this.#machines[node]!.wantExpiresAt = -Infinity;
   }
 
   // --- views
@@ -150,7 +156,7 @@ export class Membership {
   }
 
   includes(node: ProcessId, incarnation: number): boolean {
-    return includes(this.#view, node, incarnation);
+    return viewIncludes(this.#view, node, incarnation);
   }
 
   /**
@@ -176,7 +182,7 @@ export class Membership {
    * Adds joining nodes to the view of the token held here, and removes departed ones. Returns the
    * same view if nothing has changed.
    */
-  revise(token: Token, isLeaving: boolean, now: Millis): RingView {
+  reviseView(token: Token, isLeaving: boolean, now: Millis): RingView {
     if (!this.#needsRevision) return token.view;
     this.#needsRevision = false;
     const view = this.#nextView(token, isLeaving, now);
@@ -191,13 +197,13 @@ export class Membership {
    */
   nextHop(token: Token, isLeaving: boolean, now: Millis): NextHop {
     const view = isLeaving ? this.#nextView(token, isLeaving, now) : token.view;
-    return { view, to: successor(token.view, this.#self, view) };
+    return { view, to: findSuccessor(token.view, this.#self, view) };
   }
 
   /** Returns the hop to the first member that isn't unreachable; `to` is null if all are. */
-  detour(token: Token, view: RingView): NextHop {
+  firstReachableHop(token: Token, view: RingView): NextHop {
     const isReachable = ({ node }: RingMember) => !this.#reachability.isUnreachable(node);
-    const first = successor(token.view, this.#self, view);
+    const first = findSuccessor(token.view, this.#self, view);
     // A node that has left the view continues from its position in the previous view.
     const index = view.members.findIndex(({ node }) => node === first?.node);
     const candidates = [...view.members.slice(index), ...view.members.slice(0, index)]
@@ -212,12 +218,12 @@ export class Membership {
    * the token is moved to just after `to`. If that didn't help last time, or if the member isn't
    * waiting, it is removed and has to join again.
    */
-  bypass(view: RingView, to: RingMember, now: Millis): RingView {
+  bypassUnreachable(view: RingView, to: RingMember, now: Millis): RingView {
     const removed = new Set<ProcessId>();
-    let member = successor(view, this.#self)!;
-    for (; member.node !== to.node; member = successor(view, member.node)!) {
+    let member = findSuccessor(view, this.#self)!;
+    for (; member.node !== to.node; member = findSuccessor(view, member.node)!) {
       const machine = this.#machines[member.node]!;
-      machine.wasSkipped = !machine.wasSkipped && machine.waitsUntil > now;
+      machine.wasSkipped = !machine.wasSkipped && machine.wantExpiresAt > now;
       if (machine.wasSkipped) RING_COVERAGE_POINTS.unreachableSkipped.hit();
       else removed.add(member.node);
     }
@@ -231,11 +237,14 @@ export class Membership {
   #nextView({ view: current }: Token, isLeaving: boolean, now: Millis): RingView {
     const isStaying = (member: RingMember) =>
       member.node === this.#self ? !isLeaving : !this.#hasDeparted(member);
-    const joiners = this.#joiners(now - this.#timing.quorumMs)
-      .filter(({ node, incarnation }) => !includes(current, node, incarnation));
+    const joiners = this.#joiners(now - this.#timing.quorumCheckIntervalMs)
+      .filter(({ node, incarnation }) => !viewIncludes(current, node, incarnation));
     if (joiners.length === 0 && current.members.every(isStaying)) return current;
     const stayingMembers = current.members.filter(isStaying);
-    return { number: current.number + 1, members: inRingOrder([...stayingMembers, ...joiners]) };
+    return {
+      number: current.number + 1,
+      members: sortIntoRingOrder([...stayingMembers, ...joiners]),
+    };
   }
 
   /** Returns whether this member has left or restarted. */

@@ -60,7 +60,7 @@ export type MachineId = number;
 export type MachineList = readonly MachineId[];
 
 /** The maximum number of previous lists, and of IDs, that a node keeps. */
-export const MAX_PREVIOUS = 16;
+export const MAX_PREVIOUS_LISTS = 16;
 
 /** A node's durable state for changes of the machine list. See `list_change.ts`. */
 export interface ListState<List = MachineList> {
@@ -75,7 +75,7 @@ export interface ListState<List = MachineList> {
 /** Passes the token. Only the given incarnation of the receiver may accept it. */
 export interface TokenMessage {
   readonly type: "token";
-  readonly to: number;
+  readonly toIncarnation: number;
   readonly token: Token;
 }
 
@@ -135,7 +135,7 @@ export interface Propose {
   readonly epoch: number;
   readonly incarnation: number;
   /** The latest version of the token that the candidate has seen. */
-  readonly last: TokenVersion;
+  readonly lastToken: TokenVersion;
 }
 
 /** A token's logical time. */
@@ -157,7 +157,7 @@ export interface PromiseMessage {
   readonly incarnation: number;
   readonly next: ProcessId | null;
   /** The latest token version and view number that the voter has seen. */
-  readonly last: TokenVersion;
+  readonly lastToken: TokenVersion;
   readonly viewNumber: number;
 }
 
@@ -167,7 +167,7 @@ export interface Refuse {
   /** The epoch of the refused message. */
   readonly epoch: number;
   /** The highest epoch that the sender has voted in or seen. */
-  readonly promised: number;
+  readonly highestEpoch: number;
   /** How long to wait before asking again. */
   readonly waitMs: Millis;
 }
@@ -186,7 +186,7 @@ export interface ListQuery {
 export interface ListReport {
   readonly type: "report";
   /** The incarnation that sent the query. */
-  readonly to: number;
+  readonly toIncarnation: number;
   readonly floor: number;
   /** Whether the sender takes part in the ring and has seen that it was started. */
   readonly isEstablished: boolean;
@@ -219,17 +219,17 @@ export const PRE_VOTE_EPOCH = 1;
  * proposal for an epoch that has already ended, so every release answers with `refuse`; a `waitMs`
  * of 0 means yes. It also serves as a probe.
  */
-export function preVote(incarnation: number, last: TokenVersion): Propose {
+export function createPreVote(incarnation: number, last: TokenVersion): Propose {
   const lastToken = last.epoch >= PRE_VOTE_EPOCH ? last : { epoch: PRE_VOTE_EPOCH, sequence: 0 };
-  return { type: "propose", epoch: PRE_VOTE_EPOCH, incarnation, last: lastToken };
+  return { type: "propose", epoch: PRE_VOTE_EPOCH, incarnation, lastToken };
 }
 
 /**
  * Returns whether a proposal is for an epoch that its sender has already seen, which makes it a
  * pre-vote.
  */
-export function isPreVote({ epoch, last }: Propose): boolean {
-  return epoch <= last.epoch;
+export function isPreVote({ epoch, lastToken }: Propose): boolean {
+  return epoch <= lastToken.epoch;
 }
 
 /** Returns the fencing number, which increases with every grant and is never reset. */

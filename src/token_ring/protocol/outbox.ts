@@ -8,31 +8,31 @@ import type { RingMessage, RingView, Token, Vote } from "./messages.ts";
 import type { TokenRingOptions } from "./ring_options.ts";
 
 /** Identifies a lock request at one node. */
-export type LockRequest = number;
+export type LockRequestId = number;
 
 export interface TokenRingOutbox {
   /** Sends a datagram to another node. It may be lost, duplicated, delayed or reordered. */
   send(to: ProcessId, message: RingMessage): void;
   /** Stores a vote, which must be durable before any later message is sent. */
-  store(vote: Vote): void;
+  storeVote(vote: Vote): void;
   /**
    * Stores durably that the current list is in use, with this epoch floor.
    *
    * @param isComplete Whether the change is complete, so that the previous lists can be dropped.
    */
   storeList(floor: number, isComplete: boolean): void;
-  arrived(token: Token): void;
+  tokenArrived(token: Token): void;
   viewChanged(view: RingView): void;
   /** Reports whether a majority of the machines answers this node. The count includes this node. */
-  quorum(hasQuorum: boolean, reachableCount: number): void;
+  quorumChanged(hasQuorum: boolean, reachableCount: number): void;
   /**
    * The request holds the lock until `leaseUntil`, unless the lease is extended. The lock's user
    * must have stopped by then.
    */
-  granted(request: LockRequest, fence: number, leaseUntil: Millis): void;
-  extended(request: LockRequest, leaseUntil: Millis): void;
+  granted(request: LockRequestId, fence: number, leaseUntil: Millis): void;
+  extended(request: LockRequestId, leaseUntil: Millis): void;
   /** The lease expired before it could be extended. */
-  lost(request: LockRequest): void;
+  lost(request: LockRequestId): void;
   /** Another node holds the lock. Repeated while a request is waiting. */
   busy(holder: ProcessId, fence: number): void;
   /** The node has left the ring, and no other node depends on it. */

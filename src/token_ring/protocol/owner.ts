@@ -14,9 +14,9 @@ import type { LockGrants } from "./lock_grants.ts";
 import type { Membership, NextHop } from "./membership.ts";
 import { GRANTS_PER_EPOCH, type Renew, type Support, type Token } from "./messages.ts";
 import { broadcast, type TokenRingOutbox } from "./outbox.ts";
-import type { Quorum } from "./quorum.ts";
+import type { QuorumChecker } from "./quorum.ts";
 import type { Reachability } from "./reachability.ts";
-import type { RingRules, RingTimes, TokenRingOptions } from "./ring_options.ts";
+import type { RingRules, RingTiming, TokenRingOptions } from "./ring_options.ts";
 import { Handover, type TokenLocation } from "./token_location.ts";
 
 /**
@@ -24,18 +24,18 @@ import { Handover, type TokenLocation } from "./token_location.ts";
  * new owner; without a lease the lock can't be granted.
  */
 export class HeartbeatSchedule {
-  readonly #timing: RingTimes;
+  readonly #timing: RingTiming;
   #dueAt: Millis = Infinity;
   #leaseRequestedAt: Millis = -Infinity;
   /** When this node last sent a heartbeat or received one. */
   #lastHeartbeatAt: Millis = -Infinity;
 
-  constructor(times: RingTimes) {
+  constructor(times: RingTiming) {
     this.#timing = times;
   }
 
   /** When the next heartbeat is due, if the token is still here. */
-  get at(): Millis {
+  get dueAt(): Millis {
     return this.#dueAt;
   }
 
@@ -44,7 +44,7 @@ export class HeartbeatSchedule {
    * however fast the token circulates.
    */
   tokenArrived(now: Millis): void {
-    const dueAt = Math.max(now, this.#lastHeartbeatAt + this.#timing.renewMs);
+    const dueAt = Math.max(now, this.#lastHeartbeatAt + this.#timing.heartbeatIntervalMs);
     this.#dueAt = Math.min(now + this.#timing.firstHeartbeatMs, dueAt);
   }
 
@@ -57,48 +57,48 @@ export class HeartbeatSchedule {
    * Schedules a lease request, because the lock is wanted or in use here. `remainingMs` is the
    * remaining lease.
    */
-  leaseNeeded(remainingMs: Millis, now: Millis): void {
-    const { leaseLowMs, renewMs, leaseRetryMs } = this.#timing;
-    const intervalMs = remainingMs > leaseLowMs ? renewMs : leaseRetryMs;
+  scheduleLeaseRequest(remainingMs: Millis, now: Millis): void {
+    const { leaseLowMs, heartbeatIntervalMs, leaseRetryMs } = this.#timing;
+    const intervalMs = remainingMs > leaseLowMs ? heartbeatIntervalMs : leaseRetryMs;
     this.#dueAt = Math.min(this.#dueAt, Math.max(now, this.#leaseRequestedAt + intervalMs));
   }
 
   /** Records a heartbeat sent by this node. */
-  sent(isLease: boolean, now: Millis): void {
-    this.#dueAt = now + this.#timing.renewMs;
+  recordSent(isLease: boolean, now: Millis): void {
+    this.#dueAt = now + this.#timing.heartbeatIntervalMs;
     this.#lastHeartbeatAt = now;
     if (isLease) this.#leaseRequestedAt = now;
   }
 
   /** Records a heartbeat from another node. */
-  received(now: Millis): void {
+  recordReceived(now: Millis): void {
     this.#lastHeartbeatAt = now;
   }
 }
 
 /** The components that the owner shares with the rest of the node. */
 export interface OwnerComponents {
-  readonly times: RingTimes;
+  readonly timing: RingTiming;
   readonly rules: RingRules;
   readonly acceptor: Acceptor;
   readonly location: TokenLocation;
   readonly grants: LockGrants;
   readonly membership: Membership;
   readonly reachability: Reachability;
-  readonly quorum: Quorum;
+  readonly quorum: QuorumChecker;
   /** Probes a machine, unless it was probed very recently. */
   readonly probe: (node: ProcessId, now: Millis) => void;
 }
 
-export class Owner {
+export class TokenOwner {
   readonly #options: TokenRingOptions;
   readonly #outbox: TokenRingOutbox;
-  readonly #timing: RingTimes;
+  readonly #timing: RingTiming;
   readonly #acceptor: Acceptor;
   readonly #location: TokenLocation;
   readonly #grants: LockGrants;
   readonly #membership: Membership;
-  readonly #quorum: Quorum;
+  readonly #quorum: QuorumChecker;
   readonly #rules: RingRules;
   readonly #reachability: Reachability;
   readonly #probe: OwnerComponents["probe"];
@@ -111,7 +111,7 @@ export class Owner {
   constructor(options: TokenRingOptions, outbox: TokenRingOutbox, components: OwnerComponents) {
     this.#options = options;
     this.#outbox = outbox;
-    this.#timing = components.times;
+    this.#timing = components.timing;
     this.#rules = components.rules;
     this.#acceptor = components.acceptor;
     this.#location = components.location;
@@ -120,7 +120,7 @@ export class Owner {
     this.#reachability = components.reachability;
     this.#quorum = components.quorum;
     this.#probe = components.probe;
-    this.heartbeats = new HeartbeatSchedule(components.times);
+    this.heartbeats = new HeartbeatSchedule(components.timing);
   }
 
   /** When `advance` must be called next, if the token is here. */
@@ -128,7 +128,7 @@ export class Owner {
     if (this.isSteppingDown) return this.#stalledUntil;
     // The token stays while it is needed here.
     const passAt = this.#stalledUntil > -Infinity ? this.#stalledUntil : this.holdUntil;
-    return Math.min(this.#grants.isNeeded ? Infinity : passAt, this.heartbeats.at);
+    return Math.min(this.#grants.needsToken ? Infinity : passAt, this.heartbeats.dueAt);
   }
 
   /**
@@ -136,58 +136,62 @@ export class Owner {
    * still lasts until its lease expires.
    */
   get isSteppingDown(): boolean {
-    return this.#quorum.isReached === false && !this.#grants.isInUse && this.#rules.hasCheckQuorum;
+    return this.#quorum.hasQuorum === false && !this.#grants.isInUse && this.#rules.hasCheckQuorum;
   }
 
   /** Takes ownership of a token that was received or created here. */
   take(token: Token, now: Millis): void {
     this.#acceptor.observeEpoch(token.epoch);
-    this.#location.arrived(token);
+    this.#location.recordArrival(token);
     this.#stalledUntil = -Infinity;
-    this.holdUntil = now + this.#options.paceMs;
+    this.holdUntil = now + this.#options.idleHoldMs;
     this.heartbeats.tokenArrived(now);
     this.#membership.adopt(token.view, token.epoch);
     for (const node of token.waiting) {
-      if (node !== this.#options.self) this.#membership.wants(node, now);
+      if (node !== this.#options.self) this.#membership.recordWant(node, now);
     }
     this.#grants.queue.scheduleAll();
-    this.#outbox.arrived(token);
+    this.#outbox.tokenArrived(token);
   }
 
   /**
    * Grants the lock and sends heartbeats as they are due. Returns the next hop if the token should
    * move on.
    */
-  use(isLeaving: boolean, now: Millis): NextHop | null {
+  advance(isLeaving: boolean, now: Millis): NextHop | null {
     const grants = this.#grants;
     this.#stalledUntil = -Infinity;
     this.#reviseView(isLeaving, now);
     if (this.isSteppingDown) return this.#stepDown(isLeaving, now);
-    if (!grants.isNeeded && !this.#membership.hasWaiters(now)) grants.queue.scheduleAll();
-    if (grants.isDue && !this.#grant(now)) return null;
-    const { isNeeded } = grants;
-    if (!isNeeded && (isLeaving || this.#membership.hasWaiters(now) || now >= this.holdUntil)) {
-      if (!isLeaving && now >= this.heartbeats.at) this.#sendHeartbeat(false, now);
+    if (!grants.needsToken && !this.#membership.hasWaiters(now)) grants.queue.scheduleAll();
+    if (grants.isGrantDue && !this.#grant(now)) return null;
+    const { needsToken } = grants;
+    if (!needsToken && (isLeaving || this.#membership.hasWaiters(now) || now >= this.holdUntil)) {
+      if (!isLeaving && now >= this.heartbeats.dueAt) this.#sendHeartbeat(false, now);
       const hop = this.#route(isLeaving, now);
       if (hop !== null || !isLeaving) return hop;
     }
-    if (isNeeded) this.#scheduleLeaseRequest(now);
-    if (now >= this.heartbeats.at) this.#sendHeartbeat(isNeeded, now);
+    if (needsToken) this.#scheduleLeaseRequest(now);
+    if (now >= this.heartbeats.dueAt) this.#sendHeartbeat(needsToken, now);
     // A node that is a majority by itself has its lease already.
-    if (grants.isDue) this.#grant(now);
+    if (grants.isGrantDue) this.#grant(now);
     return null;
   }
 
   /** Passes the token on. If there is no other member, returns the token, which stays here. */
   pass({ view, to }: NextHop, now: Millis): Token | null {
     const token = this.#token;
-    const waiting = this.#membership.waitingAmong(view.members, this.#grants.isWanted, now);
+    const waiting = this.#membership.waitingAmong(
+      view.members,
+      this.#grants.hasWaitingRequests,
+      now,
+    );
     const nextToken = { ...token, sequence: token.sequence + 1, view, waiting };
     if (to === null) return nextToken;
-    this.#membership.served(waiting);
+    this.#membership.clearWants(waiting);
     this.#membership.adopt(view, token.epoch);
-    const handover = new Handover(nextToken, to, this.#timing.handoverMs, now);
-    this.#location.passed(handover);
+    const handover = new Handover(nextToken, to, this.#timing.handoverTimeoutMs, now);
+    this.#location.recordHandover(handover);
     this.#send(handover);
     return null;
   }
@@ -203,19 +207,19 @@ export class Owner {
       this.#reachability.markUnreachable(handover.to.node);
       return true;
     }
-    if (handover.isDue(now)) this.#send(handover);
+    if (handover.takeResend(now)) this.#send(handover);
     return false;
   }
 
-  answer(to: ProcessId, now: Millis): void {
+  sendHeartbeatTo(to: ProcessId, now: Millis): void {
     if (this.#location.here !== null) this.#outbox.send(to, this.#createRenew(false, now));
   }
 
   /** Handles the reply to a heartbeat, which may extend the lease. */
-  supported(from: ProcessId, { epoch, sentAt, isLease }: Support): void {
+  receiveSupport(from: ProcessId, { epoch, sentAt, isLease }: Support): void {
     const { here } = this.#location;
     if (here === null) return;
-    if (isLease && epoch === here.epoch) this.#grants.supported(epoch, from, sentAt);
+    if (isLease && epoch === here.epoch) this.#grants.recordSupport(epoch, from, sentAt);
   }
 
   get #token(): Token {
@@ -228,7 +232,7 @@ export class Owner {
     if (hop.to === null || !this.#reachability.isSuspected(hop.to.node, now)) return hop;
     if (!this.#rules.checksSuccessor) return hop;
     this.#probe(hop.to.node, now);
-    const { view, to } = this.#membership.detour(this.#token, hop.view);
+    const { view, to } = this.#membership.firstReachableHop(this.#token, hop.view);
     if (to === null && isLeaving) return hop;
     if (to === null || this.#reachability.isSuspected(to.node, now)) {
       const { node } = to ?? hop.to;
@@ -238,7 +242,7 @@ export class Owner {
       this.#stalledUntil = this.#reachability.retryAt(node);
       return null;
     }
-    return { view: isLeaving ? view : this.#membership.bypass(view, to, now), to };
+    return { view: isLeaving ? view : this.#membership.bypassUnreachable(view, to, now), to };
   }
 
   /**
@@ -260,10 +264,10 @@ export class Owner {
   /** Adds joining nodes and removes leaving ones. */
   #reviseView(isLeaving: boolean, now: Millis): void {
     const token = this.#token;
-    const view = this.#membership.revise(token, isLeaving, now);
+    const view = this.#membership.reviseView(token, isLeaving, now);
     if (view === token.view) return;
     this.heartbeats.sendNow(now);
-    this.#location.changed({ ...token, view });
+    this.#location.updateToken({ ...token, view });
   }
 
   /** Grants the lock if the lease is long enough. Returns false if the epoch has no grants left. */
@@ -272,28 +276,31 @@ export class Owner {
     if (!this.#grants.mayGrant(token, now)) return true;
     const { grantsPerEpoch = GRANTS_PER_EPOCH } = this.#options;
     if (token.grants >= grantsPerEpoch - 1) {
-      RING_COVERAGE_POINTS.epochUsedUp.hit();
+      RING_COVERAGE_POINTS.epochExhausted.hit();
       this.#location.retire(token.epoch);
       return false;
     }
-    this.#location.changed(this.#grants.grant(token));
+    this.#location.updateToken(this.#grants.grant(token));
     return true;
   }
 
   #scheduleLeaseRequest(now: Millis): void {
-    this.heartbeats.leaseNeeded(this.#grants.leaseLeftMs(this.#token.epoch, now), now);
+    this.heartbeats.scheduleLeaseRequest(
+      this.#grants.remainingLeaseMs(this.#token.epoch, now),
+      now,
+    );
   }
 
   /** Broadcasts a heartbeat, with a lease request if `isLease`. */
   #sendHeartbeat(isLease: boolean, now: Millis): void {
     const { epoch } = this.#token;
-    this.#quorum.askedAll(now);
-    this.heartbeats.sent(isLease, now);
+    this.#quorum.recordBroadcast(now);
+    this.heartbeats.recordSent(isLease, now);
     broadcast(this.#createRenew(isLease, now), this.#options, this.#outbox);
     // A superseded token may only be used until its current lease expires.
     if (!isLease || this.#acceptor.isSuperseded(epoch)) return;
     this.#acceptor.support(epoch, true, now);
-    this.#grants.supported(epoch, this.#options.self, now);
+    this.#grants.recordSupport(epoch, this.#options.self, now);
     this.#scheduleLeaseRequest(now);
   }
 
@@ -308,11 +315,11 @@ export class Owner {
       sentAt: now,
       isLease,
       fence: this.#grants.fence,
-      hasQuorum: this.#quorum.isReached !== false,
+      hasQuorum: this.#quorum.hasQuorum !== false,
     };
   }
 
   #send({ token, to }: Handover): void {
-    this.#outbox.send(to.node, { type: "token", to: to.incarnation, token });
+    this.#outbox.send(to.node, { type: "token", toIncarnation: to.incarnation, token });
   }
 }

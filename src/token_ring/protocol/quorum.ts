@@ -12,7 +12,7 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
 import type { Reachability } from "./reachability.ts";
-import { majorityOf, type RingTimes, type TokenRingOptions } from "./ring_options.ts";
+import { majoritySize, type RingTiming, type TokenRingOptions } from "./ring_options.ts";
 
 /**
  * A check fails after this many retries. The first check has more, because the other nodes may be
@@ -27,9 +27,9 @@ const MAX_FIRST_CHECK_RETRIES = 10;
  */
 const SMALL_RING_SIZE = 8;
 
-export class Quorum {
+export class QuorumChecker {
   readonly #outbox: TokenRingOutbox;
-  readonly #timing: RingTimes;
+  readonly #timing: RingTiming;
   readonly #reachability: Reachability;
   readonly #probe: (node: ProcessId, now: Millis) => void;
   readonly #peers: readonly ProcessId[];
@@ -46,7 +46,7 @@ export class Quorum {
   constructor(
     { self, size }: TokenRingOptions,
     outbox: TokenRingOutbox,
-    timing: RingTimes,
+    timing: RingTiming,
     reachability: Reachability,
     probe: (node: ProcessId, now: Millis) => void,
   ) {
@@ -55,12 +55,12 @@ export class Quorum {
     this.#reachability = reachability;
     this.#probe = probe;
     this.#peers = Array.from({ length: size }, (_, node) => node).filter((node) => node !== self);
-    this.#answersNeeded = majorityOf(size) - 1;
-    this.#intervalMs = timing.quorumMs * Math.max(1, size / SMALL_RING_SIZE);
+    this.#answersNeeded = majoritySize(size) - 1;
+    this.#intervalMs = timing.quorumCheckIntervalMs * Math.max(1, size / SMALL_RING_SIZE);
   }
 
   /** Whether a majority answers; null if unknown. */
-  get isReached(): boolean | null {
+  get hasQuorum(): boolean | null {
     return this.#hasQuorum;
   }
 
@@ -79,15 +79,15 @@ export class Quorum {
   }
 
   /** Records that a request was sent to all other machines but `except`. */
-  askedAll(now: Millis, except: readonly ProcessId[] = []): void {
+  recordBroadcast(now: Millis, except: readonly ProcessId[] = []): void {
     for (const node of this.#peers) {
-      if (!except.includes(node)) this.#reachability.asked(node, now);
+      if (!except.includes(node)) this.#reachability.recordRequest(node, now);
     }
     this.#startCheck(now);
   }
 
-  answered(node: ProcessId, now: Millis): void {
-    this.#reachability.answered(node, now);
+  recordAnswer(node: ProcessId, now: Millis): void {
+    this.#reachability.recordAnswer(node, now);
     this.#finishIfReached(now);
   }
 
@@ -117,8 +117,10 @@ export class Quorum {
     if (hasQuorum === this.#hasQuorum) return;
     if (!hasQuorum) RING_COVERAGE_POINTS.majorityLost.hit();
     this.#hasQuorum = hasQuorum;
-    const since = hasQuorum ? now - this.#timing.quorumMs : this.#checkStartedAt ?? now;
-    this.#outbox.quorum(hasQuorum, 1 + this.#reachability.answeredSince(since));
+    const since = hasQuorum
+      ? now - this.#timing.quorumCheckIntervalMs
+      : this.#checkStartedAt ?? now;
+    this.#outbox.quorumChanged(hasQuorum, 1 + this.#reachability.countAnsweredSince(since));
   }
 
   #startCheck(now: Millis): void {
@@ -143,7 +145,7 @@ export class Quorum {
   #finishIfReached(now: Millis): void {
     if (
       this.#checkStartedAt === null ||
-      this.#reachability.answeredSince(this.#checkStartedAt) < this.#answersNeeded
+      this.#reachability.countAnsweredSince(this.#checkStartedAt) < this.#answersNeeded
     ) {
       return;
     }

@@ -16,9 +16,9 @@ interface PeerState {
   /**
    * Requests since the last answer, not counting any sent within `retryMs` of the last counted one.
    */
-  unanswered: number;
+  unansweredCount: number;
   /** When the last counted request was sent. */
-  askedAt: Millis;
+  requestedAt: Millis;
 }
 
 export class Reachability {
@@ -30,31 +30,31 @@ export class Reachability {
     this.#retryMs = retryMs;
     this.#peers = Array.from(
       { length: size },
-      () => ({ answeredAt: -Infinity, unanswered: 0, askedAt: -Infinity }),
+      () => ({ answeredAt: -Infinity, unansweredCount: 0, requestedAt: -Infinity }),
     );
   }
 
-  asked(node: ProcessId, now: Millis): void {
+  recordRequest(node: ProcessId, now: Millis): void {
     if (now < this.retryAt(node)) return;
     const peer = this.#peers[node]!;
-    peer.unanswered++;
-    peer.askedAt = now;
+    peer.unansweredCount++;
+    peer.requestedAt = now;
   }
 
-  answered(node: ProcessId, now: Millis): void {
+  recordAnswer(node: ProcessId, now: Millis): void {
     const peer = this.#peers[node]!;
     peer.answeredAt = now;
-    peer.unanswered = 0;
+    peer.unansweredCount = 0;
   }
 
   /** Forgets unanswered requests, because the machine has accepted the token or has restarted. */
   reset(node: ProcessId): void {
-    this.#peers[node]!.unanswered = 0;
+    this.#peers[node]!.unansweredCount = 0;
   }
 
   /** Marks a machine that didn't acknowledge the token as unreachable. */
   markUnreachable(node: ProcessId): void {
-    this.#peers[node]!.unanswered = MAX_UNANSWERED_REQUESTS;
+    this.#peers[node]!.unansweredCount = MAX_UNANSWERED_REQUESTS;
   }
 
   answeredAt(node: ProcessId): Millis {
@@ -63,23 +63,23 @@ export class Reachability {
 
   /** Returns when the machine may be asked again. */
   retryAt(node: ProcessId): Millis {
-    const { unanswered: unansweredCount, askedAt: requestedAt } = this.#peers[node]!;
+    const { unansweredCount, requestedAt } = this.#peers[node]!;
     return unansweredCount === 0 ? -Infinity : requestedAt + this.#retryMs;
   }
 
   /** Returns whether an answer is overdue. */
   isSuspected(node: ProcessId, now: Millis): boolean {
-    const { unanswered: unansweredCount, askedAt: requestedAt } = this.#peers[node]!;
+    const { unansweredCount, requestedAt } = this.#peers[node]!;
     return unansweredCount > 1 || (unansweredCount === 1 && now >= requestedAt + this.#retryMs);
   }
 
   /** Returns whether several requests in a row went unanswered. */
   isUnreachable(node: ProcessId): boolean {
-    return this.#peers[node]!.unanswered >= MAX_UNANSWERED_REQUESTS;
+    return this.#peers[node]!.unansweredCount >= MAX_UNANSWERED_REQUESTS;
   }
 
   /** Returns how many machines have answered since the given time. */
-  answeredSince(since: Millis): number {
+  countAnsweredSince(since: Millis): number {
     let count = 0;
     for (const { answeredAt } of this.#peers) if (answeredAt >= since) count++;
     return count;

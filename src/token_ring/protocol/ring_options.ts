@@ -11,7 +11,7 @@ export interface ListHistory extends ListState {
   /** The node's own ID in the current list and in earlier ones. */
   readonly ids: readonly MachineId[];
   /** Machines of previous lists that an operator has declared dead. */
-  readonly dead: readonly MachineId[];
+  readonly deadIds: readonly MachineId[];
   /**
    * Maps machines of previous lists to the machines of the current list that took over their
    * addresses.
@@ -35,7 +35,7 @@ export interface TokenRingOptions {
    */
   readonly leaseMs: Millis;
   /** How long each node keeps the token while no other node is waiting. */
-  readonly paceMs: Millis;
+  readonly idleHoldMs: Millis;
   /** The vote last passed to `store`; epoch 0 at the first start. */
   readonly vote: Vote;
   /** Whether a previous process may have promised support in the last `leaseMs`. */
@@ -46,12 +46,12 @@ export interface TokenRingOptions {
    * Tokens that this node creates have a higher epoch than this, because of other rings on its
    * machine. Other nodes' tokens are unaffected.
    */
-  readonly otherFloor?: number;
+  readonly otherRingsEpochFloor?: number;
   /**
    * A node that has never voted waits up to this long to hear from all machines before it creates a
    * token, because silent machines may be running with another list. 0 by default.
    */
-  readonly silentStartMs?: Millis;
+  readonly firstTokenDelayMs?: Millis;
   /**
    * A new epoch starts after this many grants. `GRANTS_PER_EPOCH` is the default and the maximum.
    */
@@ -94,9 +94,9 @@ export function safeLeaseMs(leaseMs: Millis): Millis {
 }
 
 /** A ring's timeouts and intervals, mostly fractions of the lease. */
-export type RingTimes = Readonly<ReturnType<typeof ringTimes>>;
+export type RingTiming = Readonly<ReturnType<typeof computeRingTiming>>;
 
-export function ringTimes(leaseMs: Millis) {
+export function computeRingTiming(leaseMs: Millis) {
   return {
     /**
      * The remaining lease that a grant needs, so that the lock's user can be warned before it
@@ -109,7 +109,7 @@ export function ringTimes(leaseMs: Millis) {
      */
     leaseLowMs: safeLeaseMs(leaseMs) / 2,
     /** The owner's heartbeat interval. Three heartbeats fit into a lease, so two may be lost. */
-    renewMs: safeLeaseMs(leaseMs) / 3,
+    heartbeatIntervalMs: safeLeaseMs(leaseMs) / 3,
     /** The delay of the first heartbeat after the token arrives. */
     firstHeartbeatMs: leaseMs / 6,
     /** The retry interval for a lease that is needed now. */
@@ -117,23 +117,23 @@ export function ringTimes(leaseMs: Millis) {
     /** The election timeout: a node campaigns after this long without a heartbeat or token. */
     electionTimeoutMs: leaseMs * 0.8,
     /** For this long after a heartbeat, a node refuses candidates with an older token version. */
-    freshMs: leaseMs * 0.4,
+    heartbeatFreshMs: leaseMs * 0.4,
     /** The next member must acknowledge the token within this time. */
-    handoverMs: leaseMs * 0.4,
+    handoverTimeoutMs: leaseMs * 0.4,
     /** The range of a candidate's random delay before a retry. */
     campaignMinMs: leaseMs / 10,
     campaignMaxMs: leaseMs * 0.3,
     /** The interval between quorum checks. */
-    quorumMs: leaseMs,
+    quorumCheckIntervalMs: leaseMs,
     /** A machine that hasn't answered is asked again after this time. */
     retryMs: leaseMs / 10,
     /** A leaving node exits after this time even if the others haven't noticed. */
-    leaveMs: leaseMs * 0.6,
+    leaveTimeoutMs: leaseMs * 0.6,
     /**
      * A node that has never voted waits this long before creating a token, so that it can discover
      * a ring that runs with another list.
      */
-    firstStartMs: 80,
+    discoveryDelayMs: 80,
     /** Retransmission intervals for `want` and `hello`. */
     wantFirstMs: 50,
     wantMaxMs: 400,
@@ -162,7 +162,7 @@ export interface RingRules {
    * What to do if the next member doesn't acknowledge the token: elect a new owner, or send the
    * token to the following member.
    */
-  readonly afterSilence: "campaign" | "skip";
+  readonly onHandoverTimeout: "campaign" | "skip";
   /**
    * Whether a candidate needs a majority of pre-votes, and can delay a voter's own campaign only
    * once in each epoch.
@@ -175,15 +175,15 @@ export interface RingRules {
 }
 
 /** Returns the size of a majority. Any two majorities share a machine. */
-export function majorityOf(nodes: number): number {
+export function majoritySize(nodes: number): number {
   return Math.floor(nodes / 2) + 1;
 }
 
 /** The correct rules. */
 export const RING_RULES: RingRules = {
-  votesNeeded: majorityOf,
+  votesNeeded: majoritySize,
   isSuperseded: (epoch, highestEpoch) => epoch < highestEpoch,
-  afterSilence: "campaign",
+  onHandoverTimeout: "campaign",
   hasPreVote: true,
   hasCheckQuorum: true,
   checksSuccessor: true,

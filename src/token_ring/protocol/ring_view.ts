@@ -7,7 +7,7 @@ import type { RingMember, RingView } from "./messages.ts";
 export const NO_VIEW: RingView = { number: 0, members: [] };
 
 /** Returns whether this incarnation of a node is in the view. */
-export function includes(view: RingView, node: ProcessId, incarnation: number): boolean {
+export function viewIncludes(view: RingView, node: ProcessId, incarnation: number): boolean {
   return view.members.some((member) => member.node === node && member.incarnation === incarnation);
 }
 
@@ -15,7 +15,7 @@ export function includes(view: RingView, node: ProcessId, incarnation: number): 
  * Returns the first member after `node` that is also in the next view; null if there is no other
  * member.
  */
-export function successor(
+export function findSuccessor(
   view: RingView,
   node: ProcessId,
   next: RingView = view,
@@ -25,7 +25,7 @@ export function successor(
   for (let i = 1; i <= members.length; i++) {
     const member = members[(index + i) % members.length]!;
     if (member.node === node) continue;
-    if (next === view || includes(next, member.node, member.incarnation)) return member;
+    if (next === view || viewIncludes(next, member.node, member.incarnation)) return member;
   }
   return next.members.find((member) => member.node !== node) ?? null;
 }
@@ -53,7 +53,7 @@ export function withSuccessor(
  * honored in file order as long as the result is a single ring, that is, the preferred node isn't
  * taken yet and no smaller cycle is closed.
  */
-export function inRingOrder(members: readonly RingMember[]): RingMember[] {
+export function sortIntoRingOrder(members: readonly RingMember[]): RingMember[] {
   const sortedMembers = [...new Map(members.map((member) => [member.node, member])).values()]
     .sort((a, b) => a.node - b.node);
   const successors = preferredSuccessors(sortedMembers);

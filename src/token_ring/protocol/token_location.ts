@@ -30,7 +30,7 @@ export class Handover {
   }
 
   /** Returns whether a retransmission is due, and if so schedules the next one. */
-  isDue(now: Millis): boolean {
+  takeResend(now: Millis): boolean {
     if (now < this.#resendAt) return false;
     this.#backoffMs = Math.min(2 * this.#backoffMs, RESEND_MAX_MS);
     this.#resendAt = now + this.#backoffMs;
@@ -38,7 +38,7 @@ export class Handover {
   }
 
   /** Returns whether this token version proves that the token has arrived. */
-  isDone(epoch: number, sequence: number): boolean {
+  isConfirmedBy(epoch: number, sequence: number): boolean {
     return epoch > this.token.epoch ||
       (epoch === this.token.epoch && sequence >= this.token.sequence);
   }
@@ -75,7 +75,7 @@ export class TokenLocation {
   }
 
   /** The latest token version seen, here or elsewhere. */
-  get last(): TokenVersion {
+  get latestVersion(): TokenVersion {
     return this.#latestVersion;
   }
 
@@ -100,7 +100,7 @@ export class TokenLocation {
   }
 
   /** Records that the token was received or created here. */
-  arrived(token: Token): void {
+  recordArrival(token: Token): void {
     this.#here = token;
     this.#handover = null;
     this.#latestVersion = { epoch: token.epoch, sequence: token.sequence };
@@ -108,12 +108,12 @@ export class TokenLocation {
     this.#fence = null;
   }
 
-  changed(token: Token): void {
+  updateToken(token: Token): void {
     this.#here = token;
   }
 
   /** Records that the token was sent to the next member. */
-  passed(handover: Handover): void {
+  recordHandover(handover: Handover): void {
     const { epoch, sequence } = handover.token;
     this.#here = null;
     this.#handover = handover;
@@ -126,15 +126,15 @@ export class TokenLocation {
    *
    * @returns whether it proves that the token in transit has arrived.
    */
-  seen(version: TokenVersion): boolean {
-    const hasArrived = this.#handover?.isDone(version.epoch, version.sequence) ?? false;
+  observeVersion(version: TokenVersion): boolean {
+    const hasArrived = this.#handover?.isConfirmedBy(version.epoch, version.sequence) ?? false;
     if (hasArrived) this.#handover = null;
     if (this.isNew(version)) this.#latestVersion = version;
     return hasArrived;
   }
 
   /** Records another node's heartbeat, with the fencing number of its grant. */
-  ownedBy(node: ProcessId, fence: number | null): void {
+  recordOwner(node: ProcessId, fence: number | null): void {
     this.#owner = node;
     this.#fence = fence;
   }
@@ -155,7 +155,7 @@ export class TokenLocation {
   }
 
   /** Drops the token and forgets its owner. */
-  lost(): void {
+  markLost(): void {
     this.release();
     this.#owner = null;
   }

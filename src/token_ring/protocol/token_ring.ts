@@ -22,17 +22,17 @@ import { Acceptor } from "./acceptor.ts";
 import { Announcements } from "./announcements.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Election } from "./election.ts";
-import { FirstStart } from "./first_start.ts";
+import { FirstTokenDelay } from "./first_start.ts";
 import { ListChange, type ListWait, type StoppedMachine } from "./list_change.ts";
 import { LockGrants } from "./lock_grants.ts";
 import { Membership, type NextHop } from "./membership.ts";
 import {
+  createPreVote,
   type Hello,
   isPreVote,
   type MachineId,
   type MachineList,
   PRE_VOTE_EPOCH,
-  preVote,
   type Propose,
   type Refuse,
   type Renew,
@@ -43,37 +43,37 @@ import {
   type TokenVersion,
   type Want,
 } from "./messages.ts";
-import { broadcast, type LockRequest, type TokenRingOutbox } from "./outbox.ts";
-import { Owner } from "./owner.ts";
-import { Quorum } from "./quorum.ts";
+import { broadcast, type LockRequestId, type TokenRingOutbox } from "./outbox.ts";
+import { TokenOwner } from "./owner.ts";
+import { QuorumChecker } from "./quorum.ts";
 import { Reachability } from "./reachability.ts";
 import {
+  computeRingTiming,
   RING_RULES,
   type RingRules,
-  type RingTimes,
-  ringTimes,
+  type RingTiming,
   type TokenRingOptions,
   type TokenRingStatus,
 } from "./ring_options.ts";
-import { inRingOrder } from "./ring_view.ts";
+import { sortIntoRingOrder } from "./ring_view.ts";
 import { type Handover, TokenLocation } from "./token_location.ts";
 
 export class TokenRing {
   readonly #options: TokenRingOptions;
   readonly #outbox: TokenRingOutbox;
   readonly #rules: RingRules;
-  readonly #timing: RingTimes;
+  readonly #timing: RingTiming;
   readonly #acceptor: Acceptor;
   readonly #election: Election;
   readonly #membership: Membership;
   readonly #reachability: Reachability;
-  readonly #quorum: Quorum;
+  readonly #quorum: QuorumChecker;
   readonly #location: TokenLocation;
   readonly #grants: LockGrants;
   readonly #announcements: Announcements;
-  readonly #owner: Owner;
+  readonly #owner: TokenOwner;
   readonly #listChange: ListChange;
-  readonly #firstTokenDelay: FirstStart;
+  readonly #firstTokenDelay: FirstTokenDelay;
   /** The node creates no token before this time. */
   readonly #earliestStartAt: Millis;
   #isWaitingForList = false;
@@ -94,29 +94,29 @@ export class TokenRing {
     rules: RingRules = RING_RULES,
   ) {
     const { self, size, leaseMs, vote, isQuarantined } = options;
-    const times = ringTimes(leaseMs);
+    const timing = computeRingTiming(leaseMs);
     const votesNeeded = rules.votesNeeded(size);
     this.#options = options;
     this.#outbox = outbox;
     this.#rules = rules;
-    this.#timing = times;
+    this.#timing = timing;
     this.#lastMessageAt = now;
     this.#acceptor = new Acceptor(leaseMs, vote, isQuarantined, now, rules);
     this.#election = new Election(
-      { self, votesNeeded, times, hasPreVote: rules.hasPreVote },
+      { self, votesNeeded, times: timing, hasPreVote: rules.hasPreVote },
       this.#acceptor,
       random,
       now,
     );
     const probe = (node: ProcessId, now: Millis) => this.#probe(node, now);
-    this.#reachability = new Reachability(size, times.retryMs);
-    this.#membership = new Membership(options, outbox, times, this.#reachability);
-    this.#quorum = new Quorum(options, outbox, times, this.#reachability, probe);
+    this.#reachability = new Reachability(size, timing.retryMs);
+    this.#membership = new Membership(options, outbox, timing, this.#reachability);
+    this.#quorum = new QuorumChecker(options, outbox, timing, this.#reachability, probe);
     this.#location = new TokenLocation(self);
-    this.#grants = new LockGrants(options, outbox, times.leaseNeededMs);
-    this.#announcements = new Announcements(times, now);
-    this.#owner = new Owner(options, outbox, {
-      times,
+    this.#grants = new LockGrants(options, outbox, timing.leaseNeededMs);
+    this.#announcements = new Announcements(timing, now);
+    this.#owner = new TokenOwner(options, outbox, {
+      timing,
       rules,
       acceptor: this.#acceptor,
       location: this.#location,
@@ -127,12 +127,14 @@ export class TokenRing {
       probe,
     });
     this.#listChange = new ListChange(options, outbox, now);
-    this.#acceptor.observeEpoch(this.#listChange.floor);
-    this.#firstTokenDelay = new FirstStart(options, times, now);
-    this.#election.skipTo(options.otherFloor ?? 0);
+    this.#acceptor.observeEpoch(this.#listChange.epochFloor);
+    this.#firstTokenDelay = new FirstTokenDelay(options, timing, now);
+    this.#election.raiseEpochFloor(options.otherRingsEpochFloor ?? 0);
     const isFirstStart = options.history !== undefined && vote.epoch === 0 && size > 1;
     // Nodes that are started together must not all ask for votes at the same moment.
-    this.#earliestStartAt = isFirstStart ? now + random.between(1, 2) * times.firstStartMs : now;
+    this.#earliestStartAt = isFirstStart
+      ? now + random.between(1, 2) * timing.discoveryDelayMs
+      : now;
     if (vote.epoch > 0) this.#quorum.start(now);
   }
 
@@ -163,11 +165,11 @@ export class TokenRing {
   get status(): TokenRingStatus {
     return {
       isStarted: this.#isStarted,
-      ...this.#location.last,
+      ...this.#location.latestVersion,
       view: this.#membership.view,
       owner: this.#location.owner,
       fence: this.#grants.fence ?? this.#location.fence,
-      hasQuorum: this.#quorum.isReached,
+      hasQuorum: this.#quorum.hasQuorum,
       waiting: this.#grants.queue.size,
       supportsUntil: this.#acceptor.supportsUntil,
     };
@@ -179,14 +181,14 @@ export class TokenRing {
   }
 
   /** Whether a majority of its list is known to run with it. Only meaningful while the node waits. */
-  get isListViable(): boolean {
-    return this.#listChange.isViable;
+  get hasListMajority(): boolean {
+    return this.#listChange.hasMajorityReported;
   }
 
   get #isStarted(): boolean {
     // The epoch floor is no evidence, since it may come from another ring on this machine.
     return this.#election.isStarted || this.#acceptor.vote.epoch > 0 ||
-      this.#location.last.epoch > 0;
+      this.#location.latestVersion.epoch > 0;
   }
 
   get #isLeaving(): boolean {
@@ -206,16 +208,16 @@ export class TokenRing {
   }
 
   /** Requests the lock. The outbox's `granted` is called when the request gets it. */
-  lock(request: LockRequest, now: Millis): void {
+  lock(request: LockRequestId, now: Millis): void {
     this.#grants.queue.add(request);
-    this.#announcements.wanted(now);
+    this.#announcements.lockRequested(now);
     this.#advance(now);
   }
 
   /** Releases the lock, or stops waiting for it. */
-  unlock(request: LockRequest, now: Millis): void {
-    const wasHolder = this.#grants.released(request);
-    if (wasHolder) this.#owner.holdUntil = now + this.#options.paceMs;
+  unlock(request: LockRequestId, now: Millis): void {
+    const wasHolder = this.#grants.release(request);
+    if (wasHolder) this.#owner.holdUntil = now + this.#options.idleHoldMs;
     this.#advance(now);
   }
 
@@ -226,9 +228,9 @@ export class TokenRing {
    */
   leave(now: Millis): void {
     if (this.#isLeaving) return;
-    this.#leaveDeadline = now + this.#timing.leaveMs;
-    this.#grants.end();
-    this.#acceptor.release();
+    this.#leaveDeadline = now + this.#timing.leaveTimeoutMs;
+    this.#grants.clear();
+    this.#acceptor.releaseOwnSupport();
     // Removing this node from the token's view isn't enough: a node that has just received our
     // `hello` would add it again.
     this.#broadcast({ type: "leave", incarnation: this.#options.incarnation });
@@ -242,7 +244,7 @@ export class TokenRing {
    * expired. This node's own promises last that much longer, which is safe.
    */
   slept(sleptMs: Millis, now: Millis): void {
-    this.#grants.slept(sleptMs, now);
+    this.#grants.subtractSleep(sleptMs, now);
     this.#advance(now);
   }
 
@@ -256,17 +258,17 @@ export class TokenRing {
   receive(from: ProcessId, message: RingMessage, now: Millis): void {
     if (this.#hasLeft) return;
     this.#lastMessageAt = now;
-    const isFirstFromSender = this.#firstTokenDelay.heard(from, now);
+    const isFirstFromSender = this.#firstTokenDelay.recordMessage(from, now);
     if (this.#listChange.wait !== null && !this.#isHandledWhileWaiting(message)) {
-      if (message.type === "hello") this.#listChange.greeted(from);
+      if (message.type === "hello") this.#listChange.receiveHello(from);
       return;
     }
     switch (message.type) {
       case "query":
-        this.#listChange.queried(from, message, now);
+        this.#listChange.receiveQuery(from, message, now);
         break;
       case "report":
-        this.#listChange.reported(from, message, now);
+        this.#listChange.receiveReport(from, message, now);
         break;
       case "token":
         this.#receiveToken(from, message, now);
@@ -288,7 +290,7 @@ export class TokenRing {
         this.#receiveWant(from, message, now);
         break;
       case "leave":
-        this.#membership.left(from, message.incarnation);
+        this.#membership.recordLeave(from, message.incarnation);
         break;
       case "renew":
         this.#receiveRenew(from, message, now);
@@ -303,7 +305,7 @@ export class TokenRing {
         if ((message.candidate ?? this.#options.self) !== this.#options.self) return;
         this.#recordAnswer(from, now);
         this.#membership.updateMachine(from, message.incarnation, message.next);
-        this.#election.promised(from, message, now);
+        this.#election.receivePromise(from, message, now);
         break;
       case "refuse":
         this.#receiveRefuse(from, message, now);
@@ -326,20 +328,22 @@ export class TokenRing {
   }
 
   /** Handles a stopped machine of a previous list whose state file was switched to this list. */
-  switched(machine: StoppedMachine, now: Millis): void {
+  addStoppedMachine(machine: StoppedMachine, now: Millis): void {
     if (this.#hasLeft) return;
-    this.#listChange.switched(machine, now);
+    this.#listChange.addStoppedMachine(machine, now);
     this.#advance(now);
   }
 
   /** Returns whether this message is handled while the node waits for a list change. */
   #isHandledWhileWaiting({ type }: RingMessage): boolean {
     return type === "query" || type === "report" ||
-      (type === "renew" && this.#listChange.yieldsToToken);
+      (type === "renew" && this.#listChange.endsOnToken);
   }
 
-  #receiveToken(from: ProcessId, { to, token }: TokenMessage, now: Millis): void {
-    if (to !== this.#options.incarnation) return RING_COVERAGE_POINTS.tokenMisaddressed.hit();
+  #receiveToken(from: ProcessId, { toIncarnation, token }: TokenMessage, now: Millis): void {
+    if (toIncarnation !== this.#options.incarnation) {
+      return RING_COVERAGE_POINTS.tokenMisaddressed.hit();
+    }
     const { epoch, sequence } = token;
     if (this.#acceptor.isSuperseded(epoch)) {
       RING_COVERAGE_POINTS.tokenOutdated.hit();
@@ -363,16 +367,16 @@ export class TokenRing {
   }
 
   #recordAnswer(from: ProcessId, now: Millis): void {
-    this.#membership.answered(from);
-    this.#quorum.answered(from, now);
+    this.#membership.recordAnswer(from);
+    this.#quorum.recordAnswer(from, now);
   }
 
   /** Probes a machine, unless it was probed very recently. */
   #probe(node: ProcessId, now: Millis): void {
     if (now < this.#reachability.retryAt(node)) return;
-    this.#reachability.asked(node, now);
+    this.#reachability.recordRequest(node, now);
     if (this.#isBackingOff(now)) return;
-    this.#outbox.send(node, preVote(this.#options.incarnation, this.#location.last));
+    this.#outbox.send(node, createPreVote(this.#options.incarnation, this.#location.latestVersion));
   }
 
   /**
@@ -382,7 +386,7 @@ export class TokenRing {
    */
   #isBackingOff(now: Millis): boolean {
     const silentLeases = Math.floor((now - this.#lastMessageAt) / this.#options.leaseMs);
-    return this.#acceptor.highest <= PRE_VOTE_EPOCH && silentLeases % 2 === 1 &&
+    return this.#acceptor.highestEpoch <= PRE_VOTE_EPOCH && silentLeases % 2 === 1 &&
       this.#rules.hasPreVote;
   }
 
@@ -390,11 +394,11 @@ export class TokenRing {
     const { incarnation, next } = message;
     if (this.#membership.includes(from, incarnation)) {
       this.#membership.updateMachine(from, incarnation, next);
-      if (this.#grants.isInUse) this.#owner.answer(from, now);
+      if (this.#grants.isInUse) this.#owner.sendHeartbeatTo(from, now);
     } else {
       this.#receiveHello(from, message, now);
     }
-    this.#membership.wants(from, now);
+    this.#membership.recordWant(from, now);
   }
 
   #receiveHello(from: ProcessId, { incarnation, next }: Hello | Want, now: Millis): void {
@@ -405,7 +409,7 @@ export class TokenRing {
     if (this.#quorum.isChecking || this.#reachability.isSuspected(from, now)) {
       this.#probe(from, now);
     }
-    this.#owner.answer(from, now);
+    this.#owner.sendHeartbeatTo(from, now);
   }
 
   #receiveRenew(from: ProcessId, message: Renew, now: Millis): void {
@@ -426,8 +430,8 @@ export class TokenRing {
   }
 
   #refuseSuperseded(from: ProcessId, epoch: number): void {
-    const { highest: promised } = this.#acceptor;
-    this.#outbox.send(from, { type: "refuse", epoch, promised, waitMs: 0 });
+    const { highestEpoch } = this.#acceptor;
+    this.#outbox.send(from, { type: "refuse", epoch, highestEpoch, waitMs: 0 });
   }
 
   #recordHeartbeat(from: ProcessId, message: Renew, now: Millis): void {
@@ -436,53 +440,65 @@ export class TokenRing {
     const isNewView = this.#membership.adopt(view, epoch);
     const isOutsideRing = !this.#membership.isMember && this.#location.here === null;
     if (isNewView && isOutsideRing && this.#isLeaving) this.#finishLeaving();
-    this.#owner.heartbeats.received(now);
-    this.#location.ownedBy(from, fence);
-    if (fence !== null && this.#grants.isWanted) this.#outbox.busy(from, fence);
+    this.#owner.heartbeats.recordReceived(now);
+    this.#location.recordOwner(from, fence);
+    if (fence !== null && this.#grants.hasWaitingRequests) this.#outbox.busy(from, fence);
   }
 
   #receiveSupport(from: ProcessId, message: Support, now: Millis): void {
     const { incarnation, sentAt } = message;
     if (incarnation !== this.#options.incarnation || sentAt > now || this.#isLeaving) return;
     this.#recordAnswer(from, now);
-    this.#owner.supported(from, message);
+    this.#owner.receiveSupport(from, message);
   }
 
   #receivePropose(from: ProcessId, message: Propose, now: Millis): void {
     if (isPreVote(message)) return this.#answerPreVote(from, message, now);
-    const { epoch, last: candidateVersion } = message;
-    const { last } = this.#location;
+    const { epoch, lastToken: candidateVersion } = message;
+    const { latestVersion } = this.#location;
     const isOutdated = this.#location.isOutdated(candidateVersion);
-    const refusal = this.#election.refusal(from, epoch, isOutdated, now);
+    const refusal = this.#election.checkVoteRequest(from, epoch, isOutdated, now);
     if (refusal !== null) return this.#outbox.send(from, { type: "refuse", epoch, ...refusal });
     const hasVoted = epoch <= this.#acceptor.vote.epoch;
     this.#listChange.markUsed();
     if (hasVoted) RING_COVERAGE_POINTS.votedAgain.hit();
-    else this.#outbox.store(this.#acceptor.cast(epoch, from, now));
+    else this.#outbox.storeVote(this.#acceptor.castVote(epoch, from, now));
     // Only the first vote postpones this node's campaign. A candidate that can't receive the vote
     // retries forever, and would otherwise keep this node from campaigning.
-    if (!hasVoted || !this.#rules.hasPreVote) this.#election.voted(now);
+    if (!hasVoted || !this.#rules.hasPreVote) this.#election.votedForOther(now);
     const { incarnation, next } = this.#options;
     const { number: viewNumber } = this.#membership.view;
-    const promise = { candidate: from, epoch, incarnation, next, last, viewNumber };
+    const promise = {
+      candidate: from,
+      epoch,
+      incarnation,
+      next,
+      lastToken: latestVersion,
+      viewNumber,
+    };
     this.#outbox.send(from, { type: "promise", ...promise });
     this.#dropSuperseded(now);
   }
 
-  #answerPreVote(from: ProcessId, { epoch, last }: Propose, now: Millis): void {
-    const isBetterInformed = from === this.#location.owner || this.#location.isNew(last);
+  #answerPreVote(from: ProcessId, { epoch, lastToken }: Propose, now: Millis): void {
+    const isBetterInformed = from === this.#location.owner || this.#location.isNew(lastToken);
     const waitMs = this.#election.preVoteWaitMs(isBetterInformed, now);
-    this.#outbox.send(from, { type: "refuse", epoch, promised: this.#acceptor.highest, waitMs });
+    this.#outbox.send(from, {
+      type: "refuse",
+      epoch,
+      highestEpoch: this.#acceptor.highestEpoch,
+      waitMs,
+    });
   }
 
   #receiveRefuse(from: ProcessId, message: Refuse, now: Millis): void {
-    const { epoch, promised } = message;
+    const { epoch, highestEpoch } = message;
     this.#recordAnswer(from, now);
-    this.#election.refused(from, message, now);
-    if (epoch !== this.#location.epoch || !this.#rules.isSuperseded(epoch, promised)) return;
+    this.#election.receiveRefusal(from, message, now);
+    if (epoch !== this.#location.epoch || !this.#rules.isSuperseded(epoch, highestEpoch)) return;
     // One refusal is enough to retire the token. A new one is created as soon as the lock is no
     // longer in use.
-    this.#election.challenged(promised, now);
+    this.#election.tokenSuperseded(highestEpoch, now);
     this.#location.retire(epoch);
     this.#dropSuperseded(now);
   }
@@ -493,7 +509,7 @@ export class TokenRing {
     this.#firstTokenDelay.end();
     this.#quorum.start(now);
     this.#acceptor.observeEpoch(epoch);
-    const hasArrived = this.#location.seen({ epoch, sequence });
+    const hasArrived = this.#location.observeVersion({ epoch, sequence });
     if (hasArrived && this.#isLeaving) this.#finishLeaving();
     this.#dropSuperseded(now);
   }
@@ -529,12 +545,12 @@ export class TokenRing {
   }
 
   #endWait(now: Millis): void {
-    const { floor } = this.#listChange;
+    const { epochFloor } = this.#listChange;
     this.#isWaitingForList = false;
-    this.#acceptor.observeEpoch(floor);
+    this.#acceptor.observeEpoch(epochFloor);
     // A ring that was running continues without `start`. A node that has just seen the token waits
     // for the next heartbeat.
-    if (floor > 0) this.#election.start(now);
+    if (epochFloor > 0) this.#election.start(now);
     if (this.#isStarted) this.#quorum.start(now);
   }
 
@@ -542,14 +558,14 @@ export class TokenRing {
   #takeToken(token: Token, now: Millis): void {
     this.#listChange.establish();
     this.#firstTokenDelay.end();
-    this.#announcements.satisfied();
+    this.#announcements.stopWanting();
     this.#quorum.start(now);
     this.#election.resetTimer(now);
     this.#owner.take(token, now);
   }
 
   #runOwner(now: Millis): void {
-    const hop = this.#owner.use(this.#isLeaving, now);
+    const hop = this.#owner.advance(this.#isLeaving, now);
     if (hop !== null) return this.#passToken(hop, now);
     if (!this.#owner.isSteppingDown) this.#election.resetTimer(now);
     this.#dropSuperseded(now); // The token's epoch may have run out of grants.
@@ -561,11 +577,11 @@ export class TokenRing {
     if (keptToken === null) {
       const areOthersWaiting = this.#location.handover!.token.waiting.length > 0;
       this.#election.resetTimer(now);
-      this.#announcements.passed(areOthersWaiting, this.#grants.isWanted, now);
+      this.#announcements.tokenPassed(areOthersWaiting, this.#grants.hasWaitingRequests, now);
     } else if (this.#isLeaving) {
       this.#finishLeaving();
     } else {
-      RING_COVERAGE_POINTS.alone.hit();
+      RING_COVERAGE_POINTS.noSuccessor.hit();
       this.#takeToken(keptToken, now);
       // Don't spin while alone.
       this.#owner.holdUntil = Math.max(this.#owner.holdUntil, now + 1);
@@ -576,8 +592,8 @@ export class TokenRing {
   #retransmit(handover: Handover, now: Millis): void {
     if (!this.#owner.retransmit(handover, now)) return;
     if (this.#isLeaving) this.#finishLeaving();
-    else if (this.#rules.afterSilence === "skip") this.#skipSilentMember(handover, now);
-    else this.#election.challenged(handover.token.epoch, now);
+    else if (this.#rules.onHandoverTimeout === "skip") this.#skipSilentMember(handover, now);
+    else this.#election.tokenSuperseded(handover.token.epoch, now);
   }
 
   /** A planted bug: assumes that a silent member can't have received the token. */
@@ -592,25 +608,25 @@ export class TokenRing {
   #campaign(now: Millis): void {
     if (now < this.#firstTokenDelay.until) return;
     const { self, incarnation, next } = this.#options;
-    const { last } = this.#location;
+    const { latestVersion } = this.#location;
     const viewNumber = this.#membership.view.number;
-    const proposal = this.#election.advance(last, viewNumber, now);
+    const proposal = this.#election.advance(latestVersion, viewNumber, now);
     if (proposal !== null) {
       const { epoch } = proposal;
       const voters = proposal.voters.map(({ node }) => node);
       const message: Propose = epoch === null
-        ? preVote(incarnation, last)
-        : { type: "propose", epoch, incarnation, last };
+        ? createPreVote(incarnation, latestVersion)
+        : { type: "propose", epoch, incarnation, lastToken: latestVersion };
       if (!this.#isBackingOff(now)) this.#broadcast(message, voters);
-      this.#quorum.askedAll(now, voters);
+      this.#quorum.recordBroadcast(now, voters);
     }
-    const wonElection = this.#election.result(now);
+    const wonElection = this.#election.tryWin(now);
     if (wonElection === null) return;
     const { vote, campaign: { epoch, sequence, viewNumber: number, voters } } = wonElection;
     this.#listChange.markUsed();
-    this.#outbox.store(vote);
+    this.#outbox.storeVote(vote);
     // The view contains all voters, and the sequence continues from the last token seen.
-    const members = inRingOrder([...voters, { node: self, incarnation, next }]);
+    const members = sortIntoRingOrder([...voters, { node: self, incarnation, next }]);
     const waiting = this.#membership.waitingAmong(voters, false, now);
     const view = { number: number + 1, members };
     this.#takeToken({ epoch, sequence: sequence + 1, grants: 0, view, waiting }, now);
@@ -627,9 +643,9 @@ export class TokenRing {
     if (this.#grants.isInUse && now < this.#grants.deadline) {
       return RING_COVERAGE_POINTS.supersededInUse.hit();
     }
-    this.#location.lost();
-    if (this.#grants.isWanted) this.#announcements.lost();
-    if (isRetired) this.#election.challenged(epoch, now);
+    this.#location.markLost();
+    if (this.#grants.hasWaitingRequests) this.#announcements.tokenDropped();
+    if (isRetired) this.#election.tokenSuperseded(epoch, now);
   }
 
   /**
@@ -638,7 +654,7 @@ export class TokenRing {
   #announce(now: Millis): void {
     if (this.#location.here !== null || this.#hasLeft || this.#owner.isSteppingDown) return;
     const { incarnation, next } = this.#options;
-    if (!this.#grants.isWanted) this.#announcements.satisfied();
+    if (!this.#grants.hasWaitingRequests) this.#announcements.stopWanting();
     else if (now >= this.#announcements.wantAt && this.#isStarted) {
       this.#announcements.sentWant(now);
       this.#broadcast({ type: "want", incarnation, next });

@@ -2,12 +2,12 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import {
+  buildSimulatedRunReport,
   type Excerpt,
-  excerpt,
   roundToMicros,
   type SimulatedRunInput,
   type SimulatedRunReport,
-  simulatedRunReport,
+  takeExcerpt,
   timeOrNull,
 } from "../../report/simulated_run.ts";
 import {
@@ -24,7 +24,7 @@ export interface RingReport extends SimulatedRunReport {
   /** In order of arrival. */
   readonly visits: Excerpt<TokenVisit>;
   /** In request order. */
-  readonly requests: Excerpt<LockRequest>;
+  readonly requests: Excerpt<LockRequestRecord>;
   /** When the first violation that the timeline shows happened; null if it shows none. */
   readonly focusAt: Millis | null;
 }
@@ -45,7 +45,7 @@ export interface TokenVisit {
 }
 
 /** A request for the lock, and its outcome. */
-export interface LockRequest {
+export interface LockRequestRecord {
   readonly node: ProcessId;
   readonly requestedAt: Millis;
   /** Null if never granted. */
@@ -60,7 +60,7 @@ export interface LockRequest {
 }
 
 /** The maximum number of visits, and of requests, in a report. */
-export const RING_ITEMS_MAX = 5000;
+export const MAX_RING_ITEMS = 5000;
 
 export interface RingReportInput extends SimulatedRunInput {
   readonly history: RingHistory;
@@ -74,13 +74,13 @@ export function ringReport(input: RingReportInput): RingReport {
   const violation = requests.find(({ isViolation }) => isViolation) ?? null;
   const focusAt = violation?.grantedAt ?? firstDuplicateTokenAt(history);
   return {
-    ...simulatedRunReport(input, endAt, RING_PROPERTY_DESCRIPTIONS),
+    ...buildSimulatedRunReport(input, endAt, RING_PROPERTY_DESCRIPTIONS),
     nodes: Array.from({ length: nodes }, (_, node) => `node ${node}`),
     settledAt: timeOrNull(settledAt),
-    visits: excerpt(visits, RING_ITEMS_MAX, ({ to }) => focusAt !== null && to >= focusAt),
-    requests: excerpt(
+    visits: takeExcerpt(visits, MAX_RING_ITEMS, ({ to }) => focusAt !== null && to >= focusAt),
+    requests: takeExcerpt(
       requests,
-      RING_ITEMS_MAX,
+      MAX_RING_ITEMS,
       ({ grantedAt }) => focusAt !== null && grantedAt !== null && grantedAt >= focusAt,
     ),
     focusAt: focusAt === null ? null : roundToMicros(focusAt),
@@ -124,8 +124,11 @@ function nextOfLaterEpoch(
   return earliest;
 }
 
-function lockRequests({ events }: RingHistory): LockRequest[] {
-  const records = new Map<number, { -readonly [Key in keyof LockRequest]: LockRequest[Key] }>();
+function lockRequests({ events }: RingHistory): LockRequestRecord[] {
+  const records = new Map<
+    number,
+    { -readonly [Key in keyof LockRequestRecord]: LockRequestRecord[Key] }
+  >();
   const holders = new Set<number>();
   let lastFence = -Infinity;
   for (const event of events) {

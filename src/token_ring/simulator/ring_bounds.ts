@@ -7,7 +7,7 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import type { FaultSpan } from "../../history/network_trace.ts";
 import type { HolderCrash, Period, RingBounds } from "../history/ring_history.ts";
 import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
-import { ringTimes } from "../protocol/ring_options.ts";
+import { computeRingTiming } from "../protocol/ring_options.ts";
 import { RECOVERY_LEASES, type RingSimulationOptions } from "./ring_simulation_options.ts";
 
 /**
@@ -35,20 +35,22 @@ const FAULT_FREE_LEASES = 2;
  * @param processes The number of processes that have run.
  */
 export function ringBounds(
-  { leaseMs, faults: { lateMaxMs } }: RingSimulationOptions,
+  { leaseMs, faults: { timerDelayMaxMs } }: RingSimulationOptions,
   maxDelayMs: Millis,
   processes: number,
 ): RingBounds {
-  const { leaseRetryMs, wantFirstMs, wantMaxMs, rotationMs, campaignMinMs } = ringTimes(leaseMs);
-  const hopMs = maxDelayMs + lateMaxMs;
+  const { leaseRetryMs, wantFirstMs, wantMaxMs, rotationMs, campaignMinMs } = computeRingTiming(
+    leaseMs,
+  );
+  const hopMs = maxDelayMs + timerDelayMaxMs;
   return {
     hopMs: SAFETY_FACTOR * hopMs,
     // One round trip to the supporters.
     grantMs: SAFETY_FACTOR * (leaseRetryMs + 2 * hopMs),
     // A token in flight may have missed the first request.
-    noticeMs: SAFETY_FACTOR * (Math.max(wantFirstMs, wantMaxMs) + rotationMs + 2 * hopMs),
-    repairMs: CRASH_RECOVERY_LEASES * leaseMs,
-    campaigns: { processes, pauseMs: campaignMinMs / SAFETY_FACTOR },
+    wantDeliveryMs: SAFETY_FACTOR * (Math.max(wantFirstMs, wantMaxMs) + rotationMs + 2 * hopMs),
+    recoveryMs: CRASH_RECOVERY_LEASES * leaseMs,
+    campaigns: { processes, backoffMs: campaignMinMs / SAFETY_FACTOR },
   };
 }
 
@@ -57,8 +59,9 @@ export function ringBounds(
  * remains if one node fails.
  */
 export function isBenignNetwork({ nodes, leaseMs, faults }: RingSimulationOptions): boolean {
-  const { lossRate, reorderRate, lateDuplicateRate, lateMaxMs, delayMeanMs, listChanges } = faults;
-  const isFast = NEGLIGIBLE_DELAY_RATIO * (delayMeanMs + lateMaxMs) < leaseMs;
+  const { lossRate, reorderRate, lateDuplicateRate, timerDelayMaxMs, delayMeanMs, listChanges } =
+    faults;
+  const isFast = NEGLIGIBLE_DELAY_RATIO * (delayMeanMs + timerDelayMaxMs) < leaseMs;
   return nodes >= 3 && isFast && lossRate + reorderRate + lateDuplicateRate + listChanges === 0;
 }
 
@@ -86,13 +89,13 @@ export function checkableCrashes(
   if (!isBenignNetwork(options)) return [];
   return crashes.flatMap(({ node, at, outageAt }) => {
     const since = (outageAt ?? at) - FAULT_FREE_LEASES * leaseMs;
-    let calmUntil = Infinity;
+    let faultFreeUntil = Infinity;
     for (const span of spans) {
       const isThisCrash = span.kind === "crash" && span.process === node && span.at === at;
       if (isThisCrash || span.at === outageAt || (span.end !== null && span.end < since)) continue;
-      calmUntil = Math.min(calmUntil, span.at);
+      faultFreeUntil = Math.min(faultFreeUntil, span.at);
     }
-    return calmUntil > at ? [{ node, at, calmUntil }] : [];
+    return faultFreeUntil > at ? [{ node, at, faultFreeUntil }] : [];
   });
 }
 
@@ -100,7 +103,7 @@ export function checkableCrashes(
  * Returns the periods without recent faults, apart from graceful leaves of one node at a time. A
  * token that is lost in such a period was lost by the protocol.
  */
-export function calmPeriods(
+export function faultFreePeriods(
   spans: readonly FaultSpan[],
   options: RingSimulationOptions,
 ): Period[] {

@@ -3,7 +3,7 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { GRANTS_PER_EPOCH, type RingMessage, type Token, type Vote } from "../protocol/messages.ts";
-import type { LockRequest, TokenRingOutbox } from "../protocol/outbox.ts";
+import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import {
   MAX_DRIFT,
   RING_RULES,
@@ -70,7 +70,7 @@ const BUGS: readonly RingBug[] = [
       "if the next member doesn't acknowledge the token, it is sent to the one after that, so " +
       "there are two tokens if only the acknowledgements were lost",
     caughtBy: "one-token",
-    makeRing: withRules({ afterSilence: "skip" }),
+    makeRing: withRules({ onHandoverTimeout: "skip" }),
   },
   {
     // correct: a token that is no newer than the last one is acknowledged and dropped.
@@ -97,7 +97,7 @@ const BUGS: readonly RingBug[] = [
       "votes don't survive a restart, so a node can vote for two candidates in the same epoch, " +
       "and both create a token",
     caughtBy: "one-token",
-    makeRing: withOutbox(() => ({ store: () => {} })),
+    makeRing: withOutbox(() => ({ storeVote: () => {} })),
   },
   {
     // correct: a vote is made durable before it is sent.
@@ -106,13 +106,13 @@ const BUGS: readonly RingBug[] = [
       "votes are stored only after they were sent, so a node that crashes in between can vote " +
       "for another candidate in the same epoch, and both create a token",
     caughtBy: "one-token",
-    makeRing: withOutbox(({ send, store }) => {
+    makeRing: withOutbox(({ send, storeVote }) => {
       let pendingVote: Vote | null = null;
       return {
-        store: (vote) => pendingVote = vote,
+        storeVote: (vote) => pendingVote = vote,
         send(to, message) {
           send(to, message);
-          if (pendingVote !== null) store(pendingVote);
+          if (pendingVote !== null) storeVote(pendingVote);
           pendingVote = null;
         },
       };
@@ -306,18 +306,18 @@ class BuggyRing extends TokenRing {
 
   /** Makes the node believe that it has received this token. */
   protected forge(token: Pick<Token, "epoch" | "sequence">, now: Millis): void {
-    const { self, size, incarnation: to, next } = this.options;
+    const { self, size, incarnation: toIncarnation, next } = this.options;
     const { view } = this.status;
     const members = view.members.length > 0
       ? view.members
-      : [{ node: self, incarnation: to, next }];
+      : [{ node: self, incarnation: toIncarnation, next }];
     const forged: Token = {
       ...token,
       grants: 0,
       waiting: [],
       view: { number: Math.max(1, view.number), members },
     };
-    this.receive((self + 1) % size, { type: "token", to, token: forged }, now);
+    this.receive((self + 1) % size, { type: "token", toIncarnation, token: forged }, now);
   }
 }
 
@@ -330,7 +330,7 @@ class StartsWithoutElection extends BuggyRing {
 }
 
 class UnlockForgesToken extends BuggyRing {
-  override unlock(request: LockRequest, now: Millis): void {
+  override unlock(request: LockRequestId, now: Millis): void {
     const { epoch, sequence, owner } = this.status;
     super.unlock(request, now);
     if (owner !== this.options.self && epoch > 0) {
@@ -352,8 +352,8 @@ class AcceptsDuplicateToken extends TokenRing {
 
 class AcceptsPredecessorsToken extends BuggyRing {
   override receive(from: ProcessId, message: RingMessage, now: Millis): void {
-    const to = this.options.incarnation;
-    super.receive(from, message.type === "token" ? { ...message, to } : message, now);
+    const toIncarnation = this.options.incarnation;
+    super.receive(from, message.type === "token" ? { ...message, toIncarnation } : message, now);
   }
 }
 
@@ -413,7 +413,7 @@ class TrustsAnswersAfterSleep extends TokenRing {
  */
 interface LongLease {
   until: Millis;
-  over: { readonly request: LockRequest; readonly until: Millis } | null;
+  pendingLoss: { readonly request: LockRequestId; readonly until: Millis } | null;
 }
 
 /** Reports longer leases than the real protocol computes, and reports their expiry later. */
@@ -422,13 +422,13 @@ class IgnoresClockDrift extends TokenRing {
   readonly #lease: LongLease;
 
   constructor(options: TokenRingOptions, outbox: TokenRingOutbox, random: Random, now: Millis) {
-    const lease: LongLease = { until: -Infinity, over: null };
+    const lease: LongLease = { until: -Infinity, pendingLoss: null };
     const lengthen = (until: Millis) => lease.until = until + options.leaseMs * MAX_DRIFT;
     const extendingOutbox: TokenRingOutbox = {
       ...outbox,
       granted: (request, fence, until) => outbox.granted(request, fence, lengthen(until)),
       extended: (request, until) => outbox.extended(request, lengthen(until)),
-      lost: (request) => lease.over = { request, until: lease.until },
+      lost: (request) => lease.pendingLoss = { request, until: lease.until },
     };
     super(options, extendingOutbox, random, now);
     this.#outbox = outbox;
@@ -436,14 +436,14 @@ class IgnoresClockDrift extends TokenRing {
   }
 
   override get deadline(): Millis {
-    return Math.min(super.deadline, this.#lease.over?.until ?? Infinity);
+    return Math.min(super.deadline, this.#lease.pendingLoss?.until ?? Infinity);
   }
 
   override tick(now: Millis): void {
     super.tick(now);
-    const { over } = this.#lease;
-    if (over === null || now < over.until) return;
-    this.#lease.over = null;
-    this.#outbox.lost(over.request);
+    const { pendingLoss } = this.#lease;
+    if (pendingLoss === null || now < pendingLoss.until) return;
+    this.#lease.pendingLoss = null;
+    this.#outbox.lost(pendingLoss.request);
   }
 }

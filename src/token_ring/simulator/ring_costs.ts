@@ -30,7 +30,7 @@ export function ringCosts(
   const { events, settledAt } = history;
   const costs: Partial<Record<keyof typeof RING_COSTS, number>> = {};
   const waits: number[] = [];
-  const meanDelayMs = faults.delayMeanMs + faults.lateMaxMs / 2;
+  const meanDelayMs = faults.delayMeanMs + faults.timerDelayMaxMs / 2;
   for (const { idleMs, hops, grants } of lockWaits(events, settledAt)) {
     waits.push(idleMs / meanDelayMs / (1 + hops + grants));
   }
@@ -64,9 +64,9 @@ function countSince(events: readonly RingEvent[], since: Millis) {
 
 /** Returns the time from each isolated crash until a node received a token. */
 function crashRecoveryTimes({ events, crashes }: RingHistory): Millis[] {
-  return crashes.flatMap(({ at, calmUntil }) => {
+  return crashes.flatMap(({ at, faultFreeUntil }) => {
     const next = events.find((event) => event.event === "arrived" && event.at > at);
-    return next === undefined || next.at > calmUntil ? [] : [next.at - at];
+    return next === undefined || next.at > faultFreeUntil ? [] : [next.at - at];
   });
 }
 

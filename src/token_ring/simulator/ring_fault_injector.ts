@@ -3,7 +3,7 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import {
-  drawBrokenPair,
+  drawLinkCut,
   type Fault,
   type Link,
   scheduleFaults,
@@ -159,19 +159,19 @@ export class RingFaultInjector {
   #isolate(self: ProcessId): void {
     const { options: { leaseMs }, time } = this.#world;
     const mode = CUT_MODES[this.#random.below(CUT_MODES.length)]!;
-    const links = this.linksOf(self).filter(({ from }) =>
+    const links = this.linksToAndFrom(self).filter(({ from }) =>
       mode === "both" || (from === self) === (mode !== "deaf")
     );
     const lateMs = mode === "late" ? this.#random.between(0, leaseMs) : 0;
     if (mode === "late") {
-      this.clogFor(this.linksOf(self).filter(({ to }) => to === self), lateMs);
+      this.clogFor(this.linksToAndFrom(self).filter(({ to }) => to === self), lateMs);
     }
     time.after(this.#random.between(0, lateMs), () => this.#cutForRandomTime(links));
   }
 
   #cutLink(): void {
     const { nodes } = this.#world.options;
-    if (nodes >= 2) this.#cutForRandomTime(drawBrokenPair(nodes, this.#random));
+    if (nodes >= 2) this.#cutForRandomTime(drawLinkCut(nodes, this.#random));
   }
 
   #cutForRandomTime(links: readonly Link[]): void {
@@ -194,7 +194,7 @@ export class RingFaultInjector {
   }
 
   #restore(links: readonly Link[]): void {
-    for (const { from, to } of links) this.#network.join(from, to);
+    for (const { from, to } of links) this.#network.restoreLink(from, to);
   }
 
   /** Delays the datagrams on these links for `durationMs`. */
@@ -207,7 +207,7 @@ export class RingFaultInjector {
     for (const { from, to } of links) this.#network.clog(from, to, endMicros);
   }
 
-  linksOf(self: ProcessId): Link[] {
+  linksToAndFrom(self: ProcessId): Link[] {
     return this.linksFrom(self).flatMap((link) => [link, { from: link.to, to: self }]);
   }
 

@@ -4,18 +4,18 @@ import {
   DELIVERY_KNOBS,
   DISORDER_KNOBS,
   MACHINE_KNOBS,
-  noFaultCounts,
   PARTITION_KNOBS,
   PROCESS_KNOBS,
+  zeroFaultCounts,
 } from "../../simulation/simulator/faults.ts";
 import {
   count,
   DURATION,
   fault,
+  FAULT_COUNT,
   faultDefaults,
   type FaultValues,
   SHARE,
-  TIMES,
 } from "../../simulation/simulator/knob.ts";
 import { MAX_DRIFT } from "../protocol/ring_options.ts";
 
@@ -61,7 +61,7 @@ export const RING_FAULT_KNOBS = {
     "Length of a total network outage late in the fault period; the first node to be elected after " +
       "it may crash",
   ),
-  oneWayMs: fault(
+  oneWayPartitionMs: fault(
     "--one-way",
     DURATION,
     0,
@@ -76,7 +76,7 @@ export const RING_FAULT_KNOBS = {
   ),
   moves: fault(
     "--moves",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often a node is restarted at a new address, which the others have to look up",
   ),
@@ -92,18 +92,28 @@ export const RING_FAULT_KNOBS = {
     ...PROCESS_KNOBS.crashes,
     help: "How often a node crashes, between any two of its steps; skipped if it is down",
   },
-  holderCrashes: fault("--holder-crashes", TIMES, 0, "How often the node with the token crashes"),
+  holderCrashes: fault(
+    "--holder-crashes",
+    FAULT_COUNT,
+    0,
+    "How often the node with the token crashes",
+  ),
   leaves: MACHINE_KNOBS.leaves,
   downMaxMs: MACHINE_KNOBS.downMaxMs,
   pauses: {
     ...PROCESS_KNOBS.pauses,
     help: "How often a node is paused, as by SIGSTOP, between any two of its steps",
   },
-  holderPauses: fault("--holder-pauses", TIMES, 0, "How often the node with the token is paused"),
+  holderPauses: fault(
+    "--holder-pauses",
+    FAULT_COUNT,
+    0,
+    "How often the node with the token is paused",
+  ),
   /** A sleep lasts for up to `pauseMaxMs`. */
   sleeps: fault(
     "--sleeps",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often the machine of the node with the token sleeps, which stops its clock",
   ),
@@ -118,7 +128,7 @@ export const RING_FAULT_KNOBS = {
       100 * MAX_DRIFT
     }%`,
   },
-  lateMaxMs: MACHINE_KNOBS.lateMaxMs,
+  timerDelayMaxMs: MACHINE_KNOBS.timerDelayMaxMs,
 };
 
 export type RingFaults = FaultValues<typeof RING_FAULT_KNOBS>;
@@ -131,7 +141,7 @@ export const NO_RING_FAULTS: RingFaults = faultDefaults(RING_FAULT_KNOBS);
  */
 export function noRingFaultCounts() {
   return {
-    ...noFaultCounts(),
+    ...zeroFaultCounts(),
     /** Crashes and pauses in the middle of handling an input. */
     struckInTurn: 0,
     /** Crashes of a node that held the lock. */

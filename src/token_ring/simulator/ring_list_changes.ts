@@ -8,8 +8,8 @@
 
 import type { ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import { chooseSome } from "../../simulation/simulator/fault_schedule.ts";
-import { majorityOf } from "../protocol/ring_options.ts";
+import { sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
+import { majoritySize } from "../protocol/ring_options.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
 import type { RingWorld } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
@@ -49,7 +49,7 @@ export class RingListChanges {
     for (const node of this.#nodes) node.nextFile = firstFile;
     this.#unfinishedRate = this.#random.chance(0.4) ? 0.9 : 0.1;
     const machines = this.#world.files[firstFile]!;
-    this.#stragglers = new Set(machines.slice(0, majorityOf(machines.length)));
+    this.#stragglers = new Set(machines.slice(0, majoritySize(machines.length)));
     this.#injector.scheduleRandomly(listChanges, () => this.#change());
   }
 
@@ -65,7 +65,7 @@ export class RingListChanges {
    * Gives a machine the file that lists all machines, and kills its process if the process uses
    * another list.
    */
-  finish(node: SimulatedRingNode): void {
+  switchToFullFile(node: SimulatedRingNode): void {
     node.nextFile = 0;
     if (node.machines.length < this.#nodes.length) node.crash(0);
   }
@@ -98,12 +98,12 @@ export class RingListChanges {
 
   #hasMinorityOfNewMachines(machines: readonly ProcessId[]): boolean {
     const newMachines = machines.filter((machine) => this.#nodes[machine]!.isNew);
-    return newMachines.length < majorityOf(machines.length);
+    return newMachines.length < majoritySize(machines.length);
   }
 
   #drawMachines(): ProcessId[] {
     const size = this.#nodes.length;
-    return chooseSome(size, 1 + this.#random.below(size), this.#random);
+    return sampleProcesses(size, 1 + this.#random.below(size), this.#random);
   }
 
   /** Returns the index of the file with these machines, adding the file if it is new. */

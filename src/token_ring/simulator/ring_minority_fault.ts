@@ -5,9 +5,9 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import { chooseSome, type Link } from "../../simulation/simulator/fault_schedule.ts";
+import { type Link, sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import type { PersistentFault } from "../history/ring_history.ts";
-import { majorityOf } from "../protocol/ring_options.ts";
+import { majoritySize } from "../protocol/ring_options.ts";
 import { isBenignNetwork } from "./ring_bounds.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
 import type { RingWorld } from "./ring_world.ts";
@@ -57,9 +57,9 @@ export class RingMinorityFault {
 
   /** Schedules the fault, if the run has one. */
   schedule(): void {
-    const { time, options: { nodes, faults: { oneWayMs }, faultPeriodMs } } = this.#world;
-    if (oneWayMs === 0 || nodes < 3) return;
-    time.at(Math.max(0, faultPeriodMs - oneWayMs), () => this.#start());
+    const { time, options: { nodes, faults: { oneWayPartitionMs }, faultPeriodMs } } = this.#world;
+    if (oneWayPartitionMs === 0 || nodes < 3) return;
+    time.at(Math.max(0, faultPeriodMs - oneWayPartitionMs), () => this.#start());
   }
 
   /**
@@ -79,20 +79,20 @@ export class RingMinorityFault {
       healthy: this.#healthyNodes,
       waitMs: MAX_WAIT_LEASES * options.leaseMs,
       hasQuorum: this.#nodes.map(({ self }) => this.#hasQuorum(self)),
-      reportsQuorum: this.#nodes.map(({ ringState }) => ringState?.isCutOff === false),
+      reportsQuorum: this.#nodes.map(({ ringState }) => ringState?.hasNoQuorum === false),
     };
   }
 
   #start(): void {
     const { time, counts, options: { nodes, faults, leaseMs } } = this.#world;
-    const minoritySize = 1 + this.#random.below(nodes - majorityOf(nodes));
-    const shuffledNodes = chooseSome(nodes, nodes, this.#random);
+    const minoritySize = 1 + this.#random.below(nodes - majoritySize(nodes));
+    const shuffledNodes = sampleProcesses(nodes, nodes, this.#random);
     const order = this.#random.chance(0.35)
       ? [...new Set([this.#injector.pickHolder(), ...shuffledNodes])]
       : shuffledNodes;
     this.#healthyNodes = order.slice(minoritySize);
     this.#links = order.slice(0, minoritySize).flatMap((node) => this.#drawLinks(node));
-    this.#injector.cutFor(this.#links, faults.oneWayMs);
+    this.#injector.cutFor(this.#links, faults.oneWayPartitionMs);
     counts.lastingFaults++;
     if (this.#nodes.every(({ ringState }) => (ringState?.epoch ?? 0) > 0)) {
       this.#startedAt = time.nowMs;
@@ -113,7 +113,7 @@ export class RingMinorityFault {
 
   #drawLinks(node: ProcessId): Link[] {
     const mode = FAULT_MODES[this.#random.below(FAULT_MODES.length)]!;
-    const links = this.#injector.linksOf(node);
+    const links = this.#injector.linksToAndFrom(node);
     if (mode === "link") return [links[this.#random.below(links.length)]!];
     return links.filter(({ to }) =>
       mode === "random-links" ? this.#random.chance(0.35) : (to === node) === (mode === "deaf")
@@ -125,6 +125,6 @@ export class RingMinorityFault {
     const lostPeers = this.#links.filter(({ from, to }) => from === node || to === node)
       .map(({ from, to }) => from === node ? to : from);
     const size = this.#nodes.length;
-    return size - new Set(lostPeers).size >= majorityOf(size);
+    return size - new Set(lostPeers).size >= majoritySize(size);
   }
 }

@@ -10,9 +10,9 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
-import { chooseSome } from "../../simulation/simulator/fault_schedule.ts";
+import { sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
-import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
+import { ReorderDetector, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import {
   type Untimed,
@@ -25,7 +25,7 @@ import type {
   RingHistory,
   TokenArrived,
 } from "../history/ring_history.ts";
-import { calmPeriods, checkableCrashes, ringBounds, type TokenCrash } from "./ring_bounds.ts";
+import { checkableCrashes, faultFreePeriods, ringBounds, type TokenCrash } from "./ring_bounds.ts";
 import { ringCosts } from "./ring_costs.ts";
 import { RingFaultInjector } from "./ring_fault_injector.ts";
 import { noRingFaultCounts, type RingFaultCounts } from "./ring_faults.ts";
@@ -97,7 +97,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   readonly #minorityFault: RingMinorityFault;
   #minorityOutcome: PersistentFault | null = null;
   readonly #epochs = new Set<number>();
-  readonly #arrivals: ArrivalOrder;
+  readonly #arrivals: ReorderDetector;
   readonly #duplicateRandom: Random;
   #inFlightCount = 0;
   /** Crashes of nodes that held the token, or were about to create it. */
@@ -122,9 +122,9 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     const allNodes = Array.from({ length: nodes }, (_, node) => node);
     this.files = [
       allNodes,
-      ...Array.from({ length: FULL_FILE_COUNT - 1 }, () => chooseSome(nodes, nodes, random)),
+      ...Array.from({ length: FULL_FILE_COUNT - 1 }, () => sampleProcesses(nodes, nodes, random)),
     ];
-    this.#arrivals = new ArrivalOrder(nodes);
+    this.#arrivals = new ReorderDetector(nodes);
     this.#duplicateRandom = randomStream(options, RANDOM_STREAMS.lateDuplicates);
     this.#network = new SimulatedNetwork({
       size: nodes,
@@ -134,7 +134,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       counts: this.counts,
       attacker: {
         random: randomStream(options, RANDOM_STREAMS.attacker),
-        onDefect: (description) => this.defect(description),
+        onDefect: (description) => this.reportDefect(description),
       },
     });
     const firewalls = randomStream(options, RANDOM_STREAMS.firewalls);
@@ -142,13 +142,13 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     this.#rejectingNodes = new Set(
       allNodes.filter(() => rejectRate > 0 && firewalls.chance(rejectRate)),
     );
-    this.#starters = new Set(chooseSome(nodes, Math.min(starters, nodes), this.random));
-    const lateStarters = new Set(chooseSome(nodes, Math.min(lateNodes, nodes), this.random));
+    this.#starters = new Set(sampleProcesses(nodes, Math.min(starters, nodes), this.random));
+    const lateStarters = new Set(sampleProcesses(nodes, Math.min(lateNodes, nodes), this.random));
     for (let node = 0; node < nodes; node++) {
       this.#addNode(node);
       const startMs = lateStarters.has(node) ? this.random.between(0, faultPeriodMs) : 0;
       this.time.after(startMs, () => this.start(node));
-      if (lateStarters.has(node)) this.spans.begin("late", node);
+      if (lateStarters.has(node)) this.spans.start("late", node);
     }
     const injector = new RingFaultInjector(this, this.#nodes, this.#network, this.random);
     this.#targetedFaults = new RingTargetedFaults(this, this.#nodes, injector, this.random);
@@ -172,24 +172,26 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   observe(observation: Untimed<RingEvent>): void {
     const event: RingEvent = { ...observation, at: this.time.nowMs };
     this.#events.push(event);
-    this.time.note(EVENT_HASH_CODES[event.event] * 4096 + event.node);
+    this.time.addToTrace(EVENT_HASH_CODES[event.event] * 4096 + event.node);
     if (event.event === "arrived") this.#epochs.add(event.epoch);
-    if (event.event === "granted") this.time.note(event.fence);
+    if (event.event === "granted") this.time.addToTrace(event.fence);
   }
 
   /** Called when a process has started on a machine. */
-  begun(node: ProcessId): void {
+  onProcessStart(node: ProcessId): void {
     this.#network.processStarted(node);
   }
 
   transmit(from: ProcessId, to: ProcessId, packet: RingPacket): void {
-    const sendIndex = this.#arrivals.sent();
+    const sendIndex = this.#arrivals.nextNumber();
     this.#network.transmit(from, to, Math.round(this.time.nowMs * 1000), (at) => {
-      if (++this.#inFlightCount > MAX_DATAGRAMS_IN_FLIGHT) this.defect("the network is flooded");
+      if (++this.#inFlightCount > MAX_DATAGRAMS_IN_FLIGHT) {
+        this.reportDefect("the network is flooded");
+      }
       if (this.isHealed) this.#maxDelayMs = Math.max(this.#maxDelayMs, at / 1000 - this.time.nowMs);
       this.time.at(at / 1000, () => {
         this.#inFlightCount--;
-        if (this.#arrivals.isOvertaken(sendIndex, from, to)) this.counts.reordered++;
+        if (this.#arrivals.recordArrival(sendIndex, from, to)) this.counts.reordered++;
         this.#nodes[to]!.receive(packet, this.#nodes[from]!);
         this.#duplicateLate(from, to, packet);
       });
@@ -220,7 +222,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   }
 
   /** The longest time that a node needs to fetch another node's machine list. */
-  get listMaxMs(): Millis {
+  get maxListFetchMs(): Millis {
     return this.isHealed ? 0 : LIST_FETCH_MAX_MS;
   }
 
@@ -236,10 +238,10 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       settledAt: this.#settledAt,
       quietAt: this.#quietAt,
       endAt: this.time.nowMs,
-      noticeMs: this.#wantDeliveryMs,
+      wantDeliveryMs: this.#wantDeliveryMs,
       bounds: ringBounds(options, this.#maxDelayMs, processes),
       crashes: checkableCrashes(this.#tokenCrashes, this.spans.all, options),
-      calm: calmPeriods(this.spans.all, options),
+      faultFreePeriods: faultFreePeriods(this.spans.all, options),
       ...(this.#minorityOutcome !== null && { persistentFault: this.#minorityOutcome }),
       finalStates: this.#nodes.map(({ ringState }) => ringState),
     };
@@ -258,8 +260,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
    * is lost. An exponential delay exceeds twenty times its mean once in half a billion draws.
    */
   get #wantDeliveryMs(): Millis {
-    const { delayMinMs, delayMeanMs, lateMaxMs } = this.options.faults;
-    return MAX_WANT_INTERVAL_MS + delayMinMs + 20 * (delayMeanMs - delayMinMs) + lateMaxMs;
+    const { delayMinMs, delayMeanMs, timerDelayMaxMs } = this.options.faults;
+    return MAX_WANT_INTERVAL_MS + delayMinMs + 20 * (delayMeanMs - delayMinMs) + timerDelayMaxMs;
   }
 
   /** The longest time that all users together need to hold the lock once each. */
@@ -303,7 +305,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
    *
    * @param outageAt When the preceding outage started; null if there was none.
    */
-  tokenLost(node: ProcessId, outageAt: Millis | null): void {
+  onTokenLost(node: ProcessId, outageAt: Millis | null): void {
     this.#tokenCrashes.push({ node, at: this.time.nowMs, outageAt });
   }
 
@@ -329,7 +331,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     this.#network.heal();
     for (const node of this.#nodes) {
       node.heal();
-      this.#listChanges.finish(node);
+      this.#listChanges.switchToFullFile(node);
       this.start(node.self);
     }
     this.time.after(recoveryMs, () => {

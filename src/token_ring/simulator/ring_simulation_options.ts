@@ -50,7 +50,7 @@ const LEASE_MS: Millis = 1500;
 export const RING_LOAD_KNOBS = {
   nodes: setting("--nodes", count(1, 64), 3, "Number of nodes"),
   leaseMs: setting("--lease", duration(500, 60_000), LEASE_MS, "How long a lease lasts"),
-  paceMs: setting(
+  idleHoldMs: setting(
     "--pace",
     POSITIVE_DURATION,
     1000,
@@ -76,7 +76,7 @@ export const RING_LOAD_KNOBS = {
     0,
     "Share of nodes that ask to pass the token to a node other than the next one in the file",
   ),
-  otherFileRate: setting(
+  reorderedFileRate: setting(
     "--other-files",
     SHARE,
     0,

@@ -71,7 +71,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     seed,
     nodes,
     leaseMs,
-    paceMs: chance(0.7) ? 1000 : between(20, 1000),
+    idleHoldMs: chance(0.7) ? 1000 : between(20, 1000),
     starters: chance() ? 1 : 1 + random.below(nodes),
     startMaxMs: chance(0.5) ? 0 : between(0, 500),
     lateNodes: profile !== "token-loss" && profile !== "minority" && chance(0.3)
@@ -88,11 +88,11 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     requestTimeoutMaxMs: between(1, 1000),
     grantsPerEpoch: profile !== "minority" && chance(0.1) ? 2 + random.below(50) : GRANTS_PER_EPOCH,
     faults,
-    faultPeriodMs: drawPeriodLeases(faults) * leaseMs + faults.outageMs + faults.oneWayMs,
+    faultPeriodMs: drawPeriodLeases(faults) * leaseMs + faults.outageMs + faults.oneWayPartitionMs,
     recoveryMs: RECOVERY_LEASES * leaseMs,
     loadMs: between(300, 1500),
     livenessMs: RING_LIVENESS_MS,
-    otherFileRate: chance(0.1) ? between(0.3, 1) : 0,
+    reorderedFileRate: chance(0.1) ? between(0.3, 1) : 0,
   };
 
   function drawNodes(): number {
@@ -166,7 +166,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       case "minority":
         return {
           ...drawFastNetwork(),
-          oneWayMs: (17 + random.below(10)) * leaseMs,
+          oneWayPartitionMs: (17 + random.below(10)) * leaseMs,
           rejectRate: chance(0.5) ? between(0.5, 1) : 0,
         };
       case "reconfiguration":
@@ -198,7 +198,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       lossRate: chance() ? between(0, 0.3) : 0,
       duplicateRate: chance() ? between(0, 0.5) : 0,
       reorderRate: chance() ? between(0, 0.3) : 0,
-      strangerRate: drawAttackerRate(seed),
+      attackerRate: drawAttackerRate(seed),
       clogs: maybeUpTo(4),
       clogMaxMs: 5000,
       partitions: maybeUpTo(4),
@@ -220,8 +220,8 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       linkCuts: maybeUpTo(6),
       leaves: maybeUpTo(4),
       driftRate: chance() ? MAX_DRIFT : 0,
-      lateMaxMs: chance(0.3) ? between(0, 20) : 0,
-      oneWayMs: chance(0.1) ? between(1, 8) * leaseMs : 0,
+      timerDelayMaxMs: chance(0.3) ? between(0, 20) : 0,
+      oneWayPartitionMs: chance(0.1) ? between(1, 8) * leaseMs : 0,
       rejectRate: chance(0.5) ? between(0, 1) : 0,
       moves: chance(0.3) ? 1 + random.below(3) : 0,
       listChanges: chance(0.2) ? 1 + random.below(4) : 0,

@@ -5,8 +5,8 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import { chooseSome, type Link } from "../../simulation/simulator/fault_schedule.ts";
-import { majorityOf } from "../protocol/ring_options.ts";
+import { type Link, sampleProcesses } from "../../simulation/simulator/fault_schedule.ts";
+import { majoritySize } from "../protocol/ring_options.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
 import { type RingWorld, type Trigger, TRIGGERS } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
@@ -82,7 +82,7 @@ export class RingTargetedFaults {
   #crashElectionWinner(node: SimulatedRingNode, outageStartedAt: Millis): void {
     this.#outageStartedAt = null;
     this.#world.counts.ambushed++;
-    this.#world.tokenLost(node.self, outageStartedAt);
+    this.#world.onTokenLost(node.self, outageStartedAt);
     this.#downUntilHealed.add(node.self);
     node.crash(0);
   }
@@ -94,7 +94,10 @@ export class RingTargetedFaults {
     this.#armedTrigger = trigger;
     if (trigger === "arrival") return;
     // Force an election. Two nodes that can't reach each other may both become candidates.
-    const [one, other] = chooseSome(this.#nodes.length, 2, this.#random) as [ProcessId, ProcessId];
+    const [one, other] = sampleProcesses(this.#nodes.length, 2, this.#random) as [
+      ProcessId,
+      ProcessId,
+    ];
     this.#injector.cutFor(linksBetween(one, [other]), this.#drawLeases(2, 6));
     this.#nodes[this.#injector.pickHolder()]!.crash(0);
   }
@@ -130,8 +133,10 @@ export class RingTargetedFaults {
     const { time, options: { nodes } } = this.#world;
     const holderNode = this.#nodes.find(({ users }) => users.some(({ isHolding }) => isHolding));
     const holder = holderNode?.self ?? this.#injector.pickHolder();
-    const otherNodes = chooseSome(nodes, nodes, this.#random).filter((node) => node !== holder);
-    const supporters = otherNodes.splice(0, majorityOf(nodes) - 1);
+    const otherNodes = sampleProcesses(nodes, nodes, this.#random).filter((node) =>
+      node !== holder
+    );
+    const supporters = otherNodes.splice(0, majoritySize(nodes) - 1);
     const durationMs = this.#drawLeases(0.8, 2);
     this.#injector.cutFor(
       linksBetween(holder, otherNodes),
@@ -165,7 +170,7 @@ export class RingTargetedFaults {
     const holder = this.#holderBySupporter.get(node);
     if (holder === undefined) return;
     this.#holderBySupporter.delete(node);
-    this.#injector.cutFor(this.#injector.linksOf(holder), this.#drawLeases(0.5, 2));
+    this.#injector.cutFor(this.#injector.linksToAndFrom(holder), this.#drawLeases(0.5, 2));
   }
 
   /** Returns whether an exited node stays down until everything heals. */

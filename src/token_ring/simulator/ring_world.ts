@@ -31,15 +31,15 @@ export interface RingWorld {
   readonly files: (readonly ProcessId[])[];
   readonly isHealed: boolean;
   readonly isQuiet: boolean;
-  readonly listMaxMs: Millis;
-  begun(node: ProcessId): void;
-  defect(description: string): void;
+  readonly maxListFetchMs: Millis;
+  onProcessStart(node: ProcessId): void;
+  reportDefect(description: string): void;
   newRequest(): number;
   observe(observation: Untimed<RingEvent>): void;
   transmit(from: ProcessId, to: ProcessId, packet: RingPacket): void;
   isRejected(from: ProcessId, to: ProcessId): boolean;
   start(self: ProcessId): void;
   onTrigger(trigger: Trigger, self: ProcessId, partner: ProcessId | null): void;
-  tokenLost(node: ProcessId, outageAt: Millis | null): void;
+  onTokenLost(node: ProcessId, outageAt: Millis | null): void;
   onExit(self: ProcessId): void;
 }

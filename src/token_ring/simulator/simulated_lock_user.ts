@@ -9,7 +9,7 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { MachineClock } from "../../simulation/simulator/simulated_machine.ts";
-import type { LockRequest } from "../protocol/outbox.ts";
+import type { LockRequestId } from "../protocol/outbox.ts";
 import type { RingWorld } from "./ring_world.ts";
 
 /**
@@ -20,7 +20,7 @@ const MAX_ORPHANED_HOLD_MS: Millis = 1000;
 
 /** One period of holding the lock. */
 interface LockHold {
-  readonly request: LockRequest;
+  readonly request: LockRequestId;
   /** On the machine's clock. */
   leaseUntil: Millis;
 }
@@ -30,15 +30,15 @@ interface LockNode {
   readonly self: ProcessId;
   readonly clock: MachineClock;
   readonly isUp: boolean;
-  lock(request: LockRequest): void;
-  unlock(request: LockRequest): void;
+  lock(request: LockRequestId): void;
+  unlock(request: LockRequestId): void;
 }
 
 export class SimulatedLockUser {
   readonly #world: RingWorld;
   readonly #random: Random;
   readonly #node: LockNode;
-  #pendingRequest: LockRequest | null = null;
+  #pendingRequest: LockRequestId | null = null;
   #hold: LockHold | null = null;
   /** Whether the user cancels its request when the token arrives, rather than after a timeout. */
   #cancelsOnToken = false;
@@ -60,7 +60,7 @@ export class SimulatedLockUser {
     return this.#hold !== null;
   }
 
-  has(request: LockRequest): boolean {
+  ownsRequest(request: LockRequestId): boolean {
     return this.#pendingRequest === request ||
       (this.#hold !== null && this.#hold.request === request);
   }
@@ -94,7 +94,7 @@ export class SimulatedLockUser {
   }
 
   /** Takes the lock, unless the grant arrives after its lease has expired. */
-  granted(request: LockRequest, fence: number, leaseUntil: Millis): void {
+  granted(request: LockRequestId, fence: number, leaseUntil: Millis): void {
     const { counts } = this.#world;
     if (this.#node.clock.now >= leaseUntil) {
       counts.late++;
@@ -127,7 +127,7 @@ export class SimulatedLockUser {
   }
 
   /** Passes a lease extension to the guard. */
-  extended(request: LockRequest, leaseUntil: Millis): void {
+  extended(request: LockRequestId, leaseUntil: Millis): void {
     if (this.#hold?.request === request) this.#hold.leaseUntil = leaseUntil;
   }
 
@@ -137,8 +137,8 @@ export class SimulatedLockUser {
   }
 
   /** Called when the lease has expired, so there is nothing to release. */
-  lost(request: LockRequest): void {
-    if (!this.has(request)) return; // The guard has already stopped the command.
+  lost(request: LockRequestId): void {
+    if (!this.ownsRequest(request)) return; // The guard has already stopped the command.
     this.#withdraw();
     this.#endHold();
     this.start();
@@ -177,11 +177,11 @@ export class SimulatedLockUser {
 
   /** Returns the last microsecond before the lease expires. */
   #lastLeaseMicros({ leaseUntil }: LockHold): number {
-    return Math.floor(this.#node.clock.trueTime(leaseUntil) * 1000);
+    return Math.floor(this.#node.clock.toVirtualTime(leaseUntil) * 1000);
   }
 
   /** Notifies the process that this request, granted or not, is finished. */
-  #release(request: LockRequest): void {
+  #release(request: LockRequestId): void {
     this.#node.unlock(request);
     if (this.isIdle) this.start();
   }

@@ -18,10 +18,10 @@ import {
   type RingMessage,
   type Vote,
 } from "../protocol/messages.ts";
-import type { LockRequest, TokenRingOutbox } from "../protocol/outbox.ts";
+import type { LockRequestId, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import { RingCodecs } from "../wire/ring_codecs.ts";
-import { readGroup } from "../wire/ring_datagrams.ts";
+import { readListId } from "../wire/ring_datagrams.ts";
 import type { RingFactory, SimulatedRing } from "./ring_simulation_options.ts";
 import type { RingPacket, RingWorld } from "./ring_world.ts";
 import type { SimulatedLockUser } from "./simulated_lock_user.ts";
@@ -100,7 +100,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     if (this.process === null) return null;
     const { epoch, view, hasQuorum } = this.process.node.status;
     const members = view.members.map(({ node }) => this.machines[node]!);
-    return { epoch, view: view.number, members, isCutOff: hasQuorum === false };
+    return { epoch, view: view.number, members, hasNoQuorum: hasQuorum === false };
   }
 
   /** Whether the node believes that it holds the token. */
@@ -129,8 +129,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   start(): void {
     const { options, counts, files, spans } = this.world;
     if (this.process !== null) return;
-    if (!files[this.nextFile]!.includes(this.self)) return spans.begin("late", this.self);
-    const { leaseMs, paceMs } = options;
+    if (!files[this.nextFile]!.includes(this.self)) return spans.start("late", this.self);
+    const { leaseMs, idleHoldMs } = options;
     const makeRing: RingFactory = options.makeRing ?? ((...ring) => new TokenRing(...ring));
     const isQuarantined = this.clock.now < this.#disk.supportsUntil;
     if (isQuarantined) counts.quarantined++;
@@ -148,10 +148,10 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         incarnation,
         next: preferredNext < 0 ? null : preferredNext,
         leaseMs,
-        paceMs,
+        idleHoldMs,
         vote: this.#disk.vote,
         isQuarantined,
-        history: { ...this.#disk.lists, ids: [this.self], dead: [] },
+        history: { ...this.#disk.lists, ids: [this.self], deadIds: [] },
         get grantsPerEpoch() {
           return world.isHealed ? GRANTS_PER_EPOCH : options.grantsPerEpoch;
         },
@@ -167,9 +167,9 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   /** Opens the machines file, whose order or machines the user may have changed. */
   #openFile(): void {
-    const { options: { otherFileRate }, files } = this.world;
-    const isReordered = this.nextFile === 0 && otherFileRate > 0 &&
-      this.random.chance(otherFileRate);
+    const { options: { reorderedFileRate }, files } = this.world;
+    const isReordered = this.nextFile === 0 && reorderedFileRate > 0 &&
+      this.random.chance(reorderedFileRate);
     const file = isReordered ? 1 + this.random.below(FULL_FILE_COUNT - 1) : this.nextFile;
     const self = files[file]!.indexOf(this.self);
     if (file !== this.#disk.file) this.#disk.vote = renumberedVote(this.#disk.vote, self);
@@ -188,7 +188,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   #createCodecs(file: number, self: ProcessId): RingCodecs {
     const { options: { faults }, files } = this.world;
     const size = files[file]!.length;
-    return new RingCodecs({ group: file, self, size, isSealed: faults.strangerRate > 0 });
+    return new RingCodecs({ group: file, self, size, isEncrypted: faults.attackerRate > 0 });
   }
 
   /** Kills the process now, or after `afterSteps` more steps. */
@@ -288,12 +288,12 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   receive(packet: RingPacket, from: SimulatedRingNode): void {
     if (this.process === null) return;
     const isEncoded = packet instanceof Uint8Array;
-    if (!this.hasRoom(isEncoded ? packet.length : ASSUMED_DATAGRAM_BYTES)) return;
+    if (!this.reserveBuffer(isEncoded ? packet.length : ASSUMED_DATAGRAM_BYTES)) return;
     this.handleInput((ring, now) => {
-      const file = isEncoded ? readGroup(packet) : packet.file;
+      const file = isEncoded ? readListId(packet) : packet.file;
       if (!isSameList(file, this.#disk.file)) return this.#reportOtherRing(from.self, file);
       const decoded = isEncoded ? this.#codecs.decode(packet) : packet;
-      if (decoded === "malformed") this.world.defect("a datagram is malformed");
+      if (decoded === "malformed") this.world.reportDefect("a datagram is malformed");
       else if (decoded === "other ring") this.#fetchList(from, packet as Uint8Array);
       else {
         this.#lastSender = from.self;
@@ -304,11 +304,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   /** Reports to the protocol, after a delay, that a node has a different machine list. */
   #reportOtherRing(sender: ProcessId, file: number): void {
-    const { time, files, listMaxMs } = this.world;
+    const { time, files, maxListFetchMs } = this.world;
     const otherRingFiles = this.#otherRingFiles;
     if (otherRingFiles.has(file)) return;
     otherRingFiles.add(file);
-    time.after(this.random.between(0, listMaxMs), () => {
+    time.after(this.random.between(0, maxListFetchMs), () => {
       if (otherRingFiles !== this.#otherRingFiles) return; // The process has exited.
       this.handleInput((ring, now) => ring.sawOtherList(sender, files[file]!, now));
     });
@@ -320,15 +320,15 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
    */
   #fetchList(other: SimulatedRingNode, bytes: Uint8Array): void {
     const codecs = this.#codecs;
-    this.world.time.after(this.random.between(0, this.world.listMaxMs), () => {
+    this.world.time.after(this.random.between(0, this.world.maxListFetchMs), () => {
       if (codecs !== this.#codecs) return; // The process has exited.
       const { file: group } = other.#disk;
       if (!isSameList(group, this.#disk.file)) return;
-      if (!codecs.knows(group)) {
+      if (!codecs.isKnownList(group)) {
         const numbers = this.machines.map((machine) => other.machines.indexOf(machine));
-        codecs.learn(group, numbers, this.machines.indexOf(other.self));
+        codecs.addList(group, numbers, this.machines.indexOf(other.self));
       }
-      if (codecs.knows(readGroup(bytes))) this.receive(bytes, other);
+      if (codecs.isKnownList(readListId(bytes))) this.receive(bytes, other);
     });
   }
 
@@ -337,11 +337,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     this.handleInput((ring, now) => ring.start(now));
   }
 
-  lock(request: LockRequest): void {
+  lock(request: LockRequestId): void {
     this.handleInput((ring, now) => ring.lock(request, now));
   }
 
-  unlock(request: LockRequest): void {
+  unlock(request: LockRequestId): void {
     this.handleInput((ring, now) => ring.unlock(request, now));
   }
 
@@ -356,13 +356,14 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   #createOutbox(incarnation: number): TokenRingOutbox {
     const step = (action: () => void) => {
-      if (!this.isInTurn && this.process !== null) {
-        this.world.defect("the protocol produced output outside a turn");
+      if (!this.isInProtocol && this.process !== null) {
+        this.world.reportDefect("the protocol produced output outside a turn");
       }
       this.#step(incarnation, action);
     };
     const { self, world } = this;
-    const findUser = (request: LockRequest) => this.users.find((user) => user.has(request));
+    const findUser = (request: LockRequestId) =>
+      this.users.find((user) => user.ownsRequest(request));
     return {
       send: (to, message) =>
         step(() => {
@@ -373,7 +374,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
             this.#onLeaseRequested(message.fence !== null);
           }
         }),
-      store: (vote) =>
+      storeVote: (vote) =>
         step(() => {
           this.#disk.vote = vote;
           const candidate = this.machines[vote.candidate]!;
@@ -384,7 +385,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
           const previous = isComplete ? [] : this.#disk.lists.previous;
           this.#disk.lists = { previous, floor, isUsed: true };
         }),
-      arrived: ({ epoch, sequence }) =>
+      tokenArrived: ({ epoch, sequence }) =>
         step(() => {
           world.counts.hops++;
           world.observe({ event: "arrived", node: self, epoch, sequence });
@@ -392,7 +393,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
           world.onTrigger("arrival", self, this.#lastSender);
         }),
       viewChanged: () => {}, // Checked at the end of the run.
-      quorum: () => {}, // The simulator doesn't need this.
+      quorumChanged: () => {}, // The simulator doesn't need this.
       busy: () => {}, // The simulator doesn't need this.
       granted: (request, fence, until) => {
         const sleptBeforeMs = this.#totalSleptMs;
@@ -426,7 +427,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
    * the codec.
    */
   #toPacket(to: ProcessId, message: RingMessage): RingPacket {
-    const mayOrdersDiffer = this.world.options.otherFileRate > 0;
+    const mayOrdersDiffer = this.world.options.reorderedFileRate > 0;
     if (mayOrdersDiffer || ++this.#sentCount % ENCODE_EVERY_NTH === 0) {
       return this.#codecs.codecFor(to).encode(message);
     }
@@ -449,7 +450,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   #crashNow(): void {
     if (this.process === null) return;
-    if (this.isOwner) this.world.tokenLost(this.self, null);
+    if (this.isOwner) this.world.onTokenLost(this.self, null);
     this.removeProcess("crash");
     for (const user of this.users) user.crashed();
     this.world.onExit(this.self);

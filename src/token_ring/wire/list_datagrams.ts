@@ -36,11 +36,11 @@ export interface RingListPart {
   readonly from: ProcessId;
   readonly leaseMs: Millis;
   /** Whether the sender requests the receiver's list. */
-  readonly isQuestion: boolean;
+  readonly wantsReply: boolean;
   /** The number of machines in the whole list. */
   readonly size: number;
   /** The number of the first machine in this part. */
-  readonly first: ProcessId;
+  readonly firstIndex: ProcessId;
   readonly machines: readonly RingMachine[];
   /**
    * How long ago the sender first had a quorum, if it has one now. Older releases drop a part with
@@ -68,9 +68,9 @@ const part = new Tuple<Omit<RingListPart, "ageMs">>({
   group: integer(0, Number.MAX_SAFE_INTEGER),
   from: nodeIndex,
   leaseMs: number(0, MAX_WAIT_MS),
-  isQuestion: boolean,
+  wantsReply: boolean,
   size: integer(1, MAX_NODES),
-  first: nodeIndex,
+  firstIndex: nodeIndex,
   machines: table(machineTuple, MAX_NODES),
 });
 const age = number(0, Number.MAX_SAFE_INTEGER);
@@ -91,7 +91,7 @@ export function decodeListPart(bytes: Uint8Array): RingListPart | null {
     if (!Array.isArray(value) || value.length < length || value.length > length + 1) return null;
     if (value[0] !== DATAGRAM_VERSION || value[1] !== LIST_KIND) return null;
     const read = part.read(value, HEADER_ELEMENTS);
-    if (read.from >= read.size || read.first + read.machines.length > read.size) return null;
+    if (read.from >= read.size || read.firstIndex + read.machines.length > read.size) return null;
     return value.length === length ? read : { ...read, ageMs: age(value[length], "ageMs") };
   } catch (error) {
     if (error instanceof SyntaxError || error instanceof TypeError) return null;
@@ -102,15 +102,15 @@ export function decodeListPart(bytes: Uint8Array): RingListPart | null {
 /** Splits a list into parts that fit into datagrams. */
 export function splitList(
   machines: readonly RingMachine[],
-): Pick<RingListPart, "first" | "machines">[] {
-  const parts: { first: number; machines: RingMachine[] }[] = [];
+): Pick<RingListPart, "firstIndex" | "machines">[] {
+  const parts: { firstIndex: number; machines: RingMachine[] }[] = [];
   let bytesLeft = 0;
-  for (const [first, machine] of machines.entries()) {
+  for (const [firstIndex, machine] of machines.entries()) {
     const { name, address } = machine;
     const bytes = new TextEncoder().encode(name + formatAddress(address)).length +
       MACHINE_OVERHEAD_BYTES;
     if (bytes > bytesLeft) {
-      parts.push({ first, machines: [] });
+      parts.push({ firstIndex, machines: [] });
       bytesLeft = MAX_PART_BYTES - PART_OVERHEAD_BYTES;
     }
     parts.at(-1)!.machines.push(machine);

@@ -8,34 +8,34 @@
 
 import type { ProcessId } from "../../base/process.ts";
 import {
+  RingDatagramCodec,
   type RingDatagramOptions,
-  RingDatagrams,
   type RingDecodeResult,
 } from "./ring_datagrams.ts";
 
 /** One codec for each known order of the machines. */
 export class RingCodecs {
   readonly #options: RingDatagramOptions;
-  readonly #ownCodec: RingDatagrams;
+  readonly #ownCodec: RingDatagramCodec;
   /** The node's own codec, followed by the others, most recently learned first. */
-  #codecs: readonly RingDatagrams[];
+  #codecs: readonly RingDatagramCodec[];
   /** The codec that each peer used last. */
-  readonly #codecByNode: RingDatagrams[];
+  readonly #codecByNode: RingDatagramCodec[];
 
   constructor(options: RingDatagramOptions) {
     this.#options = options;
-    this.#ownCodec = new RingDatagrams(options);
+    this.#ownCodec = new RingDatagramCodec(options);
     this.#codecs = [this.#ownCodec];
     this.#codecByNode = Array.from({ length: options.size }, () => this.#ownCodec);
   }
 
   /** Returns whether datagrams that use this list can be decoded. */
-  knows(group: number): boolean {
+  isKnownList(group: number): boolean {
     return this.#codecs.some((codec) => codec.group === group);
   }
 
   /** Returns the codec for sending to a node. */
-  codecFor(node: ProcessId): RingDatagrams {
+  codecFor(node: ProcessId): RingDatagramCodec {
     return this.#codecByNode[node]!;
   }
 
@@ -44,8 +44,8 @@ export class RingCodecs {
    *
    * @param numbers Each node's number in that list.
    */
-  learn(group: number, numbers: readonly ProcessId[], node: ProcessId): void {
-    const codec = new RingDatagrams({ ...this.#options, group, numbers });
+  addList(group: number, numbers: readonly ProcessId[], node: ProcessId): void {
+    const codec = new RingDatagramCodec({ ...this.#options, group, numbers });
     // No more lists than nodes can be in use at a time.
     this.#codecs = [this.#ownCodec, codec, ...this.#codecs.slice(1)].slice(
       0,

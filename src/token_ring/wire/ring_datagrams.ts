@@ -3,10 +3,10 @@
  * msgpack array that starts with the format version, the kind, the ring and the sender.
  *
  * ```ts
- * import { RingDatagrams } from "./ring_datagrams.ts";
+ * import { RingDatagramCodec } from "./ring_datagrams.ts";
  *
- * const first = new RingDatagrams({ group: 7, self: 0, size: 3 });
- * const second = new RingDatagrams({ group: 7, self: 1, size: 3 });
+ * const first = new RingDatagramCodec({ group: 7, self: 0, size: 3 });
+ * const second = new RingDatagramCodec({ group: 7, self: 1, size: 3 });
  * const bytes = first.encode({ type: "leave", incarnation: 5 });
  * const result = second.decode(bytes);
  * console.assert(typeof result === "object" && result.message.type === "leave");
@@ -39,7 +39,7 @@ import {
   GRANTS_PER_EPOCH,
   MAX_EPOCH,
   MAX_NODES,
-  MAX_PREVIOUS,
+  MAX_PREVIOUS_LISTS,
   type RingMember,
   type RingMessage,
   type RingView,
@@ -89,13 +89,13 @@ export interface RingDatagramOptions {
    *
    * @default {false}
    */
-  readonly isSealed?: boolean;
+  readonly isEncrypted?: boolean;
 }
 
 export type RingDecodeResult = RingDatagram | "other ring" | "malformed";
 
 /** Encodes and decodes one node's datagrams. */
-export class RingDatagrams {
+export class RingDatagramCodec {
   /** Identifies the machine list whose numbers are used on the wire. */
   readonly group: number;
   readonly #self: ProcessId;
@@ -108,7 +108,7 @@ export class RingDatagrams {
   readonly #templates = new RingTemplates((message) => this.#write(message));
 
   /** @throws {RangeError} if the ring is larger than 64 machines. */
-  constructor({ group, self, size, numbers, isSealed = false }: RingDatagramOptions) {
+  constructor({ group, self, size, numbers, isEncrypted = false }: RingDatagramOptions) {
     if (size > MAX_NODES) throw new RangeError(`A ring has at most ${MAX_NODES} machines`);
     this.group = group;
     this.#self = numbers?.[self] ?? self;
@@ -117,7 +117,7 @@ export class RingDatagrams {
       ? null
       : new Renumbering(numbers.map((_, node) => numbers.indexOf(node)));
     this.#checkNode = integer(0, size - 1);
-    this.#bodies = messageLayouts(this.#checkNode, size, isSealed);
+    this.#bodies = messageLayouts(this.#checkNode, size, isEncrypted);
   }
 
   /** Encodes a message into a new buffer. */
@@ -125,7 +125,7 @@ export class RingDatagrams {
     if (message.type === "token") {
       return this.#scratch.slice(0, this.writeToken(message, this.#scratch, 0));
     }
-    return this.#write(this.#toWireNumbers?.message(message) ?? message);
+    return this.#write(this.#toWireNumbers?.renumberMessage(message) ?? message);
   }
 
   /**
@@ -133,7 +133,7 @@ export class RingDatagrams {
    * {@linkcode MAX_TOKEN_BYTES}.
    */
   writeToken(message: TokenMessage, target: Uint8Array, offset: number): number {
-    const renumbered = this.#toWireNumbers?.message(message) as TokenMessage | undefined;
+    const renumbered = this.#toWireNumbers?.renumberMessage(message) as TokenMessage | undefined;
     return this.#templates.writeToken(renumbered ?? message, this.#self, target, offset);
   }
 
@@ -144,7 +144,7 @@ export class RingDatagrams {
     try {
       const result = this.#read(decodeValue(bytes));
       if (typeof result === "string") return result;
-      this.#templates.learn(bytes, result);
+      this.#templates.rememberTemplate(bytes, result);
       return this.#toLocal(result);
     } catch (error) {
       if (error instanceof SyntaxError || error instanceof TypeError) return "malformed";
@@ -157,8 +157,8 @@ export class RingDatagrams {
     if (this.#toLocalNumbers === null) return result;
     const { from, message } = result;
     return {
-      from: this.#toLocalNumbers.node(from),
-      message: this.#toLocalNumbers.message(message),
+      from: this.#toLocalNumbers.renumberNode(from),
+      message: this.#toLocalNumbers.renumberMessage(message),
     };
   }
 
@@ -172,7 +172,7 @@ export class RingDatagrams {
     if (!Array.isArray(value)) return "malformed";
     const [version, kind, ring, from] = value;
     const isKnown = version === DATAGRAM_VERSION &&
-      this.#bodies.fits(kind, value.length - HEADER_ELEMENTS);
+      this.#bodies.hasLength(kind, value.length - HEADER_ELEMENTS);
     if (!isKnown) return "malformed";
     if (count(ring, "group") !== this.group) return "other ring";
     if (this.#checkNode(from, "from") === this.#self) return "malformed";
@@ -181,7 +181,7 @@ export class RingDatagrams {
 }
 
 /** Returns the list ID of a datagram that was decoded as "other ring". */
-export function readGroup(bytes: Uint8Array): number {
+export function readListId(bytes: Uint8Array): number {
   return (decodeValue(bytes) as readonly number[])[2]!;
 }
 
@@ -194,7 +194,7 @@ const clock = number(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 /** 0 means before the first epoch. */
 const epochOrNone = integer(0, MAX_EPOCH);
 const machineId = integer(0, 0xffff_ffff);
-const last = new Tuple<TokenVersion>({ epoch: epochOrNone, sequence: count });
+const lastToken = new Tuple<TokenVersion>({ epoch: epochOrNone, sequence: count });
 
 /**
  * Returns the message layouts for a ring of this size. They reject node numbers outside the ring.
@@ -221,10 +221,10 @@ function messageLayouts(
     rejectDuplicates(nodes(value, field), field);
   const view = new Tuple<RingView>({ number: count, members });
   const grants = integer(0, GRANTS_PER_EPOCH);
-  const promise = { epoch, incarnation, next, last, viewNumber: count };
+  const promise = { epoch, incarnation, next, lastToken, viewNumber: count };
   return new MessageTuples<RingMessage>(RingDatagramKind, {
     token: {
-      to: incarnation,
+      toIncarnation: incarnation,
       token: new Tuple<Token>({ epoch, sequence: count, grants, waiting, view }),
     },
     ack: { epoch, sequence: count },
@@ -242,18 +242,18 @@ function messageLayouts(
       view,
     },
     support: { epoch, incarnation, sentAt: clock, isLease: boolean },
-    propose: { epoch, incarnation, last },
+    propose: { epoch, incarnation, lastToken },
     promise: isEncrypted
       ? { ...promise, candidate: node }
       : promise as MessageFields<RingMessage>["promise"],
-    refuse: { epoch, promised: epochOrNone, waitMs: number(0, MAX_WAIT_MS) },
+    refuse: { epoch, highestEpoch: epochOrNone, waitMs: number(0, MAX_WAIT_MS) },
     query: { incarnation, isChanging: boolean },
     report: {
-      to: incarnation,
+      toIncarnation: incarnation,
       floor: epochOrNone,
       isEstablished: boolean,
-      ids: array(machineId, MAX_PREVIOUS),
-      previous: array(array(machineId, MAX_NODES), MAX_PREVIOUS),
+      ids: array(machineId, MAX_PREVIOUS_LISTS),
+      previous: array(array(machineId, MAX_NODES), MAX_PREVIOUS_LISTS),
     },
   });
 }
@@ -276,16 +276,16 @@ class Renumbering {
     this.#numbers = numbers;
   }
 
-  node(renumberNode: ProcessId): ProcessId {
+  renumberNode(renumberNode: ProcessId): ProcessId {
     return this.#numbers[renumberNode]!;
   }
 
   /** Returns the message with the target list's numbers. */
-  message(renumberMessage: RingMessage): RingMessage {
+  renumberMessage(renumberMessage: RingMessage): RingMessage {
     switch (renumberMessage.type) {
       case "token": {
         const { token } = renumberMessage;
-        const waiting = token.waiting.map((renumberNode) => this.node(renumberNode));
+        const waiting = token.waiting.map((renumberNode) => this.renumberNode(renumberNode));
         return {
           ...renumberMessage,
           token: { ...token, waiting, view: this.#renumberView(token.view) },
@@ -300,7 +300,7 @@ class Renumbering {
         const { candidate, next } = renumberMessage;
         const renumberedCandidate = candidate === undefined
           ? {}
-          : { candidate: this.node(candidate) };
+          : { candidate: this.renumberNode(candidate) };
         return { ...renumberMessage, ...renumberedCandidate, next: this.#renumberNext(next) };
       }
       case "ack":
@@ -315,13 +315,13 @@ class Renumbering {
   }
 
   #renumberNext(next: ProcessId | null): ProcessId | null {
-    return next === null ? null : this.node(next);
+    return next === null ? null : this.renumberNode(next);
   }
 
   #renumberView(view: RingView): RingView {
     if (this.#cachedView === view) return this.#cachedResult!;
     const members = view.members.map(({ node: renumberNode, incarnation, next }) => ({
-      node: this.node(renumberNode),
+      node: this.renumberNode(renumberNode),
       incarnation,
       next: this.#renumberNext(next),
     }));

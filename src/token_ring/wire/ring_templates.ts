@@ -58,11 +58,11 @@ export class RingTemplates {
 
   /** Writes a token to `target` at `offset`, and returns the offset after it. */
   writeToken(message: TokenMessage, self: ProcessId, target: Uint8Array, offset: number): number {
-    const { to, token } = message;
+    const { toIncarnation, token } = message;
     const { epoch, sequence, grants, view } = token;
     const template = this.#writeTemplate;
     if (
-      template === null || template.view !== view || template.to !== to ||
+      template === null || template.view !== view || template.to !== toIncarnation ||
       token.waiting.length > 0 || sequence > MAX_NUMBER
     ) {
       const bytes = this.#encodeFully(message);
@@ -82,7 +82,7 @@ export class RingTemplates {
   }
 
   /** Keeps a validated datagram as the template for reading. */
-  learn(bytes: Uint8Array, { from, message }: RingDatagram): void {
+  rememberTemplate(bytes: Uint8Array, { from, message }: RingDatagram): void {
     if (message.type === "token" && message.token.waiting.length === 0) {
       this.#readTemplate = createTokenTemplate(bytes, from, message);
     }
@@ -92,7 +92,7 @@ export class RingTemplates {
   read(bytes: Uint8Array): RingDatagram | null {
     const template = this.#readTemplate;
     if (template === null || !startsWith(bytes, template.head, 0)) return null;
-    const { head, tail, from, to, view } = template;
+    const { head, tail, from, to: toIncarnation, view } = template;
     const end = bytes.length - tail.length;
     if (end < head.length || !startsWith(bytes, tail, end)) return null;
     const reader = this.#reader.begin(bytes, head.length, end);
@@ -102,21 +102,21 @@ export class RingTemplates {
     if (!reader.isDone || sequence > MAX_NUMBER) return null;
     if (epoch < 1 || epoch > MAX_EPOCH || grants > GRANTS_PER_EPOCH) return null;
     const token: Token = { epoch, sequence, grants, view, waiting: [] };
-    return { from, message: { type: "token", to, token } };
+    return { from, message: { type: "token", toIncarnation, token } };
   }
 }
 
 function createTokenTemplate(
   bytes: Uint8Array,
   from: ProcessId,
-  { to, token }: TokenMessage,
+  { toIncarnation, token }: TokenMessage,
 ): TokenTemplate | null {
   const reader = new MsgpackReader().begin(bytes, 1, bytes.length);
   for (let i = 0; i <= HEADER_ELEMENTS; i++) reader.count();
   const head = bytes.slice(0, reader.position);
   for (let i = 0; i < VARYING_FIELD_COUNT; i++) reader.count();
   if (!reader.isOk) return null;
-  return { from, to, view: token.view, head, tail: bytes.slice(reader.position) };
+  return { from, to: toIncarnation, view: token.view, head, tail: bytes.slice(reader.position) };
 }
 
 function startsWith(bytes: Uint8Array, part: Uint8Array, offset: number): boolean {

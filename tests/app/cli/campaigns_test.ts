@@ -17,10 +17,10 @@ import type { CampaignPlan } from "../../../src/simulation/cli/campaign_plan.ts"
 import { compareCosts } from "../../../src/simulation/cli/compare_costs.ts";
 import { simulateRun } from "../../../src/simulation/cli/finished_run.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
-import { baselineCosts } from "../../../src/simulation/cli/reference_costs.ts";
-import { replayCommand } from "../../../src/simulation/cli/replay_command.ts";
+import { loadBaselineCosts } from "../../../src/simulation/cli/reference_costs.ts";
+import { formatReplayCommand } from "../../../src/simulation/cli/replay_command.ts";
 import { SimulationTally } from "../../../src/simulation/cli/simulation_tally.ts";
-import { neverHappened } from "../../../src/simulation/cli/simulation_tally.ts";
+import { findCoverageGaps } from "../../../src/simulation/cli/simulation_tally.ts";
 import { Yielder } from "../../../src/simulation/cli/yielder.ts";
 import { planRingCampaign } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as tokenring } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
@@ -38,17 +38,17 @@ async function check<Run extends FinishedRun>(
   runs: number,
   rare: readonly string[],
 ): Promise<void> {
-  const tally = new SimulationTally<Run>(plan.notDemanded ?? [], plan.zeroCounts);
+  const tally = new SimulationTally<Run>(plan.optionalProperties ?? [], plan.zeroCounts);
   const turns = new Yielder(new AbortController().signal, () => {});
   for (let seed = 1; seed <= runs; seed++) {
-    const run = await simulateRun(plan, plan.run(seed), turns);
+    const run = await simulateRun(plan, plan.getRunOptions(seed), turns);
     tally.add(run!);
-    assert.deepEqual(run!.verdict.violations, [], replayCommand(plan, seed));
+    assert.deepEqual(run!.verdict.violations, [], formatReplayCommand(plan, seed));
   }
-  assert.deepEqual(neverHappened(plan, tally).filter((what) => !rare.includes(what)), []);
+  assert.deepEqual(findCoverageGaps(plan, tally).filter((what) => !rare.includes(what)), []);
   const wordless = Object.keys(tally.costs.stats).filter((kind) => !plan.costs[kind]);
   assert.deepEqual(wordless, [], "costs are named in words");
-  const baseline = await baselineCosts(plan) ?? {};
+  const baseline = await loadBaselineCosts(plan) ?? {};
   const changed = compareCosts(tally.costs, baseline).filter(({ change }) => change !== null);
   assert.deepEqual(changed, [], "if this is on purpose: deno run -A scripts/baseline_costs.ts");
 }

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { stripVTControlCharacters } from "node:util";
 import config from "../../../deno.json" with { type: "json" };
 import { COMMANDS } from "../../../main.ts";
-import { commandHelp } from "../../../src/app/cli/command_help.ts";
-import { programHelp } from "../../../src/app/cli/program_help.ts";
+import { formatCommandHelp } from "../../../src/app/cli/command_help.ts";
+import { formatProgramHelp } from "../../../src/app/cli/program_help.ts";
 import { relatedTopics } from "../../../src/app/cli/topics.ts";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { runToEnd } from "../../cli/processes.ts";
@@ -393,7 +393,7 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
   ioTest(`the help of ${name} keeps to the width and ends no line in blanks`, async () => {
     const { command } = await entry.load();
     for (const width of [60, 80, 100]) {
-      const page = commandHelp(name, COMMANDS, command, { width, colors: false });
+      const page = formatCommandHelp(name, COMMANDS, command, { width, colors: false });
       // Examples are to be copied, so they aren't broken.
       const lines = page.split("\n").filter((line) => !line.startsWith("  mpcomm "));
       for (const line of lines) {
@@ -415,18 +415,18 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
 }
 
 ioTest("the program's help lists every command and nothing else", async () => {
-  const stdout = `${programHelp(COMMANDS, PLAIN)}\n`;
+  const stdout = `${formatProgramHelp(COMMANDS, PLAIN)}\n`;
   const endings = [await runToEnd(["help"]), await runHere(["--help"]), await runHere(["-h"])];
   for (const ending of endings) {
     assert.deepEqual([ending.code, ending.stdout, ending.stderr], [0, stdout, ""]);
   }
-  const commands = /Commands:\n((?: {2}.*\n)+)/.exec(programHelp(COMMANDS, PLAIN))?.[1] ?? "";
+  const commands = /Commands:\n((?: {2}.*\n)+)/.exec(formatProgramHelp(COMMANDS, PLAIN))?.[1] ?? "";
   const names = commands.trimEnd().split("\n").map((line) => line.trim().split(/ {2,}/)[0]);
   assert.deepEqual(names, Object.keys(COMMANDS));
 });
 
 ioTest("in JSON the page is one line, and nothing else is on stdout", async () => {
-  const page = `${programHelp(COMMANDS, PLAIN)}\n`;
+  const page = `${formatProgramHelp(COMMANDS, PLAIN)}\n`;
   for (const args of [["help", "--json"], ["--help", "--json"]]) {
     const { code, stdout, stderr } = await runHere(args);
     assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
@@ -444,10 +444,13 @@ ioTest("the help has styles only where they are wanted", async () => {
   const { lab } = COMMANDS;
   assert.ok(lab);
   const { command } = await lab.load();
-  assert.ok(!commandHelp("lab", COMMANDS, command, PLAIN).includes("\x1b"));
-  const styled = commandHelp("lab", COMMANDS, command, { width: 80, colors: true });
+  assert.ok(!formatCommandHelp("lab", COMMANDS, command, PLAIN).includes("\x1b"));
+  const styled = formatCommandHelp("lab", COMMANDS, command, { width: 80, colors: true });
   assert.ok(styled.includes("\x1b[1m"));
-  assert.equal(stripVTControlCharacters(styled), commandHelp("lab", COMMANDS, command, PLAIN));
+  assert.equal(
+    stripVTControlCharacters(styled),
+    formatCommandHelp("lab", COMMANDS, command, PLAIN),
+  );
 });
 
 ioTest("the version is that of deno.json", async () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { encodeFrame } from "../../../src/codec/framing.ts";
 import { decodeManagerRequest } from "../../../src/manager/wire/manager_messages.ts";
 import { decodeControlRequest } from "../../../src/multicast/wire/control_messages.ts";
-import { decodeWatch } from "../../../src/multicast/wire/liveness_messages.ts";
+import { decodeWatchRequest } from "../../../src/multicast/wire/liveness_messages.ts";
 import { describeAnswer } from "../../../src/net/identify_server.ts";
 import {
   decodeCoordinatorRequest,
@@ -90,7 +90,7 @@ Deno.test("each server's decoder rejects an unknown type with the text that iden
     [decodeCoordinatorRequest, "register, reconnect", "a coordinator"],
     [decodeRingRequest, "lock, alive", "a node of a token ring"],
     [decodeControlRequest, "start, alive", "a process of a group"],
-    [decodeWatch, "watch", "a process of a group"],
+    [decodeWatchRequest, "watch", "a process of a group"],
     [decodeDeliveryMessage, "open, alive", "a participant"],
   ] as const;
   for (const [decode, types, server] of servers) {

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { extractOptionNames } from "@optique/core/usage";
 import { COMMANDS } from "../../../main.ts";
-import { manPage, VARIABLES } from "../../../src/app/cli/man_page.ts";
+import { ENVIRONMENT_VARIABLES, renderManPage } from "../../../src/app/cli/man_page.ts";
 import {
   escapeRoff,
   joinParts,
   paragraph,
   section,
   synopsis,
-  tagged,
+  taggedParagraph,
   verbatim,
 } from "../../../src/app/cli/roff.ts";
 import { TOPICS } from "../../../src/app/cli/topics.ts";
@@ -19,7 +19,7 @@ import { filesBelow } from "../../scripts/files_below.ts";
 import { assertCommandLine } from "./command_lines.ts";
 
 const page = HAS_PERMISSIONS
-  ? await manPage(COMMANDS, { version: "1.2.3", day: "2026-01-31" })
+  ? await renderManPage(COMMANDS, { version: "1.2.3", commitDate: "2026-01-31" })
   : "";
 
 /** Variables that the program and its scripts set for their own processes. */
@@ -110,7 +110,7 @@ ioTest("every command line in the page is valid", async () => {
 });
 
 ioTest("the page names the variables that the program reads", async () => {
-  const documented = VARIABLES.map(([name]) => name);
+  const documented = ENVIRONMENT_VARIABLES.map(([name]) => name);
   const found = new Set<string>();
   for (const folder of ["../../../src/", "../../../scripts/"]) {
     for await (const path of filesBelow(new URL(folder, import.meta.url))) {
@@ -143,8 +143,8 @@ Deno.test("no text becomes a request, and all can be copied", () => {
   }
   assert.equal(paragraph(".SH is text"), ".PP\n\\&.SH is text");
   assert.equal(verbatim([".x", "", "  'y"]), ".PP\n.RS 4\n.nf\n\\&.x\n\\&\n\\&  \\(aqy\n.fi\n.RE");
-  assert.equal(tagged("\\fBx\\fR", ".profile"), ".TP\n\\fBx\\fR\n\\&.profile");
-  assert.equal(tagged("x", "y", 7), ".TP 7\nx\ny");
+  assert.equal(taggedParagraph("\\fBx\\fR", ".profile"), ".TP\n\\fBx\\fR\n\\&.profile");
+  assert.equal(taggedParagraph("x", "y", 7), ".TP 7\nx\ny");
   const long = `${"word ".repeat(15)}.dot ${"word ".repeat(15)}`;
   assert.doesNotMatch(paragraph(long).slice(".PP\n".length), /^\./m);
 });

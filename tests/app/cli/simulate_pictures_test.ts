@@ -43,7 +43,7 @@ ioTest(
       assert.match(summary.join(" "), /of 4 runs violated a promised property/);
       assert.ok(ring!.focusAt !== null && ring!.requests.total > 0 && ring!.visits.total > 0);
       assert.ok(ring!.faults.length > 0);
-      assert.deepEqual([report.gossip, report.persistent, report.orders], [null, null, []]);
+      assert.deepEqual([report.gossip, report.persistent, report.runs], [null, null, []]);
     }),
 );
 

@@ -13,7 +13,10 @@ import { planPersistentCampaign } from "../../../src/persistent/cli/persistent_c
 import { command as persistentCommand } from "../../../src/persistent/cli/simulate_persistent_command.ts";
 import type { CampaignPlan } from "../../../src/simulation/cli/campaign_plan.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
-import { allOptions, minimalOptions } from "../../../src/simulation/cli/run_command_line.ts";
+import {
+  findMinimalOptions,
+  readAllOptions,
+} from "../../../src/simulation/cli/run_command_line.ts";
 import { planRingCampaign } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as ringCommand } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
@@ -51,9 +54,11 @@ const SWARMS = {
 function checkStated<Run extends FinishedRun>(plan: CampaignPlan<Run>): void {
   const { commandLine } = plan;
   for (let seed = 0; seed < 40; seed++) {
-    const drawn = plan.run(seed);
-    for (const options of [allOptions(commandLine, drawn), minimalOptions(commandLine, drawn)]) {
-      assert.deepEqual(commandLine.plan(options).run(seed), drawn);
+    const drawn = plan.getRunOptions(seed);
+    for (
+      const options of [readAllOptions(commandLine, drawn), findMinimalOptions(commandLine, drawn)]
+    ) {
+      assert.deepEqual(commandLine.plan(options).getRunOptions(seed), drawn);
     }
   }
 }

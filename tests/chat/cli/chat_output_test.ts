@@ -180,7 +180,7 @@ Deno.test("a terminal shows replies to commands even with --quiet", () => {
   const terminal = new Terminal({ command: "m", quiet: true, color: false, streams });
   using output = new ChatOutput(terminal, "ada");
   output.notice("nobody asked");
-  output.who([{ name: "ada", state: "here", self: true }, {
+  output.printMembers([{ name: "ada", state: "here", self: true }, {
     name: "ben",
     state: "left",
     self: false,
@@ -196,7 +196,7 @@ Deno.test("/who shows each member's round trip and any bottleneck", () => {
   using output = new ChatOutput(new Terminal({ command: "m", json: true, streams }), "ada");
   const path = { roundTripMs: 0.3, bytesPerSecond: 1000, lostRate: 0, datagramBytes: 1400 };
   const here = { state: "here", self: false } as const;
-  output.who([
+  output.printMembers([
     { name: "ada", state: "here", self: true },
     { name: "ben", ...here, path: { ...path, limitedBy: "sender" } },
     {
@@ -221,7 +221,7 @@ Deno.test("/who shows each member's round trip and any bottleneck", () => {
 Deno.test("a user who leaves before the chat starts gets no start notice", () => {
   const streams = new FakeStreams();
   using output = new ChatOutput(new Terminal({ command: "m", streams }), "ada");
-  output.leaving(2);
+  output.reportLeaving(2);
   output.report({ type: "view", number: 1, members: ["ada", "ben"], joined: [], departed: [] });
   assert.equal(streams.err, "Saying goodbye; lines still to be delivered: 2\n");
 });
@@ -229,9 +229,9 @@ Deno.test("a user who leaves before the chat starts gets no start notice", () =>
 ioTest("docs/chat.md has all events, with their fields", async () => {
   const streams = printed({ json: true });
   using output = new ChatOutput(new Terminal({ command: "m", json: true, streams }), "alice");
-  output.who([]);
-  output.generating(1);
-  output.undelivered(1);
+  output.printMembers([]);
+  output.reportGenerating(1);
+  output.reportUndelivered(1);
   const page = await Deno.readTextFile(new URL("../../../docs/chat.md", import.meta.url));
   const rows = page.split("\n").filter((line) => line.startsWith("| `"));
   for (const { event, ...fields } of streams.events) {

@@ -3,12 +3,12 @@ import { Random } from "../../../src/base/random.ts";
 import { ChatOutput } from "../../../src/chat/cli/chat_output.ts";
 import { ChatSession } from "../../../src/chat/cli/chat_session.ts";
 import { ChatGenerator } from "../../../src/cli/random_lines.ts";
-import { LINE_LENGTH_MAX } from "../../../src/cli/terminal/line_reader.ts";
+import { MAX_LINE_LENGTH } from "../../../src/cli/terminal/line_reader.ts";
 import { Terminal } from "../../../src/cli/terminal/terminal.ts";
-import type { Presence } from "../../../src/multicast/protocol/discovery/named_group_events.ts";
+import type { MemberStatus } from "../../../src/multicast/protocol/discovery/named_group_events.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import { VirtualClock } from "../../os/virtual_clock.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 
 const NEVER = new AbortController().signal;
 
@@ -17,7 +17,7 @@ class Stage {
   readonly streams = new FakeStreams();
   readonly clock = new VirtualClock();
   readonly said: string[] = [];
-  readonly changed = new News(() => this.said.join());
+  readonly changed = new Waiter(() => this.said.join());
   room = Infinity;
   readonly session: ChatSession;
 
@@ -48,14 +48,14 @@ class Stage {
     return this.said.length;
   }
 
-  say(text: string): void {
+  sendLine(text: string): void {
     if (this.room === 0) throw new RangeError("Too many lines wait");
     this.room--;
     this.said.push(text);
-    this.changed.tell();
+    this.changed.notify();
   }
 
-  get who(): readonly Presence[] {
+  get memberStatuses(): readonly MemberStatus[] {
     return [{ name: "alice", state: "here", self: true }];
   }
 
@@ -74,16 +74,16 @@ async function isSettled(promise: Promise<unknown>): Promise<boolean> {
 Deno.test("text is multicast, and commands are run", async () => {
   const stage = new Stage();
   stage.begin();
-  for (const line of ["hello", "", "//quit", "/who", "/nope"]) stage.session.type(line);
+  for (const line of ["hello", "", "//quit", "/who", "/nope"]) stage.session.handleTypedLine(line);
   assert.deepEqual(stage.said, ["hello", "/quit"]);
   assert.deepEqual(stage.events, [
     { event: "who", members: [{ name: "alice", state: "here", self: true }] },
   ]);
   assert.match(stage.streams.err, /^m: warning: no command "\/nope" \(.*\); not sent\n$/);
   assert.ok(!await isSettled(stage.session.quit));
-  stage.session.type("/quit");
+  stage.session.handleTypedLine("/quit");
   assert.ok(await isSettled(stage.session.quit));
-  stage.session.type("too late");
+  stage.session.handleTypedLine("too late");
   assert.equal(stage.said.length, 2);
 });
 
@@ -97,14 +97,14 @@ Deno.test("lines are generated once the chat has started, between /start and /st
   stage.clock.pass(10_000);
   const first = stage.said.length;
   assert.ok(first > 50, `${first} lines`);
-  stage.session.type("/stop");
+  stage.session.handleTypedLine("/stop");
   stage.begin(); // The next view changes nothing.
   stage.clock.pass(10_000);
   assert.equal(stage.said.length, first);
-  stage.session.type("/start");
+  stage.session.handleTypedLine("/start");
   stage.clock.pass(10_000);
   assert.ok(stage.said.length > first + 50);
-  stage.session.type("/quit");
+  stage.session.handleTypedLine("/quit");
   const last = stage.said.length;
   stage.clock.pass(10_000);
   assert.equal(stage.said.length, last);
@@ -120,7 +120,7 @@ Deno.test("/start without a rate on the command line generates one line a second
   stage.begin();
   stage.clock.pass(10_000);
   assert.equal(stage.said.length, 0);
-  stage.session.type("/start");
+  stage.session.handleTypedLine("/start");
   stage.clock.pass(1_000_000);
   assert.ok(Math.abs(stage.said.length - 1000) < 5 * 32, `${stage.said.length} lines`);
   assert.deepEqual(stage.events, [{ event: "generating", perSecond: 1 }]);
@@ -130,11 +130,11 @@ Deno.test("without room a script's line waits", async () => {
   const stage = new Stage();
   stage.begin();
   stage.room = 0;
-  const fed = stage.session.feed("one", NEVER);
+  const fed = stage.session.handleScriptLine("one", NEVER);
   assert.ok(!await isSettled(fed));
   stage.room = 5;
   await fed;
-  await stage.session.feed("two", NEVER);
+  await stage.session.handleScriptLine("two", NEVER);
   assert.deepEqual(stage.said, ["one", "two"]);
 });
 
@@ -142,14 +142,14 @@ Deno.test("with a full send queue, pasted text waits but commands don't", async 
   const stage = new Stage();
   stage.begin();
   stage.room = 1;
-  for (const line of ["one", "two", "three", "/who"]) stage.session.type(line);
-  assert.deepEqual([stage.said, stage.session.backlog], [["one"], 2]);
+  for (const line of ["one", "two", "three", "/who"]) stage.session.handleTypedLine(line);
+  assert.deepEqual([stage.said, stage.session.backlogLength], [["one"], 2]);
   assert.equal(stage.events.length, 1);
   stage.room = 2;
-  stage.session.type("four");
+  stage.session.handleTypedLine("four");
   await stage.changed.until("third line", () => stage.said.length === 3);
-  assert.deepEqual([stage.said, stage.session.backlog], [["one", "two", "three"], 1]);
-  stage.session.type("/quit");
+  assert.deepEqual([stage.said, stage.session.backlogLength], [["one", "two", "three"], 1]);
+  stage.session.handleTypedLine("/quit");
   assert.ok(await isSettled(stage.session.quit));
   assert.equal(stage.streams.err, "");
 });
@@ -157,7 +157,7 @@ Deno.test("with a full send queue, pasted text waits but commands don't", async 
 Deno.test("a witness runs commands, but sends and shows no lines", () => {
   const stage = new Stage(0, true, true);
   stage.begin();
-  for (const line of ["hello", "/start", "/who"]) stage.session.type(line);
+  for (const line of ["hello", "/start", "/who"]) stage.session.handleTypedLine(line);
   stage.session.handleEvent({ type: "deliver", sender: "bob", seq: 1, text: "one" });
   assert.deepEqual(stage.said, []);
   assert.deepEqual(stage.events.map(({ event }) => event), ["who"]);
@@ -169,17 +169,17 @@ Deno.test("a witness runs commands, but sends and shows no lines", () => {
 
 Deno.test("a script's line waits for the chat, until the session ends", async () => {
   const stage = new Stage();
-  const early = stage.session.feed("early", NEVER);
+  const early = stage.session.handleScriptLine("early", NEVER);
   assert.ok(!await isSettled(early));
   stage.begin();
   await early;
   assert.deepEqual(stage.said, ["early"]);
   stage.room = 0;
   const stop = new AbortController();
-  const stopped = stage.session.feed("never", stop.signal);
+  const stopped = stage.session.handleScriptLine("never", stop.signal);
   stop.abort();
   await stopped;
-  const quit = stage.session.feed("never", NEVER);
+  const quit = stage.session.handleScriptLine("never", NEVER);
   stage.session.end();
   await quit;
   assert.deepEqual(stage.said, ["early"]);
@@ -188,8 +188,8 @@ Deno.test("a script's line waits for the chat, until the session ends", async ()
 Deno.test("a script's /quit waits for the chat to start if there are unsent lines", async () => {
   const stage = new Stage();
   stage.session.attach(stage);
-  await stage.session.feed("hello", NEVER);
-  const quit = stage.session.feed("/quit", NEVER);
+  await stage.session.handleScriptLine("hello", NEVER);
+  const quit = stage.session.handleScriptLine("/quit", NEVER);
   assert.ok(!await isSettled(stage.session.quit));
   stage.begin();
   await quit;
@@ -197,19 +197,19 @@ Deno.test("a script's /quit waits for the chat to start if there are unsent line
 
   const silent = new Stage();
   silent.session.attach(silent);
-  await silent.session.feed("/quit", NEVER);
+  await silent.session.handleScriptLine("/quit", NEVER);
   assert.ok(await isSettled(silent.session.quit));
 });
 
 Deno.test("a user is notified that early lines are queued, and can quit immediately", async () => {
   const stage = new Stage(0, false);
   stage.session.attach(stage);
-  for (const line of ["hello", "/who"]) stage.session.type(line);
+  for (const line of ["hello", "/who"]) stage.session.handleTypedLine(line);
   assert.equal(
     stage.streams.err,
     "The line will be sent when the chat starts\nalice (you)\n",
   );
-  stage.session.type("/quit");
+  stage.session.handleTypedLine("/quit");
   assert.ok(await isSettled(stage.session.quit));
 });
 
@@ -219,10 +219,14 @@ Deno.test("a line that is too long is refused as a whole", () => {
   const longest = "é".repeat(65_536 / 2);
   const slashed = `/${"x".repeat(65_535)}`;
   const said = [longest, "x".repeat(65_536), slashed];
-  for (const line of [longest, "x".repeat(65_536), `/${slashed}`]) stage.session.type(line);
+  for (const line of [longest, "x".repeat(65_536), `/${slashed}`]) {
+    stage.session.handleTypedLine(line);
+  }
   assert.deepEqual(stage.said, said);
   // A line reader would have cut the second one.
-  for (const line of [`${longest}x`, "x".repeat(LINE_LENGTH_MAX)]) stage.session.type(line);
+  for (const line of [`${longest}x`, "x".repeat(MAX_LINE_LENGTH)]) {
+    stage.session.handleTypedLine(line);
+  }
   assert.equal(stage.said.length, said.length);
   assert.equal(
     stage.streams.err,

@@ -5,9 +5,9 @@ import {
   type ChatHostOptions,
 } from "../../../src/chat/host/chat_host.ts";
 import {
-  decodeOldGreeting,
-  encodeOldGreeting,
-  isOldGreeting,
+  decodeLegacyGreeting,
+  encodeLegacyGreeting,
+  isLegacyGreeting,
 } from "../../../src/chat/wire/old_greeting.ts";
 import { listMembers, Registration } from "../../../src/manager/host/manager_client.ts";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
@@ -92,14 +92,14 @@ ioTest("five members with 5 % loss have five identical transcripts", async () =>
   await Promise.all(members.map((each) => each.until(() => each.members.length === 5)));
   const lines = 40;
   for (let i = 1; i <= lines; i++) {
-    for (const [m, each] of members.entries()) each.host.say(`line ${i} of ${m}`);
+    for (const [m, each] of members.entries()) each.host.sendLine(`line ${i} of ${m}`);
     if (i % 5 === 0) await members[0]!.until(() => members[0]!.transcript.length >= i);
   }
   const isDone = (each: TestMember) => each.transcript.length === 5 * lines;
   await Promise.all(members.map((each) => each.until(() => isDone(each))));
   for (const each of members) assert.deepEqual(each.transcript, members[0]!.transcript);
   assert.equal(new Set(members[0]!.transcript).size, 5 * lines);
-  for (const each of members) assert.equal(each.host.malformed, 0);
+  for (const each of members) assert.equal(each.host.malformedCount, 0);
 });
 
 ioTest(
@@ -116,14 +116,14 @@ ioTest(
     await using ben = await TestMember.open({ name: "ben", group });
     await using cyd = await TestMember.open({ name: "cyd", group });
     await Promise.all([ada, ben, cyd].map((each) => each.until(() => each.members.length === 3)));
-    assert.deepEqual(ada.host.who.map(({ name, state }) => `${name} ${state}`), [
+    assert.deepEqual(ada.host.memberStatuses.map(({ name, state }) => `${name} ${state}`), [
       "ada here",
       "ben here",
       "cyd here",
     ]);
-    ben.host.say("my last word");
+    ben.host.sendLine("my last word");
     await ben.host.leave();
-    assert.throws(() => ben.host.say("one more"), /leaving/);
+    assert.throws(() => ben.host.sendLine("one more"), /leaving/);
     await ben.host.close();
     await Promise.all([ada, cyd].map((each) => each.until(() => each.members.length === 2)));
     assert.deepEqual(ben.transcript, ["ben:1:my last word"]);
@@ -138,7 +138,7 @@ ioTest(
     });
     await using again = await TestMember.open({ name: "ben", group });
     await Promise.all([ada, again].map((each) => each.until(() => each.members.length === 3)));
-    cyd.host.say("welcome");
+    cyd.host.sendLine("welcome");
     await again.until(() => again.transcript.length === 1);
     assert.deepEqual(again.transcript, ["cyd:1:welcome"]);
   },
@@ -166,7 +166,7 @@ ioTest("members of a manager's chat find each other, beside a peer that is no ch
   while (!isViewDatagram((await outsider.receive())[0])); // It is asked, and doesn't answer.
   const cyd = stack.use(await TestMember.open({ name: "cyd", group }));
   await Promise.all([ada, ben, cyd].map((each) => each.until(() => each.members.length === 3)));
-  for (const each of [ada, ben, cyd]) each.host.say("hello");
+  for (const each of [ada, ben, cyd]) each.host.sendLine("hello");
   const all = [ada, ben, cyd];
   await Promise.all(all.map((each) => each.until(() => each.transcript.length === 3)));
   assert.deepEqual(ben.transcript, ada.transcript);
@@ -311,7 +311,7 @@ ioTest("malformed datagrams are counted and change nothing", async () => {
   await ada.until(() => ada.warnings.length > 0);
   sender.close();
   assert.deepEqual(ada.warnings, ["ben has a different list of members, or a different manager"]);
-  assert.equal(ada.host.malformed, 3);
+  assert.equal(ada.host.malformedCount, 3);
   assert.deepEqual(ada.members, []);
 });
 
@@ -322,14 +322,14 @@ ioTest("a legacy peer and the user are both warned that they are incompatible", 
   await using ada = await TestMember.open({ name: "ada", group });
   const greet = async (state: "outside" | "released") => {
     const who = { name: "ben", id: 7, host: LOOPBACK, port };
-    const greeting = encodeOldGreeting({ group: 0x811c9dc5, ...who, state, chat: 0, size: 0 });
+    const greeting = encodeLegacyGreeting({ group: 0x811c9dc5, ...who, state, chat: 0, size: 0 });
     const { host: hostname, port: to } = ada.host.address;
     await older.send(greeting, { transport: "udp", hostname, port: to });
   };
   const nextGreeting = async () => {
     for (;;) {
       const [bytes] = await older.receive();
-      if (isOldGreeting(bytes)) return decodeOldGreeting(bytes)!;
+      if (isLegacyGreeting(bytes)) return decodeLegacyGreeting(bytes)!;
     }
   };
   assert.equal((await nextGreeting()).state, "gone");

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import { effort } from "../../effort.ts";
-import type { Fate } from "../../multicast/protocol/discovery/virtual_named_group.ts";
-import { type Chatter, gather, isView, LIST, startAll, VirtualChat } from "./virtual_chat.ts";
+import type { NetworkModel } from "../../multicast/protocol/discovery/virtual_named_group.ts";
+import { type Chatter, gather, isView, LIST_ID, startAll, VirtualChat } from "./virtual_chat.ts";
 
 /** A network with the same faults everywhere. */
 function faulty(
   seed: number,
   faults: { delayMs?: [number, number]; loss?: number; duplicate?: number },
-): Fate {
+): NetworkModel {
   const random = new Random([seed, 5]);
   const { delayMs: [min, max] = [1, 1], loss = 0, duplicate = 0 } = faults;
   return () => {
@@ -20,7 +20,7 @@ function faulty(
 }
 
 /** A network that is partitioned between these ports and all others. */
-function cut(...ports: number[]): Fate {
+function cut(...ports: number[]): NetworkModel {
   return (from, to) => ports.includes(from) === ports.includes(to) ? [1] : [];
 }
 
@@ -53,7 +53,10 @@ Deno.test("a static chat starts when all members are running, and reports whom i
 });
 
 Deno.test("all see all lines in the same order", () => {
-  const chat = new VirtualChat({ names: ["a", "b", "c"], fate: faulty(3, { delayMs: [1, 80] }) });
+  const chat = new VirtualChat({
+    names: ["a", "b", "c"],
+    networkModel: faulty(3, { delayMs: [1, 80] }),
+  });
   const all = startAll(chat, "a", "b", "c");
   for (let i = 0; i < 20; i++) {
     for (const each of all) each.say(`line ${i}`);
@@ -65,20 +68,23 @@ Deno.test("all see all lines in the same order", () => {
 });
 
 Deno.test("a leaving member's last line is delivered by itself and by all others", () => {
-  const chat = new VirtualChat({ names: ["a", "b", "c"], fate: faulty(4, { delayMs: [1, 50] }) });
+  const chat = new VirtualChat({
+    names: ["a", "b", "c"],
+    networkModel: faulty(4, { delayMs: [1, 50] }),
+  });
   const [a, b, c] = gather(chat, "a", "b", "c");
   a.say("still here");
   b.say("I must go");
   b.group.leave();
-  assert.throws(() => b.group.say("too late"), /leaving/);
+  assert.throws(() => b.group.sendLine("too late"), /leaving/);
   c.say("see you");
-  assert.ok(chat.runUntil(() => b.group.left && isView([a, c], "a", "c"), 3000));
+  assert.ok(chat.runUntil(() => b.group.hasLeft && isView([a, c], "a", "c"), 3000));
   assert.ok(b.lines.includes("b:1:I must go"));
   a.say("gone");
   assert.ok(chat.runUntil(() => haveLine([a, c], "a:2:gone")));
   assert.deepEqual(a.lines, c.lines);
   assert.deepEqual(b.lines, a.lines.slice(0, b.lines.length));
-  const who = a.group.presences(chat.now);
+  const who = a.group.memberStatuses(chat.now);
   assert.deepEqual(who.map(({ path: _, ...presence }) => presence), [
     { name: "a", state: "here", self: true },
     { name: "c", state: "here", self: false },
@@ -93,7 +99,7 @@ Deno.test("a joiner sees the last lines, marked as earlier", () => {
   for (let i = 1; i <= 40; i++) a.say(`${i}`);
   assert.ok(chat.runUntil(() => haveLine([a, b, c], "a:40:40")));
   a.group.leave(); // The first of the list, which created the chat.
-  assert.ok(chat.runUntil(() => a.group.left && isView([b, c], "b", "c")));
+  assert.ok(chat.runUntil(() => a.group.hasLeft && isView([b, c], "b", "c")));
   const again = chat.start("a");
   assert.ok(chat.runUntil(() => isView([again, b, c], "a", "b", "c")));
   again.say("hello again");
@@ -107,25 +113,25 @@ Deno.test("a member that another can't reach is excluded once, until the path wo
   for (const [from, to] of [[1, 2], [1, 3], [2, 1], [2, 3], [3, 1], [3, 2]]) {
     const chat = new VirtualChat({ names: ["a", "b", "c"] });
     const all = gather(chat, "a", "b", "c");
-    chat.setFate((sender, receiver) => sender === from && receiver === to ? [] : [1]);
+    chat.setNetworkModel((sender, receiver) => sender === from && receiver === to ? [] : [1]);
     chat.run(10_000);
     const views = all.map(({ events }) => events.filter(({ type }) => type === "view").length);
     assert.ok(Math.max(...views) <= 3, `from ${from} to ${to}: ${views} views`);
-    chat.setFate(() => [1]);
+    chat.setNetworkModel(() => [1]);
     assert.ok(chat.runUntil(() => isView(all, "a", "b", "c"), 2000), `from ${from} to ${to}`);
   }
 });
 
 Deno.test("all leave at the same moment", () => {
   for (let seed = 1; seed <= effort(10); seed++) {
-    const fate = faulty(seed, { delayMs: [1, 20], loss: 0.1 });
-    const chat = new VirtualChat({ names: ["a", "b", "c", "d"], seed, fate });
+    const networkModel = faulty(seed, { delayMs: [1, 20], loss: 0.1 });
+    const chat = new VirtualChat({ names: ["a", "b", "c", "d"], seed, networkModel });
     const all = gather(chat, "a", "b", "c", "d");
     for (const each of all) {
       each.say("bye");
       each.group.leave();
     }
-    assert.ok(chat.runUntil(() => all.every(({ group }) => group.left), 10_000), `seed ${seed}`);
+    assert.ok(chat.runUntil(() => all.every(({ group }) => group.hasLeft), 10_000), `seed ${seed}`);
     for (const { name, lines } of all) {
       assert.equal(lines.filter((line) => line === `${name}:1:bye`).length, 1, `seed ${seed}`);
     }
@@ -136,20 +142,20 @@ Deno.test("a lone member leaves immediately, unless others may still be found", 
   const chat = new VirtualChat({ kind: "open" });
   const leaves = (chatter: Chatter, withinMs: number) => {
     chatter.group.leave();
-    return chat.runUntil(() => chatter.group.left, withinMs);
+    return chat.runUntil(() => chatter.group.hasLeft, withinMs);
   };
   assert.ok(leaves(gather(chat, "a")[0], 50), "with nothing to say");
   const [b] = gather(chat, "b");
   chat.run(10_000);
   b.say("to myself");
   assert.ok(leaves(b, 50), "after a while");
-  assert.equal(b.group.unseen, 1);
+  assert.equal(b.group.unreplicatedCount, 1);
   const [c] = gather(chat, "c");
   c.say("is anybody here?");
   assert.ok(!leaves(c, 1000), "just come");
   const d = chat.start("d");
-  assert.ok(chat.runUntil(() => c.group.left, 2000));
-  assert.equal(c.group.unseen, 0);
+  assert.ok(chat.runUntil(() => c.group.hasLeft, 2000));
+  assert.equal(c.group.unreplicatedCount, 0);
   assert.ok(
     d.events.some((event) => event.type === "earlier" && event.text === "is anybody here?"),
   );
@@ -163,10 +169,10 @@ Deno.test("a line delivered only to its sender is unseen until others join", () 
   chat.kill(b);
   a.say("are you there?");
   assert.ok(chat.runUntil(() => haveLine([a], "a:2:are you there?")));
-  assert.deepEqual([a.group.inFlight, a.group.unseen], [0, 1]);
+  assert.deepEqual([a.group.inFlightCount, a.group.unreplicatedCount], [0, 1]);
   const again = chat.start("b");
   assert.ok(chat.runUntil(() => isView([a, again], "a", "b")));
-  assert.equal(a.group.unseen, 0);
+  assert.equal(a.group.unreplicatedCount, 0);
 });
 
 Deno.test("a process that creates a chat although others are registered reports the silent ones", () => {
@@ -183,7 +189,7 @@ Deno.test("a process that creates a chat although others are registered reports 
 });
 
 Deno.test("an open chat starts with one member, and others join later", () => {
-  const chat = new VirtualChat({ kind: "open", fate: faulty(1, { delayMs: [1, 30] }) });
+  const chat = new VirtualChat({ kind: "open", networkModel: faulty(1, { delayMs: [1, 30] }) });
   const a = chat.start("a");
   assert.ok(chat.runUntil(() => isView([a], "a"), 10));
   a.say("alone");
@@ -214,12 +220,12 @@ Deno.test("a registered process that isn't a chat doesn't keep an open chat from
 });
 
 Deno.test("if a race creates two chats, the lone member joins the other one", () => {
-  const chat = new VirtualChat({ kind: "open", fate: () => [] });
+  const chat = new VirtualChat({ kind: "open", networkModel: () => [] });
   const [a, b, c] = startAll(chat, "a", "b", "c");
   assert.ok(chat.runUntil(() => [a, b, c].every((each) => isView([each], each.name)), 10_000));
   for (const each of [a, b, c]) each.say("alone");
   chat.run(100);
-  chat.setFate(() => [1]);
+  chat.setNetworkModel(() => [1]);
   assert.ok(chat.runUntil(() => isView([a, b, c], "a", "b", "c"), 5000));
   for (const each of [a, b, c]) each.say("together");
   assert.ok(
@@ -329,7 +335,7 @@ Deno.test("a member that is cut off is notified, keeps typing, and misses nothin
     const chat = new VirtualChat({ kind, names: kind === "static" ? names : [] });
     const all = gather(chat, "a", "b", "c", "d", "e");
     const [a, b, c, d, e] = all;
-    chat.setFate(cut(a.self.port, b.self.port));
+    chat.setNetworkModel(cut(a.self.port, b.self.port));
     a.say("do you hear me?");
     c.say("where is a?");
     assert.ok(chat.runUntil(() => isView([c, d, e], "c", "d", "e"), 4000), kind);
@@ -338,7 +344,7 @@ Deno.test("a member that is cut off is notified, keeps typing, and misses nothin
     assert.deepEqual(a.latest("blocked"), ["c", "d", "e"]);
     assert.deepEqual(a.lines, []);
     a.say("I am still typing");
-    chat.setFate(() => [1]);
+    chat.setNetworkModel(() => [1]);
     assert.ok(chat.runUntil(() => isView(all, ...names), 4000), kind);
     assert.ok(chat.runUntil(() => all.every(({ lines }) => lines.length === 3), 1000), kind);
     for (const each of all) assert.deepEqual(each.lines, c.lines, each.name);
@@ -358,7 +364,7 @@ Deno.test("a member that was paused for long rejoins and misses nothing", () => 
   c.isStopped = true;
   a.say("two");
   assert.ok(chat.runUntil(() => haveLine([a, b], "a:1:two"), 4000));
-  assert.deepEqual(a.group.presences(chat.now).map(({ state }) => state), [
+  assert.deepEqual(a.group.memberStatuses(chat.now).map(({ state }) => state), [
     "here",
     "here",
     "silent",
@@ -367,18 +373,18 @@ Deno.test("a member that was paused for long rejoins and misses nothing", () => 
   c.say("three");
   assert.ok(chat.runUntil(() => haveLine(all, "c:2:three"), 4000));
   for (const each of all) assert.deepEqual(each.lines, a.lines);
-  assert.equal(c.group.inFlight, 0);
+  assert.equal(c.group.inFlightCount, 0);
 });
 
 Deno.test("a member that leaves while cut off waits briefly, and reports what was lost", () => {
   const chat = new VirtualChat({ names: ["a", "b", "c"] });
   const [a, b, c] = gather(chat, "a", "b", "c");
-  chat.setFate(cut(a.self.port));
+  chat.setNetworkModel(cut(a.self.port));
   a.say("bye");
   a.group.leave();
-  assert.ok(chat.runUntil(() => a.group.left, 10_000));
-  assert.equal(a.group.inFlight, 1);
-  chat.setFate(() => [1]);
+  assert.ok(chat.runUntil(() => a.group.hasLeft, 10_000));
+  assert.equal(a.group.inFlightCount, 1);
+  chat.setNetworkModel(() => [1]);
   assert.ok(chat.runUntil(() => isView([b, c], "b", "c"), 4000));
 });
 
@@ -395,7 +401,9 @@ Deno.test("a second process with a live member's name is notified that the name 
       port: 77,
     });
     chat.run(6000);
-    const taken = second.events.flatMap((event) => event.type === "warning" ? [event.isTaken] : []);
+    const taken = second.events.flatMap((event) =>
+      event.type === "warning" ? [event.isNameTaken] : []
+    );
     assert.deepEqual(taken, [true]);
     assert.deepEqual(all[0].warnings, ["another process called b tried to join, and was refused"]);
     all[0].say("nothing is wrong");
@@ -419,7 +427,7 @@ Deno.test("a process with another list of members is named", () => {
   const chat = new VirtualChat({ names: ["a", "b"] });
   const [a] = startAll(chat, "a");
   const from = { name: "b", id: 7, incarnation: 0, host: "10.0.0.1", port: 2 };
-  for (const list of [LIST + 1, 0]) {
+  for (const list of [LIST_ID + 1, 0]) {
     const group = list * 2 ** 24;
     a.group.receive({ group, view: 0, from, body: { type: "join", heard: [] } }, 1);
   }
@@ -432,7 +440,7 @@ Deno.test("lines that can't be multicast are queued up to a limit", () => {
   const chat = new VirtualChat({ names: ["a", "b"] });
   const a = chat.start("a");
   for (let i = 0; i < 1000; i++) a.say("x");
-  assert.throws(() => a.group.say("x"), RangeError);
+  assert.throws(() => a.group.sendLine("x"), RangeError);
   const b = chat.start("b");
   assert.ok(chat.runUntil(() => b.lines.length === 1000));
   a.say("room again");
@@ -442,7 +450,7 @@ Deno.test("lines that can't be multicast are queued up to a limit", () => {
 Deno.test("a line of 64 KiB passes, a longer one is refused and leaves no gap", () => {
   const chat = new VirtualChat({ names: ["a", "b"] });
   const [a, b] = startAll(chat, "a", "b");
-  assert.throws(() => a.group.say("é".repeat(32_769)), RangeError);
+  assert.throws(() => a.group.sendLine("é".repeat(32_769)), RangeError);
   a.say("é".repeat(32_768));
   a.say("");
   assert.ok(chat.runUntil(() => b.lines.length === 2));

@@ -48,8 +48,8 @@ Deno.test("a member that has created a chat alone finds the others and sends its
     script.group.leave();
     chat.run(4000);
     chat.register(a, b);
-    assert.ok(chat.runUntil(() => script.group.left, 3000), `seed ${seed}`);
-    assert.equal(script.group.unseen, 0);
+    assert.ok(chat.runUntil(() => script.group.hasLeft, 3000), `seed ${seed}`);
+    assert.equal(script.group.unreplicatedCount, 0);
     for (const { lines } of [a, b]) assert.deepEqual(lines, ["script:1:backup failed"]);
   }
 });
@@ -58,7 +58,7 @@ Deno.test("when two halves merge, all members see the other half's lines", () =>
   const chat = new VirtualChat({ kind: "open" });
   const [a, b] = gather(chat, "a", "b");
   const here = [a.self.port, b.self.port];
-  chat.setFate((from, to) => here.includes(from) === here.includes(to) ? [1] : []);
+  chat.setNetworkModel((from, to) => here.includes(from) === here.includes(to) ? [1] : []);
   const [c, d, e] = ["c", "d", "e"].map((name) => chat.start(name)) as [Chatter, Chatter, Chatter];
   assert.ok(chat.runUntil(() => isView([c, d, e], "c", "d", "e"), 5000));
   const all = [a, b, c, d, e];
@@ -66,11 +66,11 @@ Deno.test("when two halves merge, all members see the other half's lines", () =>
     for (const each of all) each.say(`apart ${i}`);
     chat.run(10);
   }
-  chat.setFate(() => [1]);
+  chat.setNetworkModel(() => [1]);
   for (const each of all) each.say("is anybody else here?");
   assert.ok(chat.runUntil(() => isView(all, "a", "b", "c", "d", "e"), 10_000));
   for (const each of all) each.say("together");
   assert.ok(chat.runUntil(() => haveAll(all), 2000));
   assertOnce(all);
-  for (const { group } of all) assert.equal(group.inFlight, 0);
+  for (const { group } of all) assert.equal(group.inFlightCount, 0);
 });

@@ -24,7 +24,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
     seed,
     names: kind === "static" ? names : [],
     hasLivenessConnections: random.chance(0.7),
-    fate: (from, to) => {
+    networkModel: (from, to) => {
       if ((from === cutPort) !== (to === cutPort) || network.chance(loss)) return [];
       const copies = network.chance(0.1) ? 2 : 1;
       return Array.from({ length: copies }, () => network.between(0, slowest));
@@ -33,7 +33,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
   const latest = new Map(names.map((name) => [name, chat.start(name)]));
   /** The lines sent while others were already in a chat, possibly a different one. */
   const heard: { readonly speaker: Chatter; readonly line: string; readonly by: Chatter[] }[] = [];
-  const isGone = ({ isDead, group }: Chatter) => isDead || group.left;
+  const isGone = ({ isDead, group }: Chatter) => isDead || group.hasLeft;
   for (let step = 0; step < 80; step++) {
     const name = names[random.below(names.length)]!;
     const chatter = latest.get(name)!;

@@ -2,20 +2,20 @@
 
 import assert from "node:assert/strict";
 import { ChatGroup } from "../../../src/chat/protocol/chat_group.ts";
-import type { ChatNews } from "../../../src/chat/protocol/chat_messages.ts";
+import type { ChatGroupEvent } from "../../../src/chat/protocol/chat_messages.ts";
 import { chatCodec } from "../../../src/chat/wire/chat_messages.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import {
   type VirtualNamedGroupOptions,
+  VirtualNamedGroupWorld,
   VirtualProcess,
-  VirtualStanding,
 } from "../../multicast/protocol/discovery/virtual_named_group.ts";
 
-export { LIST } from "../../multicast/protocol/discovery/virtual_named_group.ts";
+export { LIST_ID } from "../../multicast/protocol/discovery/virtual_named_group.ts";
 
 /** One process, from its start to its end. */
 export class Chatter extends VirtualProcess<ChatGroup> {
-  readonly events: ChatNews[] = [];
+  readonly events: ChatGroupEvent[] = [];
   /** Its deliveries, as `name:seq:text`. */
   readonly lines: string[] = [];
   /** The lines that it has sent, in the form of deliveries. */
@@ -45,22 +45,24 @@ export class Chatter extends VirtualProcess<ChatGroup> {
   }
 
   say(text: string): void {
-    this.group.say(text);
+    this.group.sendLine(text);
     this.said.push(`${this.name}:${this.said.length + 1}:${text}`);
   }
 
-  #latest<Type extends ChatNews["type"]>(type: Type): (ChatNews & { type: Type }) | undefined {
-    return this.events.findLast((event) => event.type === type) as ChatNews & { type: Type };
+  #latest<Type extends ChatGroupEvent["type"]>(
+    type: Type,
+  ): (ChatGroupEvent & { type: Type }) | undefined {
+    return this.events.findLast((event) => event.type === type) as ChatGroupEvent & { type: Type };
   }
 
-  #hear(event: ChatNews): void {
+  #hear(event: ChatGroupEvent): void {
     this.events.push(event);
     if (event.type === "deliver") this.lines.push(`${event.sender}:${event.seq}:${event.text}`);
   }
 }
 
 /** Chatters and the network between them. */
-export class VirtualChat extends VirtualStanding<Chatter> {
+export class VirtualChat extends VirtualNamedGroupWorld<Chatter> {
   constructor(options: VirtualNamedGroupOptions = {}) {
     super(options, (chat, self) => new Chatter(chat as VirtualChat, self));
   }

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import {
   BYTE_DECODER,
-  LINE_LENGTH_MAX,
   LineReader,
+  MAX_LINE_LENGTH,
 } from "../../../src/cli/terminal/line_reader.ts";
 
 /** A source that gives the bytes in chunks of the given sizes, in turn. */
@@ -47,9 +47,9 @@ Deno.test("lines don't depend on how the input is cut into chunks", async () => 
 });
 
 Deno.test("a line that is too long is cut, and the next one is not", async () => {
-  const text = `${"x".repeat(3 * LINE_LENGTH_MAX)}\nnext\n`;
+  const text = `${"x".repeat(3 * MAX_LINE_LENGTH)}\nnext\n`;
   const [first, ...others] = await allLines(text, [4096]);
-  assert.equal(first, "x".repeat(LINE_LENGTH_MAX));
+  assert.equal(first, "x".repeat(MAX_LINE_LENGTH));
   assert.deepEqual(others, ["next"]);
 });
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { stripVTControlCharacters } from "node:util";
 import { COMMANDS } from "../../../main.ts";
-import { topicHelp } from "../../../src/app/cli/topic_help.ts";
+import { formatTopicHelp } from "../../../src/app/cli/topic_help.ts";
 import { TOPICS } from "../../../src/app/cli/topics.ts";
-import { FILE } from "../../../src/app/cli/topics/topology.ts";
+import { EXAMPLE_FILE_LINES } from "../../../src/app/cli/topics/topology.ts";
 import { ORDERS } from "../../../src/base/process.ts";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { parseTopology } from "../../../src/cli/topology_file.ts";
@@ -21,7 +21,7 @@ const LINES_MAX = 90;
 
 async function pageOf(name: string, layout = PLAIN): Promise<string> {
   const { load, commands } = TOPICS[name]!;
-  return topicHelp(await load(), commands, layout);
+  return formatTopicHelp(await load(), commands, layout);
 }
 
 /** What the help prints. */
@@ -166,7 +166,7 @@ ioTest("the topic order covers every order", async () => {
 });
 
 Deno.test("the example file in the topic topology is valid", async () => {
-  assert.deepEqual((await parseTopology(FILE.join("\n"), "topology.txt")).regions, [
+  assert.deepEqual((await parseTopology(EXAMPLE_FILE_LINES.join("\n"), "topology.txt")).regions, [
     "home",
     "office",
     "cloud",

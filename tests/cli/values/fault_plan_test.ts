@@ -1,21 +1,21 @@
 import assert from "node:assert/strict";
-import { NO_PLAN } from "../../../src/base/fault_plan.ts";
+import { EMPTY_FAULT_PLAN } from "../../../src/base/fault_plan.ts";
 import {
   checkPlan,
-  parseCuts,
-  parseIntervals,
-  parseMoments,
-  plannedCuts,
-  plannedIntervals,
-  plannedMoments,
+  intervalFaults,
+  parseIntervalFaults,
+  parsePartitions,
+  parsePointFaults,
+  plannedPartitions,
+  pointFaults,
 } from "../../../src/cli/values/fault_plan.ts";
 import { refuses } from "./refuses.ts";
 
 Deno.test("a crash has a process and a time", () => {
   const crash = (process: number, atMs: number) => ({ process, atMs });
-  assert.deepEqual(parseMoments("2@3s"), [crash(2, 3000)]);
-  assert.deepEqual(parseMoments("2,3@3s"), [crash(2, 3000), crash(3, 3000)]);
-  assert.deepEqual(parseMoments("4@5s,0,1@250ms"), [
+  assert.deepEqual(parsePointFaults("2@3s"), [crash(2, 3000)]);
+  assert.deepEqual(parsePointFaults("2,3@3s"), [crash(2, 3000), crash(3, 3000)]);
+  assert.deepEqual(parsePointFaults("4@5s,0,1@250ms"), [
     crash(0, 250),
     crash(1, 250),
     crash(4, 5000),
@@ -23,18 +23,18 @@ Deno.test("a crash has a process and a time", () => {
 });
 
 Deno.test("a stop has a process, a beginning and an end", () => {
-  assert.deepEqual(parseIntervals("2@3s-5s"), [{ process: 2, fromMs: 3000, untilMs: 5000 }]);
-  assert.deepEqual(parseIntervals("2@3-5s,1@500ms-1s"), [
+  assert.deepEqual(parseIntervalFaults("2@3s-5s"), [{ process: 2, fromMs: 3000, untilMs: 5000 }]);
+  assert.deepEqual(parseIntervalFaults("2@3-5s,1@500ms-1s"), [
     { process: 1, fromMs: 500, untilMs: 1000 },
     { process: 2, fromMs: 3000, untilMs: 5000 },
   ]);
 });
 
 Deno.test("a cut has parts", () => {
-  assert.deepEqual(parseCuts("0,1/2,3,4@2s-8s"), [
+  assert.deepEqual(parsePartitions("0,1/2,3,4@2s-8s"), [
     { parts: [[0, 1], [2, 3, 4]], fromMs: 2000, untilMs: 8000 },
   ]);
-  assert.deepEqual(parseCuts("0/1@3s-4s,0/1/2,3@1s-2s"), [
+  assert.deepEqual(parsePartitions("0/1@3s-4s,0/1/2,3@1s-2s"), [
     { parts: [[0], [1], [2, 3]], fromMs: 1000, untilMs: 2000 },
     { parts: [[0], [1]], fromMs: 3000, untilMs: 4000 },
   ]);
@@ -43,9 +43,9 @@ Deno.test("a cut has parts", () => {
 Deno.test("a formatted plan reads back as the same one", () => {
   for (
     const [kind, text] of [
-      [plannedMoments(), "2@3s,3@3s,0@70.5s"],
-      [plannedIntervals(), "2@500ms-1s,2@3s-5s"],
-      [plannedCuts(), "0,1/2,3,4@2s-8s,0/1@9s-1m"],
+      [pointFaults(), "2@3s,3@3s,0@70.5s"],
+      [intervalFaults(), "2@500ms-1s,2@3s-5s"],
+      [plannedPartitions(), "0,1/2,3,4@2s-8s,0/1@9s-1m"],
     ] as const
   ) {
     const value = kind.parse(text);
@@ -55,7 +55,7 @@ Deno.test("a formatted plan reads back as the same one", () => {
 });
 
 Deno.test("what is not a plan is refused with the reason", () => {
-  refuses(parseMoments, {
+  refuses(parsePointFaults, {
     "": 'expected processes and a time such as 2@3s, got ""',
     "2": 'expected processes and a time such as 2@3s, got "2"',
     "@3s": 'expected processes and a time such as 2@3s, got "@3s"',
@@ -65,11 +65,11 @@ Deno.test("what is not a plan is refused with the reason", () => {
     "2@3": '"3" has no unit: write 3ms or 3s',
     "2,@3s": '"" in "2," is not the number of a process',
   });
-  refuses(parseIntervals, {
+  refuses(parseIntervalFaults, {
     "2@3s": '"3s" is a single point in time: write a range such as 3s-5s',
     "2@3s-3s": '"3s-3s" is a single point in time: write a range such as 3s-5s',
   });
-  refuses(parseCuts, {
+  refuses(parsePartitions, {
     "0,1@2s-3s": '"0,1" has no second part: write two, such as 0,1/2,3,4@2s-8s',
     "0/1,0@2s-3s": 'Process 0 appears twice in "0/1,0"',
   });
@@ -78,9 +78,9 @@ Deno.test("what is not a plan is refused with the reason", () => {
 Deno.test("a plan must fit the group", () => {
   const check = (crashes: string, restarts: string, processes: number) =>
     checkPlan({
-      ...NO_PLAN,
-      crashes: parseMoments(crashes),
-      restarts: restarts === "" ? [] : parseMoments(restarts),
+      ...EMPTY_FAULT_PLAN,
+      crashes: parsePointFaults(crashes),
+      restarts: restarts === "" ? [] : parsePointFaults(restarts),
     }, processes);
   check("2@3s,2@7s", "2@6s", 3);
   const refused = (crashes: string, restarts: string, message: string) =>
@@ -93,10 +93,13 @@ Deno.test("a plan must fit the group", () => {
   refused("2@3s,2@4s", "", "--crash: process 2 is dead at 4s: use --restart before that");
   refused("2@3s", "2@2s", "--restart: process 2 is alive at 2s: use --crash before that");
   refused("2@3s", "1@4s", "--restart: process 1 is alive at 4s: use --crash before that");
-  const stops = parseIntervals("2@2s-4s,1@5s-6s");
-  checkPlan({ ...NO_PLAN, crashes: parseMoments("2@3s"), stops }, 3);
-  assert.throws(() => checkPlan({ ...NO_PLAN, crashes: parseMoments("1@3s"), stops }, 3), {
-    name: "RangeError",
-    message: "--stop: process 1 is dead at 5s: use --restart before that",
-  });
+  const stops = parseIntervalFaults("2@2s-4s,1@5s-6s");
+  checkPlan({ ...EMPTY_FAULT_PLAN, crashes: parsePointFaults("2@3s"), stops }, 3);
+  assert.throws(
+    () => checkPlan({ ...EMPTY_FAULT_PLAN, crashes: parsePointFaults("1@3s"), stops }, 3),
+    {
+      name: "RangeError",
+      message: "--stop: process 1 is dead at 5s: use --restart before that",
+    },
+  );
 });

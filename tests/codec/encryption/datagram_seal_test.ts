@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { DatagramSeal } from "../../../src/codec/encryption/datagram_seal.ts";
+import { DatagramCipher } from "../../../src/codec/encryption/datagram_seal.ts";
 
 const SECRET = new Uint8Array(32).fill(7);
 
 /** Sockets with names, between which a test carries datagrams by hand. */
 class Wire {
   readonly under: { datagram: Uint8Array; from: string; to: string }[] = [];
-  readonly sockets = new Map<string, DatagramSeal<string>>();
+  readonly sockets = new Map<string, DatagramCipher<string>>();
   readonly heard: string[] = [];
   #sessions = 0;
 
@@ -15,7 +15,7 @@ class Wire {
     const send = (datagram: Uint8Array, to: string) =>
       this.under.push({ datagram, from: name, to });
     const session = new Uint8Array(12).fill(++this.#sessions);
-    const seal = new DatagramSeal<string>({ secret, session, keyOf: (to) => to, send });
+    const seal = new DatagramCipher<string>({ secret, session, addressKey: (to) => to, send });
     this.sockets.set(name, seal);
     return {
       send(text: Uint8Array, to: string, now: number, isForAll = false) {

@@ -98,7 +98,7 @@ ioTest("a report names processes as the logs do", () =>
     await Deno.writeTextFile(`${dir}/a.csv`, DISAGREEING);
     const { code } = await runHere(["report", dir]);
     assert.equal(code, 0);
-    const { orders: [order] } = await readReport(`${dir}/report.html`);
+    const { runs: [order] } = await readReport(`${dir}/report.html`);
     assert.deepEqual(order!.processes.map(({ name }) => name), ["P1", "P2"]);
     assert.deepEqual(order!.processes.map(({ logName }) => logName), ["P1", "P2"]);
     const total = order!.verdicts.find(({ property }) => property === "total");
@@ -112,7 +112,7 @@ ioTest("a report on logs without events claims nothing", () =>
       "event,process,sender,seq\nDeliver,1,1,1\nDeliver,2,1,1\n",
     );
     assert.equal((await runHere(["report", dir])).code, 1);
-    const { summary, orders: [order] } = await readReport(`${dir}/report.html`);
+    const { summary, runs: [order] } = await readReport(`${dir}/report.html`);
     assert.match(
       summary[0]!,
       /^lamport: nothing can be checked: the events are called "Deliver" \(2\)/,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
-import type { RunEvent } from "../../../src/report/run_event.ts";
+import type { RunSummary } from "../../../src/report/run_event.ts";
 import {
   assertClean,
   assertRefused,
@@ -56,7 +56,7 @@ ioTest(
       for (const [i, round] of rounds.entries()) {
         const [logged] = await readRuns(round);
         assert.equal(logged!.notes.messagesPerPeer, i + 1);
-        assert.equal((await readReport(reports[i]!)).orders[0]!.event.messagesPerPeer, i + 1);
+        assert.equal((await readReport(reports[i]!)).runs[0]!.summary.messagesPerPeer, i + 1);
       }
       await Deno.writeTextFile(`${rounds[1]}/lamport/mine.jsonl`, "");
       const refusal =
@@ -366,7 +366,7 @@ async function judgeLogs(dir: string, ...more: string[]): Promise<Ending> {
 }
 
 /** The part of a run's result that logs alone determine. */
-function withoutTraffic(run: RunEvent): RunEvent {
+function withoutTraffic(run: RunSummary): RunSummary {
   return { ...run, datagrams: null, bytes: null };
 }
 

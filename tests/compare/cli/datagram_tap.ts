@@ -6,7 +6,7 @@
  * true datagrams at hand to play with.
  */
 
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 
 /** So many of the last datagrams are kept. */
 const KEPT = 500;
@@ -19,7 +19,7 @@ export class DatagramTap implements AsyncDisposable {
   #target: Deno.NetAddr | null = null;
   /** What waits for {@linkcode release}; null while nothing is held. */
   #held: Uint8Array[] | null = null;
-  readonly #changed = new News(() => `There are ${this.count}`);
+  readonly #changed = new Waiter(() => `There are ${this.count}`);
 
   /** How many datagrams came so far. */
   count = 0;
@@ -86,7 +86,7 @@ export class DatagramTap implements AsyncDisposable {
       if (this.#kept.length > KEPT) this.#kept.shift();
       if (this.#held !== null) this.#held.push(bytes);
       else await this.#handOn(bytes);
-      this.#changed.tell();
+      this.#changed.notify();
     }
   }
 }

@@ -6,7 +6,7 @@ import { type Order, ORDERS } from "../../../src/base/process.ts";
 import { Registration } from "../../../src/manager/host/manager_client.ts";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import { promised } from "../../../src/multicast/checkers/check_run.ts";
-import type { RunEvent } from "../../../src/report/run_event.ts";
+import type { RunSummary } from "../../../src/report/run_event.ts";
 import {
   assertClean,
   type Ending,
@@ -162,7 +162,7 @@ export const RUN_KEYS = [
 const UNUSUAL = ["overflowed", "paths", "slowest", "busyRates"];
 
 /** The keys of a run that each one has. */
-export function standardKeys(run: RunEvent): string[] {
+export function standardKeys(run: RunSummary): string[] {
   return Object.keys(run).filter((key) => !UNUSUAL.includes(key));
 }
 
@@ -170,7 +170,7 @@ export function standardKeys(run: RunEvent): string[] {
 export function cleanRuns(
   ending: Pick<Ending, "events">,
   messages: number,
-): Record<Order, RunEvent> {
+): Record<Order, RunSummary> {
   const runs = runsOf(ending);
   assert.deepEqual(runs.map(({ order }) => order), ORDERS);
   for (const run of runs) {
@@ -178,11 +178,11 @@ export function cleanRuns(
     assert.equal(run.messages, messages);
     assert.deepEqual(run.promised, promised(run.order).filter((each) => each !== "views"));
   }
-  return Object.fromEntries(runs.map((run) => [run.order, run])) as Record<Order, RunEvent>;
+  return Object.fromEntries(runs.map((run) => [run.order, run])) as Record<Order, RunSummary>;
 }
 
 /** Asserts that a run which was cut short broke nothing, whatever can't be checked. */
-export function assertNothingViolated(run: RunEvent | undefined): asserts run is RunEvent {
+export function assertNothingViolated(run: RunSummary | undefined): asserts run is RunSummary {
   assert.ok(run !== undefined, "there is no such run");
   assert.ok(!Object.values(run.properties).includes("violated"), JSON.stringify(run));
 }

@@ -3,13 +3,13 @@ import { setImmediate } from "node:timers";
 import { Terminal, type TerminalOptions } from "../../../src/cli/terminal/terminal.ts";
 import { LivePage } from "../../../src/compare/cli/live_page.ts";
 import type { RunProgress } from "../../../src/compare/host/comparison.ts";
-import { multicastReport } from "../../../src/multicast/cli/multicast_report.ts";
+import { buildMulticastReport } from "../../../src/multicast/cli/multicast_report.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
 import type { LiveMessage } from "../../../src/report/live_message.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import { ioTest } from "../../permissions.ts";
 import { finishedRun } from "../../report/page/live_feed.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 import { look, ofType } from "./live_viewer.ts";
 
 const NEVER = new AbortController().signal;
@@ -43,11 +43,16 @@ async function untilReceived(
 ): Promise<LiveMessage[]> {
   const { show, url } = await open();
   const received: LiveMessage[] = [];
-  const changed = new News(() => JSON.stringify(received));
-  show.startExperiment({ orders: ["fifo"], wanted: 2, messagesPerPeer: 5, senders: null });
+  const changed = new Waiter(() => JSON.stringify(received));
+  show.startExperiment({
+    orders: ["fifo"],
+    expectedProcesses: 2,
+    messagesPerPeer: 5,
+    senders: null,
+  });
   const looking = look(url, (message) => {
     received.push(message);
-    changed.tell();
+    changed.notify();
   });
   const seen: Seen = async (type, count) => {
     await changed.until(`${count} messages ${type}`, () => ofType(received, type).length >= count);
@@ -62,19 +67,21 @@ const MEMBERS = [{ name: "a", region: null }, { name: "b", region: "eu" }];
 const RUN = { order: "fifo", processes: MEMBERS, messages: 10, log: true };
 
 function progressOf(...processes: RunProgress["processes"]): RunProgress {
-  return { multicast: 0, delivered: 0, processes, awaited: new Map(), slowest: null };
+  return { multicast: 0, delivered: 0, processes, waiterCounts: new Map(), slowest: null };
 }
 
 ioTest("viewers get each process's progress immediately, and then periodically", async () => {
   const messages = await untilReceived(async (show, seen) => {
-    show.order(RUN);
-    show.progress(progressOf({ multicast: 1, delivered: 2 }, { multicast: 3, delivered: 4 }));
+    show.startRun(RUN);
+    show.publishProgress(
+      progressOf({ multicast: 1, delivered: 2 }, { multicast: 3, delivered: 4 }),
+    );
     await seen("progress", 1);
-    for (let i = 0; i < 100; i++) show.progress(progressOf({ multicast: i, delivered: i }));
-    show.members(MEMBERS);
+    for (let i = 0; i < 100; i++) show.publishProgress(progressOf({ multicast: i, delivered: i }));
+    show.publishMembers(MEMBERS);
     await seen("members", 1);
-    show.order(RUN);
-    show.progress({ ...progressOf({ multicast: 5, delivered: 6 }), slowest: 0 });
+    show.startRun(RUN);
+    show.publishProgress({ ...progressOf({ multicast: 5, delivered: 6 }), slowest: 0 });
   });
   const received = ofType(messages, "progress");
   assert.deepEqual(received[0], { type: "progress", multicast: [1, 3], delivered: [2, 4] });
@@ -91,15 +98,21 @@ ioTest("viewers are notified of restarts and views", async () => {
   const address = { host: "127.0.0.1", port: 9 };
   const [, b] = MEMBERS as [unknown, { name: string; region: string }];
   const messages = await untilReceived(async (show, seen) => {
-    const { onReturned, onView } = show.order(RUN);
+    const { onRestarted, onView } = show.startRun(RUN);
     const startAt = Date.now();
-    onReturned(2, 1, { ...b, ...{ udp: address, control: address, ageMs: 5 } });
+    onRestarted(2, 1, { ...b, ...{ udp: address, control: address, ageMs: 5 } });
     const left = [{ process: 1, why: "ended" }] as const;
     const times = { since: startAt + 10_000, at: startAt + 10_007 };
     onView(0, { ...{ after: 0, restored: 0, number: 2, members: [0], left }, ...times });
     await seen("view", 1);
   });
-  const returned = { type: "returned", process: 2, formerly: 1, name: "b", region: "eu" } as const;
+  const returned = {
+    type: "returned",
+    process: 2,
+    previousIncarnation: 1,
+    name: "b",
+    region: "eu",
+  } as const;
   assert.deepEqual(ofType(messages, "returned"), [returned]);
   const [view] = ofType(messages, "view");
   assert.deepEqual([view!.process, view!.number, view!.members], [0, 2, [0]]);
@@ -109,22 +122,22 @@ ioTest("viewers are notified of restarts and views", async () => {
 
 ioTest("viewers are notified that a run without logs has no events", async () => {
   const messages = await untilReceived((show) => {
-    show.order(RUN);
-    show.order({ ...RUN, log: false });
+    show.startRun(RUN);
+    show.startRun({ ...RUN, log: false });
   });
   assert.deepEqual(ofType(messages, "order").map(({ maxEvents }) => maxEvents), [20_000, 0]);
 });
 
 ioTest("viewers get the list of registered members whenever it changes", async () => {
   const messages = await untilReceived(async (show, seen) => {
-    show.members([MEMBERS[0]!]);
+    show.publishMembers([MEMBERS[0]!]);
     await seen("members", 1);
-    show.members([MEMBERS[0]!]);
-    show.verdict(finishedRun("fifo", 2, 10), []);
+    show.publishMembers([MEMBERS[0]!]);
+    show.publishVerdict(finishedRun("fifo", 2, 10), []);
     await seen("verdict", 1);
-    show.members([MEMBERS[1]!]);
+    show.publishMembers([MEMBERS[1]!]);
     await seen("members", 2);
-    show.members([{ ...MEMBERS[1]!, region: "us" }]);
+    show.publishMembers([{ ...MEMBERS[1]!, region: "us" }]);
   });
   assert.deepEqual(ofType(messages, "members").map(({ members }) => members), [
     [MEMBERS[0]],
@@ -135,7 +148,7 @@ ioTest("viewers get the list of registered members whenever it changes", async (
 
 ioTest("viewers learn which processes share a clock, but no machine names", async () => {
   const messages = await untilReceived((show) => {
-    const { onJoined } = show.order(RUN);
+    const { onJoined } = show.startRun(RUN);
     onJoined(0, "eu", "one");
     onJoined(1, null, "two");
     onJoined(2, null, "one");
@@ -149,9 +162,12 @@ ioTest("viewers learn which processes share a clock, but no machine names", asyn
 
 ioTest("failures after the end aren't published", async () => {
   const messages = await untilReceived((show) => {
-    show.verdict(finishedRun("fifo", 2, 10), []);
-    show.report(multicastReport([], { version: "1.2.3", command: null, facts: [] }), true);
-    show.failure("the file can't be written");
+    show.publishVerdict(finishedRun("fifo", 2, 10), []);
+    show.publishReport(
+      buildMulticastReport([], { version: "1.2.3", command: null, facts: [] }),
+      true,
+    );
+    show.publishFailure("the file can't be written");
   });
   assert.deepEqual(messages.slice(-2).map(({ type }) => type), ["report", "end"]);
 });

@@ -55,7 +55,7 @@ ioTest("a viewer sees everything from the first registration to the report", asy
   assert.deepEqual(messages.at(-1), { type: "end" });
   const last = messages.at(-2);
   assert.ok(last?.type === "report");
-  assert.deepEqual(last.report.orders.map(({ event }) => event), runsOf({ events }));
+  assert.deepEqual(last.report.runs.map(({ summary }) => summary), runsOf({ events }));
   assert.equal(code, 0);
 });
 
@@ -76,7 +76,7 @@ ioTest("Ctrl-C stops a live run like any other, and viewers are notified", async
   assert.match(ofType(messages, "verdict")[0]!.problems[0]!, cut);
   const { report } = ofType(messages, "report")[0]!;
   assert.match(report.summary[0]!, /^lamport: interrupted before its end/);
-  assert.match(report.orders[0]!.problems![0]!, cut);
+  assert.match(report.runs[0]!.problems![0]!, cut);
 });
 
 ioTest(

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Terminal } from "../../../src/cli/terminal/terminal.ts";
-import { loggedReport } from "../../../src/compare/cli/logged_report.ts";
+import { buildReportFromLogs } from "../../../src/compare/cli/logged_report.ts";
 import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
@@ -36,7 +36,9 @@ async function reportOn(folder: string, files: Readonly<Record<string, string>>)
 async function report(folder: string, order?: string): Promise<ReportData> {
   const terminal = new Terminal({ command: "mpcomm report", streams: new FakeStreams() });
   const runs = (await readRuns(folder)).filter((run) => order === undefined || run.order === order);
-  return await loggedReport(runs.map((run) => checkLoggedRun(run)), terminal, { dir: folder });
+  return await buildReportFromLogs(runs.map((run) => checkLoggedRun(run)), terminal, {
+    dir: folder,
+  });
 }
 
 ioTest(
@@ -55,17 +57,17 @@ ioTest(
   "messages missing from a damaged log are neither lost nor out of order",
   () =>
     inFolder(async (folder) => {
-      const { summary, orders } = await reportOn(folder, {
+      const { summary, runs } = await reportOn(folder, {
         "0.jsonl": log(0, "m1 d0:1"),
         "1.jsonl": "garbage\n",
       });
-      const [{ event, processes }] = orders as [typeof orders[0]];
+      const [{ summary: event, processes }] = runs as [typeof runs[0]];
       assert.deepEqual([event.lost, event.roundsOutOfOrder], [0, 0]);
       assert.deepEqual(summary, [
         "lamport: what p1 did is only partly known: its log has lines that can't be read, and messages " +
         "that may have been in them don't count as lost or out of order.",
       ]);
-      assert.deepEqual(processes.map(({ hasHoles }) => hasHoles === true), [false, true]);
+      assert.deepEqual(processes.map(({ isLogDamaged }) => isLogDamaged === true), [false, true]);
     }),
 );
 

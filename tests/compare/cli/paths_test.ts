@@ -4,11 +4,11 @@
 
 import assert from "node:assert/strict";
 import { checkPath } from "../../../src/multicast/cli/check_path.ts";
-import { type PathOptions, PLAIN_PATH } from "../../../src/multicast/simulator/path_options.ts";
+import { DEFAULT_PATH, type PathOptions } from "../../../src/multicast/simulator/path_options.ts";
 import { simulatePath } from "../../../src/multicast/simulator/path_simulation.ts";
 
-const LOSSY = { ...PLAIN_PATH.faults, lossRate: 0.01 };
-const BESIDE_TCP = { beside: "tcp", durationMs: 100_000 } as const;
+const LOSSY = { ...DEFAULT_PATH.faults, lossRate: 0.01 };
+const BESIDE_TCP = { crossTraffic: "tcp", durationMs: 100_000 } as const;
 
 /** Differences from a path of 20 Mbit/s with a round trip of 40 ms, which holds 100,000 bytes. */
 const PATHS: Readonly<Record<string, Partial<PathOptions>>> = {
@@ -29,13 +29,13 @@ const PATHS: Readonly<Record<string, Partial<PathOptions>>> = {
   "a slow receiver": { busyMs: 1 },
   "a cut of 10 s": { cutMs: 10_000 },
   "a cut of 10 s on a lossy path": { cutMs: 10_000, faults: LOSSY },
-  "another group": { beside: "group" },
+  "another group": { crossTraffic: "group" },
   "TCP": BESIDE_TCP,
   "TCP with a long queue": { ...BESIDE_TCP, queueBytes: 200_000 },
   "TCP with a very long queue": { ...BESIDE_TCP, queueBytes: 400_000 },
   "TCP nearby": { ...BESIDE_TCP, bytesPerSecond: 1_500_000, delayMs: 2 },
   "another group on a lossy path": {
-    beside: "group",
+    crossTraffic: "group",
     bytesPerSecond: 3_125_000,
     delayMs: 6,
     faults: { ...LOSSY, lossRate: 0.007 },
@@ -70,7 +70,7 @@ for (const [name, path] of Object.entries(PATHS)) {
     name: `a group makes good use of its path: ${name}`,
     ignore: UNMENDED.has(name),
     fn() {
-      const run = { ...PLAIN_PATH, seed: 1, ...path };
+      const run = { ...DEFAULT_PATH, seed: 1, ...path };
       // A run may just miss a mark; then the next two must reach all.
       if (judge(run).length === 0) return;
       for (const seed of [run.seed + 1, run.seed + 2]) {
@@ -82,13 +82,13 @@ for (const [name, path] of Object.entries(PATHS)) {
 
 Deno.test("retransmissions to many receivers barely slow new messages", () => {
   const lossy = { processes: 12, delayMs: 30, bytesPerSecond: 625_000, durationMs: 8000 };
-  const faults = { ...PLAIN_PATH.faults, lossRate: 0.03 };
-  const { used } = simulatePath({ ...PLAIN_PATH, seed: 3, ...lossy, faults }).measures;
+  const faults = { ...DEFAULT_PATH.faults, lossRate: 0.03 };
+  const { used } = simulatePath({ ...DEFAULT_PATH, seed: 3, ...lossy, faults }).measures;
   assert.ok(used > 0.7, `${used}`);
 });
 
 Deno.test("a slow receiver nearby isn't overrun", () => {
   const slow = PATHS["a slow receiver nearby"]!;
-  const { dropped } = simulatePath({ ...PLAIN_PATH, seed: 1, ...slow }).measures;
+  const { dropped } = simulatePath({ ...DEFAULT_PATH, seed: 1, ...slow }).measures;
   assert.ok(dropped < 0.05, `${dropped}`);
 });

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../src/base/process.ts";
 import { promised } from "../../../src/multicast/checkers/check_run.ts";
-import type { RunEvent } from "../../../src/report/run_event.ts";
+import type { RunSummary } from "../../../src/report/run_event.ts";
 import { assertClean, type Ending, runsOf } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
@@ -215,7 +215,7 @@ ioTest("the tenth comparison server has as clean a run as the first", async () =
 });
 
 /** Whatever was before, nothing is lost, doubled or left over. */
-function assertAsClean(run: RunEvent, order: string): void {
+function assertAsClean(run: RunSummary, order: string): void {
   assert.equal(run.order, order);
   assertClean(run, 3 * MESSAGES);
   assert.equal(run.properties.agreement, "holds", "on this network not even none loses anything");

@@ -36,7 +36,7 @@ const COMPARED: ComparedRun = {
   traffic: { datagrams: 12, bytes: 345 },
   malformed: 0,
   clockJumpMs: 3_600_250,
-  overflowed: 9,
+  overflowDrops: 9,
   paths: [{
     from: 0,
     to: 1,
@@ -49,7 +49,7 @@ const COMPARED: ComparedRun = {
   busyRates: [0.5, null, null],
   corrupted: new Map([[1, 2]]),
   retransmitted: 0,
-  ended: new Set([1]),
+  exitedProcesses: new Set([1]),
   trace: {
     flights: [],
     left: 0,
@@ -60,8 +60,8 @@ const COMPARED: ComparedRun = {
     ],
   },
   problems: [
-    { process: 1, name: "b", reason: "is gone", culprit: true },
-    { process: 2, name: "c", reason: "waits for process 1 (b)", culprit: false },
+    { process: 1, name: "b", reason: "is gone", isCulprit: true },
+    { process: 2, name: "c", reason: "waits for process 1 (b)", isCulprit: false },
   ],
 };
 
@@ -71,7 +71,7 @@ async function keepAndRead(experiment: Experiment, compared: ComparedRun) {
   await inFolder(async (out) => {
     const manager = { host: "127.0.0.1", port: 7400 };
     const saved = new SavedRuns({ experiment, manager, out, report: undefined });
-    const { judgement, event } = checkLoggedRun({
+    const { checkResult, event } = checkLoggedRun({
       order: "fifo",
       directory: out,
       run: compared.run,
@@ -79,15 +79,15 @@ async function keepAndRead(experiment: Experiment, compared: ComparedRun) {
       latencyOf: compared.latencyOf,
       metadata: {},
       problems: [],
-      unreadable: 0,
+      problemCount: 0,
       number: null,
       logNames: null,
-      unseen: null,
-      uncheckable: null,
-      ignored: new Map(),
+      unobservedReason: null,
+      uncheckableReason: null,
+      ignoredKindCounts: new Map(),
       notes: { corrupted: [], ended: [] } as never,
     });
-    await saved.add({ order: "fifo", compared, judgement, event });
+    await saved.add({ order: "fifo", compared, checkResult, event });
     read.push(...await readRuns(out));
     assert.deepEqual(await readTrace(`${out}/fifo`, 3), compared.trace);
   });

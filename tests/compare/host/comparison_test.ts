@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import { NO_PLAN } from "../../../src/base/fault_plan.ts";
+import { EMPTY_FAULT_PLAN } from "../../../src/base/fault_plan.ts";
 import {
   type ComparedRun,
   Comparison,
   type RunProgress,
   type RunSpec,
 } from "../../../src/compare/host/comparison.ts";
-import type { SeenEvents } from "../../../src/compare/host/peer_link.ts";
+import type { JournalSlice } from "../../../src/compare/host/peer_link.ts";
 import { Journal } from "../../../src/history/journal.ts";
 import type { Member } from "../../../src/manager/wire/manager_messages.ts";
-import type { End, Start } from "../../../src/multicast/wire/control_messages.ts";
+import type { EndReply, StartRequest } from "../../../src/multicast/wire/control_messages.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { PeerHost } from "../../../src/peer/host/peer_host.ts";
 import { ioTest } from "../../permissions.ts";
@@ -27,7 +27,7 @@ const SPEC: RunSpec = {
   log: true,
   timeoutMs: 60_000,
   failureTimeoutMs: 1000,
-  plan: NO_PLAN,
+  plan: EMPTY_FAULT_PLAN,
 };
 
 const onProgress = () => {};
@@ -40,9 +40,9 @@ function makeViewer(processes: number, maxEvents: number) {
     maxEvents,
     looks: 0,
     onJoined: (process: number) => void joined.add(process),
-    onReturned() {},
+    onRestarted() {},
     onView() {},
-    onEvents(process: number, { kind, sender, seq, time, at }: SeenEvents) {
+    onEvents(process: number, { kind, sender, seq, time, at }: JournalSlice) {
       assert.ok(joined.has(process));
       viewer.looks++;
       kind.forEach((each, i) => {
@@ -126,7 +126,7 @@ async function firstRequest(isWatched: boolean): Promise<Record<string, unknown>
   const viewer = {
     maxEvents: 20_000,
     onJoined() {},
-    onReturned() {},
+    onRestarted() {},
     onEvents() {},
     onView() {},
   };
@@ -259,7 +259,7 @@ ioTest("the slowest process is reported while it limits the others", async () =>
 
 ioTest("both ends' measurements of a path are combined", async () => {
   const path = { roundTripMs: 40, bytesPerSecond: 1e6, lostRate: 0.02, datagramBytes: 1400 };
-  const compare = async (more: (start: Start) => Partial<End>) => {
+  const compare = async (more: (start: StartRequest) => Partial<EndReply>) => {
     const script: PeerScript = async (say, start) => {
       await say(ACCEPTED);
       for (const reply of handOver(start.process, () => {})) await say(reply);
@@ -269,9 +269,9 @@ ioTest("both ends' measurements of a path are combined", async () => {
     await using second = await FakePeer.open("p1", script);
     const { signal } = new AbortController();
     const comparison = await Comparison.connect([first.member, second.member], 2, signal);
-    const { overflowed, paths, busyRates } = await comparison.run(SPEC, { signal, onProgress });
+    const { overflowDrops, paths, busyRates } = await comparison.run(SPEC, { signal, onProgress });
     await comparison.close();
-    return { overflowed, paths, busyRates };
+    return { overflowed: overflowDrops, paths, busyRates };
   };
   const reported = await compare(({ process }) => ({
     paths: [{ to: 1 - process, ...path, limitedBy: "path" }],

@@ -8,8 +8,8 @@ import {
   type ControlReply,
   type ControlRequest,
   decodeControlRequest,
-  type End,
-  type Start,
+  type EndReply,
+  type StartRequest,
 } from "../../../src/multicast/wire/control_messages.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { journalChunks } from "../../../src/peer/host/journal_transfer.ts";
@@ -17,7 +17,7 @@ import { journalChunks } from "../../../src/peer/host/journal_transfer.ts";
 /** What a peer does when a run starts; `say` resolves when the message is on its way. */
 export type PeerScript = (
   say: (reply: ControlReply) => Promise<unknown>,
-  start: Start,
+  start: StartRequest,
 ) => Promise<void>;
 
 /** A peer that comparison servers can connect to. */
@@ -27,7 +27,7 @@ export class FakePeer implements AsyncDisposable {
   /** What it has been asked, in the order in which it was. */
   readonly requests: ControlRequest["type"][] = [];
   /** The latest run that it was asked to take part in. */
-  start: Start | null = null;
+  start: StartRequest | null = null;
   readonly member: Member;
 
   private constructor(name: string, server: TcpServer, more: Partial<Member>) {
@@ -83,7 +83,7 @@ export const ACCEPTED: ControlReply = {
 };
 
 /** It is at the end. */
-export const END: End = {
+export const END: EndReply = {
   type: "end",
   complete: true,
   waitingFor: [],

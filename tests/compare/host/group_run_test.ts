@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { type FaultPlan, NO_PLAN } from "../../../src/base/fault_plan.ts";
+import { EMPTY_FAULT_PLAN, type FaultPlan } from "../../../src/base/fault_plan.ts";
 import { Comparison } from "../../../src/compare/host/comparison.ts";
 import { findOutdated } from "../../../src/compare/host/group_run.ts";
 import type { GroupRunEvent } from "../../../src/compare/host/run_events.ts";
 import type { RunSpec } from "../../../src/compare/host/run_spec.ts";
 import type { Member } from "../../../src/manager/wire/manager_messages.ts";
-import type { ControlReply, Progress } from "../../../src/multicast/wire/control_messages.ts";
+import type { ControlReply, ProgressReply } from "../../../src/multicast/wire/control_messages.ts";
 import { ioTest } from "../../permissions.ts";
 import { ACCEPTED, END, FakePeer, handOver, type PeerScript } from "./fake_peer.ts";
 
@@ -21,11 +21,11 @@ const SPEC: RunSpec = {
   log: true,
   timeoutMs: 60_000,
   failureTimeoutMs: 50,
-  plan: NO_PLAN,
+  plan: EMPTY_FAULT_PLAN,
 };
 
 const PLAYS: ControlReply = { ...ACCEPTED, plays: true } as ControlReply;
-const RUNNING: Progress = {
+const RUNNING: ProgressReply = {
   type: "progress",
   state: "running",
   multicast: 0,
@@ -62,10 +62,10 @@ async function run(
   const { signal } = new AbortController();
   const members = peers.map(({ member }) => member);
   const comparison = await Comparison.connect(members, peers.length, signal);
-  const registered = () => Promise.resolve([...others.map(({ member }) => member), ...members]);
+  const listRegistered = () => Promise.resolve([...others.map(({ member }) => member), ...members]);
   const compared = await comparison.run({ ...SPEC, ...change }, {
     signal,
-    registered,
+    listRegistered,
     onProgress: () => {},
     onEvent: (each) => void events.push(each),
   });
@@ -109,7 +109,7 @@ ioTest(
     assert.deepEqual(journals.get(2)!.length, 1);
     assert.deepEqual(journals.get(0)!.views.map(({ number }) => number), [2]);
     assert.deepEqual([incomplete, cut], [new Set([2]), new Set([2])]);
-    assert.deepEqual(problems.map(({ process, culprit }) => [process, culprit]), [[2, true]]);
+    assert.deepEqual(problems.map(({ process, isCulprit }) => [process, isCulprit]), [[2, true]]);
     assert.deepEqual(events.map(({ type }) => type).sort(), ["gone", "view"]);
     const change = events.find(({ type }) => type === "view");
     assert.deepEqual(change, {
@@ -192,7 +192,7 @@ ioTest(
       await say(END);
     }], { ...WITH_VIEW_CHANGES, name: "p2" });
     const plan: FaultPlan = {
-      ...NO_PLAN,
+      ...EMPTY_FAULT_PLAN,
       crashes: [{ process: 2, atMs: 20 }],
       restarts: [{ process: 2, atMs: 40 }],
     };
@@ -218,7 +218,7 @@ ioTest("planned faults are sent to the processes concerned", async () => {
   };
   const peers: FakePeer[] = await open(stack, [script, script, script]);
   const plan: FaultPlan = {
-    ...NO_PLAN,
+    ...EMPTY_FAULT_PLAN,
     stops: [{ process: 1, fromMs: 5, untilMs: 10 }],
     cuts: [{ parts: [[0], [2]], fromMs: 5, untilMs: 10 }],
   };
@@ -242,7 +242,7 @@ ioTest("an excluded process isn't waited for once the others have finished", asy
   }]);
   const { compared: { problems }, events } = await run(peers);
   const reason = "was outside the group when the run ended";
-  assert.deepEqual(problems, [{ process: 2, name: "p2", reason, culprit: false }]);
+  assert.deepEqual(problems, [{ process: 2, name: "p2", reason, isCulprit: false }]);
   assert.ok(events.every(({ type }) => type !== "lost"), "the others have finished");
 });
 
@@ -261,7 +261,7 @@ ioTest("a run without enough survivors ends soon, with an event", async () => {
     const crashes = [0, 1, 2].slice(0, dead).map((process) => ({ process, atMs: 10 }));
     // Those who are started again couldn't join.
     const restarts = [{ process: 0, atMs: 3_600_000 }];
-    const { events } = await run(peers, { plan: { ...NO_PLAN, crashes, restarts } });
+    const { events } = await run(peers, { plan: { ...EMPTY_FAULT_PLAN, crashes, restarts } });
     return events.filter(({ type }) => type === "lost");
   };
   assert.deepEqual(await survivors(2), [{ type: "lost", processes: [2] }]);

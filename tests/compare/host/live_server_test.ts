@@ -117,7 +117,7 @@ ioTest("a late viewer gets all retained messages, in order", async () => {
   feed.end();
   assert.deepEqual(await early.read(), [...all, { n: 5 }]);
   assert.deepEqual(await late.read(), [...all, { n: 5 }]);
-  assert.equal(feed.readers, 0);
+  assert.equal(feed.readerCount, 0);
 });
 
 ioTest(
@@ -185,7 +185,7 @@ ioTest("a viewer that has read everything may wait indefinitely", async () => {
   const pending = next();
   await new Promise<void>((resolve) => setImmediate(resolve)); // It has asked for the next one.
   timers.runAll();
-  assert.equal(feed.readers, 1);
+  assert.equal(feed.readerCount, 1);
   feed.publish({ n: 2 });
   assert.match(await pending, /"n":2/);
   await reader.cancel();
@@ -201,7 +201,7 @@ ioTest("a stalled viewer doesn't block the others", async () => {
   const reader = body!.getReader();
   let got = 0;
   while (got < bytes) got += (await reader.read()).value!.length;
-  assert.equal(feed.readers, 2);
+  assert.equal(feed.readerCount, 2);
   await reader.cancel();
 });
 
@@ -308,7 +308,7 @@ ioTest("the server closes in time although a viewer has stalled", async () => {
   await untilReaders(feed, 1);
   publishMuch(feed);
   await inTime(server.close(10), () => "end");
-  assert.equal(feed.readers, 1);
+  assert.equal(feed.readerCount, 1);
   connection.close();
   await untilReaders(feed, 0);
 });

@@ -5,7 +5,7 @@ import { writeReplicatedStore } from "../../../src/coordinator/host/copy/stream_
 import { JetStream } from "../../../src/coordinator/host/replication/jet_stream.ts";
 import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
-import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
+import { MAX_PAYLOAD_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
 import { runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
@@ -31,7 +31,7 @@ function migrate(from: string, to: string, ...more: string[]) {
 function makeStore(path: string, messages: number): void {
   using log = SqliteMessageLog.open(path);
   for (let seq = 1; seq <= messages; seq++) {
-    const payload = new Uint8Array(seq % 4000 === 0 ? MAX_TEXT_BYTES : seq % 50).fill(seq);
+    const payload = new Uint8Array(seq % 4000 === 0 ? MAX_PAYLOAD_BYTES : seq % 50).fill(seq);
     log.append({ seq, at: 1000 + (seq >> 2), sender: `é${seq % 3}`, payload }, `é ${seq}`);
     if (seq % 100 === 0) log.commit();
   }
@@ -41,7 +41,7 @@ function makeStore(path: string, messages: number): void {
   log.saveMember(
     { id: "b", address, state: "online", session: "t", cursor: 0, offlineSince: null, queued },
   );
-  log.remember("a s", 0, 9000);
+  log.recordAnswer("a s", 0, 9000);
   log.commit();
   log.prune(300, 0);
   while (log.clean());

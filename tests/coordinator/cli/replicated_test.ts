@@ -5,7 +5,7 @@ import { encodeFrame } from "../../../src/codec/framing.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
-import { MAX_TEXT_BYTES } from "../../../src/persistent/protocol/messages.ts";
+import { MAX_PAYLOAD_BYTES } from "../../../src/persistent/protocol/messages.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { effort } from "../../effort.ts";
 import { ioTest } from "../../permissions.ts";
@@ -91,7 +91,7 @@ withServer("the largest messages go through a follower, and outlive all", async 
   await runCommands(member!, "disconnect");
   const [ada] = await group.startAll("ada");
   const follower = new CoordinatorClient(group.addresses[1 - await group.leader()]!);
-  const texts = ["a", "b", "c"].map((letter) => letter.repeat(MAX_TEXT_BYTES));
+  const texts = ["a", "b", "c"].map((letter) => letter.repeat(MAX_PAYLOAD_BYTES));
   for (const text of texts) {
     assert.equal((await follower.send(msend("€".repeat(63) + text[0], "ada", text))).type, "ok");
   }

@@ -4,7 +4,7 @@ import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { ownIdentity } from "../../../src/os/process_identity.ts";
 import { outboundAddress } from "../../../src/persistent/protocol/outbound_address.ts";
-import type { Open } from "../../../src/persistent/wire/persistent_messages.ts";
+import type { OpenMessage } from "../../../src/persistent/wire/persistent_messages.ts";
 import { ioTest } from "../../permissions.ts";
 
 ioTest(
@@ -22,7 +22,7 @@ ioTest(
     const participant = await TcpServer.listen(
       { host: "127.0.0.1", port: 0 },
       async (connection) => {
-        const { id, session } = await connection.receive() as Open;
+        const { id, session } = await connection.receive() as OpenMessage;
         connections.close().then(closed.resolve, closed.reject);
         await connection.send({ type: "opened", id, session, logged: 0 });
         await connection.receive();

@@ -8,20 +8,20 @@ import { Random } from "../../../src/base/random.ts";
 import { checkGossip } from "../../../src/gossip/checkers/check_gossip.ts";
 import { checkExchanges } from "../../../src/gossip/checkers/exchanges.ts";
 import { checkFirewalls } from "../../../src/gossip/checkers/firewalls.ts";
-import { checkPace } from "../../../src/gossip/checkers/latency.ts";
-import { checkMeasured } from "../../../src/gossip/checkers/measures.ts";
-import { checkPeers } from "../../../src/gossip/checkers/members.ts";
-import { checkOnce } from "../../../src/gossip/checkers/rumors.ts";
+import { checkLatencyBounds } from "../../../src/gossip/checkers/latency.ts";
+import { checkReachCounts } from "../../../src/gossip/checkers/measures.ts";
+import { checkPeerEvents } from "../../../src/gossip/checkers/members.ts";
+import { checkAtMostOnce } from "../../../src/gossip/checkers/rumors.ts";
 import { checkSchedule } from "../../../src/gossip/checkers/schedule.ts";
-import { checkEverywhere } from "../../../src/gossip/checkers/stores.ts";
+import { checkEventualDelivery } from "../../../src/gossip/checkers/stores.ts";
 import type { Digest, ExchangeAction, Rumor } from "../../../src/gossip/history/exchange_steps.ts";
 import type {
   GossipEvent,
   GossipHistory,
   GossipNodeState,
-  RumorHeard,
+  HistoryRumorId,
+  RumorDelivered,
   RumorSendCount,
-  SaidRumor,
 } from "../../../src/gossip/history/gossip_history.ts";
 
 const NODES = 3;
@@ -30,18 +30,18 @@ const LIMITS = {
   keepBytes: 100_000,
   maxSends: 10,
   maxTotalSends: 20,
-  maxPieces: Infinity,
+  maxRanges: Infinity,
   areReceiptsReliable: true,
   exchange: {
     intervalMs: 10_000,
-    supplyRumors: 2,
-    supplyUnits: 100,
-    soonMs: 1000,
-    answerMs: 1000,
-    retries: 3,
-    lateMs: 0,
+    maxSupplyRumors: 2,
+    maxSupplyUnits: 100,
+    earlyExchangeMs: 1000,
+    answerTimeoutMs: 1000,
+    maxRetries: 3,
+    maxTimerDelayMs: 0,
   },
-  paceMs: { rumor: 10, down: 10, up: 10 },
+  latencyBoundsMs: { rumor: 10, down: 10, up: 10 },
 };
 
 /** By default, each node has a single process, numbered `10 + node`. */
@@ -49,7 +49,7 @@ function defaultRun(node: number): number {
   return 10 + node;
 }
 
-function rumor(origin: number, seq = 1): SaidRumor {
+function rumor(origin: number, seq = 1): HistoryRumorId {
   return { origin, run: defaultRun(origin), seq };
 }
 
@@ -65,7 +65,12 @@ class HistoryBuilder {
     return this.hear(node, rumor(node, seq), text, "self");
   }
 
-  hear(node: number, heard: SaidRumor, text = `${heard.origin}`, by: RumorHeard["by"] = "rumor") {
+  hear(
+    node: number,
+    heard: HistoryRumorId,
+    text = `${heard.origin}`,
+    by: RumorDelivered["by"] = "rumor",
+  ) {
     return this.#add({ event: "heard", node, run: defaultRun(node), rumor: heard, text, by });
   }
 
@@ -91,12 +96,12 @@ class HistoryBuilder {
     return this;
   }
 
-  peer(node: number, other: number, isUp: boolean): this {
-    return this.#add({ event: "peer", node, run: defaultRun(node), other, isUp });
+  peer(node: number, peerNode: number, isUp: boolean): this {
+    return this.#add({ event: "peer", node, run: defaultRun(node), peerNode, isUp });
   }
 
-  send(node: number, sentRumor: SaidRumor, times: number): this {
-    this.sends.push({ node, run: defaultRun(node), rumor: sentRumor, times, lastAt: this.#at });
+  send(node: number, sentRumor: HistoryRumorId, sendCount: number): this {
+    this.sends.push({ node, run: defaultRun(node), rumor: sentRumor, sendCount, lastAt: this.#at });
     return this;
   }
 
@@ -105,7 +110,14 @@ class HistoryBuilder {
     const heard = this.events.flatMap((event) =>
       event.event === "heard" && event.node === node ? [event.rumor] : []
     );
-    return { run: defaultRun(node), kept: heard, reached: [], hot: 0, up: [0, 1, 2], ...change };
+    return {
+      run: defaultRun(node),
+      storedRumors: heard,
+      reachCounts: [],
+      hotCount: 0,
+      upNodes: [0, 1, 2],
+      ...change,
+    };
   }
 
   history(change: Partial<GossipHistory> = {}): GossipHistory {
@@ -116,7 +128,7 @@ class HistoryBuilder {
       exchanges: [],
       firewalls: [],
       settledAt: 0,
-      quietAt: 900,
+      quiescentAt: 900,
       endAt: 1000,
       limits: LIMITS,
       finalStates: [0, 1, 2].map((node) => this.finalState(node)),
@@ -155,7 +167,10 @@ Deno.test("a correct history has no violations", () => {
 
 Deno.test("a rumor is heard twice by one process", () => {
   const builder = new HistoryBuilder().spreadToAll(0).hear(2, rumor(0));
-  const finalState = [0, 1, 2].map((node) => ({ ...builder.finalState(node), kept: [rumor(0)] }));
+  const finalState = [0, 1, 2].map((node) => ({
+    ...builder.finalState(node),
+    storedRumors: [rumor(0)],
+  }));
   assert.deepEqual(builder.check({ finalStates: finalState }), [
     "once: node 2 heard rumor 1 of node 0 (process 10) again at 0.005 s, after hearing it at " +
     "0.004 s",
@@ -164,9 +179,12 @@ Deno.test("a rumor is heard twice by one process", () => {
 
 Deno.test("another process of the node may hear it again", () => {
   const builder = new HistoryBuilder().spreadToAll(0);
-  const again: GossipEvent = { ...builder.events.at(-1) as RumorHeard, run: 99 };
+  const again: GossipEvent = { ...builder.events.at(-1) as RumorDelivered, run: 99 };
   builder.events.push(again);
-  const finalState = [0, 1, 2].map((node) => ({ ...builder.finalState(node), kept: [rumor(0)] }));
+  const finalState = [0, 1, 2].map((node) => ({
+    ...builder.finalState(node),
+    storedRumors: [rumor(0)],
+  }));
   finalState[2] = { ...finalState[2]!, run: 99 };
   assert.deepEqual(builder.check({ finalStates: finalState }), []);
 });
@@ -192,9 +210,11 @@ Deno.test("a node doesn't hear what its own user says", () => {
 
 Deno.test("a store is missing a rumor, has a wrong one, or is out of order", () => {
   const builder = new HistoryBuilder().spreadToAll(0).spreadToAll(1);
-  const check = (kept: readonly SaidRumor[]) =>
+  const check = (storedRumors: readonly HistoryRumorId[]) =>
     builder.check({
-      finalStates: [0, 1, 2].map((node) => builder.finalState(node, node === 2 ? { kept } : {})),
+      finalStates: [0, 1, 2].map((node) =>
+        builder.finalState(node, node === 2 ? { storedRumors } : {})
+      ),
     });
   assert.deepEqual(check([rumor(0), rumor(1)]), []);
   assert.deepEqual(check([rumor(1)]), [
@@ -210,10 +230,10 @@ Deno.test("a store is missing a rumor, has a wrong one, or is out of order", () 
 
 Deno.test("a full store evicts its oldest rumors, and no others", () => {
   const builder = new HistoryBuilder().spreadToAll(0).spreadToAll(1).spreadToAll(2);
-  const check = (kept: readonly SaidRumor[], limits: Partial<typeof LIMITS>) =>
+  const check = (storedRumors: readonly HistoryRumorId[], limits: Partial<typeof LIMITS>) =>
     builder.check({
       limits: { ...LIMITS, ...limits },
-      finalStates: [0, 1, 2].map((node) => builder.finalState(node, { kept })),
+      finalStates: [0, 1, 2].map((node) => builder.finalState(node, { storedRumors })),
     });
   assert.deepEqual(check([rumor(1), rumor(2)], { keepRumors: 2 }), []);
   assert.match(check([rumor(2)], { keepRumors: 2 })[0]!, /^kept: .* was missing rumor 1 of node 1/);
@@ -247,8 +267,10 @@ Deno.test("a false membership event, a missing member, and a member that is down
     "0.001 s",
   ]);
   const builder = new HistoryBuilder();
-  const see = (up: readonly number[], last: GossipNodeState | null = builder.finalState(2)) =>
-    builder.check({ finalStates: [builder.finalState(0), builder.finalState(1, { up }), last] });
+  const see = (upNodes: readonly number[], last: GossipNodeState | null = builder.finalState(2)) =>
+    builder.check({
+      finalStates: [builder.finalState(0), builder.finalState(1, { upNodes }), last],
+    });
   assert.deepEqual(see([0, 1]), ["members: at the end, node 1 did not see node 2"]);
   assert.deepEqual(see([0, 1, 2], null), [
     "members: at the end, node 0 saw node 2, which was not up",
@@ -266,7 +288,9 @@ Deno.test("a node that is missing a rumor from another node's store adds to the 
 
 Deno.test("a rumor that no node stores needn't be anywhere", () => {
   const builder = new HistoryBuilder().say(1).spreadToAll(0);
-  const finalState = [0, 1, 2].map((node) => builder.finalState(node, { kept: [rumor(0)] }));
+  const finalState = [0, 1, 2].map((node) =>
+    builder.finalState(node, { storedRumors: [rumor(0)] })
+  );
   assert.deepEqual(
     builder.check({ finalStates: finalState, limits: { ...LIMITS, keepRumors: 1 } }),
     [],
@@ -275,13 +299,13 @@ Deno.test("a rumor that no node stores needn't be anywhere", () => {
 
 Deno.test("a rumor is still hot at the end, or is sent after the network is quiet", () => {
   const builder = new HistoryBuilder().spreadToAll(0);
-  const finalState = [0, 1, 2].map((node) => builder.finalState(node, { hot: node }));
-  assert.deepEqual(builder.check({ finalStates: finalState, quietAt: Infinity }), [
+  const finalState = [0, 1, 2].map((node) => builder.finalState(node, { hotCount: node }));
+  assert.deepEqual(builder.check({ finalStates: finalState, quiescentAt: Infinity }), [
     "silent: node 1 was still spreading 1 rumor at the end, at 1 s",
   ]);
   builder.send(1, rumor(0), 1);
-  assert.deepEqual(builder.check({ quietAt: 4 }), []);
-  assert.deepEqual(builder.check({ quietAt: 3 }), [
+  assert.deepEqual(builder.check({ quiescentAt: 4 }), []);
+  assert.deepEqual(builder.check({ quiescentAt: 3 }), [
     "silent: node 1 sent rumor 1 of node 0 (process 10) at 0.004 s, though all nodes had " +
     "every rumor from 0.003 s on",
   ]);
@@ -310,7 +334,9 @@ Deno.test("a violation names the rumor, the nodes and the time", () => {
       at,
     ]);
   const builder = new HistoryBuilder().spreadToAll(0).hear(2, rumor(0)).say(1).peer(0, 1, true);
-  const finalState = [0, 1, 2].map((node) => builder.finalState(node, { kept: [rumor(node % 2)] }));
+  const finalState = [0, 1, 2].map((node) =>
+    builder.finalState(node, { storedRumors: [rumor(node % 2)] })
+  );
   assert.deepEqual(placesOf(builder, { finalStates: finalState }), [
     ["once", "0.10.1", [2], 5],
     ["kept", "0.10.1", [1], 1000],
@@ -318,7 +344,7 @@ Deno.test("a violation names the rumor, the nodes and the time", () => {
     ["everywhere", "1.11.1", [0, 2], 1000],
   ]);
   const loud = new HistoryBuilder().spreadToAll(0).send(1, rumor(0), 11);
-  assert.deepEqual(placesOf(loud, { quietAt: 3 }), [
+  assert.deepEqual(placesOf(loud, { quiescentAt: 3 }), [
     ["silent", "0.10.1", [1], 4],
     ["bounded", "0.10.1", [1], 4],
   ]);
@@ -339,7 +365,7 @@ function randomHistory(random: Random): GossipHistory {
 
 /** Compares each pair of deliveries. */
 function isOnce({ events }: GossipHistory): boolean {
-  const heard = events.filter((event): event is RumorHeard => event.event === "heard");
+  const heard = events.filter((event): event is RumorDelivered => event.event === "heard");
   return heard.every((one, i) =>
     heard.every((other, j) =>
       i === j || one.run !== other.run || one.rumor.origin !== other.rumor.origin
@@ -352,7 +378,9 @@ function doAlternate({ events }: GossipHistory): boolean {
   return [0, 1, 2].every((node) =>
     [0, 1, 2].every((other) => {
       const turns = events.flatMap((event) =>
-        event.event === "peer" && event.node === node && event.other === other ? [event.isUp] : []
+        event.event === "peer" && event.node === node && event.peerNode === other
+          ? [event.isUp]
+          : []
       );
       return turns.every((isUp, i) => isUp === (i % 2 === 0)) &&
         (node !== other || turns.length === 0);
@@ -363,7 +391,7 @@ function doAlternate({ events }: GossipHistory): boolean {
 /** Searches each store for rumors that a node hasn't delivered. */
 function isEverywhere({ events, finalStates: finalState }: GossipHistory): boolean {
   return finalState.every((known) =>
-    known!.kept.every((kept) =>
+    known!.storedRumors.every((kept) =>
       [0, 1, 2].every((node) =>
         events.some((event) =>
           event.event === "heard" && event.node === node && event.rumor.origin === kept.origin
@@ -379,12 +407,12 @@ Deno.test("the checkers agree with naive ones on random histories", () => {
   for (let i = 0; i < 10_000; i++) {
     const history = randomHistory(random);
     const sentence = JSON.stringify(history.events);
-    assert.equal(checkOnce(history) === null, isOnce(history), sentence);
-    assert.equal(checkPeers(history) === null, doAlternate(history), sentence);
-    assert.equal(checkEverywhere(history) === null, isEverywhere(history), sentence);
-    if (checkOnce(history) !== null) counts.once++;
-    if (checkPeers(history) !== null) counts.peers++;
-    if (checkEverywhere(history) !== null) counts.everywhere++;
+    assert.equal(checkAtMostOnce(history) === null, isOnce(history), sentence);
+    assert.equal(checkPeerEvents(history) === null, doAlternate(history), sentence);
+    assert.equal(checkEventualDelivery(history) === null, isEverywhere(history), sentence);
+    if (checkAtMostOnce(history) !== null) counts.once++;
+    if (checkPeerEvents(history) !== null) counts.peers++;
+    if (checkEventualDelivery(history) !== null) counts.everywhere++;
   }
   for (const count of Object.values(counts)) {
     assert.ok(count > 500 && count < 9500, JSON.stringify(counts));
@@ -401,7 +429,7 @@ function connectedNetwork(): HistoryBuilder {
 
 /** Returns the latency violation, if any. */
 function latencyViolation(builder: HistoryBuilder): string | undefined {
-  return checkPace(builder.history())?.witness;
+  return checkLatencyBounds(builder.history())?.witness;
 }
 
 Deno.test("a rumor reaches the last node too late, or never", () => {
@@ -449,9 +477,9 @@ Deno.test("a node claims to have reached more or fewer than it has", () => {
   const check = (reached: number) => {
     const builder = connectedNetwork().say(0).hear(1, rumor(0)).hear(2, rumor(0));
     const finalState = [0, 1, 2].map((node) => builder.finalState(node));
-    finalState[0] = { ...finalState[0]!, reached: [reached] };
+    finalState[0] = { ...finalState[0]!, reachCounts: [reached] };
     // The processes started before the network settled.
-    return checkMeasured(builder.history({ finalStates: finalState, settledAt: 4 }))?.witness;
+    return checkReachCounts(builder.history({ finalStates: finalState, settledAt: 4 }))?.witness;
   };
   assert.equal(check(2), undefined);
   assert.match(
@@ -464,8 +492,8 @@ Deno.test("a node claims to have reached more or fewer than it has", () => {
 // --- firewalls
 
 Deno.test("behind a firewall, only a node that it isolates may be reported down, and only once", () => {
-  const check = (builder: HistoryBuilder, isolated: number | null, recoveredAt = Infinity) => {
-    const firewalls = [{ description: "a firewall", isolated, at: 0, recoveredAt }];
+  const check = (builder: HistoryBuilder, isolatedNode: number | null, recoveredAt = Infinity) => {
+    const firewalls = [{ description: "a firewall", isolatedNode, at: 0, recoveredAt }];
     return checkFirewalls(builder.history({ firewalls }))?.witness ?? "";
   };
   const once = new HistoryBuilder().pass(5).peer(0, 1, false);
@@ -483,9 +511,9 @@ function exchangeHistory(...steps: (readonly [at: number, ExchangeAction])[]): G
   return new HistoryBuilder().history({ exchanges: [{ node: 0, steps: timed }] });
 }
 
-function makeDigest(last: number, isQuestion: boolean): Digest {
-  const entries = last === 0 ? [] : [{ origin: "n1", run: 1, pieces: [[1, last] as const] }];
-  return { type: "digest", entries, isQuestion };
+function makeDigest(last: number, isOpening: boolean): Digest {
+  const entries = last === 0 ? [] : [{ origin: "n1", run: 1, ranges: [[1, last] as const] }];
+  return { type: "digest", entries, isOpening };
 }
 
 Deno.test("a digest must get the oldest missing rumors that fit, and a reply only if it has more", () => {

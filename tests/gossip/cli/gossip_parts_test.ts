@@ -6,34 +6,34 @@ import { parseNames } from "../../../src/cli/values/keywords.ts";
 import { durationOrOff } from "../../../src/cli/values/quantities.ts";
 import { assertCanAdd } from "../../../src/gossip/cli/gossip_machines.ts";
 import { GossipOutput } from "../../../src/gossip/cli/gossip_output.ts";
-import { type GossipPort, GossipSession } from "../../../src/gossip/cli/gossip_session.ts";
+import { GossipSession, type SessionNode } from "../../../src/gossip/cli/gossip_session.ts";
 import { describeSummary, summarize } from "../../../src/gossip/cli/gossip_summary.ts";
 import { watchMachines } from "../../../src/gossip/cli/run_gossip.ts";
 import { loadWords } from "../../../src/gossip/cli/word_list.ts";
-import type { GossipReport, Rumor } from "../../../src/gossip/host/gossip_host.ts";
+import type { GossipNodeReport, Rumor } from "../../../src/gossip/host/gossip_host.ts";
 import { SYSTEM_CLOCK } from "../../../src/net/emulation/link_clock.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import type { PrintedEvent } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 
-const REPORT: GossipReport = {
-  unheard: 0,
-  heard: 0,
-  kept: 0,
+const REPORT: GossipNodeReport = {
+  unconfirmedCount: 0,
+  seenCount: 0,
+  storedCount: 0,
   hot: 0,
   up: 0,
   down: 0,
   meanHops: 0,
   maxHops: 0,
-  measures: [],
+  spreadStats: [],
   rumorsSent: 0,
   duplicates: 0,
   supplied: 0,
   messagesSent: 0,
   peers: [],
-  sought: [],
+  unansweredContacts: [],
   datagrams: 0,
   frames: 0,
   bytes: 0,
@@ -48,7 +48,7 @@ const MACHINES = ["a", "b", "c"].map((name, i) => ({
 }));
 
 /** A session whose fake node records its calls. */
-function sessionOf(peers: GossipReport["peers"] = []) {
+function sessionOf(peers: GossipNodeReport["peers"] = []) {
   const streams = new FakeStreams();
   const did: string[] = [];
   const rumor: Rumor = {
@@ -59,7 +59,7 @@ function sessionOf(peers: GossipReport["peers"] = []) {
     wantsReceipt: true,
     hops: 0,
   };
-  const node: GossipPort = {
+  const node: SessionNode = {
     join: (name, { port }) => void did.push(`join ${name} ${port}`),
     say: (text) => {
       if (text.length > 15) throw new RangeError("too long");
@@ -104,7 +104,7 @@ ioTest(
     await using cleanup = new AsyncDisposableStack();
     cleanup.defer(() => Deno.remove(folder, { recursive: true }));
     const path = `${folder}/m.txt`;
-    const changed = new News();
+    const changed = new Waiter();
     const warnings: string[] = [];
     let ports: number[] = [];
     await Deno.writeTextFile(path, "a h:1\nb nowhere\n");
@@ -113,7 +113,7 @@ ioTest(
       MACHINES,
       (machines) => {
         ports = machines.map(({ address }) => address.port);
-        changed.tell();
+        changed.notify();
       },
       (text) => warnings.push(text),
       5,
@@ -240,7 +240,7 @@ Deno.test("a node that has left may be added again, and a dead one is retried an
 
 Deno.test("the measures follow from what a node counts", () => {
   assert.deepEqual(describeSummary(summarize(REPORT)), ["No rumors"]);
-  const alone = summarize({ ...REPORT, heard: 1, measures: [measure(0, 0, 0, null, 0)] });
+  const alone = summarize({ ...REPORT, seenCount: 1, spreadStats: [measure(0, 0, 0, null, 0)] });
   assert.deepEqual([alone.followed, alone.residue, alone.lastMs, alone.hops], [
     0,
     null,
@@ -249,14 +249,14 @@ Deno.test("the measures follow from what a node counts", () => {
   ]);
   const summary = summarize({
     ...REPORT,
-    heard: 4,
+    seenCount: 4,
     rumorsSent: 10,
     messagesSent: 31,
     duplicates: 5,
     supplied: 1,
     meanHops: 2.25,
     maxHops: 4,
-    measures: [
+    spreadStats: [
       measure(0, 0, 0, null, 0),
       measure(10, 9, 2, 100, 3),
       measure(10, 10, 0, 250.04321, 5),
@@ -287,13 +287,13 @@ Deno.test("the measures follow from what a node counts", () => {
 });
 
 function measure(
-  others: number,
+  peerCount: number,
   reached: number,
   missed: number,
   lastMs: number | null,
   lastHops: number,
 ) {
-  return { others, reached, missed, lastMs, lastHops };
+  return { peerCount, reached, missed, lastMs, lastHops };
 }
 
 Deno.test("the built-in words are numerous, plain and unique", async () => {

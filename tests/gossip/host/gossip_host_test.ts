@@ -5,13 +5,13 @@ import {
   type GossipEvent,
   GossipHost,
   type GossipHostOptions,
-  type GossipReport,
+  type GossipNodeReport,
   MAX_RUMOR_BYTES,
 } from "../../../src/gossip/host/gossip_host.ts";
 import { encodeGossip } from "../../../src/gossip/wire/gossip_messages.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { BOUND_MS, News } from "../../waiter.ts";
+import { BOUND_MS, Waiter } from "../../waiter.ts";
 import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 
 /** The options that a test may override. */
@@ -23,7 +23,7 @@ class Node implements AsyncDisposable {
   readonly address: { readonly host: string; readonly port: number };
   readonly name: string;
   host!: GossipHost;
-  readonly #changed = new News();
+  readonly #changed = new Waiter();
 
   private constructor(name: string, port: number) {
     this.name = name;
@@ -45,7 +45,7 @@ class Node implements AsyncDisposable {
       ...choice,
       onEvent: (event) => {
         node.events.push(event);
-        node.#changed.tell();
+        node.#changed.notify();
       },
     });
     return node;
@@ -73,7 +73,7 @@ class Node implements AsyncDisposable {
   }
 
   /** Checks in each turn of the event loop, since reports change without an event. */
-  async reports(test: (report: GossipReport) => boolean): Promise<void> {
+  async reports(test: (report: GossipNodeReport) => boolean): Promise<void> {
     const end = performance.now() + BOUND_MS;
     while (!test(this.host.report)) {
       assert.ok(performance.now() < end, "it never came");
@@ -216,8 +216,8 @@ ioTest("the store is bounded, and evicts the oldest rumors first", async () => {
   assert.equal(node.texts.length, 5);
   await using other = await Node.open("b", { keepBytes: 50_000 });
   for (let i = 0; i < 100; i++) other.host.say("x".repeat(1000));
-  const { kept } = other.host.report;
-  assert.ok(kept > 10 && kept <= 50, `${kept}`);
+  const { storedCount } = other.host.report;
+  assert.ok(storedCount > 10 && storedCount <= 50, `${storedCount}`);
 });
 
 ioTest("an origin learns which nodes its rumor reached, and at what cost", async () => {
@@ -225,15 +225,15 @@ ioTest("an origin learns which nodes its rumor reached, and at what cost", async
   const [first] = nodes.all as [Node];
   first.host.say("hello");
   for (const node of nodes.all) await node.hears("hello");
-  await first.reports(({ measures }) => measures[0]!.reached === 4);
-  const { measures, heard, rumorsSent, peers } = first.host.report;
-  const [measure] = measures;
+  await first.reports(({ spreadStats }) => spreadStats[0]!.reached === 4);
+  const { spreadStats, seenCount, rumorsSent, peers } = first.host.report;
+  const [measure] = spreadStats;
   // On a busy machine anti-entropy may reach some of them before the rumor does.
   const supplied = nodes.all.reduce((sum, { host }) => sum + host.report.supplied, 0);
-  assert.deepEqual([measure!.others, measure!.reached], [4, 4]);
+  assert.deepEqual([measure!.peerCount, measure!.reached], [4, 4]);
   assert.ok(measure!.missed <= supplied, `${measure!.missed} of ${supplied}`);
   assert.ok(measure!.lastHops >= 1 && measure!.lastMs! > 0);
-  assert.equal(heard, 1);
+  assert.equal(seenCount, 1);
   assert.ok(rumorsSent >= 1);
   assert.deepEqual(peers.map(({ name }) => name), ["n1", "n2", "n3", "n4"]);
 });

@@ -12,7 +12,7 @@ import type { LinkSpec } from "../../../src/net/emulation/link_spec.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { BOUND_MS, News } from "../../waiter.ts";
+import { BOUND_MS, Waiter } from "../../waiter.ts";
 import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 
 /** A transport, and the calls to its handler. */
@@ -22,7 +22,7 @@ class Endpoint implements GossipHandler, AsyncDisposable {
   readonly refusals: string[] = [];
   turns = 0;
   transport!: GossipTransport;
-  readonly #changed = new News();
+  readonly #changed = new Waiter();
 
   static async open(
     { host = "127.0.0.1", port = freePort(), link = {} }: {
@@ -42,22 +42,22 @@ class Endpoint implements GossipHandler, AsyncDisposable {
 
   receive(message: GossipMessage): void {
     this.heard.push(message);
-    this.#changed.tell();
+    this.#changed.notify();
   }
 
   accepted(address: string): void {
     this.acceptances.push(address);
-    this.#changed.tell();
+    this.#changed.notify();
   }
 
   refused(address: string): void {
     this.refusals.push(address);
-    this.#changed.tell();
+    this.#changed.notify();
   }
 
   endTurn(): void {
     this.turns++;
-    this.#changed.tell();
+    this.#changed.notify();
   }
 
   needsTurn(): boolean {
@@ -150,7 +150,7 @@ ioTest(
     a.transport.send(`127.0.0.1:${freePort()}`, push(5000));
     a.transport.send("no address", push(10));
     assert.equal(a.transport.traffic.unsent, 1);
-    await a.transport.finish(BOUND_MS);
+    await a.transport.drainAndClose(BOUND_MS);
     a.transport.send(`127.0.0.1:${freePort()}`, push(5000));
     assert.equal(a.transport.traffic.unsent, 2);
   },
@@ -202,13 +202,13 @@ ioTest("a port check distinguishes a running node from one that has exited", asy
   await using a = await Endpoint.open();
   await using b = await Endpoint.open();
   const gone = `127.0.0.1:${freePort()}`;
-  a.transport.check(b.address);
-  a.transport.check(gone);
-  a.transport.check(gone);
-  a.transport.check("nowhere");
+  a.transport.checkPort(b.address);
+  a.transport.checkPort(gone);
+  a.transport.checkPort(gone);
+  a.transport.checkPort("nowhere");
   await a.until(() => a.refusals.length > 0);
   // Any result for b would have arrived by now.
-  a.transport.check(gone);
+  a.transport.checkPort(gone);
   await a.until(() => a.refusals.length === 2);
   assert.deepEqual(a.refusals, [gone, gone]);
   await a.until(() => a.acceptances.length > 0);
@@ -282,7 +282,7 @@ ioTest("an emulated network loses datagrams, and leaves connections alone", asyn
   for (let i = 0; i < 100; i++) a.transport.send(b.address, push(10));
   a.transport.send(b.address, push(5000));
   await b.until(() => b.heard.length > 0);
-  await a.transport.finish(BOUND_MS);
+  await a.transport.drainAndClose(BOUND_MS);
   assert.deepEqual(b.heard, [push(5000)]);
 });
 

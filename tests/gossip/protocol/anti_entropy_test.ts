@@ -29,7 +29,7 @@ class Side {
   /** Receives an empty supply. */
   answered(): void {
     const nothing = { type: "supply", rumors: [], isMore: false } as const;
-    this.antiEntropy.supplied(nothing, false, 0, () => assert.fail("nothing is to be said"));
+    this.antiEntropy.receiveSupply(nothing, false, 0, () => assert.fail("nothing is to be said"));
   }
 
   get list(): string[] {
@@ -48,10 +48,10 @@ function exchange(asking: Side, other: Side): string[] {
   say(asking, other)(asking.antiEntropy.openingDigest());
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     const { to, from, message } = next;
-    if (message.type === "digest") to.antiEntropy.answer(message, 0, say(to, from));
+    if (message.type === "digest") to.antiEntropy.answerDigest(message, 0, say(to, from));
     else if (message.type === "supply") {
       const isAnyNew = message.rumors.map((rumor) => to.take(rumor)).includes(true);
-      to.antiEntropy.supplied(message, isAnyNew, 0, say(to, from));
+      to.antiEntropy.receiveSupply(message, isAnyNew, 0, say(to, from));
     }
     assert.ok(said.length < 1000, "it comes to an end");
   }

@@ -8,7 +8,7 @@ function requestTimes(contacts: Contacts, untilMs: number): number[] {
   const times: number[] = [];
   while (contacts.deadline <= untilMs) {
     const now = contacts.deadline;
-    for (const contact of contacts.take(now)) {
+    for (const contact of contacts.takeDue(now)) {
       assert.deepEqual(contact, BEN);
       times.push(now);
     }
@@ -29,7 +29,7 @@ Deno.test("a contact that has answered isn't asked again", () => {
   const contacts = new Contacts();
   contacts.add(BEN, Infinity, 0);
   requestTimes(contacts, 1000);
-  contacts.answered("ben");
+  contacts.markAnswered("ben");
   assert.equal(contacts.deadline, Infinity);
 });
 
@@ -48,19 +48,19 @@ Deno.test("a contact named by the user is retried after it has gone down, and ot
   const contacts = new Contacts();
   contacts.add(BEN, Infinity, 0);
   assert.deepEqual(requestTimes(contacts, 0), [0]);
-  contacts.answered("ben");
-  contacts.wentDown("ben", 1000);
-  contacts.wentDown("somebody", 1000);
+  contacts.markAnswered("ben");
+  contacts.markDown("ben", 1000);
+  contacts.markDown("somebody", 1000);
   assert.deepEqual(requestTimes(contacts, 16_000), [6000, 11_000, 16_000]);
-  contacts.answered("ben");
+  contacts.markAnswered("ben");
   assert.equal(contacts.deadline, Infinity);
 });
 
 Deno.test("a contact that goes down while it is being asked keeps its backoff", () => {
   const contacts = new Contacts();
   contacts.add(BEN, 4, 0);
-  contacts.take(0);
-  contacts.wentDown("ben", 100);
+  contacts.takeDue(0);
+  contacts.markDown("ben", 100);
   assert.equal(contacts.deadline, 200);
 });
 
@@ -69,9 +69,9 @@ Deno.test("the user's contacts are listed as long as they don't answer", () => {
   contacts.add(BEN, Infinity, 0);
   contacts.add({ name: "cem", address: "cem:1" }, 3, 0); // The user didn't name this contact.
   assert.deepEqual(contacts.unanswered, [BEN]);
-  contacts.answered("ben");
+  contacts.markAnswered("ben");
   assert.deepEqual(contacts.unanswered, []);
-  contacts.wentDown("ben", 100);
+  contacts.markDown("ben", 100);
   assert.deepEqual(contacts.unanswered, [BEN]);
 });
 
@@ -79,8 +79,8 @@ Deno.test("a node with the name of the user's contact at another address doesn't
   const contacts = new Contacts();
   contacts.add(BEN, Infinity, 0);
   contacts.add({ name: "ben", address: "elsewhere:1" }, 4, 0);
-  contacts.answered("ben");
-  contacts.wentDown("ben", 0);
+  contacts.markAnswered("ben");
+  contacts.markDown("ben", 0);
   assert.deepEqual(contacts.unanswered, [BEN]);
-  assert.deepEqual(contacts.take(5000), [BEN]);
+  assert.deepEqual(contacts.takeDue(5000), [BEN]);
 });

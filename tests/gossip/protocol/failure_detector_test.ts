@@ -10,7 +10,7 @@ import {
   type MemberRecord,
   type MembershipMessage,
   type MemberState,
-  REFUSAL_PROBE,
+  PORT_CHECK_PROBE,
 } from "../../../src/gossip/protocol/messages.ts";
 import { record } from "../wire/gossip_fixture.ts";
 
@@ -37,7 +37,7 @@ class Bench implements DetectorOutbox {
     const said = record(name, state, incarnation);
     const change = this.table.put(said);
     assert.notEqual(change, "nothing", `it is known that ${name} is ${state}`);
-    this.detector.changed(said, change, this.now);
+    this.detector.memberChanged(said, change, this.now);
   }
 
   /** Ticks at each deadline for `ms`. Returns the outputs. */
@@ -74,15 +74,15 @@ class Bench implements DetectorOutbox {
     this.#lines.push(`${body.type}${target}${probe} to ${address}`);
   }
 
-  check(address: string): void {
+  checkPort(address: string): void {
     this.#lines.push(`check ${address}`);
   }
 
-  attach({ name, state }: MemberRecord): void {
+  piggyback({ name, state }: MemberRecord): void {
     this.#lines.push(`${state === "suspect" ? "confront" : "attach"} ${name}`);
   }
 
-  accuse({ name, state, incarnation }: MemberRecord): void {
+  reportFailure({ name, state, incarnation }: MemberRecord): void {
     this.#lines.push(`${name} is ${state}`);
     this.learn(name, state, incarnation);
   }
@@ -122,7 +122,7 @@ Deno.test("an indirect ack counts, and so does any message from the member", () 
     bench.runToPing();
     bench.run(900);
     if (answer === "ack") bench.detector.receiveAck({ type: "ack", target: "ada", probe: 1 });
-    else bench.detector.heardFrom("ada");
+    else bench.detector.receivedFrom("ada");
     assert.deepEqual(bench.run(100), ["ping ada 2 to ada:1"]);
   }
 });
@@ -132,7 +132,7 @@ Deno.test("an ack for another probe or from another member doesn't count", () =>
   bench.runToPing();
   bench.detector.receiveAck({ type: "ack", target: "ada", probe: 7 });
   bench.detector.receiveAck({ type: "ack", target: "ben", probe: 1 });
-  bench.detector.heardFrom("ben");
+  bench.detector.receivedFrom("ben");
   assert.ok(bench.run(1000).includes("ada is suspect"));
 });
 
@@ -150,7 +150,7 @@ Deno.test("a suspect is notified until it refutes the suspicion or times out", (
   alive.runToPing();
   alive.run(3000);
   alive.learn("ada", "alive", 2);
-  alive.detector.heardFrom("ada");
+  alive.detector.receivedFrom("ada");
   alive.take();
   assert.ok(!alive.run(999).includes("confront ada"));
 });
@@ -173,8 +173,8 @@ Deno.test("another node's suspicion has the same timeout, and that node notifies
   const lines: string[] = [];
   for (let i = 0; i < 499; i++) {
     lines.push(...bench.run(10));
-    bench.detector.heardFrom("ada");
-    bench.detector.heardFrom("ben");
+    bench.detector.receivedFrom("ada");
+    bench.detector.receivedFrom("ben");
   }
   assert.ok(!lines.some((line) => line.startsWith("check") || line.includes("dead")));
   assert.ok(bench.run(20).includes("ada is dead"));
@@ -207,8 +207,8 @@ function refusedBench(): { bench: Bench; run: (ms: number) => string[] } {
   bench.detector.refused("ada:1", bench.now);
   const run = (ms: number) =>
     Array.from({ length: ms }, () => {
-      bench.detector.heardFrom("ben");
-      bench.detector.heardFrom("cyd");
+      bench.detector.receivedFrom("ben");
+      bench.detector.receivedFrom("cyd");
       return bench.run(1);
     }).flat();
   return { bench, run };
@@ -220,8 +220,8 @@ Deno.test("after a refusal all others are asked, and their nacks shorten the sus
   for (const [nacks, afterMs] of [[["ben", "cyd"], 400], [["ben"], 800], [[], 5000]] as const) {
     const { bench, run } = refusedBench();
     assert.deepEqual(bench.take().filter((line) => line.startsWith("ping-request")), [
-      `ping-request ada ${REFUSAL_PROBE} to ben:1`,
-      `ping-request ada ${REFUSAL_PROBE} to cyd:1`,
+      `ping-request ada ${PORT_CHECK_PROBE} to ben:1`,
+      `ping-request ada ${PORT_CHECK_PROBE} to cyd:1`,
     ]);
     for (const name of nacks) bench.detector.receiveNack(NACK, name, bench.now);
     assert.ok(!run(afterMs - 1).includes("ada is dead"), `${nacks.length} nacks`);
@@ -232,7 +232,7 @@ Deno.test("after a refusal all others are asked, and their nacks shorten the sus
 Deno.test("one member that reaches the suspect outweighs the nacks, and later refusals", () => {
   const { bench, run } = refusedBench();
   bench.detector.receiveNack(NACK, "ben", bench.now);
-  bench.detector.receiveAck({ type: "ack", target: "ada", probe: REFUSAL_PROBE });
+  bench.detector.receiveAck({ type: "ack", target: "ada", probe: PORT_CHECK_PROBE });
   bench.take();
   bench.detector.refused("ada:1", bench.now);
   assert.deepEqual(bench.take(), []);
@@ -249,15 +249,15 @@ Deno.test("a node that is asked to verify a refusal reports the port's answer", 
     return bench.take().filter((line) => line.startsWith("check"));
   };
   assert.deepEqual(ask("ada:1", 7), [], "an ordinary request, as from a released node");
-  assert.deepEqual(ask("other:1", REFUSAL_PROBE), [], "only members' addresses are tried");
-  assert.deepEqual(ask("ada:1", REFUSAL_PROBE), ["check ada:1"]);
+  assert.deepEqual(ask("other:1", PORT_CHECK_PROBE), [], "only members' addresses are tried");
+  assert.deepEqual(ask("ada:1", PORT_CHECK_PROBE), ["check ada:1"]);
   bench.detector.accepted("ada:1");
-  assert.deepEqual(bench.take(), [`ack ada ${REFUSAL_PROBE} to ben:1`]);
-  ask("ada:1", REFUSAL_PROBE);
+  assert.deepEqual(bench.take(), [`ack ada ${PORT_CHECK_PROBE} to ben:1`]);
+  ask("ada:1", PORT_CHECK_PROBE);
   bench.detector.refused("ada:1", bench.now);
   assert.deepEqual(bench.take(), ["nack ada to ben:1"]);
-  bench.detector.heardFrom("ada");
-  ask("ada:1", REFUSAL_PROBE);
+  bench.detector.receivedFrom("ada");
+  ask("ada:1", PORT_CHECK_PROBE);
   bench.detector.refused("ada:1", bench.now);
   assert.deepEqual(bench.take(), [], "this port refuses although ada is alive");
 });
@@ -304,7 +304,7 @@ Deno.test("each member is probed once in a round, in another order each time (SW
   for (let round = 0; round < 20; round++) {
     const probed = names.map(() => {
       const target = bench.runToPing()[0]!.split(" ")[1]!;
-      bench.detector.heardFrom(target);
+      bench.detector.receivedFrom(target);
       return target;
     });
     assert.deepEqual(probed.toSorted(), names);
@@ -318,7 +318,7 @@ Deno.test("a new member is probed in the current round, and a departed one isn't
     const bench = new Bench("ada", "ben", "cyd", "dan", "eve");
     const next = () => {
       const target = bench.runToPing()[0]!.split(" ")[1]!;
-      bench.detector.heardFrom(target);
+      bench.detector.receivedFrom(target);
       return target;
     };
     const probed = Array.from({ length: already + 1 }, next);

@@ -39,7 +39,7 @@ function runUntilAllHave(
 function unheardAfterLeaving(network: VirtualGossip, node: string, boundMs: number): number {
   network.leave(node);
   network.runUntil(() => network.left.has(node), boundMs);
-  return network.left.get(node)!.status.unheard;
+  return network.left.get(node)!.status.unconfirmedCount;
 }
 
 function assertOnceEach(network: VirtualGossip): void {
@@ -244,12 +244,12 @@ Deno.test("an origin learns from receipts which nodes it has reached, and how fa
   network.say("n2", "who has it?");
   runUntilAllHave(network, ["who has it?"]);
   network.run(100);
-  const { measures: [measure], rumorsSent, messagesSent } = network.node("n2").status;
-  assert.equal(measure!.others, 14);
+  const { spreadStats: [measure], rumorsSent, messagesSent } = network.node("n2").status;
+  assert.equal(measure!.peerCount, 14);
   assert.equal(measure!.reached, 14);
   assert.ok(measure!.lastMs! > 0 && measure!.lastHops >= 2);
   assert.ok(rumorsSent >= 3 && messagesSent > rumorsSent);
-  assert.deepEqual(network.node("n3").status.measures, []);
+  assert.deepEqual(network.node("n3").status.spreadStats, []);
 });
 
 Deno.test("a rumor said before leaving is delivered, and all nodes notice the departure", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { LostMembers } from "../../../src/gossip/protocol/lost_members.ts";
+import { DeadMemberRetries } from "../../../src/gossip/protocol/lost_members.ts";
 import { isNewer, MemberTable } from "../../../src/gossip/protocol/member_table.ts";
 import type { MemberState } from "../../../src/gossip/protocol/messages.ts";
 import { record } from "../wire/gossip_fixture.ts";
@@ -95,16 +95,16 @@ Deno.test("in a full table, a new member evicts the one that has been down longe
 
 Deno.test("the dead are tried in turn, the latest first, and each of ten within a quarter of a minute", () => {
   const table = { dead: [..."abcdefghij"].map((name) => record(name, "dead")) };
-  const lost = new LostMembers(table as unknown as MemberTable, new Random(1), 0);
+  const lost = new DeadMemberRetries(table as unknown as MemberTable, new Random(1), 0);
   const tried: string[] = [];
   let now = 0;
   while (new Set(tried).size < 10) {
     now = lost.deadline;
-    tried.push(...lost.take(now).map(({ name }) => name));
+    tried.push(...lost.takeDue(now).map(({ name }) => name));
   }
   assert.equal(tried.slice(0, 10).join(""), "jihgfedcba");
   assert.ok(now <= 15_000, `${now}`);
   // The member that has just died is next.
   table.dead = [...table.dead, record("k", "dead")];
-  assert.equal(lost.take(lost.deadline)[0]!.name, "k");
+  assert.equal(lost.takeDue(lost.deadline)[0]!.name, "k");
 });

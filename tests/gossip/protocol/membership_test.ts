@@ -479,8 +479,8 @@ class Lone {
       { ...DEFAULT_MEMBERSHIP, name: "ada", address: "ada:1", incarnation: 10 },
       {
         send: (to, body) => this.sent.push({ ...body, to }),
-        check() {}, // No machine answers.
-        peer() {}, // The table records it too.
+        checkPort() {}, // No machine answers.
+        peerChanged() {}, // The table records it too.
         displaced: (address) => this.displaced.push(address),
         left() {}, // It doesn't leave here.
       },

@@ -25,8 +25,8 @@ function meanContacts(options: Partial<MongeringOptions>, contact: "sent" | "ans
   for (let i = 0; i < rumors; i++) {
     mongering.learn(`${i}`);
     for (; mongering.isHot(`${i}`); times++) {
-      if (contact === "sent") mongering.sent(`${i}`);
-      else mongering.answered(`${i}`, KNOWN);
+      if (contact === "sent") mongering.recordSent(`${i}`);
+      else mongering.recordFeedback(`${i}`, KNOWN);
     }
   }
   return times / rumors;
@@ -48,9 +48,9 @@ Deno.test("learned rumors are hot, in the order in which they were learned", () 
 
 Deno.test("feedback, counter: k consecutive partners that know a rumor cool it", () => {
   const mongering = makeMongering({ k: 3 }, "a", "b");
-  for (let i = 0; i < 2; i++) mongering.answered("a", KNOWN);
+  for (let i = 0; i < 2; i++) mongering.recordFeedback("a", KNOWN);
   assert.ok(mongering.isHot("a"));
-  mongering.answered("a", KNOWN);
+  mongering.recordFeedback("a", KNOWN);
   assert.ok(!mongering.isHot("a"));
   assert.deepEqual([...mongering.hot], ["b"], "each rumor counts for itself");
 });
@@ -58,40 +58,40 @@ Deno.test("feedback, counter: k consecutive partners that know a rumor cool it",
 Deno.test("feedback, counter: a partner that didn't know the rumor restarts the count", () => {
   const mongering = makeMongering({ k: 2 }, "a");
   for (let i = 0; i < 5; i++) {
-    mongering.answered("a", KNOWN);
-    mongering.answered("a", FRESH);
+    mongering.recordFeedback("a", KNOWN);
+    mongering.recordFeedback("a", FRESH);
   }
-  mongering.answered("a", KNOWN);
+  mongering.recordFeedback("a", KNOWN);
   assert.ok(mongering.isHot("a"));
-  mongering.answered("a", KNOWN);
+  mongering.recordFeedback("a", KNOWN);
   assert.ok(mongering.isIdle);
 });
 
 Deno.test("feedback: sending a rumor doesn't cool it", () => {
   for (const stop of ["counter", "coin"] as const) {
     const mongering = makeMongering({ stop, k: 1 }, "a");
-    for (let i = 0; i < 100; i++) mongering.sent("a");
+    for (let i = 0; i < 100; i++) mongering.recordSent("a");
     assert.ok(mongering.isHot("a"));
   }
 });
 
 Deno.test("feedback, coin: only a partner that knows a rumor cools it, immediately if k is 1", () => {
   const mongering = makeMongering({ stop: "coin", k: 1 }, "a");
-  for (let i = 0; i < 100; i++) mongering.answered("a", FRESH);
+  for (let i = 0; i < 100; i++) mongering.recordFeedback("a", FRESH);
   assert.ok(mongering.isHot("a"));
-  mongering.answered("a", KNOWN);
+  mongering.recordFeedback("a", KNOWN);
   assert.ok(mongering.isIdle);
 });
 
 Deno.test("blind, counter: a rumor is sent k times, whatever the answers are", () => {
   const mongering = makeMongering({ reaction: "blind", k: 3 }, "a");
   for (let i = 0; i < 2; i++) {
-    mongering.sent("a");
-    mongering.answered("a", KNOWN);
-    mongering.answered("a", FRESH);
+    mongering.recordSent("a");
+    mongering.recordFeedback("a", KNOWN);
+    mongering.recordFeedback("a", FRESH);
   }
   assert.ok(mongering.isHot("a"));
-  mongering.sent("a");
+  mongering.recordSent("a");
   assert.ok(mongering.isIdle);
 });
 
@@ -109,27 +109,27 @@ Deno.test("feedback for a rumor that has cooled changes nothing", () => {
   for (const reaction of ["feedback", "blind"] as const) {
     const mongering = makeMongering({ reaction, k: 1 }, "a", "b");
     mongering.forget("a");
-    mongering.sent("a");
-    mongering.answered("a", FRESH);
-    mongering.answered("a", KNOWN);
+    mongering.recordSent("a");
+    mongering.recordFeedback("a", FRESH);
+    mongering.recordFeedback("a", KNOWN);
     assert.deepEqual([...mongering.hot], ["b"]);
     mongering.forget("a");
     mongering.forget("b");
     mongering.forget("b");
     assert.ok(mongering.isIdle);
-    mongering.answered("b", FRESH);
+    mongering.recordFeedback("b", FRESH);
     assert.ok(mongering.isIdle);
   }
 });
 
 Deno.test("a rumor that is learned again starts with a count of 0", () => {
   const mongering = makeMongering({ k: 2 }, "a");
-  mongering.answered("a", KNOWN);
+  mongering.recordFeedback("a", KNOWN);
   mongering.learn("a");
-  mongering.answered("a", KNOWN);
+  mongering.recordFeedback("a", KNOWN);
   assert.ok(mongering.isIdle, "while it is hot, nothing is new about it");
   mongering.learn("a");
-  mongering.answered("a", KNOWN);
+  mongering.recordFeedback("a", KNOWN);
   assert.ok(mongering.isHot("a"));
 });
 
@@ -138,7 +138,7 @@ Deno.test("rumors may cool during an iteration without others being skipped", ()
   const sent: string[] = [];
   for (const rumor of mongering.hot) {
     sent.push(rumor);
-    mongering.sent(rumor);
+    mongering.recordSent(rumor);
   }
   assert.deepEqual(sent, ["a", "b", "c"]);
   assert.ok(mongering.isIdle);
@@ -149,7 +149,7 @@ Deno.test("without the rule to lose interest, a rumor stays hot", () => {
   const rules = { losesInterest: false };
   const mongering = new RumorMongering<string>(options, new Random(1), rules);
   mongering.learn("a");
-  for (let i = 0; i < 100; i++) mongering.sent("a");
+  for (let i = 0; i < 100; i++) mongering.recordSent("a");
   assert.ok(mongering.isHot("a"));
   mongering.forget("a");
   assert.ok(mongering.isIdle);
@@ -173,9 +173,9 @@ Deno.test("for any inputs, a rumor is hot exactly as long as its stopping rule s
     const hot = new Map<string, string[]>();
     for (const { what, rumor } of steps) {
       if (what === "learn") mongering.learn(rumor);
-      else if (what === "sent") mongering.sent(rumor);
+      else if (what === "sent") mongering.recordSent(rumor);
       else if (what === "forget") mongering.forget(rumor);
-      else mongering.answered(rumor, what === "known");
+      else mongering.recordFeedback(rumor, what === "known");
       if (what === "learn" && !hot.has(rumor)) hot.set(rumor, []);
       hot.get(rumor)?.push(what);
       if (what === "forget" || isEnough(hot.get(rumor) ?? [], k, reaction)) hot.delete(rumor);

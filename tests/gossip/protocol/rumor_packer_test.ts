@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Rumor } from "../../../src/gossip/protocol/messages.ts";
-import { RumorPacker, WantedRumors } from "../../../src/gossip/protocol/rumor_packer.ts";
+import { RequestedRumors, RumorPacker } from "../../../src/gossip/protocol/rumor_packer.ts";
 
 function rumor(seq: number, length: number): Rumor {
   const text = "x".repeat(length);
@@ -42,19 +42,19 @@ Deno.test("a hundred offers need several messages", () => {
 });
 
 Deno.test("a requested rumor isn't requested again before its timeout", () => {
-  const wanted = new WantedRumors();
-  assert.equal(wanted.want("a", 0), true);
-  assert.equal(wanted.want("a", 2999), false);
-  assert.equal(wanted.want("b", 2999), true);
-  assert.equal(wanted.want("a", 3000), true, "it has not come");
-  assert.equal(wanted.want("a", 5999), false);
-  wanted.received("a");
-  assert.equal(wanted.want("a", 5999), true);
+  const wanted = new RequestedRumors();
+  assert.equal(wanted.tryRequest("a", 0), true);
+  assert.equal(wanted.tryRequest("a", 2999), false);
+  assert.equal(wanted.tryRequest("b", 2999), true);
+  assert.equal(wanted.tryRequest("a", 3000), true, "it has not come");
+  assert.equal(wanted.tryRequest("a", 5999), false);
+  wanted.markReceived("a");
+  assert.equal(wanted.tryRequest("a", 5999), true);
 });
 
 Deno.test("beyond the limit, the oldest request is forgotten", () => {
-  const wanted = new WantedRumors();
-  for (let i = 0; i <= 1000; i++) wanted.want(String(i), i);
-  assert.equal(wanted.want("1", 1001), false);
-  assert.equal(wanted.want("0", 1001), true);
+  const wanted = new RequestedRumors();
+  for (let i = 0; i <= 1000; i++) wanted.tryRequest(String(i), i);
+  assert.equal(wanted.tryRequest("1", 1001), false);
+  assert.equal(wanted.tryRequest("0", 1001), true);
 });

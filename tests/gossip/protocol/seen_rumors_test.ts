@@ -20,7 +20,7 @@ Deno.test("a rumor is new once", () => {
 Deno.test("consecutive rumors form one range, in any order of arrival", () => {
   const seen = new SeenRumors();
   for (const seq of [5, 1, 3, 2, 4, 9, 8, 20]) seen.add(id("ada", 7, seq));
-  assert.deepEqual(seen.digest(), [{ origin: "ada", run: 7, pieces: [[1, 5], [8, 9], [20, 20]] }]);
+  assert.deepEqual(seen.digest(), [{ origin: "ada", run: 7, ranges: [[1, 5], [8, 9], [20, 20]] }]);
 });
 
 Deno.test("it agrees with a plain set, for any order of arrival", () => {
@@ -38,10 +38,10 @@ Deno.test("it agrees with a plain set, for any order of arrival", () => {
       assert.equal(seen.has(id("ada", 1, seq)), all.has(seq));
       assert.equal(index.has(id("ada", 1, seq)), all.has(seq));
     }
-    const { pieces } = seen.digest()[0]!;
-    for (const [i, [first, last]] of pieces.entries()) {
+    const { ranges } = seen.digest()[0]!;
+    for (const [i, [first, last]] of ranges.entries()) {
       assert.ok(
-        first <= last && (i === 0 || first > pieces[i - 1]![1] + 1),
+        first <= last && (i === 0 || first > ranges[i - 1]![1] + 1),
         "none touches the next",
       );
     }
@@ -75,7 +75,7 @@ Deno.test("beyond the process limit, the least recently heard process is forgott
 Deno.test("beyond the range limit, the oldest gap counts as seen", () => {
   const seen = new SeenRumors();
   for (let i = 0; i < 2 * MAX_RANGES; i++) assert.equal(seen.add(id("ada", 1, 1 + 2 * i)), true);
-  assert.equal(seen.digest()[0]!.pieces.length, MAX_RANGES);
+  assert.equal(seen.digest()[0]!.ranges.length, MAX_RANGES);
   assert.equal(seen.has(id("ada", 1, 2)), true);
   assert.equal(seen.has(id("ada", 1, 4 * MAX_RANGES - 2)), false);
 });

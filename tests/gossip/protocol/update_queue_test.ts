@@ -82,10 +82,10 @@ Deno.test("an update is urgent until it was transmitted twice as often as an epi
 Deno.test("a record for the next message is sent once, and only in that message", () => {
   const queue = new UpdateQueue(KEEP_MS);
   for (let i = 0; i < MAX_UPDATES_PER_MESSAGE; i++) queue.add(record(`n${i}`), 0);
-  queue.addNext(record("ada"));
+  queue.addToNextMessage(record("ada"));
   assert.equal(names(queue.take(6, 0)), "ada n0 n1 n2 n3 n4 n5 n6");
   assert.equal(names(queue.take(6, 0)), "n7 n0 n1 n2 n3 n4 n5 n6");
-  for (let i = 0; i < 20; i++) queue.addNext(record("ada"));
+  for (let i = 0; i < 20; i++) queue.addToNextMessage(record("ada"));
   assert.equal(queue.take(6, 0).length, MAX_UPDATES_PER_MESSAGE);
   assert.equal(queue.size, MAX_UPDATES_PER_MESSAGE);
 });

@@ -238,9 +238,9 @@ export class VirtualGossip extends VirtualWorld {
   #outbox(name: NodeName, at: string, outputs: Omit<VirtualNode, "process">): GossipOutbox {
     return {
       send: (address, message) => this.#send(at, machineOf(address), message),
-      check: (address) => this.#check(at, machineOf(address)),
-      heard: (rumor) => outputs.heard.push(rumor),
-      peer: (peer, isUp) => {
+      checkPort: (address) => this.#check(at, machineOf(address)),
+      deliver: (rumor) => outputs.heard.push(rumor),
+      peerChanged: (peer, isUp) => {
         assert.notEqual(outputs.up.has(peer), isUp, `${peer} changes for ${at}`);
         if (isUp) outputs.up.add(peer);
         else outputs.up.delete(peer);

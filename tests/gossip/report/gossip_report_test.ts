@@ -7,7 +7,7 @@ import {
 import { epidemicCurves } from "../../../src/gossip/report/gossip_report.ts";
 import {
   gossipSwarmReport,
-  SPREAD_STEPS_MAX,
+  MAX_SPREAD_STEPS,
 } from "../../../src/gossip/report/gossip_swarm_report.ts";
 import { swarmSteps } from "../../../src/gossip/report/model/swarm_steps.ts";
 
@@ -21,25 +21,25 @@ function reportOf(events: readonly GossipEvent[], nodes = 3) {
     exchanges: [],
     firewalls: [],
     settledAt: 60,
-    quietAt: Infinity,
+    quiescentAt: Infinity,
     endAt: 100,
     limits: {
       keepRumors: 9,
       keepBytes: 9,
       maxSends: 9,
       maxTotalSends: 9,
-      maxPieces: 9,
+      maxRanges: 9,
       areReceiptsReliable: false,
       exchange: {
         intervalMs: 9,
-        supplyRumors: 9,
-        supplyUnits: 9,
-        soonMs: 9,
-        answerMs: 9,
-        retries: 9,
-        lateMs: 9,
+        maxSupplyRumors: 9,
+        maxSupplyUnits: 9,
+        earlyExchangeMs: 9,
+        answerTimeoutMs: 9,
+        maxRetries: 9,
+        maxTimerDelayMs: 9,
       },
-      paceMs: { rumor: 9, down: 9, up: 9 },
+      latencyBoundsMs: { rumor: 9, down: 9, up: 9 },
     },
     finalStates: [],
   };
@@ -94,7 +94,7 @@ Deno.test("a rumor's spread is recorded at each change, relative to the running 
     [41, 3, 3],
   ]);
   assert.deepEqual([rumor?.halfAt, rumor?.allAt], [20, 41]);
-  assert.deepEqual(rumor?.hearings, [[0, 10], [1, 20], [2, 40], [1, 41]]);
+  assert.deepEqual(rumor?.deliveries, [[0, 10], [1, 20], [2, 40], [1, 41]]);
 });
 
 Deno.test("a restarted node has not heard earlier rumors", () => {
@@ -127,10 +127,10 @@ Deno.test("long texts are truncated, and too many rumors are sampled across the 
   ]);
   const report = reportOf([...runs, ...rumors], 110);
   const kept = report.rumors.reduce(
-    (sum, { steps, hearings }) => sum + steps.length + hearings.length,
+    (sum, { steps, deliveries }) => sum + steps.length + deliveries.length,
     0,
   );
-  assert.ok(kept <= SPREAD_STEPS_MAX);
+  assert.ok(kept <= MAX_SPREAD_STEPS);
   assert.deepEqual(
     report.rumors.map(({ node }) => node),
     Array.from({ length: 55 }, (_, i) => 2 * i),
@@ -140,8 +140,8 @@ Deno.test("long texts are truncated, and too many rumors are sampled across the 
 });
 
 Deno.test("times that were never reached are null", () => {
-  const { settledAt, stillAt, healedAt, durationMs } = reportOf([]);
-  assert.deepEqual([settledAt, stillAt, healedAt, durationMs], [60, null, 50, 100]);
+  const { settledAt, quietAt, healedAt, durationMs } = reportOf([]);
+  assert.deepEqual([settledAt, quietAt, healedAt, durationMs], [60, null, 50, 100]);
 });
 
 Deno.test("each checked property has a description, in verdict order", () => {
@@ -185,7 +185,7 @@ Deno.test("the steps of a gossip run show which node started and heard each rumo
     said(10, 0, 1),
     heard(10, 0, 1, 0, 1),
     heard(20, 1, 2, 0, 1),
-    { event: "peer", at: 30, node: 1, run: 2, other: 2, isUp: false },
+    { event: "peer", at: 30, node: 1, run: 2, peerNode: 2, isUp: false },
     { ...heard(40, 2, 3, 0, 1), by: "supply" } as GossipEvent,
   ]);
   assert.deepEqual(swarmSteps(swarm, null).map(({ at, text }) => `${at} ${text}`), [

@@ -10,11 +10,11 @@ import {
   PartnerSampler,
 } from "../../../src/gossip/simulator/epidemic.ts";
 import {
-  CURVE_CYCLES_MAX,
-  CURVE_TRIALS_MAX,
   EpidemicCurve,
   EpidemicStatistics,
   EpidemicTrials,
+  MAX_CURVE_CYCLES,
+  MAX_CURVE_TRIALS,
   RunningMean,
 } from "../../../src/gossip/simulator/epidemic_trials.ts";
 
@@ -205,7 +205,7 @@ Deno.test("partners are others, and no one twice at a time", () => {
     const partners = new PartnerSampler(nodes, fanout, new Random(seed));
     for (let self = 0; self < nodes; self++) {
       partners.draw(self);
-      const drawn = [...partners.drawn];
+      const drawn = [...partners.partners];
       assert.equal(new Set(drawn).size, fanout, drawn.join());
       for (const partner of drawn) assert.ok(partner < nodes && partner !== self, drawn.join());
     }
@@ -220,7 +220,7 @@ for (const [nodes, fanout] of [[2, 1], [7, 1], [7, 2], [7, 5], [7, 6]] as const)
     for (let i = 0; i < draws * nodes; i++) {
       const self = i % nodes;
       partners.draw(self);
-      for (const partner of partners.drawn) counts[self]![partner]!++;
+      for (const partner of partners.partners) counts[self]![partner]!++;
     }
     const share = fanout / (nodes - 1);
     const deviation = Math.sqrt(draws * share * (1 - share));
@@ -254,16 +254,16 @@ Deno.test("a trial that is over stays as it was", () => {
 
 Deno.test("so many trials and cycles are kept, and no more", () => {
   const curve = new EpidemicCurve();
-  for (let trial = 0; trial < CURVE_TRIALS_MAX + 5; trial++) {
+  for (let trial = 0; trial < MAX_CURVE_TRIALS + 5; trial++) {
     curve.startTrial();
-    curve.add(trial < CURVE_TRIALS_MAX ? 1 : 1000, 1);
+    curve.add(trial < MAX_CURVE_TRIALS ? 1 : 1000, 1);
   }
-  assert.equal(curve.trials, CURVE_TRIALS_MAX);
+  assert.equal(curve.trials, MAX_CURVE_TRIALS);
   assert.equal(curve.points()[0]?.heard.mean, 1);
   const long = new EpidemicCurve();
   long.startTrial();
-  for (let cycle = 0; cycle < 2 * CURVE_CYCLES_MAX; cycle++) long.add(cycle, 1);
-  assert.equal(long.points().length, CURVE_CYCLES_MAX + 1);
+  for (let cycle = 0; cycle < 2 * MAX_CURVE_CYCLES; cycle++) long.add(cycle, 1);
+  assert.equal(long.points().length, MAX_CURVE_CYCLES + 1);
 });
 
 Deno.test("the curve of real trials begins with one node and ends with what they come to", () => {

@@ -5,13 +5,13 @@
 
 import assert from "node:assert/strict";
 import { checkGossipRun } from "../../../src/gossip/cli/gossip_campaign.ts";
-import { plainGossipRun, withBounds } from "../../../src/gossip/cli/gossip_knobs.ts";
+import { defaultGossipRun, withDerivedDeadlines } from "../../../src/gossip/cli/gossip_knobs.ts";
 import { rumorKey } from "../../../src/gossip/history/gossip_history.ts";
 import { GOSSIP_BUGS } from "../../../src/gossip/simulator/gossip_bugs.ts";
 import {
   type GossipFaultCounts,
   NO_GOSSIP_FAULTS,
-  noGossipFaultCounts,
+  zeroGossipFaultCounts,
 } from "../../../src/gossip/simulator/gossip_faults.ts";
 import { GossipSimulation } from "../../../src/gossip/simulator/gossip_simulation.ts";
 import type { GossipSimulationOptions } from "../../../src/gossip/simulator/gossip_simulation_options.ts";
@@ -33,7 +33,7 @@ const GOSSIP = new SimulatorTests({
 
 /** A run without faults, but for some settings. */
 function plain(seed: number, change: Partial<GossipSimulationOptions>): GossipSimulationOptions {
-  return withBounds({ ...plainGossipRun(seed), ...change });
+  return withDerivedDeadlines({ ...defaultGossipRun(seed), ...change });
 }
 
 /** What may be missing in a dozen runs: most have at most one of each. */
@@ -49,7 +49,7 @@ const SELDOM: readonly (keyof GossipFaultCounts)[] = [
 ];
 
 Deno.test("a dozen networks keep what is promised whatever goes wrong", () => {
-  const counts = noGossipFaultCounts();
+  const counts = zeroGossipFaultCounts();
   const runs = effort(14);
   for (let seed = 1; seed <= runs; seed++) addFaultCounts(counts, GOSSIP.real(seed).faults);
   for (const [kind, count] of Object.entries(counts) as [keyof GossipFaultCounts, number][]) {
@@ -114,10 +114,15 @@ Deno.test("large rumors travel intact over connections, and are sent less often 
 
 Deno.test("twenty nodes that were in two parts have the same lists 15 s after the healing", () => {
   const faults = { ...NO_GOSSIP_FAULTS, lossRate: 0.2, partitions: 1, partitionMaxMs: 60_000 };
-  const counts = noGossipFaultCounts();
+  const counts = zeroGossipFaultCounts();
   const runs = effort(1);
   for (let seed = 1; seed <= runs; seed++) {
-    const options = plain(seed, { nodes: 20, faults, faultPeriodMs: 40_000, sayMeanMs: 4000 });
+    const options = plain(seed, {
+      nodes: 20,
+      faults,
+      faultPeriodMs: 40_000,
+      meanRumorIntervalMs: 4000,
+    });
     const { history, faults: happened } = GOSSIP.runClean({
       ...options,
       recoveryMs: 10_000,
@@ -125,7 +130,7 @@ Deno.test("twenty nodes that were in two parts have the same lists 15 s after th
       livenessMs: 5000,
     });
     addFaultCounts(counts, happened);
-    const lists = history.finalStates.map((known) => known!.kept.map(rumorKey).sort());
+    const lists = history.finalStates.map((known) => known!.storedRumors.map(rumorKey).sort());
     for (const list of lists) assert.deepEqual(list, lists[0]);
   }
   assert.ok(counts.cut > 400 * runs && counts.supplied > 60 * runs, JSON.stringify(counts));
@@ -134,7 +139,7 @@ Deno.test("twenty nodes that were in two parts have the same lists 15 s after th
 Deno.test("a third of the nodes crash again and again, and come back with nothing", () => {
   const faults = { ...NO_GOSSIP_FAULTS, outages: 5, downMaxMs: 3000 };
   const { faults: happened } = GOSSIP.runClean(
-    plain(1, { nodes: 12, faults, faultPeriodMs: 30_000, sayMeanMs: 4000 }),
+    plain(1, { nodes: 12, faults, faultPeriodMs: 30_000, meanRumorIntervalMs: 4000 }),
   );
   assert.ok(happened.crashed >= 12 && happened.supplied > 50, JSON.stringify(happened));
 });
@@ -142,13 +147,18 @@ Deno.test("a third of the nodes crash again and again, and come back with nothin
 Deno.test("a paused node isn't reported down within the suspicion timeout", () => {
   const faults = { ...NO_GOSSIP_FAULTS, pauses: 20, pauseMaxMs: 3000 };
   const { faults: happened } = GOSSIP.runClean(
-    plain(1, { nodes: 10, faults, faultPeriodMs: 60_000, sayMeanMs: 10_000 }),
+    plain(1, { nodes: 10, faults, faultPeriodMs: 60_000, meanRumorIntervalMs: 10_000 }),
   );
   assert.deepEqual([happened.paused, happened.falseAlarms], [20, 0]);
 });
 
 Deno.test("who has gone for good is seen to be gone, without a false alarm", () => {
-  const faults = { ...NO_GOSSIP_FAULTS, gone: 4, lossRate: 0.1, residualLossRate: 0.1 };
+  const faults = {
+    ...NO_GOSSIP_FAULTS,
+    permanentDepartures: 4,
+    lossRate: 0.1,
+    residualLossRate: 0.1,
+  };
   const { history, faults: happened } = GOSSIP.runClean(plain(1, { nodes: 15, faults }));
   assert.equal(history.finalStates.filter((known) => known === null).length, 4);
   assert.ok(happened.refused > 0);
@@ -160,10 +170,10 @@ Deno.test("without anti-entropy a residue is no violation, and it is reported", 
   // Rumors are at rest long before the bound for all that chance may bring.
   const options = { ...plainOptions, livenessMs: 15_000 };
   const result = finish(new GossipSimulation(options));
-  const { violations, notDemanded } = checkGossipRun(options, result);
+  const { violations, optionalViolations } = checkGossipRun(options, result);
   assert.deepEqual(violations, []);
-  assert.deepEqual(notDemanded.map(({ property }) => property), ["everywhere"]);
-  assert.match(notDemanded[0]!.witness, /a residue of \d+\.\d\d %$/);
+  assert.deepEqual(optionalViolations.map(({ property }) => property), ["everywhere"]);
+  assert.match(optionalViolations[0]!.witness, /a residue of \d+\.\d\d %$/);
   // Demers et al. 1987, table 1: k = 1 misses 18 % of a thousand.
   const { toReach, unreached } = result.faults;
   assert.ok(unreached > 0.05 * toReach && unreached < 0.4 * toReach, `${unreached} of ${toReach}`);
@@ -236,7 +246,7 @@ const FOUND: readonly RegressionRun<GossipSimulationOptions>[] = [
       nodes: 4,
       faults: { ...NO_GOSSIP_FAULTS, leaves: 12, downMaxMs: 3000 },
       antiEntropyMs: 1000,
-      sayMeanMs: 5000,
+      meanRumorIntervalMs: 5000,
       loadMs: 0,
     },
   },
@@ -260,7 +270,7 @@ const FOUND: readonly RegressionRun<GossipSimulationOptions>[] = [
       nodes: 4,
       antiEntropyMs: 1000,
       faultPeriodMs: 5000,
-      sayMeanMs: 5000,
+      meanRumorIntervalMs: 5000,
       loadMs: 0,
       lateNodes: 1,
       faults: {
@@ -289,8 +299,8 @@ const FOUND: readonly RegressionRun<GossipSimulationOptions>[] = [
       indirectProbes: 2,
       suspicionMs: 700,
       keepRumors: 20,
-      retryMs: 518.52,
-      sayMeanMs: 814.504,
+      deadRetryMs: 518.52,
+      meanRumorIntervalMs: 814.504,
       largeRate: 0.09,
       faultPeriodMs: 7208.785,
       loadMs: 900,
@@ -309,7 +319,7 @@ const FOUND: readonly RegressionRun<GossipSimulationOptions>[] = [
         outages: 1,
         leaves: 2,
         downMaxMs: 128.624,
-        gone: 2,
+        permanentDepartures: 2,
         pauses: 1,
       },
     },
@@ -322,8 +332,8 @@ const FOUND: readonly RegressionRun<GossipSimulationOptions>[] = [
       nodes: 3,
       fanout: 1,
       intervalMs: 560,
-      hotMaxMs: 600,
-      sayMeanMs: 200,
+      maxHotMs: 600,
+      meanRumorIntervalMs: 200,
       faultPeriodMs: 6000,
       largeRate: 0.3,
       faults: { ...NO_GOSSIP_FAULTS, lossRate: 0.9, leaves: 3, pauseMaxMs: 0, clogMaxMs: 0 },

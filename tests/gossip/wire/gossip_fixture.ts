@@ -37,18 +37,18 @@ export const GOSSIP_BODIES = {
     origin: "a",
     run: 4_000_000_000,
     arrivals: [
-      { seq: 1, hops: 3, isByRumor: true, ageMs: 0 },
-      { seq: 300, hops: 0xffff_ffff, isByRumor: false, ageMs: 86_400_000 },
+      { seq: 1, hops: 3, isByMongering: true, ageMs: 0 },
+      { seq: 300, hops: 0xffff_ffff, isByMongering: false, ageMs: 86_400_000 },
     ],
   },
   inquiry: { type: "inquiry", run: 4_000_000_000, seqs: [1, 300] },
   digest: {
     type: "digest",
     entries: [
-      { origin: "a", run: 4_000_000_000, pieces: [[1, 1], [3, 70]] },
-      { origin: "b", run: 2, pieces: [[5, Number.MAX_SAFE_INTEGER]] },
+      { origin: "a", run: 4_000_000_000, ranges: [[1, 1], [3, 70]] },
+      { origin: "b", run: 2, ranges: [[5, Number.MAX_SAFE_INTEGER]] },
     ],
-    isQuestion: true,
+    isOpening: true,
   },
   supply: { type: "supply", rumors: RUMORS, isMore: false },
   join: { type: "join" },

@@ -14,7 +14,7 @@ import {
   MAX_GOSSIP_BYTES,
   MAX_GOSSIP_ENTRIES,
   MAX_HOPS,
-  MAX_NODE_NAME,
+  MAX_NODE_NAME_LENGTH,
   readGossip,
 } from "../../../src/gossip/wire/gossip_messages.ts";
 import { isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
@@ -42,9 +42,9 @@ Deno.test("an encoded message is unchanged by encoding the next one", () => {
 });
 
 Deno.test("the largest possible messages round-trip, and fit", () => {
-  const name = "𝒜".repeat(MAX_NODE_NAME);
+  const name = "𝒜".repeat(MAX_NODE_NAME_LENGTH);
   const member = (i: number) => ({
-    name: `${"𝒜".repeat(MAX_NODE_NAME - 4)}${1000 + i}`,
+    name: `${"𝒜".repeat(MAX_NODE_NAME_LENGTH - 4)}${1000 + i}`,
     address: `${"h".repeat(253)}:65535`,
     incarnation: MAX - i,
     state: "dead" as const,
@@ -59,9 +59,9 @@ Deno.test("the largest possible messages round-trip, and fit", () => {
       entries: Array.from({ length: MAX_RUNS }, (_, i) => ({
         origin: name,
         run: MAX - i,
-        pieces: [[1, MAX] as const],
+        ranges: [[1, MAX] as const],
       })),
-      isQuestion: false,
+      isOpening: false,
     },
   ];
   for (const body of large) {

@@ -4,18 +4,18 @@ import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import { findCounterConflict } from "../../../src/judge/checkers/counter_conflict.ts";
 import { checkLinearizability } from "../../../src/judge/checkers/linearizability.ts";
-import { narrow } from "../../../src/judge/checkers/narrow.ts";
+import { narrowIntervals } from "../../../src/judge/checkers/narrow.ts";
 import { findRegisterConflict } from "../../../src/judge/checkers/register_conflict.ts";
 import { hasOrder } from "../../../src/judge/checkers/search.ts";
 import { findSmallestConflict } from "../../../src/judge/checkers/smallest_conflict.ts";
-import { SWAP, toSteps } from "../../../src/judge/checkers/steps.ts";
+import { SWAP, toKeyHistory } from "../../../src/judge/checkers/steps.ts";
 import type { Operation, OperationKind } from "../../../src/judge/history/operation.ts";
 import { effort } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
 import { isLinearizable } from "./linear_reference.ts";
 import { simulateStore, STORE_BUGS, type StoreBug } from "./simulated_store.ts";
 
-const AMPLE = { left: Infinity };
+const AMPLE = { remaining: Infinity };
 
 /** The operations on one key. */
 const MIXES: readonly (readonly OperationKind[])[] = [
@@ -72,7 +72,7 @@ function tryHistories(
 
 Deno.test("the search finds an order where trying all of them does, and only there", () => {
   tryHistories(effort(10_000), (history, isRight) => {
-    assert.equal(hasOrder(toSteps(history), AMPLE), isRight);
+    assert.equal(hasOrder(toKeyHistory(history), AMPLE), isRight);
   });
 });
 
@@ -87,7 +87,7 @@ Deno.test("the search agrees on the first operations of correct and faulty store
       const begun = history.filter((operation) => operation.key === key).slice(0, 16);
       const isRight = isLinearizable(begun);
       counts[isRight ? "right" : "wrong"]++;
-      assert.equal(hasOrder(toSteps(begun), AMPLE), isRight, `seed ${seed}, ${bug}, ${key}`);
+      assert.equal(hasOrder(toKeyHistory(begun), AMPLE), isRight, `seed ${seed}, ${bug}, ${key}`);
     }
   }
   assert.ok(Math.min(counts.right, counts.wrong) > effort(300) / 10, JSON.stringify(counts));
@@ -95,8 +95,8 @@ Deno.test("the search agrees on the first operations of correct and faulty store
 
 Deno.test("narrowing doesn't change whether a history is linearizable", () => {
   tryHistories(effort(2000), (history, isRight) => {
-    const steps = toSteps(history);
-    const narrowed = narrow(steps);
+    const steps = toKeyHistory(history);
+    const narrowed = narrowIntervals(steps);
     if (narrowed === null) return assert.ok(!isRight);
     const operations = narrowed.map(({ operation, kind, start, end }) => {
       const result = kind === SWAP ? { result: true } : {};
@@ -110,7 +110,7 @@ Deno.test("narrowing doesn't change whether a history is linearizable", () => {
 Deno.test("a history with a simple conflict isn't linearizable", () => {
   let found = 0;
   tryHistories(effort(5000), (history, isRight) => {
-    const steps = toSteps(history);
+    const steps = toKeyHistory(history);
     const conflict = steps.hasAdds ? findCounterConflict(steps) : findRegisterConflict(steps);
     if (conflict !== null) found++;
     if (isRight) assert.equal(conflict, null);
@@ -121,7 +121,9 @@ Deno.test("a history with a simple conflict isn't linearizable", () => {
 Deno.test("a smallest conflict needs all of its answers, and no others", () => {
   tryHistories(effort(1000), (history, isRight) => {
     if (isRight) return;
-    const { operations, sentence } = findSmallestConflict(toSteps(history), { left: 1e6 });
+    const { operations, sentence } = findSmallestConflict(toKeyHistory(history), {
+      remaining: 1e6,
+    });
     assert.doesNotMatch(sentence, /undefined|NaN|Infinity/);
     const keep = (kept: readonly Operation[]) =>
       history.map((operation): Operation => {

@@ -19,15 +19,15 @@ function plain(operation: Operation | undefined): unknown {
 }
 
 /** How many cut lines could explain a wrong answer. */
-function explaining({ cutLines }: OperationReader): number {
-  return cutLines.filter(({ mayExplain }) => mayExplain).length;
+function explaining({ truncatedLines }: OperationReader): number {
+  return truncatedLines.filter(({ mayExplainViolation }) => mayExplainViolation).length;
 }
 
 Deno.test("a hand-written history is read", async () => {
   const odd = `\ufeff${PUT}\r\n\r\n  \r\nINFO:root:${GET}\r\n\n`;
-  const { operations, unreadable } = await read(odd, PUT.replace("c1", "c3"));
+  const { operations, problemCount } = await read(odd, PUT.replace("c1", "c3"));
   assert.deepEqual(operations.map(({ client }) => client), ["c1", "c2", "c3"]);
-  assert.equal(unreadable, 0);
+  assert.equal(problemCount, 0);
   assert.deepEqual(plain(operations[0]), { ...JSON.parse(PUT), failed: false });
 });
 
@@ -50,7 +50,7 @@ Deno.test("a line that is written again with the answer counts once", async () =
 
 Deno.test("a truncated last line counts as a request", async () => {
   const known = await read(`${GET}\n{"client":"c1","op":"put","key":"x","value":1,"start":1,"en`);
-  assert.deepEqual([known.unreadable, explaining(known)], [0, 0]);
+  assert.deepEqual([known.problemCount, explaining(known)], [0, 0]);
   assert.deepEqual(plain(known.operations[1]), {
     client: "c1",
     op: "put",
@@ -63,15 +63,23 @@ Deno.test("a truncated last line counts as a request", async () => {
   const early = await read(`${GET}\n{"client":"c1","op":"put","key":"x","value":1,"sta`);
   assert.equal(early.operations[1]!.start, -Infinity, "at any time");
   const unknown = await read(`${GET}\n{"client":"c1","op":"put","key":"x","value":12`);
-  assert.deepEqual([unknown.operations.length, unknown.unreadable, explaining(unknown)], [1, 0, 1]);
+  assert.deepEqual([unknown.operations.length, unknown.problemCount, explaining(unknown)], [
+    1,
+    0,
+    1,
+  ]);
   const reading = await read(`${GET}\n{"client":"c1","op":"get","key":"x","va`);
-  assert.deepEqual([reading.operations.length, reading.unreadable, explaining(reading)], [1, 0, 0]);
+  assert.deepEqual([reading.operations.length, reading.problemCount, explaining(reading)], [
+    1,
+    0,
+    0,
+  ]);
 });
 
 Deno.test("a field without a use can't keep an operation from being shown", async () => {
   const deep = "[".repeat(30_000) + "]".repeat(30_000);
-  const { operations, unreadable } = await read(GET.replace("}", `,"old":${deep}}`));
-  assert.equal(unreadable, 0);
+  const { operations, problemCount } = await read(GET.replace("}", `,"old":${deep}}`));
+  assert.equal(problemCount, 0);
   assert.deepEqual(plain(operations[0]), { ...JSON.parse(GET), failed: false });
 });
 
@@ -101,9 +109,9 @@ Deno.test("unreadable lines are reported with file and line", async () => {
     ],
   ];
   for (const [line, reason] of cases) {
-    const { problems, unreadable, operations } = await read(PUT, `${GET}\n${line}\n${GET}\n`);
+    const { problems, problemCount, operations } = await read(PUT, `${GET}\n${line}\n${GET}\n`);
     assert.deepEqual(problems, [{ file: "c1.jsonl", line: 2, reason }]);
-    assert.deepEqual([unreadable, operations.length], [1, 3]);
+    assert.deepEqual([problemCount, operations.length], [1, 3]);
   }
 });
 
@@ -111,8 +119,8 @@ Deno.test("every proper prefix of a last line counts as cut off", async () => {
   const line = String.raw`{"client":"c\u00e9\n", "op":"cas","key":7,"old":[null,{},[]],` +
     '"value":{"a":[-1.5e+3,true]},"result":false,"start":1,"end":2}';
   for (let length = 1; length < line.length; length++) {
-    const { unreadable, cutLines } = await read(`${GET}\n${line.slice(0, length)}`);
-    assert.deepEqual([unreadable, cutLines.map(({ line }) => line)], [0, [2]], `${length}`);
+    const { problemCount, truncatedLines } = await read(`${GET}\n${line.slice(0, length)}`);
+    assert.deepEqual([problemCount, truncatedLines.map(({ line }) => line)], [0, [2]], `${length}`);
   }
 });
 
@@ -136,8 +144,8 @@ Deno.test("nothing else counts as cut off", async () => {
       "{tr",
     ]
   ) {
-    const { unreadable, cutLines } = await read(`${GET}\n${last}`);
-    assert.deepEqual([unreadable, cutLines], [1, []], last);
+    const { problemCount, truncatedLines } = await read(`${GET}\n${last}`);
+    assert.deepEqual([problemCount, truncatedLines], [1, []], last);
   }
 });
 

@@ -7,7 +7,7 @@
  * `FAKE_TAKEN` is `127.0.0.1:PORT`. A folder `bin` in the host's home comes first in its PATH.
  */
 
-import { ownPlatform } from "../../../src/lab/cli/hosts/executables.ts";
+import { localPlatform } from "../../../src/lab/cli/hosts/executables.ts";
 import { mpcommWords } from "../../cli/mpcomm.ts";
 import { ProcessTag } from "../../cli/processes.ts";
 import { writeExecutable } from "../../executable_file.ts";
@@ -60,7 +60,7 @@ export class FakeHosts implements AsyncDisposable {
     const hosts = new FakeHosts(folder);
     for (const part of ["bin", "release", "tmp"]) await Deno.mkdir(`${folder}/${part}`);
     writeExecutable(`${folder}/bin/ssh`, SSH);
-    writeExecutable(`${folder}/release/mpcomm-${ownPlatform()}`, executable());
+    writeExecutable(`${folder}/release/mpcomm-${localPlatform()}`, executable());
     const lines: string[] = [];
     const managerPort = freePort();
     for (const [i, region] of regions.entries()) {

@@ -58,10 +58,10 @@ test(
       assert.equal(ending.code, 0);
 
       const names = ["us-east-1", "us-east-1-2", "eu-central-1"].toSorted();
-      const { orders, provenance } = await readReport(report);
-      const shown = orders.map(({ processes }) => processes.map(({ name }) => name).toSorted());
+      const { runs, provenance } = await readReport(report);
+      const shown = runs.map(({ processes }) => processes.map(({ name }) => name).toSorted());
       assert.deepEqual(shown, [names, names]);
-      const regions = orders[0]!.processes.map(({ region }) => region).toSorted();
+      const regions = runs[0]!.processes.map(({ region }) => region).toSorted();
       assert.deepEqual(regions, REGIONS.toSorted());
       assert.equal(
         provenance.command,
@@ -102,7 +102,7 @@ test(
         const messages = await look(String(url));
         assert.deepEqual(ofType(messages, "members")[0]!.members, [], "nobody was there before");
         // A slow viewer may get the report before the last verdict, which is part of it.
-        assert.equal(ofType(messages, "report")[0]!.report.orders.length, 2);
+        assert.equal(ofType(messages, "report")[0]!.report.runs.length, 2);
         const ending = await lab.end();
         assert.equal(ending.code, 0);
         assert.equal(ending.stderr, "");

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { LabProcesses, type Received } from "../../../src/lab/host/lab_processes.ts";
+import { LabProcesses, type OutputCompleteness } from "../../../src/lab/host/lab_processes.ts";
 import type { Launcher } from "../../../src/lab/host/launcher.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -15,18 +15,23 @@ function placeOf(script: string): Launcher {
       }).spawn(),
     terminate: (child) => child.kill("SIGKILL"),
     interrupt: () => {}, // It doesn't get there.
-    failure: (code, said) => Promise.resolve(code === 255 ? `ssh: ${said.trim()}` : null),
+    explainTransportError: (code, said) =>
+      Promise.resolve(code === 255 ? `ssh: ${said.trim()}` : null),
   };
 }
 
 /** Runs a script to its end, of which so much is received. */
-async function run(script: string, received: Received, signal = new AbortController().signal) {
+async function run(
+  script: string,
+  received: OutputCompleteness,
+  signal = new AbortController().signal,
+) {
   const reader = async (stdout: ReadableStream<Uint8Array>) => {
     for await (const _bytes of stdout) continue;
     return received;
   };
   const how = { launcher: placeOf(script), signal, drainTimeoutMs: 50 };
-  return await new LabProcesses({}).relayToEnd(["compare"], reader, how);
+  return await new LabProcesses({}).relayToCompletion(["compare"], reader, how);
 }
 
 const NOISY = "echo 'disks are full' >&2;";
@@ -42,7 +47,7 @@ ioTest(
   "incomplete output is reported with a reason",
   { ignore },
   async () => {
-    const cases: readonly (readonly [string, Received, string])[] = [
+    const cases: readonly (readonly [string, OutputCompleteness, string])[] = [
       [`${NOISY} exit 1`, "nothing", "disks are full"],
       ["exit 1", "nothing", "mpcomm compare ended with exit code 1"],
       ["exit 0", "partial", "its output is incomplete"],

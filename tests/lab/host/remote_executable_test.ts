@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import {
-  isThere,
+  isInstalled,
   readExecutable,
   uploadExecutable,
 } from "../../../src/lab/host/remote_executable.ts";
@@ -24,9 +24,9 @@ ioTest("a copy on a host is neither made nor used where others can replace it", 
   const executable = await readExecutable(`${home}/original`);
   const place = { file: `${home}/.cache/mpcomm/remote/0123/mpcomm`, environment: {} };
   await uploadExecutable(HOST, executable, place, () => {});
-  assert.ok(await isThere(HOST, executable, place));
+  assert.ok(await isInstalled(HOST, executable, place));
   Deno.chmodSync(`${home}/.cache`, 0o777);
-  assert.ok(!await isThere(HOST, executable, place));
+  assert.ok(!await isInstalled(HOST, executable, place));
   await assert.rejects(
     uploadExecutable(HOST, executable, place, () => {}),
     /safely: other users can write to \/.*\/\.cache\n/,

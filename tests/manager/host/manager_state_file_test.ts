@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { askManager, readList } from "../../../src/manager/host/manager_client.ts";
+import { askManager, fetchMemberList } from "../../../src/manager/host/manager_client.ts";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import {
   ManagerStateFile,
   type StateFileOptions,
 } from "../../../src/manager/host/manager_state_file.ts";
-import { ownBoot } from "../../../src/os/process_identity.ts";
+import { ownBootId } from "../../../src/os/process_identity.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { STATE_FORMAT_1 } from "./manager_state_fixture.ts";
@@ -14,7 +14,7 @@ const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
 function stateFile(path: string | null, options: Partial<StateFileOptions> = {}) {
   const onWarning = (reason: string) => assert.fail(reason);
-  return new ManagerStateFile({ path, isChosen: false, isFresh: false, onWarning, ...options });
+  return new ManagerStateFile({ path, isExplicit: false, isFresh: false, onWarning, ...options });
 }
 
 async function listen(store: ManagerStateFile) {
@@ -45,7 +45,7 @@ ioTest("a registration is on disk when it is answered, and lost after a restart"
   const { lease } = await register(first, "g/a", 2);
 
   await using second = await listen(stateFile(path));
-  const { members, lost } = await readList(second.address, { group: "g" });
+  const { members, lost } = await fetchMemberList(second.address, { group: "g" });
   assert.deepEqual([members, lost.map(({ name, id }) => [name, id])], [[], [["g/a", 2]]]);
 
   await askManager(first.address, { type: "deregister", name: "g/a", lease });
@@ -70,9 +70,9 @@ ioTest("the file is written for a new view, but not for a repeated one or a peer
 ioTest("a file of format 1 opens whole, and loses its loopback entries after a reboot", () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/state.json`;
-  Deno.writeTextFileSync(path, STATE_FORMAT_1.replace('"BOOT"', JSON.stringify(ownBoot())));
+  Deno.writeTextFileSync(path, STATE_FORMAT_1.replace('"BOOT"', JSON.stringify(ownBootId())));
   assert.deepEqual(stateFile(path).load(), JSON.parse(STATE_FORMAT_1).groups);
-  if (ownBoot() === null) return;
+  if (ownBootId() === null) return;
   Deno.writeTextFileSync(path, STATE_FORMAT_1);
   const { processes, views } = stateFile(path).load()[0]!;
   assert.deepEqual(processes.map(({ name }) => name), ["g/a"]);
@@ -93,7 +93,7 @@ ioTest("a damaged file is an error that names --fresh, which replaces it", async
 
 ioTest("a chosen file must be a regular one that can be written, and may be a link", () => {
   using folder = new TemporaryFolder();
-  const load = (path: string) => stateFile(path, { isChosen: true, isFresh: true }).load();
+  const load = (path: string) => stateFile(path, { isExplicit: true, isFresh: true }).load();
   Deno.writeTextFileSync(`${folder}/file`, "");
   assert.throws(() => load(`${folder}`), /not a regular file/);
   assert.throws(() => load(`${folder}/file/state.json`), /Cannot write .*: not a folder/);

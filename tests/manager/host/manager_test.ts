@@ -3,8 +3,8 @@ import type { Address } from "../../../src/base/address.ts";
 import { encodeFrame } from "../../../src/codec/framing.ts";
 import {
   askManager,
+  fetchMemberList,
   listMembers,
-  readList,
   Registration,
   type RegistrationOptions,
   type RegistrationState,
@@ -58,7 +58,7 @@ async function names(address: Address): Promise<string[]> {
 }
 
 /** However busy the machine is, nobody gives up. */
-const LONG_TIMEOUTS: RegistrationOptions = { timeoutMs: BOUND_MS, closeMs: BOUND_MS };
+const LONG_TIMEOUTS: RegistrationOptions = { timeoutMs: BOUND_MS, closeTimeoutMs: BOUND_MS };
 
 ioTest("registering adds a process to the list, and deregistering removes it", async () => {
   const { manager, clock, address } = await stoppedManager();
@@ -276,7 +276,7 @@ ioTest("a member with an unreachable address is warned once", async () => {
     const registration = await Registration.open(
       manager.address,
       registrant("ada", 1000, host),
-      { onHidden: (advice) => heard.push(advice), closeMs: 1 },
+      { onUnreachable: (advice) => heard.push(advice), closeTimeoutMs: 1 },
     );
     if (host === own || "reachedAt" in addition) {
       assert.equal(heard.length, 1);
@@ -346,7 +346,7 @@ ioTest("closing a registration doesn't wait for a manager that hangs", async () 
   });
   const registration = await Registration.open(server.address, registrant("ada", 1000), {
     timeoutMs: 600_000,
-    closeMs: 50,
+    closeTimeoutMs: 50,
   });
   hang = true;
   await hanging.promise;
@@ -359,11 +359,11 @@ ioTest("a process whose lease has expired is listed as lost until it is replaced
   const ada = { name: "g/ada", udp: { host: "10.0.0.1", port: 7 }, region: null };
   const register = { type: "register", ...ada, control: ada.udp } as const;
   await askManager(address, register);
-  assert.deepEqual((await readList(address)).lost, []);
+  assert.deepEqual((await fetchMemberList(address)).lost, []);
   clock.ms += 1001;
-  assert.deepEqual((await readList(address)).lost, [{ name: ada.name, udp: ada.udp }]);
+  assert.deepEqual((await fetchMemberList(address)).lost, [{ name: ada.name, udp: ada.udp }]);
   await askManager(address, { ...register, name: "g/ben", isAddressForwarded: false });
-  assert.deepEqual((await readList(address)).lost, []);
+  assert.deepEqual((await fetchMemberList(address)).lost, []);
   await manager.close();
 });
 

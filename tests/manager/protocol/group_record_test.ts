@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import {
-  MAX_OUTSIDE_VIEWS,
+  MAX_NON_MEMBERS,
   MAX_VIEWS,
   type ReportedView,
 } from "../../../src/manager/protocol/group_record.ts";
@@ -49,7 +49,7 @@ class Manager {
 
   /** The lost processes as `NAME:ID`, with a `*` if superseded. */
   get lost(): string[] {
-    return this.registry.lostIn("g", this.now)
+    return this.registry.listLost("g", this.now)
       .map(({ name, id, isSuperseded }) => `${name.slice(2)}:${id}${isSuperseded ? "*" : ""}`);
   }
 
@@ -282,7 +282,7 @@ Deno.test("renewals, repeated reports and expiry don't change what is stored", (
 Deno.test("endless restarts use bounded memory, and don't push out the members of the view", () => {
   const manager = Manager.running();
   for (let id = 10; id < 250; id++) manager.register(member("a", id));
-  assert.equal(manager.lost.length, 1 + MAX_OUTSIDE_VIEWS);
+  assert.equal(manager.lost.length, 1 + MAX_NON_MEMBERS);
   assert.equal(manager.lost[0], "a:1*");
   for (let id = 10; id < 250; id++) {
     const d = member("d", id);
@@ -290,9 +290,9 @@ Deno.test("endless restarts use bounded memory, and don't push out the members o
     manager.report(d, view(id, 1, d));
     manager.deregister(d);
   }
-  const { views, departed } = manager.registry.storedOf("g")!;
+  const { views, departed } = manager.registry.storedGroup("g")!;
   assert.equal(views.length, MAX_VIEWS);
-  assert.ok(departed.length <= MAX_OUTSIDE_VIEWS + MAX_VIEWS);
+  assert.ok(departed.length <= MAX_NON_MEMBERS + MAX_VIEWS);
   assert.deepEqual(manager.lost, ["a:1*"]);
 });
 

@@ -29,23 +29,23 @@ Deno.test("members are listed in the order in which they registered", () => {
   }
   assert.deepEqual(names(group, 4), ["b", "10", "a", "9"]);
   assert.equal(group.renew("10", "10", 3).type, "valid");
-  const times = { registeredAt: 1, heardAt: 3 };
+  const times = { registeredAt: 1, renewedAt: 3 };
   assert.deepEqual(group.members(4)[1], { registrant: peer("10", 2), ...times });
 });
 
 Deno.test("a lease ends exactly leaseMs after it began or was renewed", () => {
   const group = registry();
-  assert.equal(group.deadline, Infinity);
+  assert.equal(group.nextExpiryAt, Infinity);
   group.register(peer("a", 1), "L1", 0);
   group.register(peer("b", 2), "L2", 10);
-  assert.equal(group.deadline, 100);
+  assert.equal(group.nextExpiryAt, 100);
   assert.equal(group.renew("a", "L1", 99).type, "valid");
-  assert.equal(group.deadline, 110);
+  assert.equal(group.nextExpiryAt, 110);
   assert.deepEqual(names(group, 109.9), ["a", "b"]);
   assert.deepEqual(group.expire(110), [peer("b", 2)]);
   assert.deepEqual(names(group, 198.9), ["a"]);
   assert.deepEqual(names(group, 199), []);
-  assert.equal(group.deadline, Infinity);
+  assert.equal(group.nextExpiryAt, Infinity);
 });
 
 Deno.test("a lease that has ended can't be renewed, and doesn't come back", () => {

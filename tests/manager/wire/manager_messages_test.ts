@@ -5,17 +5,19 @@ import {
   decodeManagerReply,
   decodeManagerRequest,
   type ManagerRequest,
-  MAX_GROUP_LISTED,
+  MAX_GROUP_LIST_LENGTH,
   MAX_MEMBERS,
   type Member,
 } from "../../../src/manager/wire/manager_messages.ts";
 import { hex, unhex } from "../../codec/hex.ts";
-import { assertWrong, travel } from "../../multicast/wire/messages.ts";
+import { assertInvalidField, roundTrip } from "../../multicast/wire/messages.ts";
 import { registrant, replies, requests } from "./manager_fixture.ts";
 
 Deno.test("every request and every reply survives a round trip", () => {
-  for (const request of requests) assert.deepEqual(decodeManagerRequest(travel(request)), request);
-  for (const reply of replies) assert.deepEqual(decodeManagerReply(travel(reply)), reply);
+  for (const request of requests) {
+    assert.deepEqual(decodeManagerRequest(roundTrip(request)), request);
+  }
+  for (const reply of replies) assert.deepEqual(decodeManagerReply(roundTrip(reply)), reply);
 });
 
 Deno.test("a region may be left out", () => {
@@ -41,7 +43,9 @@ Deno.test("each wrong field is named", () => {
     [{ type: "renew", name: "ada" }, "lease must be"],
     [{ type: "deregister", lease: "l1" }, "name must be"],
   ];
-  for (const [request, field] of cases) assertWrong(() => decodeManagerRequest(request), field);
+  for (const [request, field] of cases) {
+    assertInvalidField(() => decodeManagerRequest(request), field);
+  }
   assert.throws(
     () => decodeManagerReply({ type: "members", members: [{ ...registrant, ageMs: -1 }] }),
     /In message members: Field members\[0\].ageMs must be an integer/,
@@ -59,11 +63,11 @@ Deno.test("the longest possible list fits into a frame", () => {
   };
   const reply = { type: "members", members: Array.from({ length: MAX_MEMBERS }, () => longest) };
   assert.ok(encodeFrame(reply).length <= MAX_FRAME_BYTES);
-  assert.deepEqual(decodeManagerReply(travel(reply)), reply);
+  assert.deepEqual(decodeManagerReply(roundTrip(reply)), reply);
 
   const identity = { scope: "東".repeat(128), pid: 2 ** 31 - 1, startTicks: longest.ageMs };
   const details = { id: longest.ageMs, isAddressForwarded: true, identity, lasting: true };
-  const members = Array.from({ length: MAX_GROUP_LISTED }, () => ({ ...longest, ...details }));
+  const members = Array.from({ length: MAX_GROUP_LIST_LENGTH }, () => ({ ...longest, ...details }));
   assert.ok(encodeFrame({ type: "members", members }).length <= MAX_FRAME_BYTES - 1000);
 });
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { checkMembers } from "../../../src/member/checkers/check_members.ts";
 import type {
-  Ending,
+  ExitKind,
   MemberEvent,
   UntimedEvent,
 } from "../../../src/member/history/member_history.ts";
@@ -52,7 +52,7 @@ class HistoryWriter {
     return this;
   }
 
-  end(how: Ending, ...processes: number[]): this {
+  end(how: ExitKind, ...processes: number[]): this {
     for (const process of processes) this.add({ event: "ended", process, how, reason: null });
     return this;
   }

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import { decodeSizeAnswer, encodeSizeProbe } from "../../../src/multicast/wire/probe_datagram.ts";
+import {
+  decodeMtuProbeAnswer,
+  encodeMtuProbe,
+} from "../../../src/multicast/wire/probe_datagram.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
@@ -50,11 +53,11 @@ ioTest("a member answers a probe for jumbo frames", async () => {
   await program.read(new Uint8Array(1)); // Its first event says that it listens.
   const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
   const timer = setTimeout(() => socket.close(), BOUND_MS);
-  const probe = encodeSizeProbe(7, 1, 8952);
+  const probe = encodeMtuProbe(7, 1, 8952);
   await socket.send(probe, { transport: "udp", hostname: "127.0.0.1", port });
   const [answer] = await socket.receive(new Uint8Array(65_536));
   clearTimeout(timer);
   socket.close();
   program.close();
-  assert.deepEqual(decodeSizeAnswer(answer, 7), { from: 1, bytes: 8952 });
+  assert.deepEqual(decodeMtuProbeAnswer(answer, 7), { from: 1, bytes: 8952 });
 });

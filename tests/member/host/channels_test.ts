@@ -20,7 +20,7 @@ class TestRequests implements RequestHandler {
   snapshot(snapshot: Snapshot): void {
     this.snapshots.push(snapshot);
   }
-  refuse(reason: string, meant?: string): void {
+  rejectRequest(reason: string, meant?: string): void {
     this.refused.push(reason);
     this.meant.push(meant);
   }
@@ -34,7 +34,7 @@ Deno.test("a JSON state is restored verbatim, including its numbers and key orde
       const channel = new JsonChannel(requests);
       channel.receive(encoder.encode(`${line}\n`));
       channel.restore(requests.snapshots[0]!, 3);
-      const restored = decoder.decode(channel.take());
+      const restored = decoder.decode(channel.takeOutput());
       assert.equal(restored, `{"event":"restore","snapshot":${state},"own":3}\n`);
     }
   }
@@ -80,7 +80,7 @@ Deno.test("the intent of a malformed line is guessed from its prefix", () => {
 Deno.test("a text keeps a leading byte order mark", () => {
   const channel = new JsonChannel(new TestRequests());
   channel.deliver("a", 1, true, encoder.encode("\ufeffhello"), false);
-  assert.equal(JSON.parse(decoder.decode(channel.take())).text, "\ufeffhello");
+  assert.equal(JSON.parse(decoder.decode(channel.takeOutput())).text, "\ufeffhello");
 });
 
 Deno.test("a msgpack state that JSON can't represent is refused", () => {
@@ -97,7 +97,7 @@ Deno.test("a state passes between JSON and msgpack, however deep it is", () => {
   new JsonChannel(requests).receive(encoder.encode(`{"snapshot":${state}}\n`));
   const channel = new MsgpackChannel(requests);
   channel.restore(requests.snapshots[0]!, 0);
-  const { snapshot } = decodeValue(channel.take().subarray(4), 1000) as { snapshot: unknown };
+  const { snapshot } = decodeValue(channel.takeOutput().subarray(4), 1000) as { snapshot: unknown };
   assert.equal(JSON.stringify(snapshot), state);
   channel.receive(frameBody(encodeValue({ snapshot }, 1000)));
   assert.deepEqual(requests.snapshots[1], requests.snapshots[0]);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { GroupSurvey, type Target } from "../../../src/member/host/group_survey.ts";
+import { GroupSurvey, type SurveyTarget } from "../../../src/member/host/group_survey.ts";
 import type { MemberResult } from "../../../src/multicast/host/member_client.ts";
 import type { ReportedView, StatusReply } from "../../../src/multicast/wire/member_requests.ts";
 
 /** A process is written as its name and its ID, such as `a1`. The ID is its port too. */
-function target(process: string): Target {
+function target(process: string): SurveyTarget {
   return { name: process[0]!, address: { host: "h", port: Number(process.slice(1)) } };
 }
 
@@ -37,9 +37,10 @@ function survey(
   isFromFile = false,
 ): Promise<GroupSurvey> {
   return GroupSurvey.take(targets.split(" ").map(target), {
-    title: "g",
+    groupName: "g",
     isFromFile,
-    ask: ({ port }) => Promise.resolve(answers[port] ?? { type: "unreachable", reason: "refused" }),
+    requestStatus: ({ port }) =>
+      Promise.resolve(answers[port] ?? { type: "unreachable", reason: "refused" }),
   });
 }
 
@@ -77,7 +78,9 @@ Deno.test("a waiting replacement doesn't hide its unreachable predecessor", asyn
     4: status("b4", { state: "joining", waitingFor: ["b"], reason: "name-conflict" }),
   });
   assert.deepEqual(rows(found), ["a1 answered", "b4 answered", "b2 unreachable", "c3 unreachable"]);
-  assert.deepEqual([found.health, found.missing, found.joiners], ["blocked", ["b", "c"], ["b"]]);
+  assert.deepEqual([found.health, found.missingNames, found.joiners], ["blocked", ["b", "c"], [
+    "b",
+  ]]);
 });
 
 Deno.test("two running views are a split unless one continues the other", async () => {
@@ -119,16 +122,16 @@ Deno.test("a member that answers can't be removed, even if others can't reach it
       reason: "unreachable",
     }),
   });
-  assert.equal(found.objectionToRemoving("a"), "a is running at h:1: stop it instead");
-  assert.equal(found.objectionToRemoving("b"), "b is still reachable from a");
-  assert.equal(found.objectionToRemoving("x"), "The group has no member called x");
+  assert.equal(found.findRemovalObjection("a"), "a is running at h:1: stop it instead");
+  assert.equal(found.findRemovalObjection("b"), "b is still reachable from a");
+  assert.equal(found.findRemovalObjection("x"), "The group has no member called x");
 });
 
 Deno.test("a joiner's name can be removed only if an earlier process had it", async () => {
   const objectionIf = async (seenByA: Partial<StatusReply>) => {
     const a = status("a1", { waitingFor: ["b"], reason: "unreachable", ...seenByA });
     const b = status("b2", { state: "joining" });
-    return (await survey("a1 b2", { 1: a, 2: b }, true)).objectionToRemoving("b");
+    return (await survey("a1 b2", { 1: a, 2: b }, true)).findRemovalObjection("b");
   };
   const running = "b is running at h:2: stop it instead";
   assert.equal(await objectionIf({ state: "cut-off", view: view(1, "a1 b9") }), null);
@@ -144,5 +147,5 @@ Deno.test("a view isn't running just because one of its members hasn't noticed t
     5: status("e5", { view: five }),
   });
   assert.equal(found.health, "blocked");
-  assert.equal(found.objectionToRemoving("a"), null);
+  assert.equal(found.findRemovalObjection("a"), null);
 });

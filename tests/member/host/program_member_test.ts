@@ -7,7 +7,7 @@ import { encodeFrame } from "../../../src/codec/framing.ts";
 import { Registration } from "../../../src/manager/host/manager_client.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 import { TestProgram, withManager } from "./test_program.ts";
 
 ioTest(
@@ -142,7 +142,7 @@ ioTest("the end of a program's output leaves the group after its last message", 
     await using b = await TestProgram.start({ name: "b", group });
     for (const program of [a, b]) await program.untilTogether("a", "b");
     b.input.end('{"multicast":"one"}\n{"multicast":"the last word, without a line break"}');
-    await b.member.ended;
+    await b.member.stopRequested;
     await b.member.close();
     assert.equal(b.events.at(-1)!.event, "left");
     await a.untilTogether("a");
@@ -157,7 +157,7 @@ ioTest("requests after leave are refused", async () => {
     await using b = await TestProgram.start({ name: "b", group });
     for (const program of [a, b]) await program.untilTogether("a", "b");
     b.input.write('{"multicast":"one"}\n{"leave":true}\n{"multicast":"two"}\n');
-    await b.member.ended;
+    await b.member.stopRequested;
     const closed = b.member.close();
     b.say({ multicast: "three" });
     await closed;
@@ -174,7 +174,7 @@ ioTest("a program that exits before its member listens still leaves", async () =
     input.resume();
     await once(input, "end");
     await using a = await TestProgram.start({ name: "a", group, input });
-    await a.member.ended;
+    await a.member.stopRequested;
   });
 });
 
@@ -215,7 +215,7 @@ ioTest("the group waits for a program that doesn't read, until it does", async (
 ioTest("a member that has left emits nothing more, regardless of further input", async () => {
   await withManager(async (group) => {
     const received: string[] = [];
-    const changed = new News();
+    const changed = new Waiter();
     const output = new Writable({
       write() {
         // The program has stopped reading.
@@ -227,7 +227,7 @@ ioTest("a member that has left emits nothing more, regardless of further input",
       output,
       onEvent({ event }) {
         received.push(event);
-        changed.tell();
+        changed.notify();
       },
     });
     member.leave();

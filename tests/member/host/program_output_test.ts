@@ -20,15 +20,15 @@ class Reader {
       get bufferedBytes() {
         return waitingBytes();
       },
-      take: () => {
+      takeOutput: () => {
         const taken = new Uint8Array(this.#waitingBytes);
         this.#waitingBytes = 0;
         return taken;
       },
     };
     this.output = new ProgramOutput(this.#stream, channel, {
-      progress() {},
-      tooSlow: (reason) => this.failures.push(reason),
+      onProgress() {},
+      onTooSlow: (reason) => this.failures.push(reason),
     }, slackBytes);
   }
 
@@ -36,7 +36,7 @@ class Reader {
   add(count: number): void {
     for (let i = 0; i < count; i++) {
       this.#waitingBytes += MIB;
-      this.output.collect();
+      this.output.takeChunkIfFull();
     }
     this.output.flush();
   }
@@ -77,11 +77,11 @@ Deno.test("a program that has closed its input isn't behind, and nothing is kept
 
 Deno.test("a joiner's backlog may exceed a catch-up of any size by the slack, and no more", () => {
   const reader = new Reader(4 * MIB);
-  reader.output.beginCatchUp();
+  reader.output.startCatchUp();
   reader.add(30);
-  reader.output.boundCatchUp();
+  reader.output.limitCatchUp();
   reader.add(4);
-  reader.output.boundCatchUp(); // Another view doesn't raise the bound.
+  reader.output.limitCatchUp(); // Another view doesn't raise the bound.
   assert.equal(reader.failures.length, 0);
   reader.add(1);
   assert.match(reader.failures.join(), /^the program can't catch up: .* 4 MiB behind/);

@@ -28,7 +28,7 @@ async function untilReady(program: TestProgram): Promise<void> {
 
 /** Waits until its member has failed and closed, and returns the reason in the last event. */
 async function failureOf(program: TestProgram): Promise<string> {
-  await program.member.ended;
+  await program.member.stopRequested;
   program.output.resume();
   await program.member.close();
   await program.until(() => program.of("error").length > 0);
@@ -113,7 +113,7 @@ ioTest("a member whose program gives no snapshots warns, and leaves at its limit
     await b.until(() => b.of("warning").length > 0);
     assert.match(String(b.of("warning")[0]!.reason), /will stop at .*answer snapshot-wanted/);
     const writing = put(a, 60, "x".repeat(1000));
-    await b.member.ended;
+    await b.member.stopRequested;
     assert.ok(b.member.stats.logBytes < 40_000, "the group has paused for it");
     assert.match(await failureOf(b), /reached its limit.*answer snapshot-wanted.*--from-now-on/);
     await writing;
@@ -165,7 +165,7 @@ ioTest("a member that is waiting for its manager leaves when its program exits",
   const group = { kind: "manager", manager: { host: "127.0.0.1", port: freePort() } } as const;
   await using a = await TestProgram.start({ name: "a", group });
   a.input.end();
-  await a.member.ended;
+  await a.member.stopRequested;
   await a.member.close();
   assert.deepEqual([a.events.at(-1), a.member.failure], [{ event: "left" }, null]);
 });

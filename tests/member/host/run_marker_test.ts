@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { type MarkedMember, RunMarker } from "../../../src/member/host/run_marker.ts";
+import { type MemberIdentity, RunMarker } from "../../../src/member/host/run_marker.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
-const MEMBER: MarkedMember = { group: "store", name: "a", address: "127.0.0.1:5678" };
+const MEMBER: MemberIdentity = { group: "store", name: "a", address: "127.0.0.1:5678" };
 
 ioTest("a marker is found again, but not for another group, name or address", () => {
   using folder = new TemporaryFolder();
-  const open = (other: Partial<MarkedMember> = {}) =>
+  const open = (other: Partial<MemberIdentity> = {}) =>
     new RunMarker({ ...MEMBER, ...other }, assert.fail, `${folder}`);
   assert.ok(!open().existed);
   assert.ok(!open().existed, "looking doesn't write");

@@ -8,9 +8,9 @@ import {
   ProgramMember,
   type ProgramMemberOptions,
 } from "../../../src/member/host/program_member.ts";
-import type { Phase } from "../../../src/member/host/program_readiness.ts";
+import type { MemberPhase } from "../../../src/member/host/program_readiness.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 
 /** An event that a program reads. */
 export type Event = { readonly event: string } & Record<string, unknown>;
@@ -21,10 +21,10 @@ export class TestProgram implements AsyncDisposable {
   readonly output = new PassThrough();
   readonly events: Event[] = [];
   member!: ProgramMember;
-  phase: Phase = "joining";
+  phase: MemberPhase = "joining";
   /** Whether it answers `snapshot-wanted`, with the number of messages that it has read. */
   givesSnapshots = false;
-  readonly #changed = new News(() =>
+  readonly #changed = new Waiter(() =>
     `last: ${JSON.stringify(this.events.slice(-3)).slice(0, 500)}`
   );
 
@@ -45,7 +45,7 @@ export class TestProgram implements AsyncDisposable {
       output: program.output,
       onPhase(phase) {
         program.phase = phase;
-        program.#changed.tell();
+        program.#changed.notify();
       },
       ...options,
     });
@@ -102,7 +102,7 @@ export class TestProgram implements AsyncDisposable {
         rest = lines.pop()!;
         for (const line of lines) this.#hear(JSON.parse(line));
       }
-      this.#changed.tell();
+      this.#changed.notify();
     });
   }
 }

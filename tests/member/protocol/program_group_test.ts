@@ -8,7 +8,7 @@ Deno.test("a slow program that has crashed and rejoined no longer blocks the gro
   const world = new VirtualPrograms({ names: ["a", "b", "c"] });
   const [a, b, c] = begin(world, "a", "b", "c");
   b.group.setBehind(true);
-  assert.ok(world.runUntil(() => a.group.behind.length > 0));
+  assert.ok(world.runUntil(() => a.group.laggingNames.length > 0));
   world.kill(b);
   const again = world.start("b");
   assert.ok(world.runUntil(() => areTogether(a, again, c)));
@@ -21,12 +21,12 @@ Deno.test("a program that leaves while it is behind sends all its messages first
   const world = new VirtualPrograms({ names: ["a", "b"] });
   const [a, b] = begin(world, "a", "b");
   b.group.setBehind(true);
-  assert.ok(world.runUntil(() => b.group.behind.length > 0));
+  assert.ok(world.runUntil(() => b.group.laggingNames.length > 0));
   b.say("the last word");
   b.leave();
   world.run(100);
   b.group.setBehind(false);
-  assert.ok(world.runUntil(() => b.group.left));
+  assert.ok(world.runUntil(() => b.group.hasLeft));
   assert.deepEqual(a.list, ["the last word"]);
 });
 
@@ -36,7 +36,7 @@ Deno.test("two excluded members wait for an operator if all others have died", (
   const world = new VirtualPrograms({
     names: ["a", "b", "c", "d", "e"],
     isCut,
-    fate: (from, to) => isCut(from, to) ? [] : [1],
+    networkModel: (from, to) => isCut(from, to) ? [] : [1],
   });
   const [a, b, c, d, e] = begin(world, "a", "b", "c", "d", "e");
   a.say("before");
@@ -59,7 +59,7 @@ Deno.test("a joiner that never got the state doesn't keep the others from recrea
   let isClogged = false;
   const world = new VirtualPrograms({
     names: ["a", "b", "c"],
-    fate: (_from, _to, _now, bytes) => isClogged && bytes.length > 600 ? [] : [1],
+    networkModel: (_from, _to, _now, bytes) => isClogged && bytes.length > 600 ? [] : [1],
   });
   const [a, b, c] = begin(world, "a", "b", "c");
   a.say("long ".repeat(1000));
@@ -83,7 +83,7 @@ Deno.test("a process that one broken path keeps from joining or rejoining report
     const from = a.self.port;
     const to = c.self.port;
     if (!isJoiner) assert.ok(world.runUntil(() => areTogether(a, b, c)));
-    world.setFate((sender, receiver) => sender === from && receiver === to ? [] : [1]);
+    world.setNetworkModel((sender, receiver) => sender === from && receiver === to ? [] : [1]);
     const waiting = () => c.events.findLast((event) => event.type === "waiting");
     assert.ok(world.runUntil(() => a.members.length === 2 && waiting()?.names.join() === "a"));
     assert.deepEqual(waiting(), {
@@ -92,7 +92,7 @@ Deno.test("a process that one broken path keeps from joining or rejoining report
       answered: ["b"],
       reason: "unreachable",
     });
-    world.setFate(() => [1]);
+    world.setNetworkModel(() => [1]);
     assert.ok(world.runUntil(() => areTogether(a, b, c) && waiting()!.names.length === 0));
   }
 });
@@ -103,15 +103,15 @@ Deno.test("an abandoned member's stats show it in no group", () => {
   a.say("something");
   assert.ok(world.runUntil(() => b.list.length === 1));
   a.group.abandon();
-  const { members, view, waiting, multicast } = a.group.stats;
-  assert.deepEqual([members, view, waiting, multicast], [0, 0, 0, 1]);
+  const { memberCount, viewNumber, undeliveredCount, multicastCount } = a.group.stats;
+  assert.deepEqual([memberCount, viewNumber, undeliveredCount, multicastCount], [0, 0, 0, 1]);
 });
 
 Deno.test("a joiner is asked for a snapshot if its log is too long for it to send", () => {
   const world = new VirtualPrograms({ names: ["a", "b"] }, { logBytes: 100 });
   const [a, b] = begin(world, "a", "b");
-  while (!a.group.lacksSnapshot) {
-    (b.group.lacksSnapshot ? a : b).say("something");
+  while (!a.group.needsSnapshot) {
+    (b.group.needsSnapshot ? a : b).say("something");
     world.run(5);
   }
   world.kill(b);
@@ -142,19 +142,19 @@ Deno.test("a program with a malformed snapshot is asked again, but not immediate
 Deno.test("a program's messages are sent although it has exited without a snapshot", () => {
   const world = new VirtualPrograms({ names: ["a", "b"] }, { logBytes: 100 });
   const [a, b] = begin(world, "a", "b");
-  while (!a.group.lacksSnapshot) {
-    (b.group.lacksSnapshot ? a : b).say("something");
+  while (!a.group.needsSnapshot) {
+    (b.group.needsSnapshot ? a : b).say("something");
     world.run(5);
   }
   a.say("the last word");
   a.group.expectNoSnapshot();
   a.leave();
-  assert.ok(world.runUntil(() => a.group.left, 5000));
+  assert.ok(world.runUntil(() => a.group.hasLeft, 5000));
   assert.equal(b.list.at(-1), "the last word");
 });
 
 Deno.test("a program that crashes again and again doesn't keep others from getting a large state", () => {
-  const world = new VirtualPrograms({ kind: "open", fate: () => [50] });
+  const world = new VirtualPrograms({ kind: "open", networkModel: () => [50] });
   const [a, b] = begin(world, "a", "b");
   for (let i = 0; i < 60; i++) a.say("x".repeat(100_000));
   assert.ok(world.runUntil(() => b.list.length === 60));
@@ -173,7 +173,7 @@ Deno.test("a joiner on a slow link gets the state, though it takes more than a m
   let freeAt = 0;
   const world = new VirtualPrograms({
     kind: "open",
-    fate: (_from, to, now, { length }) => {
+    networkModel: (_from, to, now, { length }) => {
       if (to !== slowPort) return [5];
       if (freeAt > now + 300) return [];
       freeAt = Math.max(freeAt, now) + length / bytesPerMs;
@@ -192,7 +192,7 @@ Deno.test("a joiner counts as another copy of the state only once it has multica
   let isClogged = false;
   const world = new VirtualPrograms({
     kind: "open",
-    fate: (_from, _to, _now, bytes) => isClogged && bytes.length > 600 ? [] : [1],
+    networkModel: (_from, _to, _now, bytes) => isClogged && bytes.length > 600 ? [] : [1],
   });
   const [a] = begin(world, "a");
   a.say("long ".repeat(1000));

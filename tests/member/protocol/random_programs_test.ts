@@ -36,7 +36,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
     names: kind === "static" ? names : [],
     hasLivenessConnections: random.chance(0.7),
     isCut: (from, to) => isCut(from, to) || isCut(to, from),
-    fate: (from, to) => {
+    networkModel: (from, to) => {
       if (isCut(from, to) || network.chance(loss)) return [];
       const copies = network.chance(0.1) ? 2 : 1;
       return Array.from({ length: copies }, () => network.between(0, slowest));
@@ -164,7 +164,7 @@ function hasEnded({ end }: { readonly end: number }): boolean {
 }
 
 function isGone({ isDead, group }: VirtualProgram): boolean {
-  return isDead || group.left;
+  return isDead || group.hasLeft;
 }
 
 function areTogether(programs: readonly VirtualProgram[], names: readonly string[]): boolean {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { MessageKind, writeMessage } from "../../../src/member/protocol/program_message.ts";
+import { encodeProgramMessage, MessageKind } from "../../../src/member/protocol/program_message.ts";
 import { ReplicaLog } from "../../../src/member/protocol/replica_log.ts";
 
 const ADA = { id: 1, name: "ada" };
@@ -12,7 +12,12 @@ const decoder = new TextDecoder();
 function say(log: ReplicaLog, ...texts: readonly string[]): void {
   for (const text of texts) {
     const [name, seq] = text.split(" ") as [string, string];
-    const message = writeMessage(MessageKind.text, Number(seq), Number(seq), encoder.encode(text));
+    const message = encodeProgramMessage(
+      MessageKind.text,
+      Number(seq),
+      Number(seq),
+      encoder.encode(text),
+    );
     log.add(name === "ada" ? ADA : BEN, message);
   }
 }
@@ -27,19 +32,19 @@ function textsOf(messages: readonly Uint8Array[]): string[] {
 
 /** Returns the steps that bring one log up to another's state. */
 function catchUp(own: ReplicaLog, other: ReplicaLog, self = ADA.id) {
-  const { isReset, snapshot, missed, ...rest } = own.restore(other.state, self);
+  const { isReset, snapshot, missedMessages, ...rest } = own.restore(other.state, self);
   return {
     ...rest,
     isReset,
     snapshot: snapshot && decoder.decode(snapshot.content),
-    missed: textsOf(missed.map(({ message }) => message)),
+    missed: textsOf(missedMessages.map(({ message }) => message)),
     toResend: textsOf(rest.toResend),
   };
 }
 
 Deno.test("a duplicate message counts once", () => {
   const log = new ReplicaLog(true, true);
-  const message = writeMessage(MessageKind.text, 1, 1, encoder.encode("one"));
+  const message = encodeProgramMessage(MessageKind.text, 1, 1, encoder.encode("one"));
   assert.ok(log.add(ADA, message));
   assert.ok(!log.add(ADA, message));
   assert.ok(log.add(BEN, message));
@@ -53,8 +58,8 @@ Deno.test("a joiner gets the snapshot and all later messages", () => {
   log.compact(snapshot("[1,1]"), mark);
   say(log, "ben 2");
   const joiner = new ReplicaLog(true, true);
-  const { isReset, snapshot: state, missed, own } = catchUp(joiner, log);
-  assert.deepEqual([isReset, state, missed, own], [true, "[1,1]", ["ada 2", "ben 2"], 1]);
+  const { isReset, snapshot: state, missed, ownCount } = catchUp(joiner, log);
+  assert.deepEqual([isReset, state, missed, ownCount], [true, "[1,1]", ["ada 2", "ben 2"], 1]);
   assert.deepEqual(joiner.state, log.state, "it can give the same to others");
 });
 
@@ -106,7 +111,7 @@ Deno.test("without a total order, each message is delivered once, in its sender'
   say(away, "ada 1", "ada 2", "ben 1");
   const { isReset, missed } = catchUp(away, log);
   assert.deepEqual([isReset, missed], [false, ["ben 2"]]);
-  assert.ok(!away.add(ADA, writeMessage(MessageKind.text, 2, 2, encoder.encode("ada 2"))));
+  assert.ok(!away.add(ADA, encodeProgramMessage(MessageKind.text, 2, 2, encoder.encode("ada 2"))));
 });
 
 Deno.test("if the group keeps no log, a joiner keeps none either", () => {

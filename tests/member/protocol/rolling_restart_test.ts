@@ -10,7 +10,7 @@ function slowTransfer() {
   let freeAt = 0;
   const world = new VirtualPrograms({
     kind: "open",
-    fate: (_from, _to, now, { length }) => {
+    networkModel: (_from, _to, now, { length }) => {
       if (length < 500) return [1];
       if (freeAt > now + 300) return [];
       freeAt = Math.max(freeAt, now) + length / bytesPerMs;
@@ -28,8 +28,8 @@ Deno.test("a member that leaves during a state transfer stays until the joiner h
   assert.ok(world.runUntil(() => a.members.length === 2));
   a.leave();
   world.run(10_000);
-  assert.ok(a.group.isHandingOver);
-  assert.ok(world.runUntil(() => a.group.left, 180_000));
+  assert.ok(a.group.isHandingOverState);
+  assert.ok(world.runUntil(() => a.group.hasLeft, 180_000));
   assert.equal(b.list.length, 10);
   assert.equal(a.group.leaveFailure, null);
 });
@@ -39,7 +39,7 @@ Deno.test("the last member admits a joiner that is already asking before it leav
   assert.ok(world.runUntil(() => a.group.status(world.now).joiners.length > 0));
   assert.deepEqual(a.members, ["a"]);
   a.leave();
-  assert.ok(world.runUntil(() => a.group.left, 180_000));
+  assert.ok(world.runUntil(() => a.group.hasLeft, 180_000));
   assert.equal(b.list.length, 10);
 });
 
@@ -49,7 +49,7 @@ Deno.test("a leave fails if the joiner crashes before it has the state", () => {
   a.leave();
   world.run(3000);
   world.kill(b);
-  assert.ok(world.runUntil(() => a.group.left, 180_000));
+  assert.ok(world.runUntil(() => a.group.hasLeft, 180_000));
   assert.match(a.group.leaveFailure!, /state is lost, because b didn't receive it/);
 });
 
@@ -62,7 +62,7 @@ Deno.test("a leave fails if the member is cut off, and names its undelivered mes
   partition.isolate(a);
   for (const text of ["one", "two"]) a.say(text);
   a.leave();
-  assert.ok(world.runUntil(() => a.group.left, 180_000));
+  assert.ok(world.runUntil(() => a.group.hasLeft, 180_000));
   assert.match(a.group.leaveFailure!, /last 2 messages were not delivered.*b didn't answer/);
 });
 
@@ -74,16 +74,16 @@ for (const order of ["lamport", "sequencer", "causal", "fifo"] as const) {
       program.say("the last word");
       program.leave();
     }
-    assert.ok(world.runUntil(() => programs.every(({ group }) => group.left), 4000));
+    assert.ok(world.runUntil(() => programs.every(({ group }) => group.hasLeft), 4000));
     for (const { group } of programs) assert.equal(group.leaveFailure, null);
   });
 }
 
 /** Starts a member whose file has these names. */
-function startWithFile(world: VirtualPrograms, name: string, file: string, terms = 7) {
+function startWithFile(world: VirtualPrograms, name: string, file: string, settingsHash = 7) {
   const portOf = (each: string) => each.charCodeAt(0);
   const contacts = [...file].map((each) => ({ name: each, host: "10.0.0.1", port: portOf(each) }));
-  world.settings = { list: Number.parseInt(file, 36) + terms, terms };
+  world.settings = { listId: Number.parseInt(file, 36) + settingsHash, settingsHash };
   const self = contacts.find((contact) => contact.name === name)!;
   const program = world.add({ ...self, id: world.processes.length + 1, incarnation: 0 });
   program.contacts = contacts;
@@ -102,7 +102,7 @@ for (const [before, after] of [["ab", "abc"], ["abc", "ab"], ["abc", "acd"]] as 
       const old = running.get(name);
       running.delete(name);
       old?.leave();
-      assert.ok(world.runUntil(() => old?.group.left ?? true));
+      assert.ok(world.runUntil(() => old?.group.hasLeft ?? true));
       if (after.includes(name)) running.set(name, startWithFile(world, name, after));
       settle();
     }
@@ -120,7 +120,7 @@ for (const after of ["a", "ac"]) {
     assert.ok(world.runUntil(() => areTogether(a!, b!)));
     a!.say("kept");
     a!.leave();
-    assert.ok(world.runUntil(() => a!.group.left));
+    assert.ok(world.runUntil(() => a!.group.hasLeft));
     world.run(1234);
     const fresh = [...after].map((name) => startWithFile(world, name, after));
     assert.ok(world.runUntil(() => areTogether(b!, ...fresh), 5000));

@@ -25,9 +25,9 @@ export class Partition {
   #isCut = (_from: number, _to: number) => false;
 
   /** The options that put a world on this network. */
-  readonly network: Pick<VirtualNamedGroupOptions, "isCut" | "fate"> = {
+  readonly network: Pick<VirtualNamedGroupOptions, "isCut" | "networkModel"> = {
     isCut: (from, to) => this.#isCut(from, to),
-    fate: (from, to) => this.#isCut(from, to) ? [] : [1],
+    networkModel: (from, to) => this.#isCut(from, to) ? [] : [1],
   };
 
   /** Cuts these off from all others. */

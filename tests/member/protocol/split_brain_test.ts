@@ -68,7 +68,7 @@ for (const names of [["a", "b"], ["a", "b", "c"], ["a", "b", "c", "d", "e", "f"]
 
 Deno.test("a minority doesn't outbid the majority when only connections are refused", () => {
   const { world, programs } = partitioned(["a", "b", "c", "d", "e"]);
-  world.setFate(() => [30]);
+  world.setNetworkModel(() => [30]);
   const majority = programs.slice(0, 3);
   const minority = programs.slice(3);
   reject(majority, minority);
@@ -89,7 +89,7 @@ Deno.test("every member of a minority learns that it is cut off, and from whom",
 for (const [deaf, size] of [[1, 5], [5, 5], [1, 4], [4, 4]]) {
   Deno.test(`member ${deaf} of ${size}, which hears only one other, doesn't block the rest`, () => {
     const { world, programs } = partitioned(["a", "b", "c", "d", "e"].slice(0, size));
-    world.setFate((from, to) => to === deaf && from !== 3 ? [] : [1]);
+    world.setNetworkModel((from, to) => to === deaf && from !== 3 ? [] : [1]);
     const healthy = programs.filter(({ self }) => self.port !== deaf);
     healthy[0]!.say("later");
     assert.ok(world.runUntil(() => healthy.every(({ list }) => list.length === 1), 10_000));
@@ -199,7 +199,7 @@ for (const order of ["lamport", "fifo"] as const) {
     for (const text of ["one", "two"]) fresh[0]!.say(text);
     world.run(100);
     heal();
-    assert.ok(world.runUntil(() => fresh.every(({ group }) => group.left), 8000));
+    assert.ok(world.runUntil(() => fresh.every(({ group }) => group.hasLeft), 8000));
     for (const program of fresh) {
       assert.match(failureOf(program)!, /delivered only here: messages 1 to 2 of d\./);
       assert.deepEqual(program.list, ["one", "two"]);
@@ -216,8 +216,10 @@ Deno.test("a side that has yielded and isn't admitted stops, and reports what it
   fresh[0]!.say("from c");
   world.run(100);
   heal();
-  world.setFate((from, to) => from === old[1]!.self.port && to === fresh[0]!.self.port ? [] : [1]);
-  assert.ok(world.runUntil(() => fresh[0]!.group.left, 8000));
+  world.setNetworkModel((from, to) =>
+    from === old[1]!.self.port && to === fresh[0]!.self.port ? [] : [1]
+  );
+  assert.ok(world.runUntil(() => fresh[0]!.group.hasLeft, 8000));
   assert.match(failureOf(fresh[0]!)!, /didn't admit it.*: message 1 of c$/);
 });
 
@@ -229,9 +231,9 @@ Deno.test("a working group doesn't yield to a larger one that has lost its quoru
   for (const each of old.slice(1)) each.isStopped = true;
   world.run(5000);
   heal();
-  assert.ok(world.runUntil(() => old[0]!.group.left, 8000));
+  assert.ok(world.runUntil(() => old[0]!.group.hasLeft, 8000));
   assert.match(failureOf(old[0]!)!, /message 1 of a/);
-  assert.deepEqual([fresh[0]!.group.left, fresh[0]!.list], [false, ["from e"]]);
+  assert.deepEqual([fresh[0]!.group.hasLeft, fresh[0]!.list], [false, ["from e"]]);
 });
 
 Deno.test("a working group doesn't yield to a larger one that can send but not receive", () => {
@@ -242,7 +244,7 @@ Deno.test("a working group doesn't yield to a larger one that can send but not r
   for (const each of old.slice(1)) each.isStopped = true;
   world.run(5000);
   heal();
-  world.setFate((_from, to) => to === old[0]!.self.port ? [] : [1]);
+  world.setNetworkModel((_from, to) => to === old[0]!.self.port ? [] : [1]);
   world.run(20_000);
   assert.ok(fresh.every(({ group }) => group.status(world.now).state === "member"));
 });
@@ -267,7 +269,7 @@ Deno.test("after an operator has removed living members, one branch stops once t
   b.say("lock for b");
   assert.ok(world.runUntil(() => a.list.length === 1 && c.list.length === 1));
   partition.heal();
-  assert.ok(world.runUntil(() => a.group.left, 8000));
+  assert.ok(world.runUntil(() => a.group.hasLeft, 8000));
   assert.match(failureOf(a)!, /delivered only here: message 1 of a\./);
   assert.deepEqual(c.list, ["lock for b"]);
 });

@@ -11,8 +11,8 @@ import type { NamedGroupEvent } from "../../../src/multicast/protocol/discovery/
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import {
   type VirtualNamedGroupOptions,
+  VirtualNamedGroupWorld,
   VirtualProcess,
-  VirtualStanding,
 } from "../../multicast/protocol/discovery/virtual_named_group.ts";
 
 const encoder = new TextEncoder();
@@ -30,8 +30,8 @@ export interface Operation {
 export interface ProgramSettings {
   logBytes?: number;
   keepsLog?: boolean;
-  list?: number;
-  terms?: number;
+  listId?: number;
+  settingsHash?: number;
   isAddressForwarded?: boolean;
 }
 
@@ -112,7 +112,7 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
 }
 
 /** Programs and the network between them. */
-export class VirtualPrograms extends VirtualStanding<VirtualProgram> {
+export class VirtualPrograms extends VirtualNamedGroupWorld<VirtualProgram> {
   /** The options of programs that start from now on. */
   settings: ProgramSettings;
 

@@ -90,7 +90,7 @@ for (const [what, words] of Object.entries(FOUND)) {
   Deno.test(`nothing is violated if ${what}`, () => {
     const options = parseOptions(command, words.split(" "));
     const plan = planMemberCampaign(options);
-    const result = finish(plan.simulate(plan.run(options.seed!)));
+    const result = finish(plan.simulate(plan.getRunOptions(options.seed!)));
     assert.deepEqual(findMemberViolations(result), [], `mpcomm simulate member ${words}`);
   });
 }

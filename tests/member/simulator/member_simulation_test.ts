@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { findMemberViolations } from "../../../src/member/cli/member_campaign.ts";
 import { MEMBER_BUGS } from "../../../src/member/simulator/member_bugs.ts";
-import { plainMemberRun } from "../../../src/member/simulator/member_options.ts";
+import { defaultMemberRun } from "../../../src/member/simulator/member_options.ts";
 import { MemberSimulation } from "../../../src/member/simulator/member_simulation.ts";
 import { drawMemberRun } from "../../../src/member/simulator/member_swarm.ts";
 import { GroupNetwork } from "../../../src/multicast/host/group_network.ts";
@@ -29,7 +29,7 @@ MEMBER.testRepetition([1, 2, 3, 4]);
 
 for (const discovery of ["file", "manager"] as const) {
   Deno.test(`without faults, all programs deliver all messages: ${discovery}`, () => {
-    const { history } = MEMBER.runClean({ ...plainMemberRun(1), discovery });
+    const { history } = MEMBER.runClean({ ...defaultMemberRun(1), discovery });
     const count = (kind: string) => history.filter(({ event }) => event === kind).length;
     assert.ok(count("sent") > 10);
     assert.equal(count("delivered"), 3 * count("sent"));

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { countInversions, countMoved } from "../../../src/multicast/checkers/displacement.ts";
-import { measure } from "../../../src/multicast/checkers/measures.ts";
+import { measureDisorder } from "../../../src/multicast/checkers/measures.ts";
 import {
   deliveredPerSecond,
-  latencies,
+  measureLatencies,
   percentiles,
 } from "../../../src/multicast/history/latencies.ts";
 import { MessageIndex } from "../../../src/multicast/history/message_index.ts";
@@ -35,43 +35,43 @@ Deno.test("a reversed log of 100,000 is counted exactly", () => {
 
 Deno.test("a process without a journal is excluded from the rounds, but one with an empty log is not", () => {
   const scripts = ["m1 m2 d0:1 d0:2", "d0:1 d0:2"];
-  const { compared, roundsOutOfOrder, lost } = measure(indexOf([...scripts, null]));
+  const { compared, roundsOutOfOrder, lost } = measureDisorder(indexOf([...scripts, null]));
   assert.deepEqual([compared, roundsOutOfOrder, lost], [2, 0, 0]);
-  const empty = measure(indexOf([...scripts, ""]));
+  const empty = measureDisorder(indexOf([...scripts, ""]));
   assert.deepEqual([empty.compared, empty.roundsOutOfOrder, empty.lost], [3, 2, 2]);
 });
 
 Deno.test("deliveries missing from a truncated log are neither lost nor out of order", () => {
   const run = runOf(["m1 m2 d0:1 d0:2", "d0:1 d0:2", "d0:1"], [2]);
-  const { compared, roundsOutOfOrder, lost } = measure(
+  const { compared, roundsOutOfOrder, lost } = measureDisorder(
     new MessageIndex({ ...run, cut: new Set([2]) }),
   );
   assert.deepEqual([compared, roundsOutOfOrder, lost], [2, 0, 0]);
 });
 
 Deno.test("a message that nobody delivered is lost at every process", () => {
-  assert.equal(measure(indexOf(["m1", "", ""])).lost, 3);
+  assert.equal(measureDisorder(indexOf(["m1", "", ""])).lost, 3);
 });
 
 Deno.test("pending deliveries are distinguished from lost ones", () => {
   const run = runOf(["m1 m2 d0:1", "d0:1", "d0:1 d0:2"], [1]);
-  const { lost, pending } = measure(new MessageIndex(run));
+  const { lost, pending } = measureDisorder(new MessageIndex(run));
   assert.deepEqual([lost, pending], [2, 1]);
 });
 
 Deno.test("latency is to the last delivery or to the sender's own", () => {
   const run = runOf(["m1+100 d0:1+103 m2+200 d0:2+201", "d0:1+140 d0:2+230 d0:2+900", "d0:1+120"]);
   assert.deepEqual(
-    [...latencies(new MessageIndex(run), "last-delivery")],
+    [...measureLatencies(new MessageIndex(run), "last-delivery")],
     [40],
     "process 2 never delivered 0:2",
   );
-  assert.deepEqual([...latencies(new MessageIndex(run), "own-delivery")], [3, 1]);
+  assert.deepEqual([...measureLatencies(new MessageIndex(run), "own-delivery")], [3, 1]);
   const crashed = { ...run, incomplete: new Set([2]) };
-  assert.deepEqual([...latencies(new MessageIndex(crashed), "last-delivery")], [40, 30]);
+  assert.deepEqual([...measureLatencies(new MessageIndex(crashed), "last-delivery")], [40, 30]);
   const unfinished = { ...run, incomplete: new Set([0, 1, 2]) };
   assert.deepEqual(
-    [...latencies(new MessageIndex(unfinished), "last-delivery")],
+    [...measureLatencies(new MessageIndex(unfinished), "last-delivery")],
     [40],
     "if no process finished, all must have delivered the message",
   );
@@ -79,8 +79,8 @@ Deno.test("latency is to the last delivery or to the sender's own", () => {
 
 Deno.test("messages without times have no latency", () => {
   const run = runOf(["m1 d0:1+3 m2+1 d0:2 m3+5 m4+5 d0:4+5", "d0:1 d0:2 d0:4"]);
-  assert.deepEqual([...latencies(new MessageIndex(run), "last-delivery")], [0]);
-  assert.equal(percentiles(latencies(indexOf(["m1 d0:1"]), "own-delivery")), null);
+  assert.deepEqual([...measureLatencies(new MessageIndex(run), "last-delivery")], [0]);
+  assert.equal(percentiles(measureLatencies(indexOf(["m1 d0:1"]), "own-delivery")), null);
 });
 
 Deno.test("percentiles are by nearest rank", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Journal } from "../../../src/history/journal.ts";
-import { checkPace } from "../../../src/multicast/checkers/pace.ts";
+import { checkLatencyBounds } from "../../../src/multicast/checkers/pace.ts";
 
 /** A run in which process 1 delivers a message of process 0 after `latencyMs`. */
 function runWithLatency(latencyMs: number) {
@@ -15,14 +15,26 @@ function runWithLatency(latencyMs: number) {
   };
 }
 
-const BOUNDS = { calms: [{ from: 0, to: 10_000 }], longestMs: 2000, startMs: 2000, endMs: 2000 };
+const BOUNDS = {
+  faultFreePeriods: [{ from: 0, to: 10_000 }],
+  maxDeliveryMs: 2000,
+  maxStartMs: 2000,
+  maxFinishMs: 2000,
+};
 
 Deno.test("a delivery is late only after a long enough fault-free period", () => {
-  assert.equal(checkPace(runWithLatency(2000), BOUNDS, true), null);
-  const late = checkPace(runWithLatency(2500), BOUNDS, true)!;
+  assert.equal(checkLatencyBounds(runWithLatency(2000), BOUNDS, true), null);
+  const late = checkLatencyBounds(runWithLatency(2500), BOUNDS, true)!;
   assert.match(late.sentence, /^process 1 delivered 0:1 2\.5 s after/);
-  assert.deepEqual(late.sightings, [{ process: 1, position: 0, message: "0:1" }]);
-  const interrupted = { ...BOUNDS, calms: [{ from: 0, to: 2500 }, { from: 2600, to: 9000 }] };
-  assert.equal(checkPace(runWithLatency(2500), interrupted, true), null);
-  assert.equal(checkPace(runWithLatency(2500), BOUNDS, false), null, "nothing has to be delivered");
+  assert.deepEqual(late.witnessEvents, [{ process: 1, position: 0, message: "0:1" }]);
+  const interrupted = {
+    ...BOUNDS,
+    faultFreePeriods: [{ from: 0, to: 2500 }, { from: 2600, to: 9000 }],
+  };
+  assert.equal(checkLatencyBounds(runWithLatency(2500), interrupted, true), null);
+  assert.equal(
+    checkLatencyBounds(runWithLatency(2500), BOUNDS, false),
+    null,
+    "nothing has to be delivered",
+  );
 });

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { findPaxosViolation } from "../../../src/multicast/checkers/paxos.ts";
 import type {
-  Accepted,
+  AcceptedProposal,
   BallotBody,
   BallotEvent,
   Successor,
 } from "../../../src/multicast/history/ballot_log.ts";
-import { memberAt } from "../../../src/multicast/simulator/simulated_channels.ts";
+import { createMember } from "../../../src/multicast/simulator/simulated_channels.ts";
 
-const MEMBERS = [0, 1, 2].map((id) => memberAt(id, id));
+const MEMBERS = [0, 1, 2].map((id) => createMember(id, id));
 
 const X: Successor = { members: MEMBERS, joiners: [], left: [], cut: [0, 0, 0], time: 1 };
 const Y: Successor = { ...X, cut: [1, 0, 0] };
@@ -25,7 +25,7 @@ function prepare(
   ballot: number,
   coordinator: number,
   voter: number,
-  accepted: Accepted | null = null,
+  accepted: AcceptedProposal | null = null,
 ): BallotEvent[] {
   const frozenState = { held: [], time: 0, unheard: [], hasState: true };
   return [
@@ -52,7 +52,7 @@ const CHOSEN = [
   ...propose(1, 0, X),
   ...send(1, { type: "accept", ballot: 1 }, 0),
 ];
-const ACCEPTED: Accepted = { ballot: 1, successor: X };
+const ACCEPTED: AcceptedProposal = { ballot: 1, successor: X };
 
 Deno.test("a decision needs a quorum of accepts for one ballot, and may be passed on", () => {
   assert.equal(check(CHOSEN, decide(0, X, 2), decide(2, X)), "holds");

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import type { Run } from "../../../src/history/run.ts";
-import { checkRun, firstBroken, promised } from "../../../src/multicast/checkers/check_run.ts";
+import {
+  checkRun,
+  firstViolatedVerdict,
+  promised,
+} from "../../../src/multicast/checkers/check_run.ts";
 import {
   PROPERTIES,
   type Property,
@@ -417,8 +421,8 @@ Deno.test("sequence numbers of four billion cost no memory and hide nothing", ()
 
 Deno.test("the first violated verdict is chosen among the required properties", () => {
   const result = checkRun(runOf(["m1 0:1 1:1", "m1 1:1 0:1"]));
-  assert.equal(firstBroken(promised("lamport"), result)?.property, "total");
-  assert.equal(firstBroken(promised("fifo"), result), null);
+  assert.equal(firstViolatedVerdict(promised("lamport"), result)?.property, "total");
+  assert.equal(firstViolatedVerdict(promised("fifo"), result), null);
 });
 
 Deno.test("an unknown order is rejected", () => {

@@ -28,16 +28,16 @@ const FAULTS = [
 export interface Fault {
   kind: typeof FAULTS[number];
   process: number;
-  place: number;
+  position: number;
 }
 
 const faults: fc.Arbitrary<Fault[]> = fc.array(
-  fc.record({ kind: fc.constantFrom(...FAULTS), process: fc.nat(3), place: fc.nat(30) }),
+  fc.record({ kind: fc.constantFrom(...FAULTS), process: fc.nat(3), position: fc.nat(30) }),
   { maxLength: 3 },
 );
 
 /** Plants one fault, if the run has anything to break. */
-export function plant(actions: Action[][], { kind, process, place: position }: Fault): void {
+export function plantFault(actions: Action[][], { kind, process, position }: Fault): void {
   const processActions = actions[process % actions.length]!;
   const deliveries = [...processActions.keys()].filter((i) =>
     processActions[i]!.kind === "deliver"
@@ -100,7 +100,7 @@ const faultyRuns: fc.Arbitrary<Action[][]> = fc.integer({ min: 1, max: 4 }).chai
   )
 ).map(([senders, lags, faults]) => {
   const actions = cleanActions(senders, lags);
-  for (const fault of faults) plant(actions, fault);
+  for (const fault of faults) plantFault(actions, fault);
   return actions;
 });
 
@@ -174,7 +174,7 @@ const PROCESS_FAULTS: readonly Fault["kind"][] = [
 ];
 
 /** Runs with accurate logs, some with processes that crashed. */
-export const happenings: fc.Arbitrary<Run> = fc.tuple(
+export const realRuns: fc.Arbitrary<Run> = fc.tuple(
   fc.integer({ min: 1, max: 4 }),
   fc.array(fc.nat(3), { minLength: 1, maxLength: 8 }),
   faults,
@@ -184,7 +184,7 @@ export const happenings: fc.Arbitrary<Run> = fc.tuple(
     senders.map((sender) => sender % processes),
     Array.from({ length: processes }, (_, process) => process),
   );
-  for (const fault of faults) if (PROCESS_FAULTS.includes(fault.kind)) plant(actions, fault);
+  for (const fault of faults) if (PROCESS_FAULTS.includes(fault.kind)) plantFault(actions, fault);
   return runOfActions(actions, crashed.filter((process) => process < processes));
 });
 

@@ -3,7 +3,7 @@
  * messages as strings. Property tests compare the fast checkers with these.
  */
 
-import type { LatencyOf, Run } from "../../../src/history/run.ts";
+import type { LatencyEndpoint, Run } from "../../../src/history/run.ts";
 import {
   type Outcome,
   PROPERTIES,
@@ -47,16 +47,16 @@ export class ReferenceRun {
     return this.of(process, "deliver");
   }
 
-  wasNoted(message: string): boolean {
+  wasLogged(message: string): boolean {
     return this.of(senderOf(message), "multicast").includes(message);
   }
 
-  get anyNoted(): boolean {
+  get hasLoggedMulticasts(): boolean {
     return this.present.some((process) => this.of(process, "multicast").length > 0);
   }
 
   neverMulticast(message: string): boolean {
-    if (!this.anyNoted || this.wasNoted(message)) return false;
+    if (!this.hasLoggedMulticasts || this.wasLogged(message)) return false;
     const sender = senderOf(message);
     return this.actions.has(sender) ? this.complete.has(sender) : sender >= this.processes;
   }
@@ -72,7 +72,7 @@ export class ReferenceRun {
   }
 
   /** Whether the logs show everything that happened until each process stopped. */
-  get isWhole(): boolean {
+  get isFullyObserved(): boolean {
     return this.present.length >= this.processes &&
       this.present.every((process) => !this.damaged.has(process) && !this.cut.has(process));
   }
@@ -83,7 +83,7 @@ export class ReferenceRun {
    */
   sequenceOf(sender: number): string[] {
     const senderMessages = this.multicast.filter((m) => senderOf(m) === sender);
-    const logged = this.anyNoted ? [...new Set(this.of(sender, "multicast"))] : [];
+    const logged = this.hasLoggedMulticasts ? [...new Set(this.of(sender, "multicast"))] : [];
     const isNumbered = logged.every((m, i) => i === 0 || seqOf(m) > seqOf(logged[i - 1]!));
     const sequence = this.damaged.has(sender) ? [] : logged;
     if (!isNumbered) return sequence;
@@ -94,7 +94,7 @@ export class ReferenceRun {
   }
 
   /** Whether a message was delivered whose position in its sender's sequence is uncertain. */
-  get hasOpenSequence(): boolean {
+  get hasUncertainSequence(): boolean {
     return this.multicast.some((m) =>
       this.delivered.includes(m) && !this.sequenceOf(senderOf(m)).includes(m)
     );
@@ -125,7 +125,7 @@ const DEFINITIONS: Record<DeliveryProperty, (run: ReferenceRun) => Outcome> = {
     const early = run.present.some((p) => {
       const actions = run.actions.get(p)!;
       return actions.some((action, i) =>
-        action.kind === "deliver" && action.sender === p && run.wasNoted(nameOf(action)) &&
+        action.kind === "deliver" && action.sender === p && run.wasLogged(nameOf(action)) &&
         !actions.slice(0, i).some((other) =>
           other.kind === "multicast" && nameOf(other) === nameOf(action)
         )
@@ -133,7 +133,7 @@ const DEFINITIONS: Record<DeliveryProperty, (run: ReferenceRun) => Outcome> = {
     });
     return verdict(
       twice || unknown || early,
-      run.present.length === 0 || run.delivered.some((m) => !run.wasNoted(m)),
+      run.present.length === 0 || run.delivered.some((m) => !run.wasLogged(m)),
     );
   },
 
@@ -145,7 +145,7 @@ const DEFINITIONS: Record<DeliveryProperty, (run: ReferenceRun) => Outcome> = {
       processesMissingOwn.some((p) => run.complete.has(p)),
       processesMissingOwn.length > 0 || run.present.length === 0 ||
         run.present.length < run.processes ||
-        (!run.anyNoted && run.delivered.length > 0),
+        (!run.hasLoggedMulticasts && run.delivered.length > 0),
     );
   },
 
@@ -168,7 +168,7 @@ const DEFINITIONS: Record<DeliveryProperty, (run: ReferenceRun) => Outcome> = {
     );
     return verdict(
       faults.includes("violated"),
-      run.present.length === 0 || faults.includes("inconclusive") || run.hasOpenSequence,
+      run.present.length === 0 || faults.includes("inconclusive") || run.hasUncertainSequence,
     );
   },
 
@@ -184,8 +184,8 @@ const DEFINITIONS: Record<DeliveryProperty, (run: ReferenceRun) => Outcome> = {
     }
     return verdict(
       faults.includes("violated"),
-      run.present.length === 0 || faults.includes("inconclusive") || run.hasOpenSequence ||
-        run.delivered.some((m) => !run.wasNoted(m) && !run.neverMulticast(m)),
+      run.present.length === 0 || faults.includes("inconclusive") || run.hasUncertainSequence ||
+        run.delivered.some((m) => !run.wasLogged(m) && !run.neverMulticast(m)),
     );
   },
 
@@ -247,7 +247,7 @@ const DEFINITIONS: Record<DeliveryProperty, (run: ReferenceRun) => Outcome> = {
 export const REFERENCE = Object.fromEntries(
   Object.entries(DEFINITIONS).map(([property, definition]) => [property, (run: ReferenceRun) => {
     const outcome = definition(run);
-    return outcome === "holds" && !run.isWhole ? "inconclusive" : outcome;
+    return outcome === "holds" && !run.isFullyObserved ? "inconclusive" : outcome;
   }]),
 ) as Record<DeliveryProperty, (run: ReferenceRun) => Outcome>;
 
@@ -353,7 +353,7 @@ export function countPairs(
 }
 
 /** Computes the latencies directly from their definition. */
-export function referenceLatencies(run: Run, of: LatencyOf): Float64Array {
+export function referenceLatencies(run: Run, of: LatencyEndpoint): Float64Array {
   const reference = new ReferenceRun(run);
   const { present, complete } = reference;
   const awaited = complete.size > 0 ? [...complete] : present;

@@ -44,7 +44,7 @@ export function actionsOf(journal: Journal): Action[] {
     kind: journal.kindAt(i),
     sender: journal.senderAt(i),
     seq: journal.seqAt(i),
-    time: journal.timeAt(i),
+    time: journal.logicalTimeAt(i),
     at: journal.wallTimeAt(i),
   }));
 }

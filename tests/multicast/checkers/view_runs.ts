@@ -28,24 +28,24 @@ interface Step {
   /** The senders, by their positions among the members. */
   readonly senders: readonly number[];
   /** The fault in this view, and the member that it affects. */
-  readonly fate: "stays" | "crashes" | "is cut off";
-  readonly who: number;
+  readonly fault: "stays" | "crashes" | "is cut off";
+  readonly victim: number;
   /** The number of the view's messages that the victim still delivers. */
-  readonly reach: number;
+  readonly deliveredCount: number;
   /** The number of messages that the victim multicasts and no process receives. */
   readonly unsent: number;
   /** The joiners of the next view. */
-  readonly comes: "nobody" | "a non-member" | "one who was away";
+  readonly joiner: "nobody" | "a non-member" | "one who was away";
 }
 
 const steps: fc.Arbitrary<readonly Step[]> = fc.array(
   fc.record<Step>({
     senders: fc.array(fc.nat(7), { maxLength: 5 }),
-    fate: fc.constantFrom("stays", "crashes", "is cut off"),
-    who: fc.nat(7),
-    reach: fc.nat(5),
+    fault: fc.constantFrom("stays", "crashes", "is cut off"),
+    victim: fc.nat(7),
+    deliveredCount: fc.nat(5),
     unsent: fc.nat(2),
-    comes: fc.constantFrom("nobody", "a non-member", "one who was away"),
+    joiner: fc.constantFrom("nobody", "a non-member", "one who was away"),
   }),
   { minLength: 1, maxLength: 7 },
 );
@@ -54,7 +54,7 @@ const steps: fc.Arbitrary<readonly Step[]> = fc.array(
 export function viewHistories(isUniform: boolean): fc.Arbitrary<ViewHistory> {
   return fc.tuple(fc.integer({ min: 2, max: 5 }), steps).map(([size, steps]) => {
     const world = new World(size, isUniform);
-    for (const step of steps) world.play(step);
+    for (const step of steps) world.applyStep(step);
     return world.end();
   });
 }
@@ -86,9 +86,8 @@ class World {
     this.#installView(this.#processes, []);
   }
 
-  play(step: Step): void {
-    const { senders, fate: fault, who: victim, reach: deliveredCount, unsent, comes: joiner } =
-      step;
+  applyStep(step: Step): void {
+    const { senders, fault, victim, deliveredCount, unsent, joiner } = step;
     const size = this.#members.length;
     const leaver = this.#members[victim % size]!;
     const hasQuorum = 2 * (size - 1) > size || (size === 2 && fault === "crashes");
@@ -146,7 +145,7 @@ class World {
     return process;
   }
 
-  #admit(joiner: Step["comes"]): Process[] {
+  #admit(joiner: Step["joiner"]): Process[] {
     if (joiner === "nobody") return [];
     const former = joiner === "a non-member" ? undefined : this.#excluded.shift();
     if (former === undefined) return [this.#add()];
@@ -224,7 +223,7 @@ export function runOfHistory({ members, incomplete, returns }: ViewHistory): Run
     for (const { kind, sender, seq, time, at } of actions) {
       journal.append(EVENT_KINDS.indexOf(kind), sender, seq, time, at, -1);
     }
-    for (const view of views) journal.view(view);
+    for (const view of views) journal.recordView(view);
     return [process, journal] as const;
   });
   return {

@@ -172,7 +172,7 @@ function runWithViews(
   for (const [process, records] of views.entries()) {
     for (const [after, view] of records) {
       const baseline = { restored: 0, number: 1, members: [0, 1, 2], left: [], since: 0, at: 0 };
-      run.journals.get(process)!.view({ ...baseline, after, ...view });
+      run.journals.get(process)!.recordView({ ...baseline, after, ...view });
     }
   }
   return run;
@@ -287,7 +287,7 @@ Deno.test("a process that is killed before and after each rejoin is tracked to i
     ],
   ], [0, 2, 3]);
   const returns = new Map([[2, 0], [3, 2], [4, 3]]);
-  const { views } = checkRun({ ...run, returns }, { ended: new Set([0, 2, 4]) });
+  const { views } = checkRun({ ...run, returns }, { exited: new Set([0, 2, 4]) });
   assert.deepEqual(views?.departures, [
     { process: 0, why: "ended", view: 2, returned: 3 },
     { process: 3, why: "silent", view: 4, returned: 4 },
@@ -309,7 +309,7 @@ Deno.test("neither a crashed process nor a joiner's state distorts the measures"
   const { measures, latencyMs, deliveredPerSecond, views } = checkRun(run);
   const interrupted = checkRun({ ...run, incomplete: new Set([0, 1, 2, 3]) });
   assert.deepEqual(interrupted.latencyMs, latencyMs);
-  assert.equal(interrupted.latencyMessages, 2);
+  assert.equal(interrupted.latencyMessageCount, 2);
   const { compared, messages, roundsOutOfOrder, lost, pending } = measures;
   assert.deepEqual([compared, messages, roundsOutOfOrder, lost, pending], [3, 3, 0, 0, 0]);
   assert.deepEqual(latencyMs, { p50: 3, p99: 3, max: 3 });

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import type { PathState } from "../../../src/base/path_state.ts";
 import { checkPath } from "../../../src/multicast/cli/check_path.ts";
 import {
-  type PathMeasures,
+  DEFAULT_PATH,
+  type PathMeasurements,
   type PathOptions,
-  PLAIN_PATH,
 } from "../../../src/multicast/simulator/path_options.ts";
 
 /** What a good group does on a free path. */
-const GOOD: PathMeasures = {
+const GOOD: PathMeasurements = {
   used: 0.95,
   usedByOther: 0,
   bytesPerSecond: 5_937_500,
@@ -31,14 +31,14 @@ const GOOD: PathMeasures = {
 const reported = (more: Partial<PathState>) => ({ estimate: { ...GOOD.estimate!, ...more } });
 
 /** What is said of a group on a path of 50 Mbit/s, with a round trip of 40 ms. */
-function judge(options: Partial<PathOptions>, measures: Partial<PathMeasures>): string[] {
-  const path = { ...PLAIN_PATH, seed: 1, bytesPerSecond: 6_250_000, ...options };
+function judge(options: Partial<PathOptions>, measures: Partial<PathMeasurements>): string[] {
+  const path = { ...DEFAULT_PATH, seed: 1, bytesPerSecond: 6_250_000, ...options };
   const found = checkPath(path, { ...GOOD, ...measures });
   return found.map(({ property, witness }) => `${property}: ${witness}`);
 }
 
-const LOSSY = (lossRate: number) => ({ faults: { ...PLAIN_PATH.faults, lossRate } });
-const BESIDE_TCP = { beside: "tcp", durationMs: 100_000 } as const;
+const LOSSY = (lossRate: number) => ({ faults: { ...DEFAULT_PATH.faults, lossRate } });
+const BESIDE_TCP = { crossTraffic: "tcp", durationMs: 100_000 } as const;
 
 Deno.test("a good group violates nothing", () => {
   assert.deepEqual(judge({}, {}), []);
@@ -80,14 +80,14 @@ Deno.test("the queue has to be short, unless others fill it", () => {
   assert.deepEqual(judge({ bytesPerSecond: 250_000 }, long), [], "a few packets");
   assert.deepEqual(judge({ jitterMs: 5 }, long), []);
   const shared = { ...long, used: 0.4, usedByOther: 0.5 };
-  assert.deepEqual(judge({ beside: "group" }, shared), []);
+  assert.deepEqual(judge({ crossTraffic: "group" }, shared), []);
 });
 
 Deno.test("two flows get a third each at least, where TCP can hold its own", () => {
   const greedy = { used: 0.7, usedByOther: 0.2 };
   const complaint = (other: string) =>
     `share: the group got 77.8%, and the ${other} 22.2%, not a third each`;
-  assert.deepEqual(judge({ beside: "group" }, greedy), [complaint("other group")]);
+  assert.deepEqual(judge({ crossTraffic: "group" }, greedy), [complaint("other group")]);
   assert.deepEqual(judge(BESIDE_TCP, greedy), [complaint("TCP connection")]);
   const timid = { used: 0.2, usedByOther: 0.7 };
   assert.equal(judge(BESIDE_TCP, timid).length, 1);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { NO_PLAN } from "../../../src/base/fault_plan.ts";
+import { EMPTY_FAULT_PLAN } from "../../../src/base/fault_plan.ts";
 import { formatFaultOptions, messagesToOutlast } from "../../../src/multicast/cli/fault_options.ts";
 import { assertRefused } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
@@ -8,7 +8,7 @@ import { ioTest } from "../../permissions.ts";
 const INTERVAL = { minMs: 5, maxMs: 15 };
 
 Deno.test("messages last until all is over that is planned", () => {
-  const faults = { ...NO_PLAN, failureTimeoutMs: 1000 };
+  const faults = { ...EMPTY_FAULT_PLAN, failureTimeoutMs: 1000 };
   assert.equal(messagesToOutlast({ ...faults, interval: INTERVAL }), null);
   const crashes = [{ process: 2, atMs: 3000 }];
   // Three seconds, the failure timeout, and one more second.
@@ -30,7 +30,9 @@ Deno.test("a plan can be written as options again", () => {
     "--cut": "0,1/2@500ms-8s",
     "--failure-timeout": "300ms",
   });
-  const defaults = Object.values(formatFaultOptions({ ...NO_PLAN, failureTimeoutMs: 1000 }));
+  const defaults = Object.values(
+    formatFaultOptions({ ...EMPTY_FAULT_PLAN, failureTimeoutMs: 1000 }),
+  );
   assert.ok(defaults.every((value) => value === undefined));
 });
 

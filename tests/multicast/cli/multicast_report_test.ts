@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { Terminal } from "../../../src/cli/terminal/terminal.ts";
-import { BUILD } from "../../../src/cli/version.ts";
-import { loggedReport } from "../../../src/compare/cli/logged_report.ts";
+import { BUILD_DESCRIPTION } from "../../../src/cli/version.ts";
+import { buildReportFromLogs } from "../../../src/compare/cli/logged_report.ts";
 import type { NetworkTrace } from "../../../src/history/network_trace.ts";
 import type { Run } from "../../../src/history/run.ts";
 import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
 import {
-  CUT_SHORT,
-  multicastReport,
-  reportRun,
+  buildMulticastReport,
+  buildRunReport,
+  INTERRUPTED_PROBLEM,
 } from "../../../src/multicast/cli/multicast_report.ts";
-import { checkLoggedRun, runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
+import { buildRunSummary, checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
-import type { OrderReport } from "../../../src/report/report_data.ts";
+import type { MulticastRunReport } from "../../../src/report/report_data.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
@@ -25,19 +25,19 @@ async function reportOn(
   run: Run,
   problems: string[] = [],
   trace: NetworkTrace | null = null,
-): Promise<[OrderReport, string[]]> {
-  const judgement = checkRun(run);
-  const event = runEvent({
+): Promise<[MulticastRunReport, string[]]> {
+  const checkResult = checkRun(run);
+  const summary = buildRunSummary({
     order: "lamport",
     peers: run.processes,
     messagesPerPeer: 1,
     latencyOf: "last-delivery",
     measuresRate: false,
-  }, judgement);
+  }, checkResult);
   const names = Array.from({ length: run.processes }, (_, process) => `p${process}`);
-  const order = await reportRun({
-    event,
-    judgement,
+  const order = await buildRunReport({
+    summary,
+    checkResult,
     run,
     names,
     problems,
@@ -45,7 +45,7 @@ async function reportOn(
     delays: null,
     trace,
   });
-  return [order, [...multicastReport([order], MADE).summary]];
+  return [order, [...buildMulticastReport([order], MADE).summary]];
 }
 
 Deno.test("Lamport's clock condition is among the verdicts only if it is violated", async () => {
@@ -53,7 +53,7 @@ Deno.test("Lamport's clock condition is among the verdicts only if it is violate
   const clock = broken.verdicts.find(({ property }) => property === "clock");
   assert.deepEqual([clock?.outcome, clock?.isPromised], ["violated", false]);
   assert.match(clock!.sentence!, /process 1/);
-  assert.ok(clock!.sightings.length > 0);
+  assert.ok(clock!.violatingDeliveries.length > 0);
   const [kept] = await reportOn(runOf(["m1@5+1 d0:1@6+2", "r0:1@6+2 d0:1@7+3"]));
   assert.ok(!kept.verdicts.some(({ property }) => property === "clock"));
 });
@@ -61,10 +61,10 @@ Deno.test("Lamport's clock condition is among the verdicts only if it is violate
 Deno.test("the title describes runs that are alike, and counts others", async () => {
   const [two] = await reportOn(runOf(["m1 d0:1", "d0:1"]));
   const [three] = await reportOn(runOf(["m1 d0:1", "d0:1", "d0:1"]));
-  assert.equal(multicastReport([two, two], MADE).title, "2 processes, 1 message each");
-  assert.equal(multicastReport([two, three], MADE).title, "2 runs");
+  assert.equal(buildMulticastReport([two, two], MADE).title, "2 processes, 1 message each");
+  assert.equal(buildMulticastReport([two, three], MADE).title, "2 runs");
   const [again] = await reportOn({ ...runOf(["m1 d0:1", "", ""]), returns: new Map([[2, 1]]) });
-  assert.equal(multicastReport([again], MADE).title, "2 processes, 1 message each");
+  assert.equal(buildMulticastReport([again], MADE).title, "2 processes, 1 message each");
 });
 
 Deno.test("of many processes that have something the matter, five are named", async () => {
@@ -93,11 +93,11 @@ ioTest(
       const versionOf = async () => {
         const runs = await readRuns(folder);
         const judged = runs.map((run) => checkLoggedRun(run));
-        return (await loggedReport(judged, terminal, { dir: folder })).provenance.version;
+        return (await buildReportFromLogs(judged, terminal, { dir: folder })).provenance.version;
       };
       const multicast = { event: "multicast", process: 0, seq: 1 };
       await Deno.writeTextFile(`${folder}/0.jsonl`, `${JSON.stringify(multicast)}\n`);
-      assert.equal(await versionOf(), BUILD);
+      assert.equal(await versionOf(), BUILD_DESCRIPTION);
       const facts = { processes: 1, incomplete: [], latencyOf: "own-delivery", version: "0.0.9" };
       await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(facts));
       assert.equal(await versionOf(), "0.0.9");
@@ -105,16 +105,16 @@ ioTest(
 );
 
 Deno.test("the report of an interrupted run says so, and doesn't summarize it as complete", async () => {
-  const cutShort = `lamport: ${CUT_SHORT}.`;
+  const cutShort = `lamport: ${INTERRUPTED_PROBLEM}.`;
   const kept = runOf(["m1+1 d0:1+2", "r0:1+3 d0:1+3"]);
   const [first, [same]] = await reportOn(kept);
   assert.match(same!, /^With lamport, both processes delivered/);
-  const [cut, summary] = await reportOn(kept, [CUT_SHORT]);
+  const [cut, summary] = await reportOn(kept, [INTERRUPTED_PROBLEM]);
   assert.deepEqual(summary, [cutShort]);
-  assert.deepEqual(multicastReport([first, cut], MADE).summary, [same, cutShort]);
+  assert.deepEqual(buildMulticastReport([first, cut], MADE).summary, [same, cutShort]);
   // That a promise was broken is true all the same.
   const broken = runOf(["m1+1 d0:1+2 r1:1+3 d1:1+3", "m1+1 d1:1+2 r0:1+3 d0:1+3"]);
-  assert.deepEqual((await reportOn(broken, [CUT_SHORT]))[1], [
+  assert.deepEqual((await reportOn(broken, [INTERRUPTED_PROBLEM]))[1], [
     "With lamport, a promised property was violated: total.",
     cutShort,
     "0:1 is message 1 of process 0.",
@@ -125,8 +125,8 @@ Deno.test("only crashes without a following view change are reported separately"
   const run = runOf(["m1+1 d0:1+2", "r0:1+2 d0:1+3 m1+8 d1:1+9"], [0, 1]);
   const view = { restored: 0, since: 1, at: 1 };
   const left = [{ process: 0, why: "ended" }] as const;
-  run.journals.get(1)!.view({ ...view, after: 0, number: 1, members: [0, 1], left: [] });
-  run.journals.get(1)!.view({ ...view, after: 2, number: 2, members: [1], left });
+  run.journals.get(1)!.recordView({ ...view, after: 0, number: 1, members: [0, 1], left: [] });
+  run.journals.get(1)!.recordView({ ...view, after: 2, number: 2, members: [1], left });
   const [, summary] = await reportOn(run, [], {
     flights: [],
     left: 0,
@@ -151,7 +151,7 @@ Deno.test("a crash that blocked all processes is reported, and missing messages 
     healedAt: null,
     faults: [{ kind: "crash", at, ...links }],
   });
-  const [{ event }, summary] = await reportOn(run, [], trace(17));
+  const [{ summary: event }, summary] = await reportOn(run, [], trace(17));
   assert.ok(event.lost! > 0 && event.roundsOutOfOrder! > 0);
   assert.deepEqual(summary, [
     "lamport: p1 crashed after 7.0 ms.",

@@ -9,7 +9,7 @@ import type { Run } from "../../../src/history/run.ts";
 import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { REPORTED_PROPERTIES } from "../../../src/report/run_event.ts";
 import { effort } from "../../effort.ts";
-import { describeSample, happenings } from "../checkers/random_runs.ts";
+import { describeSample, realRuns } from "../checkers/random_runs.ts";
 import { REFERENCE, ReferenceRun } from "../checkers/reference.ts";
 import { type LogTexts, readTexts, textsOf } from "./log_texts.ts";
 
@@ -19,15 +19,15 @@ const DAMAGES = ["garble", "lose", "cut", "empty", "remove", "rename", "deliveri
 interface Damage {
   readonly kind: typeof DAMAGES[number];
   readonly file: number;
-  readonly place: number;
+  readonly position: number;
 }
 
 const damages: fc.Arbitrary<Damage[]> = fc.array(
-  fc.record({ kind: fc.constantFrom(...DAMAGES), file: fc.nat(3), place: fc.nat(400) }),
+  fc.record({ kind: fc.constantFrom(...DAMAGES), file: fc.nat(3), position: fc.nat(400) }),
   { maxLength: 3 },
 );
 
-function damage(texts: Map<string, string>, { kind, file, place: position }: Damage): void {
+function damage(texts: Map<string, string>, { kind, file, position }: Damage): void {
   const names = [...texts.keys()];
   const name = names[file % names.length];
   if (name === undefined) return;
@@ -87,7 +87,7 @@ async function assertSoundVerdicts(run: Run, texts: LogTexts, facts: string | nu
 
 Deno.test("no verdict on damaged logs is false, if run.json has the event counts", async () => {
   await fc.assert(
-    fc.asyncProperty(happenings, damages, async (run, damages) => {
+    fc.asyncProperty(realRuns, damages, async (run, damages) => {
       const texts = textsOf(run);
       for (const entry of damages) damage(texts, entry);
       if (texts.size > 0) await assertSoundVerdicts(run, texts, formatRunFile(run));
@@ -100,7 +100,7 @@ const UNDETECTABLE_WITHOUT_RUN_FILE: readonly Damage["kind"][] = ["lose", "cut",
 
 Deno.test("no verdict on damaged logs is false, without run.json", async () => {
   await fc.assert(
-    fc.asyncProperty(happenings, damages, async (run, damages) => {
+    fc.asyncProperty(realRuns, damages, async (run, damages) => {
       const texts = textsOf(run);
       for (const entry of damages) {
         if (!UNDETECTABLE_WITHOUT_RUN_FILE.includes(entry.kind)) damage(texts, entry);
@@ -122,7 +122,7 @@ function withMarkers(run: Run, process: number, text: string): string {
 
 Deno.test("no verdict on the logs of killed processes is false", async () => {
   await fc.assert(
-    fc.asyncProperty(happenings, damages, async (run, damages) => {
+    fc.asyncProperty(realRuns, damages, async (run, damages) => {
       const texts = textsOf(run);
       for (const process of run.journals.keys()) {
         const file = `${process}.jsonl`;

@@ -5,7 +5,7 @@ import fc from "fast-check";
 import type { Run } from "../../../src/history/run.ts";
 import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { effort } from "../../effort.ts";
-import { happenings } from "../checkers/random_runs.ts";
+import { realRuns } from "../checkers/random_runs.ts";
 import { actionsOf, runOf } from "../checkers/script.ts";
 import { readTexts, textsOf } from "./log_texts.ts";
 
@@ -67,7 +67,7 @@ const LOG_FORMATS: Readonly<
 
 for (const [format, write] of Object.entries(LOG_FORMATS)) {
   Deno.test(`a run gets the same verdicts when it is written with ${format}`, async () => {
-    const completeRuns = happenings.filter(({ journals, incomplete }) =>
+    const completeRuns = realRuns.filter(({ journals, incomplete }) =>
       incomplete.size === 0 && journals.values().every(({ length }) => length > 0)
     );
     await fc.assert(
@@ -99,7 +99,7 @@ ben,ann,1
 `;
 
 Deno.test("a witness uses the logs' names for processes", async () => {
-  const { event, judgement: result } = await checkTexts({ "deliveries.csv": DISAGREEING });
+  const { event, checkResult: result } = await checkTexts({ "deliveries.csv": DISAGREEING });
   const sentence =
     "process ann delivered ann:1 before ben:1, but process ben delivered ben:1 first";
   assert.equal(event.witness?.sentence, sentence);
@@ -185,7 +185,7 @@ Deno.test("numbers that each process gives to messages itself identify nothing",
     ])));
   const swapped = await logs("0110", "0101", "0110");
   assert.match(
-    swapped.run.uncheckable!,
+    swapped.run.uncheckableReason!,
     /^each process numbers what it delivers, so the logs can't/,
   );
   assert.deepEqual([...new Set(Object.values(swapped.event.properties))], ["inconclusive"]);
@@ -199,7 +199,7 @@ Deno.test("if no event is recognized, nothing holds, and the kinds found are lis
     '{"event":"send","process":0,"seq":1}\n{"event":"delivered","process":0,"seq":1}\n';
   const { run, event } = await checkTexts({ "0.jsonl": unknownEvents, "1.jsonl": unknownEvents });
   assert.equal(
-    run.uncheckable,
+    run.uncheckableReason,
     'the events are called "send" (2), "delivered" (2), but only "multicast", "receive", "deliver" ' +
       'are read, as in {"event":"deliver","process":1,"sender":0,"seq":1}',
   );
@@ -209,7 +209,7 @@ Deno.test("if no event is recognized, nothing holds, and the kinds found are lis
 Deno.test("a run whose logs are all damaged doesn't hide other runs", async () => {
   const facts = '{"processes":1,"incomplete":[],"latencyOf":"own-delivery","events":[1]}';
   const { run } = await checkTexts({ "0.jsonl": "\0\0\0\n" }, facts);
-  assert.match(run.uncheckable!, /^no line in logs is an event; only "multicast"/);
+  assert.match(run.uncheckableReason!, /^no line in logs is an event; only "multicast"/);
 });
 
 Deno.test("deliveries under another name are neither missing nor ruled out", async () => {
@@ -303,7 +303,7 @@ Deno.test("runs without markers are separated by their clocks, or not checked", 
   const untimed = textsOf(runOf(["m1 0:1 m1 0:1", "0:1 0:1"]));
   const { run, event } = await checkTexts(Object.fromEntries(untimed));
   assert.match(
-    run.uncheckable!,
+    run.uncheckableReason!,
     /^0\.jsonl has the same messages again, so it may hold several runs/,
   );
   assert.equal(event.properties.integrity, "inconclusive");
@@ -312,7 +312,7 @@ Deno.test("runs without markers are separated by their clocks, or not checked", 
 Deno.test("deliveries that all processes repeat may be another run's, others are duplicates", async () => {
   const outcomes = async (...scripts: string[]) => {
     const { run, event } = await checkTexts(Object.fromEntries(textsOf(runOf(scripts))));
-    return [run.uncheckable === null, event.properties.integrity];
+    return [run.uncheckableReason === null, event.properties.integrity];
   };
   assert.deepEqual(await outcomes("0:1 1:1 0:1 1:1", "0:1 1:1 1:1 0:1"), [false, "inconclusive"]);
   assert.deepEqual(await outcomes("0:1 1:1 0:1 1:1", "0:1 1:1"), [true, "violated"]);

@@ -2,7 +2,7 @@
 
 import { formatJournal } from "../../../src/history/json_lines.ts";
 import { parseLog } from "../../../src/history/parse_log.ts";
-import { ProcessKeys } from "../../../src/history/process_keys.ts";
+import { ProcessNumbering } from "../../../src/history/process_keys.ts";
 import type { Run } from "../../../src/history/run.ts";
 import { findRuns } from "../../../src/multicast/history/find_runs.ts";
 import type { LogFile, LoggedRun } from "../../../src/multicast/history/log_folder.ts";
@@ -15,19 +15,19 @@ export async function readTexts(
   texts: LogTexts,
   facts: string | null = null,
 ): Promise<LoggedRun[]> {
-  const keys = new ProcessKeys();
+  const processNumbering = new ProcessNumbering();
   const logs: LogFile[] = [];
   for (const [file, text] of texts) {
     const name = file.replace(/\.\w+$/, "");
     const bytes = ReadableStream.from([new TextEncoder().encode(text)]);
-    logs.push({ file, name, ...await parseLog(bytes, file, keys, name) });
+    logs.push({ file, name, ...await parseLog(bytes, file, processNumbering, name) });
   }
   return findRuns({
     directory: "logs",
     order: null,
     logs,
-    keys,
-    facts: facts === null ? null : { file: "run.json", text: facts },
+    processNumbering,
+    runFile: facts === null ? null : { file: "run.json", text: facts },
   });
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { formatJournal } from "../../../src/history/json_lines.ts";
-import { formatRunFacts, type Run } from "../../../src/history/run.ts";
+import { formatRunInfo, type Run } from "../../../src/history/run.ts";
 import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
 import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { effort } from "../../effort.ts";
@@ -11,7 +11,7 @@ import { readTexts } from "./log_texts.ts";
 /** The run's `run.json`. */
 function factsOf({ processes, incomplete, returns, journals }: Run): string {
   const events = [...journals.values()].map(({ length }) => length);
-  return formatRunFacts({
+  return formatRunInfo({
     processes,
     incomplete,
     returns,
@@ -37,8 +37,8 @@ Deno.test("logs keep the views, and give the same verdicts as the run", async ()
         assert.deepEqual(logged!.run.journals.get(process)!.views, views);
       }
       const { verdicts, views } = checkRun(run);
-      const { judgement, event } = checkLoggedRun(logged!);
-      assert.deepEqual(judgement.verdicts, verdicts);
+      const { checkResult, event } = checkLoggedRun(logged!);
+      assert.deepEqual(checkResult.verdicts, verdicts);
       assert.deepEqual(event.views ?? null, views);
     }),
     { numRuns: effort(100) },

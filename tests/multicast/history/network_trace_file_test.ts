@@ -17,7 +17,7 @@ const TRACE: NetworkTrace = {
       seq: 1,
       sentAt: 12.5,
       arrivedAt: 17.25,
-      fate: "arrived",
+      outcome: "arrived",
       isRetransmission: false,
       isDuplicate: false,
     },
@@ -28,7 +28,7 @@ const TRACE: NetworkTrace = {
       seq: 1,
       sentAt: 13,
       arrivedAt: null,
-      fate: "lost",
+      outcome: "lost",
       isRetransmission: true,
       isDuplicate: true,
     },
@@ -77,7 +77,7 @@ Deno.test("a trace from another program needs only flights, in any order", () =>
   const text = `{"flights":[{"from":0,"to":1,"seq":2,"sentAt":9,"arrivedAt":9,"speed":3},
     {"from":0,"to":1,"seq":1,"sentAt":4,"fate":"underway"}]}`;
   const { flights, ...rest } = readNetworkTrace(text);
-  assert.deepEqual(flights.map(({ seq, sender, fate }) => [seq, sender, fate]), [
+  assert.deepEqual(flights.map(({ seq, sender, outcome }) => [seq, sender, outcome]), [
     [1, 0, "underway"],
     [2, 0, "arrived"],
   ]);

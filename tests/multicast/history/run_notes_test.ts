@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { formatRunFacts, parseRunFacts } from "../../../src/history/run.ts";
+import { formatRunInfo, parseRunInfo } from "../../../src/history/run.ts";
 import { readRunNotes, type RunNotes } from "../../../src/multicast/history/run_notes.ts";
 
 const PATH = {
@@ -55,13 +55,13 @@ Deno.test("run notes round-trip through their file", () => {
     command: String.raw`mpcomm lab --peers 2 --report 'my report.html' --out 'it'\''s'`,
     facts: [["seed", "7"], ["topology", "aws-2020"]],
   };
-  const text = formatRunFacts({
+  const text = formatRunInfo({
     processes: 2,
     incomplete: new Set(),
     latencyOf: "last-delivery",
     metadata: { ...notes },
   });
-  const { metadata, processes } = parseRunFacts(text);
+  const { metadata, processes } = parseRunInfo(text);
   assert.deepEqual(readRunNotes(metadata, processes), notes);
 });
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import {
   combinePaths,
   findBottleneck,
-  type PathEnd,
+  type PathMeasurements,
 } from "../../../src/multicast/history/run_paths.ts";
 
 const IDLE = { busyRate: 0.2, droppedRate: 0, lostRate: 0.04 };
@@ -35,7 +35,10 @@ const PATH = {
 } as const;
 
 /** Returns the measurements of a process with these paths. */
-function measurements(process: number, ...paths: NonNullable<PathEnd["paths"]>): PathEnd {
+function measurements(
+  process: number,
+  ...paths: NonNullable<PathMeasurements["paths"]>
+): PathMeasurements {
   return { process, datagrams: 200, paths };
 }
 

@@ -35,11 +35,11 @@ class Wire {
         open: (...channel) => network.open(...channel),
         close: (run) => network.close(run),
         sendViewMessage: (to, message) => network.sendViewMessage(to, message),
-        multicasted() {},
-        received() {},
+        onMulticast() {},
+        onReceive() {},
         deliver: (sender, seq) => this.delivered[self.id]!.push(`${sender}:${seq}`),
-        save: () => new Uint8Array(0),
-        restore() {},
+        saveState: () => new Uint8Array(0),
+        restoreState() {},
         onEvent() {},
       });
       return { group, network };
@@ -68,11 +68,11 @@ Deno.test("a group's messages, views and states all travel in datagrams", () => 
   const wire = new Wire();
   const [first, second, third] = wire.nodes;
   for (const { group } of [first!, second!]) group.create(GROUP, MEMBERS.slice(0, 2), 0);
-  wire.runUntil(() => first!.group.writable);
+  wire.runUntil(() => first!.group.isWritable);
   first!.group.multicast(new Uint8Array(5000), wire.now);
   wire.runUntil(() => second!.group.deliveredCount === 1);
   third!.group.join(MEMBERS);
-  wire.runUntil(() => third!.group.writable);
+  wire.runUntil(() => third!.group.isWritable);
   third!.group.multicast(new Uint8Array(1), wire.now);
   wire.runUntil(() => wire.nodes.every(({ group }) => group.deliveredCount === 2));
   assert.deepEqual(wire.delivered, [["0:1", "2:1"], ["0:1", "2:1"], ["2:1"]]);

@@ -3,8 +3,8 @@ import type { Address } from "../../../src/base/address.ts";
 import {
   askManager,
   defaultListenAddress,
+  fetchMemberList,
   forgetMember,
-  readList,
 } from "../../../src/manager/host/manager_client.ts";
 import { type ManagerOptions, ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import type { Registrant } from "../../../src/manager/wire/manager_messages.ts";
@@ -77,7 +77,8 @@ async function register(manager: Address, name: string, id: number, more?: Parti
 
 /** Waits until the manager lists these IDs as lost. */
 async function untilLost(manager: Address, ids: readonly number[]): Promise<void> {
-  const lost = async () => (await readList(manager, { group: "g" })).lost.map(({ id }) => id);
+  const lost = async () =>
+    (await fetchMemberList(manager, { group: "g" })).lost.map(({ id }) => id);
   const endsAt = performance.now() + BOUND_MS;
   while (String(await lost()) !== String(ids) && performance.now() < endsAt) await pause(5);
   assert.deepEqual(await lost(), ids);
@@ -98,7 +99,7 @@ ioTest("a superseded process is a contact until its successor has it forgotten",
   const own = { name: "a", ...udpOf(2), id: 2 };
   const earlier = { name: "a", ...udpOf(1), id: 1, isSuperseded: true };
   assert.deepEqual((await a.read()).contacts, [own, earlier]);
-  assert.deepEqual((await readList(manager.address)).lost, [], "older members don't see it");
+  assert.deepEqual((await fetchMemberList(manager.address)).lost, [], "older members don't see it");
   assert.equal(await a.forget("a"), true);
   assert.equal(await a.forget("a"), false);
   assert.deepEqual((await a.read()).contacts, [own]);
@@ -109,12 +110,12 @@ ioTest(
   async () => {
     await using manager = await listen();
     await using a = await open(manager.address, "a", 1);
-    a.report(viewOf(2, { a: 1, b: 2 }));
+    a.reportView(viewOf(2, { a: 1, b: 2 }));
     await untilLost(manager.address, [2]);
     assert.equal((await a.read()).hasExisted, false);
     // The last view is reported even if the member leaves at once.
-    a.report(viewOf(3, { a: 1 }));
-    a.report(null);
+    a.reportView(viewOf(3, { a: 1 }));
+    a.reportView(null);
     await a.close();
     await using c = await open(manager.address, "c", 3);
     const { contacts, hasExisted } = await c.read();
@@ -130,7 +131,7 @@ ioTest("a replaced member keeps reporting, and deregisters when it exits", async
   });
   await register(manager.address, "a", 2);
   await replaced.promise;
-  a.report(viewOf(2, { a: 1, b: 3 }));
+  a.reportView(viewOf(2, { a: 1, b: 3 }));
   await untilLost(manager.address, [1, 3]);
   assert.ok((await a.read()).contacts.every(({ isSuperseded }) => !isSuperseded), "not to itself");
   await a.close();

@@ -6,7 +6,7 @@ import { type ConnectionHandler, TcpServer } from "../../../src/net/tcp_server.t
 import { ownIdentity, type ProcessIdentity } from "../../../src/os/process_identity.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 
 const GROUP = 5;
 const SELF: Member = { id: 0, incarnation: 0, name: "a", host: "127.0.0.1", port: 1 };
@@ -19,7 +19,7 @@ function memberAt(port: number): Member {
 class Watcher implements AsyncDisposable {
   readonly suspected: Member[] = [];
   readonly ended: Member[] = [];
-  readonly changed = new News();
+  readonly changed = new Waiter();
   readonly liveness = new LivenessMonitor({
     onSuspect: (member) => this.#note(this.suspected, member),
     onExit: (member) => this.#note(this.ended, member),
@@ -43,14 +43,14 @@ class Watcher implements AsyncDisposable {
 
   #note(list: Member[], member: Member): void {
     list.push(member);
-    this.changed.tell();
+    this.changed.notify();
   }
 }
 
 /** A process that is a member, and says how often it was asked. */
 class MemberProcess {
   readonly #child: Deno.ChildProcess;
-  readonly #changed = new News(() => this.#said);
+  readonly #changed = new Waiter(() => this.#said);
   #said = "";
 
   constructor({ port }: Member) {
@@ -72,7 +72,7 @@ class MemberProcess {
   async #read(): Promise<void> {
     for await (const text of this.#child.stdout.pipeThrough(new TextDecoderStream())) {
       this.#said += text;
-      this.#changed.tell();
+      this.#changed.notify();
     }
     this.#changed.end();
   }
@@ -80,11 +80,11 @@ class MemberProcess {
 
 /** A scripted server that counts its connections. */
 async function serve(member: Member, handler: ConnectionHandler) {
-  const changed = new News();
+  const changed = new Waiter();
   let count = 0;
   const server = await TcpServer.listen(member, async (connection) => {
     count++;
-    changed.tell();
+    changed.notify();
     await handler(connection);
   });
   const untilAsked = (times: number) => changed.until(`${times} connections`, () => count >= times);

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
 import { Journal } from "../../../src/history/journal.ts";
 import type { NetworkTrace } from "../../../src/history/network_trace.ts";
-import type { RunFacts } from "../../../src/history/run.ts";
+import type { RunInfo } from "../../../src/history/run.ts";
 import { readRuns, readTrace } from "../../../src/multicast/host/log_directory.ts";
 import { writeRun } from "../../../src/multicast/host/run_folder.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
-const FACTS: RunFacts = {
+const FACTS: RunInfo = {
   processes: 3,
   incomplete: new Set([2]),
   latencyOf: "last-delivery",
@@ -67,7 +67,7 @@ const TRACE: NetworkTrace = {
     seq: 1,
     sentAt: 1001,
     arrivedAt: null,
-    fate: "cut",
+    outcome: "cut",
     isRetransmission: false,
     isDuplicate: false,
   }],
@@ -156,7 +156,7 @@ ioTest("a damaged log is read, and its process is damaged and incomplete", async
   const [read] = await readRuns(`${dir}`);
   assert.deepEqual([...read!.damaged], [0, 1]);
   assert.deepEqual([...read!.run.incomplete], [0, 1]);
-  assert.equal(read!.unreadable, 2);
+  assert.equal(read!.problemCount, 2);
   assert.deepEqual(read!.problems, [
     { file: `${dir}/0.jsonl`, line: 2, reason: "Not JSON" },
     { file: `${dir}/1.jsonl`, line: 2, reason: "Not JSON" },
@@ -180,9 +180,9 @@ ioTest("a run.json that makes no sense is reported, and leaves every verdict ope
     await Deno.writeTextFile(`${dir}/run.json`, text);
     const [read] = await readRuns(`${dir}`);
     assert.deepEqual(read!.problems, [{ file: `${dir}/run.json`, line: 1, reason }]);
-    assert.equal(read!.unreadable, 1);
+    assert.equal(read!.problemCount, 1);
     assert.deepEqual([read!.run.processes, read!.run.incomplete.size], [2, 2]);
-    assert.match(read!.unseen!, /run\.json can't be read$/);
+    assert.match(read!.unobservedReason!, /run\.json can't be read$/);
   }
 });
 
@@ -194,7 +194,7 @@ ioTest("a file without an identifiable process is reported, and the rest is read
   const [read] = await readRuns(`${dir}`);
   const reason = "No event says which process wrote this log";
   assert.deepEqual(read!.problems, [{ file: `${dir}/empty.jsonl`, line: 0, reason }]);
-  assert.equal(read!.unreadable, 1);
+  assert.equal(read!.problemCount, 1);
 });
 
 ioTest("an uncheckable folder is reported in one line that names the cause", async () => {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { Journal } from "../../../src/history/journal.ts";
-import type { RunFacts } from "../../../src/history/run.ts";
+import type { RunInfo } from "../../../src/history/run.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
 import {
-  beginRun,
   checkRunFolder,
+  createDraft,
   roundFolder,
   writeRun,
 } from "../../../src/multicast/host/run_folder.ts";
@@ -21,7 +21,7 @@ async function write(dir: string, processes: number, messages = 2): Promise<stri
     }
     return journal;
   });
-  const facts: RunFacts = {
+  const facts: RunInfo = {
     processes,
     incomplete: new Set(),
     latencyOf: "last-delivery",
@@ -62,7 +62,7 @@ ioTest("a log that isn't ours is named before a run, and stays", async () => {
   }
   // The run that had nowhere to go takes its place now.
   await checkRunFolder(`${dir}`, ["fifo"]);
-  await beginRun(`${dir}`, "fifo");
+  await createDraft(`${dir}`, "fifo");
   assert.deepEqual(filesIn(folder), ["0.jsonl", "notes.txt", "run.json"]);
 });
 
@@ -94,7 +94,7 @@ ioTest("a run that b6ae84b wrote is replaced, unless its logs have changed", asy
 
 ioTest("a run without events replaces no other one, unless nothing was to be done", async () => {
   using dir = new TemporaryFolder();
-  const facts: RunFacts = {
+  const facts: RunInfo = {
     processes: 2,
     incomplete: new Set([0, 1]),
     latencyOf: "last-delivery",
@@ -154,7 +154,7 @@ ioTest("wherever a process is killed while it replaces a run, one of both is who
       }
     }
     await checkRunFolder(`${dir}`, ["fifo"]);
-    await beginRun(`${dir}`, "fifo");
+    await createDraft(`${dir}`, "fifo");
     const [{ run }] = await readRuns(`${dir}`) as [Awaited<ReturnType<typeof readRuns>>[0]];
     assert.equal(run.journals.size, run.processes);
     assert.equal(filesIn(`${dir}`).length, run.processes + 1);

@@ -4,10 +4,10 @@ import { AckMatrix } from "../../../src/multicast/protocol/ack_matrix.ts";
 
 Deno.test("a process's own vector has the segments that it has multicast or accepted", () => {
   const matrix = new AckMatrix(0, 3);
-  matrix.multicasted(1);
-  matrix.multicasted(2);
+  matrix.recordMulticast(1);
+  matrix.recordMulticast(2);
   matrix.accept(2, 1, 10);
-  assert.deepEqual([...matrix.own], [2, 0, 1]);
+  assert.deepEqual([...matrix.ownRow], [2, 0, 1]);
 });
 
 Deno.test("a sender has its own segments without acknowledging them", () => {
@@ -18,20 +18,20 @@ Deno.test("a sender has its own segments without acknowledging them", () => {
 
 Deno.test("a segment is stable when all others are known to have it", () => {
   const matrix = new AckMatrix(0, 3);
-  for (let seq = 1; seq <= 5; seq++) matrix.multicasted(seq);
-  assert.equal(matrix.stable(0), 0);
+  for (let seq = 1; seq <= 5; seq++) matrix.recordMulticast(seq);
+  assert.equal(matrix.lastStableSeq(0), 0);
   matrix.merge(1, Uint32Array.of(4, 0, 0), 0, 0);
-  assert.equal(matrix.stable(0), 0);
+  assert.equal(matrix.lastStableSeq(0), 0);
   matrix.merge(2, Uint32Array.of(3, 0, 0), 0, 0);
-  assert.equal(matrix.stable(0), 3);
+  assert.equal(matrix.lastStableSeq(0), 3);
 });
 
 Deno.test("an older vector that arrives late changes nothing", () => {
   const matrix = new AckMatrix(0, 3);
   matrix.merge(1, Uint32Array.of(4, 2, 7), 2, 20);
   matrix.merge(1, Uint32Array.of(3, 1, 9), 1, 15);
-  assert.equal(matrix.acknowledged(1, 0), 4);
-  assert.equal(matrix.acknowledged(1, 2), 9);
+  assert.equal(matrix.ackedSeq(1, 0), 4);
+  assert.equal(matrix.ackedSeq(1, 2), 9);
 });
 
 Deno.test("a merged frame is new only if one of its values is higher than all before", () => {
@@ -51,13 +51,16 @@ Deno.test("an acknowledgement before its data doesn't count for order", () => {
   const matrix = new AckMatrix(0, 2);
   matrix.merge(1, Uint32Array.of(0, 1), 1, 30);
   matrix.applyPendingClock(1);
-  assert.equal(matrix.isPast(1, 1), false);
+  assert.equal(matrix.isCompleteUpTo(1, 1), false);
   matrix.accept(1, 1, 12);
-  assert.ok(matrix.isPast(1, 12), "the segment itself shows that its sender is past its stamp");
-  assert.equal(matrix.isPast(1, 13), false);
+  assert.ok(
+    matrix.isCompleteUpTo(1, 12),
+    "the segment itself shows that its sender is past its stamp",
+  );
+  assert.equal(matrix.isCompleteUpTo(1, 13), false);
   matrix.applyPendingClock(1);
-  assert.ok(matrix.isPast(1, 30));
-  assert.equal(matrix.isPast(1, 31), false);
+  assert.ok(matrix.isCompleteUpTo(1, 30));
+  assert.equal(matrix.isCompleteUpTo(1, 31), false);
 });
 
 Deno.test("a clock counts immediately if all earlier segments have arrived", () => {
@@ -65,15 +68,15 @@ Deno.test("a clock counts immediately if all earlier segments have arrived", () 
   matrix.accept(1, 1, 12);
   matrix.merge(1, Uint32Array.of(0, 1), 2, 40);
   matrix.merge(1, Uint32Array.of(0, 1), 1, 15); // Sent earlier, arrived later.
-  assert.ok(matrix.isPast(1, 15));
-  assert.equal(matrix.isPast(1, 40), false);
+  assert.ok(matrix.isCompleteUpTo(1, 15));
+  assert.equal(matrix.isCompleteUpTo(1, 40), false);
 });
 
 Deno.test("a group of one is past everything and has everything", () => {
   const matrix = new AckMatrix(0, 1);
-  matrix.multicasted(1);
-  assert.equal(matrix.allPast(), Infinity);
-  assert.equal(matrix.stable(0), 1);
+  matrix.recordMulticast(1);
+  assert.equal(matrix.minCompleteTime(), Infinity);
+  assert.equal(matrix.lastStableSeq(0), 1);
 });
 
 // --- comparison with a naive matrix, on feasible histories
@@ -88,7 +91,7 @@ interface SentFrame {
 /** A sender that stamps its segments and reports its state, as in the protocol. */
 class Sender {
   readonly stamps: number[] = [];
-  readonly said: SentFrame[] = [];
+  readonly sentFrames: SentFrame[] = [];
   readonly #acks: Uint32Array;
   #clock = 0;
 
@@ -101,12 +104,12 @@ class Sender {
     this.stamps.push(this.#clock);
   }
 
-  say(self: number, elapsed: number, acknowledged: number): void {
+  sendFrame(self: number, elapsed: number, acknowledged: number): void {
     this.#clock += elapsed;
     this.#acks[self] = this.stamps.length;
     const other = acknowledged % this.#acks.length;
     if (other !== self) this.#acks[other]! += acknowledged % 3;
-    this.said.push({
+    this.sentFrames.push({
       acks: this.#acks.slice(),
       sent: this.stamps.length,
       clock: this.#clock,
@@ -116,15 +119,15 @@ class Sender {
 
 /** Remembers all inputs, and recomputes each answer from them. */
 class NaiveAckMatrix {
-  readonly #receivedFrames: { from: number; said: SentFrame }[] = [];
+  readonly #receivedFrames: { from: number; sentFrames: SentFrame }[] = [];
   readonly #accepted: number[];
 
   constructor(readonly self: number, readonly size: number, readonly senders: Sender[]) {
     this.#accepted = new Array(size).fill(0);
   }
 
-  hear(from: number, sentFrames: SentFrame): void {
-    this.#receivedFrames.push({ from, said: sentFrames });
+  receiveFrame(from: number, sentFrames: SentFrame): void {
+    this.#receivedFrames.push({ from, sentFrames });
   }
 
   accept(from: number): void {
@@ -133,7 +136,7 @@ class NaiveAckMatrix {
 
   acknowledged(q: number, p: number): number {
     if (q === this.self) return this.#accepted[p]!;
-    const values = this.#receivedFrames.flatMap(({ from, said: sentFrames }) =>
+    const values = this.#receivedFrames.flatMap(({ from, sentFrames }) =>
       from === q ? [sentFrames.acks[p]!] : []
     );
     return Math.max(0, ...values);
@@ -147,7 +150,7 @@ class NaiveAckMatrix {
   /** The best clock of q with all segments before it accepted, or the last accepted stamp. */
   past(q: number): number {
     if (q === this.self) return Infinity;
-    const clocks = this.#receivedFrames.flatMap(({ from, said: sentFrames }) =>
+    const clocks = this.#receivedFrames.flatMap(({ from, sentFrames }) =>
       from === q && sentFrames.sent <= this.#accepted[q]! ? [sentFrames.clock] : []
     );
     return Math.max(0, ...clocks, this.lastStamp(q));
@@ -155,7 +158,7 @@ class NaiveAckMatrix {
 
   /** Whether all segments sent before q's latest frame have arrived. */
   isComplete(q: number): boolean {
-    return this.#receivedFrames.every(({ from, said: sentFrames }) =>
+    return this.#receivedFrames.every(({ from, sentFrames }) =>
       from !== q || sentFrames.sent <= this.#accepted[q]!
     );
   }
@@ -180,10 +183,10 @@ Deno.test("the ack matrix agrees with a naive one, in whatever order frames arri
     const matrix = new AckMatrix(SELF, SIZE);
     const naive = new NaiveAckMatrix(SELF, SIZE, senders);
     for (const { act, process, elapsed, pick } of steps) {
-      const { stamps, said: sentFrames } = senders[process]!;
-      const received = matrix.own[process]!;
+      const { stamps, sentFrames } = senders[process]!;
+      const received = matrix.ownRow[process]!;
       if (act === "multicast") senders[process]!.multicast(elapsed);
-      else if (act === "say") senders[process]!.say(process, elapsed - 1, pick);
+      else if (act === "say") senders[process]!.sendFrame(process, elapsed - 1, pick);
       else if (act === "accept" && received < stamps.length) {
         matrix.accept(process, received + 1, stamps[received]!);
         matrix.applyPendingClock(process);
@@ -193,7 +196,7 @@ Deno.test("the ack matrix agrees with a naive one, in whatever order frames arri
         const frame = sentFrames[Math.max(0, sentFrames.length - 1 - pick % 4)]!;
         matrix.merge(process, frame.acks, frame.sent, frame.clock);
         matrix.applyPendingClock(process);
-        naive.hear(process, frame);
+        naive.receiveFrame(process, frame);
       }
       assertSame(matrix, naive);
     }
@@ -205,19 +208,19 @@ Deno.test("the ack matrix agrees with a naive one, in whatever order frames arri
       for (let p = 0; p < SIZE; p++) {
         if (q === p) continue; // A sender's entry for itself is never read.
         const acknowledged = naive.acknowledged(q, p);
-        assert.equal(matrix.acknowledged(q, p), acknowledged);
+        assert.equal(matrix.ackedSeq(q, p), acknowledged);
         assert.ok(acknowledged === 0 || matrix.has(q, p, acknowledged));
         assert.equal(matrix.has(q, p, acknowledged + 1), false);
       }
-      assert.equal(matrix.stable(q), naive.stable(q));
+      assert.equal(matrix.lastStableSeq(q), naive.stable(q));
       if (q === SELF) continue;
       // Only the latest pending clock is kept, so the matrix may underestimate a process's
       // progress, but never overestimates it.
       const past = naive.past(q);
-      assert.ok(matrix.isPast(q, naive.isComplete(q) ? past : naive.lastStamp(q)));
-      assert.equal(matrix.isPast(q, past + 1), false);
+      assert.ok(matrix.isCompleteUpTo(q, naive.isComplete(q) ? past : naive.lastStamp(q)));
+      assert.equal(matrix.isCompleteUpTo(q, past + 1), false);
       pasts.push(past);
     }
-    assert.ok(matrix.allPast() <= Math.min(...pasts));
+    assert.ok(matrix.minCompleteTime() <= Math.min(...pasts));
   }
 });

@@ -9,8 +9,8 @@ import { Frame, FrameKind, SegmentKind } from "../../../src/multicast/protocol/f
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
 import { actionsOf } from "../checkers/script.ts";
 import {
-  type Fate,
-  faulty,
+  faultyNetwork,
+  type NetworkModel,
   readyGroup,
   runLoad,
   textPayload,
@@ -18,7 +18,7 @@ import {
 } from "./virtual_group.ts";
 
 /** Every datagram takes ten milliseconds. */
-const CLEAN: Fate = () => [10];
+const CLEAN: NetworkModel = () => [10];
 
 /** From each multicast to its delivery by each process. */
 function latenciesMs(group: VirtualGroup): Millis[] {
@@ -36,13 +36,13 @@ Deno.test("5 % loss on links of 10 ms delays deliveries by a few round trips at 
   for (let seed = 1; seed <= 40; seed++) {
     const group = new VirtualGroup({
       size: 3,
-      fate: faulty(seed, { delayMs: [10, 10], loss: 0.05 }),
+      networkModel: faultyNetwork(seed, { delayMs: [10, 10], loss: 0.05 }),
     });
     assert.ok(runLoad(group, { messages: 50, seed }), `seed ${seed} is stuck`);
     assert.deepEqual(group.violations, []);
     latencies.push(...latenciesMs(group));
     messages += 150;
-    for (const { process } of group.members) retransmitted += process.retransmitted;
+    for (const { process } of group.members) retransmitted += process.retransmittedCount;
   }
   assert.equal(latencies.length, 3 * messages);
   // Without a loss it is 20 ms. A lost message costs its discovery and a round trip, and holds up
@@ -61,7 +61,7 @@ Deno.test("5 % loss on links of 10 ms delays deliveries by a few round trips at 
 
 Deno.test("a lone message takes one datagram to each, and an acknowledgement of each to all", () => {
   for (const size of [2, 3, 5, 8]) {
-    const group = readyGroup({ size, fate: CLEAN });
+    const group = readyGroup({ size, networkModel: CLEAN });
     const before = group.datagrams;
     for (let seq = 1; seq <= 20; seq++) {
       group.members[0]!.process.multicast(textPayload(0, seq), group.now);
@@ -69,12 +69,12 @@ Deno.test("a lone message takes one datagram to each, and an acknowledgement of 
     }
     group.runUntil(() => false, 10_000);
     assert.equal((group.datagrams - before) / 20, size * (size - 1), `in a group of ${size}`);
-    assert.equal(group.members[0]!.process.retransmitted, 0);
+    assert.equal(group.members[0]!.process.retransmittedCount, 0);
   }
 });
 
 Deno.test("messages that come together share their datagrams and acknowledgements", () => {
-  const group = readyGroup({ size: 3, fate: CLEAN });
+  const group = readyGroup({ size: 3, networkModel: CLEAN });
   const before = group.datagrams;
   for (const { process } of group.members) {
     for (let i = 0; i < 1000; i++) process.multicast(new Uint8Array(10), group.now);
@@ -85,8 +85,8 @@ Deno.test("messages that come together share their datagrams and acknowledgement
 });
 
 Deno.test("while one process is missing, the others send each other no hellos", () => {
-  const group = new VirtualGroup({ size: 10, fate: CLEAN });
-  group.members[9]!.paused = true;
+  const group = new VirtualGroup({ size: 10, networkModel: CLEAN });
+  group.members[9]!.isPaused = true;
   group.runUntil(() => false, 5000);
   const before = group.datagrams;
   group.runUntil(() => false, 10_000);
@@ -95,16 +95,18 @@ Deno.test("while one process is missing, the others send each other no hellos", 
 });
 
 Deno.test("a round trip of five seconds is waited for, and nothing is sent twice", () => {
-  const group = new VirtualGroup({ size: 2, fate: () => [2500] });
+  const group = new VirtualGroup({ size: 2, networkModel: () => [2500] });
   assert.ok(runLoad(group, { messages: 5, intervalMs: [5000, 9000] }));
-  assert.deepEqual(group.members.map((m) => m.process.retransmitted), [0, 0]);
+  assert.deepEqual(group.members.map((m) => m.process.retransmittedCount), [0, 0]);
 });
 
 /** A fault-free network that counts each sender's order segments. */
-function countingOrderSegments(size: number): { fate: Fate; ofProcess: number[]; sizes: number[] } {
+function countingOrderSegments(
+  size: number,
+): { fate: NetworkModel; countsByProcess: number[]; sizes: number[] } {
   const countsByProcess: number[] = new Array(size).fill(0);
   const sizes: number[] = [];
-  const fate: Fate = (from, to, _now, bytes) => {
+  const fate: NetworkModel = (from, to, _now, bytes) => {
     const frame = new Frame(size);
     const reading = new DatagramReader(77, to, size, SegmentKind.order).read(bytes, frame);
     assert.equal(reading, "frame");
@@ -118,7 +120,7 @@ function countingOrderSegments(size: number): { fate: Fate; ofProcess: number[];
     }
     return [10];
   };
-  return { fate, ofProcess: countsByProcess, sizes };
+  return { fate, countsByProcess, sizes };
 }
 
 function multicastMany(group: VirtualGroup, p: ProcessId, count: number): void {
@@ -132,8 +134,8 @@ function runUntilDelivered(group: VirtualGroup, count: number): boolean {
 }
 
 Deno.test("causal: a burst without deliveries in between takes one clock, and one only", () => {
-  const { fate, ofProcess: countsByProcess, sizes } = countingOrderSegments(4);
-  const group = readyGroup({ size: 4, fate, order: "causal" });
+  const { fate: networkModel, countsByProcess, sizes } = countingOrderSegments(4);
+  const group = readyGroup({ size: 4, networkModel, order: "causal" });
   multicastMany(group, 0, 500);
   assert.ok(runUntilDelivered(group, 500));
   assert.deepEqual(
@@ -154,8 +156,8 @@ Deno.test("causal: a burst without deliveries in between takes one clock, and on
 });
 
 Deno.test("sequencer: one order segment covers a whole turn, and its own messages need none", () => {
-  const { fate, ofProcess: countsByProcess } = countingOrderSegments(4);
-  const group = readyGroup({ size: 4, fate, order: "sequencer" });
+  const { fate: networkModel, countsByProcess } = countingOrderSegments(4);
+  const group = readyGroup({ size: 4, networkModel, order: "sequencer" });
   multicastMany(group, 0, 500);
   assert.ok(runUntilDelivered(group, 500));
   assert.deepEqual(countsByProcess, [0, 0, 0, 0]);
@@ -171,7 +173,7 @@ Deno.test("sequencer: one order segment covers a whole turn, and its own message
 
 Deno.test("fifo and causal deliver after one one-way delay, sequencer after two at most", () => {
   for (const [order, expected] of [["fifo", 10], ["causal", 10], ["sequencer", 20]] as const) {
-    const group = readyGroup({ size: 4, fate: CLEAN, order });
+    const group = readyGroup({ size: 4, networkModel: CLEAN, order });
     for (let i = 0; i < 20; i++) {
       multicastMany(group, 1 + i % 3, 1);
       assert.ok(runUntilDelivered(group, i + 1));
@@ -187,12 +189,12 @@ Deno.test("a lost datagram costs a stream a few round trips, however long acknow
     const group = new VirtualGroup({
       size: 3,
       order,
-      fate: faulty(1, { delayMs: [0.5, 0.5], loss: 0.01 }),
+      networkModel: faultyNetwork(1, { delayMs: [0.5, 0.5], loss: 0.01 }),
     });
     const load = { messages: 3000, senders: [1], intervalMs: [0, 0] as [number, number] };
     assert.ok(runLoad(group, { ...load, payload: () => new Uint8Array(1000) }));
-    const { retransmitted } = group.members[1]!.process;
-    assert.ok(retransmitted > 30, `only ${retransmitted} segments were lost`);
+    const { retransmittedCount } = group.members[1]!.process;
+    assert.ok(retransmittedCount > 30, `only ${retransmittedCount} segments were lost`);
     // The stream takes 58 ms without loss. If each loss cost 25 ms more, it would take 500 ms.
     assert.ok(group.now < 200, `${order}: ${group.now} ms`);
   }
@@ -203,7 +205,7 @@ Deno.test("a message after a pause that one receiver loses arrives after a timeo
     const group = new VirtualGroup({
       size: 3,
       order,
-      fate: faulty(2, { delayMs: [0.5, 0.5], loss: 0.02 }),
+      networkModel: faultyNetwork(2, { delayMs: [0.5, 0.5], loss: 0.02 }),
     });
     assert.ok(runLoad(group, { messages: 500, senders: [0], intervalMs: [30, 30] }));
     const latencies = latenciesMs(group).sort((a, b) => a - b);

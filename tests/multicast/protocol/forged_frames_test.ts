@@ -8,8 +8,8 @@ import fc from "fast-check";
 import type { Order, ProcessId } from "../../../src/base/process.ts";
 import {
   FrameFlag,
+  MAX_LOGICAL_TIME,
   MAX_SEQ,
-  MAX_TIME,
   SegmentKind,
 } from "../../../src/multicast/protocol/frame.ts";
 import { GroupProcess } from "../../../src/multicast/protocol/group_process.ts";
@@ -22,12 +22,12 @@ import {
   stopPayload,
 } from "../wire/datagram_fixture.ts";
 
-const NULL_OUTBOX = { send() {}, multicast() {}, multicasted() {}, received() {}, deliver() {} };
+const NULL_OUTBOX = { send() {}, multicast() {}, onMulticast() {}, onReceive() {}, deliver() {} };
 
 function readyProcess(order: Order): GroupProcess {
   const process = new GroupProcess({ self: 0, size: 2, order, fragmentBytes: 1000 }, NULL_OUTBOX);
   process.receive(helloFrame(0, -1, FrameFlag.done), 0);
-  assert.ok(process.ready);
+  assert.ok(process.isReady);
   return process;
 }
 
@@ -43,7 +43,7 @@ Deno.test("a clock near the maximum is rejected, and the group continues", () =>
   const process = readyProcess("lamport");
   const message = (time: number) =>
     dataFrame({ acks: [0, 0], segments: [[time, SegmentKind.last, Uint8Array.of(1)]] });
-  assert.equal(process.receive(message(MAX_TIME), 1), false);
+  assert.equal(process.receive(message(MAX_LOGICAL_TIME), 1), false);
   assert.equal(process.receive(message(7), 2), true);
 });
 
@@ -54,7 +54,7 @@ Deno.test("a stop marker that names another number of messages is counted", () =
     1,
   );
   process.tick(1);
-  assert.equal(process.inconsistencies, 1);
+  assert.equal(process.stopMarkerMismatches, 1);
 });
 
 // --- forged order segments
@@ -75,7 +75,7 @@ class AttackedProcess {
     this.process = new GroupProcess({ self: 1, size: 3, order, fragmentBytes: 1000 }, outbox);
     for (const from of [0, 2]) this.process.receive(helloFrame(0, -1, FrameFlag.done, from), 0);
     this.#tick();
-    assert.ok(this.process.ready);
+    assert.ok(this.process.isReady);
   }
 
   /** Multicasts a message. */

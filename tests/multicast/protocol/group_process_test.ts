@@ -5,12 +5,12 @@ import { Frame, FrameKind } from "../../../src/multicast/protocol/frame.ts";
 import { effort } from "../../effort.ts";
 import {
   deliveries,
-  type Fate,
-  faulty,
+  faultyNetwork,
+  type NetworkModel,
   peek,
-  PERFECT,
+  PERFECT_NETWORK,
   readyGroup,
-  runAndJudge,
+  runAndCheck,
   runLoad,
   textPayload,
   VirtualGroup,
@@ -21,7 +21,7 @@ import {
 const LARGE = Uint8Array.from({ length: 5000 }, (_, i) => i / 7);
 
 function carriesData(frame: Frame): boolean {
-  return frame.kind === FrameKind.data && frame.times.length > 0;
+  return frame.kind === FrameKind.data && frame.timestamps.length > 0;
 }
 
 for (const order of ORDERS) {
@@ -31,21 +31,21 @@ for (const order of ORDERS) {
       const random = new Random(seed);
       const size = 1 + random.below(6);
       const loss = seed % 4 === 0 ? 0 : random.between(0, 0.3);
-      const network = faulty(seed, {
+      const network = faultyNetwork(seed, {
         delayMs: [1, 1 + random.between(0, 100)],
         loss,
         duplicate: seed % 3 === 0 ? 0 : random.between(0, 0.5),
       });
-      const networkModel: Fate = (...args) => {
+      const networkModel: NetworkModel = (...args) => {
         const delays = network(...args);
         if (delays.length === 0) lost++;
         return delays;
       };
-      const group = new VirtualGroup({ size, order, fate: networkModel });
+      const group = new VirtualGroup({ size, order, networkModel });
       const payload = seed % 5 === 0
         ? (p: ProcessId, seq: number) => LARGE.map((byte) => byte + p + seq)
         : textPayload;
-      runAndJudge(group, { messages: random.below(40), seed, payload }, order);
+      runAndCheck(group, { messages: random.below(40), seed, payload }, order);
     }
     assert.ok(lost > 300, `only ${lost} datagrams were lost: the test tested nothing`);
   });
@@ -53,14 +53,14 @@ for (const order of ORDERS) {
 
 Deno.test("a message that is lost to one process only is not overtaken there by the next one", () => {
   let dropped = 0;
-  const networkModel: Fate = (from, to, _now, bytes) => {
+  const networkModel: NetworkModel = (from, to, _now, bytes) => {
     const isFirst = from === 0 && to === 2 && peek(bytes, to, 3).firstSeq === 1 &&
       carriesData(peek(bytes, to, 3));
     if (!isFirst || dropped > 0) return [1];
     dropped++;
     return [];
   };
-  const group = runAndJudge({ size: 3, fate: networkModel }, {
+  const group = runAndCheck({ size: 3, networkModel }, {
     messages: 2,
     senders: [0],
     intervalMs: [5, 5],
@@ -71,16 +71,16 @@ Deno.test("a message that is lost to one process only is not overtaken there by 
 
 Deno.test("an acknowledgement that overtakes its sender's earlier message doesn't count for order", () => {
   // Process 1's first message takes a second to process 2; its acknowledgements take a millisecond.
-  const networkModel: Fate = (from, to, _now, bytes) => {
+  const networkModel: NetworkModel = (from, to, _now, bytes) => {
     if (from !== 1 || to !== 2) return [1];
     return [carriesData(peek(bytes, to, 3)) ? 1000 : 1];
   };
-  runAndJudge({ size: 3, fate: networkModel }, { messages: 3, intervalMs: [1, 4] });
+  runAndCheck({ size: 3, networkModel }, { messages: 3, intervalMs: [1, 4] });
 });
 
 Deno.test("lost acknowledgements lead to retransmission, and never to a second delivery", () => {
   let lost = 0;
-  const networkModel: Fate = (from, to, now, bytes) => {
+  const networkModel: NetworkModel = (from, to, now, bytes) => {
     const frame = peek(bytes, to, 3);
     if (from === 1 && frame.kind === FrameKind.data && !carriesData(frame) && now < 300) {
       lost++;
@@ -88,61 +88,61 @@ Deno.test("lost acknowledgements lead to retransmission, and never to a second d
     }
     return [1];
   };
-  const group = runAndJudge({ size: 3, fate: networkModel }, { messages: 5, senders: [0] });
+  const group = runAndCheck({ size: 3, networkModel }, { messages: 5, senders: [0] });
   assert.ok(lost > 0);
-  assert.ok(group.members[0]!.process.retransmitted > 0);
+  assert.ok(group.members[0]!.process.retransmittedCount > 0);
 });
 
 Deno.test("a third party's lost acknowledgement is requested by the process that needs it", () => {
   // B's frames to C are lost for a second. A receives everything and has no reason to resend.
-  const networkModel: Fate = (from, to, now, bytes) => {
+  const networkModel: NetworkModel = (from, to, now, bytes) => {
     const isLost = from === 1 && to === 2 && now < 1000 &&
       peek(bytes, to, 3).kind === FrameKind.data;
     return isLost ? [] : [1];
   };
-  const group = runAndJudge({ size: 3, fate: networkModel }, { messages: 1, senders: [0] });
-  assert.equal(group.members[0]!.process.retransmitted, 0);
+  const group = runAndCheck({ size: 3, networkModel }, { messages: 1, senders: [0] });
+  assert.equal(group.members[0]!.process.retransmittedCount, 0);
   assert.ok(group.now < 3000, `it took ${group.now} ms`);
 });
 
 Deno.test("an acknowledgement may arrive before the message that it is for", () => {
-  const networkModel: Fate = (from, to) => [from === 0 && to === 2 ? 200 : 1];
-  runAndJudge({ size: 3, fate: networkModel }, { messages: 4, senders: [0] });
+  const networkModel: NetworkModel = (from, to) => [from === 0 && to === 2 ? 200 : 1];
+  runAndCheck({ size: 3, networkModel }, { messages: 4, senders: [0] });
 });
 
 Deno.test("duplicate hellos, and data before the handshake is done, change nothing", () => {
   // Process 2 receives no hello for half a second, and gets data from processes that are ready.
-  const networkModel: Fate = (_from, to, now, bytes) => {
+  const networkModel: NetworkModel = (_from, to, now, bytes) => {
     const isHello = peek(bytes, to, 3).kind === FrameKind.hello;
     if (isHello && to === 2 && now < 500) return now > 20 && now < 40 ? [1, 2, 3] : [];
     return isHello ? [1, 5] : [1];
   };
-  runAndJudge({ size: 3, fate: networkModel }, { messages: 5, intervalMs: [0, 0] });
+  runAndCheck({ size: 3, networkModel }, { messages: 5, intervalMs: [0, 0] });
 });
 
 Deno.test("a process that starts late is reported as awaited, and misses nothing", () => {
-  const group = new VirtualGroup({ size: 3, fate: PERFECT });
-  group.members[1]!.paused = true;
+  const group = new VirtualGroup({ size: 3, networkModel: PERFECT_NETWORK });
+  group.members[1]!.isPaused = true;
   assert.equal(runLoad(group, { messages: 2 }, 5000), false);
   assert.deepEqual(group.members[0]!.process.waitingFor, [1]);
   assert.equal(group.members[0]!.process.state, "handshake");
-  group.members[1]!.paused = false;
-  runAndJudge(group, { messages: 2 });
+  group.members[1]!.isPaused = false;
+  runAndCheck(group, { messages: 2 });
 });
 
 Deno.test("a stop marker that is lost is sent again, and one that comes twice counts once", () => {
   let stops = 0;
-  const networkModel: Fate = (_from, to, _now, bytes) => {
+  const networkModel: NetworkModel = (_from, to, _now, bytes) => {
     if (!peek(bytes, to, 3).kinds.includes(2)) return [1];
     return ++stops <= 4 ? [] : [1, 2, 50];
   };
-  runAndJudge({ size: 3, fate: networkModel }, { messages: 3 });
+  runAndCheck({ size: 3, networkModel }, { messages: 3 });
   assert.ok(stops > 4);
 });
 
 Deno.test("a stop marker doesn't overtake data on a link that reorders", () => {
   for (let seed = 1; seed <= 20; seed++) {
-    runAndJudge({ size: 3, fate: faulty(seed, { delayMs: [1, 200] }) }, {
+    runAndCheck({ size: 3, networkModel: faultyNetwork(seed, { delayMs: [1, 200] }) }, {
       messages: 10,
       intervalMs: [0, 1],
       seed,
@@ -151,33 +151,33 @@ Deno.test("a stop marker doesn't overtake data on a link that reorders", () => {
 });
 
 Deno.test("a pause of five seconds delays delivery, is reported by name, and violates nothing", () => {
-  const group = new VirtualGroup({ size: 4, fate: PERFECT });
+  const group = new VirtualGroup({ size: 4, networkModel: PERFECT_NETWORK });
   const paused = group.members[2]!;
-  assert.ok(group.runUntil(() => group.members.every((m) => m.process.ready), 1000));
-  paused.paused = true;
+  assert.ok(group.runUntil(() => group.members.every((m) => m.process.isReady), 1000));
+  paused.isPaused = true;
   group.members[0]!.process.multicast(textPayload(0, 1), group.now);
   const end = group.now + 5000;
   assert.equal(group.runUntil(() => group.members[0]!.delivered.length > 0, 5000), false);
   assert.deepEqual(group.members[0]!.process.waitingFor, [2]);
   assert.deepEqual(group.members[3]!.process.waitingFor, [2]);
   assert.ok(group.now <= end);
-  paused.paused = false;
+  paused.isPaused = false;
   for (const { process } of group.members) process.stop(group.now);
-  assert.ok(group.runUntil(() => group.members.every((m) => m.process.complete), 5000));
+  assert.ok(group.runUntil(() => group.members.every((m) => m.process.areAllFinished), 5000));
   assert.deepEqual(deliveries(group), [["0:1"], ["0:1"], ["0:1"], ["0:1"]]);
 });
 
 Deno.test("a link that is down in one direction for ten seconds recovers completely", () => {
-  const networkModel: Fate = (from, to, now) =>
+  const networkModel: NetworkModel = (from, to, now) =>
     from === 0 && to === 1 && now > 50 && now < 10_000 ? [] : [1];
-  runAndJudge({ size: 3, fate: networkModel }, { messages: 30 });
+  runAndCheck({ size: 3, networkModel }, { messages: 30 });
 });
 
 Deno.test("groups of one and of two, one sender, and no message at all terminate", () => {
-  runAndJudge({ size: 1, fate: PERFECT }, { messages: 10 });
-  runAndJudge({ size: 2, fate: PERFECT }, { messages: 10 });
-  runAndJudge({ size: 5, fate: PERFECT }, { messages: 10, senders: [3] });
-  runAndJudge({ size: 3, fate: PERFECT }, { messages: 0 });
+  runAndCheck({ size: 1, networkModel: PERFECT_NETWORK }, { messages: 10 });
+  runAndCheck({ size: 2, networkModel: PERFECT_NETWORK }, { messages: 10 });
+  runAndCheck({ size: 5, networkModel: PERFECT_NETWORK }, { messages: 10, senders: [3] });
+  runAndCheck({ size: 3, networkModel: PERFECT_NETWORK }, { messages: 0 });
 });
 
 Deno.test("payloads of every size around the limits arrive whole, on a bad network too", () => {
@@ -187,7 +187,10 @@ Deno.test("payloads of every size around the limits arrive whole, on a bad netwo
     for (let i = 0; i < payload.length; i++) payload[i] = (i * 7 + p + seq) & 0xff;
     return payload;
   };
-  const group = new VirtualGroup({ size: 2, fate: faulty(5, { delayMs: [1, 8], loss: 0.05 }) });
+  const group = new VirtualGroup({
+    size: 2,
+    networkModel: faultyNetwork(5, { delayMs: [1, 8], loss: 0.05 }),
+  });
   const received: Uint8Array[][] = [[], []];
   for (const [p, member] of group.members.entries()) {
     const deliver = member.deliver.bind(member);
@@ -196,25 +199,28 @@ Deno.test("payloads of every size around the limits arrive whole, on a bad netwo
       if (sender !== p) received[p]!.push(payload.slice());
     };
   }
-  runAndJudge(group, { messages: sizes.length, payload: contents });
+  runAndCheck(group, { messages: sizes.length, payload: contents });
   for (const [p, payloads] of received.entries()) {
     assert.deepEqual(payloads, sizes.map((_, i) => contents(1 - p, i + 1)));
   }
 });
 
 Deno.test("process numbers break ties between equal timestamps, identically everywhere", () => {
-  const group = readyGroup({ size: 4, fate: (from, to) => [1 + ((from * 7 + to * 3) % 5)] });
+  const group = readyGroup({
+    size: 4,
+    networkModel: (from, to) => [1 + ((from * 7 + to * 3) % 5)],
+  });
   for (const p of [3, 1, 2, 0]) group.members[p]!.process.multicast(textPayload(p, 1), group.now);
   assert.ok(group.runUntil(() => group.members.every((m) => m.delivered.length === 4), 1000));
-  assert.deepEqual(new Set(group.members.map((m) => m.journal.timeAt(0))), new Set([1]));
+  assert.deepEqual(new Set(group.members.map((m) => m.journal.logicalTimeAt(0))), new Set([1]));
   for (const log of deliveries(group)) assert.deepEqual(log, ["0:1", "1:1", "2:1", "3:1"]);
 });
 
 Deno.test("nothing is delivered before every member is known to have it", () => {
   // Process 2 gets nothing at all; the others must not deliver without it.
-  const networkModel: Fate = (_from, to, _now, bytes) =>
+  const networkModel: NetworkModel = (_from, to, _now, bytes) =>
     to === 2 && peek(bytes, to, 3).kind === FrameKind.data ? [] : [1];
-  const group = new VirtualGroup({ size: 3, fate: networkModel });
+  const group = new VirtualGroup({ size: 3, networkModel });
   assert.equal(runLoad(group, { messages: 3 }, 5000), false);
   assert.deepEqual(deliveries(group), [[], [], []]);
   // Each holds back its own messages; 0 and 1 also hold back those of the two others.
@@ -223,14 +229,18 @@ Deno.test("nothing is delivered before every member is known to have it", () => 
 
 for (const order of ORDERS) {
   Deno.test(`${order}: once all is delivered, no message is held back`, () => {
-    const group = runAndJudge({ size: 3, order, fate: PERFECT }, { messages: 20 }, order);
+    const group = runAndCheck(
+      { size: 3, order, networkModel: PERFECT_NETWORK },
+      { messages: 20 },
+      order,
+    );
     assert.deepEqual(group.members.map(({ process }) => process.undeliveredCount), [0, 0, 0]);
   });
 }
 
 Deno.test("delivery takes two one-way delays of the slowest link, and little more", () => {
-  const networkModel: Fate = (from, to) => [from + to === 1 ? 10 : 100];
-  const group = readyGroup({ size: 3, fate: networkModel });
+  const networkModel: NetworkModel = (from, to) => [from + to === 1 ? 10 : 100];
+  const group = readyGroup({ size: 3, networkModel });
   const start = group.now;
   group.members[0]!.process.multicast(textPayload(0, 1), group.now);
   assert.ok(group.runUntil(() => group.members.every((m) => m.delivered.length === 1), 5000));
@@ -241,7 +251,7 @@ Deno.test("one far too short round-trip sample is soon corrected", () => {
   // One message is acknowledged immediately, and all others after 40 ms. If every later message
   // were then retransmitted, none would give a new sample.
   let isFast = false;
-  const group = readyGroup({ size: 2, fate: () => [isFast ? 0 : 20] });
+  const group = readyGroup({ size: 2, networkModel: () => [isFast ? 0 : 20] });
   const sender = group.members[0]!.process;
   const multicast = (seq: number) => {
     sender.multicast(textPayload(0, seq), group.now);
@@ -252,13 +262,13 @@ Deno.test("one far too short round-trip sample is soon corrected", () => {
   multicast(2);
   isFast = false;
   for (let seq = 3; seq <= 6; seq++) multicast(seq);
-  const before = sender.retransmitted;
+  const before = sender.retransmittedCount;
   for (let seq = 7; seq <= 20; seq++) multicast(seq);
-  assert.equal(sender.retransmitted, before);
+  assert.equal(sender.retransmittedCount, before);
 });
 
 Deno.test("a quiet group sends nothing", () => {
-  const group = readyGroup({ size: 3, fate: PERFECT });
+  const group = readyGroup({ size: 3, networkModel: PERFECT_NETWORK });
   group.members[0]!.process.multicast(textPayload(0, 1), group.now);
   group.runUntil(() => false, 10_000);
   const before = group.datagrams;
@@ -268,8 +278,8 @@ Deno.test("a quiet group sends nothing", () => {
 });
 
 Deno.test("a dead process is retried with backoff, indefinitely", () => {
-  const group = readyGroup({ size: 3, fate: PERFECT });
-  group.members[2]!.paused = true;
+  const group = readyGroup({ size: 3, networkModel: PERFECT_NETWORK });
+  group.members[2]!.isPaused = true;
   group.members[0]!.process.multicast(textPayload(0, 1), group.now);
   group.runUntil(() => false, 60_000);
   const before = group.datagrams;
@@ -281,12 +291,12 @@ Deno.test("a dead process is retried with backoff, indefinitely", () => {
 Deno.test("a process that replies but can't help is not asked as fast as it replies", () => {
   // Process 0 reaches only 2, and dies. 2 then waits for 1 to have a message that no process can
   // send it any more, and must back off instead of probing forever at full speed.
-  const networkModel: Fate = (from, to, _now, bytes) =>
+  const networkModel: NetworkModel = (from, to, _now, bytes) =>
     from === 0 && to === 1 && carriesData(peek(bytes, to, 3)) ? [] : [1];
-  const group = readyGroup({ size: 3, fate: networkModel });
+  const group = readyGroup({ size: 3, networkModel });
   group.members[0]!.process.multicast(textPayload(0, 1), group.now);
   assert.ok(group.runUntil(() => group.members[2]!.journal.length > 0, 1000));
-  group.members[0]!.paused = true;
+  group.members[0]!.isPaused = true;
   group.runUntil(() => false, 10_000);
   assert.deepEqual(group.members[2]!.process.waitingFor, [1]);
   const before = group.datagrams;
@@ -298,13 +308,13 @@ Deno.test("a process that replies but can't help is not asked as fast as it repl
 Deno.test("a stream's memory at the receivers is bounded, and it resumes when there is room", () => {
   // Process 2 receives nothing from process 1, so it can't deliver process 0's messages either.
   let isLinkDown = true;
-  const networkModel: Fate = (from, to, _now, bytes) =>
+  const networkModel: NetworkModel = (from, to, _now, bytes) =>
     isLinkDown && from === 1 && to === 2 && peek(bytes, to, 3).kind === FrameKind.data ? [] : [1];
-  const group = readyGroup({ size: 3, maxDatagramBytes: 60_000, fate: networkModel });
+  const group = readyGroup({ size: 3, maxDatagramBytes: 60_000, networkModel });
   const [{ process: sender }, , stuck] = group.members as [VirtualMember, unknown, VirtualMember];
   let multicast = 0;
   group.runUntil(() => {
-    for (; multicast < 40_000 && sender.writable; multicast++) {
+    for (; multicast < 40_000 && sender.isWritable; multicast++) {
       sender.multicast(new Uint8Array(0), group.now);
     }
     return false;
@@ -322,20 +332,20 @@ Deno.test("a stream's memory at the receivers is bounded, and it resumes when th
 });
 
 Deno.test("an acknowledgement of what was never sent is refused, and changes nothing", () => {
-  const group = readyGroup({ size: 2, fate: PERFECT });
+  const group = readyGroup({ size: 2, networkModel: PERFECT_NETWORK });
   const frame = new Frame(2);
   frame.from = 1;
   frame.acks[0] = 5;
   assert.equal(group.members[0]!.process.receive(frame, group.now), false);
-  runAndJudge(group, { messages: 3 });
+  runAndCheck(group, { messages: 3 });
 });
 
 Deno.test("misuse is refused: too early, too late, too large, no such process", () => {
-  const group = new VirtualGroup({ size: 2, fate: PERFECT });
+  const group = new VirtualGroup({ size: 2, networkModel: PERFECT_NETWORK });
   const { process } = group.members[0]!;
   assert.throws(() => process.multicast(new Uint8Array(1), 0), /before the handshake is done/);
   assert.throws(() => process.stop(0), /before the handshake is done/);
-  assert.ok(group.runUntil(() => process.ready, 1000));
+  assert.ok(group.runUntil(() => process.isReady, 1000));
   assert.throws(() => process.multicast(new Uint8Array(2 ** 20 + 1), group.now), RangeError);
   process.stop(group.now);
   assert.throws(() => process.multicast(new Uint8Array(1), group.now), /after the stop marker/);
@@ -343,12 +353,12 @@ Deno.test("misuse is refused: too early, too late, too large, no such process", 
 });
 
 Deno.test("a multicast for which there is no room is refused whole, and changes nothing", () => {
-  const group = readyGroup({ size: 2, fate: PERFECT });
+  const group = readyGroup({ size: 2, networkModel: PERFECT_NETWORK });
   const [{ process, journal }, other] = group.members as [VirtualMember, VirtualMember];
-  other.paused = true;
+  other.isPaused = true;
   // Each message takes a slot, even when the group isn't writable. Three slots remain.
   for (let seq = 1; seq <= 32_765; seq++) process.multicast(textPayload(0, seq), group.now);
-  assert.equal(process.writable, false);
+  assert.equal(process.isWritable, false);
   const fourFragments = new Uint8Array(5000);
   assert.throws(() => process.multicast(fourFragments, group.now), {
     name: "RangeError",
@@ -359,10 +369,10 @@ Deno.test("a multicast for which there is no room is refused whole, and changes 
   for (let seq = 32_766; seq <= 32_768; seq++) process.multicast(textPayload(0, seq), group.now);
   assert.throws(() => process.stop(group.now), /^RangeError: No room for 1 segments/);
 
-  other.paused = false;
-  assert.ok(group.runUntil(() => process.deliveredCount === 32_768 && process.writable, 60_000));
+  other.isPaused = false;
+  assert.ok(group.runUntil(() => process.deliveredCount === 32_768 && process.isWritable, 60_000));
   for (const { process } of group.members) process.stop(group.now);
-  assert.ok(group.runUntil(() => group.members.every((m) => m.process.complete), 60_000));
+  assert.ok(group.runUntil(() => group.members.every((m) => m.process.areAllFinished), 60_000));
   assert.deepEqual(group.violations, []);
   assert.equal(other.process.deliveredCount, 32_768);
 });
@@ -371,8 +381,8 @@ Deno.test(
   "none: a process delivers its own messages immediately, drops duplicates, and keeps arrival " +
     "order",
   () => {
-    const networkModel: Fate = (from, to) => from === 0 && to === 1 ? [50, 60] : [1, 2];
-    const group = runAndJudge({ size: 3, order: "none", fate: networkModel }, {
+    const networkModel: NetworkModel = (from, to) => from === 0 && to === 1 ? [50, 60] : [1, 2];
+    const group = runAndCheck({ size: 3, order: "none", networkModel }, {
       messages: 3,
       senders: [0, 2],
       intervalMs: [1, 1],
@@ -383,10 +393,10 @@ Deno.test(
 );
 
 Deno.test("none: a run with losses ends by itself, and what is lost stays lost", () => {
-  const networkModel: Fate = (from, to, _now, bytes) =>
+  const networkModel: NetworkModel = (from, to, _now, bytes) =>
     from === 0 && to === 1 && peek(bytes, to, 2).kind === FrameKind.bestEffort ? [] : [1];
-  const group = runAndJudge(
-    { size: 2, order: "none", fate: networkModel },
+  const group = runAndCheck(
+    { size: 2, order: "none", networkModel },
     { messages: 4 },
     "none",
   );
@@ -398,20 +408,20 @@ Deno.test("no process multicasts before all have heard from all", () => {
   let isLinkDown = true;
   const group = new VirtualGroup({
     size: 3,
-    fate: (from, to) => isLinkDown && from === 1 && to === 2 ? [] : [1],
+    networkModel: (from, to) => isLinkDown && from === 1 && to === 2 ? [] : [1],
   });
   assert.equal(runLoad(group, { messages: 1 }, 5000), false);
   assert.deepEqual(group.members.map((m) => m.process.state), Array(3).fill("handshake"));
   assert.deepEqual(group.members.map((m) => m.process.waitingFor), [[2], [2], [1]]);
   isLinkDown = false;
-  runAndJudge(group, { messages: 1 });
+  runAndCheck(group, { messages: 1 });
 });
 
 Deno.test("a message that one member is missing waits, although the one before it is delivered", () => {
   // Process 2 has only the first; its clock is past the second one's stamp nevertheless.
-  const networkModel: Fate = (from, to, _now, bytes) =>
-    from === 0 && to === 2 && peek(bytes, to, 3).times.includes(2) ? [] : [1];
-  const group = readyGroup({ size: 3, fate: networkModel });
+  const networkModel: NetworkModel = (from, to, _now, bytes) =>
+    from === 0 && to === 2 && peek(bytes, to, 3).timestamps.includes(2) ? [] : [1];
+  const group = readyGroup({ size: 3, networkModel });
   const sender = group.members[0]!.process;
   sender.multicast(textPayload(0, 1), group.now);
   sender.tick(group.now);
@@ -424,44 +434,44 @@ Deno.test("a message that one member is missing waits, although the one before i
 Deno.test("a finished process is not complete before all others have finished", () => {
   // Process 2 has everything, but gets no acknowledgement from 1 and so can't deliver.
   let dropsAcks = true;
-  const networkModel: Fate = (from, to, _now, bytes) => {
+  const networkModel: NetworkModel = (from, to, _now, bytes) => {
     const frame = peek(bytes, to, 3);
     return dropsAcks && from === 1 && to === 2 && frame.acks[0]! > 0 ? [] : [1];
   };
-  const group = new VirtualGroup({ size: 3, fate: networkModel });
+  const group = new VirtualGroup({ size: 3, networkModel });
   assert.equal(runLoad(group, { messages: 1, senders: [0] }, 5000), false);
   const processes = group.members.map((m) => m.process);
-  assert.deepEqual(processes.map((p) => p.finished), [true, true, false]);
-  assert.deepEqual(processes.map((p) => p.complete), [false, false, false]);
+  assert.deepEqual(processes.map((p) => p.isFinished), [true, true, false]);
+  assert.deepEqual(processes.map((p) => p.areAllFinished), [false, false, false]);
   assert.deepEqual(processes.map((p) => p.state), ["waiting", "waiting", "waiting"]);
   assert.deepEqual(processes.map((p) => p.waitingFor), [[2], [2], [1]]);
   dropsAcks = false;
-  assert.ok(group.runUntil(() => processes.every((p) => p.complete), 5000));
+  assert.ok(group.runUntil(() => processes.every((p) => p.areAllFinished), 5000));
   assert.deepEqual(group.violations, []);
 });
 
 Deno.test("none: messages that the stop marker overtook are awaited until no more arrive", () => {
   // Each message takes 80 ms more than the one before; the last is lost.
-  const networkModel: Fate = (_from, to, _now, bytes) => {
+  const networkModel: NetworkModel = (_from, to, _now, bytes) => {
     const { kind, bestEffortSeq } = peek(bytes, to, 2);
     if (kind !== FrameKind.bestEffort) return [1];
     return bestEffortSeq === 6 ? [] : [80 * bestEffortSeq];
   };
-  const group = new VirtualGroup({ size: 2, order: "none", fate: networkModel });
+  const group = new VirtualGroup({ size: 2, order: "none", networkModel });
   const processes = group.members.map((m) => m.process);
-  assert.ok(group.runUntil(() => processes.every((p) => p.ready), 1000));
+  assert.ok(group.runUntil(() => processes.every((p) => p.isReady), 1000));
   for (let seq = 1; seq <= 6; seq++) processes[0]!.multicast(textPayload(0, seq), group.now);
   const start = group.now;
   for (const process of processes) process.stop(group.now);
-  assert.ok(group.runUntil(() => processes[1]!.finished, 10_000));
+  assert.ok(group.runUntil(() => processes[1]!.isFinished, 10_000));
   assert.deepEqual(deliveries(group)[1], ["0:1", "0:2", "0:3", "0:4", "0:5"]);
   assert.equal(group.now - start, 5 * 80 + 1000, "a second after the last arrival");
-  assert.ok(group.runUntil(() => processes.every((p) => p.complete), 10_000));
+  assert.ok(group.runUntil(() => processes.every((p) => p.areAllFinished), 10_000));
 });
 
 Deno.test("none: a run without losses doesn't wait at the end", () => {
-  const group = readyGroup({ size: 3, order: "none", fate: PERFECT });
+  const group = readyGroup({ size: 3, order: "none", networkModel: PERFECT_NETWORK });
   const start = group.now;
-  runAndJudge(group, { messages: 5, intervalMs: [0, 0] }, "none");
+  runAndCheck(group, { messages: 5, intervalMs: [0, 0] }, "none");
   assert.ok(group.now - start <= 4, `it took ${group.now - start} ms`);
 });

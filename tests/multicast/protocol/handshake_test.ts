@@ -32,7 +32,7 @@ class HandshakeNetwork {
     assert.equal(frame.kind, FrameKind.hello);
     assert.equal(frame.from, from);
     assert.notEqual(to, from);
-    this.#sent.push({ from, to, flags: frame.flags, at: frame.at, echo: frame.echo });
+    this.#sent.push({ from, to, flags: frame.flags, at: frame.sentAt, echo: frame.echoedSentAt });
   }
 
   /** Returns the hellos that were sent since the last call. */
@@ -43,10 +43,10 @@ class HandshakeNetwork {
   }
 
   /** Delivers a hello. Returns the round-trip time that it measured. */
-  arrive({ from, to, flags, at, echo }: Hello, now: Millis): Millis {
+  arrive({ from, to, flags, at: sentAt, echo: echoedSentAt }: Hello, now: Millis): Millis {
     const frame = Object.assign(
       new Frame(this.size),
-      { from, flags, at, echo } satisfies Partial<Frame>,
+      { from, flags, sentAt, echoedSentAt } satisfies Partial<Frame>,
     );
     frame.kind = FrameKind.hello;
     this.heard.add(`${to} heard ${from}`);
@@ -58,7 +58,7 @@ class HandshakeNetwork {
   }
 
   get allDone(): boolean {
-    return this.processes.every(({ done }) => done);
+    return this.processes.every(({ isDone }) => isDone);
   }
 }
 
@@ -66,9 +66,9 @@ const { replyRequested, done } = FrameFlag;
 
 Deno.test("a process alone is ready from the start", () => {
   const { processes: [alone] } = new HandshakeNetwork(1);
-  assert.ok(alone!.done);
+  assert.ok(alone!.isDone);
   assert.equal(alone!.deadline, Infinity);
-  assert.deepEqual(alone!.awaited, []);
+  assert.deepEqual(alone!.awaitedProcesses, []);
 });
 
 Deno.test("two processes need a hello and an answer each way, and measure the round trip", () => {
@@ -87,14 +87,14 @@ Deno.test("two processes need a hello and an answer each way, and measure the ro
     { from: 1, to: 0, flags: done, at: 5000, echo: 100 },
     { from: 1, to: 0, flags: done | replyRequested, at: 5000, echo: -1 },
   ]);
-  assert.equal(b.done, false, "b does not know that a can hear it");
-  assert.deepEqual(b.awaited, [0]);
+  assert.equal(b.isDone, false, "b does not know that a can hear it");
+  assert.deepEqual(b.awaitedProcesses, [0]);
 
   assert.equal(cluster.arrive(answers[0]!, 130), 30);
-  assert.ok(a.done);
+  assert.ok(a.isDone);
   assert.equal(a.deadline, Infinity);
   for (const hello of cluster.take()) cluster.arrive(hello, 5050);
-  assert.ok(b.done);
+  assert.ok(b.isDone);
 });
 
 Deno.test("a process that is done still answers, since its last hello may have been lost", () => {
@@ -104,11 +104,11 @@ Deno.test("a process that is done still answers, since its last hello may have b
   cluster.take().forEach((hello) => cluster.arrive(hello, 0));
   cluster.arrive(cluster.take()[0]!, 0);
   cluster.take(); // All of a's later hellos to b are lost.
-  assert.ok(a.done && !b.done);
+  assert.ok(a.isDone && !b.isDone);
   b.tick(20);
   cluster.take().forEach((hello) => cluster.arrive(hello, 20));
   cluster.take().forEach((hello) => cluster.arrive(hello, 20));
-  assert.ok(b.done);
+  assert.ok(b.isDone);
 });
 
 Deno.test("hellos are repeated with backoff, and only to processes that aren't ready", () => {
@@ -132,14 +132,14 @@ Deno.test("data counts as a hello of a process that is ready", () => {
   const cluster = new HandshakeNetwork(3);
   const [a] = cluster.processes as [Handshake];
   a.receiveData(1);
-  assert.deepEqual(a.awaited, [2]);
-  assert.equal(a.done, false);
+  assert.deepEqual(a.awaitedProcesses, [2]);
+  assert.equal(a.isDone, false);
   a.receiveData(2);
-  assert.ok(a.done);
+  assert.ok(a.isDone);
   a.tick(0);
   assert.deepEqual(cluster.take(), []);
   a.receiveData(2);
-  assert.ok(a.done);
+  assert.ok(a.isDone);
 });
 
 Deno.test("an impossible echo gives no sample", () => {
@@ -172,7 +172,7 @@ Deno.test("no process is done before all have heard from all, whatever is lost, 
           if (arrives && network.length > 0) cluster.arrive(network[pick % network.length]!, now);
           else cluster.processes[process % size]!.tick(now);
           network.push(...cluster.take());
-          const anyDone = cluster.processes.some(({ done }) => done);
+          const anyDone = cluster.processes.some(({ isDone }) => isDone);
           assert.ok(!anyDone || cluster.allHeardAll, "done before all have heard from all");
         }
         if (cluster.allDone) completed++;
@@ -208,8 +208,8 @@ Deno.test("the handshake waits for a process that starts late", () => {
     for (const process of [a, b]) process.tick(now);
     for (const hello of cluster.take()) if (hello.to !== 2) cluster.arrive(hello, now);
   }
-  assert.ok(!a.done && !b.done);
-  assert.deepEqual([a.awaited, b.awaited], [[2], [2]]);
+  assert.ok(!a.isDone && !b.isDone);
+  assert.deepEqual([a.awaitedProcesses, b.awaitedProcesses], [[2], [2]]);
   const started = now;
   while (!cluster.allDone) {
     now++;

@@ -18,7 +18,14 @@ import { LamportClock } from "../../../src/multicast/protocol/ordering/logical_c
 import type { SegmentSink } from "../../../src/multicast/protocol/ordering/ordering.ts";
 import { ReliableMulticast } from "../../../src/multicast/protocol/transport/reliable_multicast.ts";
 import { SpaceTime, type SpaceTimeEvent } from "./space_time.ts";
-import { deliveries, faulty, peek, readyGroup, runLoad, VirtualGroup } from "./virtual_group.ts";
+import {
+  deliveries,
+  faultyNetwork,
+  peek,
+  readyGroup,
+  runLoad,
+  VirtualGroup,
+} from "./virtual_group.ts";
 
 const NOTHING = new Uint8Array(0);
 
@@ -35,12 +42,12 @@ function* randomRuns(count: number): Generator<VirtualGroup> {
   for (let seed = 1; seed <= count; seed++) {
     const random = new Random([1978, seed]);
     const size = 2 + random.below(4);
-    const fate = faulty(seed, {
+    const networkModel = faultyNetwork(seed, {
       delayMs: [1, 1 + random.between(0, 60)],
       loss: random.between(0, 0.2),
       duplicate: random.between(0, 0.3),
     });
-    const group = new VirtualGroup({ size, fate });
+    const group = new VirtualGroup({ size, networkModel });
     assert.ok(runLoad(group, { messages: 2 + random.below(6), seed }), `seed ${seed} is stuck`);
     yield group;
   }
@@ -48,7 +55,10 @@ function* randomRuns(count: number): Generator<VirtualGroup> {
 
 /** 0's multicast reaches 1 quickly and 2 slowly. 1 answers, and the answer reaches 2 first. */
 function answerFirst(): VirtualGroup {
-  const group = readyGroup({ size: 3, fate: (from, to) => [from === 0 && to === 2 ? 500 : 1] });
+  const group = readyGroup({
+    size: 3,
+    networkModel: (from, to) => [from === 0 && to === 2 ? 500 : 1],
+  });
   multicast(group, 0);
   assert.ok(group.runUntil(() => group.members[1]!.journal.length === 1, 100));
   multicast(group, 1);
@@ -77,10 +87,10 @@ class LoneOrdering implements SegmentSink {
     this.ordering = new LamportOrdering({
       self,
       size,
-      limit: 64,
+      holdbackLimit: 64,
       positionLimit: 8,
       hasViewChanges: false,
-      time: 0,
+      initialTime: 0,
       ackMatrix: this.ackMatrix,
       transport,
       sink: this,
@@ -108,7 +118,7 @@ class LoneOrdering implements SegmentSink {
   }
 
   /** Receives a message that `from` sent at `clock`. */
-  hear(from: ProcessId, clock: number): void {
+  receiveClock(from: ProcessId, clock: number): void {
     this.ackMatrix.merge(from, this.#acks[from]!, this.#sent[from]!, clock);
     this.ackMatrix.applyPendingClock(from);
     this.ordering.advance();
@@ -117,7 +127,7 @@ class LoneOrdering implements SegmentSink {
   /** `from` acknowledges the first `count` requests of `sender`, without advancing its clock. */
   acknowledge(from: ProcessId, sender: ProcessId, count: number): void {
     this.#acks[from]![sender] = count;
-    this.hear(from, 0);
+    this.receiveClock(from, 0);
   }
 }
 
@@ -195,9 +205,9 @@ Deno.test("Logical Clocks, C2 and IR2(a): a message contains the time of its sen
   const stamps: number[] = [];
   const group = readyGroup({
     size: 2,
-    fate: (_from, to, _now, bytes) => {
+    networkModel: (_from, to, _now, bytes) => {
       const frame = peek(bytes, to, 2);
-      stamps.push(...frame.times);
+      stamps.push(...frame.timestamps);
       return [1];
     },
   });
@@ -266,7 +276,7 @@ Deno.test("Ordering the Events Totally: if a → b then a ⇒ b, and all process
 Deno.test("Ordering the Events Totally: ⇒ is not the only order; it depends on the clocks", () => {
   // 0 and 1 multicast concurrently. The one with more earlier events is ordered later.
   const last = (ahead: ProcessId) => {
-    const group = readyGroup({ size: 2, fate: () => [50] });
+    const group = readyGroup({ size: 2, networkModel: () => [50] });
     multicast(group, ahead);
     multicast(group, 0, "a");
     multicast(group, 1, "b");
@@ -285,9 +295,9 @@ Deno.test("Mutual exclusion, assumption: messages between two processes arrive a
   // 1's request ⟨1,1⟩ is overtaken by 1's later frames, which must not count until it arrives.
   const group = readyGroup({
     size: 3,
-    fate: (from, to, _now, bytes) => {
+    networkModel: (from, to, _now, bytes) => {
       const frame = peek(bytes, to, 3);
-      const isRequest = from === 1 && to === 2 && frame.times.length > 0;
+      const isRequest = from === 1 && to === 2 && frame.timestamps.length > 0;
       return [isRequest ? 400 : 1];
     },
   });
@@ -300,9 +310,9 @@ Deno.test("Mutual exclusion, assumption: messages between two processes arrive a
 
 Deno.test("Mutual exclusion, rule 1: a requester queues its request and sends it to every other process", () => {
   const reached: ProcessId[] = [];
-  const group = readyGroup({ size: 4, fate: () => [1] });
+  const group = readyGroup({ size: 4, networkModel: () => [1] });
   for (const [p, member] of group.members.entries()) {
-    member.received = (sender) => {
+    member.onReceive = (sender) => {
       assert.equal(sender, 2);
       reached.push(p);
     };
@@ -318,7 +328,7 @@ Deno.test("Mutual exclusion, rule 2: a receiver acknowledges a request, with a l
   let requested = false;
   const group = readyGroup({
     size: 3,
-    fate: (from, to, now, bytes) => {
+    networkModel: (from, to, now, bytes) => {
       const frame = peek(bytes, to, 3);
       if (requested && to === 0 && frame.kind === FrameKind.data && answers.length < 2) {
         answers.push({ from, at: now, clock: frame.clock, has: frame.acks[0]! });
@@ -343,13 +353,13 @@ Deno.test(
     "acknowledge",
   () => {
     const lone = new LoneOrdering(0, 2);
-    lone.hear(1, 5);
+    lone.receiveClock(1, 5);
     lone.request(1, 6);
     lone.requestOwn(); // ⟨8,0⟩
     assert.deepEqual(lone.delivered, [1], "1's own request needs no answer of 1");
     lone.request(1, 9);
     assert.deepEqual(lone.delivered, [1], "a later message of 1 would do for the order");
-    assert.ok(lone.ackMatrix.isPast(1, 8));
+    assert.ok(lone.ackMatrix.isCompleteUpTo(1, 8));
     // Beyond the paper: a delivery is uniform, so 1 must be known to have the request.
     lone.acknowledge(1, 0, 1);
     assert.deepEqual(lone.delivered, [1, 0, 1]);
@@ -361,9 +371,9 @@ Deno.test("Mutual exclusion, rule 5(i): no request is granted while an earlier o
   lone.request(1, 5);
   lone.request(0, 5);
   lone.acknowledge(0, 1, 1);
-  lone.hear(0, 9);
+  lone.receiveClock(0, 9);
   assert.deepEqual(lone.delivered, [], "⟨5,0⟩ isn't known to be everywhere, so ⟨5,1⟩ waits");
-  lone.hear(1, 9);
+  lone.receiveClock(1, 9);
   assert.deepEqual(lone.delivered, []);
   lone.acknowledge(1, 0, 1);
   assert.deepEqual(lone.delivered, [0, 1]);
@@ -374,12 +384,12 @@ Deno.test("Mutual exclusion, rule 5(ii): every process must have been heard from
     const lone = new LoneOrdering(0, 4);
     lone.requestOwn(); // ⟨1,0⟩
     for (const q of [1, 2, 3]) lone.acknowledge(q, 0, 1);
-    for (const q of [1, 2, 3]) if (q !== silent) lone.hear(q, 2);
+    for (const q of [1, 2, 3]) if (q !== silent) lone.receiveClock(q, 2);
     assert.deepEqual(lone.delivered, [], `granted without ${silent}`);
     const awaited: ProcessId[] = [];
     lone.ordering.collectAwaited(awaited);
     assert.deepEqual(awaited, [silent]);
-    lone.hear(silent, 2);
+    lone.receiveClock(silent, 2);
     assert.deepEqual(lone.delivered, [0]);
   }
 });
@@ -389,7 +399,7 @@ Deno.test("Mutual exclusion, rule 5(ii): later means later than ⟨T, p⟩, not 
   const lone = new LoneOrdering(2, 3);
   lone.request(0, 5);
   lone.acknowledge(1, 0, 1);
-  lone.hear(1, 4);
+  lone.receiveClock(1, 4);
   assert.deepEqual(lone.delivered, []);
   lone.request(1, 5);
   assert.deepEqual(lone.delivered, [0]);
@@ -409,7 +419,7 @@ Deno.test("Mutual exclusion, condition III: every request is granted in the end"
   for (let seed = 1; seed <= 10; seed++) {
     const group = new VirtualGroup({
       size: 3,
-      fate: faulty(seed, { delayMs: [1, 30], loss: 0.5 }),
+      networkModel: faultyNetwork(seed, { delayMs: [1, 30], loss: 0.5 }),
     });
     assert.ok(runLoad(group, { messages: 5, seed }), `seed ${seed} is stuck`);
     for (const p of [0, 1, 2]) assert.equal(deliveries(group)[p]!.length, 15);
@@ -434,8 +444,8 @@ Deno.test("State machines: processes that execute the commands in order pass thr
 Deno.test("State machines: the failure of a single process halts the system", () => {
   // "It will make it impossible for any other process to execute commands": the price of the plain
   // algorithm, which view changes remove.
-  const group = readyGroup({ size: 4, fate: () => [1] });
-  group.members[3]!.paused = true;
+  const group = readyGroup({ size: 4, networkModel: () => [1] });
+  group.members[3]!.isPaused = true;
   for (const p of [0, 1, 2]) multicast(group, p);
   assert.equal(
     group.runUntil(() => group.members.some((m) => m.delivered.length > 0), 60_000),
@@ -451,7 +461,10 @@ Deno.test("State machines: the failure of a single process halts the system", ()
  * one, who multicasts B at 1, where nothing of 2 has arrived.
  */
 function telephoneCall(duringCall: (group: VirtualGroup) => void): string[] {
-  const group = readyGroup({ size: 3, fate: (from, to) => [from === 2 && to === 1 ? 400 : 50] });
+  const group = readyGroup({
+    size: 3,
+    networkModel: (from, to) => [from === 2 && to === 1 ? 400 : 50],
+  });
   for (let i = 0; i < 5; i++) multicast(group, 2, "earlier");
   assert.ok(group.runUntil(() => group.members[0]!.journal.length === 5, 1000));
   multicast(group, 0, "A");

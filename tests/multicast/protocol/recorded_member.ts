@@ -12,12 +12,12 @@ import {
   highestSegmentKind,
 } from "../../../src/multicast/protocol/frame.ts";
 import {
+  type GroupFactories,
   type GroupOptions,
-  type GroupParts,
   GroupProcess,
 } from "../../../src/multicast/protocol/group_process.ts";
 import { DatagramReader, type ReadResult } from "../../../src/multicast/wire/datagram_reader.ts";
-import { DatagramWriter, headerBytes } from "../../../src/multicast/wire/datagram_writer.ts";
+import { DatagramWriter, maxHeaderBytes } from "../../../src/multicast/wire/datagram_writer.ts";
 
 /** What all processes of a run have in common. */
 export interface GroupSettings {
@@ -57,14 +57,19 @@ export class RecordedMember implements GroupOutbox {
   readonly #reader: DatagramReader;
   readonly #writer: DatagramWriter;
 
-  constructor(world: MemberWorld, self: ProcessId, settings: GroupSettings, parts?: GroupParts) {
+  constructor(
+    world: MemberWorld,
+    self: ProcessId,
+    settings: GroupSettings,
+    parts?: GroupFactories,
+  ) {
     const { run, size, order, maxDatagramBytes } = settings;
     this.self = self;
     this.journal = new Journal(self);
     this.#world = world;
     this.#reader = new DatagramReader(run, self, size, highestSegmentKind(order));
     this.#writer = new DatagramWriter(run, maxDatagramBytes);
-    const fragmentBytes = maxDatagramBytes - headerBytes(size);
+    const fragmentBytes = maxDatagramBytes - maxHeaderBytes(size);
     const options: GroupOptions = { self, size, order, fragmentBytes };
     this.process = new RecordingProcess(options, this, parts);
   }
@@ -88,11 +93,11 @@ export class RecordedMember implements GroupOutbox {
     this.#writer.write(frame, (bytes) => this.#world.transmit(this.self, others, bytes.slice()));
   }
 
-  multicasted(seq: number, time: number, sizeBytes: number): void {
+  onMulticast(seq: number, time: number, sizeBytes: number): void {
     this.journal.multicast(seq, time, this.#world.now, sizeBytes);
   }
 
-  received(sender: ProcessId, seq: number, time: number): void {
+  onReceive(sender: ProcessId, seq: number, time: number): void {
     this.journal.receive(sender, seq, time, this.#world.now);
   }
 

@@ -14,13 +14,18 @@ import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
 import { type MemberWorld, RecordedMember } from "./recorded_member.ts";
 
 /** The network's treatment of one datagram: the delays of its copies. */
-export type Fate = (from: ProcessId, to: ProcessId, now: Millis, bytes: Uint8Array) => Millis[];
+export type NetworkModel = (
+  from: ProcessId,
+  to: ProcessId,
+  now: Millis,
+  bytes: Uint8Array,
+) => Millis[];
 
 export interface VirtualGroupOptions {
   size: number;
   order?: Order;
   maxDatagramBytes?: number;
-  fate: Fate;
+  networkModel: NetworkModel;
 }
 
 interface Arrival {
@@ -39,7 +44,7 @@ export class VirtualMember extends RecordedMember {
   /** The datagrams in flight to it. */
   readonly arrivals = new DueQueue<Arrival>();
   /** A paused process neither receives nor ticks. */
-  paused = false;
+  isPaused = false;
   /** When the test next acts on this process. */
   wakeAt: Millis = Infinity;
   malformed = 0;
@@ -56,11 +61,11 @@ export class VirtualGroup implements MemberWorld {
   datagrams = 0;
   /** The invariants that have been violated. */
   readonly violations: string[] = [];
-  #networkModel: Fate;
+  #networkModel: NetworkModel;
   #sequence = 0;
 
   constructor(options: VirtualGroupOptions) {
-    this.#networkModel = options.fate;
+    this.#networkModel = options.networkModel;
     const settings = { run: RUN, order: "lamport", maxDatagramBytes: 1400, ...options } as const;
     this.members = Array.from(
       { length: options.size },
@@ -97,14 +102,14 @@ export class VirtualGroup implements MemberWorld {
   }
 
   #tick(member: VirtualMember): void {
-    if (!member.paused && member.process.deadline <= this.now) member.process.tick(this.now);
+    if (!member.isPaused && member.process.deadline <= this.now) member.process.tick(this.now);
   }
 
   /** Checks that no process is complete before all have finished. */
   #checkComplete(): void {
-    const completeProcess = this.members.findIndex(({ process }) => process.complete);
+    const completeProcess = this.members.findIndex(({ process }) => process.areAllFinished);
     if (completeProcess === -1) return;
-    const unfinishedProcess = this.members.findIndex(({ process }) => !process.finished);
+    const unfinishedProcess = this.members.findIndex(({ process }) => !process.isFinished);
     if (unfinishedProcess !== -1) {
       this.violate(`${completeProcess} is complete before ${unfinishedProcess} has finished`);
     }
@@ -112,8 +117,8 @@ export class VirtualGroup implements MemberWorld {
 
   #nextTime(): Millis {
     let next = Infinity;
-    for (const { process, paused, wakeAt, arrivals } of this.members) {
-      if (!paused) next = Math.min(next, process.deadline, arrivals.nextDue);
+    for (const { process, isPaused, wakeAt, arrivals } of this.members) {
+      if (!isPaused) next = Math.min(next, process.deadline, arrivals.nextDueAt);
       if (wakeAt > this.now) next = Math.min(next, wakeAt);
     }
     return next;
@@ -122,8 +127,8 @@ export class VirtualGroup implements MemberWorld {
   /** Datagrams that arrive meanwhile wait for the next turn. */
   #deliverArrivals(): void {
     const due: Arrival[] = [];
-    for (const { paused, arrivals } of this.members) {
-      while (!paused && arrivals.nextDue <= this.now) due.push(arrivals.pop()!);
+    for (const { isPaused, arrivals } of this.members) {
+      while (!isPaused && arrivals.nextDueAt <= this.now) due.push(arrivals.pop()!);
     }
     due.sort((a, b) => a.at - b.at || a.sequence - b.sequence);
     for (const { to, bytes } of due) {
@@ -134,10 +139,10 @@ export class VirtualGroup implements MemberWorld {
 }
 
 /** A network with the same faults everywhere. */
-export function faulty(
+export function faultyNetwork(
   seed: number,
   faults: { delayMs?: [number, number]; loss?: number; duplicate?: number },
-): Fate {
+): NetworkModel {
   const random = new Random(seed);
   const { delayMs: [min, max] = [1, 1], loss = 0, duplicate = 0 } = faults;
   return () => {
@@ -173,18 +178,18 @@ export function runLoad(group: VirtualGroup, load: Load, limitMs: Millis = 600_0
   return group.runUntil(() => {
     for (const [p, member] of group.members.entries()) {
       const { process } = member;
-      if (member.paused) continue;
-      while (remainingCounts[p]! > 0 && process.writable && group.now >= nextAt[p]!) {
+      if (member.isPaused) continue;
+      while (remainingCounts[p]! > 0 && process.isWritable && group.now >= nextAt[p]!) {
         process.multicast(payload(p, messages - --remainingCounts[p]!), group.now);
         nextAt[p] = group.now + random.between(min, max);
       }
       member.wakeAt = nextAt[p]!;
-      if (remainingCounts[p] === 0 && process.ready && !stopped[p]) {
+      if (remainingCounts[p] === 0 && process.isReady && !stopped[p]) {
         stopped[p] = true;
         process.stop(group.now);
       }
     }
-    return group.members.every((m) => m.process.complete);
+    return group.members.every((m) => m.process.areAllFinished);
   }, limitMs);
 }
 
@@ -203,12 +208,12 @@ export function runOf(group: VirtualGroup): Run {
 }
 
 /** Every datagram takes a millisecond. */
-export const PERFECT: Fate = () => [1];
+export const PERFECT_NETWORK: NetworkModel = () => [1];
 
 /** Returns a group that has completed its handshake. */
 export function readyGroup(options: VirtualGroupOptions): VirtualGroup {
   const group = new VirtualGroup(options);
-  assert.ok(group.runUntil(() => group.members.every((m) => m.process.ready), 1000));
+  assert.ok(group.runUntil(() => group.members.every((m) => m.process.isReady), 1000));
   return group;
 }
 
@@ -216,7 +221,7 @@ export function readyGroup(options: VirtualGroupOptions): VirtualGroup {
  * Runs a load to its end, in a new group unless there is one, and checks everything that the order
  * promises.
  */
-export function runAndJudge(
+export function runAndCheck(
   options: VirtualGroup | VirtualGroupOptions,
   load: Load,
   order: Order = "lamport",
@@ -232,7 +237,7 @@ export function runAndJudge(
   const isEmpty = load.messages === 0 || load.senders?.length === 0;
   if (order === "lamport" && !isEmpty) assert.equal(verdicts.clock.outcome, "holds");
   for (const { malformed, process } of group.members) {
-    assert.deepEqual([malformed, process.inconsistencies, process.waitingFor], [0, 0, []]);
+    assert.deepEqual([malformed, process.stopMarkerMismatches, process.waitingFor], [0, 0, []]);
   }
   return group;
 }

@@ -20,11 +20,11 @@ function makeWorkload(options: Partial<WorkloadOptions> = {}, seed = 1, process 
 /** When each message is due, for a process that is always in time. */
 function schedule(options: Partial<WorkloadOptions> = {}, seed = 1, process = 0): number[] {
   const workload = makeWorkload(options, seed, process);
-  workload.begin(0);
+  workload.start(0);
   const times: number[] = [];
-  while (workload.left > 0) {
+  while (workload.remainingCount > 0) {
     times.push(workload.nextAt);
-    workload.take(workload.nextAt);
+    workload.recordMulticast(workload.nextAt);
   }
   return times;
 }
@@ -36,20 +36,20 @@ function pauses(times: readonly number[]): number[] {
 Deno.test("nothing is due before the group is ready, and nothing after the last message", () => {
   const workload = makeWorkload({ messages: 2 });
   assert.equal(workload.nextAt, Infinity);
-  workload.begin(1000);
+  workload.start(1000);
   assert.ok(workload.nextAt >= 1005 && workload.nextAt <= 1020);
-  workload.take(1020);
-  assert.equal(workload.left, 1);
+  workload.recordMulticast(1020);
+  assert.equal(workload.remainingCount, 1);
   assert.ok(workload.nextAt < Infinity);
-  workload.take(1040);
-  assert.equal(workload.left, 0);
+  workload.recordMulticast(1040);
+  assert.equal(workload.remainingCount, 0);
   assert.equal(workload.nextAt, Infinity);
 });
 
 Deno.test("zero messages are never due", () => {
   const workload = makeWorkload({ messages: 0 });
-  workload.begin(0);
-  assert.equal(workload.left, 0);
+  workload.start(0);
+  assert.equal(workload.remainingCount, 0);
   assert.equal(workload.nextAt, Infinity);
 });
 
@@ -77,18 +77,18 @@ Deno.test("a fixed interval is kept exactly, and without one all is due at once"
 
 Deno.test("a short delay is caught up on, so the mean rate is kept", () => {
   const workload = makeWorkload({ intervalMinMs: 10, intervalMaxMs: 10 });
-  workload.begin(0);
-  workload.take(40); // due at 10
+  workload.start(0);
+  workload.recordMulticast(40); // due at 10
   assert.equal(workload.nextAt, 20);
-  workload.take(40);
+  workload.recordMulticast(40);
   assert.equal(workload.nextAt, 30);
 });
 
 Deno.test("after a long pause the catch-up burst covers at most 50 ms", () => {
   const workload = makeWorkload({ intervalMinMs: 10, intervalMaxMs: 10 });
-  workload.begin(0);
+  workload.start(0);
   let burst = 0;
-  for (; workload.nextAt <= 10_000; burst++) workload.take(10_000);
+  for (; workload.nextAt <= 10_000; burst++) workload.recordMulticast(10_000);
   assert.equal(burst, 6);
 });
 
@@ -96,46 +96,46 @@ Deno.test("a schedule never exceeds its message count, however late the process 
   const delays = fc.infiniteStream(fc.nat(200));
   fc.assert(fc.property(fc.nat(30), delays, (messages, lateness) => {
     const workload = makeWorkload({ messages });
-    workload.begin(0);
+    workload.start(0);
     let taken = 0;
     let now = 0;
     while (workload.nextAt < Infinity) {
       now = Math.max(now, workload.nextAt) + lateness.next().value!;
-      workload.take(now);
+      workload.recordMulticast(now);
       taken++;
     }
     assert.equal(taken, messages);
-    assert.equal(workload.left, 0);
+    assert.equal(workload.remainingCount, 0);
   }));
 });
 
 Deno.test("with a limit, nothing is due while that many own messages are undelivered", () => {
   const limited = { messages: 4, intervalMinMs: 0, intervalMaxMs: 0, outstanding: 2 };
   const workload = makeWorkload(limited);
-  workload.begin(0);
-  workload.take(0);
+  workload.start(0);
+  workload.recordMulticast(0);
   assert.equal(workload.nextAt, 0);
-  workload.take(0);
+  workload.recordMulticast(0);
   assert.equal(workload.nextAt, Infinity);
-  assert.equal(workload.left, 2);
-  workload.delivered(7, 50);
+  assert.equal(workload.remainingCount, 2);
+  workload.recordDelivery(7, 50);
   assert.equal(workload.nextAt, 0);
-  workload.take(7);
+  workload.recordMulticast(7);
   assert.equal(workload.nextAt, Infinity);
 });
 
 Deno.test("with a limit, an immediately delivered message counts for a round trip", () => {
   const limited = { messages: 4, intervalMinMs: 0, intervalMaxMs: 0, outstanding: 2 };
   const workload = makeWorkload(limited);
-  workload.begin(0);
+  workload.start(0);
   for (const now of [0, 10]) {
     assert.ok(workload.nextAt <= now);
-    workload.take(now);
-    workload.delivered(now, 80);
+    workload.recordMulticast(now);
+    workload.recordDelivery(now, 80);
   }
   assert.equal(workload.nextAt, 80);
-  workload.take(80);
-  workload.delivered(80, 60);
+  workload.recordMulticast(80);
+  workload.recordDelivery(80, 60);
   assert.equal(workload.nextAt, 90);
 });
 
@@ -144,12 +144,12 @@ Deno.test("very many messages can be in flight at a time", () => {
   const messages = 600_000;
   const outstanding = 300_000;
   const workload = makeWorkload({ messages, outstanding, intervalMinMs: 0, intervalMaxMs: 0 });
-  workload.begin(0);
+  workload.start(0);
   let now = 0;
-  while (workload.left > 0) {
+  while (workload.remainingCount > 0) {
     now = Math.max(now + 0.001, workload.nextAt);
-    workload.take(now);
-    workload.delivered(now, 500);
+    workload.recordMulticast(now);
+    workload.recordDelivery(now, 500);
   }
   assert.equal(Math.round(now), 800);
 });
@@ -157,11 +157,11 @@ Deno.test("very many messages can be in flight at a time", () => {
 Deno.test("a limit that is never reached doesn't change the schedule", () => {
   const times = (outstanding: number | null) => {
     const workload = makeWorkload({ outstanding });
-    workload.begin(0);
+    workload.start(0);
     return Array.from({ length: OPTIONS.messages }, () => {
       const time = workload.nextAt;
-      workload.take(time);
-      workload.delivered(time, 4);
+      workload.recordMulticast(time);
+      workload.recordDelivery(time, 4);
       return time;
     });
   };

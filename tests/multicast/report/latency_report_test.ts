@@ -3,13 +3,13 @@ import fc from "fast-check";
 import { percentiles } from "../../../src/multicast/history/latencies.ts";
 import type { LinkDelays } from "../../../src/multicast/history/run_notes.ts";
 import {
+  buildLatencyReport,
   estimateDelays,
-  latencyFloor,
-  latencyReport,
+  latencyLowerBound,
   reportedLinks,
-  withCommonFloor,
+  withCommonLowerBound,
 } from "../../../src/multicast/report/latency_report.ts";
-import type { OrderReport } from "../../../src/report/report_data.ts";
+import type { MulticastRunReport } from "../../../src/report/report_data.ts";
 import { describeSample, samples } from "../checkers/random_runs.ts";
 import { referenceLatencies } from "../checkers/reference.ts";
 import { runOf } from "../checkers/script.ts";
@@ -23,13 +23,18 @@ const run = runOf([
 Deno.test("a run's latencies are those of the definition", () => {
   fc.assert(
     fc.property(samples, (sample) => {
-      const report = latencyReport({
+      const report = buildLatencyReport({
         run: sample.run,
         latencyOf: "last-delivery",
         locations: Array.from({ length: Math.max(6, sample.run.processes) }, (_, p) => `p${p}`),
         delays: null,
       });
-      for (const [of, steps] of [["last-delivery", report?.last], ["own-delivery", report?.own]]) {
+      for (
+        const [of, steps] of [["last-delivery", report?.lastDeliveryMs], [
+          "own-delivery",
+          report?.ownDeliveryMs,
+        ]]
+      ) {
         const expected = percentiles(referenceLatencies(sample.run, of as "last-delivery"));
         const found = Array.isArray(steps)
           ? { p50: steps[50], p99: steps[99], max: steps[100] }
@@ -42,7 +47,7 @@ Deno.test("a run's latencies are those of the definition", () => {
 });
 
 Deno.test("a sender's own deliveries are separate from the others in its location", () => {
-  const report = latencyReport({
+  const report = buildLatencyReport({
     run,
     latencyOf: "last-delivery",
     locations: ["eu", "us", "us"],
@@ -64,19 +69,19 @@ Deno.test("a sender's own deliveries are separate from the others in its locatio
     ["us", "us", 1, 2, 2, 2, 1],
     ["us", "itself", 1, 0, 0, 0, null],
   ]);
-  assert.equal(report!.floorMs, 60, "from 0 to 2 and back");
+  assert.equal(report!.lowerBoundMs, 60, "from 0 to 2 and back");
 });
 
 Deno.test("the floor depends only on the senders", () => {
   const delays = [[null, 15, 40], [15, null, 20], [40, 20, null]];
   const floorOf = (...lines: string[]) =>
-    latencyReport({
+    buildLatencyReport({
       run: runOf(lines),
       latencyOf: "last-delivery",
       locations: ["a", "b", "c"],
       delays,
     })!
-      .floorMs;
+      .lowerBoundMs;
   assert.equal(floorOf("m1+0 d0:1+80", "d0:1+60", "d0:1+40"), 80);
   assert.equal(floorOf("d1:1+60", "m1+0 d1:1+40", "d1:1+55"), 60);
   assert.equal(floorOf("m1+0 d0:1+80", "m1+0 d1:1+40", "m1+0 d2:1+80"), 80);
@@ -85,7 +90,8 @@ Deno.test("the floor depends only on the senders", () => {
 Deno.test("there are no pairwise latencies with more than 20 locations", () => {
   const largeRun = runOf(["m1+0 d0:1+1", ...Array.from({ length: 20 }, () => "r0:1+2 d0:1+3")]);
   const pairsOf = (locations: string[]) =>
-    latencyReport({ run: largeRun, latencyOf: "last-delivery", locations, delays: null })!.pairs
+    buildLatencyReport({ run: largeRun, latencyOf: "last-delivery", locations, delays: null })!
+      .pairs
       .length;
   const locationsPerProcess = Array.from({ length: 21 }, (_, process) => `p${process}`);
   assert.equal(pairsOf(locationsPerProcess), 0);
@@ -94,14 +100,14 @@ Deno.test("there are no pairwise latencies with more than 20 locations", () => {
 
 Deno.test("across machines, only latencies on a single clock are reported", () => {
   const locations = ["p0", "p1", "p2"];
-  const report = latencyReport({ run, latencyOf: "own-delivery", locations, delays: null });
-  assert.equal(report!.last, null);
-  assert.deepEqual([report!.own![0], report!.own![100]], [0, 10]);
+  const report = buildLatencyReport({ run, latencyOf: "own-delivery", locations, delays: null });
+  assert.equal(report!.lastDeliveryMs, null);
+  assert.deepEqual([report!.ownDeliveryMs![0], report!.ownDeliveryMs![100]], [0, 10]);
   assert.deepEqual(report!.pairs, []);
-  assert.equal(report!.floorMs, null);
+  assert.equal(report!.lowerBoundMs, null);
   const untimed = runOf(["m1 d0:1", "r0:1 d0:1"]);
   assert.equal(
-    latencyReport({ run: untimed, latencyOf: "last-delivery", locations, delays: null }),
+    buildLatencyReport({ run: untimed, latencyOf: "last-delivery", locations, delays: null }),
     null,
   );
 });
@@ -135,22 +141,22 @@ Deno.test("the floor is a sender's delay to one process, plus that one's delay t
     [[], null],
   ];
   for (const [senders, floorMs] of cases) {
-    assert.equal(latencyFloor(CITIES, senders), floorMs, `${senders}`);
+    assert.equal(latencyLowerBound(CITIES, senders), floorMs, `${senders}`);
   }
 });
 
 Deno.test("there and back may take different times", () => {
   const delays = [[null, 1, 2], [10, null, 30], [4, 5, null]];
-  assert.equal(latencyFloor(delays, [0]), 31, "to 1, and its acknowledgement to 2");
-  assert.equal(latencyFloor(delays, [1]), 35, "to 2, and back");
-  assert.equal(latencyFloor(delays, [2]), 35, "to 1, and back");
+  assert.equal(latencyLowerBound(delays, [0]), 31, "to 1, and its acknowledgement to 2");
+  assert.equal(latencyLowerBound(delays, [1]), 35, "to 2, and back");
+  assert.equal(latencyLowerBound(delays, [2]), 35, "to 1, and back");
 });
 
 Deno.test("unknown links are ignored", () => {
-  assert.equal(latencyFloor([[null, 31], [null, null]], [0, 1]), null);
-  assert.equal(latencyFloor([[null, 31, null], [3, null, null], [null, null, null]], [0]), 34);
-  assert.equal(latencyFloor([[null]], [0]), null);
-  assert.equal(latencyFloor([], [0]), null);
+  assert.equal(latencyLowerBound([[null, 31], [null, null]], [0, 1]), null);
+  assert.equal(latencyLowerBound([[null, 31, null], [3, null, null], [null, null, null]], [0]), 34);
+  assert.equal(latencyLowerBound([[null]], [0]), null);
+  assert.equal(latencyLowerBound([], [0]), null);
 });
 
 const exchange = runOf(["m1+1 r1:1+9", "m1+2 r0:1+3"]);
@@ -160,12 +166,12 @@ const ESTIMATED = {
   origin: reportedLinks(exchange, "last-delivery", null).origin,
 };
 
-function withFloor(floorMs: number | null): OrderReport {
-  return { latency: { floorMs } } as OrderReport;
+function withFloor(lowerBoundMs: number | null): MulticastRunReport {
+  return { latency: { lowerBoundMs } } as MulticastRunReport;
 }
 
-function floorsOf(orders: readonly OrderReport[]) {
-  return orders.map(({ latency }) => latency?.floorMs);
+function floorsOf(orders: readonly MulticastRunReport[]) {
+  return orders.map(({ latency }) => latency?.lowerBoundMs);
 }
 
 Deno.test("emulated delays are taken as they are, others from logs with one clock", () => {
@@ -184,9 +190,14 @@ Deno.test("emulated delays are taken as they are, others from logs with one cloc
 });
 
 Deno.test("an estimated floor is the lowest of all runs, an emulated one each run's own", () => {
-  const orders = [withFloor(9), { latency: null } as OrderReport, withFloor(7), withFloor(null)];
-  assert.deepEqual(floorsOf(withCommonFloor(orders, ESTIMATED.origin)), [7, undefined, 7, 7]);
-  assert.deepEqual(floorsOf(withCommonFloor(orders, "minimum of the emulated delays")), [
+  const orders = [
+    withFloor(9),
+    { latency: null } as MulticastRunReport,
+    withFloor(7),
+    withFloor(null),
+  ];
+  assert.deepEqual(floorsOf(withCommonLowerBound(orders, ESTIMATED.origin)), [7, undefined, 7, 7]);
+  assert.deepEqual(floorsOf(withCommonLowerBound(orders, "minimum of the emulated delays")), [
     9,
     undefined,
     7,

@@ -3,27 +3,38 @@ import { Journal } from "../../../src/history/journal.ts";
 import type { Flight, NetworkTrace } from "../../../src/history/network_trace.ts";
 import type { Run } from "../../../src/history/run.ts";
 import {
-  EVENTS_MAX,
-  orderReport,
-  ROUNDS_MAX,
-  tracePart,
+  buildOrderReport,
+  MAX_REPORT_EVENTS,
+  MAX_REPORT_ROUNDS,
+  traceExcerpt,
 } from "../../../src/multicast/report/order_report.ts";
 import { unpackLog, unpackMatrix } from "../../../src/report/packed_log.ts";
-import type { ReportedSighting, ReportedVerdict } from "../../../src/report/report_data.ts";
-import type { RunEvent } from "../../../src/report/run_event.ts";
+import type { ReportedVerdict, ViolatingDelivery } from "../../../src/report/report_data.ts";
+import type { RunSummary } from "../../../src/report/run_event.ts";
 import { runOf } from "../checkers/script.ts";
 
-const event = { order: "lamport", latencyOf: "last-delivery" } as RunEvent;
+const summary = { order: "lamport", latencyOf: "last-delivery" } as RunSummary;
 
-function verdict(property: string, isPromised: boolean, ...sightings: ReportedSighting[]) {
-  const outcome = sightings.length === 0 ? "holds" : "violated";
-  return { property, outcome, isPromised, sentence: null, reason: null, sightings } as const;
+function verdict(
+  property: string,
+  isPromised: boolean,
+  ...violatingDeliveries: ViolatingDelivery[]
+) {
+  const outcome = violatingDeliveries.length === 0 ? "holds" : "violated";
+  return {
+    property,
+    outcome,
+    isPromised,
+    sentence: null,
+    reason: null,
+    violatingDeliveries,
+  } as const;
 }
 
 function report(run: Run, ...verdicts: ReportedVerdict[]) {
   const names = ["ann", null];
   const regions = ["eu", null];
-  return orderReport({ event, verdicts, run, names, regions, delays: null, trace: null });
+  return buildOrderReport({ summary, verdicts, run, names, regions, delays: null, trace: null });
 }
 
 /** Two processes that deliver the given numbers of process 0's messages. */
@@ -70,8 +81,12 @@ Deno.test("a long run's report has its beginning, or the events around the first
   const run = longRun(10_000);
   const at = (position: number) => ({ process: 1, position, message: `0:${position + 1}` });
   const whole = await report(run, verdict("total", true));
-  assert.deepEqual([whole.log!.first, whole.log!.count, whole.log!.total], [0, EVENTS_MAX, 40_000]);
-  assert.deepEqual([whole.matrix!.first, whole.matrix!.count], [0, ROUNDS_MAX]);
+  assert.deepEqual([whole.log!.first, whole.log!.count, whole.log!.total], [
+    0,
+    MAX_REPORT_EVENTS,
+    40_000,
+  ]);
+  assert.deepEqual([whole.matrix!.first, whole.matrix!.count], [0, MAX_REPORT_ROUNDS]);
 
   const broken = [verdict("causal", false, at(9)), verdict("total", true, at(8999))];
   const { log, matrix } = await report(run, ...broken);
@@ -86,7 +101,7 @@ Deno.test("a long run's report has its beginning, or the events around the first
   const early = await report(run, verdict("causal", false, at(9)), verdict("total", true));
   assert.equal(early.log!.first, 0);
   const middle = await report(longRun(20_000), verdict("total", true, at(9999)));
-  assert.equal(middle.log!.first, 39_999 - EVENTS_MAX / 3);
+  assert.equal(middle.log!.first, 39_999 - MAX_REPORT_EVENTS / 3);
 });
 
 Deno.test("an undelivered message is shown at its multicast", async () => {
@@ -100,9 +115,9 @@ Deno.test("an undelivered message is shown at its multicast", async () => {
 });
 
 function flight(seq: number, sentAt: number, arrivedAt: number | null): Flight {
-  const fate = arrivedAt === null ? "lost" : "arrived";
+  const outcome = arrivedAt === null ? "lost" : "arrived";
   const isDefault = { isRetransmission: false, isDuplicate: false };
-  return { from: 0, to: 1, sender: 0, seq, sentAt, arrivedAt, fate, ...isDefault };
+  return { from: 0, to: 1, sender: 0, seq, sentAt, arrivedAt, outcome, ...isDefault };
 }
 
 Deno.test("a trace window has the datagrams in flight during it, and counts the rest", () => {
@@ -120,22 +135,22 @@ Deno.test("a trace window has the datagrams in flight during it, and counts the 
     faults: [{ kind: "crash", process: 0, links: [], at: 3, end: null }],
     healedAt: 8,
   };
-  const part = tracePart(trace, 20, 30);
+  const part = traceExcerpt(trace, 20, 30);
   assert.deepEqual(part.flights.map(({ seq }) => seq), [2, 4, 5, 6]);
   assert.equal(part.left, 8);
   assert.deepEqual([part.faults, part.healedAt], [trace.faults, 8]);
-  assert.deepEqual(tracePart(trace, -Infinity, Infinity), trace);
+  assert.deepEqual(traceExcerpt(trace, -Infinity, Infinity), trace);
 });
 
 Deno.test("of a long run whose group changes, the first change is in the report", async () => {
-  const run = longRun(3 * EVENTS_MAX / 4);
+  const run = longRun(3 * MAX_REPORT_EVENTS / 4);
   const view = { after: 0, restored: 0, number: 1, members: [0, 1], left: [], since: 0, at: 0 };
-  const at = EVENTS_MAX / 2 + 0.5;
+  const at = MAX_REPORT_EVENTS / 2 + 0.5;
   const change = { ...view, number: 2, members: [0], after: 2 * Math.floor(at), since: at, at };
-  for (const journal of run.journals.values()) journal.view(view);
+  for (const journal of run.journals.values()) journal.recordView(view);
   assert.equal((await report(run)).views, undefined);
-  run.journals.get(0)!.view(change);
+  run.journals.get(0)!.recordView(change);
   const { views, log } = await report({ ...run, returns: new Map([[1, 0]]) });
-  const { position } = views![1]!.starts[0]!;
+  const { position } = views![1]!.installations[0]!;
   assert.ok(log!.first > 0 && log!.first < position && position < log!.first + log!.count);
 });

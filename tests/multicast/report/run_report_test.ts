@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { RunPath } from "../../../src/base/path_state.ts";
 import { summarizeRuns } from "../../../src/multicast/report/run_summary.ts";
-import type { ReportedProperty, RunEvent } from "../../../src/report/run_event.ts";
+import type { ReportedProperty, RunSummary } from "../../../src/report/run_event.ts";
 import { formatRuns } from "../../../src/report/run_table.ts";
 
 const PLAIN = { bold: identity, dim: identity, red: identity, green: identity };
@@ -10,7 +10,7 @@ function identity(text: string): string {
   return text;
 }
 
-function run(order: string, changes: Partial<RunEvent> = {}): RunEvent {
+function run(order: string, changes: Partial<RunSummary> = {}): RunSummary {
   return {
     event: "run",
     order,
@@ -126,7 +126,7 @@ Deno.test("a machine that slept during a run is mentioned below its latencies", 
 });
 
 Deno.test("a busy machine is blamed for what it dropped, if anything is missing", () => {
-  const formatRun = (facts: Partial<RunEvent>) => formatRuns([run("none", facts)], PLAIN);
+  const formatRun = (facts: Partial<RunSummary>) => formatRuns([run("none", facts)], PLAIN);
   assert.match(
     formatRun({ lost: 40, overflowed: 1234 }),
     /^none: the machine was too busy: 1,234 datagra/m,
@@ -335,7 +335,7 @@ Deno.test("the summary makes no false claims", () => {
 Deno.test("pending deliveries raise no alarm", () => {
   const red = { ...PLAIN, red: (text: string) => `!${text}` };
   const missing = { lost: 4, roundsOutOfOrder: 2 };
-  const marked = (properties: Partial<RunEvent["properties"]>) => {
+  const marked = (properties: Partial<RunSummary["properties"]>) => {
     const event = run("lamport", missing);
     const table = formatRuns(
       [{ ...event, properties: { ...event.properties, ...properties } }],

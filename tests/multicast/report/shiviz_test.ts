@@ -3,7 +3,7 @@ import fc from "fast-check";
 import type { Run } from "../../../src/history/run.ts";
 import {
   exportShiviz,
-  SHIVIZ_EVENTS_MAX,
+  MAX_SHIVIZ_EVENTS,
   type ShivizRun,
 } from "../../../src/multicast/report/shiviz.ts";
 import { samples } from "../checkers/random_runs.ts";
@@ -70,9 +70,9 @@ Deno.test("several runs are separated, and share the event limit", () => {
 
 Deno.test("a long run is truncated without missing causes", () => {
   const { text, runs } = exportShiviz([shivizRun(cleanRun(2000))]);
-  assert.deepEqual(runs, [{ title: "lamport", events: SHIVIZ_EVENTS_MAX, total: 12_000 }]);
+  assert.deepEqual(runs, [{ title: "lamport", events: MAX_SHIVIZ_EVENTS, total: 12_000 }]);
   const [events] = readShiviz(text).values();
-  assert.equal(events!.length, SHIVIZ_EVENTS_MAX);
+  assert.equal(events!.length, MAX_SHIVIZ_EVENTS);
   const known = new Set<string>();
   for (const { text } of events!) {
     if (text.startsWith("multicast ")) known.add(text.slice("multicast ".length));

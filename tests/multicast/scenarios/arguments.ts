@@ -5,7 +5,7 @@ import type { Member } from "./member.ts";
 import type { Datagram, World } from "./world.ts";
 
 /** Splits a command into arguments. A quoted text is one argument, and keeps its quotes. */
-export function splitWords(command: string): string[] {
+export function splitArguments(command: string): string[] {
   return command.match(/"[^"]*"|\S+/g) ?? [];
 }
 
@@ -14,7 +14,7 @@ export function splitWords(command: string): string[] {
  *
  * @throws {SyntaxError} The argument isn't an integer from `min` to `max`.
  */
-export function wholeNumber(arg: string | undefined, min: number, max: number): number {
+export function parseInteger(arg: string | undefined, min: number, max: number): number {
   const value = Number(arg);
   if (arg === undefined || !/^\d+$/.test(arg) || value < min || value > max) {
     throw new SyntaxError(`A number from ${min} to ${max} is expected, not ${arg ?? "nothing"}`);
@@ -50,7 +50,7 @@ export function members(world: World, args: readonly string[]): Member[] {
 
 /** Returns the named process, which must not have crashed. */
 export function member(world: World, arg: string | undefined): Member {
-  const found = world.members[wholeNumber(arg, 0, world.members.length - 1)]!;
+  const found = world.members[parseInteger(arg, 0, world.members.length - 1)]!;
   if (found.health === "crashed") throw new RangeError(`Process ${arg} has crashed`);
   return found;
 }
@@ -63,7 +63,7 @@ export function datagrams(world: World, args: readonly string[]): Datagram[] {
   if (args.length === 0) throw new SyntaxError("The number of a datagram is expected");
   const all = args.flatMap((arg) => {
     const matches = arg.includes(">") ? isOnLink(world, arg) : hasNumber(arg);
-    const found = world.underWay.filter(matches);
+    const found = world.inFlight.filter(matches);
     if (found.length === 0) throw new RangeError(`Datagram ${arg} is not under way`);
     return found;
   });
@@ -72,7 +72,7 @@ export function datagrams(world: World, args: readonly string[]): Datagram[] {
 }
 
 function hasNumber(arg: string): (datagram: Datagram) => boolean {
-  const number = wholeNumber(arg, 1, Number.MAX_SAFE_INTEGER);
+  const number = parseInteger(arg, 1, Number.MAX_SAFE_INTEGER);
   return (datagram) => datagram.number === number;
 }
 
@@ -87,8 +87,8 @@ export function links(size: number, args: readonly string[]): [ProcessId, Proces
   return args.flatMap((arg): [ProcessId, ProcessId][] => {
     const match = arg.match(/^(\d+)([->])(\d+)$/);
     if (!match) throw new SyntaxError(`A link such as 0>1 or 0-1 is expected, not ${arg}`);
-    const from = wholeNumber(match[1], 0, size - 1);
-    const to = wholeNumber(match[3], 0, size - 1);
+    const from = parseInteger(match[1], 0, size - 1);
+    const to = parseInteger(match[3], 0, size - 1);
     return match[2] === ">" ? [[from, to]] : [[from, to], [to, from]];
   });
 }

@@ -34,9 +34,9 @@ import {
   links,
   member,
   members,
+  parseInteger,
   payload,
-  splitWords,
-  wholeNumber,
+  splitArguments,
 } from "./arguments.ts";
 import {
   describeDatagram,
@@ -53,11 +53,11 @@ type Command = (world: World, args: readonly string[]) => readonly string[] | vo
 
 const COMMANDS: Readonly<Record<string, Command>> = {
   ready(world) {
-    const done = () => world.members.every(({ process }) => process.ready);
-    const quiet = () => done() && world.underWay.every(({ held }) => held);
+    const done = () => world.members.every(({ process }) => process.isReady);
+    const quiet = () => done() && world.inFlight.every(({ isHeld }) => isHeld);
     const startAt = world.now;
-    world.flow(10_000, quiet);
-    world.takeNotes();
+    world.runNetwork(10_000, quiet);
+    world.takeEvents();
     world.renumber();
     if (quiet()) return [`all are ready after ${describeMs(world.now - startAt)}`];
     return [`not ready after ${describeMs(world.now - startAt)}`, ...describeWaiting(world)];
@@ -65,8 +65,8 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   run(world, args) {
     const startAt = world.now;
     const arrived = world.arrived;
-    world.flow(duration(args[0]));
-    const actions = world.takeNotes().filter(({ weight }) => weight === "action");
+    world.runNetwork(duration(args[0]));
+    const actions = world.takeEvents().filter(({ level }) => level === "action");
     const summary = `${world.arrived - arrived} datagrams in ${describeMs(world.now - startAt)}`;
     return [
       ...actions.map(({ at, text }) => `+${describeMs(at - startAt)}: ${text}`),
@@ -77,7 +77,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   tick(world, args) {
     const startAt = world.now;
     world.tick(duration(args[0]));
-    return world.takeNotes().map(({ at, text }) => `+${describeMs(at - startAt)}: ${text}`);
+    return world.takeEvents().map(({ at, text }) => `+${describeMs(at - startAt)}: ${text}`);
   },
 
   multicast(world, args) {
@@ -86,7 +86,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   },
   stop(world, args) {
     for (const stopping of members(world, args)) {
-      world.note("detail", `${stopping.self} stops`);
+      world.logEvent("detail", `${stopping.self} stops`);
       stopping.process.stop(world.now);
       world.endTurn([stopping]);
     }
@@ -94,7 +94,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
 
   receive(world, args) {
     const all = args.length === 1 && args[0] === "all";
-    for (const datagram of all ? [...world.underWay] : datagrams(world, args)) {
+    for (const datagram of all ? [...world.inFlight] : datagrams(world, args)) {
       if (world.members[datagram.to]?.health === "paused") {
         throw new RangeError(`Process ${datagram.to} is paused and receives nothing`);
       }
@@ -103,7 +103,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   },
   drop(world, args) {
     const dropped = datagrams(world, args);
-    world.underWay = world.underWay.filter((datagram) => !dropped.includes(datagram));
+    world.inFlight = world.inFlight.filter((datagram) => !dropped.includes(datagram));
     return dropped.map(({ number, to }) => `#${number} to ${to} is lost`);
   },
   duplicate(world, args) {
@@ -114,7 +114,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   },
   hold(world, args) {
     return datagrams(world, args).map((datagram) => {
-      datagram.held = true;
+      datagram.isHeld = true;
       return `#${datagram.number} to ${datagram.to} takes long`;
     });
   },
@@ -133,7 +133,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   },
   cut(world, args) {
     const [datagram] = datagrams(world, args.slice(0, 1));
-    const length = wholeNumber(args[1], 0, datagram!.bytes.length);
+    const length = parseInteger(args[1], 0, datagram!.bytes.length);
     const number = world.copy(datagram!, datagram!.bytes.slice(0, length));
     return [`#${number} is the first ${length} bytes of #${datagram!.number}`];
   },
@@ -143,9 +143,9 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   crash: (world, args) => setHealth(world, args, "crashed", "crashes"),
 
   flight(world) {
-    if (world.underWay.length === 0) return ["nothing is under way"];
-    return world.underWay.map(({ number, from, to, bytes, held }) =>
-      `#${number} ${from} to ${to}${held ? " (held)" : ""}: ${
+    if (world.inFlight.length === 0) return ["nothing is under way"];
+    return world.inFlight.map(({ number, from, to, bytes, isHeld }) =>
+      `#${number} ${from} to ${to}${isHeld ? " (held)" : ""}: ${
         describeDatagram(bytes, to, world.settings)
       }`
     );
@@ -178,7 +178,7 @@ export class Interpreter {
    * @throws {RangeError} It names a process or a datagram that doesn't exist.
    */
   execute(line: string): string[] {
-    const [name = "", ...args] = splitWords(line);
+    const [name = "", ...args] = splitArguments(line);
     if (name === "group") return this.#group(args);
     const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
     if (command === undefined) {
@@ -187,7 +187,7 @@ export class Interpreter {
     }
     if (this.#world === null) throw new SyntaxError("A scenario begins with the command group");
     const printed = command(this.#world, args) ?? [];
-    const lines = [...this.#world.takeNotes().map(({ text }) => text), ...printed];
+    const lines = [...this.#world.takeEvents().map(({ text }) => text), ...printed];
     return lines.length > 0 ? lines : ["nothing happens"];
   }
 
@@ -195,14 +195,14 @@ export class Interpreter {
     if (args.at(-1) === "ready") {
       return [...this.#group(args.slice(0, -1)), ...this.execute("ready")];
     }
-    const size = wholeNumber(args[0], 1, 64);
+    const size = parseInteger(args[0], 1, 64);
     const order = ORDERS.find((known) => known === args[1]);
     if (order === undefined) {
       throw new SyntaxError(`An order of ${ORDERS.join(", ")} is expected, not ${args[1]}`);
     }
     const settings = { run: ++this.#runs, size, order, maxDatagramBytes: datagramBytes(args[2]) };
     if (this.#world === null) this.#world = new World(settings);
-    else this.#world.begin(settings);
+    else this.#world.startGroup(settings);
     return [`a group of ${size}, order ${order}, run ${settings.run}`];
   }
 }
@@ -211,7 +211,7 @@ function datagramBytes(arg: string | undefined): number {
   if (arg === undefined) return 1400;
   const [name, value] = arg.split("=");
   if (name !== "datagrams") throw new SyntaxError(`datagrams=N is expected, not ${arg}`);
-  return wholeNumber(value, 200, 60_000);
+  return parseInteger(value, 200, 60_000);
 }
 
 /** Formats each process's deliveries, in one line if they are all the same. */
@@ -245,11 +245,11 @@ function describeWaiting(world: World): string[] {
 /** The fields of a data frame that can be forged, and their setters. */
 const FIELDS: Readonly<Record<string, (frame: Frame, value: string) => void>> = {
   clock: (frame, value) => frame.clock = parseNumber(value),
-  sent: (frame, value) => frame.sent = parseNumber(value),
-  time: (frame, value) => frame.times[0] = parseNumber(value),
+  sent: (frame, value) => frame.lastSentSeq = parseNumber(value),
+  time: (frame, value) => frame.timestamps[0] = parseNumber(value),
   segment: (frame, value) => frame.firstSeq = parseNumber(value),
   has: (frame, value) =>
-    frame.acks.set(value.split(",").map((ack) => wholeNumber(ack, 0, 2 ** 32))),
+    frame.acks.set(value.split(",").map((ack) => parseInteger(ack, 0, 2 ** 32))),
 };
 
 /**
@@ -281,5 +281,5 @@ export function forge(
 
 function parseNumber(value: string): number {
   const power = value.match(/^2\^(\d+)$/);
-  return power ? 2 ** Number(power[1]) : wholeNumber(value, 0, Number.MAX_SAFE_INTEGER);
+  return power ? 2 ** Number(power[1]) : parseInteger(value, 0, Number.MAX_SAFE_INTEGER);
 }

@@ -65,22 +65,28 @@ function describeHello({ flags }: Frame): string {
   return flags & FrameFlag.replyRequested ? `${greeting}; and you?` : greeting;
 }
 
-function describeBestEffort({ bestEffortSeq, fragment, fragments, payloads }: Frame): string {
-  const part = fragments === 1 ? "" : ` fragment ${fragment + 1} of ${fragments}`;
+function describeBestEffort(
+  { bestEffortSeq, fragmentIndex, fragmentCount, payloads }: Frame,
+): string {
+  const part = fragmentCount === 1 ? "" : ` fragment ${fragmentIndex + 1} of ${fragmentCount}`;
   return `message ${bestEffortSeq}${part} ${describePayload(payloads[0]!)}`;
 }
 
 /** `segment 1 "a" ⟨1,0⟩ | clock 1, sent 1, has [1 0 0], asks for 3 to 4, answer wanted` */
 function describeData(frame: Frame, order: Order): string {
-  const parts = [`clock ${frame.clock}`, `sent ${frame.sent}`, `has [${frame.acks.join(" ")}]`];
+  const parts = [
+    `clock ${frame.clock}`,
+    `sent ${frame.lastSentSeq}`,
+    `has [${frame.acks.join(" ")}]`,
+  ];
   for (let i = 0; i + 1 < frame.gaps.length; i += 2) {
     parts.push(`asks for ${describeRange(frame.gaps[i]!, frame.gaps[i + 1]!)}`);
   }
   if (frame.flags & FrameFlag.done) parts.push("finished");
   if (frame.flags & FrameFlag.replyRequested) parts.push("answer wanted");
   const acks = parts.join(", ");
-  if (frame.times.length === 0) return acks;
-  return `${frame.times.map((_, i) => describeSegment(frame, i, order)).join(", ")} | ${acks}`;
+  if (frame.timestamps.length === 0) return acks;
+  return `${frame.timestamps.map((_, i) => describeSegment(frame, i, order)).join(", ")} | ${acks}`;
 }
 
 function describeRange(first: number, last: number): string {
@@ -89,7 +95,7 @@ function describeRange(first: number, last: number): string {
 
 function describeSegment(frame: Frame, i: number, order: Order): string {
   const payload = frame.payloads[i]!;
-  const stamp = `⟨${frame.times[i]},${frame.from}⟩`;
+  const stamp = `⟨${frame.timestamps[i]},${frame.from}⟩`;
   const segment = `segment ${frame.firstSeq + i}`;
   switch (frame.kinds[i]) {
     case SegmentKind.stop: {

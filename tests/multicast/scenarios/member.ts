@@ -2,7 +2,7 @@
 
 import type { ProcessId } from "../../../src/base/process.ts";
 import type { AckMatrix } from "../../../src/multicast/protocol/ack_matrix.ts";
-import { GROUP_PARTS } from "../../../src/multicast/protocol/group_process.ts";
+import { DEFAULT_GROUP_FACTORIES } from "../../../src/multicast/protocol/group_process.ts";
 import type { Ordering } from "../../../src/multicast/protocol/ordering/ordering.ts";
 import { type GroupSettings, RecordedMember } from "../protocol/recorded_member.ts";
 import { describePayload } from "./describe.ts";
@@ -25,9 +25,9 @@ export class Member extends RecordedMember {
     // Uses the real components, and keeps the two that `status` inspects.
     let [ackMatrix, ordering]: [AckMatrix?, Ordering?] = [];
     super(world, self, settings, {
-      ...GROUP_PARTS,
-      makeAckMatrix: (...args) => ackMatrix = GROUP_PARTS.makeAckMatrix(...args),
-      makeOrdering: (...args) => ordering = GROUP_PARTS.makeOrdering(...args),
+      ...DEFAULT_GROUP_FACTORIES,
+      makeAckMatrix: (...args) => ackMatrix = DEFAULT_GROUP_FACTORIES.makeAckMatrix(...args),
+      makeOrdering: (...args) => ordering = DEFAULT_GROUP_FACTORIES.makeOrdering(...args),
     });
     this.#world = world;
     this.#ackMatrix = ackMatrix!;
@@ -41,29 +41,29 @@ export class Member extends RecordedMember {
     const parts: string[] = [health === "paused" ? `${process.state} (paused)` : process.state];
     const time = this.#ordering.time;
     if (!Number.isNaN(time)) parts.push(`clock ${time}`);
-    parts.push(`has [${this.#ackMatrix.own.join(" ")}]`);
+    parts.push(`has [${this.#ackMatrix.ownRow.join(" ")}]`);
     const heldBack = process.multicastCount + this.#receivedCount - process.deliveredCount;
     if (heldBack > 0) parts.push(`holds back ${heldBack}`);
     if (process.waitingFor.length > 0) parts.push(`waits for ${process.waitingFor.join(", ")}`);
     return `${this.self} ${parts.join(", ")}`;
   }
 
-  override multicasted(seq: number, time: number, sizeBytes: number): void {
-    super.multicasted(seq, time, sizeBytes);
-    this.#world.note("detail", `${this.self} multicasts ${this.self}:${seq}${clock(time)}`);
+  override onMulticast(seq: number, time: number, sizeBytes: number): void {
+    super.onMulticast(seq, time, sizeBytes);
+    this.#world.logEvent("detail", `${this.self} multicasts ${this.self}:${seq}${clock(time)}`);
   }
 
-  override received(sender: ProcessId, seq: number, time: number): void {
-    super.received(sender, seq, time);
+  override onReceive(sender: ProcessId, seq: number, time: number): void {
+    super.onReceive(sender, seq, time);
     this.#receivedCount++;
-    this.#world.note("detail", `${this.self} receives ${sender}:${seq}${clock(time)}`);
+    this.#world.logEvent("detail", `${this.self} receives ${sender}:${seq}${clock(time)}`);
   }
 
   override deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void {
     super.deliver(sender, seq, time, payload);
     const text = describePayload(payload);
     this.log.push(text);
-    this.#world.note("action", `${this.self} delivers ${sender}:${seq} ${text}${clock(time)}`);
+    this.#world.logEvent("action", `${this.self} delivers ${sender}:${seq} ${text}${clock(time)}`);
   }
 }
 

@@ -16,12 +16,16 @@
  */
 
 import { diff } from "node:util";
-import { checkRun, firstBroken, promised } from "../../../src/multicast/checkers/check_run.ts";
+import {
+  checkRun,
+  firstViolatedVerdict,
+  promised,
+} from "../../../src/multicast/checkers/check_run.ts";
 import { Interpreter } from "./commands.ts";
 import { type Block, formatTranscript, parseTranscript } from "./transcript.ts";
 import type { World } from "./world.ts";
 
-export interface Played {
+export interface ScenarioResult {
   /** The scenario file with the actual outputs. */
   readonly text: string;
   /** The differences from the recorded outputs; empty if there are none. */
@@ -34,7 +38,7 @@ export interface Played {
  * @param name The scenario's name in error messages.
  * @throws {Error} A command is invalid, or a required property is violated.
  */
-export function play(name: string, text: string): Played {
+export function runScenario(name: string, text: string): ScenarioResult {
   const interpreter = new Interpreter();
   const blocks: Block[] = [];
   const differences: string[] = [];
@@ -71,10 +75,10 @@ function withLocation<T>(location: string, action: () => T): T {
 function assertRequiredProperties(name: string, line: number, world: World | null): void {
   if (world === null) return;
   for (const { self, process } of world.members) {
-    if (process.inconsistencies === 0) continue;
+    if (process.stopMarkerMismatches === 0) continue;
     throw new Error(`${name}:${line}: a stop marker overtook messages at process ${self}`);
   }
-  const violation = firstBroken(promised(world.settings.order), checkRun(world.run));
+  const violation = firstViolatedVerdict(promised(world.settings.order), checkRun(world.run));
   if (violation === null) return;
   throw new Error(
     `${name}:${line}: ${violation.property} was violated: ${violation.witness!.sentence}`,

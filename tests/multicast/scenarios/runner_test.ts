@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { play } from "./runner.ts";
+import { runScenario } from "./runner.ts";
 import { formatTranscript, parseTranscript } from "./transcript.ts";
 
 const SCENARIO = `# Two processes
@@ -14,11 +14,11 @@ all are ready after 30 ms
 `;
 
 Deno.test("a scenario that matches its recorded output has no differences, and is rewritten unchanged", () => {
-  assert.deepEqual(play("s.txt", SCENARIO), { text: SCENARIO, difference: "" });
+  assert.deepEqual(runScenario("s.txt", SCENARIO), { text: SCENARIO, difference: "" });
 });
 
 Deno.test("a changed output is shown next to the recorded one", () => {
-  const { difference } = play("s.txt", SCENARIO.replace("after 30 ms", "after 31 ms"));
+  const { difference } = runScenario("s.txt", SCENARIO.replace("after 30 ms", "after 31 ms"));
   assert.equal(
     difference,
     "s.txt:7: ready\n- all are ready after 31 ms\n+ all are ready after 30 ms",
@@ -27,14 +27,14 @@ Deno.test("a changed output is shown next to the recorded one", () => {
 
 Deno.test("an update rewrites outputs and leaves comments and commands alone", () => {
   const bare = "# Two processes\n\n\ngroup 2 lamport\n\n# Go.\nready\n----\nwrong\nlines\n";
-  const { text, difference } = play("s.txt", bare);
+  const { text, difference } = runScenario("s.txt", bare);
   assert.equal(text, SCENARIO.replace("ready\n----", "# Go.\nready\n----"));
   assert.notEqual(difference, "");
-  assert.equal(play("s.txt", text).difference, "");
+  assert.equal(runScenario("s.txt", text).difference, "");
 });
 
 Deno.test("a missing recorded output is a difference, even if nothing happens", () => {
-  const { difference } = play("s.txt", `${SCENARIO}\nrun 1s\n----\n\ntick 1ms\n----\n`);
+  const { difference } = runScenario("s.txt", `${SCENARIO}\nrun 1s\n----\n\ntick 1ms\n----\n`);
   assert.match(difference, /s\.txt:11: run 1s\n\+ 0 datagrams in 0 ms/);
   assert.match(difference, /s\.txt:14: tick 1ms\n\+ nothing happens/);
 });
@@ -63,22 +63,37 @@ const INVALID_COMMANDS: [command: string, message: RegExp][] = [
 
 for (const [command, message] of INVALID_COMMANDS) {
   Deno.test(`a scenario that says ${command} fails, and the line is named`, () => {
-    assert.throws(() => play("s.txt", `${SCENARIO}\n${command}\n----\n`), message);
+    assert.throws(() => runScenario("s.txt", `${SCENARIO}\n${command}\n----\n`), message);
   });
 }
 
 Deno.test("commands reject crashed or paused processes, repeated datagrams and unknown fields", () => {
   const scenario = `${SCENARIO}\nmulticast 0 "a"\n\n`;
-  assert.throws(() => play("s.txt", `${scenario}crash 1\n\nstop 1\n`), /Process 1 has crashed/);
-  assert.throws(() => play("s.txt", `${scenario}pause 1\n\nreceive 1\n`), /Process 1 is paused/);
-  assert.throws(() => play("s.txt", `${scenario}receive 1 1\n`), /A datagram is named twice/);
-  assert.throws(() => play("s.txt", `${scenario}forge 1 soul=1\n`), /There is no field soul/);
+  assert.throws(
+    () => runScenario("s.txt", `${scenario}crash 1\n\nstop 1\n`),
+    /Process 1 has crashed/,
+  );
+  assert.throws(
+    () => runScenario("s.txt", `${scenario}pause 1\n\nreceive 1\n`),
+    /Process 1 is paused/,
+  );
+  assert.throws(
+    () => runScenario("s.txt", `${scenario}receive 1 1\n`),
+    /A datagram is named twice/,
+  );
+  assert.throws(
+    () => runScenario("s.txt", `${scenario}forge 1 soul=1\n`),
+    /There is no field soul/,
+  );
 });
 
 Deno.test("a file that is no scenario is refused with its line", () => {
   assert.throws(() => parseTranscript("# a\n----\nb\n"), /Line 2: there is no command/);
   assert.throws(() => parseTranscript("\nready\nrun 1s\n----\n"), /Line 3: a blank line/);
-  assert.throws(() => play("s.txt", "ready\n----\n"), /s\.txt:1: ready: .* begins with .* group/);
+  assert.throws(
+    () => runScenario("s.txt", "ready\n----\n"),
+    /s\.txt:1: ready: .* begins with .* group/,
+  );
 });
 
 Deno.test("parsing and formatting round-trip", () => {
@@ -99,5 +114,5 @@ receive 3
 
 run 1s
 `;
-  assert.throws(() => play("s.txt", scenario), /s\.txt:19: total was violated: /);
+  assert.throws(() => runScenario("s.txt", scenario), /s\.txt:19: total was violated: /);
 });

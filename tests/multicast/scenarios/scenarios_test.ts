@@ -7,7 +7,7 @@
 
 import assert from "node:assert/strict";
 import { ioTest, optionalEnv } from "../../permissions.ts";
-import { play } from "./runner.ts";
+import { runScenario } from "./runner.ts";
 
 const FOLDER = new URL("./", import.meta.url);
 const UPDATE = Deno.args.includes("--update") || optionalEnv("MPCOMM_UPDATE") === "1";
@@ -27,7 +27,7 @@ ioTest("every scenario runs as it is written", async (t) => {
     const file = new URL(name, FOLDER);
     const text = Deno.readTextFileSync(file);
     await t.step(`${name}: ${titleOf(text)}`, () => {
-      const result = play(name, text);
+      const result = runScenario(name, text);
       if (UPDATE && result.text !== text) Deno.writeTextFileSync(file, result.text);
       else assert.ok(result.text === text, result.difference || `${name}: the layout differs`);
     });

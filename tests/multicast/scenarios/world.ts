@@ -31,13 +31,13 @@ export interface Datagram {
   readonly bytes: Uint8Array;
   readonly sentAt: Millis;
   /** `run` leaves it in flight. */
-  held: boolean;
+  isHeld: boolean;
 }
 
 /** An event. Summaries include actions, but not details. */
-export interface Note {
+export interface LoggedEvent {
   readonly at: Millis;
-  readonly weight: "action" | "detail";
+  readonly level: "action" | "detail";
   readonly text: string;
 }
 
@@ -46,21 +46,21 @@ export class World implements MemberWorld {
   now: Millis = 0;
   settings: GroupSettings;
   members: Member[];
-  underWay: Datagram[] = [];
+  inFlight: Datagram[] = [];
   /** Links that lose everything, as `0>1`. */
   readonly blocked = new Set<string>();
-  #events: Note[] = [];
+  #events: LoggedEvent[] = [];
   #lastDatagramNumber = 0;
   #arrived = 0;
 
   constructor(settings: GroupSettings) {
     this.settings = settings;
     this.members = [];
-    this.begin(settings);
+    this.startGroup(settings);
   }
 
   /** Replaces the group. Datagrams in flight stay in flight. */
-  begin(settings: GroupSettings): void {
+  startGroup(settings: GroupSettings): void {
     this.settings = settings;
     this.members = [];
     for (let p = 0; p < settings.size; p++) this.members.push(new Member(this, p, settings));
@@ -77,20 +77,20 @@ export class World implements MemberWorld {
       processes: this.members.length,
       journals: new Map(this.members.map(({ self, journal }) => [self, journal])),
       incomplete: new Set(
-        this.members.flatMap(({ self, process }) => process.complete ? [] : [self]),
+        this.members.flatMap(({ self, process }) => process.areAllFinished ? [] : [self]),
       ),
     };
   }
 
   /** Returns the events since the last call. */
-  takeNotes(): Note[] {
+  takeEvents(): LoggedEvent[] {
     const notes = this.#events;
     this.#events = [];
     return notes;
   }
 
-  note(level: Note["weight"], text: string): void {
-    this.#events.push({ at: this.now, weight: level, text });
+  logEvent(level: LoggedEvent["level"], text: string): void {
+    this.#events.push({ at: this.now, level, text });
   }
 
   violate(description: string): void {
@@ -109,23 +109,23 @@ export class World implements MemberWorld {
     const copies = to.map((q) => {
       const number = ++this.#lastDatagramNumber;
       if (this.blocked.has(`${from}>${q}`)) return `#${number} to ${q} (lost)`;
-      this.underWay.push({ number, from, to: q, bytes, sentAt: this.now, held: false });
+      this.inFlight.push({ number, from, to: q, bytes, sentAt: this.now, isHeld: false });
       return `#${number} to ${q}`;
     });
     const description = describeDatagram(bytes, to[0]!, this.settings);
-    this.note("detail", `${from} sends ${copies.join(", ")}: ${description}`);
+    this.logEvent("detail", `${from} sends ${copies.join(", ")}: ${description}`);
   }
 
   /** Sends other bytes on the same link as `datagram`. Returns the new datagram's number. */
   copy(datagram: Datagram, bytes: Uint8Array): number {
     const number = ++this.#lastDatagramNumber;
-    this.underWay.push({ ...datagram, number, bytes, sentAt: this.now, held: false });
+    this.inFlight.push({ ...datagram, number, bytes, sentAt: this.now, isHeld: false });
     return number;
   }
 
   /** Restarts the datagram numbers at 1. No datagram may be in flight. */
   renumber(): void {
-    if (this.underWay.length === 0) this.#lastDatagramNumber = 0;
+    if (this.inFlight.length === 0) this.#lastDatagramNumber = 0;
   }
 
   /** A datagram arrives, and its receiver's turn ends. */
@@ -139,11 +139,11 @@ export class World implements MemberWorld {
   endTurn(members: readonly Member[]): void {
     for (const { self, health, process } of members) {
       if (health !== "up" || process.deadline > this.now) continue;
-      const finished = process.finished;
+      const finished = process.isFinished;
       process.tick(this.now);
       assert(process.deadline > this.now, `process ${self} has done what was due`);
-      if (process.finished && !finished) {
-        this.note("action", `${self} has delivered everything up to the last stop marker`);
+      if (process.isFinished && !finished) {
+        this.logEvent("action", `${self} has delivered everything up to the last stop marker`);
       }
     }
   }
@@ -159,7 +159,7 @@ export class World implements MemberWorld {
    * Time passes, and every datagram that is not held takes {@linkcode DELAY_MS}. Ends when `done`,
    * after `spanMs`, or when nothing is left to happen.
    */
-  flow(spanMs: Millis, done: () => boolean = () => false): void {
+  runNetwork(spanMs: Millis, done: () => boolean = () => false): void {
     const end = this.now + spanMs;
     const next = this.#runEvents(end, ({ sentAt }) => sentAt + DELAY_MS, done);
     if (next > end && next < Infinity) this.now = end;
@@ -169,7 +169,7 @@ export class World implements MemberWorld {
   #runEvents(end: Millis, arrivalOf: (datagram: Datagram) => Millis, done: () => boolean): Millis {
     this.endTurn(this.members);
     for (;;) {
-      const arrivals = this.underWay.filter((datagram) => this.#canArrive(datagram));
+      const arrivals = this.inFlight.filter((datagram) => this.#canArrive(datagram));
       const next = Math.min(...arrivals.map(arrivalOf), ...this.#deadlines());
       if (done() || next > end) return next;
       this.now = Math.max(this.now, next);
@@ -178,8 +178,8 @@ export class World implements MemberWorld {
     }
   }
 
-  #canArrive({ held, to }: Datagram): boolean {
-    return !held && this.members[to]?.health !== "paused";
+  #canArrive({ isHeld, to }: Datagram): boolean {
+    return !isHeld && this.members[to]?.health !== "paused";
   }
 
   #deadlines(): Millis[] {
@@ -187,19 +187,19 @@ export class World implements MemberWorld {
   }
 
   #deliver(datagram: Datagram): void {
-    this.underWay = this.underWay.filter((other) => other !== datagram);
+    this.inFlight = this.inFlight.filter((other) => other !== datagram);
     this.#arrived++;
     const { number, to, bytes } = datagram;
     const member = this.members[to];
     if (member === undefined || member.health === "crashed") {
-      this.note("detail", `#${number} reaches nobody`);
+      this.logEvent("detail", `#${number} reaches nobody`);
       return;
     }
     const before = this.#events.length;
     const dropReason = DROP_REASONS[member.receive(bytes)];
     this.#events.splice(before, 0, {
       at: this.now,
-      weight: dropReason === "" ? "detail" : "action",
+      level: dropReason === "" ? "detail" : "action",
       text: `#${number} reaches ${to}${dropReason}`,
     });
   }

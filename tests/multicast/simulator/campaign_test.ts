@@ -13,7 +13,7 @@ import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import {
   addFaultCounts,
   type FaultCounts,
-  noFaultCounts,
+  zeroFaultCounts,
 } from "../../../src/simulation/simulator/faults.ts";
 import { effort } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
@@ -30,7 +30,7 @@ interface SwarmTotals {
  * it.
  */
 function runSwarm(order: Order, from: number, runs: number): SwarmTotals {
-  const faults = noFaultCounts();
+  const faults = zeroFaultCounts();
   const violated = new Set<Property>();
   for (let i = 0; i < runs; i++) {
     const seed = (from + i) % 2 ** 32;
@@ -56,7 +56,7 @@ const NOT_GUARANTEED: Readonly<Record<Order, readonly Property[]>> = {
 };
 
 Deno.test("each order keeps its guarantees under all faults, and no stronger ones", () => {
-  const faults = noFaultCounts();
+  const faults = zeroFaultCounts();
   // A seed draws the same faults for every order, so each order gets different seeds.
   const runs = effort(50);
   for (const [i, order] of ORDERS.entries()) {

@@ -33,7 +33,7 @@ for (const [what, args] of Object.entries(REGRESSIONS)) {
     const options = parseOptions(command, args.split(" "));
     const plan = await OrderPlan.from(options);
     const turns = new Yielder(new AbortController().signal, () => {});
-    const run = await simulateRun(plan, plan.run(options.seed!), turns);
+    const run = await simulateRun(plan, plan.getRunOptions(options.seed!), turns);
     assert.deepEqual(run!.verdict.violations, [], `mpcomm simulate order ${args}`);
   });
 }

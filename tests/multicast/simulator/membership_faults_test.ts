@@ -17,7 +17,7 @@ const BUSY: OrderSimulationOptions = {
   messages: 10,
   intervalMinMs: 200,
   intervalMaxMs: 300,
-  patienceMs: 400,
+  failureTimeoutMs: 400,
 };
 
 const SEEDS = [1, 2, 3, 4, 5, 6];
@@ -75,7 +75,12 @@ Deno.test("the majority finishes despite a permanent one-way fault", () => {
 });
 
 Deno.test("liveness is violated if the majority waits for a process behind such a fault", () => {
-  const result = simulateOrder({ ...BUSY, processes: 5, oneWayFaults: 1, patienceMs: 3_600_000 });
+  const result = simulateOrder({
+    ...BUSY,
+    processes: 5,
+    oneWayFaults: 1,
+    failureTimeoutMs: 3_600_000,
+  });
   assert.ok(result.stuck.length >= 3);
 });
 
@@ -90,7 +95,7 @@ Deno.test("interruptions make coordinators compete, and messages arrive in later
       ),
     ).size;
   assert.equal(countBallots(simulateClean(crash)), 1);
-  const contested = simulateClean({ ...crash, interruptRate: 1, staleRate: 1 });
+  const contested = simulateClean({ ...crash, ballotInterruptRate: 1, staleBallotRate: 1 });
   assert.ok(countBallots(contested) > 2);
   assert.ok(contested.faults.interrupted > 2 && contested.faults.stale > 2);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Millis, type Order, ORDERS } from "../../../src/base/process.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
-import { type Flight, FLIGHT_FATES } from "../../../src/history/network_trace.ts";
+import { type Flight, FLIGHT_OUTCOMES } from "../../../src/history/network_trace.ts";
 import {
   Frame,
   FrameKind,
@@ -14,8 +14,8 @@ import {
 } from "../../../src/multicast/simulator/network_recorder.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import {
-  DEFAULT_CHANGES,
-  NO_CHANGES,
+  DEFAULT_MEMBERSHIP,
+  FIXED_MEMBERSHIP,
   type OrderSimulationOptions,
   type OrderSimulationResult,
   withoutLimits,
@@ -43,7 +43,7 @@ const SEEDS = Array.from({ length: 22 }, (_, seed) => seed);
 function drawRun(seed: number, order: Order): OrderSimulationOptions {
   const drawn = drawOrderRun(seed, order);
   const messages = Math.min(drawn.messages, 150);
-  return { ...drawn, ...NO_CHANGES, messages, payloadBytes: 8 };
+  return { ...drawn, ...FIXED_MEMBERSHIP, messages, payloadBytes: 8 };
 }
 
 /** Runs in which messages reach a crashed process and a full buffer. */
@@ -72,17 +72,17 @@ function observe(options: OrderSimulationOptions) {
   const log: ObserverLog = { datagrams: [], endings: new Map(), faults: [] };
   const recorder = new NetworkRecorder(options);
   const observer = withOverrides<GroupObserver>(recorder, {
-    sent(datagram, now) {
+    onSend(datagram, now) {
       log.datagrams.push({ ...datagram, now });
-      recorder.sent(datagram, now);
+      recorder.onSend(datagram, now);
     },
-    settled(number, isDuplicate, fate, now) {
+    onOutcome(number, isDuplicate, fate, now) {
       log.endings.getOrInsert(number, [])[isDuplicate ? 1 : 0] = { fate, now };
-      recorder.settled(number, isDuplicate, fate, now);
+      recorder.onOutcome(number, isDuplicate, fate, now);
     },
-    faultStarted(fault) {
+    onFaultStart(fault) {
       log.faults.push(fault);
-      recorder.faultStarted(fault);
+      recorder.onFaultStart(fault);
     },
   });
   const result = simulateOrder(options, observer);
@@ -116,7 +116,7 @@ function referenceFlights({ datagrams, endings }: ObserverLog): Flight[] {
         const { fate, now } = endings.get(number)?.[copy] ??
           { fate: outcome === "cut" || outcome === "lost" ? outcome : "underway", now: NaN };
         const arrivedAt = fate === "arrived" || fate === "unheard" ? now : null;
-        flights.push({ ...flight, arrivedAt, fate, isDuplicate: copy === 1 });
+        flights.push({ ...flight, arrivedAt, outcome: fate, isDuplicate: copy === 1 });
       }
     }
   }
@@ -153,14 +153,14 @@ Deno.test("flights and fault counts match a naive scan of all datagrams", () => 
       const counts = countFaults(log);
       assert.deepEqual({ ...result.faults, ...counts }, result.faults);
       assert.equal(log.datagrams.length, result.datagrams);
-      for (const { fate, isRetransmission, isDuplicate } of trace.flights) {
-        fates.add(fate);
+      for (const { outcome, isRetransmission, isDuplicate } of trace.flights) {
+        fates.add(outcome);
         if (isRetransmission) again++;
         if (isDuplicate) doubled++;
       }
     }
   }
-  assert.deepEqual([...fates].sort(), [...FLIGHT_FATES].sort(), "each fate occurs");
+  assert.deepEqual([...fates].sort(), [...FLIGHT_OUTCOMES].sort(), "each fate occurs");
   assert.ok(again > 500 && doubled > 500);
 });
 
@@ -179,10 +179,10 @@ Deno.test("a recorder doesn't affect the run", () => {
 /** Returns the first arrival of each message, by receiver and message. */
 function firstArrivals(flights: readonly Flight[]): Map<string, Millis> {
   const first = new Map<string, Millis>();
-  for (const { to, sender, seq, arrivedAt, fate } of flights) {
+  for (const { to, sender, seq, arrivedAt, outcome } of flights) {
     const name = `${to} ${sender}:${seq}`;
     const earliest = Math.min(first.get(name) ?? Infinity, arrivedAt ?? Infinity);
-    if (fate === "arrived") first.set(name, earliest);
+    if (outcome === "arrived") first.set(name, earliest);
   }
   return first;
 }
@@ -243,7 +243,7 @@ Deno.test("in every view, a message is received after a flight of it has arrived
     const drawn = drawRun(seed, "lamport");
     const { result, trace } = observe({
       ...drawn,
-      ...DEFAULT_CHANGES,
+      ...DEFAULT_MEMBERSHIP,
       restarts: 1,
       joins: 1,
       leaves: 1,
@@ -301,7 +301,7 @@ class RecordedLink {
     const frame = new Frame(2);
     frame.stripe = 1;
     frame.firstSeq = first;
-    frame.sent = first + kinds.length - 1;
+    frame.lastSentSeq = first + kinds.length - 1;
     for (const kind of kinds) {
       const sizeBytes = kind === "order" ? POSITION_BYTES : 4;
       frame.push(0, SegmentKind[kind], new Uint8Array(sizeBytes));
@@ -310,18 +310,18 @@ class RecordedLink {
   }
 
   /** Sends a parity datagram for everything sent so far. */
-  sendParity(now: Millis, parity = 0): number {
-    const frame = Object.assign(new Frame(2), { kind: FrameKind.parity, stripe: 1, parity });
+  sendParity(now: Millis, parityIndex = 0): number {
+    const frame = Object.assign(new Frame(2), { kind: FrameKind.parity, stripe: 1, parityIndex });
     return this.#send(now, frame, "passed");
   }
 
-  sendBestEffort(now: Millis, seq: number, fragment: number, fragments: number): number {
+  sendBestEffort(now: Millis, seq: number, fragmentIndex: number, fragmentCount: number): number {
     const frame = new Frame(2);
     frame.kind = FrameKind.bestEffort;
     frame.payloads.push(new Uint8Array(1));
     return this.#send(
       now,
-      Object.assign(frame, { bestEffortSeq: seq, fragment, fragments }),
+      Object.assign(frame, { bestEffortSeq: seq, fragmentIndex, fragmentCount }),
       "passed",
     );
   }
@@ -329,7 +329,7 @@ class RecordedLink {
   #send(now: Millis, frame: Frame, outcome: TransmitOutcome): number {
     const number = ++this.#number;
     this.#writer.write(frame, (written) => {
-      this.recorder.sent({ number, from: 0, to: 1, bytes: written.slice(), outcome }, now);
+      this.recorder.onSend({ number, from: 0, to: 1, bytes: written.slice(), outcome }, now);
     });
     return number;
   }
@@ -337,10 +337,10 @@ class RecordedLink {
   /** The flights in short: "2 at 7" is message 2, sent at 7. */
   get flights(): string[] {
     return this.recorder.trace().flights.map((flight) => {
-      const { seq, sentAt, fate, arrivedAt, isRetransmission, isDuplicate } = flight;
+      const { seq, sentAt, outcome, arrivedAt, isRetransmission, isDuplicate } = flight;
       const again = isRetransmission ? " again" : "";
       const when = arrivedAt === null ? "" : ` at ${arrivedAt}`;
-      return `${seq} at ${sentAt}${again}${isDuplicate ? " doubled" : ""}: ${fate}${when}`;
+      return `${seq} at ${sentAt}${again}${isDuplicate ? " doubled" : ""}: ${outcome}${when}`;
     });
   }
 }
@@ -357,18 +357,18 @@ Deno.test("a flight of fragments fails with the first fragment that doesn't arri
   const link = new RecordedLink("lamport");
   const one = link.send(1, 1, ["last", "more"], "passed");
   const two = link.send(1, 3, ["more"], "doubled");
-  link.recorder.settled(two, false, "overflowed", 3);
-  link.recorder.settled(one, false, "arrived", 4);
+  link.recorder.onOutcome(two, false, "overflowed", 3);
+  link.recorder.onOutcome(one, false, "arrived", 4);
   assert.deepEqual(link.flights, [
     "1 at 1: arrived at 4",
     "2 at 1: overflowed",
     "2 at 1 doubled: underway",
   ]);
-  link.recorder.settled(two, true, "arrived", 5);
+  link.recorder.onOutcome(two, true, "arrived", 5);
   const three = link.send(6, 4, ["last"], "passed");
-  link.recorder.settled(three, false, "arrived", 7);
+  link.recorder.onOutcome(three, false, "arrived", 7);
   const again = link.send(8, 3, ["more"], "passed");
-  link.recorder.settled(again, false, "unheard", 9);
+  link.recorder.onOutcome(again, false, "unheard", 9);
   assert.deepEqual(link.flights.slice(1), [
     "2 at 1: overflowed",
     "2 at 1 doubled: arrived at 5",
@@ -379,10 +379,10 @@ Deno.test("a flight of fragments fails with the first fragment that doesn't arri
 Deno.test("a flight of fragments doesn't end before the last fragment is sent", () => {
   const link = new RecordedLink("fifo");
   const one = link.send(1, 1, ["more"], "passed");
-  link.recorder.settled(one, false, "arrived", 2);
+  link.recorder.onOutcome(one, false, "arrived", 2);
   assert.deepEqual(link.flights, ["1 at 1: underway"]);
   const two = link.send(3, 2, ["last"], "passed");
-  link.recorder.settled(two, false, "arrived", 4);
+  link.recorder.onOutcome(two, false, "arrived", 4);
   assert.deepEqual(link.flights, ["1 at 1: arrived at 4"]);
 });
 
@@ -391,7 +391,7 @@ Deno.test("retransmissions at two instants are two flights, and at the same inst
   link.send(1, 1, ["more", "more", "more", "last"], "cut");
   link.send(5, 1, ["more"], "passed");
   const third = link.send(5, 3, ["more"], "passed");
-  link.recorder.settled(third, false, "arrived", 6);
+  link.recorder.onOutcome(third, false, "arrived", 6);
   link.send(9, 4, ["last"], "lost");
   assert.deepEqual(link.flights, [
     "1 at 1: cut",
@@ -405,9 +405,9 @@ Deno.test("a parity datagram recovers a lost datagram", () => {
   const one = link.send(1, 1, ["last"], "passed");
   link.send(2, 2, ["last"], "lost");
   const parity = link.sendParity(3);
-  link.recorder.settled(one, false, "arrived", 4);
+  link.recorder.onOutcome(one, false, "arrived", 4);
   assert.deepEqual(link.flights, ["1 at 1: arrived at 4", "2 at 2: lost"]);
-  link.recorder.settled(parity, false, "arrived", 5);
+  link.recorder.onOutcome(parity, false, "arrived", 5);
   assert.deepEqual(link.flights.slice(2), ["2 at 3 again: arrived at 5"]);
 });
 
@@ -415,27 +415,27 @@ Deno.test("two lost datagrams need two parity datagrams", () => {
   const link = new RecordedLink("fifo");
   for (const segment of [1, 2]) link.send(segment, segment, ["last"], "lost");
   const parities = [0, 1].map((parity) => link.sendParity(3, parity));
-  link.recorder.settled(parities[0]!, false, "arrived", 4);
+  link.recorder.onOutcome(parities[0]!, false, "arrived", 4);
   assert.deepEqual(link.flights, ["1 at 1: lost", "2 at 2: lost"]);
-  link.recorder.settled(parities[1]!, false, "arrived", 5);
+  link.recorder.onOutcome(parities[1]!, false, "arrived", 5);
   assert.deepEqual(link.flights.slice(2), [1, 2].map((seq) => `${seq} at 3 again: arrived at 5`));
 });
 
 Deno.test("best-effort fragments form one flight too", () => {
   const link = new RecordedLink("none");
   const first = link.sendBestEffort(1, 7, 0, 3);
-  link.recorder.settled(first, false, "arrived", 2);
+  link.recorder.onOutcome(first, false, "arrived", 2);
   const others = [1, 2].map((fragment) => link.sendBestEffort(3, 7, fragment, 3));
   link.sendBestEffort(3, 8, 0, 1);
   assert.deepEqual(link.flights, ["7 at 1: underway", "8 at 3: underway"]);
-  for (const number of others) link.recorder.settled(number, false, "arrived", 10 + number);
+  for (const number of others) link.recorder.onOutcome(number, false, "arrived", 10 + number);
   assert.deepEqual(link.flights, ["7 at 1: arrived at 13", "8 at 3: underway"]);
 });
 
 Deno.test("flights beyond the limit are only counted, and earlier ones still get their outcome", () => {
   const link = new RecordedLink("fifo", 3);
   const numbers = [1, 2, 3, 4, 5].map((segment) => link.send(segment, segment, ["last"], "passed"));
-  for (const number of numbers) link.recorder.settled(number, false, "arrived", 9);
+  for (const number of numbers) link.recorder.onOutcome(number, false, "arrived", 9);
   assert.deepEqual(link.flights, [1, 2, 3].map((seq) => `${seq} at ${seq}: arrived at 9`));
   assert.equal(link.recorder.trace().left, 2);
 });
@@ -480,12 +480,14 @@ Deno.test("datagrams for a crashed process are unheard, including those that it 
     const crash = trace.faults.find(({ kind }) => kind === "crash")!;
     assert.deepEqual([...result.crashed], [crash.process]);
     assert.equal(trace.faults.filter(({ kind, end }) => kind === "slow" && end === 500).length, 2);
-    for (const { to, sentAt, arrivedAt, fate } of trace.flights) {
+    for (const { to, sentAt, arrivedAt, outcome } of trace.flights) {
       if (to !== crash.process) continue;
-      if (fate === "underway") assert.ok(sentAt > result.virtualMs - 2, "it was sent at the end");
-      if (fate === "arrived") assert.ok(arrivedAt! <= crash.at);
-      if (fate === "unheard") assert.ok(arrivedAt! >= crash.at);
-      if (fate === "unheard" && arrivedAt === crash.at) waited++;
+      if (outcome === "underway") {
+        assert.ok(sentAt > result.virtualMs - 2, "it was sent at the end");
+      }
+      if (outcome === "arrived") assert.ok(arrivedAt! <= crash.at);
+      if (outcome === "unheard") assert.ok(arrivedAt! >= crash.at);
+      if (outcome === "unheard" && arrivedAt === crash.at) waited++;
     }
   }
   assert.ok(waited > 10, `${waited}`);

@@ -7,11 +7,15 @@ import assert from "node:assert/strict";
 import { promised } from "../../../src/multicast/checkers/check_run.ts";
 import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
 import { SortAtEndOrdering } from "../../../src/multicast/simulator/buggy_orderings.ts";
-import { type Bug, ORDER_BUGS, withParts } from "../../../src/multicast/simulator/order_bugs.ts";
+import {
+  ORDER_BUGS,
+  type PlantedBug,
+  withParts,
+} from "../../../src/multicast/simulator/order_bugs.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import {
-  type MembershipChanges,
-  NO_CHANGES,
+  FIXED_MEMBERSHIP,
+  type MembershipOptions,
   type OrderSimulationResult,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
@@ -70,28 +74,32 @@ interface CheckedRun {
   readonly violations: readonly FoundViolation[];
 }
 
-function simulate(seed: number, bug: Bug, changes: Partial<MembershipChanges> = {}): CheckedRun {
+function simulate(
+  seed: number,
+  bug: PlantedBug,
+  changes: Partial<MembershipOptions> = {},
+): CheckedRun {
   const drawn = drawOrderRun(seed, bug.order);
   const result = simulateOrder({
     ...drawn,
     ...changes,
     makeGroup: bug.makeGroup,
-    makeSeal: bug.makeSeal,
+    makeCipher: bug.makeCipher,
   });
   return { result, violations: findViolations(bug.order, result) };
 }
 
-function simulateReal(seed: number, { order }: Bug): CheckedRun {
+function simulateReal(seed: number, { order }: PlantedBug): CheckedRun {
   const result = simulateOrder(drawOrderRun(seed, order));
   return { result, violations: findViolations(order, result) };
 }
 
-function findWitness(bug: Bug, violations: readonly FoundViolation[]): string | undefined {
+function findWitness(bug: PlantedBug, violations: readonly FoundViolation[]): string | undefined {
   return violations.find(({ property }) => property === bug.caughtBy)?.witness;
 }
 
 /** Finds a seed on which the bug is caught, and its witness. */
-function findCaught(bug: Bug): CheckedRun & { seed: number; witness: string } {
+function findCaught(bug: PlantedBug): CheckedRun & { seed: number; witness: string } {
   const all = Array.from({ length: CAUGHT_BY_SEED }, (_, i) => i + 1);
   for (const seed of [SEEN_ON.get(bug.name) ?? 1, ...all]) {
     const checked = simulate(seed, bug);
@@ -101,7 +109,7 @@ function findCaught(bug: Bug): CheckedRun & { seed: number; witness: string } {
   assert.fail(`${bug.name}: ${bug.caughtBy} holds on the seeds 1 to ${CAUGHT_BY_SEED}`);
 }
 
-function bugNamed(name: string): Bug {
+function bugNamed(name: string): PlantedBug {
   const bug = ORDER_BUGS.get(name);
   assert.ok(bug, `there is a bug ${name}`);
   return bug;
@@ -145,7 +153,7 @@ Deno.test("with fixed membership, no bug shows up as a malformed datagram or a b
   for (const bug of ORDER_BUGS.values()) {
     for (let seed = 1; seed <= DEFECT_FREE_SEEDS; seed++) {
       // A broken invariant would be thrown.
-      const defects = simulate(seed, bug, NO_CHANGES).result.defects;
+      const defects = simulate(seed, bug, FIXED_MEMBERSHIP).result.defects;
       assert.deepEqual(defects, [], `${bug.name}, seed ${seed}`);
     }
   }

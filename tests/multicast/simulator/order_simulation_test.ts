@@ -6,7 +6,7 @@ import {
   simulateOrder,
 } from "../../../src/multicast/simulator/order_simulation.ts";
 import {
-  DEFAULT_CHANGES,
+  DEFAULT_MEMBERSHIP,
   type OrderSimulationOptions,
   type OrderSimulationResult,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
@@ -105,7 +105,7 @@ function completeLogs({ run }: OrderSimulationResult): string[] {
   );
 }
 
-const STEADY = { ...CALM, ...DEFAULT_CHANGES, processes: 5, messages: 100, intervalMinMs: 20 };
+const STEADY = { ...CALM, ...DEFAULT_MEMBERSHIP, processes: 5, messages: 100, intervalMinMs: 20 };
 
 for (
   const [name, changes, views] of [
@@ -119,7 +119,7 @@ for (
       cutPlan: [{ parts: [[0, 1], [2, 3, 4]], fromMs: 300, untilMs: 4000 }],
     }, 2],
     ["one is paused for too long, and rejoins", {
-      stopPlan: [{ process: 0, fromMs: 300, untilMs: 4000 }],
+      pausePlan: [{ process: 0, fromMs: 300, untilMs: 4000 }],
     }, 2],
     ["two join while messages are multicast", { joins: 2 }, 1],
     ["one leaves", { leaves: 1 }, 1],
@@ -138,7 +138,7 @@ for (
 
 Deno.test("a minority blocks, which isn't a violation", () => {
   const crashPlan = [0, 1, 2].map((process) => ({ process, atMs: 500 }));
-  const result = simulateOrder({ ...STEADY, crashPlan, silentRate: 1, livenessMs: 5000 });
+  const result = simulateOrder({ ...STEADY, crashPlan, silentCrashRate: 1, livenessMs: 5000 });
   assert.deepEqual(result.unfinished.map(({ process }) => process), [3, 4]);
   assert.deepEqual(result.stuck, []);
   assert.deepEqual(findViolations("lamport", result), []);
@@ -211,9 +211,9 @@ const REGRESSIONS: readonly {
       sharedBufferBytes: 1600,
       positionLimit: 2,
       mtuBytes: 9000,
-      patienceMs: 1258.569,
+      failureTimeoutMs: 1258.569,
       restartMaxMs: 2118.831,
-      aims: ["decisions"],
+      faultTargets: ["decisions"],
       faults: {
         ...NO_FAULTS,
         delayMinMs: 1,
@@ -240,7 +240,7 @@ const REGRESSIONS: readonly {
       dedupWindow: 64,
       bytesPerSecond: 25_000,
       queueBytes: 3702,
-      aims: ["starts"],
+      faultTargets: ["starts"],
       faults: {
         ...NO_FAULTS,
         delayMinMs: 17.517,
@@ -271,7 +271,7 @@ const REGRESSIONS: readonly {
       reorderLimit: 32,
       positionLimit: 1,
       dedupWindow: 64,
-      aims: ["repairs"],
+      faultTargets: ["repairs"],
       faults: {
         ...NO_FAULTS,
         delayMinMs: 0.84,
@@ -300,7 +300,7 @@ const REGRESSIONS: readonly {
       maxDatagramBytes: 455,
       gapLimit: 3,
       dedupWindow: 32,
-      aims: ["relapses"],
+      faultTargets: ["relapses"],
       faults: {
         ...NO_FAULTS,
         delayMinMs: 1,
@@ -357,12 +357,12 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       sharedBufferBytes: 1024,
       gapLimit: 4,
       dedupWindow: 64,
-      patienceMs: 438.55,
+      failureTimeoutMs: 438.55,
       restarts: 2,
       restartMaxMs: 2881.341,
-      silentRate: 0.5,
+      silentCrashRate: 0.5,
       joins: 1,
-      aims: ["requests", "decisions"],
+      faultTargets: ["requests", "decisions"],
       faults: {
         ...NO_FAULTS,
         delayMinMs: 2.929,
@@ -387,7 +387,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       holdbackLimit: 4,
       sharedBufferBytes: 1024,
       positionLimit: 1,
-      patienceMs: 389.237,
+      failureTimeoutMs: 389.237,
       restarts: 2,
       restartMaxMs: 2324.525,
       leaves: 1,
@@ -415,7 +415,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       messages: 22,
       intervalMaxMs: 172.957,
       payloadBytes: 14,
-      patienceMs: 771.806,
+      failureTimeoutMs: 771.806,
       linkCuts: 2,
       faults: {
         ...NO_FAULTS,
@@ -442,8 +442,8 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       gapLimit: 1,
       positionLimit: 1,
       dedupWindow: 16,
-      patienceMs: 195.232,
-      aims: ["acknowledgements"],
+      failureTimeoutMs: 195.232,
+      faultTargets: ["acknowledgements"],
       faults: {
         ...NO_FAULTS,
         delayMinMs: 8.288,
@@ -466,7 +466,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       payloadBytes: 33,
       reorderLimit: 8,
       gapLimit: 4,
-      patienceMs: 636.833,
+      failureTimeoutMs: 636.833,
       joins: 2,
       leaves: 1,
       faults: {
@@ -494,10 +494,10 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       reorderLimit: 32,
       sharedBufferBytes: 1024,
       gapLimit: 2,
-      patienceMs: 1322.99,
-      silentRate: 0.5,
+      failureTimeoutMs: 1322.99,
+      silentCrashRate: 0.5,
       joins: 1,
-      aims: ["decisions"],
+      faultTargets: ["decisions"],
       faults: {
         ...NO_FAULTS,
         delayMeanMs: 37.562,
@@ -524,7 +524,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       payloadBytes: 933,
       maxDatagramBytes: 365,
       holdbackLimit: 8,
-      patienceMs: 1000,
+      failureTimeoutMs: 1000,
       faults: { ...NO_FAULTS, reorderRate: 0.171 },
       faultPeriodMs: 839.176,
     },
@@ -540,10 +540,10 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       intervalMaxMs: 950.756,
       payloadBytes: 8,
       maxDatagramBytes: 561,
-      patienceMs: 1009.055,
+      failureTimeoutMs: 1009.055,
       joins: 1,
       linkCuts: 1,
-      aims: ["decisions"],
+      faultTargets: ["decisions"],
       faults: {
         ...NO_FAULTS,
         delayMinMs: 23.59,
@@ -567,7 +567,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       intervalMaxMs: 159.838,
       payloadBytes: 34,
       maxDatagramBytes: 457,
-      patienceMs: 164.177,
+      failureTimeoutMs: 164.177,
       linkCuts: 2,
       faults: {
         ...NO_FAULTS,
@@ -591,7 +591,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       intervalMaxMs: 350.784,
       payloadBytes: 4,
       maxDatagramBytes: 443,
-      patienceMs: 257.812,
+      failureTimeoutMs: 257.812,
       restarts: 1,
       restartMaxMs: 2731.382,
       linkCuts: 2,
@@ -612,7 +612,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       seed: 20_335,
       messages: 1,
       payloadBytes: 0,
-      patienceMs: 200,
+      failureTimeoutMs: 200,
       leaves: 1,
       faults: { ...NO_FAULTS, delayMeanMs: 80, lossRate: 0.2, pauses: 1 },
       faultPeriodMs: 2000,
@@ -626,7 +626,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       messages: 1,
       intervalMaxMs: 700,
       payloadBytes: 0,
-      patienceMs: 1000,
+      failureTimeoutMs: 1000,
       leaves: 1,
       faults: { ...NO_FAULTS, clogs: 1 },
       faultPeriodMs: 2000,
@@ -642,8 +642,8 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       intervalMaxMs: 20,
       payloadBytes: 0,
       joins: 2,
-      patienceMs: 400,
-      silentRate: 0.5,
+      failureTimeoutMs: 400,
+      silentCrashRate: 0.5,
       faults: { ...NO_FAULTS, delayMeanMs: 70, pauses: 3, crashes: 1, slow: 1 },
       faultPeriodMs: 1000,
     },
@@ -658,9 +658,9 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       intervalMaxMs: 332.87,
       payloadBytes: 1546,
       joins: 1,
-      patienceMs: 375.848,
-      silentRate: 0.5,
-      aims: ["decisions"],
+      failureTimeoutMs: 375.848,
+      silentCrashRate: 0.5,
+      faultTargets: ["decisions"],
       faults: {
         ...NO_FAULTS,
         delayMeanMs: 76.277,
@@ -683,8 +683,8 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       intervalMaxMs: 20,
       payloadBytes: 18,
       holdbackLimit: 4,
-      patienceMs: 306.963,
-      silentRate: 0.5,
+      failureTimeoutMs: 306.963,
+      silentCrashRate: 0.5,
       faults: {
         ...NO_FAULTS,
         delayMinMs: 7.37,
@@ -708,7 +708,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       payloadBytes: 2836,
       maxDatagramBytes: 1400,
       joins: 2,
-      patienceMs: 210.51,
+      failureTimeoutMs: 210.51,
       bytesPerSecond: 145_375,
       queueBytes: 5703,
       mtuBytes: 1448,

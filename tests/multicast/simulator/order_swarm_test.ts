@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../src/base/process.ts";
 import { GROUP_LIMITS } from "../../../src/multicast/protocol/limits.ts";
-import { AIMS } from "../../../src/multicast/simulator/aims.ts";
+import { FAULT_TARGETS } from "../../../src/multicast/simulator/aims.ts";
 import type { OrderSimulationOptions } from "../../../src/multicast/simulator/order_simulation_options.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
-import { findTrack } from "../../../src/multicast/simulator/order_tracks.ts";
+import { findScenario } from "../../../src/multicast/simulator/order_tracks.ts";
 import type { Faults } from "../../../src/simulation/simulator/faults.ts";
 
 const RUNS = Array.from({ length: 2000 }, (_, seed) => drawOrderRun(seed, "lamport"));
@@ -33,8 +33,8 @@ Deno.test("each membership fault is on in some runs", () => {
     "--firewalls": RUNS.map((run) => run.firewalls),
     "--one-way-faults": RUNS.map((run) => run.oneWayFaults),
     "--moves": RUNS.map((run) => run.moveRate),
-    "--interrupt-ballots": RUNS.map((run) => run.interruptRate),
-    "--stale-ballots": RUNS.map((run) => run.staleRate),
+    "--interrupt-ballots": RUNS.map((run) => run.ballotInterruptRate),
+    "--stale-ballots": RUNS.map((run) => run.staleBallotRate),
   };
   for (const [knob, values] of Object.entries(valuesByKnob)) {
     const share = values.filter((value) => value! > 0).length / RUNS.length;
@@ -45,7 +45,7 @@ Deno.test("each membership fault is on in some runs", () => {
 
 Deno.test("faults stay within their ranges, and get close to both ends", () => {
   const range = (of: (faults: Faults) => number) => {
-    const values = RUNS.filter((run) => findTrack(run) === null).map(({ faults }) => of(faults));
+    const values = RUNS.filter((run) => findScenario(run) === null).map(({ faults }) => of(faults));
     return [Math.min(...values), Math.max(...values)] as const;
   };
   const reaches = ([least, most]: readonly [number, number], from: number, to: number) => {
@@ -79,7 +79,9 @@ Deno.test("each protocol limit is small in some runs, and each aim is used", () 
   for (const limit of Object.keys(GROUP_LIMITS)) {
     assert.ok(RUNS.some((run) => limit in run), limit);
   }
-  for (const aim of AIMS) assert.ok(RUNS.some(({ aims }) => aims?.includes(aim)), aim);
+  for (const aim of FAULT_TARGETS) {
+    assert.ok(RUNS.some(({ faultTargets }) => faultTargets?.includes(aim)), aim);
+  }
 });
 
 Deno.test("a seed draws the same run for every order, every time", () => {

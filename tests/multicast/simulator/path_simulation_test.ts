@@ -3,8 +3,8 @@ import { FlowMeter } from "../../../src/multicast/simulator/flow_meter.ts";
 import { measurePath, measureSeconds } from "../../../src/multicast/simulator/path_measures.ts";
 import {
   CROSS_TRAFFIC_KINDS,
+  DEFAULT_PATH,
   type PathOptions,
-  PLAIN_PATH,
 } from "../../../src/multicast/simulator/path_options.ts";
 import { simulatePath } from "../../../src/multicast/simulator/path_simulation.ts";
 import { drawPath } from "../../../src/multicast/simulator/path_swarm.ts";
@@ -13,15 +13,15 @@ import { VirtualTime } from "../../../src/simulation/simulator/virtual_time.ts";
 
 /** A path of 10 Mbit/s. */
 const PATH: PathOptions = {
-  ...PLAIN_PATH,
+  ...DEFAULT_PATH,
   seed: 1,
   bytesPerSecond: 1_250_000,
   durationMs: 4000,
 };
 
 Deno.test("a seed always gives the same run", () => {
-  for (const beside of CROSS_TRAFFIC_KINDS) {
-    const run = { ...PATH, beside, jitterMs: 2 };
+  for (const crossTraffic of CROSS_TRAFFIC_KINDS) {
+    const run = { ...PATH, crossTraffic, jitterMs: 2 };
     const first = simulatePath(run);
     assert.deepEqual(simulatePath(run), first);
     assert.notEqual(simulatePath({ ...run, seed: 2 }).traceHash, first.traceHash);
@@ -29,10 +29,10 @@ Deno.test("a seed always gives the same run", () => {
 });
 
 Deno.test("no more gets through than the path carries", () => {
-  for (const beside of CROSS_TRAFFIC_KINDS) {
-    const { measures: { used, usedByOther }, seconds } = simulatePath({ ...PATH, beside });
+  for (const crossTraffic of CROSS_TRAFFIC_KINDS) {
+    const { measures: { used, usedByOther }, seconds } = simulatePath({ ...PATH, crossTraffic });
     assert.ok(used > 0.1 && used + usedByOther < 1.01, `${used} and ${usedByOther}`);
-    assert.equal(usedByOther > 0, beside !== "nothing");
+    assert.equal(usedByOther > 0, crossTraffic !== "nothing");
     assert.ok(seconds.every((second) => second.used + second.usedByOther < 1.01));
   }
 });
@@ -61,12 +61,12 @@ Deno.test("a slow receiver reads datagrams one at a time from a limited buffer",
   const read: number[] = [];
   // Linux has room for 92 datagrams of 1400 bytes, or 277 small ones.
   for (let i = 0; i < 100; i++) buffer.enqueue(1400, () => read.push(time.nowMs));
-  assert.equal(buffer.dropped, 8);
+  assert.equal(buffer.droppedCount, 8);
   while (time.step());
   assert.deepEqual(read, Array.from({ length: 92 }, (_, i) => 2 * (i + 1)));
   assert.equal(buffer.busyMs, 184);
   for (let i = 0; i < 300; i++) buffer.enqueue(100, () => {});
-  assert.equal(buffer.dropped, 8 + 300 - 277);
+  assert.equal(buffer.droppedCount, 8 + 300 - 277);
 });
 
 Deno.test("datagrams that are too large for a path don't stop a group", () => {
@@ -79,15 +79,25 @@ Deno.test("datagrams that are too large for a path don't stop a group", () => {
 
 Deno.test("a flow is measured from when it is steady to the cut", () => {
   const run = { ...PATH, durationMs: 8000, cutMs: 1000 };
-  const own = new FlowMeter();
-  const other = new FlowMeter();
+  const groupFlow = new FlowMeter();
+  const crossFlow = new FlowMeter();
   // Half of the rate after a second, all of it after two, and again two seconds after the cut.
   for (let at = 1000; at < 19_000; at += 10) {
-    if (at < 8000 || at >= 11_000) own.add(at, at < 2000 ? 6250 : 12_500);
+    if (at < 8000 || at >= 11_000) groupFlow.add(at, at < 2000 ? 6250 : 12_500);
   }
-  for (let i = 0; i < 125; i++) own.add(5000, 500, "repeated");
-  const waitsMs = Array.from({ length: 3800 }, (_, i) => i < 800 ? 50 : i % 100 === 0 ? 9 : 1);
-  const samples = { own, other, waitsMs, busyMs: 0, droppedShare: 0, told: null };
+  for (let i = 0; i < 125; i++) groupFlow.add(5000, 500, "repeated");
+  const queueDelaysMs = Array.from(
+    { length: 3800 },
+    (_, i) => i < 800 ? 50 : i % 100 === 0 ? 9 : 1,
+  );
+  const samples = {
+    groupFlow,
+    crossFlow,
+    queueDelaysMs,
+    busyMs: 0,
+    droppedShare: 0,
+    estimate: null,
+  };
   const { used, usedByOther, reachedMs, recoveredMs, queueMs, repeated } = measurePath(
     run,
     samples,
@@ -105,7 +115,7 @@ Deno.test("a flow is measured from when it is steady to the cut", () => {
 Deno.test("a swarm draws paths of all kinds", () => {
   const runs = Array.from({ length: 500 }, (_, seed) => drawPath(seed, "fifo"));
   for (const beside of CROSS_TRAFFIC_KINDS) {
-    assert.ok(runs.some((run) => run.beside === beside), beside);
+    assert.ok(runs.some((run) => run.crossTraffic === beside), beside);
   }
   const kinds: Readonly<Record<string, (run: PathOptions) => boolean>> = {
     slow: ({ bytesPerSecond }) => bytesPerSecond < 250_000,

@@ -3,10 +3,10 @@
 import type {
   ControlReply,
   ControlRequest,
-  Start,
+  StartRequest,
 } from "../../../src/multicast/wire/control_messages.ts";
 
-export const start: Start = {
+export const start: StartRequest = {
   type: "start",
   run: 2 ** 48 - 1,
   process: 1,

@@ -17,16 +17,18 @@ import {
   sender,
   start,
 } from "./control_fixture.ts";
-import { assertWrong, travel } from "./messages.ts";
+import { assertInvalidField, roundTrip } from "./messages.ts";
 
 Deno.test("every request and every reply survives a round trip", () => {
-  for (const request of requests) assert.deepEqual(decodeControlRequest(travel(request)), request);
-  for (const reply of replies) assert.deepEqual(decodeControlReply(travel(reply)), reply);
+  for (const request of requests) {
+    assert.deepEqual(decodeControlRequest(roundTrip(request)), request);
+  }
+  for (const reply of replies) assert.deepEqual(decodeControlReply(roundTrip(reply)), reply);
 });
 
 Deno.test("liveEvents may be omitted or null", () => {
-  assert.equal(Object.hasOwn(decodeControlRequest(travel(start)), "liveEvents"), false);
-  assert.deepEqual(decodeControlRequest(travel({ ...start, liveEvents: null })), start);
+  assert.equal(Object.hasOwn(decodeControlRequest(roundTrip(start)), "liveEvents"), false);
+  assert.deepEqual(decodeControlRequest(roundTrip({ ...start, liveEvents: null })), start);
 });
 
 Deno.test("a start with a wrong field is refused, and the field is named", () => {
@@ -58,24 +60,28 @@ Deno.test("a start with a wrong field is refused, and the field is named", () =>
     [{ log: "none" }, "log must be"],
   ];
   for (const [change, message] of cases) {
-    assertWrong(() => decodeControlRequest({ ...start, ...change }), message, "In message start: ");
+    assertInvalidField(
+      () => decodeControlRequest({ ...start, ...change }),
+      message,
+      "In message start: ",
+    );
   }
 });
 
 Deno.test("a start without outstanding sets no limit", () => {
   const { outstanding: _, ...older } = start;
   for (const value of [older, { ...older, outstanding: null }]) {
-    assert.deepEqual(decodeControlRequest(travel(value)), { ...start, outstanding: null });
+    assert.deepEqual(decodeControlRequest(roundTrip(value)), { ...start, outstanding: null });
   }
 });
 
 Deno.test("a start without log requests logs, and an end may have no digest", () => {
   const { log: _, ...older } = start;
   for (const value of [older, { ...older, log: null }]) {
-    assert.deepEqual(decodeControlRequest(travel(value)), { ...start, log: true });
+    assert.deepEqual(decodeControlRequest(roundTrip(value)), { ...start, log: true });
   }
   const { digest: __, ...olderEnd } = end;
-  assert.deepEqual(decodeControlReply(travel(olderEnd)), end);
+  assert.deepEqual(decodeControlReply(roundTrip(olderEnd)), end);
 });
 
 Deno.test("a digest with a wrong field is refused, and the field is named", () => {
@@ -96,7 +102,10 @@ Deno.test("a digest with a wrong field is refused, and the field is named", () =
     [{ firstEarly: { sender: 0, seq: 1 } }, "digest.firstEarly.position must be"],
   ];
   for (const [change, field] of cases) {
-    assertWrong(() => decodeControlReply({ ...end, digest: { ...digest, ...change } }), field);
+    assertInvalidField(
+      () => decodeControlReply({ ...end, digest: { ...digest, ...change } }),
+      field,
+    );
   }
 });
 
@@ -146,7 +155,7 @@ Deno.test("a reply with a wrong field is refused, and the field is named", () =>
     [{ ...end, bytes: 2 ** 53 }, "bytes must be"],
     [{ type: "error", reason: "\x1b[31m" }, "reason must be free of control characters"],
   ];
-  for (const [reply, field] of cases) assertWrong(() => decodeControlReply(reply), field);
+  for (const [reply, field] of cases) assertInvalidField(() => decodeControlReply(reply), field);
 });
 
 Deno.test("the largest group's start fits into a frame", () => {
@@ -161,14 +170,14 @@ Deno.test("the largest group's start fits into a frame", () => {
     members: Array(MAX_GROUP_SIZE).fill(member),
   };
   assert.ok(encodeFrame(largest).length <= MAX_FRAME_BYTES);
-  assert.deepEqual(decodeControlRequest(travel(largest)), largest);
+  assert.deepEqual(decodeControlRequest(roundTrip(largest)), largest);
   const wide = {
     ...end,
     waitingFor: [...Array(MAX_GROUP_SIZE).keys()],
     digest: { ...digest, senders: Array(MAX_GROUP_SIZE).fill(sender) },
   };
   assert.ok(encodeFrame(wide).length <= MAX_FRAME_BYTES);
-  assert.deepEqual(decodeControlReply(travel(wide)), wide);
+  assert.deepEqual(decodeControlReply(roundTrip(wide)), wide);
   const allMembers = { ...progress, waitingFor: [...Array(MAX_GROUP_SIZE).keys()] };
-  assert.deepEqual(decodeControlReply(travel(allMembers)), allMembers);
+  assert.deepEqual(decodeControlReply(roundTrip(allMembers)), allMembers);
 });

@@ -9,10 +9,10 @@ import {
   Frame,
   FrameKind,
   MAX_FRAGMENTS,
-  MAX_GAPS,
-  MAX_POSITIONS,
+  MAX_GAPS_PER_FRAME,
+  MAX_LOGICAL_TIME,
+  MAX_POSITIONS_PER_SEGMENT,
   MAX_SEQ,
-  MAX_TIME,
   SegmentKind,
 } from "../../../src/multicast/protocol/frame.ts";
 import { positionCount, processAt } from "../../../src/multicast/protocol/positions.ts";
@@ -63,7 +63,7 @@ export function dataFrame(fields: DataFields = {}): Frame {
   frame.flags = fields.flags ?? 0;
   frame.clock = fields.clock ?? fields.segments?.at(-1)?.[0] ?? 0;
   frame.firstSeq = fields.firstSeq ?? 1;
-  frame.sent = fields.sent ?? frame.firstSeq - 1 + (fields.segments?.length ?? 0);
+  frame.lastSentSeq = fields.sent ?? frame.firstSeq - 1 + (fields.segments?.length ?? 0);
   frame.acks.set(acks);
   frame.gaps.push(...fields.gaps ?? []);
   for (const segment of fields.segments ?? []) frame.push(...segment);
@@ -71,22 +71,30 @@ export function dataFrame(fields: DataFields = {}): Frame {
 }
 
 /** A hello frame. */
-export function helloFrame(at: number, echo: number, flags = 0, from: ProcessId = 1): Frame {
+export function helloFrame(
+  sentAt: number,
+  echoedSentAt: number,
+  flags = 0,
+  from: ProcessId = 1,
+): Frame {
   const frame = new Frame(SIZE);
   frame.kind = FrameKind.hello;
-  Object.assign(frame, { from, flags, at, echo } satisfies Partial<Frame>);
+  Object.assign(frame, { from, flags, sentAt, echoedSentAt } satisfies Partial<Frame>);
   return frame;
 }
 
 export function bestEffortFrame(
   bestEffortSeq: number,
   payload: Uint8Array,
-  fragment = 0,
-  fragments = 1,
+  fragmentIndex = 0,
+  fragmentCount = 1,
 ): Frame {
   const frame = new Frame(SIZE);
   frame.kind = FrameKind.bestEffort;
-  Object.assign(frame, { from: 1, bestEffortSeq, fragment, fragments } satisfies Partial<Frame>);
+  Object.assign(
+    frame,
+    { from: 1, bestEffortSeq, fragmentIndex, fragmentCount } satisfies Partial<Frame>,
+  );
   frame.payloads.push(payload);
   return frame;
 }
@@ -102,14 +110,23 @@ export function datagramsOf(frame: Frame, maxDatagramBytes = 1400, run = RUN): U
 export function documentedArray(frame: Frame, run = RUN): Value[] {
   const head = [1, frame.kind, run, frame.from, frame.flags];
   if (frame.kind === FrameKind.hello) {
-    return [...head, new Float(frame.at), new Float(frame.echo)];
+    return [...head, new Float(frame.sentAt), new Float(frame.echoedSentAt)];
   }
   if (frame.kind === FrameKind.bestEffort) {
-    return [...head, frame.bestEffortSeq, frame.fragment, frame.fragments, frame.payloads[0]!];
+    return [
+      ...head,
+      frame.bestEffortSeq,
+      frame.fragmentIndex,
+      frame.fragmentCount,
+      frame.payloads[0]!,
+    ];
   }
-  const segments = frame.times.flatMap((time, i) => [time, frame.kinds[i]!, frame.payloads[i]!]);
-  const { clock, sent, acks, gaps, firstSeq } = frame;
-  return [...head, clock, sent, [...acks], [...gaps], firstSeq, segments];
+  const segments = frame.timestamps.flatMap((
+    time,
+    i,
+  ) => [time, frame.kinds[i]!, frame.payloads[i]!]);
+  const { clock, lastSentSeq, acks, gaps, firstSeq } = frame;
+  return [...head, clock, lastSentSeq, [...acks], [...gaps], firstSeq, segments];
 }
 
 /** The same with floats as bare numbers: what a library decodes. */
@@ -152,12 +169,12 @@ export function assertInRange(
   assertInteger(frame.flags, 0, 3);
   assert.ok([0, 1, 2, FrameKind.parity].includes(frame.kind));
   if (frame.kind === FrameKind.hello) {
-    assert.ok(Number.isFinite(frame.at) && Number.isFinite(frame.echo));
+    assert.ok(Number.isFinite(frame.sentAt) && Number.isFinite(frame.echoedSentAt));
     assert.equal(frame.payloads.length, 0);
   } else if (frame.kind === FrameKind.bestEffort) {
     assertInteger(frame.bestEffortSeq, 1, MAX_SEQ);
-    assertInteger(frame.fragments, 1, MAX_FRAGMENTS);
-    assertInteger(frame.fragment, 0, frame.fragments - 1);
+    assertInteger(frame.fragmentCount, 1, MAX_FRAGMENTS);
+    assertInteger(frame.fragmentIndex, 0, frame.fragmentCount - 1);
     assert.equal(frame.payloads.length, 1);
   } else {
     assertDataInRange(frame, size, highestKind);
@@ -165,20 +182,20 @@ export function assertInRange(
 }
 
 function assertDataInRange(frame: Frame, size: number, highestKind: number): void {
-  assertInteger(frame.clock, 0, MAX_TIME);
-  assertInteger(frame.sent, 0, MAX_SEQ);
+  assertInteger(frame.clock, 0, MAX_LOGICAL_TIME);
+  assertInteger(frame.lastSentSeq, 0, MAX_SEQ);
   assert.equal(frame.acks.length, size);
-  assertInteger(frame.gaps.length / 2, 0, MAX_GAPS);
+  assertInteger(frame.gaps.length / 2, 0, MAX_GAPS_PER_FRAME);
   for (let i = 0; i < frame.gaps.length; i += 2) {
     assertInteger(frame.gaps[i]!, 1, frame.gaps[i + 1]!);
     assertInteger(frame.gaps[i + 1]!, 1, MAX_SEQ);
   }
-  const count = frame.times.length;
+  const count = frame.timestamps.length;
   assert.equal(frame.kinds.length, count);
   assert.equal(frame.payloads.length, count);
-  if (count > 0) assertInteger(frame.firstSeq, 1, frame.sent - count + 1);
+  if (count > 0) assertInteger(frame.firstSeq, 1, frame.lastSentSeq - count + 1);
   for (let i = 0; i < count; i++) {
-    assertInteger(frame.times[i]!, frame.times[i - 1] ?? 0, frame.clock);
+    assertInteger(frame.timestamps[i]!, frame.timestamps[i - 1] ?? 0, frame.clock);
     assertInteger(frame.kinds[i]!, 0, highestKind);
     assert.ok(frame.payloads[i] instanceof Uint8Array);
     if (frame.kinds[i] === SegmentKind.stop) assert.equal(frame.payloads[i]!.length, 4);
@@ -188,7 +205,7 @@ function assertDataInRange(frame: Frame, size: number, highestKind: number): voi
 
 function assertPositionsInRange(payload: Uint8Array, size: number): void {
   const count = positionCount(payload);
-  assertInteger(count, 1, MAX_POSITIONS);
+  assertInteger(count, 1, MAX_POSITIONS_PER_SEGMENT);
   for (let i = 0; i < count; i++) assertInteger(processAt(payload, i), 0, size - 1);
 }
 

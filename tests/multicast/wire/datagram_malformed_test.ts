@@ -4,9 +4,9 @@ import { ORDERS } from "../../../src/base/process.ts";
 import {
   highestSegmentKind,
   MAX_FRAGMENTS,
-  MAX_POSITIONS,
+  MAX_LOGICAL_TIME,
+  MAX_POSITIONS_PER_SEGMENT,
   MAX_SEQ,
-  MAX_TIME,
 } from "../../../src/multicast/protocol/frame.ts";
 import { writePositions } from "../../../src/multicast/protocol/positions.ts";
 import { Float, Raw, type Value, writeMsgpack } from "../../codec/any_msgpack.ts";
@@ -148,7 +148,7 @@ const FORGED: Record<string, Value> = {
   "a sender far outside the group": forged(HELLO, { 3: 2 ** 32 }),
   "an unknown flag": forged(DATA, { 4: 4 }),
   "an unknown flag in a hello": forged(HELLO, { 4: 4 + 1 }),
-  "a clock of 2^48": forged(DATA, { 5: MAX_TIME + 1 }),
+  "a clock of 2^48": forged(DATA, { 5: MAX_LOGICAL_TIME + 1 }),
   "a clock of 2^53": forged(DATA, { 5: 2n ** 53n }),
   "a clock of 2^64 - 1": forged(DATA, { 5: 2n ** 64n - 1n }),
   "2^32 segments sent": forged(DATA, { 6: MAX_SEQ + 1 }),
@@ -176,7 +176,7 @@ const FORGED: Record<string, Value> = {
   "a last stamp that falls": forged(DATA, {
     10: [100, 0, text("a"), 300, 0, text("b"), 299, 0, text("c")],
   }),
-  "a stamp of 2^48": forged(DATA, { 10: [MAX_TIME + 1, 0, text("a")] }),
+  "a stamp of 2^48": forged(DATA, { 10: [MAX_LOGICAL_TIME + 1, 0, text("a")] }),
   "a stamp of 2^53": forged(DATA, { 10: [2n ** 53n, 0, text("a")] }),
   "a stop marker without a number": forged(DATA, { 10: [1, 2, new Uint8Array(0)] }),
   "a stop marker of 3 bytes": forged(DATA, { 10: [1, 2, new Uint8Array(3)] }),
@@ -230,7 +230,7 @@ const FORGED_POSITIONS: Record<string, Uint8Array> = {
   "a process outside the group": writePositions([[3, 1]]),
   "a process far outside the group": writePositions([[2 ** 32 - 1, 1]]),
   "a last process outside the group": writePositions([[0, 1], [1, 1], [2, 1], [3, 1]]),
-  "a position too many": new Uint8Array((MAX_POSITIONS + 1) * 8),
+  "a position too many": new Uint8Array((MAX_POSITIONS_PER_SEGMENT + 1) * 8),
 };
 
 for (const [name, payload] of Object.entries(FORGED_POSITIONS)) {

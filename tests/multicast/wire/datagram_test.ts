@@ -7,15 +7,15 @@ import {
   Frame,
   FrameKind,
   MAX_FRAGMENTS,
-  MAX_GAPS,
-  MAX_POSITIONS,
+  MAX_GAPS_PER_FRAME,
+  MAX_LOGICAL_TIME,
+  MAX_POSITIONS_PER_SEGMENT,
   MAX_SEQ,
-  MAX_TIME,
   SegmentKind,
 } from "../../../src/multicast/protocol/frame.ts";
 import { writePositions } from "../../../src/multicast/protocol/positions.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
-import { DatagramWriter, headerBytes } from "../../../src/multicast/wire/datagram_writer.ts";
+import { DatagramWriter, maxHeaderBytes } from "../../../src/multicast/wire/datagram_writer.ts";
 import { type Value, widest, writeMsgpack } from "../../codec/any_msgpack.ts";
 import {
   bestEffortFrame,
@@ -57,18 +57,22 @@ const FRAMES: Record<string, Frame> = {
   }),
   "a sequencer's position": dataFrame({ segments: [[0, 3, writePositions([[2, 1]])]] }),
   "as many positions as there may be": dataFrame({
-    segments: [[0, 3, writePositions(Array.from({ length: MAX_POSITIONS }, () => [2, MAX_SEQ]))]],
+    segments: [[
+      0,
+      3,
+      writePositions(Array.from({ length: MAX_POSITIONS_PER_SEGMENT }, () => [2, MAX_SEQ])),
+    ]],
   }),
   "a best-effort message": bestEffortFrame(17, text("loose")),
   "a best-effort fragment": bestEffortFrame(17, text("loose"), 2, 5),
   "an empty best-effort message": bestEffortFrame(1, new Uint8Array(0)),
   "the highest numbers": dataFrame({
-    clock: MAX_TIME,
+    clock: MAX_LOGICAL_TIME,
     sent: MAX_SEQ,
     acks: [MAX_SEQ, MAX_SEQ, MAX_SEQ],
     gaps: [1, MAX_SEQ, MAX_SEQ, MAX_SEQ],
     firstSeq: MAX_SEQ,
-    segments: [[MAX_TIME, 2, stopPayload(MAX_SEQ)]],
+    segments: [[MAX_LOGICAL_TIME, 2, stopPayload(MAX_SEQ)]],
   }),
   "the highest best-effort number": bestEffortFrame(
     MAX_SEQ,
@@ -77,7 +81,7 @@ const FRAMES: Record<string, Frame> = {
     MAX_FRAGMENTS,
   ),
   "as many gaps as there may be": dataFrame({
-    gaps: Array.from({ length: 2 * MAX_GAPS }, (_, i) => MAX_SEQ - 1000 + i),
+    gaps: Array.from({ length: 2 * MAX_GAPS_PER_FRAME }, (_, i) => MAX_SEQ - 1000 + i),
   }),
 };
 
@@ -111,7 +115,7 @@ function readOk(bytes: Uint8Array): Frame {
 Deno.test("numbers come back around every width's limit", () => {
   const limits = [8, 16, 32, 48].flatMap((bits) => [2 ** bits - 2, 2 ** bits - 1]);
   for (const value of [0, 1, 127, 128, ...limits, ...limits.map((limit) => limit + 2)]) {
-    if (value > MAX_TIME) continue;
+    if (value > MAX_LOGICAL_TIME) continue;
     const seq = Math.min(Math.max(value, 1), MAX_SEQ);
     const frame = dataFrame({
       clock: value,
@@ -165,14 +169,14 @@ Deno.test("a segment that fits into no datagram is refused, and the writer stays
 
 Deno.test("a fragment of the largest size leaves room for the largest header", () => {
   for (const size of [1, 2, 3, 15, 16, 100, 200]) {
-    const fragmentBytes = 1400 - headerBytes(size);
+    const fragmentBytes = 1400 - maxHeaderBytes(size);
     const frame = dataFrame({
       from: size - 1,
-      clock: MAX_TIME,
+      clock: MAX_LOGICAL_TIME,
       sent: MAX_SEQ,
       acks: new Array(size).fill(MAX_SEQ),
       firstSeq: MAX_SEQ,
-      segments: [[MAX_TIME, 1, new Uint8Array(fragmentBytes)]],
+      segments: [[MAX_LOGICAL_TIME, 1, new Uint8Array(fragmentBytes)]],
     });
     for (const datagram of datagramsOf(frame, 1400, 2 ** 53 - 1)) {
       assert.ok(datagram.length <= 1400, `${datagram.length} bytes in a group of ${size}`);
@@ -185,7 +189,7 @@ Deno.test("a fragment of the largest size leaves room for the largest header", (
 
 Deno.test("a frame of many segments is cut into datagrams without a gap between them", () => {
   const segment = fc.tuple(
-    fc.integer({ min: 0, max: MAX_TIME }),
+    fc.integer({ min: 0, max: MAX_LOGICAL_TIME }),
     fc.integer({ min: 0, max: 1 }),
     fc.uint8Array({ maxLength: 300 }),
   );
@@ -201,7 +205,7 @@ Deno.test("a frame of many segments is cut into datagrams without a gap between 
     const segments = unsorted.toSorted(([a], [b]) => a - b);
     const acks = Array.from({ length: size }, (_, p) => p * 1000);
     const gaps = Array.from({ length: 2 * gapCount }, (_, i) => i + 1);
-    const frame = dataFrame({ clock: MAX_TIME, acks, gaps, firstSeq, segments });
+    const frame = dataFrame({ clock: MAX_LOGICAL_TIME, acks, gaps, firstSeq, segments });
 
     let next = firstSeq;
     const found: Segment[] = [];
@@ -210,19 +214,22 @@ Deno.test("a frame of many segments is cut into datagrams without a gap between 
       assert.equal(result, "frame");
       assert.deepEqual(decodeValue(datagram), decoded(documentedArray(part)));
       assert.equal(part.firstSeq, next);
-      assert.equal(part.sent, frame.sent);
+      assert.equal(part.lastSentSeq, frame.lastSentSeq);
       assert.deepEqual([...part.acks], acks);
       assert.deepEqual(part.gaps, i === 0 ? gaps : []);
-      assert.ok(datagram.length <= maxDatagramBytes || part.times.length <= 1);
-      part.times.forEach((time, k) => found.push([time, part.kinds[k]!, part.payloads[k]!]));
-      next += part.times.length;
+      assert.ok(datagram.length <= maxDatagramBytes || part.timestamps.length <= 1);
+      part.timestamps.forEach((time, k) => found.push([time, part.kinds[k]!, part.payloads[k]!]));
+      next += part.timestamps.length;
     }
     assert.deepEqual(found, segments);
   }));
 });
 
 Deno.test("datagrams are filled: one more segment would not have fitted", () => {
-  const segments = Array.from({ length: 500 }, (): Segment => [MAX_TIME, 0, new Uint8Array(50)]);
+  const segments = Array.from(
+    { length: 500 },
+    (): Segment => [MAX_LOGICAL_TIME, 0, new Uint8Array(50)],
+  );
   const datagrams = datagramsOf(dataFrame({ segments }), 1400);
   for (const datagram of datagrams.slice(0, -1)) {
     // A segment has 15 bytes beside its payload at most, 12 here.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { computeParity, restore } from "../../../src/multicast/wire/erasure_code.ts";
+import { computeParity, reconstructBlocks } from "../../../src/multicast/wire/erasure_code.ts";
 import { effort } from "../../effort.ts";
 
 Deno.test("any missing blocks are reconstructed from as many parities", () => {
@@ -16,7 +16,10 @@ Deno.test("any missing blocks are reconstructed from as many parities", () => {
           const j = next(20);
           parities.set(j, computeParity(data, j));
         }
-        const restored = restore(data.map((block, i) => missing.has(i) ? null : block), parities);
+        const restored = reconstructBlocks(
+          data.map((block, i) => missing.has(i) ? null : block),
+          parities,
+        );
         const expected = data.filter((_, i) => missing.has(i));
         const length = [...parities.values()][0]!.length;
         for (const [i, block] of expected.entries()) {

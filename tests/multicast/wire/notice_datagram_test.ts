@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { decodeNotice, encodeNotice } from "../../../src/multicast/wire/notice_datagram.ts";
+import { decodeFeedback, encodeFeedback } from "../../../src/multicast/wire/notice_datagram.ts";
 
 Deno.test("feedback datagrams round-trip", () => {
   for (
     const feedback of [
-      { run: 1, from: 0, about: "pace", value: 1 },
-      { run: 2 ** 48 - 1, from: 199, about: "pace", value: 999_999_999_999 },
-      { run: 7, from: 3, about: "lost", value: 10_000 },
+      { run: 1, from: 0, kind: "pace", value: 1 },
+      { run: 2 ** 48 - 1, from: 199, kind: "pace", value: 999_999_999_999 },
+      { run: 7, from: 3, kind: "lost", value: 10_000 },
     ] as const
-  ) assert.deepEqual(decodeNotice(encodeNotice(feedback)), feedback);
+  ) assert.deepEqual(decodeFeedback(encodeFeedback(feedback)), feedback);
 });
 
 Deno.test("other text that starts like feedback is rejected", () => {
@@ -23,5 +23,7 @@ Deno.test("other text that starts like feedback is rejected", () => {
     "mpcomm found 1 2 3",
     `mpcomm lost 1 2 3${"0".repeat(60_000)}`,
   ];
-  for (const text of texts) assert.equal(decodeNotice(new TextEncoder().encode(text)), null, text);
+  for (const text of texts) {
+    assert.equal(decodeFeedback(new TextEncoder().encode(text)), null, text);
+  }
 });

@@ -22,19 +22,19 @@ class Stream {
       { from: 1, stripe, datagramBytes, firstSeq: this.#sent + 1 } satisfies Partial<Frame>,
     );
     for (const payload of payloads) frame.push(++this.#sent, 0, payload);
-    frame.clock = frame.sent = this.#sent;
+    frame.clock = frame.lastSentSeq = this.#sent;
     return this.#write(frame);
   }
 
   /** Returns the datagrams of the stripe's parity with this index. */
-  parities(parity: number): Uint8Array[] {
+  parities(parityIndex: number): Uint8Array[] {
     const { stripe } = this;
     const fields: Partial<Frame> = {
       kind: FrameKind.parity,
       from: 1,
       clock: this.#sent,
       stripe,
-      parity,
+      parityIndex,
     };
     return this.#write(Object.assign(new Frame(SIZE), fields));
   }
@@ -117,7 +117,7 @@ Deno.test("a retransmission of part of a datagram doesn't replace the whole one"
   const retransmission = new Frame(SIZE);
   Object.assign(
     retransmission,
-    { from: 1, clock: 9, sent: 3, firstSeq: 2 } satisfies Partial<Frame>,
+    { from: 1, clock: 9, lastSentSeq: 3, firstSeq: 2 } satisfies Partial<Frame>,
   );
   retransmission.push(
     2,

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { decodePorts, encodePorts } from "../../../src/multicast/wire/port_datagram.ts";
+import { decodePortMessage, encodePortMessage } from "../../../src/multicast/wire/port_datagram.ts";
 
 const question = { run: 2 ** 48 - 1, from: 2 ** 32 - 1, port: 65_535, ports: null };
 const answer = { ...question, ports: Array.from({ length: 15 }, (_, i) => 65_000 + i) };
 
 Deno.test("questions and answers about ports are read as they were written", () => {
   for (const message of [question, answer, { ...answer, ports: [] }]) {
-    assert.deepEqual(decodePorts(encodePorts(message)), message);
+    assert.deepEqual(decodePortMessage(encodePortMessage(message)), message);
   }
 });
 
@@ -25,5 +25,7 @@ Deno.test("other text that starts like a port message is rejected", () => {
     `mpcomm ports 1 2 3${" 4".repeat(16)}`,
     `mpcomm ports 1 2 3${" 4".repeat(20_000)}`,
   ];
-  for (const text of texts) assert.equal(decodePorts(new TextEncoder().encode(text)), null, text);
+  for (const text of texts) {
+    assert.equal(decodePortMessage(new TextEncoder().encode(text)), null, text);
+  }
 });

@@ -4,11 +4,11 @@ import { Buffer } from "node:buffer";
 import fc from "fast-check";
 
 import {
-  EARLY_MS,
+  EARLY_RELEASE_MS,
   LinkEmulator,
   MAX_IN_FLIGHT_BYTES,
   OVERHEAD_BYTES,
-  POLL_MS,
+  POLLING_THRESHOLD_MS,
 } from "../../../src/net/emulation/link_emulator.ts";
 import { type LinkSpec, PERFECT_LINK } from "../../../src/net/emulation/link_spec.ts";
 import { VirtualClock } from "../../os/virtual_clock.ts";
@@ -98,7 +98,7 @@ Deno.test("drained waits until nothing is in flight, or everything is dropped", 
 });
 
 Deno.test("a datagram is transmitted when its delay is over", () => {
-  for (const delayMs of [0.1, POLL_MS, 40, 3_600_000]) {
+  for (const delayMs of [0.1, POLLING_THRESHOLD_MS, 40, 3_600_000]) {
     const world = new World({ delayMs });
     world.send(1, 7);
     assert.equal(world.transmitted.length, 0);
@@ -277,7 +277,7 @@ Deno.test("one timer serves everything in flight", () => {
 });
 
 Deno.test("a long delay is waited for by a timer and a short one by polling", () => {
-  const long = new World({ delayMs: POLL_MS });
+  const long = new World({ delayMs: POLLING_THRESHOLD_MS });
   long.send(1, 1);
   long.clock.settle();
   assert.equal(long.clock.turnCalls, 0);
@@ -300,7 +300,9 @@ Deno.test("polling ends with the last short delay, and a timer takes over", () =
 });
 
 Deno.test("a timer that fires too early transmits nothing that is due later than the tolerance", () => {
-  for (const [errorMs, expectedMs] of [[-0.4, 39.6], [-EARLY_MS, 39.5], [-0.8, 40]] as const) {
+  for (
+    const [errorMs, expectedMs] of [[-0.4, 39.6], [-EARLY_RELEASE_MS, 39.5], [-0.8, 40]] as const
+  ) {
     const world = new World({ delayMs: 40 });
     world.clock.timerErrorMs = errorMs;
     world.send(1, 1);
@@ -406,7 +408,7 @@ Deno.test("the machine's clock waits for short and long delays, and leaves nothi
   }
   await promise;
   for (const [to, delay] of delays.entries()) {
-    assert.ok(waited[to]! >= delay - EARLY_MS, `${waited[to]} of ${delay}`);
+    assert.ok(waited[to]! >= delay - EARLY_RELEASE_MS, `${waited[to]} of ${delay}`);
   }
   emulator.close();
 });

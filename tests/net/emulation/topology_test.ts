@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { PERFECT_LINK } from "../../../src/net/emulation/link_spec.ts";
 import { AWS_2020, LAN } from "../../../src/net/emulation/topologies.ts";
-import { createTopology, knownRegion, regionOf } from "../../../src/net/emulation/topology.ts";
+import { checkRegion, createTopology, regionOf } from "../../../src/net/emulation/topology.ts";
 
 /** Perfect links between all of the regions. */
 function connected(name: string, ...regions: string[]) {
@@ -17,11 +17,11 @@ Deno.test("an unknown region is named, with the known ones", () => {
       () => topology.link("x", "a"),
       () => topology.link("a", "x"),
       () => topology.roundTripMs("b", "x"),
-      () => knownRegion(topology, "x"),
+      () => checkRegion(topology, "x"),
     ]
   ) assert.throws(ask, { name: "RangeError", message });
   assert.throws(() => topology.link("toString", "__proto__"), RangeError);
-  assert.equal(knownRegion(topology, "b"), "b");
+  assert.equal(checkRegion(topology, "b"), "b");
 });
 
 Deno.test("regions are assigned round-robin", () => {

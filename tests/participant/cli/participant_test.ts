@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
-import { USE_EXEC } from "../../../src/participant/cli/participant_args.ts";
+import { EXEC_HINT } from "../../../src/participant/cli/participant_args.ts";
 import { ask } from "../../cli/nodes.ts";
 import { assertRefused, type Program, runToEnd } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
@@ -366,8 +366,8 @@ ioTest("options that are missing or don't go together are refused", async () => 
     [id, "--log is missing (or a config file)"],
     [all.slice(0, 4), "--coordinator is missing (or a config file)"],
     [["a.conf", "msend"], "msend: needs --stdin"],
-    [["msend", "hello", ...all], `"hello": ${USE_EXEC}`],
-    [["join", ...all], `join: no such file or folder; ${USE_EXEC}`],
+    [["msend", "hello", ...all], `"hello": ${EXEC_HINT}`],
+    [["join", ...all], `join: no such file or folder; ${EXEC_HINT}`],
     [[...all, "--stdin"], "--stdin: only works with msend, as in msend --stdin"],
     [["a.conf", "--exec", "x", "msend", "--stdin"], "--exec: can't be used with msend --stdin"],
   ];

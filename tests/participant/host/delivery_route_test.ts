@@ -15,7 +15,7 @@ import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TcpProxy } from "../../persistent/host/tcp_proxy.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 import { FakeCoordinator, ok } from "./fake_coordinator.ts";
 
 function unusedAddress(): Address {
@@ -25,7 +25,7 @@ function unusedAddress(): Address {
 /** A participant, and all that it has reported. */
 class Member {
   readonly events: ParticipantEvent[] = [];
-  readonly #changed = new News(() => JSON.stringify(this.events));
+  readonly #changed = new Waiter(() => JSON.stringify(this.events));
   host!: ParticipantHost;
 
   get warnings(): string[] {
@@ -40,7 +40,7 @@ class Member {
 
   note(event: ParticipantEvent): void {
     this.events.push(event);
-    this.#changed.tell();
+    this.#changed.notify();
   }
 
   count(type: ParticipantEvent["type"]): number {
@@ -85,7 +85,7 @@ class Stage implements AsyncDisposable {
       coordinator: this.address,
       takeOver: false,
       timeoutMs: 60_000,
-      unconnectedMs: 50,
+      disconnectedPollMs: 50,
       onEvent: (event) => member.note(event),
       ...options,
     });
@@ -125,7 +125,11 @@ ioTest("join falls back if the port is blocked later, and loses nothing", async 
   await using stage = await Stage.start();
   const listen = unusedAddress();
   using forwarding = await TcpProxy.start(listen);
-  const ada = await stage.member({ listen, advertise: forwarding.address, unconnectedMs: 300 });
+  const ada = await stage.member({
+    listen,
+    advertise: forwarding.address,
+    disconnectedPollMs: 300,
+  });
   await ada.host.join();
   await ada.echo("before");
   forwarding[Symbol.dispose]();
@@ -165,7 +169,11 @@ ioTest("an outbound member continues after a restart and after a restore", async
 ioTest("an outbound member reconnects when the NAT has forgotten its connection", async () => {
   await using stage = await Stage.start();
   using nat = await TcpProxy.start(stage.address);
-  const ada = await stage.member({ noListen: true, coordinator: nat.address, silentMs: 300 });
+  const ada = await stage.member({
+    noListen: true,
+    coordinator: nat.address,
+    heartbeatTimeoutMs: 300,
+  });
   await ada.host.join();
   nat.forget();
   await ada.echo("hello");

@@ -62,7 +62,7 @@ for (const { what, act, old } of MEDDLING) {
   ioTest(`a log that is ${what} continues at its path, and records where`, async () => {
     using folder = new TemporaryFolder();
     const { log, reported, path } = await openLog(`${folder}`);
-    log.remark([{ type: "store", store: STORE, after: 40, id: "mia" }]);
+    log.appendMarkers([{ type: "store", store: STORE, after: 40, id: "mia" }]);
     log.append([41, 42, 43].map(message));
     await log.flush();
     act(path);
@@ -86,7 +86,7 @@ ioTest("messages aren't acknowledged until they can be written at the log's path
   Deno.mkdirSync(`${folder}/mount`);
   const warning = Promise.withResolvers<string>();
   const { log, reported, path } = await openLog(`${folder}/mount`, warning.resolve);
-  log.remark([{ type: "store", store: STORE, after: 0, id: "mia" }]);
+  log.appendMarkers([{ type: "store", store: STORE, after: 0, id: "mia" }]);
   log.append([message(1)]);
   await log.flush();
   Deno.renameSync(`${folder}/mount`, `${folder}/gone`);
@@ -107,7 +107,7 @@ ioTest("messages aren't acknowledged until they can be written at the log's path
 ioTest("a log that was saved in an editor continues, unless it is in UTF-16", async () => {
   using folder = new TemporaryFolder();
   const { log, path } = await openLog(`${folder}`);
-  log.remark([{ type: "store", store: STORE, after: 0, id: "mia" }]);
+  log.appendMarkers([{ type: "store", store: STORE, after: 0, id: "mia" }]);
   log.append([message(1), message(2)]);
   await log.close();
   const text = Deno.readTextFileSync(path);

@@ -15,7 +15,7 @@ async function logMore(path: string, count: number, rotation?: Rotation): Promis
     onLogged: () => {},
     onWarning: (reason) => warnings.push(reason),
   });
-  if (!log.state.isMember) log.remark([{ type: "store", store: "s", after: 0, id: "a" }]);
+  if (!log.state.isMember) log.appendMarkers([{ type: "store", store: "s", after: 0, id: "a" }]);
   for (let i = 0; i < count; i++) {
     const payload = new Uint8Array(300).fill(120);
     log.append([{ seq: log.state.logged + 1, at: 1000, sender: "b", payload }]);

@@ -268,7 +268,7 @@ ioTest(
       if (++asked === 2) said = undefined;
       return status(said, stage.session.address.port);
     }, {
-      unconnectedMs: 20,
+      disconnectedPollMs: 20,
       onEvent: (event) => {
         if (event.type === "warning") warnings.push(event.reason);
         if (event.type === "changed") changed.resolve();
@@ -294,7 +294,7 @@ for (const acceptsMove of [true, undefined]) {
       if (request.type !== "status") return ok(request);
       if (++asked === 2) askedTwice.resolve();
       return { ...status("online", stage.session.address.port, "203.0.113.1"), acceptsMove };
-    }, { unconnectedMs: 20, listen: { host: "0.0.0.0", port: 0 } });
+    }, { disconnectedPollMs: 20, listen: { host: "0.0.0.0", port: 0 } });
     await stage.host.register();
     const { address, session } = stage.session;
     await askedTwice.promise;
@@ -315,7 +315,7 @@ ioTest(
         return ++asked === 1 ? status("offline") : status("online", stage.session.address.port);
       },
       {
-        unconnectedMs: 20,
+        disconnectedPollMs: 20,
         listen: { host: "127.0.0.1", port: freePort() },
         onEvent: ({ type }) => type === "changed" && back.resolve(stage.host.join()),
       },
@@ -353,7 +353,7 @@ ioTest("a coordinator that promises heartbeats and sends none times out", async 
   const onEvent = (event: ParticipantEvent) => {
     if (event.type === "unconnected") gone.resolve(event.reason);
   };
-  await using stage = await Stage.open(ok, { silentMs: 100, onEvent });
+  await using stage = await Stage.open(ok, { heartbeatTimeoutMs: 100, onEvent });
   await stage.host.register();
   using link = await stage.link(0, { alive: true });
   const opened = await link.hear();

@@ -8,8 +8,8 @@ import {
   MessageLineWriter,
   parsePayload,
 } from "../../../src/participant/host/participant_log_line.ts";
-import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
-import { MAX_EPOCH_ID, MAX_EPOCHS } from "../../../src/persistent/protocol/store_history.ts";
+import { MAX_PAYLOAD_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
+import { MAX_EPOCH_ID_LENGTH, MAX_EPOCHS } from "../../../src/persistent/protocol/store_history.ts";
 import { ANY_CHARACTER } from "../../any_character.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -32,7 +32,7 @@ function testLog(name: string, test: (path: string) => Promise<void>): void {
 /** A log of messages 1 to `count` that is closed again. Returns its bytes. */
 async function writeLog(path: string, count: number): Promise<Uint8Array> {
   const log = await ParticipantLog.open(path, "a");
-  log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
+  log.appendMarkers([{ type: "store", store: STORE, after: 0, id: "a" }]);
   log.append(Array.from({ length: count }, (_, index) => message(index + 1)));
   await log.flush();
   await log.close();
@@ -72,8 +72,8 @@ Deno.test("every payload is one line without control characters, and can be read
 });
 
 Deno.test("the longest payload can be read back", () => {
-  const payload = new Uint8Array(MAX_TEXT_BYTES).fill(0x61);
-  assert.equal(parsePayload(formatPayload(payload)).length, MAX_TEXT_BYTES);
+  const payload = new Uint8Array(MAX_PAYLOAD_BYTES).fill(0x61);
+  assert.equal(parsePayload(formatPayload(payload)).length, MAX_PAYLOAD_BYTES);
 });
 
 Deno.test("bytes that aren't UTF-8 don't cost an exception each", () => {
@@ -106,7 +106,7 @@ Deno.test("messages with different times get different timestamps", () => {
 
 testLog("pending lines are written when the log is closed", async (path) => {
   const log = await ParticipantLog.open(path, "a");
-  log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
+  log.appendMarkers([{ type: "store", store: STORE, after: 0, id: "a" }]);
   const reported: number[] = [];
   log.setListener({
     onDurable() {},
@@ -150,7 +150,7 @@ ioTest("a log resumes where it ended, whatever its length", async () => {
 
 testLog("lines that are longer than what is read at a time are found too", async (path) => {
   const log = await ParticipantLog.open(path, "a");
-  log.remark([{ type: "store", store: STORE, after: 3, id: "a" }]);
+  log.appendMarkers([{ type: "store", store: STORE, after: 3, id: "a" }]);
   log.append([message(4, "x".repeat(200_000)), message(5, "\u0001".repeat(300_000))]);
   await log.close();
   assert.equal((await stateOf(path)).logged, 5);
@@ -228,7 +228,7 @@ testLog("the log of another ID is refused, and so is one that is open elsewhere"
   const message = `Cannot use ${path}: another process is using it`;
   assert.equal(other.lockError, message);
   await assert.rejects(other.claim(), { message });
-  log.remark([{ type: "deregistered" }]);
+  log.appendMarkers([{ type: "deregistered" }]);
   await log.close();
   await other.claim();
   assert.deepEqual([other.lockError, other.state], [null, { ...log.state, isMember: false }]);
@@ -239,17 +239,17 @@ testLog("a log records the membership and the store", async (path) => {
   await writeLog(path, 2);
   const log = await ParticipantLog.open(path, "a");
   assert.equal(log.state.logged, 2);
-  log.remark([{ type: "deregistered" }]);
+  log.appendMarkers([{ type: "deregistered" }]);
   const two = { store: STORE, logged: 2, at: message(2).at };
   assert.deepEqual(log.state, { ...two, isMember: false });
-  log.remark([{ type: "store", store: STORE, after: 9, id: "a" }]);
+  log.appendMarkers([{ type: "store", store: STORE, after: 9, id: "a" }]);
   log.append([message(10)]);
   await log.flush();
   const ten = { store: STORE, logged: 10, at: message(10).at };
   assert.deepEqual(await closeAndRead(log, path), { ...ten, isMember: true });
   const again = await ParticipantLog.open(path, "a");
-  again.remark([{ type: "store", store: "store-2", after: 3, id: "a" }]);
-  again.remark([{ type: "deregistered" }]);
+  again.appendMarkers([{ type: "store", store: "store-2", after: 3, id: "a" }]);
+  again.appendMarkers([{ type: "deregistered" }]);
   await again.flush();
   assert.deepEqual(await closeAndRead(again, path), {
     store: "store-2",
@@ -268,11 +268,11 @@ testLog("a log records the membership and the store", async (path) => {
 
 testLog("a log keeps its store's epochs, also in the file that replaces it", async (path) => {
   const epochs = Array.from({ length: MAX_EPOCHS }, (_, i) => ({
-    id: `${i}@`.padEnd(MAX_EPOCH_ID, "x"),
+    id: `${i}@`.padEnd(MAX_EPOCH_ID_LENGTH, "x"),
     after: 10 ** 14 + i,
   }));
   const log = await ParticipantLog.open(path, "a");
-  log.remark([
+  log.appendMarkers([
     { type: "store", store: STORE, after: 0, id: "a" },
     { type: "epochs", epochs: epochs.slice(0, 1) },
     { type: "epochs", epochs },
@@ -329,11 +329,11 @@ testLog(
       onLogged: (messages) => logged.push(...messages.map(({ seq }) => seq)),
       onWarning: assert.fail,
     });
-    log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
+    log.appendMarkers([{ type: "store", store: STORE, after: 0, id: "a" }]);
     log.append([message(1)]);
     await duringSync(() => {
       log.append([message(2)]);
-      log.remark([{ type: "store", store: "store-2", after: 6, id: "a" }]);
+      log.appendMarkers([{ type: "store", store: "store-2", after: 6, id: "a" }]);
       log.append([message(7)]);
     });
     await log.flush();
@@ -351,7 +351,7 @@ testLog("the frames of one push wait for the disk together", async (path) => {
     onLogged: ({ length }) => reported.push(length),
     onWarning: assert.fail,
   });
-  log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
+  log.appendMarkers([{ type: "store", store: STORE, after: 0, id: "a" }]);
   for (const seq of [1, 2, 3]) log.append([await Promise.resolve(message(seq))]);
   await log.close();
   assert.deepEqual(reported, [3]);
@@ -371,7 +371,7 @@ testLog("messages are reported once they are in the file, each once and in order
     },
     onWarning: assert.fail,
   });
-  log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
+  log.appendMarkers([{ type: "store", store: STORE, after: 0, id: "a" }]);
   const numbers = Array.from({ length: 300 }, (_, index) => index + 1);
   for (const number of numbers) {
     log.append([message(number)]);

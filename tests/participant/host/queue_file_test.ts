@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { QueueFile } from "../../../src/participant/host/queue_file.ts";
 import {
+  MAX_QUEUE_MESSAGES,
   MessageQueue,
-  QUEUE_MESSAGES_MAX,
 } from "../../../src/persistent/protocol/participant_queue.ts";
 import { failFolderSyncs } from "../../failing_disk.ts";
 import { ioTest } from "../../permissions.ts";
@@ -57,7 +57,7 @@ ioTest("a queue of format 1 opens, also torn by a crash or saved by an editor", 
     assert.deepEqual(queue.messages[0], {
       request: "r2",
       payload: bytesOf("two\n"),
-      isTried: true,
+      mayHaveBeenSent: true,
     });
     await queue.add("r5", bytesOf("five"));
     await queue.removeFirst();
@@ -107,7 +107,7 @@ ioTest("a message that can't be written isn't queued", async () => {
 
 Deno.test("a queue limits its messages and bytes", () => {
   for (
-    const [count, bytes, limit] of [[QUEUE_MESSAGES_MAX, 0, /10000 messages/], [
+    const [count, bytes, limit] of [[MAX_QUEUE_MESSAGES, 0, /10000 messages/], [
       16,
       2 ** 20,
       /16 MiB/,
@@ -115,11 +115,13 @@ Deno.test("a queue limits its messages and bytes", () => {
   ) {
     const queue = new MessageQueue();
     const payload = new Uint8Array(bytes);
-    while (queue.refusal(payload) === null) queue.add({ request: "r", payload, isTried: false });
+    while (queue.refusalReason(payload) === null) {
+      queue.add({ request: "r", payload, mayHaveBeenSent: false });
+    }
     assert.equal(queue.messages.length, count);
-    assert.match(queue.refusal(payload)!, limit);
+    assert.match(queue.refusalReason(payload)!, limit);
     queue.removeFirst();
-    assert.equal(queue.refusal(payload), null);
+    assert.equal(queue.refusalReason(payload), null);
   }
 });
 

@@ -157,8 +157,8 @@ ioTest("a region without a topology is a label, for lists and reports", async ()
   await inFolder(async (folder) => {
     const report = `${folder}/report.html`;
     await group.comparesCleanly(6, "--messages", "3", "--report", report);
-    const { orders } = await readReport(report);
-    assert.deepEqual(orders[0]!.processes.map(({ region }) => region), ["mars", null]);
+    const { runs } = await readReport(report);
+    assert.deepEqual(runs[0]!.processes.map(({ region }) => region), ["mars", null]);
   });
   const listed = group.manager.members().map(({ name, region }) => `${name} ${region}`);
   assert.deepEqual(listed.toSorted(), ["p0 mars", "p1 null"]);

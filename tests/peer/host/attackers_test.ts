@@ -1,11 +1,11 @@
 /** Attackers flood the ports of a group, in bounded loops, while the group keeps working. */
 
 import assert from "node:assert/strict";
-import { NO_PLAN } from "../../../src/base/fault_plan.ts";
+import { EMPTY_FAULT_PLAN } from "../../../src/base/fault_plan.ts";
 import { Comparison } from "../../../src/compare/host/comparison.ts";
 import type { Member } from "../../../src/manager/wire/manager_messages.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
-import { sealWith } from "../../../src/net/sealed_stream.ts";
+import { createGroupCipher } from "../../../src/net/sealed_stream.ts";
 import { PeerHost } from "../../../src/peer/host/peer_host.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -21,7 +21,7 @@ const SPEC = {
   log: true,
   timeoutMs: 60_000,
   failureTimeoutMs: 30_000,
-  plan: NO_PLAN,
+  plan: EMPTY_FAULT_PLAN,
 } as const;
 
 /** Greetings of other programs, and frames that claim to be as long as possible. */
@@ -59,7 +59,8 @@ for (const isClosed of [true, false]) {
   ioTest(
     `${isClosed ? "a closed" : "an open"} group works while attackers flood its ports`,
     async () => {
-      const open = () => new Authenticator(isClosed ? sealWith(new Uint8Array(32).fill(7)) : null);
+      const open = () =>
+        new Authenticator(isClosed ? createGroupCipher(new Uint8Array(32).fill(7)) : null);
       const authenticators = [open(), open(), open()];
       const peers = await Promise.all(authenticators.map((authenticator) =>
         PeerHost.open({

@@ -4,13 +4,13 @@ import { once } from "node:events";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
 import { type DatagramHandler, DatagramSocket } from "../../../src/net/datagram_socket.ts";
-import { sealWith } from "../../../src/net/sealed_stream.ts";
+import { createGroupCipher } from "../../../src/net/sealed_stream.ts";
 import { GroupHost } from "../../../src/peer/host/group_host.ts";
 import { Payloads } from "../../../src/peer/host/payload.ts";
 import { NaiveClient } from "../../docs/naive_client.ts";
 import { NaiveSeal } from "../../docs/naive_seal.ts";
 import { ioTest } from "../../permissions.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 
 const ANY = { host: "127.0.0.1", port: 0 };
 const PAYLOAD_BYTES = 40;
@@ -19,11 +19,11 @@ const MESSAGES = 20;
 
 /** A socket whose handler comes later. */
 class Node implements DatagramHandler {
-  readonly #changed: News;
+  readonly #changed: Waiter;
   socket!: DatagramSocket;
   host: GroupHost | null = null;
 
-  constructor(changed: News) {
+  constructor(changed: Waiter) {
     this.#changed = changed;
   }
 
@@ -33,7 +33,7 @@ class Node implements DatagramHandler {
 
   endTurn(): void {
     this.host?.endTurn();
-    this.#changed.tell();
+    this.#changed.notify();
   }
 }
 
@@ -45,7 +45,7 @@ function startClient(
   socket: Socket,
   members: readonly Member[],
   secret: Uint8Array | null,
-  changed: News,
+  changed: Waiter,
 ) {
   const self = members.length - 1;
   const payloads = new Payloads(PAYLOAD_BYTES);
@@ -65,12 +65,12 @@ function startClient(
   socket.on("message", (bytes, { port }) => {
     const text = seal ? seal.receive(bytes, port) : bytes;
     if (text) client.receive(text, performance.now());
-    changed.tell();
+    changed.notify();
   });
   let count = 0;
   const ticking = setInterval(() => {
-    if (client.ready && count < MESSAGES) {
-      client.multicast(new TextDecoder().decode(payloads.make(self, ++count)));
+    if (client.isReady && count < MESSAGES) {
+      client.multicast(new TextDecoder().decode(payloads.create(self, ++count)));
       if (count === MESSAGES) client.stop(MESSAGES);
     }
     client.tick(performance.now());
@@ -80,10 +80,10 @@ function startClient(
 
 /** Lets two processes and a client multicast until all have everything. */
 async function runWithClient(secret: Uint8Array | null): Promise<void> {
-  const changed = new News();
+  const changed = new Waiter();
   const nodes = [new Node(changed), new Node(changed)];
   for (const node of nodes) {
-    const authenticator = new Authenticator(secret && sealWith(secret), assert.fail);
+    const authenticator = new Authenticator(secret && createGroupCipher(secret), assert.fail);
     node.socket = await DatagramSocket.open(ANY, node, authenticator);
   }
   const socket = createSocket("udp4").bind(ANY.port, ANY.host);
@@ -116,11 +116,11 @@ async function runWithClient(secret: Uint8Array | null): Promise<void> {
     using running = startClient(socket, members, secret, changed);
     await changed.until(
       "end",
-      () => running.client.complete && nodes.every(({ host }) => host!.complete),
+      () => running.client.complete && nodes.every(({ host }) => host!.isComplete),
     );
   }
   for (const { host } of nodes) {
-    assert.deepEqual([host!.malformed, host!.corrupted], [0, 0]);
+    assert.deepEqual([host!.malformed, host!.corruptedCount], [0, 0]);
     assert.equal(host!.group.deliveredCount, 3 * MESSAGES);
     assert.deepEqual(host!.journal!.views, []);
     host!.close();

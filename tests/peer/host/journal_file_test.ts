@@ -30,14 +30,14 @@ ioTest("a run's events are written during the run, each once", async () => {
   const log = await JournalFile.open(path, failOnWarning);
   log.create();
   const journal = new Journal(1);
-  log.begin(START, journal);
+  log.startRun(START, journal);
   await untilFile(path, (text) => text.endsWith(FIRST_LINE));
   for (let seq = 1; seq <= 3; seq++) {
     journal.multicast(seq, NaN, 1000.5 + seq, 8);
     await untilFile(path, (text) => text.endsWith(`"seq":${seq},"at":${1000.5 + seq},"size":8}\n`));
   }
   journal.deliver(0, 1, NaN, 2000);
-  log.end(journal, true);
+  log.endRun(journal, true);
   await log.close();
   const events = [...formatJournal(journal)].join("");
   assert.equal(await Deno.readTextFile(path), FIRST_LINE + events + lastLine(true));
@@ -49,17 +49,17 @@ ioTest("views are in the file where they began, each once", async () => {
   const log = await JournalFile.open(path, failOnWarning);
   log.create();
   const journal = new Journal(1);
-  log.begin(START, journal);
+  log.startRun(START, journal);
   const view = { restored: 0, members: [0, 1], left: [], since: 0, at: 1000 };
   for (let number = 1; number <= 3; number++) {
-    journal.view({ ...view, after: journal.length, number });
+    journal.recordView({ ...view, after: journal.length, number });
     await untilFile(
       path,
       (text) => text.endsWith(`"number":${number},"members":[0,1],"since":0,"at":1000}\n`),
     );
     if (number !== 2) journal.deliver(0, number, NaN, 2000);
   }
-  log.end(journal, true);
+  log.endRun(journal, true);
   await log.close();
   const lines = [...formatJournal(journal, 0, journal.length, journal.views)].join("");
   assert.equal(await Deno.readTextFile(path), FIRST_LINE + lines + lastLine(true));
@@ -70,7 +70,7 @@ ioTest("a run starts on a new line after a killed process's partial line", async
   const path = `${dir}/b.jsonl`;
   await Deno.writeTextFile(path, '{"event":"deli');
   const log = await JournalFile.open(path, failOnWarning);
-  log.begin(START, new Journal(1));
+  log.startRun(START, new Journal(1));
   await log.close();
   assert.equal(
     await Deno.readTextFile(path),
@@ -87,9 +87,9 @@ ioTest("a full disk is reported for each run, and blocks nothing", async () => {
   using _disk = fullDisk();
   for (let run = 1; run <= 2; run++) {
     const journal = new Journal(1);
-    log.begin({ ...START, run }, journal);
+    log.startRun({ ...START, run }, journal);
     journal.deliver(0, 1, NaN, 2000);
-    log.end(journal, true);
+    log.endRun(journal, true);
   }
   await log.close();
   assert.deepEqual(warnings, Array(2).fill(`Cannot write ${path}: no space left on device`));

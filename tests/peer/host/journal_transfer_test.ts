@@ -6,7 +6,7 @@ import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { Journal } from "../../../src/history/journal.ts";
 import {
   decodeControlReply,
-  type Log,
+  type LogReply,
   MAX_LOG_EVENTS,
   type ViewInstalled,
 } from "../../../src/multicast/wire/control_messages.ts";
@@ -29,13 +29,13 @@ function travel(journal: Journal): Journal {
     reader.push(frame);
     const reply = decodeControlReply(decodeValue(reader.read()!));
     assert.equal(reply.type, "log");
-    appendChunk(copy, reply as Log, limits);
+    appendChunk(copy, reply as LogReply, limits);
   }
   return copy;
 }
 
 /** A chunk with one delivery, some of it changed. */
-function chunk(change: Partial<Record<string, number>> = {}): Log {
+function chunk(change: Partial<Record<string, number>> = {}): LogReply {
   const event = { kind: 2, sender: 0, seq: 1, time: 5, at: 1.7e12, size: -1, ...change };
   const journal = new Journal(1);
   journal.append(event.kind, event.sender, event.seq, event.time, event.at, event.size);
@@ -181,7 +181,7 @@ class Receiver {
   readonly accept: ((ok: boolean) => void)[] = [];
   #sent = Promise.withResolvers<void>();
 
-  send(part: Log | ViewInstalled): Promise<boolean> {
+  send(part: LogReply | ViewInstalled): Promise<boolean> {
     // A copy, as a connection makes one: the journal may grow afterwards.
     if (part.type === "log") appendChunk(this.journal, structuredClone(part), limits);
     else appendView(this.journal, part, limits);
@@ -289,7 +289,7 @@ function beginView(journal: Journal, number: number): ViewInstalled {
     since: 5,
     at: 7,
   };
-  journal.view(view);
+  journal.recordView(view);
   return { type: "view", ...view };
 }
 

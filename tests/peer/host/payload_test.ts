@@ -8,15 +8,15 @@ function read(payload: Uint8Array): string {
 
 Deno.test("a payload has its sender, its number and filler text", () => {
   const payloads = new Payloads(40);
-  assert.equal(read(payloads.make(3, 17)), "3:17 y dog and the lamp goes on and on; ");
-  assert.equal(read(payloads.make(0, 1)), "0:1 he quick brown fox jumps over the la");
-  assert.equal(read(payloads.make(999, 10_000_000)).slice(0, 13), "999:10000000 ");
+  assert.equal(read(payloads.create(3, 17)), "3:17 y dog and the lamp goes on and on; ");
+  assert.equal(read(payloads.create(0, 1)), "0:1 he quick brown fox jumps over the la");
+  assert.equal(read(payloads.create(999, 10_000_000)).slice(0, 13), "999:10000000 ");
 });
 
 Deno.test("a short payload is cut, down to nothing", () => {
   const expected = ["", "1", "12", "12:", "12:3", "12:34", "12:34 ", "12:34 n"];
   for (const [sizeBytes, text] of expected.entries()) {
-    assert.equal(read(new Payloads(sizeBytes).make(12, 34)), text);
+    assert.equal(read(new Payloads(sizeBytes).create(12, 34)), text);
   }
 });
 
@@ -24,24 +24,24 @@ Deno.test("every payload has its size and passes its own check", () => {
   for (const sizeBytes of [0, 1, 2, 5, 20, 100, 1023, 1024, 1025, 65_507, 2 ** 20]) {
     const payloads = new Payloads(sizeBytes);
     for (const [sender, seq] of [[0, 1], [9, 9], [10, 99], [999, 10_000_000]] as const) {
-      const payload = payloads.make(sender, seq);
+      const payload = payloads.create(sender, seq);
       assert.equal(payload.length, sizeBytes);
-      assert.ok(payloads.check(sender, seq, payload));
+      assert.ok(payloads.verify(sender, seq, payload));
     }
   }
 });
 
 Deno.test("any byte changed, missing or added is noticed", () => {
   const payloads = new Payloads(60);
-  const payload = payloads.make(4, 123);
+  const payload = payloads.create(4, 123);
   for (let at = 0; at < payload.length; at++) {
     payload[at]! ^= 1;
-    assert.equal(payloads.check(4, 123, payload), false, `byte ${at}`);
+    assert.equal(payloads.verify(4, 123, payload), false, `byte ${at}`);
     payload[at]! ^= 1;
   }
-  assert.ok(payloads.check(4, 123, payload));
-  assert.equal(payloads.check(4, 123, payload.subarray(0, 59)), false);
-  assert.equal(payloads.check(4, 123, Uint8Array.of(...payload, 0x20)), false);
+  assert.ok(payloads.verify(4, 123, payload));
+  assert.equal(payloads.verify(4, 123, payload.subarray(0, 59)), false);
+  assert.equal(payloads.verify(4, 123, Uint8Array.of(...payload, 0x20)), false);
 });
 
 Deno.test("no payload is taken for another one", () => {
@@ -49,15 +49,15 @@ Deno.test("no payload is taken for another one", () => {
   const payloads = new Payloads(40);
   fc.assert(fc.property(message, message, ([p, s], [q, t]) => {
     fc.pre(p !== q || s !== t);
-    assert.equal(payloads.check(q, t, payloads.make(p, s)), false);
+    assert.equal(payloads.verify(q, t, payloads.create(p, s)), false);
   }));
 });
 
 Deno.test("a made payload stays as it is when others are made and checked", () => {
   const payloads = new Payloads(30);
-  const first = payloads.make(1, 1);
+  const first = payloads.create(1, 1);
   const copy = first.slice();
-  payloads.check(2, 2, payloads.make(2, 2));
+  payloads.verify(2, 2, payloads.create(2, 2));
   assert.deepEqual(first, copy);
 });
 

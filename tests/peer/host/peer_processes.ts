@@ -5,17 +5,17 @@ import { DELIVER, Journal } from "../../../src/history/journal.ts";
 import {
   type ControlRequest,
   decodeControlReply,
-  type End,
+  type EndReply,
   MAX_LIVE_EVENTS,
-  type Progress,
+  type ProgressReply,
   type RunMember,
-  type Start,
+  type StartRequest,
 } from "../../../src/multicast/wire/control_messages.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
 import { appendChunk, appendView } from "../../../src/peer/host/journal_transfer.ts";
 import { freePorts } from "../../free_ports.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 
 const LIMITS = { processes: 200, maxEvents: 10_000_000 };
 
@@ -23,18 +23,18 @@ const LIMITS = { processes: 200, maxEvents: 10_000_000 };
 export class PeerProcess {
   readonly #child: Deno.ChildProcess;
   readonly #connection: TcpConnection;
-  readonly #changed: News;
+  readonly #changed: Waiter;
 
   readonly member: RunMember;
   journal = new Journal(0);
-  progress: Progress | null = null;
-  end: End | null = null;
+  progress: ProgressReply | null = null;
+  end: EndReply | null = null;
 
   private constructor(
     child: Deno.ChildProcess,
     connection: TcpConnection,
     member: RunMember,
-    changed: News,
+    changed: Waiter,
   ) {
     this.#child = child;
     this.#connection = connection;
@@ -42,7 +42,7 @@ export class PeerProcess {
     this.#changed = changed;
   }
 
-  static async start(name: string, changed: News): Promise<PeerProcess> {
+  static async start(name: string, changed: Waiter): Promise<PeerProcess> {
     const [port, controlPort] = freePorts(2);
     const script = new URL("peer_process.ts", import.meta.url).pathname;
     const args = [
@@ -83,7 +83,7 @@ export class PeerProcess {
     void this.#connection.send(request);
   }
 
-  async run(start: Start): Promise<void> {
+  async run(start: StartRequest): Promise<void> {
     this.journal = new Journal(start.process);
     this.say(start);
     for await (const message of this.#connection) {
@@ -93,7 +93,7 @@ export class PeerProcess {
       else if (reply.type === "progress") this.progress = reply;
       else if (reply.type === "end") this.end = reply;
       else assert.equal(reply.type, "accepted");
-      this.#changed.tell();
+      this.#changed.notify();
     }
   }
 
@@ -114,12 +114,12 @@ export class PeerProcess {
 
 /** Processes in one run, numbered as they came. */
 export class PeerGroup implements AsyncDisposable {
-  readonly #start: Omit<Start, "type" | "process" | "members">;
+  readonly #start: Omit<StartRequest, "type" | "process" | "members">;
   readonly #runs: Promise<void>[] = [];
   readonly peers: PeerProcess[] = [];
-  readonly changed = new News(() => this.#describe());
+  readonly changed = new Waiter(() => this.#describe());
 
-  private constructor(start: Partial<Start>) {
+  private constructor(start: Partial<StartRequest>) {
     this.#start = {
       ...{
         run: 1 + Math.floor(Math.random() * 2 ** 40),
@@ -140,7 +140,7 @@ export class PeerGroup implements AsyncDisposable {
   }
 
   /** Starts so many processes, and a run with all of them. */
-  static async start(size: number, start: Partial<Start> = {}): Promise<PeerGroup> {
+  static async start(size: number, start: Partial<StartRequest> = {}): Promise<PeerGroup> {
     const group = new PeerGroup(start);
     const names = Array.from({ length: size }, (_, i) => `p${i}`);
     group.peers.push(
@@ -173,7 +173,7 @@ export class PeerGroup implements AsyncDisposable {
     await Promise.all(this.#runs);
   }
 
-  #run(process: number, more: Partial<Start>): void {
+  #run(process: number, more: Partial<StartRequest>): void {
     const members = this.peers.map(({ member }) => member);
     this.#runs.push(
       this.peers[process]!.run({ ...this.#start, ...more, type: "start", process, members }),

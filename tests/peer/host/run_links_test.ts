@@ -2,16 +2,16 @@ import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import { LinkModel } from "../../../src/net/emulation/link_model.ts";
 import {
-  leastDelayMs,
   type LinkSpec,
+  minOneWayDelayMs,
   parseLinkSpec,
   PERFECT_LINK,
 } from "../../../src/net/emulation/link_spec.ts";
 import { createTopology } from "../../../src/net/emulation/topology.ts";
 import {
   buildLinks,
+  computeMinDelays,
   type LinkSource,
-  minDelays,
   ownRegion,
 } from "../../../src/peer/host/run_links.ts";
 
@@ -22,7 +22,7 @@ const topology = createTopology("t", [
 const emulated: LinkSource = { topology, region: null, link: null };
 
 function delays(source: LinkSource, self: number, regions: (string | null)[]) {
-  return minDelays(buildLinks(source, self, regions), self, regions.length);
+  return computeMinDelays(buildLinks(source, self, regions), self, regions.length);
 }
 
 Deno.test("a process reports the minimum delays of its links", () => {
@@ -37,7 +37,7 @@ Deno.test("no link delays a datagram by less than it is known to", () => {
     const link: LinkSpec = { ...PERFECT_LINK, ...parseLinkSpec(text) };
     const fate = new LinkModel(link, new Random([7]));
     const drawn = Array.from({ length: 2000 }, () => Math.min(...fate.next()));
-    const known = leastDelayMs(link);
+    const known = minOneWayDelayMs(link);
     assert.ok(drawn.every((ms) => ms >= known), text);
     assert.ok(Math.min(...drawn) < known + 0.1, text);
   }

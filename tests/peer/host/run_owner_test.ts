@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { NO_PLAN } from "../../../src/base/fault_plan.ts";
+import { EMPTY_FAULT_PLAN } from "../../../src/base/fault_plan.ts";
 import { Comparison } from "../../../src/compare/host/comparison.ts";
 import type { ControlReply } from "../../../src/multicast/wire/control_messages.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
@@ -111,7 +111,7 @@ ioTest(
         log: true,
         timeoutMs: 60_000,
         failureTimeoutMs: 1000,
-        plan: NO_PLAN,
+        plan: EMPTY_FAULT_PLAN,
       },
       { signal, onProgress: () => {} },
     );

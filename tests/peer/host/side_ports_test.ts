@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { decodePorts, encodePorts } from "../../../src/multicast/wire/port_datagram.ts";
+import { decodePortMessage, encodePortMessage } from "../../../src/multicast/wire/port_datagram.ts";
 import { DatagramSocket } from "../../../src/net/datagram_socket.ts";
 import { MemberLinks } from "../../../src/peer/host/member_links.ts";
 import { SidePorts } from "../../../src/peer/host/side_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 
 const RUN = 77;
 const SELF = 0;
@@ -27,17 +27,17 @@ class Pair {
     socket: {
       openSidePorts: () => [9001],
       send: (bytes, to) => this.#hear(bytes, to),
-      sendFromAll: (bytes) => this.answers.push(bytes),
+      sendFromAllPorts: (bytes) => this.answers.push(bytes),
     },
   });
   readonly answers: Uint8Array[] = [];
 
   #hear(bytes: Uint8Array, { port }: Deno.NetAddr): void {
-    assert.deepEqual(decodePorts(bytes), { run: RUN, from: SELF, port, ports: null });
+    assert.deepEqual(decodePortMessage(bytes), { run: RUN, from: SELF, port, ports: null });
     this.asked.push(port);
     if (port !== MAIN.port && !this.open.includes(port)) return;
     const ports = [7001, 7002, 7003];
-    const answer = encodePorts({ run: RUN, from: OTHER, port, ports });
+    const answer = encodePortMessage({ run: RUN, from: OTHER, port, ports });
     // It comes from all ports.
     for (let i = 0; i < 4; i++) queueMicrotask(() => this.ports.receive(answer, this.now));
   }
@@ -106,10 +106,10 @@ Deno.test("repairs always go to the main port", () => {
     roundTripMs: () => 40,
   }, {
     openSidePorts: () => [],
-    sendFromAll() {},
+    sendFromAllPorts() {},
     send(bytes, { port }) {
-      if (decodePorts(bytes) === null) ports.push(port);
-      else links.receive(encodePorts({ run: RUN, from: OTHER, port, ports: [7001, 7002] }));
+      if (decodePortMessage(bytes) === null) ports.push(port);
+      else links.receive(encodePortMessage({ run: RUN, from: OTHER, port, ports: [7001, 7002] }));
     },
   });
   const sendAll = (isForAll: boolean) => {
@@ -124,28 +124,28 @@ Deno.test("repairs always go to the main port", () => {
 Deno.test("only members of the run get a process's side ports", () => {
   const pair = new Pair();
   const ask = (run: number, from: number) =>
-    pair.ports.receive(encodePorts({ run, from, port: OWN.port, ports: null }), 0);
+    pair.ports.receive(encodePortMessage({ run, from, port: OWN.port, ports: null }), 0);
   assert.ok(ask(RUN + 1, OTHER) && ask(RUN, 5) && ask(RUN, SELF));
   assert.deepEqual(pair.answers, []);
   assert.ok(ask(RUN, OTHER));
   const expected = { run: RUN, from: SELF, port: OWN.port, ports: [9001] };
-  assert.deepEqual(pair.answers.map(decodePorts), [expected]);
+  assert.deepEqual(pair.answers.map(decodePortMessage), [expected]);
   assert.equal(pair.ports.receive(new TextEncoder().encode("mpcomm probe 1 2"), 0), false);
 });
 
 ioTest("a socket receives at its side ports too, until it is closed", async () => {
-  const changed = new News();
+  const changed = new Waiter();
   const received: string[] = [];
   const socket = await DatagramSocket.open({ host: "127.0.0.1", port: 0 }, {
     receive: (bytes) => void received.push(new TextDecoder().decode(bytes)),
-    endTurn: () => changed.tell(),
+    endTurn: () => changed.notify(),
   });
   assert.deepEqual(socket.sidePorts, []);
   const ports = socket.openSidePorts();
   assert.equal(new Set([socket.address.port, ...ports]).size, 8);
   assert.deepEqual(socket.openSidePorts(), ports);
   for (const port of ports) {
-    socket.sendFromAll(new TextEncoder().encode(`${port}`), {
+    socket.sendFromAllPorts(new TextEncoder().encode(`${port}`), {
       transport: "udp",
       hostname: "127.0.0.1",
       port,

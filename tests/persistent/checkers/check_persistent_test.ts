@@ -236,19 +236,19 @@ Deno.test("waits are compared with what the run explains", () => {
     checkPersistent({
       members: ["A", "B"],
       tdMs: TD_MS,
-      silenceMs: 30,
+      heartbeatTimeoutMs: 30,
       events: [],
       isSettled: false,
       waits,
     }).map(({ property, witness }) => `${property}: ${witness}`);
   const wait = { member: B, at: 7 };
-  const message = { ...wait, what: "message", tookMs: 30, boundMs: 30 } as const;
-  const pause = { ...wait, what: "backoff", tookMs: 400, boundMs: 400 } as const;
+  const message = { ...wait, kind: "message", durationMs: 30, boundMs: 30 } as const;
+  const pause = { ...wait, kind: "backoff", durationMs: 400, boundMs: 400 } as const;
   assert.deepEqual(check(message, pause), []);
-  assert.deepEqual(check({ ...message, tookMs: 31 }, pause), [
+  assert.deepEqual(check({ ...message, durationMs: 31 }, pause), [
     "pace: B waited 31 ms for the next message, which should take at most 30 ms",
   ]);
-  assert.deepEqual(check(message, { ...pause, tookMs: 50 }), [
+  assert.deepEqual(check(message, { ...pause, durationMs: 50 }), [
     "pace: the coordinator tried to connect to B again after 50 ms, but should wait for at least " +
     "400 ms",
   ]);

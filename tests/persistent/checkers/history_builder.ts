@@ -62,6 +62,12 @@ export class HistoryBuilder {
 
   violations(isSettled = true): PersistentViolation[] {
     const { events } = this;
-    return checkPersistent({ members: ["A", "B"], tdMs: TD_MS, silenceMs: 30, events, isSettled });
+    return checkPersistent({
+      members: ["A", "B"],
+      tdMs: TD_MS,
+      heartbeatTimeoutMs: 30,
+      events,
+      isSettled,
+    });
   }
 }

@@ -8,32 +8,41 @@ function verdicts(...changes: readonly Partial<TermRecord>[]): string[] {
     leader: i + 1,
     storedAt: 1000 * i,
     aheadMs: 0,
-    heard: null,
-    answered: null,
+    lastClockSync: null,
+    lastAnswered: null,
     ...change,
   }));
-  const history = { members: [], tdMs: 0, silenceMs: 0, events: [], isSettled: true, terms };
+  const history = {
+    members: [],
+    tdMs: 0,
+    heartbeatTimeoutMs: 0,
+    events: [],
+    isSettled: true,
+    terms,
+  };
   return checkPersistent(history).map(({ property, witness }) => `${property}: ${witness}`);
 }
 
 const HEARD = { term: 0, roundTripMs: 5 };
 
 Deno.test("a leader may answer what arrived before the next one took over, and nothing later", () => {
-  assert.deepEqual(verdicts({ answered: { what: "request", arrivedAt: 1000 } }, {}), []);
-  assert.deepEqual(verdicts({ answered: { what: "request", arrivedAt: 1001 } }, {}), [
+  assert.deepEqual(verdicts({ lastAnswered: { kind: "request", arrivedAt: 1000 } }, {}), []);
+  assert.deepEqual(verdicts({ lastAnswered: { kind: "request", arrivedAt: 1001 } }, {}), [
     "leader: coordinator 1 answered a request that arrived 1 ms after coordinator 2 had taken over",
   ]);
 });
 
 Deno.test("the group's time may jump by the round trip of the clock synchronization", () => {
-  for (const aheadMs of [-5, 5]) assert.deepEqual(verdicts({}, { aheadMs, heard: HEARD }), []);
-  assert.deepEqual(verdicts({}, { aheadMs: -6, heard: HEARD }), [
+  for (const aheadMs of [-5, 5]) {
+    assert.deepEqual(verdicts({}, { aheadMs, lastClockSync: HEARD }), []);
+  }
+  assert.deepEqual(verdicts({}, { aheadMs: -6, lastClockSync: HEARD }), [
     "time: the group's time jumped back by 6 ms when coordinator 2 took over, although its clock " +
     "was synchronized to within 5 ms",
   ]);
 });
 
 Deno.test("a leader that never synchronized its clock may have any time, and the next may catch up with it", () => {
-  assert.deepEqual(verdicts({}, { aheadMs: 900 }, { aheadMs: 900, heard: HEARD }), []);
-  assert.equal(verdicts({}, { aheadMs: 900 }, { aheadMs: 901, heard: HEARD }).length, 1);
+  assert.deepEqual(verdicts({}, { aheadMs: 900 }, { aheadMs: 900, lastClockSync: HEARD }), []);
+  assert.equal(verdicts({}, { aheadMs: 900 }, { aheadMs: 901, lastClockSync: HEARD }).length, 1);
 });

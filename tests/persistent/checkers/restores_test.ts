@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import type {
+  MarkerEvent,
   PersistentEvent,
-  RemarkedEvent,
 } from "../../../src/persistent/history/persistent_history.ts";
 import { A, B, HistoryBuilder } from "./history_builder.ts";
 
@@ -15,8 +15,8 @@ class LossBuilder extends HistoryBuilder {
     this.events.push({ event: "requested", member, request });
   }
 
-  addMarkers(member: number, ...markers: RemarkedEvent["remark"][]): void {
-    for (const remark of markers) this.events.push({ event: "marker", member, remark });
+  addMarkers(member: number, ...markers: MarkerEvent["marker"][]): void {
+    for (const marker of markers) this.events.push({ event: "marker", member, marker });
   }
 
   /** Returns the event, for a backup that ends with it. */
@@ -28,8 +28,8 @@ class LossBuilder extends HistoryBuilder {
   }
 
   /** Restores a backup without messages. */
-  restore(last: PersistentEvent | null, isRecorded: boolean, at: number): void {
-    this.events.push({ event: "restored", last, isRecorded }, { event: "restart", at });
+  restore(lastIncluded: PersistentEvent | null, isRecorded: boolean, at: number): void {
+    this.events.push({ event: "restored", lastIncluded, isRecorded }, { event: "restart", at });
     this.lastSeq = 0;
   }
 
@@ -112,8 +112,8 @@ Deno.test("without a restore there is no marker, rename, or change of members", 
     run.events.push(event);
     return run.check();
   };
-  const checkMarker = (remark: RemarkedEvent["remark"]) =>
-    check({ event: "marker", member: B, remark });
+  const checkMarker = (marker: MarkerEvent["marker"]) =>
+    check({ event: "marker", member: B, marker });
   assert.deepEqual(checkMarker({ type: "restored", after: 0, upTo: 0 }), [
     "loss: the log of B records a restore, but there was none",
   ]);
@@ -174,7 +174,7 @@ Deno.test("a member may skip exactly the deleted messages, with a marker", () =>
     run.register(B, 0);
     for (const at of [1, 2, 3]) run.store(at);
     run.log(B, 1);
-    run.events.push({ event: "deleted", first: 1, last: 2 });
+    run.events.push({ event: "deleted", first: 1, lastIncluded: 2 });
     if (skipped !== null) {
       run.addMarkers(B, { type: "deleted", first: skipped[0], last: skipped[1] });
     }

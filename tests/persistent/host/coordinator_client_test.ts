@@ -56,7 +56,7 @@ ioTest("a request times out, and a signal cancels it earlier", async () => {
   await assert.rejects(client.send(msend("x"), { timeoutMs: 1000 }), noAnswer);
   const tries = requestsOf(coordinator).length;
   assert.ok(tries > 1, `${tries}`);
-  await assert.rejects(client.send(msend("x"), { isOnce: true }), noAnswer);
+  await assert.rejects(client.send(msend("x"), { isSingleAttempt: true }), noAnswer);
   assert.equal(requestsOf(coordinator).length, tries + 1);
   const stop = new AbortController();
   const asked = client.send(msend("y"), { signal: stop.signal, onWarning: () => stop.abort() });
@@ -115,7 +115,7 @@ ioTest("a stream sends all it has without waiting, over one connection", async (
   const names = Array.from({ length: 500 }, (_, i) => `r${i}`);
   const replies = await Promise.all(names.map((name) => stream.send(msend(name))));
   assert.deepEqual(replies, names.map((request, i) => ok({ request }, i + 1)));
-  assert.deepEqual([coordinator.connections, stream.waiting], [1, 0]);
+  assert.deepEqual([coordinator.connections, stream.pendingCount], [1, 0]);
   await stream.close();
 });
 
@@ -239,7 +239,9 @@ ioTest("if no coordinator answers, each is named with its reason", async () => {
   const [one, other] = addresses.map(formatAddress);
   const message =
     `No coordinator answers at ${one} (connection refused), ${other} (closed by the other side)`;
-  await assert.rejects(new CoordinatorClient(addresses).status({ isOnce: true }), { message });
+  await assert.rejects(new CoordinatorClient(addresses).status({ isSingleAttempt: true }), {
+    message,
+  });
   assert.equal(closing.requests.length, 1);
   for (const { ask, close } of askers(addresses, 600)) {
     await assert.rejects(ask(msend("x")), /^Error: No coordinator answers at .*\), .*\)$/);
@@ -253,7 +255,7 @@ ioTest(
     const reason = "No coordinator leads: the store can't be reached";
     await using lost = await FakeCoordinator.start(() => ({ type: "error", request: "", reason }));
     for (const addresses of [lost.address, [lost.address, nowhere()]]) {
-      const asked = new CoordinatorClient(addresses).status({ isOnce: true });
+      const asked = new CoordinatorClient(addresses).status({ isSingleAttempt: true });
       await assert.rejects(asked, { message: reason });
     }
     await using group = await PersistentGroup.start();

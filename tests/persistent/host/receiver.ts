@@ -16,7 +16,7 @@ import {
   decodeDeliveryMessage,
   type DeliveryReply,
 } from "../../../src/persistent/wire/persistent_messages.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 
 /** The protocol requires a heartbeat each second. */
 const HEARTBEAT_MS = 500;
@@ -30,7 +30,7 @@ export class Receiver implements AsyncDisposable {
   acknowledges = true;
   /** The number of heartbeats received. */
   signs = 0;
-  readonly #changed = new News(() => `${this.texts.length} messages have come`);
+  readonly #changed = new Waiter(() => `${this.texts.length} messages have come`);
   #server!: TcpServer;
   #isConnected = false;
   #seq = 0;
@@ -102,7 +102,7 @@ export class Receiver implements AsyncDisposable {
         if (this.acknowledges) this.#acknowledged = this.#seq;
         if (this.acknowledges) acknowledge();
       }
-      this.#changed.tell();
+      this.#changed.notify();
     }
     clearInterval(signs);
   }

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { setAheadMs } from "../../../src/coordinator/host/machine_clock.ts";
+import { clockAdjustmentMs } from "../../../src/coordinator/host/machine_clock.ts";
 import { CoordinatorHost } from "./coordinator_host.ts";
 
 const TD_MS = 60_000;
@@ -115,9 +115,13 @@ Deno.test("a dead member doesn't block pruning once td has passed", () => {
 Deno.test("the wall clock's gain over the uptime is the amount that it was set ahead", () => {
   const before = { at: 1_000_000, upMs: 70_000, boot: "b" };
   const after = (at: number, upMs: number, boot = "b") => ({ at, upMs, boot });
-  assert.equal(setAheadMs(before, after(1_000_000 + HOUR_MS, 71_000)), HOUR_MS);
-  assert.equal(setAheadMs(before, after(1_000_000 + HOUR_MS, 70_000 + HOUR_MS)), 0, "asleep");
-  assert.equal(setAheadMs(before, after(1_000_000 - HOUR_MS, 71_000)), 0, "set back");
-  assert.equal(setAheadMs(before, after(1_001_900, 70_000)), 0, "seconds are rounded");
-  assert.equal(setAheadMs(before, after(9_000_000, 80_000, "c")), 0, "another start");
+  assert.equal(clockAdjustmentMs(before, after(1_000_000 + HOUR_MS, 71_000)), HOUR_MS);
+  assert.equal(
+    clockAdjustmentMs(before, after(1_000_000 + HOUR_MS, 70_000 + HOUR_MS)),
+    0,
+    "asleep",
+  );
+  assert.equal(clockAdjustmentMs(before, after(1_000_000 - HOUR_MS, 71_000)), 0, "set back");
+  assert.equal(clockAdjustmentMs(before, after(1_001_900, 70_000)), 0, "seconds are rounded");
+  assert.equal(clockAdjustmentMs(before, after(9_000_000, 80_000, "c")), 0, "another start");
 });

@@ -116,7 +116,7 @@ Deno.test("old answers are forgotten, but not before five minutes", () => {
   host.wait(299_000);
   assert.equal(host.grant({ type: "msend", id: "A", request: "x" }), 1);
   host.wait(100_000);
-  assert.equal(host.log.seqOfRequest("A x"), undefined);
+  assert.equal(host.log.findAnswer("A x"), undefined);
 });
 
 // --- membership
@@ -382,7 +382,7 @@ Deno.test("however many members there are, a round has a limit", () => {
 });
 
 Deno.test("turns are further apart while batches follow each other closely, and only then", () => {
-  const { host, links, counts } = withQuietMembers(2, { pushPauseMs: 2, busyPauseTimes: 5 });
+  const { host, links, counts } = withQuietMembers(2, { pushPauseMs: 2, busyPauseFactor: 5 });
   const pushesOf = (gapMs: number) => {
     const before = host.pages.get(links[0]!)!.length;
     const turns = new Set<number>();
@@ -401,7 +401,7 @@ Deno.test("turns are further apart while batches follow each other closely, and 
 });
 
 Deno.test("turns are also further apart under large batches, which follow each other less closely", () => {
-  const options = { pushPauseMs: 4, busyPauseTimes: 5, windowMessages: 4096 };
+  const options = { pushPauseMs: 4, busyPauseFactor: 5, windowMessages: 4096 };
   const { host, links } = withQuietMembers(2, options);
   const link = links[0]!;
   let pushes = 0;
@@ -500,8 +500,8 @@ Deno.test("a log that matches the store reveals no restore", () => {
 });
 
 Deno.test("a reconnecting member is checked against the store only on a cache miss", () => {
-  for (const [keptMessages, isRead] of [[2, false], [1, true]] as const) {
-    const { host, link } = withA({ limits: { keptMessages } });
+  for (const [cachedMessages, isRead] of [[2, false], [1, true]] as const) {
+    const { host, link } = withA({ limits: { cachedMessages } });
     for (const text of ["m1", "m2"]) host.send("A", text);
     host.drop(link);
     host.wait(50);
@@ -534,7 +534,7 @@ Deno.test("an acknowledgement that goes back changes nothing", () => {
   host.acknowledge(link, 3);
   host.acknowledge(link, 1);
   assert.equal(host.coordinator.members(host.now)[0]!.backlog, 0);
-  assert.equal(host.coordinator.delivered, 3);
+  assert.equal(host.coordinator.deliveredCount, 3);
 });
 
 Deno.test("a member that is silent for an hour is marked offline", () => {
@@ -845,7 +845,7 @@ Deno.test("a queued message is stored once, however much later it is repeated", 
   assert.equal(first.type, "ok");
   host.grant({ type: "disconnect", id: "a" });
   host.wait(600_000);
-  assert.equal(host.log.seqOfRequest("a q1"), undefined, "other answers are forgotten by now");
+  assert.equal(host.log.findAnswer("a q1"), undefined, "other answers are forgotten by now");
   host.restart();
   host.join("a", "reconnect");
   assert.deepEqual(send("q1"), first);

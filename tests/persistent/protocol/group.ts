@@ -13,7 +13,10 @@ import {
 import { MemoryMessageLog } from "../../../src/persistent/protocol/memory_message_log.ts";
 import type { CoordinatorOutbox } from "../../../src/persistent/protocol/message_log.ts";
 import type { Message, Reply, Request } from "../../../src/persistent/protocol/messages.ts";
-import { type Command, Participant } from "../../../src/persistent/protocol/participant.ts";
+import {
+  Participant,
+  type ParticipantCommand,
+} from "../../../src/persistent/protocol/participant.ts";
 import { recordRestore } from "../../../src/persistent/protocol/store_history.ts";
 
 export const TD_MS = 60_000;
@@ -80,9 +83,9 @@ export class Member {
     return this;
   }
 
-  #do(command: Command): Reply {
-    const reply = this.#group.ask(this.core.command(command, this.#group.newId()));
-    this.update(this.core.answered(reply));
+  #do(command: ParticipantCommand): Reply {
+    const reply = this.#group.ask(this.core.startCommand(command, this.#group.newId()));
+    this.update(this.core.handleReply(reply));
     this.#group.wait(0);
     return reply;
   }
@@ -98,7 +101,7 @@ export class Member {
     for (const { seq, at, payload } of messages) {
       this.lines.push(new TextDecoder().decode(payload));
       this.log = { ...this.log, logged: seq, at };
-      this.core.logged(seq);
+      this.core.markSynced(seq);
     }
   }
 }
@@ -169,7 +172,7 @@ export class Group {
       do {
         this.#pending.shift()?.();
         for (const { core } of this.#links.values()) {
-          const ack = core.acknowledgement(this.#now);
+          const ack = core.takeAcknowledgement(this.#now);
           if (ack !== null) this.#coordinator.acknowledged(ack.link, ack.seq, this.#now);
         }
         this.#coordinator.tick(this.#now);

@@ -4,18 +4,18 @@ import assert from "node:assert/strict";
 import { type LogState, NO_UPDATE } from "../../../src/persistent/protocol/log_state.ts";
 import type { LinkCloseReason, Message, Reply } from "../../../src/persistent/protocol/messages.ts";
 import {
-  type Command,
   type OpenResult,
   Participant,
+  type ParticipantCommand,
 } from "../../../src/persistent/protocol/participant.ts";
 import {
   COMMAND_TABLE,
   type CommandName,
-  COMMANDS,
-  LISTENING,
-  OK_TABLE,
+  LISTENING_STATES,
+  PARTICIPANT_COMMANDS,
   PARTICIPANT_STATES,
   type ParticipantState,
+  STATE_AFTER_OK,
 } from "../../../src/persistent/protocol/participant_states.ts";
 
 const EMPTY: LogState = { store: null, logged: 0, isMember: false };
@@ -26,21 +26,21 @@ let requests = 0;
 
 /** Gives a command; returns its request's ID. */
 function give(participant: Participant, type: CommandName): string {
-  const command: Command = type === "msend"
+  const command: ParticipantCommand = type === "msend"
     ? { type, payload: new Uint8Array() }
     : type === "join" || type === "register" || type === "reconnect"
     ? { type, address: { host: "h", port: 1 }, takeOver: false }
     : { type };
-  return participant.command(command, `r${++requests}`).request;
+  return participant.startCommand(command, `r${++requests}`).request;
 }
 
 function ok(participant: Participant, request: string): void {
-  participant.answered({ type: "ok", request, seq: 0, store: "s" });
+  participant.handleReply({ type: "ok", request, seq: 0, store: "s" });
 }
 
 function refuse(participant: Participant, request: string, standing?: "unknown" | "offline") {
   const reply: Reply = { type: "error", request, reason: "No" };
-  participant.answered(standing === undefined ? reply : { ...reply, standing });
+  participant.handleReply(standing === undefined ? reply : { ...reply, standing });
 }
 
 /** A participant in a state, and the session that it is in. */
@@ -93,36 +93,38 @@ function deliver(participant: Participant, first: number, last: number, link = 1
 
 Deno.test("the table has an entry for each command in each state", () => {
   for (const state of PARTICIPANT_STATES) {
-    assert.deepEqual(Object.keys(COMMAND_TABLE[state]).sort(), [...COMMANDS].sort());
+    assert.deepEqual(Object.keys(COMMAND_TABLE[state]).sort(), [...PARTICIPANT_COMMANDS].sort());
     const isWaiting = state.endsWith("ing");
-    assert.equal(OK_TABLE[state] !== undefined, isWaiting);
+    assert.equal(STATE_AFTER_OK[state] !== undefined, isWaiting);
   }
 });
 
 for (const state of PARTICIPANT_STATES) {
-  for (const command of COMMANDS) {
+  for (const command of PARTICIPANT_COMMANDS) {
     const row = COMMAND_TABLE[state][command];
-    const outcome = "waits" in row ? `leads to ${row.waits}` : "is refused";
+    const outcome = "pendingState" in row ? `leads to ${row.pendingState}` : "is refused";
     Deno.test(`${state}: ${command} ${outcome}`, () => {
       const participant = inState(state);
       if ("refused" in row) {
-        assert.equal(participant.refusal(command), `A is ${row.refused}`);
+        assert.equal(participant.refusalReason(command), `A is ${row.refused}`);
         assert.throws(() => give(participant, command), /is allowed in this state/);
         assert.equal(participant.state, state);
       } else if (row.queues) {
-        assert.ok(participant.queues);
+        assert.ok(participant.isQueueing);
         assert.throws(() => give(participant, command), /is allowed in this state/);
       } else {
-        assert.equal(participant.refusal(command), null);
+        assert.equal(participant.refusalReason(command), null);
         give(participant, command);
-        assert.equal(participant.state, row.waits);
-        assert.equal(participant.isListening, LISTENING.has(row.waits));
+        assert.equal(participant.state, row.pendingState);
+        assert.equal(participant.isListening, LISTENING_STATES.has(row.pendingState));
       }
     });
   }
 }
 
-for (const [state, next] of Object.entries(OK_TABLE) as [ParticipantState, ParticipantState][]) {
+for (
+  const [state, next] of Object.entries(STATE_AFTER_OK) as [ParticipantState, ParticipantState][]
+) {
   const before = state === "registering"
     ? "unregistered"
     : state === "reconnecting"
@@ -136,20 +138,20 @@ for (const [state, next] of Object.entries(OK_TABLE) as [ParticipantState, Parti
     refuse(refused, `r${requests}`);
     assert.equal(refused.state, before);
     const unanswered = inState(state);
-    unanswered.unanswered(`r${requests}`);
+    unanswered.handleTimeout(`r${requests}`);
     assert.equal(unanswered.state, before);
-    assert.equal(unanswered.isListening, LISTENING.has(before));
+    assert.equal(unanswered.isListening, LISTENING_STATES.has(before));
   });
 }
 
 Deno.test("a replaced participant queues nothing until it has been online again", () => {
   const { participant } = online();
-  participant.applyStatus("replaced", participant.changes);
-  assert.deepEqual([participant.state, participant.queues], ["offline", false]);
+  participant.applyStatus("replaced", participant.stateVersion);
+  assert.deepEqual([participant.state, participant.isQueueing], ["offline", false]);
   for (const command of ["reconnect", "disconnect"] as const) {
     ok(participant, give(participant, command));
   }
-  assert.ok(participant.queues);
+  assert.ok(participant.isQueueing);
 });
 
 Deno.test("a process whose log shows a membership starts offline", () => {
@@ -162,7 +164,7 @@ Deno.test("a participant that the coordinator doesn't know must register", () =>
   refuse(participant, give(participant, "msend"), "unknown");
   assert.equal(participant.state, "unregistered");
   assert.equal(participant.isListening, false);
-  assert.equal(participant.refusal("register"), null);
+  assert.equal(participant.refusalReason("register"), null);
 });
 
 Deno.test("a participant that the coordinator has marked offline must reconnect", () => {
@@ -190,7 +192,7 @@ for (
 
 Deno.test("requests in a session name it; a process that doesn't know it names none", () => {
   const { participant, session } = online();
-  const msend = participant.command({ type: "msend", payload: new Uint8Array() }, "x");
+  const msend = participant.startCommand({ type: "msend", payload: new Uint8Array() }, "x");
   assert.deepEqual(msend, {
     type: "msend",
     request: "x",
@@ -199,7 +201,7 @@ Deno.test("requests in a session name it; a process that doesn't know it names n
     payload: new Uint8Array(),
   });
   const restarted = new Participant("A", MEMBER);
-  assert.deepEqual(restarted.command({ type: "deregister" }, "y"), {
+  assert.deepEqual(restarted.startCommand({ type: "deregister" }, "y"), {
     type: "deregister",
     request: "y",
     id: "A",
@@ -285,16 +287,16 @@ Deno.test("a pending write for the previous store doesn't acknowledge messages o
   open(participant, session, 7);
   deliver(participant, 8, 100);
   open(participant, session, 0, 2, "other");
-  participant.logged(100);
+  participant.markSynced(100);
   deliver(participant, 1, 2, 2);
-  assert.equal(participant.acknowledgement(0), null);
+  assert.equal(participant.takeAcknowledgement(0), null);
 });
 
 Deno.test("messages that aren't on disk yet are neither acknowledged nor written twice", () => {
   const { participant, session } = online();
   open(participant, session, 0);
   deliver(participant, 1, 3);
-  participant.logged(1);
+  participant.markSynced(1);
   const answer = open(participant, session, 0, 2);
   assert.deepEqual(answer, { type: "opened", logged: 1, update: NO_UPDATE, replaces: 1 });
   assert.deepEqual(deliver(participant, 2, 4, 2), [4]);
@@ -310,18 +312,18 @@ Deno.test("messages on a replaced connection are dropped", () => {
 
 Deno.test("synced messages are acknowledged immediately, with a heartbeat each second", () => {
   const { participant, session } = online();
-  assert.equal(participant.acknowledgement(0), null);
+  assert.equal(participant.takeAcknowledgement(0), null);
   assert.equal(participant.deadline, Infinity);
   open(participant, session, 0);
-  assert.equal(participant.acknowledgement(999), null);
+  assert.equal(participant.takeAcknowledgement(999), null);
   deliver(participant, 1, 3);
-  participant.logged(3);
-  assert.deepEqual(participant.acknowledgement(999), { link: 1, seq: 3 });
-  assert.equal(participant.acknowledgement(999), null);
+  participant.markSynced(3);
+  assert.deepEqual(participant.takeAcknowledgement(999), { link: 1, seq: 3 });
+  assert.equal(participant.takeAcknowledgement(999), null);
   assert.equal(participant.deadline, 1999);
-  assert.deepEqual(participant.acknowledgement(1999), { link: 1, seq: 3 });
+  assert.deepEqual(participant.takeAcknowledgement(1999), { link: 1, seq: 3 });
   participant.linkClosed(1, null);
-  assert.equal(participant.acknowledgement(9999), null);
+  assert.equal(participant.takeAcknowledgement(9999), null);
 });
 
 for (
@@ -337,7 +339,7 @@ for (
 ) {
   Deno.test(`status says ${standing} of a participant that is ${state}: ${becomes}`, () => {
     const participant = inState(state);
-    participant.applyStatus(standing, participant.changes);
+    participant.applyStatus(standing, participant.stateVersion);
     assert.equal(participant.state, becomes);
   });
 }
@@ -347,20 +349,20 @@ Deno.test("a coordinator that only knows an earlier session has lost this one", 
   open(participant, "earlier", 0);
   open(participant, session, 0);
   participant.linkClosed(1, null);
-  participant.applyStatus("online", participant.changes);
+  participant.applyStatus("online", participant.stateVersion);
   assert.equal(participant.state, "online");
   open(participant, "earlier", 0);
-  participant.applyStatus("online", participant.changes);
+  participant.applyStatus("online", participant.stateVersion);
   assert.equal(participant.state, "offline");
 });
 
 Deno.test("a status from before the last command is ignored", () => {
   const participant = new Participant("A", EMPTY);
-  const { changes } = participant;
+  const { stateVersion } = participant;
   const request = give(participant, "register");
-  const later = participant.changes;
+  const later = participant.stateVersion;
   ok(participant, request);
-  participant.applyStatus("unknown", changes);
+  participant.applyStatus("unknown", stateVersion);
   participant.applyStatus("unknown", later);
   assert.equal(participant.state, "online");
 });
@@ -368,11 +370,11 @@ Deno.test("a status from before the last command is ignored", () => {
 Deno.test("with a new log, the error doesn't claim that the coordinator has no such member", () => {
   const reason = "This log doesn't belong to a member yet: join first";
   for (const command of ["reconnect", "deregister", "disconnect", "msend"] as const) {
-    assert.equal(new Participant("A", EMPTY).refusal(command), reason);
+    assert.equal(new Participant("A", EMPTY).refusalReason(command), reason);
   }
   const forgotten = new Participant("A", MEMBER);
-  forgotten.applyStatus("unknown", forgotten.changes);
-  assert.equal(forgotten.refusal("reconnect"), "A is not registered: join first");
+  forgotten.applyStatus("unknown", forgotten.stateVersion);
+  assert.equal(forgotten.refusalReason("reconnect"), "A is not registered: join first");
 });
 
 Deno.test("after a move, the coordinator may have either address, but no third one", () => {

@@ -5,10 +5,10 @@
 
 import assert from "node:assert/strict";
 import {
+  compareLogWithStore,
   MAX_EPOCHS,
   recordDeletion,
   recordRestore,
-  relate,
 } from "../../../src/persistent/protocol/store_history.ts";
 import { Group, TD_MS } from "./group.ts";
 
@@ -227,7 +227,7 @@ Deno.test("a replaced leader's old name and epochs don't move a log back", () =>
   const epochs = [{ id: "old", after: 0 }, { id: "new", after: 5 }];
   const position = { store: "renamed", logged: 9, epochs, isMember: true };
   const history = { epochs: epochs.slice(0, 1), restores: [], deletions: [] };
-  assert.equal(relate(position, { store: "first", history }).type, "diverged");
+  assert.equal(compareLogWithStore(position, { store: "first", history }).type, "diverged");
 });
 
 for (

@@ -3,10 +3,10 @@ import { PERSISTENT_PROPERTIES } from "../../../src/persistent/checkers/verdict.
 import type { PersistentEvent } from "../../../src/persistent/history/persistent_history.ts";
 import { persistentSteps } from "../../../src/persistent/report/model/persistent_steps.ts";
 import {
-  DELIVERIES_MAX,
-  PERSISTENT_DESCRIPTIONS,
+  MAX_REPORT_DELIVERIES,
+  PERSISTENT_PROPERTY_DESCRIPTIONS,
   persistentReport,
-  TERM_DESCRIPTIONS,
+  REPLICATION_PROPERTY_DESCRIPTIONS,
 } from "../../../src/persistent/report/persistent_report.ts";
 
 const CAMPAIGN = { seed: 7, runs: 1, failedRuns: 0, counts: [] } as const;
@@ -20,11 +20,11 @@ function reportOf(seen: readonly (readonly [at: number, event: PersistentEvent])
     history: {
       members: ["A", "B"],
       tdMs: 50,
-      silenceMs: 1000,
+      heartbeatTimeoutMs: 1000,
       isSettled: true,
       events: seen.map(([, event]) => event),
     },
-    seenAt: seen.map(([at]) => at),
+    eventTimes: seen.map(([at]) => at),
     endAt: 1000,
     immediateMs: 100,
     spans: [],
@@ -159,13 +159,14 @@ Deno.test("omitted messages and their deliveries are still counted", () => {
   assert.equal(report.messages.length + report.messagesOmitted, size);
   assert.ok(report.messagesOmitted > 0);
   const kept = report.messages.reduce((sum, { deliveries }) => sum + deliveries.length, 0);
-  assert.ok(kept <= DELIVERIES_MAX);
+  assert.ok(kept <= MAX_REPORT_DELIVERIES);
   assert.equal(report.immediate, 2 * size);
 });
 
 Deno.test("each checked property has a description", () => {
   assert.deepEqual(
-    Object.keys({ ...PERSISTENT_DESCRIPTIONS, ...TERM_DESCRIPTIONS }).sort(),
+    Object.keys({ ...PERSISTENT_PROPERTY_DESCRIPTIONS, ...REPLICATION_PROPERTY_DESCRIPTIONS })
+      .sort(),
     [...PERSISTENT_PROPERTIES, "liveness"].sort(),
   );
 });
@@ -209,7 +210,7 @@ Deno.test("after a restore, numbers are reused and membership follows the backup
     [30, stored(1, 0)],
     [40, logged(0, 1)],
     [50, change("deregister", 0)],
-    [60, { event: "restored", last: backup, isRecorded: true }],
+    [60, { event: "restored", lastIncluded: backup, isRecorded: true }],
     [70, { event: "removed", member: 0, log: 0, lastSeq: 0 }],
     [80, { event: "readmitted", member: 1, log: 1, lastSeq: 0, after: 0, since: 5_000_000 }],
     [80, change("reconnect", 1)],

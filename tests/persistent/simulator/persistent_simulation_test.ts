@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { findPersistentViolations } from "../../../src/persistent/cli/persistent_campaign.ts";
-import { plainPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
+import { defaultPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
 import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
 import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
 import {
@@ -53,7 +53,7 @@ PERSISTENT.testRepetition(Array.from({ length: 20 }, (_, i) => i + 1));
 
 Deno.test("each crash and pause has its span, and each event its time", () => {
   for (let seed = 1; seed <= 25; seed++) {
-    const { spans, faults, history, seenAt } = PERSISTENT.real(seed);
+    const { spans, faults, history, eventTimes } = PERSISTENT.real(seed);
     const count = (kind: string, isCoordinator: boolean) =>
       spans.filter((span) => span.kind === kind && (span.process === null) === isCoordinator)
         .length;
@@ -64,15 +64,15 @@ Deno.test("each crash and pause has its span, and each event its time", () => {
     assert.equal(count("clock", true), faults.clockSteps, `seed ${seed}`);
     assert.equal(count("restore", true), faults.restores, `seed ${seed}`);
     assert.equal(count("deletion", true), faults.deletions, `seed ${seed}`);
-    assert.equal(seenAt.length, history.events.length);
-    assert.ok(seenAt.every((at, i) => i === 0 || at >= seenAt[i - 1]!));
+    assert.equal(eventTimes.length, history.events.length);
+    assert.ok(eventTimes.every((at, i) => i === 0 || at >= eventTimes[i - 1]!));
   }
 });
 
 Deno.test("without faults, all messages are sent and delivered", () => {
   const result = finish(
     new PersistentSimulation({
-      ...plainPersistentRun(1),
+      ...defaultPersistentRun(1),
       disconnectRate: 0,
       deregisterRate: 0,
     }),
@@ -227,7 +227,7 @@ const REGRESSIONS: readonly RegressionRun<PersistentSimulationOptions>[] = [
         storeFailures: 8,
         coordinatorCrashes: 8,
         downMaxMs: 100,
-        twins: 3,
+        duplicateIds: 3,
       },
     },
   },
@@ -235,5 +235,5 @@ const REGRESSIONS: readonly RegressionRun<PersistentSimulationOptions>[] = [
 
 PERSISTENT.testRegressions(
   REGRESSIONS,
-  (seed, options) => ({ ...plainPersistentRun(seed), ...options }),
+  (seed, options) => ({ ...defaultPersistentRun(seed), ...options }),
 );

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { findPersistentViolations } from "../../../src/persistent/cli/persistent_campaign.ts";
-import { plainPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
+import { defaultPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../../../src/persistent/protocol/coverage.ts";
 import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
 import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
@@ -34,7 +34,7 @@ const REPLICATED = new SimulatorTests({
 /** Three coordinators on three servers, with only these faults. */
 function plainRun(seed: number, faults: Partial<PersistentFaults>): PersistentSimulationOptions {
   return {
-    ...plainPersistentRun(seed),
+    ...defaultPersistentRun(seed),
     coordinators: 3,
     servers: 3,
     faultPeriodMs: 1500,
@@ -95,7 +95,7 @@ Deno.test("after a trim, the bucket's checkpoint counts even if its own entry wa
     windowMessages: 256,
     pushPauseMs: 0,
     pageMessages: 2,
-    keptMessages: 17,
+    cachedMessages: 17,
     faults: {
       delayMinMs: 3,
       delayMeanMs: 3,
@@ -117,7 +117,7 @@ Deno.test("after a trim, the bucket's checkpoint counts even if its own entry wa
       storeFailureMaxMs: 430.492,
       diskFailures: 0,
       diskFailureMaxMs: 1855.062,
-      twins: 0,
+      duplicateIds: 0,
       serverDelayMs: 0.096,
       clockSkewMaxMs: 0,
       isolations: 3,
@@ -150,10 +150,10 @@ Deno.test("after a trim, the bucket's checkpoint counts even if its own entry wa
     coordinators: 3,
     servers: 1,
     heartbeatMs: 200,
-    rememberMs: 5746,
-    pingMs: 73,
-    silenceMs: 884,
-    upkeepMs: 440,
+    answerRetentionMs: 5746,
+    pingIntervalMs: 73,
+    leaderTimeoutMs: 884,
+    maintenanceIntervalMs: 440,
   });
 });
 

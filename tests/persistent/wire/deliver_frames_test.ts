@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { encodeFrame, MAX_FRAME_BYTES } from "../../../src/codec/framing.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
-import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
-import { DeliverFrames, readDeliver } from "../../../src/persistent/wire/deliver_frames.ts";
+import { MAX_PAYLOAD_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
+import { DeliverEncoder, readDeliver } from "../../../src/persistent/wire/deliver_frames.ts";
 import { decodeDeliveryMessage } from "../../../src/persistent/wire/persistent_messages.ts";
 
 function message(seq: number, sizeBytes: number, at = 1_732_100_000_123, sender = "ada"): Message {
@@ -20,7 +20,7 @@ const anyId = fc.string({ unit: "grapheme", minLength: 1, maxLength: 60 })
   .filter((id) => id.length <= 64 && !/[\s\p{Cc}\p{Zl}\p{Zp}]/u.test(id));
 
 Deno.test("the fast path writes the same bytes as the library for any messages", () => {
-  const frames = new DeliverFrames();
+  const frames = new DeliverEncoder();
   const anyMessage = fc.tuple(
     fc.oneof(fc.nat(300), fc.nat(70_000), fc.nat(2 ** 31 - 1), fc.maxSafeNat()),
     anyId,
@@ -50,23 +50,23 @@ Deno.test("the fast path writes the same bytes as the library for any messages",
 
 Deno.test("messages are spread over frames of a moderate size, each with its first number", () => {
   const messages = Array.from({ length: 1000 }, (_, i) => message(i + 5, 1000));
-  const frames = new DeliverFrames().encode(messages);
+  const frames = new DeliverEncoder().encode(messages);
   assert.ok(frames.length > 3);
   for (const frame of frames) assert.ok(frame.length <= 256 * 1024);
   assert.deepEqual(frames.flatMap(decode), messages);
 });
 
 Deno.test("the largest message of the longest name fits a frame", () => {
-  const largest = message(2 ** 40, MAX_TEXT_BYTES, 2 ** 42, "\u6f22".repeat(64));
+  const largest = message(2 ** 40, MAX_PAYLOAD_BYTES, 2 ** 42, "\u6f22".repeat(64));
   const small = message(2 ** 40 + 1, 1);
-  const frames = new DeliverFrames().encode([largest, small]);
+  const frames = new DeliverEncoder().encode([largest, small]);
   assert.equal(frames.length, 2);
   for (const frame of frames) assert.ok(frame.length - 4 <= MAX_FRAME_BYTES);
   assert.deepEqual(frames.flatMap(decode), [largest, small]);
 });
 
 Deno.test("frames don't share memory with the encoder", () => {
-  const frames = new DeliverFrames();
+  const frames = new DeliverEncoder();
   const [first] = frames.encode([message(1, 10)]);
   const before = first!.toHex();
   frames.encode([message(2, 10)]);
@@ -81,7 +81,7 @@ Deno.test("the fast path reads the same as the library, even from corrupted fram
   });
   const messages = fc.array(message, { minLength: 1, maxLength: 7 });
   const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
-  const writer = new DeliverFrames();
+  const writer = new DeliverEncoder();
   const check = fc.property(fc.nat(), messages, changes, (after, some, bytes) => {
     const sent = some.map((one, i) => ({ seq: after + 1 + i, ...one }));
     const body = writer.encode(sent)[0]!.subarray(4);

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { encodeFrame } from "../../../src/codec/framing.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
 import type { MemberView } from "../../../src/persistent/protocol/coordinator.ts";
-import { MAX_MEMBERS, MAX_TEXT_BYTES } from "../../../src/persistent/protocol/messages.ts";
+import { MAX_MEMBERS, MAX_PAYLOAD_BYTES } from "../../../src/persistent/protocol/messages.ts";
 import {
   decodeCoordinatorReply,
   decodeCoordinatorRequest,
@@ -71,7 +71,7 @@ Deno.test("each wrong field of a persistent multicast is named", () => {
     [{ ...register, address: { host: "127.0.0.1", port: 0 } }, "Field address.port"],
     [{ ...register, takeOver: 1 }, "Field takeOver"],
     [{ ...msend, payload: "hello" }, "Field payload must be binary data"],
-    [{ ...msend, payload: new Uint8Array(MAX_TEXT_BYTES + 1) }, "Field payload"],
+    [{ ...msend, payload: new Uint8Array(MAX_PAYLOAD_BYTES + 1) }, "Field payload"],
     [{ ...msend, session: 7 }, "Field session"],
     [{ type: "shout" }, "Field type must be one of register, reconnect"],
   ];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { encodeValue } from "../../../src/codec/msgpack.ts";
-import { MAX_TEXT_BYTES } from "../../../src/persistent/protocol/messages.ts";
+import { MAX_PAYLOAD_BYTES } from "../../../src/persistent/protocol/messages.ts";
 import {
   decodeAnswers,
   decodeMessages,
@@ -12,7 +12,7 @@ const AT = 1_732_100_000_000;
 
 Deno.test("a page of messages has the library's bytes, whatever the sizes", () => {
   for (const sender of ["a", "x".repeat(31), "x".repeat(32), "é", "語".repeat(64)]) {
-    for (const [count, size] of [[0, 0], [1, MAX_TEXT_BYTES], [5, 255], [6, 256], [22_000, 0]]) {
+    for (const [count, size] of [[0, 0], [1, MAX_PAYLOAD_BYTES], [5, 255], [6, 256], [22_000, 0]]) {
       const messages = Array.from({ length: count! }, (_, i) => ({
         seq: i + 1,
         at: i % 2 === 0 ? AT + i : i,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { parse } from "@optique/core/parser";
 import { command as lab } from "../../../src/lab/cli/lab_command.ts";
 import { unpackLog, unpackMatrix } from "../../../src/report/packed_log.ts";
-import type { OrderReport } from "../../../src/report/report_data.ts";
+import type { MulticastRunReport } from "../../../src/report/report_data.ts";
 import { assertRefused, runsOf, runToEnd } from "../../cli/processes.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
 import { refuses, runHere } from "../../cli/run_here.ts";
@@ -51,8 +51,8 @@ ioTest(
       assert.match(ending.stderr, new RegExp(`^Report: ${file}$`, "m"));
       const report = await readReport(file);
       assert.equal(report.title, "2 processes, 10 messages each");
-      assert.deepEqual(report.orders.map(({ event }) => event), runsOf(ending));
-      const [, lamport] = report.orders;
+      assert.deepEqual(report.runs.map(({ summary }) => summary), runsOf(ending));
+      const [, lamport] = report.runs;
       await assertComplete(lamport!);
       assert.deepEqual(
         lamport!.verdicts.map((
@@ -64,7 +64,7 @@ ioTest(
           true,
         ]),
       );
-      assert.equal(lamport!.latency!.floorMs, 2, "there and back, by the fastest datagrams");
+      assert.equal(lamport!.latency!.lowerBoundMs, 2, "there and back, by the fastest datagrams");
 
       const facts = new Map(report.provenance.facts);
       assert.deepEqual(
@@ -103,7 +103,7 @@ ioTest(
       const one = ["report", logs, "--order", "lamport", "--shiviz", `${folder}/run.log`];
       assert.equal((await runHere([...one, "--out", file])).code, 0);
       const part = await readReport(file);
-      assert.deepEqual(part.orders, [lamport]);
+      assert.deepEqual(part.runs, [lamport]);
       assert.equal(part.provenance.command, `mpcomm report ${logs} --order lamport --out ${file}`);
       const origin = part.provenance.facts.find(([name]) => name === "The logs were made by")![1];
       assert.match(origin, /^mpcomm lab .*--order none,lamport /);
@@ -144,12 +144,12 @@ ioTest(
         file,
       );
       assert.equal(code, 0, stderr);
-      const { title, provenance, orders } = await readReport(file);
+      const { title, provenance, runs } = await readReport(file);
       assert.equal(title, "3 processes, 20 messages from each of the first 2");
-      const names = orders[0]!.processes.map(({ name, region }) => [name, region]);
+      const names = runs[0]!.processes.map(({ name, region }) => [name, region]);
       assert.deepEqual(names, [["p0", "eu"], ["p1", null], ["p2", "us"]]);
-      const { floorMs, pairs } = orders[0]!.latency!;
-      assert.ok(floorMs! > 0 && floorMs! < 1000, `${floorMs}`);
+      const { lowerBoundMs, pairs } = runs[0]!.latency!;
+      assert.ok(lowerBoundMs! > 0 && lowerBoundMs! < 1000, `${lowerBoundMs}`);
       assert.deepEqual(new Set(pairs.map(({ from }) => from)), new Set(["eu", "p1"]));
       const facts = new Map(provenance.facts);
       assert.equal(
@@ -174,9 +174,9 @@ ioTest(
       await using group = await Group.start([], []);
       const { code } = await group.compare("--messages", "10", "--log", "none", "--report", file);
       assert.equal(code, 0);
-      const { provenance, summary, orders } = await readReport(file);
+      const { provenance, summary, runs } = await readReport(file);
       assert.match(provenance.command!, / --log none /);
-      const [{ log, matrix, latency, verdicts }] = orders as [OrderReport];
+      const [{ log, matrix, latency, verdicts }] = runs as [MulticastRunReport];
       assert.deepEqual([log, matrix, latency], [null, null, null]);
       assert.equal(verdicts.find(({ property }) => property === "total")?.outcome, "holds");
       assert.match(summary.at(-1)!, /^No logs were kept of these runs: .*fingerprints/);
@@ -205,7 +205,7 @@ ioTest(
       const report = await readReport(file);
       assert.match(report.summary[0]!, /^fifo: process 1 \(p1\) can't be reached: /);
       assert.equal(report.summary[1], "fifo: no process is known to have finished the run.");
-      const { log, processes, verdicts } = report.orders[0]!;
+      const { log, processes, verdicts } = report.runs[0]!;
       assert.deepEqual([log!.total, log!.startAt], [0, null]);
       assert.deepEqual(processes.map(({ hasLog }) => hasLog), [true, false]);
       assert.deepEqual(new Set(verdicts.map(({ outcome }) => outcome)), new Set(["inconclusive"]));
@@ -239,7 +239,7 @@ ioTest(
         { event: "report", file: `${folder}/report.html` },
       ]);
       assert.match(stderr, /b\.jsonl:4: Not JSON/);
-      const { provenance, summary, orders } = await readReport(
+      const { provenance, summary, runs } = await readReport(
         `${folder}/report.html`,
       );
       assert.equal(provenance.command, `mpcomm report ${folder}`);
@@ -249,11 +249,11 @@ ioTest(
         "that may have been in them don't count as lost or out of order.",
         "0:1 is message 1 of process 0.",
       ]);
-      const { event, verdicts, processes, latency } = orders[0]!;
+      const { summary: event, verdicts, processes, latency } = runs[0]!;
       assert.equal(event.order, "lamport");
       const total = verdicts.find(({ property }) => property === "total")!;
       assert.deepEqual([total.outcome, total.isPromised], ["violated", true]);
-      assert.equal(total.sightings.length, 4);
+      assert.equal(total.violatingDeliveries.length, 4);
       assert.match(total.sentence!, /^process 0 delivered/);
       assert.deepEqual(processes.map(({ name, isComplete }) => [name, isComplete]), [
         ["p0", true],
@@ -262,7 +262,7 @@ ioTest(
       assert.equal(latency, null);
       const none = await runHere(["report", folder, "--order", "none"]);
       assert.equal(none.code, 1);
-      assert.equal((await readReport(`${folder}/report.html`)).orders[0]!.event.order, "none");
+      assert.equal((await readReport(`${folder}/report.html`)).runs[0]!.summary.order, "none");
 
       const facts = { processes: 2, incomplete: [], latencyOf: "own-delivery", order: "fifo" };
       const hostile = {
@@ -277,12 +277,12 @@ ioTest(
       assert.equal(noted.code, 1);
       assert.match(noted.stderr, /network\.json: .*"flights" is not a list/);
       const other = await readReport(`${folder}/b.html`);
-      assert.equal(other.orders[0]!.event.order, "fifo", "run.json says it");
+      assert.equal(other.runs[0]!.summary.order, "fifo", "run.json says it");
       assert.match(
-        other.orders[0]!.verdicts[0]!.sentence!,
+        other.runs[0]!.verdicts[0]!.sentence!,
         /^process 1 delivered 3 messages with a different/,
       );
-      assert.deepEqual(other.orders[0]!.processes.map(({ name }) => name), ["</script>", "p1"]);
+      assert.deepEqual(other.runs[0]!.processes.map(({ name }) => name), ["</script>", "p1"]);
       assert.deepEqual([other.provenance.command, other.provenance.facts], [
         `mpcomm report ${folder} --out ${folder}/b.html`,
         [["a", "b"]],
@@ -294,7 +294,7 @@ ioTest(
       await Deno.writeTextFile(`${folder}/b.jsonl`, b);
       assert.equal((await runHere(["report", folder, "--out", `${folder}/b.html`])).code, 0);
       const named = await readReport(`${folder}/b.html`);
-      assert.deepEqual(named.orders[0]!.processes.map(({ name }) => name), ["eu", "us"]);
+      assert.deepEqual(named.runs[0]!.processes.map(({ name }) => name), ["eu", "us"]);
       assert.deepEqual(named.provenance.facts, some.facts);
     }),
 );
@@ -402,20 +402,22 @@ ioTest(
 );
 
 /** Asserts that a run's log, matrix and latencies are complete and consistent. */
-async function assertComplete({ event, log, matrix, latency }: OrderReport): Promise<void> {
+async function assertComplete(
+  { summary, log, matrix, latency }: MulticastRunReport,
+): Promise<void> {
   const { kind, process } = await unpackLog(log!);
   assert.equal(log!.total, kind.length);
-  assert.equal(kind.filter((each) => each === 0).length, event.messages);
-  const rounds = await unpackMatrix(matrix!, event.peers);
+  assert.equal(kind.filter((each) => each === 0).length, summary.messages);
+  const rounds = await unpackMatrix(matrix!, summary.peers);
   rounds.forEach(({ seq }, p) => {
-    assert.equal(seq.length, event.rounds);
-    assert.equal(kind.filter((each, i) => each === 2 && process[i] === p).length, event.rounds);
+    assert.equal(seq.length, summary.rounds);
+    assert.equal(kind.filter((each, i) => each === 2 && process[i] === p).length, summary.rounds);
   });
   for (const [share, name] of [[50, "p50"], [99, "p99"], [100, "max"]] as const) {
     // Rounded twice, to the microsecond and to a tenth of a millisecond.
-    const difference = Math.abs(latency!.last![share]! - event.latencyMs![name]);
+    const difference = Math.abs(latency!.lastDeliveryMs![share]! - summary.latencyMs![name]);
     assert.ok(difference <= 0.051, `${name} differs by ${difference} ms`);
-    assert.equal(latency!.own![share], event.ownLatencyMs![name]);
+    assert.equal(latency!.ownDeliveryMs![share], summary.ownLatencyMs![name]);
   }
   assert.ok(latency!.pairs.length > 0);
 }

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readNetworkTrace } from "../../../src/multicast/history/network_trace_file.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
-import { firstViolation } from "../../../src/report/checked_properties.ts";
+import { findFirstViolation } from "../../../src/report/checked_properties.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
-import { openingViolation } from "../../../src/report/model/violation_events.ts";
+import { findInitialViolation } from "../../../src/report/model/violation_events.ts";
 import { unpackLog } from "../../../src/report/packed_log.ts";
 import { only, SimulateCommand } from "../../app/cli/simulations.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
@@ -20,12 +20,12 @@ ioTest(
       const file = `${folder}/run.html`;
       const ending = await ORDER.run(`--swarm --seed 11 --runs 3 --report ${file}`);
       assert.equal(only(ending, "report").file, file);
-      const { title, provenance, summary, orders } = await readReport(file);
+      const { title, provenance, summary, runs } = await readReport(file);
       assert.match(title, /^\d+ process/);
       assert.match(summary[0]!, /^None of the 3 runs violated a .* the last one, with seed 13\.$/);
-      const [order, ...others] = orders;
+      const [order, ...others] = runs;
       assert.equal(others.length, 0);
-      const { event, verdicts, processes, log, trace } = order!;
+      const { summary: event, verdicts, processes, log, trace } = order!;
       assert.equal(event.order, "lamport");
       assert.deepEqual(
         verdicts.map(({ property }) => property),
@@ -49,7 +49,7 @@ ioTest(
       await Deno.remove(file);
       const again = await ORDER.replay(provenance.command);
       assert.equal(again.code, 0, again.stderr);
-      assert.deepEqual((await readReport(file)).orders, orders);
+      assert.deepEqual((await readReport(file)).runs, runs);
     }),
 );
 
@@ -64,12 +64,12 @@ ioTest(
         const ending = await ORDER.run(`--bug ${bug} --seed 1 --shrink --report ${file}`);
         assert.equal(ending.code, 3);
         const { peers, witness, replay } = only(ending, "shrunk");
-        const { provenance, summary, orders } = await readReport(file);
+        const { provenance, summary, runs } = await readReport(file);
         assert.match(summary[0]!, /violated a promised property\. This is a smaller run/);
         assert.equal(provenance.command, `${replay} --report ${file}`);
         assert.ok(new Map(provenance.facts).get("Planted bug")!.startsWith(`${bug}: `));
         assert.match(summary[1]!, /^The bug: .*\.$/);
-        const { processes, verdicts } = orders[0]!;
+        const { processes, verdicts } = runs[0]!;
         assert.equal(processes.length, peers);
         const verdict = verdicts.find((each) => each.property === property)!;
         assert.deepEqual([verdict.outcome, verdict.isPromised], ["violated", true]);
@@ -87,11 +87,11 @@ ioTest(
         `--order none --swarm --runs 5 --seed 1 --check total --report ${file}`,
       );
       assert.equal(ending.code, 3);
-      const { provenance, summary, orders } = await readReport(file);
+      const { provenance, summary, runs } = await readReport(file);
       assert.match(summary[0]!, /violated a checked property \(total\)\. /);
       assert.equal(summary[1], "With none, a checked property was violated: total.");
       assert.equal(new Map(provenance.facts).get("Checked"), "total");
-      const { event, verdicts, log } = orders[0]!;
+      const { summary: event, verdicts, log } = runs[0]!;
       assert.deepEqual(event.demanded, ["total"]);
       assert.equal(event.witness!.property, "total");
       const broken = verdicts.filter(({ outcome }) => outcome === "violated");
@@ -101,9 +101,9 @@ ioTest(
       );
       const index = new EventIndex(await unpackLog(log!), event.peers, log!.deliveredBefore);
       const total = verdicts.find(({ property }) => property === "total")!;
-      assert.deepEqual([total.isPromised, total.isDemanded], [false, true]);
-      assert.equal(openingViolation(index, verdicts)!.verdict, total);
-      assert.equal(firstViolation(verdicts)!.property, "total");
+      assert.deepEqual([total.isPromised, total.isRequired], [false, true]);
+      assert.equal(findInitialViolation(index, verdicts)!.verdict, total);
+      assert.equal(findFirstViolation(verdicts)!.property, "total");
     }),
 );
 
@@ -115,17 +115,17 @@ ioTest(
       const line =
         "--peers 3 --messages 20 --crashes 1 --patience none --fault-period 200ms --seed 1";
       assert.equal((await ORDER.run(`${line} --report ${file}`)).code, 0);
-      const { summary, orders } = await readReport(file);
+      const { summary, runs } = await readReport(file);
       assert.match(summary[0]!, /^The run with seed 1 violated no promised property\.$/);
       assert.match(summary[1]!, /^Some properties can't be checked/);
-      assert.ok(orders[0]!.trace!.flights.some(({ fate }) => fate === "unheard"));
-      assert.equal(orders[0]!.processes.filter(({ isComplete }) => isComplete).length, 0);
-      const { outcome, reason } = orders[0]!.verdicts.find(({ property }) =>
+      assert.ok(runs[0]!.trace!.flights.some(({ outcome }) => outcome === "unheard"));
+      assert.equal(runs[0]!.processes.filter(({ isComplete }) => isComplete).length, 0);
+      const { outcome, reason } = runs[0]!.verdicts.find(({ property }) =>
         property === "liveness"
       )!;
       assert.equal(outcome, "inconclusive");
       assert.match(reason!, /^process \d crashed, and the others wait for it$/);
-      const { lost, undelivered } = orders[0]!.event;
+      const { lost, undelivered } = runs[0]!.summary;
       assert.ok(lost! > 0 && undelivered === lost);
     }),
 );
@@ -142,10 +142,10 @@ ioTest("the network trace is saved next to the logs", () =>
     const count = (wanted: string) => trace.faults.filter(({ kind }) => kind === wanted).length;
     assert.deepEqual([count("pause"), count("partition")], [paused, partitions]);
     const arrivals = new Map<string, number>();
-    for (const { to, sender, seq, arrivedAt, fate } of trace.flights) {
+    for (const { to, sender, seq, arrivedAt, outcome } of trace.flights) {
       const name = `${to} ${sender}:${seq}`;
       const earliest = Math.min(arrivals.get(name) ?? Infinity, arrivedAt ?? Infinity);
-      if (fate === "arrived") arrivals.set(name, earliest);
+      if (outcome === "arrived") arrivals.set(name, earliest);
     }
     let received = 0;
     for (const [process, journal] of logged!.run.journals) {

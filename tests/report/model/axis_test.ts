@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { clocksAgree, orderAxis, timeAxis, upperBound } from "../../../src/report/model/axis.ts";
+import {
+  buildOrderAxis,
+  buildTimeAxis,
+  clocksAgree,
+  upperBound,
+} from "../../../src/report/model/axis.ts";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import { columnsOf, randomColumns } from "./columns.ts";
 
@@ -9,14 +14,14 @@ Deno.test("concurrent events share a column, and effects are right of their caus
     columnsOf("m0:1@0", "m1:1@1", "r0:1@1", "r1:1@0", "d1:1@0", "m0:2@0"),
     2,
   );
-  assert.deepEqual([...orderAxis(index).positions], [0, 0, 1, 1, 1.5, 2]);
+  assert.deepEqual([...buildOrderAxis(index).positions], [0, 0, 1, 1, 1.5, 2]);
 });
 
 Deno.test("positions increase along every lane, and from causes to effects", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = new Random(seed);
     const index = new EventIndex(randomColumns(random, 1 + random.below(6), 150), 6);
-    const { positions, end } = orderAxis(index);
+    const { positions, end } = buildOrderAxis(index);
     for (let e = 0; e < index.length; e++) {
       const before = index.neighbourOf(e, -1);
       const cause = index.causeOf[e]!;
@@ -35,7 +40,7 @@ Deno.test("hidden events take no space", () => {
     columnsOf("m0:1@0", "m0:2@0", "m0:3@0", "r0:1@1", "r0:2@1", "r0:3@1"),
     2,
   );
-  const { positions } = orderAxis(index, (e) => index.seqOf(index.messageOf[e]!) === 3);
+  const { positions } = buildOrderAxis(index, (e) => index.seqOf(index.messageOf[e]!) === 3);
   assert.deepEqual([positions[2], positions[5]], [0, 1]);
   assert.ok(
     positions[0]! <= positions[1]! && positions[1]! <= positions[2]!,
@@ -47,22 +52,22 @@ Deno.test("a requested gap is left before an event, even a hidden one", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "m1:1@1", "m0:2@0", "m1:2@1"), 2);
   const placesOf = (
     isShown: (event: number) => boolean,
-  ) => [...orderAxis(index, isShown, new Map([[2, 3]])).positions];
+  ) => [...buildOrderAxis(index, isShown, new Map([[2, 3]])).positions];
   assert.deepEqual(placesOf(() => true), [0, 0, 3, 3]);
   assert.equal(placesOf((event) => event !== 2)[3], 3);
 });
 
 Deno.test("a time between two events lies between their columns", () => {
   const index = new EventIndex(columnsOf("m0:1@0 10", "m0:2@0 20", "m0:3@0 40"), 1);
-  const { positionAt, end } = orderAxis(index);
+  const { positionAt, end } = buildOrderAxis(index);
   assert.deepEqual([5, 10, 15, 20, 30, 40].map(positionAt), [0, 0, 0.5, 1, 1.5, 2]);
   assert.equal(positionAt(41), end);
 });
 
 Deno.test("the time axis needs all times, and never runs backwards on a lane", () => {
-  assert.equal(timeAxis(new EventIndex(columnsOf("m0:1@0 10", "m0:2@0"), 1)), null);
-  assert.equal(timeAxis(new EventIndex(columnsOf(), 1)), null);
-  const axis = timeAxis(new EventIndex(columnsOf("m0:1@0 10", "m0:2@0 4", "m1:1@1 7"), 2))!;
+  assert.equal(buildTimeAxis(new EventIndex(columnsOf("m0:1@0 10", "m0:2@0"), 1)), null);
+  assert.equal(buildTimeAxis(new EventIndex(columnsOf(), 1)), null);
+  const axis = buildTimeAxis(new EventIndex(columnsOf("m0:1@0 10", "m0:2@0 4", "m1:1@1 7"), 2))!;
   assert.deepEqual([...axis.positions], [10, 10, 7]);
   assert.deepEqual([axis.start, axis.end], [7, 10]);
 });

@@ -7,8 +7,8 @@ import {
   RECEIVE,
 } from "../../../src/report/event_columns.ts";
 import {
-  causalCones,
   CONCURRENT,
+  findCausalCones,
   FUTURE,
   PAST,
   SELECTED,
@@ -55,7 +55,7 @@ Deno.test("the causal past and future match the definition of happened-before", 
     const index = new EventIndex(columns, 5);
     const before = happenedBefore(columns);
     for (let event = 0; event < 60; event++) {
-      const { relations, counts } = causalCones(index, event);
+      const { relations, counts } = findCausalCones(index, event);
       const expected = before.map((row, other) =>
         other === event ? SELECTED : row[event] ? PAST : before[event]![other] ? FUTURE : CONCURRENT
       );
@@ -68,6 +68,6 @@ Deno.test("the causal past and future match the definition of happened-before", 
 
 Deno.test("a receipt without a delivery still causes the receiver's next multicast", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "r0:1@1", "m1:1@1", "m0:2@0"), 2);
-  assert.deepEqual([...causalCones(index, 2).relations], [PAST, PAST, SELECTED, CONCURRENT]);
-  assert.deepEqual([...causalCones(index, 0).relations], [SELECTED, FUTURE, FUTURE, FUTURE]);
+  assert.deepEqual([...findCausalCones(index, 2).relations], [PAST, PAST, SELECTED, CONCURRENT]);
+  assert.deepEqual([...findCausalCones(index, 0).relations], [SELECTED, FUTURE, FUTURE, FUTURE]);
 });

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import {
-  nextAmong,
+  nextEventCyclic,
+  nextEventOfMessage,
   nextInLane,
   nextInStack,
-  nextOfMessage,
-  stackingOrder,
+  sortByStackingOrder,
 } from "../../../src/report/model/event_navigation.ts";
 import type { ViolationEvent } from "../../../src/report/model/violation_events.ts";
 import { columnsOf } from "./columns.ts";
@@ -27,23 +27,23 @@ Deno.test("moving along a lane skips hidden events", () => {
 
 Deno.test("following a message skips lanes without it, and goes from delivery to delivery", () => {
   const lanes = [0, 1, 2, 3];
-  assert.equal(nextOfMessage(INDEX, 0, 1, lanes), 3);
-  assert.equal(nextOfMessage(INDEX, 3, 1, lanes), 5);
-  assert.equal(nextOfMessage(INDEX, 5, 1, lanes), NONE);
-  assert.equal(nextOfMessage(INDEX, 7, -1, lanes), 6);
-  assert.equal(nextOfMessage(INDEX, 6, -1, lanes), 2);
-  assert.equal(nextOfMessage(INDEX, 5, -1, [0, 3]), 0, "only lanes that are shown");
-  assert.equal(nextOfMessage(INDEX, 1, -1, lanes), 4, "a multicast leads to a receipt");
+  assert.equal(nextEventOfMessage(INDEX, 0, 1, lanes), 3);
+  assert.equal(nextEventOfMessage(INDEX, 3, 1, lanes), 5);
+  assert.equal(nextEventOfMessage(INDEX, 5, 1, lanes), NONE);
+  assert.equal(nextEventOfMessage(INDEX, 7, -1, lanes), 6);
+  assert.equal(nextEventOfMessage(INDEX, 6, -1, lanes), 2);
+  assert.equal(nextEventOfMessage(INDEX, 5, -1, [0, 3]), 0, "only lanes that are shown");
+  assert.equal(nextEventOfMessage(INDEX, 1, -1, lanes), 4, "a multicast leads to a receipt");
 });
 
 Deno.test("moving among a set of events wraps around", () => {
   const events = [40, 7, 40, 12];
-  assert.equal(nextAmong(events, 7, 1), 12);
-  assert.equal(nextAmong(events, 39.5, 1), 40);
-  assert.equal(nextAmong(events, 40, 1), 7);
-  assert.equal(nextAmong(events, 40, -1), 12);
-  assert.equal(nextAmong(events, 3, -1), 40);
-  assert.equal(nextAmong([], 3, 1), NONE);
+  assert.equal(nextEventCyclic(events, 7, 1), 12);
+  assert.equal(nextEventCyclic(events, 39.5, 1), 40);
+  assert.equal(nextEventCyclic(events, 40, 1), 7);
+  assert.equal(nextEventCyclic(events, 40, -1), 12);
+  assert.equal(nextEventCyclic(events, 3, -1), 40);
+  assert.equal(nextEventCyclic([], 3, 1), NONE);
 });
 
 const index = new EventIndex(
@@ -53,13 +53,21 @@ const index = new EventIndex(
 
 Deno.test("overlapping events are stacked in the order in which they are seen", () => {
   const plain = { index, violations: [] };
-  assert.deepEqual(stackingOrder(plain, [2, 3]), [3, 2]);
-  assert.deepEqual(stackingOrder(plain, [4, 6]), [6, 4]);
-  assert.deepEqual(stackingOrder(plain, [4, 2]), [4, 2], "the nearest of those that are alike");
-  assert.deepEqual(stackingOrder(plain, [3, 6, 7]), [7, 6, 3], "a multicast has its name there");
-  assert.deepEqual(stackingOrder(plain, []), []);
+  assert.deepEqual(sortByStackingOrder(plain, [2, 3]), [3, 2]);
+  assert.deepEqual(sortByStackingOrder(plain, [4, 6]), [6, 4]);
+  assert.deepEqual(
+    sortByStackingOrder(plain, [4, 2]),
+    [4, 2],
+    "the nearest of those that are alike",
+  );
+  assert.deepEqual(
+    sortByStackingOrder(plain, [3, 6, 7]),
+    [7, 6, 3],
+    "a multicast has its name there",
+  );
+  assert.deepEqual(sortByStackingOrder(plain, []), []);
   const violations = [{ event: 5 } as ViolationEvent];
-  assert.deepEqual(stackingOrder({ index, violations }, [2, 3, 4, 5]), [5, 3, 2, 4]);
+  assert.deepEqual(sortByStackingOrder({ index, violations }, [2, 3, 4, 5]), [5, 3, 2, 4]);
 });
 
 Deno.test("repeated clicks cycle through overlapping events", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { formatInteger } from "../../../src/base/plural.ts";
-import { causalCones } from "../../../src/report/model/causal_cones.ts";
+import { findCausalCones } from "../../../src/report/model/causal_cones.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
 import {
   describeCones,
@@ -25,7 +25,7 @@ const CONTEXT: EventContext = {
   names: ["p0", "p1", "p2"],
   sharesClock: true,
   extent: "whole",
-  unlogged: null,
+  unloggedCauses: null,
   group: null,
 };
 
@@ -91,7 +91,7 @@ Deno.test("counts in a part of a run are qualified as such", () => {
     "what all did is done",
   );
   assert.equal(
-    describeCones(part, causalCones(index, 0)),
+    describeCones(part, findCausalCones(index, 0)),
     "Causal past: 0 events, future: 2 events, concurrent: 0 events, in this part of the run",
   );
   assert.match(describeEvent({ ...part, extent: "growing" }, 0), /by 1 of 3 processes so far,/);
@@ -99,7 +99,10 @@ Deno.test("counts in a part of a run are qualified as such", () => {
 
 Deno.test("descriptions mention causes that logs don't record", () => {
   assert.equal(
-    describeCones({ extent: "whole", unlogged: "acknowledgements" }, causalCones(INDEX, 2)),
+    describeCones(
+      { extent: "whole", unloggedCauses: "acknowledgements" },
+      findCausalCones(INDEX, 2),
+    ),
     "Causal past: 1 event, future: 2 events, concurrent: 2 events. This counts only " +
       "messages, since logs don't contain acknowledgements, which deliveries also depend on",
   );
@@ -107,7 +110,7 @@ Deno.test("descriptions mention causes that logs don't record", () => {
 
 Deno.test("the causal past and future are described by their sizes", () => {
   assert.equal(
-    describeCones(CONTEXT, causalCones(INDEX, 2)),
+    describeCones(CONTEXT, findCausalCones(INDEX, 2)),
     "Causal past: 1 event, future: 2 events, concurrent: 2 events",
   );
 });

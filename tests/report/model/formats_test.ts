@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { describeSize, laneOrder, processLabels } from "../../../src/report/model/formats.ts";
+import { describeRunSize, laneOrder, processLabels } from "../../../src/report/model/formats.ts";
 
 Deno.test("labels include the process number, unless the name is that number", () => {
   const labels = (...names: string[]) => processLabels(names.map((name) => ({ name })));
@@ -43,10 +43,10 @@ Deno.test("log names replace process numbers", () => {
 });
 
 Deno.test("the size of a run is described briefly", () => {
-  assert.equal(describeSize(3, 1000, null), "3 processes, 1,000 messages each");
-  assert.equal(describeSize(3, 20, 3), "3 processes, 20 messages each");
-  assert.equal(describeSize(3, 20, 2), "3 processes, 20 messages from each of the first 2");
-  assert.equal(describeSize(3, 20, 1), "3 processes, 20 messages from the first");
-  assert.equal(describeSize(1, 1, 1), "1 process, 1 message");
-  assert.equal(describeSize(null, 50, null), "Processes, 50 messages each");
+  assert.equal(describeRunSize(3, 1000, null), "3 processes, 1,000 messages each");
+  assert.equal(describeRunSize(3, 20, 3), "3 processes, 20 messages each");
+  assert.equal(describeRunSize(3, 20, 2), "3 processes, 20 messages from each of the first 2");
+  assert.equal(describeRunSize(3, 20, 1), "3 processes, 20 messages from the first");
+  assert.equal(describeRunSize(1, 1, 1), "1 process, 1 message");
+  assert.equal(describeRunSize(null, 50, null), "Processes, 50 messages each");
 });

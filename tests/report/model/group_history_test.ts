@@ -13,10 +13,12 @@ const nameOf = (event: number) => event === NONE ? "none" : eventName(index.colu
 Deno.test("a view is installed between two events of each member", () => {
   const [, second, third] = group.views;
   const around = (view: typeof second) =>
-    view!.starts.map(({ before, after }) => `${nameOf(before)}, ${nameOf(after)}`);
+    view!.installations.map(({ eventBefore, eventAfter }) =>
+      `${nameOf(eventBefore)}, ${nameOf(eventAfter)}`
+    );
   assert.deepEqual(around(second), ["m0:2@0, d0:2@0", "r2:1@1, d0:2@1"]);
   assert.deepEqual(around(third), ["d0:2@0, m0:3@0", "d0:2@1, r0:3@1", "d0:2@3, r0:3@3"]);
-  assert.equal(nameOf(second!.pause), "d0:2@0");
+  assert.equal(nameOf(second!.stallEvent), "d0:2@0");
 });
 
 Deno.test("a process's membership and exit reason are known", () => {
@@ -33,13 +35,13 @@ Deno.test("a process's membership and exit reason are known", () => {
 Deno.test("deliveries by state transfer aren't shown as events", () => {
   const restored = [...group.isRestored.keys()].filter((event) => group.isRestored[event] === 1);
   assert.deepEqual(restored.map(nameOf), ["d0:1@3", "d0:2@3"]);
-  assert.equal(scene.shown.length, index.length - 2);
+  assert.equal(scene.shownEvents.length, index.length - 2);
 });
 
 Deno.test("a crashed sender's message waits until the view change discards it", () => {
   const [, lane] = holdBacks(index, undefined, (arrival) => group.droppedAt(arrival));
-  const dropped = lane!.holdBacks.filter(({ to }) => to === NONE);
-  assert.deepEqual(dropped.map(({ from }) => nameOf(from)), ["r2:1@1"]);
+  const dropped = lane!.holdBacks.filter(({ deliveryEvent }) => deliveryEvent === NONE);
+  assert.deepEqual(dropped.map(({ arrivalEvent }) => nameOf(arrivalEvent)), ["r2:1@1"]);
   assert.deepEqual(dropped.map(({ droppedAt }) => nameOf(droppedAt)), ["d0:2@1"]);
 });
 
@@ -53,8 +55,8 @@ Deno.test("an excerpt has no views that were installed after it", () => {
     base64: "",
   };
   const later = { ...scene.report.views![2]!, number: 4 };
-  const starts = later.starts.map((start) => ({ ...start, position: 90 }));
-  const views = [...scene.report.views!, { ...later, starts }];
+  const installations = later.installations.map((start) => ({ ...start, position: 90 }));
+  const views = [...scene.report.views!, { ...later, installations }];
   assert.equal(new GroupHistory(index, views, log).views.length, 3);
   assert.equal(new GroupHistory(index, views, { ...log, total: index.length }).views.length, 4);
 });

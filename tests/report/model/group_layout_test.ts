@@ -5,14 +5,16 @@ import { CHANGED, journalOf, sceneOf } from "../changed_group.ts";
 const scene = sceneOf(CHANGED);
 
 Deno.test("on the time axis, bands and stalls have their real durations", () => {
-  const { bands, starts, lanes } = layOutGroup(scene, scene.axes.time!)!;
+  const { bands, installations, lanes } = layOutGroup(scene, scene.axes.time!)!;
   assert.deepEqual(bands.map(({ from, to }) => [from, to]), [
     [-Infinity, 60],
     [60, 100],
     [100, Infinity],
   ]);
   assert.deepEqual(
-    starts.map(({ start, from, to }) => [start.process, start.isJoiner, from, to]),
+    installations.map((
+      { installation, from, to },
+    ) => [installation.process, installation.isJoiner, from, to]),
     [[0, false, 40, 60], [1, false, 42, 62], [0, false, 95, 100], [1, false, 96, 101], [
       3,
       true,
@@ -26,17 +28,19 @@ Deno.test("on the time axis, bands and stalls have their real durations", () => 
   });
   assert.deepEqual(lanes[2], {
     segments: [{ from: -Infinity, to: 35, isMember: true }],
-    end: { at: 35, why: "crashed" },
+    end: { at: 35, reason: "crashed" },
   });
   assert.deepEqual(lanes[3]!.segments, [{ from: 105, to: Infinity, isMember: true }]);
 });
 
 Deno.test("the order axis leaves a gap for a stall", () => {
   const axis = scene.axes.order!;
-  const { starts } = layOutGroup(scene, axis)!;
-  for (const { start, from, to, at } of starts) {
-    const [before, after] = [start.before, start.after].map((event) => axis.positions[event]!);
-    assert.ok(start.isJoiner ? from === to : to - from >= 1, `${from} to ${to}`);
+  const { installations } = layOutGroup(scene, axis)!;
+  for (const { installation, from, to, at } of installations) {
+    const [before, after] = [installation.eventBefore, installation.eventAfter].map((event) =>
+      axis.positions[event]!
+    );
+    assert.ok(installation.isJoiner ? from === to : to - from >= 1, `${from} to ${to}`);
     assert.ok(at >= to && at <= after!, `${at} is before ${after}`);
     assert.ok(at >= before!, `${at} is after ${before}`);
   }

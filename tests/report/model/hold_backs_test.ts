@@ -1,16 +1,23 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { orderAxis, timeAxis } from "../../../src/report/model/axis.ts";
+import { buildOrderAxis, buildTimeAxis } from "../../../src/report/model/axis.ts";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
-import { endOfWait, holdBacks, queueLengths } from "../../../src/report/model/hold_backs.ts";
+import {
+  computeQueueLengths,
+  findEndOfWait,
+  holdBacks,
+} from "../../../src/report/model/hold_backs.ts";
 import { columnsOf, randomColumns } from "./columns.ts";
 
 Deno.test("a message delivered in the next step wasn't held back", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "d0:1@0", "r0:1@1", "m0:2@0", "d0:1@1"), 2);
-  assert.deepEqual(holdBacks(index).map(({ holdBacks }) => holdBacks.map(({ from }) => from)), [
-    [3],
-    [],
-  ]);
+  assert.deepEqual(
+    holdBacks(index).map(({ holdBacks }) => holdBacks.map(({ arrivalEvent }) => arrivalEvent)),
+    [
+      [3],
+      [],
+    ],
+  );
 });
 
 Deno.test("a message delivered in the next step, but later in time, was held back", () => {
@@ -18,10 +25,12 @@ Deno.test("a message delivered in the next step, but later in time, was held bac
     columnsOf("m0:1@0 0", "r0:1@1 15", "r0:1@2 40", "d0:1@2 40", "d0:1@1 60", "d0:1@0 80"),
     3,
   );
-  const held = holdBacks(index).map(({ holdBacks }) => holdBacks.map(({ from, to }) => [from, to]));
+  const held = holdBacks(index).map(({ holdBacks }) =>
+    holdBacks.map(({ arrivalEvent, deliveryEvent }) => [arrivalEvent, deliveryEvent])
+  );
   assert.deepEqual(held, [[[0, 5]], [[1, 4]], []]);
   // Each gets its own column, so that its bar is visible.
-  const { positions } = orderAxis(index);
+  const { positions } = buildOrderAxis(index);
   assert.deepEqual([positions[3]! - positions[2]!, positions[4]! - positions[1]! >= 1], [
     0.5,
     true,
@@ -36,13 +45,19 @@ Deno.test("a process's own message waits from its multicast, and others from the
   const [first, second] = holdBacks(index);
   assert.deepEqual(first, {
     holdBacks: [
-      { message: index.find(0, 1), from: 0, to: 5, row: 0, droppedAt: NONE },
-      { message: index.find(1, 1), from: 4, to: NONE, row: 1, droppedAt: NONE },
+      { message: index.find(0, 1), arrivalEvent: 0, deliveryEvent: 5, row: 0, droppedAt: NONE },
+      { message: index.find(1, 1), arrivalEvent: 4, deliveryEvent: NONE, row: 1, droppedAt: NONE },
     ],
     rows: 2,
   });
   assert.deepEqual(second, {
-    holdBacks: [{ message: index.find(1, 1), from: 1, to: 6, row: 0, droppedAt: NONE }],
+    holdBacks: [{
+      message: index.find(1, 1),
+      arrivalEvent: 1,
+      deliveryEvent: 6,
+      row: 0,
+      droppedAt: NONE,
+    }],
     rows: 1,
   });
 });
@@ -58,21 +73,23 @@ Deno.test("an undelivered message waits until the run ends or its process crashe
     2,
   );
   const fault = { kind: "crash" as const, process: 1, links: [], at: 20, end: null };
-  const time = timeAxis(index)!;
-  const order = orderAxis(index);
-  assert.deepEqual(holdBacks(index)[1]!.holdBacks.map(({ to }) => to), [NONE]);
-  assert.equal(endOfWait(time, [], 1), 30);
-  assert.equal(endOfWait(order, [], 1), order.end);
-  assert.equal(endOfWait(time, [{ fault, from: 20 }], 1), 20);
-  assert.equal(endOfWait(order, [{ fault, from: 20 }], 1), order.positions[3]);
-  assert.equal(endOfWait(time, [{ fault, from: 20 }], 0), 30);
+  const time = buildTimeAxis(index)!;
+  const order = buildOrderAxis(index);
+  assert.deepEqual(holdBacks(index)[1]!.holdBacks.map(({ deliveryEvent }) => deliveryEvent), [
+    NONE,
+  ]);
+  assert.equal(findEndOfWait(time, [], 1), 30);
+  assert.equal(findEndOfWait(order, [], 1), order.end);
+  assert.equal(findEndOfWait(time, [{ fault, from: 20 }], 1), 20);
+  assert.equal(findEndOfWait(order, [{ fault, from: 20 }], 1), order.positions[3]);
+  assert.equal(findEndOfWait(time, [{ fault, from: 20 }], 0), 30);
 });
 
 Deno.test("messages can be filtered out", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "m0:2@0", "d0:2@0", "d0:1@0"), 1);
   const wanted = index.find(0, 1);
   assert.deepEqual(holdBacks(index, (message) => message === wanted)[0], {
-    holdBacks: [{ message: wanted, from: 0, to: 3, row: 0, droppedAt: NONE }],
+    holdBacks: [{ message: wanted, arrivalEvent: 0, deliveryEvent: 3, row: 0, droppedAt: NONE }],
     rows: 1,
   });
 });
@@ -85,14 +102,16 @@ Deno.test("bars in a row never overlap, and there are no more rows than waiting 
       const waiting = Array.from(
         { length: 201 },
         (_, time) =>
-          lane.holdBacks.filter(({ from, to }) => from <= time && (to === NONE || time < to)),
+          lane.holdBacks.filter(({ arrivalEvent, deliveryEvent }) =>
+            arrivalEvent <= time && (deliveryEvent === NONE || time < deliveryEvent)
+          ),
       );
       for (const together of waiting) {
         const rows = together.map(({ row }) => row);
         assert.equal(new Set(rows).size, rows.length, `seed ${seed}, process ${process}`);
       }
       assert.equal(lane.rows, Math.max(...waiting.map(({ length }) => length)));
-      const lengths = queueLengths(index, process, lane);
+      const lengths = computeQueueLengths(index, process, lane);
       index.lane(process).forEach((event, rank) =>
         assert.equal(lengths[rank], waiting[event]!.length)
       );

@@ -3,8 +3,8 @@ import { findLabelPosition, layOutLanes } from "../../../src/report/model/lane_l
 
 Deno.test("the space below the last lane is no larger than needed", () => {
   const heightBelow = (hasBars: boolean) => {
-    const { yOf, height } = layOutLanes(3, [0, 2], { faultRows: 0, hasBars });
-    return height - yOf[2]!;
+    const { yByProcess, height } = layOutLanes(3, [0, 2], { faultRows: 0, hasBars });
+    return height - yByProcess[2]!;
   };
   const { gap, barSpace } = layOutLanes(3, [0, 2], { faultRows: 0, hasBars: true });
   assert.ok(heightBelow(true) >= barSpace - 1);
@@ -14,17 +14,17 @@ Deno.test("the space below the last lane is no larger than needed", () => {
 const taken = [[100, 120], [160, 180]] as const;
 
 Deno.test("a label takes its wanted position, or a nearby one if it may move", () => {
-  const fixed = { apart: 5, reach: 0 };
+  const fixed = { minGap: 5, maxShift: 0 };
   assert.equal(findLabelPosition(50, 10, taken, fixed), 50);
   assert.equal(findLabelPosition(125, 10, taken, fixed), null);
-  assert.equal(findLabelPosition(125, 10, taken, { apart: 5, reach: 20 }), 135);
-  assert.equal(findLabelPosition(95, 10, taken, { apart: 5, reach: 20 }), 85);
+  assert.equal(findLabelPosition(125, 10, taken, { minGap: 5, maxShift: 20 }), 135);
+  assert.equal(findLabelPosition(95, 10, taken, { minGap: 5, maxShift: 20 }), 85);
 });
 
 Deno.test("there may be no room within reach", () => {
-  assert.equal(findLabelPosition(110, 10, taken, { apart: 5, reach: 20 }), null);
+  assert.equal(findLabelPosition(110, 10, taken, { minGap: 5, maxShift: 20 }), null);
   assert.equal(
-    findLabelPosition(140, 20, taken, { apart: 5, reach: 20 }),
+    findLabelPosition(140, 20, taken, { minGap: 5, maxShift: 20 }),
     null,
     "between two others",
   );

@@ -1,50 +1,54 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { formatPercent } from "../../../src/report/model/formats.ts";
-import { describeLinks, linkFaults } from "../../../src/report/model/lanes/fault_bars.ts";
+import { describeLinks, layOutLinkFaults } from "../../../src/report/model/lanes/fault_bars.ts";
 import {
   assignRows,
-  bar,
+  clipBars,
+  createBar,
   dropOverlapping,
   type LaneBar,
   type LaneMark,
   logDomain,
   logPosition,
-  visibleBars,
 } from "../../../src/report/model/lanes/lane_items.ts";
-import { barLabels, LETTER_PX, ruleLabels } from "../../../src/report/model/lanes/lane_labels.ts";
+import {
+  CHAR_WIDTH_PX,
+  placeBarLabels,
+  placeRuleLabels,
+} from "../../../src/report/model/lanes/lane_labels.ts";
 import { WindowBounds } from "../../../src/report/model/lanes/window_bounds.ts";
 
 const FRAME = new WindowBounds(1000);
 
 Deno.test("a window stays within the run, and keeps its length as long as it can", () => {
-  assert.deepEqual(FRAME.whole, { from: 0, to: 1000 });
+  assert.deepEqual(FRAME.fullRange, { from: 0, to: 1000 });
   assert.deepEqual(FRAME.step({ from: 100, to: 300 }, 1), { from: 200, to: 400 });
   assert.deepEqual(FRAME.step({ from: 100, to: 300 }, -1), { from: 0, to: 200 });
   assert.deepEqual(FRAME.step({ from: 50, to: 250 }, -1), { from: 0, to: 200 });
-  assert.deepEqual(FRAME.fit({ from: 900, to: 1100 }), { from: 800, to: 1000 });
-  assert.deepEqual(FRAME.fit({ from: -500, to: 5000 }), FRAME.whole);
+  assert.deepEqual(FRAME.clamp({ from: 900, to: 1100 }), { from: 800, to: 1000 });
+  assert.deepEqual(FRAME.clamp({ from: -500, to: 5000 }), FRAME.fullRange);
   assert.deepEqual(FRAME.around(500, 300), { from: 400, to: 700 });
 });
 
 Deno.test("a window is scaled around a fixed time", () => {
   assert.deepEqual(FRAME.scale({ from: 0, to: 800 }, 0.5, 200), { from: 100, to: 500 });
   assert.deepEqual(FRAME.scale({ from: 400, to: 600 }, 2), { from: 300, to: 700 });
-  assert.ok(FRAME.isWhole(FRAME.scale({ from: 400, to: 600 }, 100)));
+  assert.ok(FRAME.isFullRange(FRAME.scale({ from: 400, to: 600 }, 100)));
   const { from, to } = FRAME.scale({ from: 499.9, to: 500.1 }, 0.001);
   assert.ok(to - from >= 0.999);
 });
 
 Deno.test("a run of zero duration still has a window", () => {
   const frame = new WindowBounds(0);
-  assert.deepEqual(frame.step(frame.whole, 1), { from: 0, to: 1 });
+  assert.deepEqual(frame.step(frame.fullRange, 1), { from: 0, to: 1 });
 });
 
 const use = (from: number, to: number, lane = 0) =>
-  bar({ kind: "use", lane, from, to, top: 0, bottom: 1, fill: "red", tip: `${from}` });
+  createBar({ kind: "use", lane, from, to, top: 0, bottom: 1, fill: "red", tooltip: `${from}` });
 
 Deno.test("bars are clipped to the window, and those outside it are dropped", () => {
-  const bars = visibleBars([use(0, 50), use(90, 200), use(150, 160), use(300, 900)], {
+  const bars = clipBars([use(0, 50), use(90, 200), use(150, 160), use(300, 900)], {
     from: 100,
     to: 400,
   }, 1);
@@ -53,17 +57,17 @@ Deno.test("bars are clipped to the window, and those outside it are dropped", ()
 
 Deno.test("of overlapping bars, one of each kind per lane is kept", () => {
   const crowd = Array.from({ length: 1000 }, (_, i) => use(i / 10, i / 10 + 0.01, i % 2));
-  const bars = visibleBars(crowd, { from: 0, to: 100 }, 10);
+  const bars = clipBars(crowd, { from: 0, to: 100 }, 10);
   assert.ok(bars.length >= 20 && bars.length <= 24, `${bars.length}`);
   assert.ok(bars.some(({ lane }) => lane === 0) && bars.some(({ lane }) => lane === 1));
-  assert.equal(visibleBars(crowd, { from: 0, to: 1 }, 0.001).length, 11);
+  assert.equal(clipBars(crowd, { from: 0, to: 1 }, 0.001).length, 11);
 });
 
 /** A millisecond is a pixel. */
 const SCALE = { msPerPixel: 1, laneHeight: 46 } as const;
 
 const named = (label: string, from: number, to: number, parts: Partial<LaneBar> = {}) =>
-  bar({
+  createBar({
     kind: "pause",
     lane: 0,
     from,
@@ -71,23 +75,25 @@ const named = (label: string, from: number, to: number, parts: Partial<LaneBar> 
     top: 0,
     bottom: 1,
     fill: "red",
-    tip: "",
+    tooltip: "",
     label,
     ...parts,
   });
 
 /** Returns the start of each label that is placed. */
 function labelsOf(bars: readonly LaneBar[], marks: readonly LaneMark[] = []) {
-  return Object.fromEntries(barLabels(bars, marks, SCALE).map(({ bar, at }) => [bar.label, at]));
+  return Object.fromEntries(
+    placeBarLabels(bars, marks, SCALE).map(({ bar, at }) => [bar.label, at]),
+  );
 }
 
 Deno.test("a label is placed in its bar only if it fits", () => {
-  const word = 6 * LETTER_PX;
+  const word = 6 * CHAR_WIDTH_PX;
   assert.deepEqual(labelsOf([named("paused", 100, 100 + word + 20)]), { paused: 104 });
   assert.deepEqual(labelsOf([named("paused", 100, 100 + word)]), {});
   // With overlapping bars, the second label starts after the first, or is omitted.
   const crashed = named("crashed", 100, 160);
-  const behind = 104 + 7 * LETTER_PX + 4;
+  const behind = 104 + 7 * CHAR_WIDTH_PX + 4;
   assert.deepEqual(labelsOf([named("paused", 110, 300), crashed]), {
     crashed: 104,
     paused: behind,
@@ -105,7 +111,7 @@ Deno.test("a label is placed in its bar only if it fits", () => {
     symbol: "diamond",
     isFilled: true,
     color: "red",
-    tip: "",
+    tooltip: "",
   };
   assert.deepEqual(labelsOf([named("paused", 100, 300)], [mark]), { paused: 110 });
   assert.deepEqual(labelsOf([named("paused", 100, 300, { bottom: 0.2 })]), {});
@@ -122,10 +128,10 @@ Deno.test("labels of random bars stay inside them and never overlap", () => {
         const [top, bottom] = rows[row]!;
         return named("x".repeat(letters), from, from + length, { lane, top, bottom });
       });
-      const boxes = barLabels(bars, [], SCALE).map(({ bar, at }) => ({
+      const boxes = placeBarLabels(bars, [], SCALE).map(({ bar, at }) => ({
         bar,
         left: at,
-        right: at + bar.label.length * LETTER_PX,
+        right: at + bar.label.length * CHAR_WIDTH_PX,
         y: (bar.lane + (bar.top + bar.bottom) / 2) * SCALE.laneHeight,
       }));
       for (const [i, { bar, left, right, y }] of boxes.entries()) {
@@ -144,10 +150,10 @@ Deno.test("rule labels stay inside the plot and never overlap", () => {
   const rules = [
     { at: 50, label: "all heals" },
     { at: 380, label: "settled" },
-    { at: 45, label: "violation", isAlarm: true },
+    { at: 45, label: "violation", isViolation: true },
     { at: 500, label: "beyond" },
   ];
-  const placed = ruleLabels(rules, { from: 0, to: 400 }, 1);
+  const placed = placeRuleLabels(rules, { from: 0, to: 400 }, 1);
   assert.deepEqual(placed.map(({ rule, row, isLeft }) => [rule.label, row, isLeft]), [
     ["violation", 0, false],
     ["all heals", 1, false],
@@ -217,8 +223,8 @@ Deno.test("link faults get as many separate lanes as they need", () => {
     at,
     end,
   });
-  assert.deepEqual(linkFaults([], NAMES, 100), { lanes: [], bars: [] });
-  const { lanes, bars } = linkFaults([cut(0, 50), cut(10, 60), cut(20, null)], NAMES, 100);
+  assert.deepEqual(layOutLinkFaults([], NAMES, 100), { lanes: [], bars: [] });
+  const { lanes, bars } = layOutLinkFaults([cut(0, 50), cut(10, 60), cut(20, null)], NAMES, 100);
   assert.deepEqual(lanes, ["links", ""]);
   assert.deepEqual(bars.map(({ lane, from, to }) => [lane, from, to]), [
     [0, 0, 50],

@@ -27,8 +27,8 @@ Deno.test("a process's name stands for its number, even with a colon in it", () 
 
 Deno.test("an empty filter matches all messages", () => {
   assert.equal(shown(" ").length, 60);
-  assert.ok(MessageFilter.parse(" , ", NAMES).isAll);
-  assert.ok(!MessageFilter.parse("1", NAMES).isAll);
+  assert.ok(MessageFilter.parse(" , ", NAMES).matchesAll);
+  assert.ok(!MessageFilter.parse("1", NAMES).matchesAll);
 });
 
 Deno.test("invalid filters are rejected with a reason", () => {

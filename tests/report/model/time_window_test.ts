@@ -4,8 +4,8 @@ import type { EventColumns } from "../../../src/report/event_columns.ts";
 import { NONE } from "../../../src/report/model/event_index.ts";
 import { createScene, filterScene, type Scene } from "../../../src/report/model/scene.ts";
 import { TimeWindow } from "../../../src/report/model/time_window.ts";
-import type { OrderReport, ReportedVerdict } from "../../../src/report/report_data.ts";
-import type { RunEvent } from "../../../src/report/run_event.ts";
+import type { MulticastRunReport, ReportedVerdict } from "../../../src/report/report_data.ts";
+import type { RunSummary } from "../../../src/report/run_event.ts";
 import { columnsOf } from "./columns.ts";
 
 /** The number of events that initially fit on a wide screen. */
@@ -23,7 +23,7 @@ function steadyRun(messages: number): EventColumns {
 }
 
 function sceneOf(events: EventColumns, ...verdicts: ReportedVerdict[]): Scene {
-  const event = {
+  const summary = {
     event: "run",
     order: "none",
     peers: 1,
@@ -41,9 +41,9 @@ function sceneOf(events: EventColumns, ...verdicts: ReportedVerdict[]): Scene {
     bytes: null,
     witness: null,
     properties: Object.create(null),
-  } as RunEvent;
-  const report: OrderReport = {
-    event,
+  } as RunSummary;
+  const report: MulticastRunReport = {
+    summary,
     verdicts,
     log: null,
     matrix: null,
@@ -78,7 +78,7 @@ Deno.test("a window opens around the first violation", () => {
     isPromised: true,
     sentence: "x",
     reason: null,
-    sightings: [{ process: 0, position: 700, message: "0:701" }],
+    violatingDeliveries: [{ process: 0, position: 700, message: "0:701" }],
   };
   const window = new TimeWindow(sceneOf(steadyRun(1000), verdict), WIDE);
   assert.ok(Math.abs(window.fractionOf(1401) - 0.5) < 0.02);
@@ -113,7 +113,7 @@ Deno.test("without times there is no other axis", () => {
 Deno.test("zooming returns whether anything changed", () => {
   const window = new TimeWindow(sceneOf(steadyRun(1000)), WIDE);
   assert.ok(window.zoom(1000, 0.5));
-  assert.deepEqual(window.viewport, window.whole);
+  assert.deepEqual(window.viewport, window.fullRange);
   assert.ok(!window.zoom(2, 0.5));
   assert.ok(window.zoom(0.001, 0.5));
 });
@@ -121,13 +121,13 @@ Deno.test("zooming returns whether anything changed", () => {
 Deno.test("the window can move to the ends of the run and to positions in it", () => {
   const window = new TimeWindow(sceneOf(steadyRun(1000)), WIDE);
   window.goTo("last");
-  assert.equal(window.viewport.end, window.whole.end);
+  assert.equal(window.viewport.end, window.fullRange.end);
   assert.equal(seen(window).at(-1), 1999);
   window.goTo("first");
-  assert.equal(window.viewport.start, window.whole.start);
+  assert.equal(window.viewport.start, window.fullRange.start);
   window.reveal(1000);
   assert.ok(Math.abs(window.fractionOf(1000) - 0.5) < 0.01);
-  window.setViewport(window.whole);
+  window.setViewport(window.fullRange);
   window.reveal(1000);
   assert.ok(seen(window).length < 2 * AT_FIRST, "of the whole run, the part around it is shown");
 });
@@ -161,7 +161,7 @@ Deno.test("a window keeps showing the whole run until another part is chosen", (
 
 Deno.test("a run without events still has a window", () => {
   const window = new TimeWindow(sceneOf(columnsOf()), WIDE);
-  assert.deepEqual(window.viewport, window.whole);
+  assert.deepEqual(window.viewport, window.fullRange);
   window.pan(1);
   window.grow(sceneOf(steadyRun(3)));
   assert.equal(seen(window).length, 6);
@@ -203,7 +203,11 @@ function outOfTurn(...positions: readonly [number, number]): ReportedVerdict {
     isPromised: true,
     sentence: "x",
     reason: null,
-    sightings: positions.map((position, i) => ({ process: 0, position, message: `0:${2 - i}` })),
+    violatingDeliveries: positions.map((position, i) => ({
+      process: 0,
+      position,
+      message: `0:${2 - i}`,
+    })),
   };
 }
 

@@ -1,13 +1,18 @@
 import assert from "node:assert/strict";
 import type { Flight, NetworkTrace, TracedFault } from "../../../src/history/network_trace.ts";
-import { orderAxis } from "../../../src/report/model/axis.ts";
+import { buildOrderAxis } from "../../../src/report/model/axis.ts";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import {
+  buildFaultBands,
   countFaultRows,
   describeFault,
-  faultBands,
 } from "../../../src/report/model/fault_bands.ts";
-import { flightLines, isStub, lineEnd, lineStart } from "../../../src/report/model/flight_lines.ts";
+import {
+  buildFlightLines,
+  isStub,
+  lineEnd,
+  lineStart,
+} from "../../../src/report/model/flight_lines.ts";
 import { columnsOf } from "./columns.ts";
 
 const START_AT = 1000;
@@ -21,7 +26,7 @@ function flight(change: Partial<Flight>): Flight {
     seq: 1,
     sentAt: START_AT,
     arrivedAt: START_AT + 20,
-    fate: "arrived" as const,
+    outcome: "arrived" as const,
     isRetransmission: false,
     isDuplicate: false,
     ...change,
@@ -43,8 +48,8 @@ function links(from: readonly number[], to: readonly number[]): TracedFault["lin
 
 Deno.test("a copy starts at its multicast and ends at its receipt, if it caused them", () => {
   const index = new EventIndex(columnsOf("m0:1@0 0", "r0:1@1 20", "r0:1@2 30"), 3);
-  const axis = orderAxis(index);
-  const [first, again] = flightLines(
+  const axis = buildOrderAxis(index);
+  const [first, again] = buildFlightLines(
     index,
     trace([
       flight({}),
@@ -57,9 +62,13 @@ Deno.test("a copy starts at its multicast and ends at its receipt, if it caused 
     ]),
     START_AT,
   );
-  assert.deepEqual([first!.from, first!.to, first!.style], [0, 1, "message"]);
+  assert.deepEqual([first!.sendEvent, first!.arrivalEvent, first!.style], [0, 1, "message"]);
   assert.deepEqual([lineStart(first!, axis), lineEnd(first!, axis)], [0, 1]);
-  assert.deepEqual([again!.from, again!.to, again!.style], [NONE, NONE, "retransmission"]);
+  assert.deepEqual([again!.sendEvent, again!.arrivalEvent, again!.style], [
+    NONE,
+    NONE,
+    "retransmission",
+  ]);
   assert.deepEqual([again!.sentAt, again!.dueAt], [10, 25]);
   assert.equal(lineStart(again!, axis), 0.5);
 });
@@ -67,12 +76,12 @@ Deno.test("a copy starts at its multicast and ends at its receipt, if it caused 
 Deno.test("each fate has its style, and a lost copy ends where it would have arrived", () => {
   const index = new EventIndex(columnsOf("m0:1@0 0"), 3);
   const fates = ["lost", "cut", "overflowed", "unheard", "underway"] as const;
-  const lines = flightLines(
+  const lines = buildFlightLines(
     index,
     trace([
       flight({}),
       flight({ isDuplicate: true, arrivedAt: START_AT + 22 }),
-      ...fates.map((fate) => flight({ fate, arrivedAt: null })),
+      ...fates.map((outcome) => flight({ outcome, arrivedAt: null })),
       flight({ seq: 9 }),
     ]),
     START_AT,
@@ -94,9 +103,9 @@ Deno.test("each fate has its style, and a lost copy ends where it would have arr
 
 Deno.test("a lost copy ends after the typical delay, or with the partition that dropped it", () => {
   const index = new EventIndex(columnsOf("m0:1@0 0"), 3);
-  const cut = { fate: "cut" as const, arrivedAt: null };
+  const cut = { outcome: "cut" as const, arrivedAt: null };
   const late = (sentAt: number) => flight({ sentAt, arrivedAt: START_AT + 900 });
-  const lines = flightLines(
+  const lines = buildFlightLines(
     index,
     trace(
       [
@@ -105,7 +114,7 @@ Deno.test("a lost copy ends after the typical delay, or with the partition that 
         flight({}),
         late(START_AT + 90),
         flight({ from: 2, arrivedAt: START_AT + 300 }),
-        flight({ fate: "lost", arrivedAt: null }),
+        flight({ outcome: "lost", arrivedAt: null }),
         flight({ ...cut, sentAt: START_AT + 95 }),
         flight({ ...cut, sentAt: START_AT + 75 }),
         flight({ ...cut, from: 2 }),
@@ -126,18 +135,18 @@ Deno.test("copies that arrived without causing an event are marked as ignored", 
     flight({}),
     flight({ arrivedAt: START_AT + 10 }),
     flight({ arrivedAt: START_AT + 30 }),
-    flight({ fate: "lost", arrivedAt: null }),
+    flight({ outcome: "lost", arrivedAt: null }),
     flight({ seq: 9 }),
   ]);
   const unnoted = (isPart: boolean) =>
-    flightLines(index, flights, START_AT, isPart).map(({ isIgnored }) => isIgnored);
+    buildFlightLines(index, flights, START_AT, isPart).map(({ isIgnored }) => isIgnored);
   assert.deepEqual(unnoted(false), [false, true, true, false, false]);
   assert.deepEqual(unnoted(true), [false, true, false, false, false], "later events are unknown");
 });
 
 Deno.test("a partition is labelled by its sides, and other faults by process and kind", () => {
   const labelOf = (change: Partial<TracedFault>) =>
-    faultBands(trace([], [fault(change)]), START_AT, NAMES)[0]!.label;
+    buildFaultBands(trace([], [fault(change)]), START_AT, NAMES)[0]!.label;
   assert.equal(
     labelOf({ links: [...links([0, 2], [1]), ...links([1], [0, 2])] }),
     "p0, p2 | p1 cut",
@@ -153,7 +162,7 @@ Deno.test("a partition is labelled by its sides, and other faults by process and
 });
 
 Deno.test("overlapping link faults get separate rows", () => {
-  const bands = faultBands(
+  const bands = buildFaultBands(
     trace([], [
       fault({ at: START_AT + 5, end: START_AT + 9 }),
       fault({ end: START_AT + 6 }),
@@ -172,7 +181,7 @@ Deno.test("overlapping link faults get separate rows", () => {
 });
 
 Deno.test("faults are described with their times", () => {
-  const [pause, crash] = faultBands(
+  const [pause, crash] = buildFaultBands(
     trace([], [
       fault({ kind: "pause", process: 0, end: START_AT + 250 }),
       fault({ kind: "crash", process: 1, at: START_AT + 5 }),

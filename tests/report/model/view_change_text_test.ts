@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import {
-  describeChanges,
-  describeCosts,
-  describeStart,
+  computeViewChangeCost,
+  describeInstallation,
+  describeMembershipChanges,
   describeView,
-  viewCost,
+  describeViewChangeCosts,
 } from "../../../src/report/model/view_change_text.ts";
 import { CHANGED, sceneOf } from "../changed_group.ts";
 
 const { report, names } = sceneOf(CHANGED);
 const views = report.views!;
 const startOf = (view: number, process: number) => {
-  const start = views[view]!.starts.find((each) => each.process === process)!;
-  return describeStart(start, views[view]!, views, names);
+  const start = views[view]!.installations.find((each) => each.process === process)!;
+  return describeInstallation(start, views[view]!, views, names);
 };
 
 Deno.test("a view is described by its members and by who joined or left", () => {
@@ -29,7 +29,7 @@ Deno.test("members that left for the same reason are listed together", () => {
     why: (["silent", "ended"] as const)[i & 1]!,
   }));
   const view = { ...views[2]!, left, joined: [0, 3, 1] };
-  assert.deepEqual(describeChanges(view, views, names), [
+  assert.deepEqual(describeMembershipChanges(view, views, names), [
     "p0 and p1 were silent",
     "p2 crashed",
     "p0 and p1 rejoined",
@@ -51,11 +51,15 @@ Deno.test("a stall is described by its length, its reason and the waiting messag
 
 Deno.test("the cost of view changes to the survivors is summarized", () => {
   assert.equal(
-    describeCosts(views),
+    describeViewChangeCosts(views),
     "the longest stall was 20.0 ms, and messages waited for up to 30.0 ms",
   );
-  assert.equal(describeCosts(views.slice(1)), "the longest stall was 5.0 ms");
-  assert.equal(describeCosts(views.slice(0, 1)), null);
-  assert.deepEqual(viewCost(views[1]!), { stallMs: 20, waiting: 1, longestMs: 30 });
-  assert.equal(viewCost({ ...views[1]!, starts: [] }), null);
+  assert.equal(describeViewChangeCosts(views.slice(1)), "the longest stall was 5.0 ms");
+  assert.equal(describeViewChangeCosts(views.slice(0, 1)), null);
+  assert.deepEqual(computeViewChangeCost(views[1]!), {
+    stallMs: 20,
+    waitingMessages: 1,
+    longestWaitMs: 30,
+  });
+  assert.equal(computeViewChangeCost({ ...views[1]!, installations: [] }), null);
 });

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import {
-  eventOfSighting,
-  openingViolation,
-  relatedEvents,
-  violationEvents,
+  findDeliveryEvent,
+  findInitialViolation,
+  findRelatedEvents,
+  findViolationEvents,
 } from "../../../src/report/model/violation_events.ts";
-import type { ReportedSighting, ReportedVerdict } from "../../../src/report/report_data.ts";
+import type { ReportedVerdict, ViolatingDelivery } from "../../../src/report/report_data.ts";
 import { columnsOf, eventName } from "./columns.ts";
 
 const INDEX = new EventIndex(
@@ -17,31 +17,31 @@ const INDEX = new EventIndex(
 function verdict(
   property: string,
   isPromised: boolean,
-  ...sightings: ReportedSighting[]
+  ...violatingDeliveries: ViolatingDelivery[]
 ): ReportedVerdict {
-  const outcome = sightings.length > 0 ? "violated" : "holds";
-  return { property, outcome, isPromised, sentence: null, reason: null, sightings };
+  const outcome = violatingDeliveries.length > 0 ? "violated" : "holds";
+  return { property, outcome, isPromised, sentence: null, reason: null, violatingDeliveries };
 }
 
 /** The event at which a diagram opens. */
 const openingEvent = (...verdicts: ReportedVerdict[]) =>
-  openingViolation(INDEX, verdicts)?.event ?? NONE;
+  findInitialViolation(INDEX, verdicts)?.event ?? NONE;
 
 const FIRST = { process: 1, position: 0, message: "1:1" };
 const SECOND = { process: 1, position: 1, message: "0:1" };
 const NEVER = { process: 0, position: -1, message: "1:1" };
 
 Deno.test("a violation's position counts deliveries, or all events for the clock property", () => {
-  assert.equal(eventOfSighting(INDEX, "total", FIRST), 4);
-  assert.equal(eventOfSighting(INDEX, "total", SECOND), 5);
-  assert.equal(eventOfSighting(INDEX, "clock", { process: 1, position: 1, message: "0:1" }), 3);
+  assert.equal(findDeliveryEvent(INDEX, "total", FIRST), 4);
+  assert.equal(findDeliveryEvent(INDEX, "total", SECOND), 5);
+  assert.equal(findDeliveryEvent(INDEX, "clock", { process: 1, position: 1, message: "0:1" }), 3);
 });
 
 Deno.test("a position that doesn't match the events has no event", () => {
-  assert.equal(eventOfSighting(INDEX, "total", NEVER), NONE);
-  assert.equal(eventOfSighting(INDEX, "total", { ...FIRST, message: "0:1" }), NONE);
-  assert.equal(eventOfSighting(INDEX, "total", { ...FIRST, position: 7 }), NONE);
-  assert.equal(eventOfSighting(INDEX, "total", { ...FIRST, process: 9 }), NONE);
+  assert.equal(findDeliveryEvent(INDEX, "total", NEVER), NONE);
+  assert.equal(findDeliveryEvent(INDEX, "total", { ...FIRST, message: "0:1" }), NONE);
+  assert.equal(findDeliveryEvent(INDEX, "total", { ...FIRST, position: 7 }), NONE);
+  assert.equal(findDeliveryEvent(INDEX, "total", { ...FIRST, process: 9 }), NONE);
 });
 
 Deno.test("a diagram opens at a promised violation, else at any violation, else at the start", () => {
@@ -66,7 +66,7 @@ Deno.test("a message that was never delivered is marked at its multicast", () =>
 
 Deno.test("every event of a witness is marked, and the last of a message that was never delivered", () => {
   const total = verdict("total", true, FIRST, SECOND, NEVER);
-  assert.deepEqual(violationEvents(INDEX, [verdict("fifo", true), total]), [
+  assert.deepEqual(findViolationEvents(INDEX, [verdict("fifo", true), total]), [
     { event: 4, verdict: total },
     { event: 5, verdict: total },
     { event: 2, verdict: total },
@@ -78,13 +78,13 @@ Deno.test("every event of a witness is marked, and the last of a message that wa
     { process: 0, position: 0, message: "0:1" },
     { process: 1, position: -1, message: "0:1" },
   );
-  assert.deepEqual(violationEvents(held, [agreement]).map(({ event }) => event), [1, 2]);
+  assert.deepEqual(findViolationEvents(held, [agreement]).map(({ event }) => event), [1, 2]);
 });
 
 /** The events named beside the one at which a diagram opens. */
 function named(index: EventIndex, broken: ReportedVerdict): string[] {
-  const { event } = openingViolation(index, [broken])!;
-  return [...relatedEvents(index, violationEvents(index, [broken]), event)]
+  const { event } = findInitialViolation(index, [broken])!;
+  return [...findRelatedEvents(index, findViolationEvents(index, [broken]), event)]
     .map((each) => eventName(index.columns, each)).sort();
 }
 
@@ -120,7 +120,7 @@ Deno.test("a total order violation relates all its deliveries and their causes",
     "r0:1@1",
     "r1:1@0",
   ]);
-  assert.deepEqual([...relatedEvents(index, violationEvents(index, [total]), 5)], []);
+  assert.deepEqual([...findRelatedEvents(index, findViolationEvents(index, [total]), 5)], []);
 });
 
 Deno.test("a causal violation also relates the sender's earlier delivery", () => {

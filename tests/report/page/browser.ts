@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { CHROMIUM_ARGS, findChromium } from "../../../scripts/chromium.ts";
-import { htmlReport } from "../../../src/report/html_report.ts";
+import { renderReportHtml } from "../../../src/report/html_report.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { BOUND_MS } from "../../waiter.ts";
@@ -64,7 +64,7 @@ export class TestBrowser implements AsyncDisposable {
   /** Opens a report from a file, and waits until it is rendered. */
   async openReport(data: ReportData, options: PageOptions = {}): Promise<Page> {
     const file = join(this.#folder, `${this.#files++}.html`);
-    await Deno.writeTextFile(file, htmlReport(data));
+    await Deno.writeTextFile(file, renderReportHtml(data));
     const page = await this.open(pathToFileURL(file).href, options);
     await page.locator("main").waitFor();
     await hasPainted(page);

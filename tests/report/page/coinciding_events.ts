@@ -3,8 +3,11 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
-import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
-import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
+import {
+  buildMulticastReport,
+  buildRunReport,
+} from "../../../src/multicast/cli/multicast_report.ts";
+import { buildRunSummary } from "../../../src/multicast/cli/run_verdicts.ts";
 import { ORDER_BUGS } from "../../../src/multicast/simulator/order_bugs.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
@@ -28,23 +31,23 @@ async function disagreement(): Promise<ReportData> {
     livenessMs: 60_000,
     makeGroup: ORDER_BUGS.get("no-tie-break")!.makeGroup,
   });
-  const judgement = checkRun(run);
-  const order = await reportRun({
+  const checkResult = checkRun(run);
+  const order = await buildRunReport({
     run,
-    judgement,
+    checkResult,
     delays: null,
     trace: null,
-    event: runEvent({
+    summary: buildRunSummary({
       order: "lamport",
       peers: 2,
       messagesPerPeer: 1,
       latencyOf: "last-delivery",
       measuresRate: false,
-    }, judgement),
+    }, checkResult),
     names: ["p0", "p1"],
     regions: [null, null],
   });
-  return multicastReport([order], { version: "1.2.3", command: null, facts: [] });
+  return buildMulticastReport([order], { version: "1.2.3", command: null, facts: [] });
 }
 
 const details = (page: Page) => page.locator(".diagram-details").innerText();

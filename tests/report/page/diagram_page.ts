@@ -4,14 +4,21 @@ import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import type { Order } from "../../../src/base/process.ts";
 import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
-import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
-import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
+import {
+  buildMulticastReport,
+  buildRunReport,
+} from "../../../src/multicast/cli/multicast_report.ts";
+import { buildRunSummary } from "../../../src/multicast/cli/run_verdicts.ts";
 import { NetworkRecorder } from "../../../src/multicast/simulator/network_recorder.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
-import { openingViolation } from "../../../src/report/model/violation_events.ts";
+import { findInitialViolation } from "../../../src/report/model/violation_events.ts";
 import { unpackLog } from "../../../src/report/packed_log.ts";
-import type { OrderReport, ReportData, ReportedVerdict } from "../../../src/report/report_data.ts";
+import type {
+  MulticastRunReport,
+  ReportData,
+  ReportedVerdict,
+} from "../../../src/report/report_data.ts";
 import { type Faults, NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import { browserTest, hasPainted } from "./browser.ts";
 import { simulatedReport } from "./simulated_report.ts";
@@ -20,7 +27,7 @@ const PROCESSES = 4;
 const MESSAGES = 30;
 
 /** A run of four processes, with all that happened to its messages. */
-function simulated(order: Order, faults: Partial<Faults>): Promise<OrderReport> {
+function simulated(order: Order, faults: Partial<Faults>): Promise<MulticastRunReport> {
   const options = {
     seed: 1,
     order,
@@ -37,20 +44,20 @@ function simulated(order: Order, faults: Partial<Faults>): Promise<OrderReport> 
   };
   const recorder = new NetworkRecorder(options);
   const { run } = simulateOrder(options, recorder);
-  const judgement = checkRun(run);
+  const checkResult = checkRun(run);
   const all = Array.from({ length: PROCESSES }, (_, process) => process);
-  return reportRun({
+  return buildRunReport({
     run,
-    judgement,
+    checkResult,
     delays: null,
     trace: recorder.trace(),
-    event: runEvent({
+    summary: buildRunSummary({
       order,
       peers: PROCESSES,
       messagesPerPeer: MESSAGES,
       latencyOf: "last-delivery",
       measuresRate: false,
-    }, judgement),
+    }, checkResult),
     names: all.map((process) => `p${process}`),
     regions: all.map(() => null),
   });
@@ -66,13 +73,17 @@ const orders = [
     clogs: 1,
   }),
 ];
-const report: ReportData = multicastReport(orders, { version: "1.2.3", command: null, facts: [] });
+const report: ReportData = buildMulticastReport(orders, {
+  version: "1.2.3",
+  command: null,
+  facts: [],
+});
 const TOTAL = orders[0]!.log!.total.toLocaleString("en-US");
 
 const isViolated = ({ outcome }: ReportedVerdict) => outcome === "violated";
 
 /** The violation that comes first in the run without an order. */
-const first = openingViolation(
+const first = findInitialViolation(
   new EventIndex(await unpackLog(orders[0]!.log!), PROCESSES),
   orders[0]!.verdicts,
 )!;
@@ -161,7 +172,9 @@ browserTest(
     // A witness of the verdict brings its event into view.
     await page.getByLabel("Show the whole run").click();
     await page.locator("#verdict [data-property=total] .witness").first().click();
-    const [{ process, position, message }] = total.sightings as [typeof total.sightings[0]];
+    const [{ process, position, message }] = total.violatingDeliveries as [
+      typeof total.violatingDeliveries[0],
+    ];
     const witness = await awaitText(page, ".diagram-details", /Violates total/);
     assert.match(
       witness,
@@ -299,7 +312,7 @@ browserTest(
     await page.locator("#verdict [data-property=total] .witness").first().click();
     assert.deepEqual(
       await page.locator(".diagram-names li").allInnerTexts(),
-      [...new Set(total.sightings.map(({ process }) => `p${process}`))].sort(),
+      [...new Set(total.violatingDeliveries.map(({ process }) => `p${process}`))].sort(),
     );
     assert.equal(await messages.inputValue(), "");
   },
@@ -395,7 +408,7 @@ browserTest("an event's details stay in view on a laptop", async (browser) => {
 browserTest("process names and numbers are readable on a phone", async (browser) => {
   const names = ["alice", "laptop-42", "bob", "carol-in-frankfurt"];
   const processes = orders[0]!.processes.map((process, p) => ({ ...process, name: names[p]! }));
-  const named: ReportData = { ...report, orders: [{ ...orders[0]!, processes }] };
+  const named: ReportData = { ...report, runs: [{ ...orders[0]!, processes }] };
   const page = await browser.openReport(named, { width: 390, height: 844 });
   const spans = page.locator(".diagram-names .diagram-label span");
   assert.equal(await spans.count(), 8);
@@ -411,15 +424,15 @@ browserTest(
   async (browser) => {
     const [none] = orders;
     const names = ["berlin", "p0", "p2", "p3"];
-    const untimed: OrderReport = {
+    const untimed: MulticastRunReport = {
       ...none!,
-      event: { ...none!.event, latencyOf: "own-delivery" },
+      summary: { ...none!.summary, latencyOf: "own-delivery" },
       processes: none!.processes.map((process, p) => ({ ...process, name: names[p]! })),
       // As if the rest of a longer run had been left out.
       log: { ...none!.log!, total: none!.log!.total + 1000 },
     };
     const page = await browser.openReport(
-      { ...report, orders: [untimed] },
+      { ...report, runs: [untimed] },
       { width: 375, height: 667 },
     );
     const order = page.getByRole("button", { name: "Order of events" });

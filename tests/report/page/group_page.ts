@@ -3,8 +3,11 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
-import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
-import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
+import {
+  buildMulticastReport,
+  buildRunReport,
+} from "../../../src/multicast/cli/multicast_report.ts";
+import { buildRunSummary } from "../../../src/multicast/cli/run_verdicts.ts";
 import type { LiveMessage } from "../../../src/report/live_message.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { CHANGED } from "../changed_group.ts";
@@ -12,17 +15,17 @@ import { browserTest, hasPainted } from "./browser.ts";
 import { LivePage } from "./live_feed.ts";
 
 async function changedReport(): Promise<ReportData> {
-  const judgement = checkRun(CHANGED, { order: "lamport" });
-  const event = runEvent({
+  const checkResult = checkRun(CHANGED, { order: "lamport" });
+  const summary = buildRunSummary({
     order: "lamport",
     peers: 3,
     messagesPerPeer: 3,
     latencyOf: "last-delivery",
     measuresRate: false,
-  }, judgement);
+  }, checkResult);
   const nobody = { names: [], regions: [], delays: null, trace: null };
-  const order = await reportRun({ run: CHANGED, event, judgement, ...nobody });
-  return multicastReport([order], { version: "1.2.3", command: null, facts: [] });
+  const order = await buildRunReport({ run: CHANGED, summary, checkResult, ...nobody });
+  return buildMulticastReport([order], { version: "1.2.3", command: null, facts: [] });
 }
 
 /** How long the run is, and the margin at both ends of its picture. */
@@ -93,7 +96,7 @@ browserTest("view changes appear live", async (browser) => {
     at: [at],
   });
   live.publish(
-    { type: "begin", orders: ["lamport"], wanted: 2, messagesPerPeer: 5, senders: null },
+    { type: "begin", orders: ["lamport"], expectedProcesses: 2, messagesPerPeer: 5, senders: null },
     {
       type: "order",
       order: "lamport",
@@ -117,7 +120,7 @@ browserTest("view changes appear live", async (browser) => {
   const rows = page.locator(".diagram-views tbody tr");
   await rows.filter({ hasText: "p1 crashed" }).waitFor();
   live.publish(
-    { type: "returned", process: 2, formerly: 1, name: "p2", region: null },
+    { type: "returned", process: 2, previousIncarnation: 1, name: "p2", region: null },
     event(2, 2, 1, null),
     { ...view, process: 2, number: 3, members: [0, 2], restored: 1, since: 900, at: 900 },
     event(2, 1, 2, 910),

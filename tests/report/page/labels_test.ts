@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { codePointCount, findCoinciding, shortPair } from "../../../src/report/page/labels.ts";
+import {
+  codePointCount,
+  findCoinciding,
+  formatShortPair,
+} from "../../../src/report/page/labels.ts";
 
 const RISING = Array.from({ length: 101 }, (_, i) => i);
 const moved = (by: number) => RISING.map((x) => x + by);
@@ -16,18 +20,18 @@ Deno.test("a few differing points don't separate two curves, but many do", () =>
 });
 
 Deno.test("long names are shortened in the middle", () => {
-  assert.equal(shortPair("berlin", "rome", 13), "berlin → rome");
-  assert.equal(shortPair("laboratory-one", "laboratory-two", 19), "labo…one → labo…two");
-  assert.equal(shortPair("laboratory-one", "laboratory-two", 18), "lab…one → lab…two");
+  assert.equal(formatShortPair("berlin", "rome", 13), "berlin → rome");
+  assert.equal(formatShortPair("laboratory-one", "laboratory-two", 19), "labo…one → labo…two");
+  assert.equal(formatShortPair("laboratory-one", "laboratory-two", 18), "lab…one → lab…two");
 });
 
 Deno.test("a short name leaves its spare space to the other one", () => {
-  assert.equal(shortPair("laboratory-one", "rome", 18), "labor…y-one → rome");
-  assert.equal(shortPair("rome", "laboratory-one", 18), "rome → labor…y-one");
+  assert.equal(formatShortPair("laboratory-one", "rome", 18), "labor…y-one → rome");
+  assert.equal(formatShortPair("rome", "laboratory-one", 18), "rome → labor…y-one");
 });
 
 Deno.test("no character is split", () => {
   const dice = "🎲".repeat(9);
-  assert.equal(shortPair(dice, dice, 11), "🎲🎲…🎲 → 🎲🎲…🎲");
+  assert.equal(formatShortPair(dice, dice, 11), "🎲🎲…🎲 → 🎲🎲…🎲");
   assert.equal(codePointCount(dice), 9);
 });

@@ -1,9 +1,9 @@
 /** A live page that tests feed directly, without a run. */
 
 import { LiveServer } from "../../../src/compare/host/live_server.ts";
-import { htmlLive } from "../../../src/report/html_report.ts";
+import { renderLiveHtml } from "../../../src/report/html_report.ts";
 import type { LiveMessage } from "../../../src/report/live_message.ts";
-import { REPORTED_PROPERTIES, type RunEvent } from "../../../src/report/run_event.ts";
+import { REPORTED_PROPERTIES, type RunSummary } from "../../../src/report/run_event.ts";
 
 /** The page's server, until it is disposed of. */
 export class LivePage implements AsyncDisposable {
@@ -14,7 +14,7 @@ export class LivePage implements AsyncDisposable {
   }
 
   static async open(): Promise<LivePage> {
-    return new LivePage(await LiveServer.open({ host: "127.0.0.1", port: 0 }, htmlLive()));
+    return new LivePage(await LiveServer.open({ host: "127.0.0.1", port: 0 }, renderLiveHtml()));
   }
 
   get url(): string {
@@ -32,13 +32,13 @@ export class LivePage implements AsyncDisposable {
 }
 
 /** A finished run that violates every property that isn't promised. */
-export function finishedRun(order: string, peers: number, rounds: number): RunEvent {
+export function finishedRun(order: string, peers: number, rounds: number): RunSummary {
   const promised = REPORTED_PROPERTIES.slice(0, 3);
   const outcomeOf = (property: (typeof REPORTED_PROPERTIES)[number]) =>
     promised.includes(property) ? "holds" : "violated";
   const properties = Object.fromEntries(
     REPORTED_PROPERTIES.map((property) => [property, outcomeOf(property)]),
-  ) as RunEvent["properties"];
+  ) as RunSummary["properties"];
   return {
     event: "run",
     order,

@@ -103,7 +103,7 @@ browserTest(
 function beginRun(live: LivePage): void {
   const processes = ["ada", "ben"].map((name) => ({ name, region: null }));
   live.publish(
-    { type: "begin", orders: ["fifo"], wanted: 2, messagesPerPeer: 9, senders: null },
+    { type: "begin", orders: ["fifo"], expectedProcesses: 2, messagesPerPeer: 9, senders: null },
     { type: "order", order: "fifo", processes, messages: 18, maxEvents: 100 },
   );
 }
@@ -160,7 +160,13 @@ function publishLargeExperiment(live: LivePage): void {
     region: "ap-southeast-1",
   }));
   const run = { type: "order", processes, messages: 100_000 } as const;
-  live.publish({ type: "begin", orders, wanted: 10, messagesPerPeer: 10_000, senders: null });
+  live.publish({
+    type: "begin",
+    orders,
+    expectedProcesses: 10,
+    messagesPerPeer: 10_000,
+    senders: null,
+  });
   for (const order of orders.slice(0, 3)) {
     live.publish({ ...run, order, maxEvents: 20_000 });
     live.publish({ type: "verdict", run: finishedRun(order, 10, 100_000), problems: [] });
@@ -201,7 +207,13 @@ browserTest("a default lab fits on a projector's screen", async (browser) => {
   const page = await browser.open(live.url);
   const processes = Array.from({ length: 12 }, (_, i) => ({ name: `p${i}`, region: "eu-west-1" }));
   const orders = ["none", "fifo", "causal", "lamport", "sequencer"];
-  live.publish({ type: "begin", orders, wanted: 12, messagesPerPeer: 50, senders: null });
+  live.publish({
+    type: "begin",
+    orders,
+    expectedProcesses: 12,
+    messagesPerPeer: 50,
+    senders: null,
+  });
   for (const order of orders) {
     live.publish(
       { type: "order", order, processes, messages: 600, maxEvents: 20_000 },
@@ -252,6 +264,12 @@ browserTest("the live page fits every width, and mentions its limitations", asyn
   assert.match(note, /This run keeps no logs.*received messages aren't counted/);
   assert.match(note, /on several machines.*Where the clocks disagree/);
 
-  live.publish({ type: "begin", orders: ["none"], wanted: 3, messagesPerPeer: 1000, senders: 2 });
+  live.publish({
+    type: "begin",
+    orders: ["none"],
+    expectedProcesses: 3,
+    messagesPerPeer: 1000,
+    senders: 2,
+  });
   await page.getByText("3 processes, 1,000 messages from each of the first 2").waitFor();
 });

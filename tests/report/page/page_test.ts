@@ -11,7 +11,7 @@ import type { RunPath } from "../../../src/base/path_state.ts";
 import { unpackMatrix } from "../../../src/report/packed_log.ts";
 import { MatrixGeometry } from "../../../src/report/page/matrix/matrix_geometry.ts";
 import type { ReportData, ReportedVerdict } from "../../../src/report/report_data.ts";
-import { REPORTED_PROPERTIES, type RunEvent } from "../../../src/report/run_event.ts";
+import { REPORTED_PROPERTIES, type RunSummary } from "../../../src/report/run_event.ts";
 import { browserTest, hasPainted } from "./browser.ts";
 import "./coinciding_events.ts";
 import "./diagram_page.ts";
@@ -26,7 +26,7 @@ const report = await simulatedReport({
   processes: 4,
   messages: 25,
 });
-const [none, causal, lamport] = report.orders;
+const [none, causal, lamport] = report.runs;
 
 /**
  * A report in which `none` is checked for total order and has undelivered messages, and `lamport`
@@ -34,7 +34,7 @@ const [none, causal, lamport] = report.orders;
  */
 function checkedReport(): ReportData {
   const demanded = none!.verdicts.map((verdict) =>
-    verdict.property === "total" ? { ...verdict, isDemanded: true } : verdict
+    verdict.property === "total" ? { ...verdict, isRequired: true } : verdict
   );
   const liveness: ReportedVerdict = {
     property: "liveness",
@@ -42,11 +42,11 @@ function checkedReport(): ReportData {
     isPromised: true,
     sentence: "p2 never ended",
     reason: null,
-    sightings: [],
+    violatingDeliveries: [],
   };
   return {
     ...report,
-    orders: [
+    runs: [
       { ...none!, verdicts: demanded, latency: { ...none!.latency!, lastCount: 60 } },
       causal!,
       { ...lamport!, verdicts: [...lamport!.verdicts, liveness] },
@@ -98,7 +98,7 @@ browserTest(
   "verdicts are shown side by side, and their witnesses link to the event",
   async (browser) => {
     const page = await browser.openReport(checkedReport());
-    assert.ok((none?.event.roundsOutOfOrder ?? 0) > 0, "the run must have disorder");
+    assert.ok((none?.summary.roundsOutOfOrder ?? 0) > 0, "the run must have disorder");
 
     assert.deepEqual(
       await page.locator("#verdict thead th").allInnerTexts(),
@@ -106,17 +106,17 @@ browserTest(
     );
     assert.deepEqual(
       await row(page, "rounds out of order"),
-      report.orders.map(({ event }) => String(event.roundsOutOfOrder)),
+      report.runs.map(({ summary }) => String(summary.roundsOutOfOrder)),
     );
     const signs = { holds: "✓ holds", violated: "✗ violated", inconclusive: "? inconclusive" };
     for (const property of REPORTED_PROPERTIES) {
       assert.deepEqual(
         await row(page, property),
-        report.orders.map(({ event }) =>
-          signs[event.properties[property]] +
-          (event.promised.includes(property)
+        report.runs.map(({ summary }) =>
+          signs[summary.properties[property]] +
+          (summary.promised.includes(property)
             ? " promised"
-            : event.order === "none" && property === "total"
+            : summary.order === "none" && property === "total"
             ? " checked"
             : "")
         ),
@@ -138,7 +138,9 @@ browserTest(
     // Use the second run, because the first is selected initially.
     const total = causal!.verdicts.find(({ property }) => property === "total")!;
     assert.equal(total.outcome, "violated");
-    const [{ process, position, message }] = total.sightings as [typeof total.sightings[0]];
+    const [{ process, position, message }] = total.violatingDeliveries as [
+      typeof total.violatingDeliveries[0],
+    ];
     assert.equal(await chosen(page), "none");
     const witnesses = page.locator("#verdict [data-property=total] .witness");
     assert.equal(await witnesses.nth(1).innerText(), `${total.sentence}.`);
@@ -234,8 +236,8 @@ browserTest(
     // All conflicting cells are outlined, although only one is selected.
     await page.locator("#verdict [data-property=total] .witness").first().click();
     await hasPainted(page);
-    const { sightings } = none!.verdicts.find(({ property }) => property === "total")!;
-    const others = sightings.slice(2).map(({ process, position }) => ({
+    const { violatingDeliveries } = none!.verdicts.find(({ property }) => property === "total")!;
+    const others = violatingDeliveries.slice(2).map(({ process, position }) => ({
       x: Math.floor(geometry.left(position)),
       y: Math.floor(geometry.top(process) + geometry.rowHeight / 2),
     }));
@@ -289,7 +291,7 @@ browserTest("latency and cost are plotted, and available as tables", async (brow
       (dot as unknown as { getAttribute(name: string): string }).getAttribute("fill")
     )
   );
-  assert.equal(new Set(colors).size, report.orders.length, "a colour for each order");
+  assert.equal(new Set(colors).size, report.runs.length, "a colour for each order");
   const numbers = await boxes(pairsPlot.locator("[aria-label='x-axis tick label'] text"));
   numbers.slice(1).forEach((box, i) =>
     assert.ok(numbers[i]!.right + 4 <= box.left, `numbers ${i} and ${i + 1} of the axis`)
@@ -297,7 +299,7 @@ browserTest("latency and cost are plotted, and available as tables", async (brow
   const { height } = (await charts.nth(4).getByText("As a table").boundingBox())!;
   assert.ok(height >= 24, "there is room for a finger");
   await charts.nth(4).getByText("As a table").click();
-  const pairs = lamport!.latency!.pairs.length * report.orders.length;
+  const pairs = lamport!.latency!.pairs.length * report.runs.length;
   const rows = charts.nth(4).locator("tbody tr");
   await rows.first().waitFor(); // The table is built on demand.
   assert.equal(await rows.count(), pairs);
@@ -315,10 +317,10 @@ browserTest(
       datagramBytes: 1400,
       limitedBy: "receiver",
     };
-    const open = async (more: Partial<RunEvent>) => {
-      const event = { ...causal!.event, paths: [path], ...more };
-      const orders = [{ ...none!, latency: null }, { ...causal!, event }];
-      return await browser.openReport({ ...report, orders }, { width: 400 });
+    const open = async (more: Partial<RunSummary>) => {
+      const summary = { ...causal!.summary, paths: [path], ...more };
+      const runs = [{ ...none!, latency: null }, { ...causal!, summary }];
+      return await browser.openReport({ ...report, runs }, { width: 400 });
     };
     const page = await open({ deliveredPerSecond: 5000 });
     assert.deepEqual(
@@ -336,7 +338,7 @@ browserTest(
 browserTest("long names leave room for the plot of pairs on a phone", async (browser) => {
   const long = "from-the-laboratory-with-a-very-long-name-in-heidelberg";
   const nameOf = (name: string) => name === "p0" ? name : `${name}-${long}`;
-  const orders = report.orders.map((order) => ({
+  const runs = report.runs.map((order) => ({
     ...order,
     latency: {
       ...order.latency!,
@@ -347,7 +349,7 @@ browserTest("long names leave room for the plot of pairs on a phone", async (bro
       })),
     },
   }));
-  const page = await browser.openReport({ ...report, orders }, { width: 375 });
+  const page = await browser.openReport({ ...report, runs }, { width: 375 });
   const plot = page.locator("#latency figure").last().locator("svg[class^=plot]");
   await plot.waitFor();
   const dots = await boxes(plot.locator("circle"));
@@ -377,11 +379,11 @@ browserTest("both themes, and a phone", async (browser) => {
 });
 
 browserTest("the verdict on five orders fits projectors and phones", async (browser) => {
-  const orders = [none!, causal!, lamport!, lamport!, causal!].map((order, i) => ({
+  const runs = [none!, causal!, lamport!, lamport!, causal!].map((order, i) => ({
     ...order,
-    event: { ...order.event, order: ["none", "fifo", "causal", "lamport", "sequencer"][i]! },
+    summary: { ...order.summary, order: ["none", "fifo", "causal", "lamport", "sequencer"][i]! },
   }));
-  const page = await browser.openReport({ ...report, orders }, { width: 1024, height: 768 });
+  const page = await browser.openReport({ ...report, runs }, { width: 1024, height: 768 });
   const box = page.locator("#verdict .scroll");
   for (const width of [1024, 390, 375]) {
     await page.setViewportSize({ width, height: 800 });
@@ -407,7 +409,7 @@ browserTest(
     const page = await browser.openReport({
       ...report,
       title,
-      orders: [{ ...none!, log: null, matrix: null, latency: null }],
+      runs: [{ ...none!, log: null, matrix: null, latency: null }],
       provenance: {
         version: "1.2.3",
         command: `mpcomm lab --name '${title}'`,
@@ -427,6 +429,6 @@ browserTest(
 
 browserTest("a report without charts shows its findings", async (browser) => {
   const summary = ["one-sequence was violated.", "0.027 s: a starts."];
-  const page = await browser.openReport({ ...report, orders: [], summary });
+  const page = await browser.openReport({ ...report, runs: [], summary });
   assert.deepEqual(await page.locator("#verdict p").allInnerTexts(), summary);
 });

@@ -23,7 +23,7 @@ import { PersistentSimulation } from "../../../src/persistent/simulator/persiste
 import { drawPersistentRun } from "../../../src/persistent/simulator/persistent_swarm.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import type { SimulatedRunReport } from "../../../src/report/simulated_run.ts";
-import { reportData } from "../../../src/simulation/cli/simulation_report.ts";
+import { createReportData } from "../../../src/simulation/cli/simulation_report.ts";
 import { findRingViolations, RING_REPORTER } from "../../../src/token_ring/cli/ring_campaign.ts";
 import type { RingReport } from "../../../src/token_ring/report/ring_report.ts";
 import { RING_BUGS } from "../../../src/token_ring/simulator/ring_bugs.ts";
@@ -55,17 +55,20 @@ function violates(world: SimulatedRunReport | null, property: string): boolean {
 function ringPart(bug: string, seed: number) {
   const options = { ...drawRingRun(seed), makeRing: RING_BUGS.get(bug)!.makeRing };
   const result = finish(new RingSimulation(options));
-  const verdict = { violations: findRingViolations(result), notDemanded: [] };
-  return RING_REPORTER.part({ options, result, verdict, tookMs: 1, coverageHits: [] }, CAMPAIGN);
+  const verdict = { violations: findRingViolations(result), optionalViolations: [] };
+  return RING_REPORTER.createPart(
+    { options, result, verdict, elapsedMs: 1, coverageHits: [] },
+    CAMPAIGN,
+  );
 }
 
 function persistentPart(seed: number, bug: string | null) {
   const makers = bug === null ? {} : { makers: PERSISTENT_BUGS.get(bug)!.makers };
   const options = { ...drawPersistentRun(seed), ...makers };
   const result = finish(new PersistentSimulation(options));
-  const verdict = { violations: findPersistentViolations(result), notDemanded: [] };
-  return PERSISTENT_REPORTER.part(
-    { options, result, verdict, tookMs: 1, coverageHits: [] },
+  const verdict = { violations: findPersistentViolations(result), optionalViolations: [] };
+  return PERSISTENT_REPORTER.createPart(
+    { options, result, verdict, elapsedMs: 1, coverageHits: [] },
     CAMPAIGN,
   );
 }
@@ -75,7 +78,10 @@ function gossipPart(seed: number, bug: string | null) {
   const options = { ...drawGossipRun(seed), ...makeNode };
   const result = finish(new GossipSimulation(options));
   const verdict = checkGossipRun(options, result);
-  return GOSSIP_REPORTER.part({ options, result, verdict, tookMs: 1, coverageHits: [] }, CAMPAIGN)
+  return GOSSIP_REPORTER.createPart(
+    { options, result, verdict, elapsedMs: 1, coverageHits: [] },
+    CAMPAIGN,
+  )
     .gossip!;
 }
 
@@ -98,7 +104,7 @@ function makeReport(): ReportData {
     const { nodes, rumors } = part.swarm as GossipSwarmReport;
     return nodes.length === 5 && rumors.length > 5;
   });
-  return reportData({
+  return createReportData({
     title: "Three kinds of runs",
     provenance: { version: "1.2.3", command: "mpcomm simulate tokenring --seed 1", facts: [] },
     summary: [],

@@ -2,10 +2,13 @@
 
 import type { Order } from "../../../src/base/process.ts";
 import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
-import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
-import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
+import {
+  buildMulticastReport,
+  buildRunReport,
+} from "../../../src/multicast/cli/multicast_report.ts";
+import { buildRunSummary } from "../../../src/multicast/cli/run_verdicts.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
-import type { OrderReport, ReportData } from "../../../src/report/report_data.ts";
+import type { MulticastRunReport, ReportData } from "../../../src/report/report_data.ts";
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 
 export interface SimulatedReport {
@@ -17,9 +20,9 @@ export interface SimulatedReport {
 
 /** Runs on a network whose delays vary, so that messages overtake each other. */
 export async function simulatedReport(what: SimulatedReport): Promise<ReportData> {
-  const orders: OrderReport[] = [];
+  const orders: MulticastRunReport[] = [];
   for (const order of what.orders) orders.push(await simulatedOrder(order, what));
-  return multicastReport(orders, {
+  return buildMulticastReport(orders, {
     version: "1.2.3",
     command: "mpcomm lab --seed 1",
     facts: [["seed", "1"]],
@@ -29,7 +32,7 @@ export async function simulatedReport(what: SimulatedReport): Promise<ReportData
 function simulatedOrder(
   order: Order,
   { processes, messages }: SimulatedReport,
-): Promise<OrderReport> {
+): Promise<MulticastRunReport> {
   const { run, datagrams, bytes } = simulateOrder({
     seed: 1,
     order,
@@ -44,20 +47,20 @@ function simulatedOrder(
     faultPeriodMs: 1000,
     livenessMs: 60_000,
   });
-  const judgement = checkRun(run);
+  const checkResult = checkRun(run);
   const all = Array.from({ length: processes }, (_, process) => process);
-  return reportRun({
+  return buildRunReport({
     run,
-    judgement,
+    checkResult,
     trace: null,
-    event: runEvent({
+    summary: buildRunSummary({
       order,
       peers: processes,
       messagesPerPeer: messages,
       latencyOf: "last-delivery",
       measuresRate: false,
       traffic: { datagrams, bytes },
-    }, judgement),
+    }, checkResult),
     names: all.map((process) => `p${process}`),
     regions: all.map(() => null),
     delays: all.map((from) => all.map((to) => from === to ? null : 10)),

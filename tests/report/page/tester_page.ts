@@ -10,7 +10,7 @@ const report = {
   title: "broadcast: ./node",
   provenance: { version: "0", command: "mpcomm test broadcast -- ./node", facts: [] },
   summary: ["Wrong: validity was violated."],
-  orders: [],
+  runs: [],
   ring: null,
   gossip: null,
   persistent: null,

@@ -63,6 +63,6 @@ Deno.test("the statistics have the median, the tail, and the number of runs abov
   // A delay of zero, for instance, explains no delay at all.
   for (const cost of [NaN, Infinity]) tally.add({ cost, other: cost });
   assert.deepEqual(Object.keys(tally.stats), ["cost"]);
-  assert.equal(tally.above("cost", 98.5), 2);
-  assert.equal(tally.above("other", 0), 0);
+  assert.equal(tally.countAbove("cost", 98.5), 2);
+  assert.equal(tally.countAbove("other", 0), 0);
 });

@@ -24,7 +24,7 @@ export function planNumbers({ isCursed }: Flaws): CampaignPlan<FinishedRun> {
     settings: ["--swarm"],
     costs: { delay: "how long it took" },
     source: { module: import.meta.url, data: { isCursed } },
-    run: (seed) => ({ seed }),
+    getRunOptions: (seed) => ({ seed }),
     simulate({ seed }) {
       if (isCursed && name === WORKER_NAME) throw new RangeError("cursed");
       const result = { events: seed, virtualMs: 1, faults: {}, traceHash: String(name) };
@@ -32,7 +32,7 @@ export function planNumbers({ isCursed }: Flaws): CampaignPlan<FinishedRun> {
     },
     check: (_, { traceHash }) => {
       const violation = { property: "alone", witness: "a thread took part" };
-      return { violations: traceHash === WORKER_NAME ? [violation] : [], notDemanded: [] };
+      return { violations: traceHash === WORKER_NAME ? [violation] : [], optionalViolations: [] };
     },
     coveragePoints: [],
     zeroCounts: {},

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { KnobSet, type OptionValues } from "../../../src/simulation/cli/knobs.ts";
-import { type Candidate, shrink } from "../../../src/simulation/cli/shrink.ts";
+import { shrink, type ShrinkCandidate } from "../../../src/simulation/cli/shrink.ts";
 import {
   DELIVERY_KNOBS,
   FAULT_PERIOD_KNOB,
@@ -21,7 +21,7 @@ const KNOBS = new KnobSet({
 
 const SIMPLICITY = {
   knobs: KNOBS,
-  sizes: { "--peers": 1, "--messages": 1, "--fault-period": 100 },
+  shrinkMinimums: { "--peers": 1, "--messages": 1, "--fault-period": 100 },
   defaults: { "--window": 256, "--loss": 0, "--pauses": 0, "--pause-max": 2000 },
 };
 
@@ -43,7 +43,7 @@ const LARGE: OptionValues = {
 async function smallestThat(
   fails: (turned: OptionValues, seed: number) => boolean,
   seed = 1,
-): Promise<Candidate & { readonly found: number }> {
+): Promise<ShrinkCandidate & { readonly found: number }> {
   let tried = 0;
   let found = 0;
   const smallest = await shrink({ seed, options: LARGE }, SIMPLICITY, (run) => {

@@ -5,7 +5,7 @@ import { Campaign } from "../../../src/simulation/cli/campaign.ts";
 import { nthSeed } from "../../../src/simulation/cli/campaign_plan.ts";
 import type { CampaignPrinter } from "../../../src/simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
-import { keepRun } from "../../../src/simulation/cli/campaign.ts";
+import { processSelectedRun } from "../../../src/simulation/cli/campaign.ts";
 import { ioTest } from "../../permissions.ts";
 import { isFromThread, planNumbers } from "./numbered_runs.ts";
 
@@ -48,8 +48,8 @@ ioTest(
     const { campaign, run } = endlessCampaign(false, stop);
     await run();
     stop.abort();
-    assert.ok(campaign.options.shrink && campaign.failed !== null);
+    assert.ok(campaign.options.shrink && campaign.failedRun !== null);
     const silent = {} as Terminal;
-    await keepRun(campaign, silent);
+    await processSelectedRun(campaign, silent);
   },
 );

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import {
-  formatRun,
-  parseRun,
-  readRun,
+  formatSavedRun,
+  parseSavedRun,
+  readSavedRun,
+  SAVED_RUN_PREFIX,
   type SavedRun,
-  TRACE_PREFIX,
-  writeRun,
+  writeSavedRun,
 } from "../../../src/simulation/host/trace_file.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
@@ -78,18 +78,20 @@ const RUN: SavedRun = {
 };
 
 Deno.test("format 1 is read and written", () => {
-  assert.deepEqual(parseRun(FORMAT_1), RUN);
-  assert.equal(formatRun(RUN), FORMAT_1);
-  assert.ok(FORMAT_1.startsWith(TRACE_PREFIX));
+  assert.deepEqual(parseSavedRun(FORMAT_1), RUN);
+  assert.equal(formatSavedRun(RUN), FORMAT_1);
+  assert.ok(FORMAT_1.startsWith(SAVED_RUN_PREFIX));
 });
 
 Deno.test("a truncated or foreign file is refused", () => {
   // Without its last line break it is still complete.
-  for (let length = TRACE_PREFIX.length; length < FORMAT_1.length - 1; length += 7) {
-    assert.throws(() => parseRun(FORMAT_1.slice(0, length)), { message: "cut off or damaged" });
+  for (let length = SAVED_RUN_PREFIX.length; length < FORMAT_1.length - 1; length += 7) {
+    assert.throws(() => parseSavedRun(FORMAT_1.slice(0, length)), {
+      message: "cut off or damaged",
+    });
   }
   for (const text of ["", "{}", "null", "[1]", "7", "<!doctype html>", '{"mpcomm":"run"}']) {
-    assert.throws(() => parseRun(text), { message: "not a run that --save has written" });
+    assert.throws(() => parseSavedRun(text), { message: "not a run that --save has written" });
   }
 });
 
@@ -112,12 +114,12 @@ Deno.test("a damaged or newer file gets a one-line error", () => {
   for (const [from, to, message] of cases) {
     const damaged = FORMAT_1.replace(from, to);
     assert.notEqual(damaged, FORMAT_1);
-    assert.throws(() => parseRun(damaged), { message });
+    assert.throws(() => parseSavedRun(damaged), { message });
   }
 });
 
 Deno.test("a later version may add fields", () => {
-  assert.deepEqual(parseRun(FORMAT_1.replace('"seed"', '"mood": "good", "seed"')), RUN);
+  assert.deepEqual(parseSavedRun(FORMAT_1.replace('"seed"', '"mood": "good", "seed"')), RUN);
 });
 
 ioTest(
@@ -127,10 +129,10 @@ ioTest(
       const file = `${folder}/run.json`;
       await Deno.writeTextFile(file, "older");
       await Deno.symlink("run.json", `${folder}/link`);
-      await writeRun(`${folder}/link`, RUN);
+      await writeSavedRun(`${folder}/link`, RUN);
       assert.ok((await Deno.lstat(`${folder}/link`)).isSymlink);
       assert.equal(await Deno.readTextFile(file), FORMAT_1);
-      assert.deepEqual(await readRun(file), RUN);
+      assert.deepEqual(await readSavedRun(file), RUN);
       const names = (await Array.fromAsync(Deno.readDir(folder))).map(({ name }) => name);
       assert.deepEqual(names.sort(), ["link", "run.json"]);
     }),
@@ -142,8 +144,8 @@ ioTest(
     inFolder(async (folder) => {
       const file = `${folder}/none/run.json`;
       const message = `${file}: no such file or folder`;
-      await assert.rejects(writeRun(file, RUN), { message: `Cannot write ${message}` });
-      await assert.rejects(readRun(file), { message });
-      await assert.rejects(readRun(folder), { message: /^[^\n]+: is a directory$/ });
+      await assert.rejects(writeSavedRun(file, RUN), { message: `Cannot write ${message}` });
+      await assert.rejects(readSavedRun(file), { message });
+      await assert.rejects(readSavedRun(folder), { message: /^[^\n]+: is a directory$/ });
     }),
 );

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import type { Capacity } from "../../../src/simulation/simulator/bottleneck.ts";
-import { NO_FAULTS, noFaultCounts } from "../../../src/simulation/simulator/faults.ts";
+import type { LinkCapacity } from "../../../src/simulation/simulator/bottleneck.ts";
+import { NO_FAULTS, zeroFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { SimulatedNetwork } from "../../../src/simulation/simulator/simulated_network.ts";
 
 /** A network with a delay of a millisecond, whose links carry a kilobyte in that time. */
-function makeNetwork(capacity: Partial<Capacity>) {
-  const counts = noFaultCounts();
+function makeNetwork(capacity: Partial<LinkCapacity>) {
+  const counts = zeroFaultCounts();
   const network = new SimulatedNetwork({
     size: 2,
     faults: NO_FAULTS,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import {
-  chooseSome,
   type Fault,
+  sampleProcesses,
   scheduleFaults,
 } from "../../../src/simulation/simulator/fault_schedule.ts";
 import {
@@ -84,7 +84,7 @@ Deno.test("chooseSome draws distinct processes, and can draw each of them", () =
   const random = new Random(1);
   const seen = new Set<number>();
   for (let i = 0; i < 100; i++) {
-    const chosen = chooseSome(5, 3, random);
+    const chosen = sampleProcesses(5, 3, random);
     assert.deepEqual([chosen.length, new Set(chosen).size], [3, 3]);
     for (const p of chosen) seen.add(p);
   }

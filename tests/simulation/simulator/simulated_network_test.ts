@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { type Faults, NO_FAULTS, noFaultCounts } from "../../../src/simulation/simulator/faults.ts";
+import {
+  type Faults,
+  NO_FAULTS,
+  zeroFaultCounts,
+} from "../../../src/simulation/simulator/faults.ts";
 import {
   type SimulatedLinks,
   SimulatedNetwork,
@@ -9,7 +13,7 @@ import {
 const LINK = { delayMs: 0, jitterMs: 0, lossRate: 0, duplicateRate: 0, reorderRate: 0 };
 
 function makeNetwork(faults: Partial<Faults>, links: SimulatedLinks | null = null) {
-  const counts = noFaultCounts();
+  const counts = zeroFaultCounts();
   const random = new Random(1);
   const all = { ...NO_FAULTS, ...faults };
   return { network: new SimulatedNetwork({ size: 3, faults: all, links, random, counts }), counts };
@@ -25,7 +29,7 @@ function arrivals(network: SimulatedNetwork, from: number, to: number, now: numb
 Deno.test("a good network takes a millisecond, and draws nothing", () => {
   const { network, counts } = makeNetwork({});
   for (const now of [0, 7, 1000]) assert.deepEqual(arrivals(network, 0, 1, now), [now + 1000]);
-  assert.deepEqual(counts, noFaultCounts());
+  assert.deepEqual(counts, zeroFaultCounts());
 });
 
 Deno.test("no datagram arrives at the instant that it is sent", () => {
@@ -73,10 +77,10 @@ Deno.test("a link stays cut until it is joined as often, in that direction only"
   const { network, counts } = makeNetwork({});
   network.cut(0, 1);
   network.cut(0, 1);
-  network.join(0, 1);
+  network.restoreLink(0, 1);
   assert.deepEqual(arrivals(network, 0, 1, 0), []);
   assert.deepEqual(arrivals(network, 1, 0, 0), [1000]);
-  network.join(0, 1);
+  network.restoreLink(0, 1);
   assert.deepEqual(arrivals(network, 0, 1, 0), [1000]);
   assert.equal(counts.cut, 1);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import { CubicWindow } from "../../../src/simulation/simulator/cubic_window.ts";
-import { NO_FAULTS, noFaultCounts } from "../../../src/simulation/simulator/faults.ts";
+import { NO_FAULTS, zeroFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { SimulatedNetwork } from "../../../src/simulation/simulator/simulated_network.ts";
 import { SEGMENT_BYTES, TcpFlow } from "../../../src/simulation/simulator/tcp_flow.ts";
 import { VirtualTime } from "../../../src/simulation/simulator/virtual_time.ts";
@@ -23,14 +23,14 @@ class Path {
       links: null,
       capacity: { bytesPerSecond: RATE, queueBytes: RATE / 25, mtuBytes: 1500 },
       random: new Random(1),
-      counts: noFaultCounts(),
+      counts: zeroFaultCounts(),
     });
     this.bytes = new Array(connections).fill(0);
     for (let i = 0; i < connections; i++) {
       new TcpFlow({
         time: this.time,
         send: (bytes, arrive) => this.#send(0, 1, bytes, arrive),
-        answer: (bytes, arrive) => this.#send(1, 0, bytes, arrive),
+        sendAck: (bytes, arrive) => this.#send(1, 0, bytes, arrive),
         onSegment: () => this.bytes[i]! += SEGMENT_BYTES,
       });
     }
@@ -77,7 +77,7 @@ Deno.test("a connection recovers after a cut", () => {
   path.run(5000);
   path.network.cut(0, 1);
   path.run(3000);
-  path.network.join(0, 1);
+  path.network.restoreLink(0, 1);
   path.run(6000);
   const [used] = path.run(5000);
   assert.ok(used! > 0.9, `${used}`);
@@ -85,13 +85,13 @@ Deno.test("a connection recovers after a cut", () => {
 
 Deno.test("after a loss, the window recovers as the RFC specifies", () => {
   const window = new CubicWindow();
-  while (window.segments < 1000) window.acknowledged(0, 0.1);
-  window.lost();
+  while (window.segments < 1000) window.onAck(0, 0.1);
+  window.onLoss();
   assert.equal(window.segments, 700);
   /** Acknowledges a window's worth in each round trip. */
   const run = (from: number, to: number) => {
     for (let at = from; at < to; at += 0.1) {
-      for (let i = window.segments; i > 0; i--) window.acknowledged(at, 0.1);
+      for (let i = window.segments; i > 0; i--) window.onAck(at, 0.1);
     }
   };
   // K = cbrt(1000 * 0.3 / 0.4) = 9.09 seconds.

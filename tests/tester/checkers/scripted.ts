@@ -1,6 +1,6 @@
 /** Hand-written records of test runs. */
 
-import { NO_PLAN } from "../../../src/base/fault_plan.ts";
+import { EMPTY_FAULT_PLAN } from "../../../src/base/fault_plan.ts";
 import { checkRun } from "../../../src/tester/checkers/check_run.ts";
 
 // deno-lint-ignore no-explicit-any
@@ -63,7 +63,7 @@ export class Script {
       requests,
       deliveries,
       traffic: { messages: 1, lost: 0, cut: 0, duplicated: 0 },
-      plan: { ...NO_PLAN, crashes },
+      plan: { ...EMPTY_FAULT_PLAN, crashes },
       healedAt: this.#now,
       endedAt: this.#now + 10,
       nodeError: null,

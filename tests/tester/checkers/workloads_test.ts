@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { SET_SCHEMAS, staleTimes } from "../../../src/tester/checkers/sets.ts";
+import { computeStaleTimes, SET_SCHEMAS } from "../../../src/tester/checkers/sets.ts";
 import { effort } from "../../effort.ts";
 import { Script } from "./scripted.ts";
 
@@ -59,7 +59,7 @@ Deno.test("a node that answers no final read fails", () => {
 Deno.test("an element is stale until the start of the last read that misses it", () => {
   const { record } = new Script().ask(0, add(1)).ask(1, READ, { value: [] }).ask(0, add(2))
     .ask(0, READ, { value: [1, 2] }).ask(2, READ, { value: [2] }).ask(2, READ, { value: [1, 2] });
-  assert.deepEqual(staleTimes(record, SET_SCHEMAS["g-set"]), [35, 0]);
+  assert.deepEqual(computeStaleTimes(record, SET_SCHEMAS["g-set"]), [35, 0]);
 });
 
 Deno.test("a counter may end with exactly the sums that its indeterminate adds allow", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
-import { parseClass } from "../../../src/tester/cli/class_file.ts";
+import { parseRoster } from "../../../src/tester/cli/class_file.ts";
 import { command } from "../../../src/tester/cli/test_command.ts";
 import { testArgs } from "../../../src/tester/cli/test_options.ts";
 import { ioTest } from "../../permissions.ts";
@@ -8,7 +8,7 @@ import { ioTest } from "../../permissions.ts";
 /** Returns each test of a file as its name and its arguments. */
 async function read(text: string, ...args: string[]): Promise<string[][]> {
   const options = parseOptions(command, [...args, "--grade", "class.txt"]);
-  const assignments = await parseClass(text, "class.txt", options.workload, options);
+  const assignments = await parseRoster(text, "class.txt", options.workload, options);
   return assignments.map(({ name, test }) => [name, ...testArgs(test).slice(1)]);
 }
 
@@ -80,7 +80,13 @@ Deno.test("errors in a class file name their line", async () => {
 async function readWithWarnings(text: string, ...args: string[]) {
   const options = parseOptions(command, [...args, "--grade", "f"]);
   const warnings: string[] = [];
-  const all = await parseClass(text, "f", options.workload, options, (each) => warnings.push(each));
+  const all = await parseRoster(
+    text,
+    "f",
+    options.workload,
+    options,
+    (each) => warnings.push(each),
+  );
   return { found: all.map(({ name, test }) => `${name}: ${test.command.join(" ")}`), warnings };
 }
 

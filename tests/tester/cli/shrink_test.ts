@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
 import type { CheckedRun } from "../../../src/tester/cli/checked_run.ts";
 import { shrink } from "../../../src/tester/cli/shrink.ts";
-import { smallerTests } from "../../../src/tester/cli/smaller_tests.ts";
+import { generateSmallerTests } from "../../../src/tester/cli/smaller_tests.ts";
 import { command } from "../../../src/tester/cli/test_command.ts";
 import { formatFlags, type TestSpec } from "../../../src/tester/cli/test_options.ts";
-import { checkTest, testSize, withSeed } from "../../../src/tester/cli/test_settings.ts";
+import { checkTest, resolveTestSize, withSeed } from "../../../src/tester/cli/test_settings.ts";
 import { injectedFaults } from "../../../src/tester/history/run_history.ts";
 import type { RunRecord } from "../../../src/tester/protocol/run_record.ts";
 import { effort } from "../../effort.ts";
@@ -23,7 +23,7 @@ async function shrunk(options: string, violated: (test) => string | false, mayRe
     checkTest(test);
     const property = violated(test);
     const reason = property &&
-      { property, mayResolve, witness: { nodes: [], at: testSize(test).timeMs } };
+      { property, mayResolve, witness: { nodes: [], at: resolveTestSize(test).timeMs } };
     const verdict = reason ? "wrong" : "right";
     return { test, verdict, reason, record: { nodeError: null } } as unknown as CheckedRun;
   };
@@ -36,7 +36,7 @@ async function shrunk(options: string, violated: (test) => string | false, mayRe
   return result && formatFlags(result.smallest.test).join(" ");
 }
 
-const requests = (test) => testSize(test).rate * testSize(test).timeMs / 1000;
+const requests = (test) => resolveTestSize(test).rate * resolveTestSize(test).timeMs / 1000;
 
 Deno.test("shrinking keeps only what is needed to fail", async () => {
   const options = "g-set --topology lan --link delay=5ms,loss=1%,duplicate=1% --stop 0@1s-2s " +
@@ -56,7 +56,7 @@ Deno.test("shrinking keeps only what is needed to fail", async () => {
 Deno.test("a smaller run that fails in another way doesn't count", async () => {
   const args = await shrunk(
     "g-set",
-    (test) => testSize(test).nodes >= 3 ? "validity" : "integrity",
+    (test) => resolveTestSize(test).nodes >= 3 ? "validity" : "integrity",
   );
   assert.match(args!, /^--nodes 3 /);
 });
@@ -94,6 +94,6 @@ Deno.test("a crash ends with its own restart, in whatever order the options come
   const record = { plan: test, requests: [], endedAt: 7000, nodeError: null };
   const faults = injectedFaults(record as unknown as RunRecord);
   assert.deepEqual(faults.map(({ at, end }) => [at, end]), [[1000, 2000], [5000, 6000]]);
-  const smaller = smallerTests(test, { nodes: [], at: 7000 });
+  const smaller = generateSmallerTests(test, { nodes: [], at: 7000 });
   assert.deepEqual(smaller.get("crash 0")!.restarts, [{ process: 2, atMs: 6000 }]);
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { neighboursIn } from "../../../src/tester/protocol/workloads/neighbours.ts";
+import { computeNeighbours } from "../../../src/tester/protocol/workloads/neighbours.ts";
 import { echo, gossip, type Turn, virtualRun } from "./virtual_run.ts";
 
 const BAD_LINK = { delayMs: 20, jitterMs: 20, lossRate: 0.2, duplicateRate: 0.2 };
@@ -51,16 +51,16 @@ Deno.test("a node receives no peer message before it has printed something itsel
 });
 
 Deno.test("neighbours are arranged as Maelstrom arranges them", () => {
-  assert.deepEqual(neighboursIn("grid", 5), {
+  assert.deepEqual(computeNeighbours("grid", 5), {
     n0: ["n1", "n3"],
     n1: ["n0", "n2", "n4"],
     n2: ["n1"],
     n3: ["n0", "n4"],
     n4: ["n1", "n3"],
   });
-  assert.deepEqual(neighboursIn("tree3", 8).n1, ["n0", "n4", "n5", "n6"]);
-  assert.deepEqual(neighboursIn("total", 3).n1, ["n0", "n2"]);
-  assert.deepEqual(neighboursIn("line", 1), { n0: [] });
+  assert.deepEqual(computeNeighbours("tree3", 8).n1, ["n0", "n4", "n5", "n6"]);
+  assert.deepEqual(computeNeighbours("total", 3).n1, ["n0", "n2"]);
+  assert.deepEqual(computeNeighbours("line", 1), { n0: [] });
 });
 
 Deno.test("clients send requests at the given rate, for the given time", () => {

@@ -1,6 +1,6 @@
 /** Executes a test run in virtual time, with functions as nodes. */
 
-import { NO_PLAN } from "../../../src/base/fault_plan.ts";
+import { EMPTY_FAULT_PLAN } from "../../../src/base/fault_plan.ts";
 import { Random } from "../../../src/base/random.ts";
 import { LinkModel } from "../../../src/net/emulation/link_model.ts";
 import { PERFECT_LINK } from "../../../src/net/emulation/link_spec.ts";
@@ -53,7 +53,7 @@ export function virtualRun(program: VirtualProgram, options: Any = {}) {
     timeMs: 1000,
     settleMs: 10_000,
     neighbours: "grid",
-    awaitsAll: claims.availability > 0,
+    awaitsAllAnswers: claims.availability > 0,
     delayMs: spec.delayMs + spec.jitterMs,
     linkOf(from, to) {
       const fate = new LinkModel(spec, new Random([seed, 9, from, to]));
@@ -61,7 +61,7 @@ export function virtualRun(program: VirtualProgram, options: Any = {}) {
     },
     interimVerdict: (record) => interimVerdict(record, claims),
     ...options,
-    plan: { ...NO_PLAN, ...plan },
+    plan: { ...EMPTY_FAULT_PLAN, ...plan },
   }, {
     observe: (flight) => flights.push(flight),
     write(node, line) {

@@ -1,13 +1,13 @@
 /** The report of a broadcast that sends each message once, and so loses some at a cut. */
 
 import { describeSummary, summarize } from "../../../src/tester/report/run_summary.ts";
-import { testRunReport } from "../../../src/tester/report/test_run_report.ts";
+import { buildTestRunReport } from "../../../src/tester/report/test_run_report.ts";
 import { type VirtualProgram, virtualRun } from "../protocol/virtual_run.ts";
 
 /** What n1 writes to stderr. */
 export const STDERR_LINE = "<img src=x onerror=alert(1)> </script> is only text";
 
-/** Reads return the set only after `shownAt`, because long answers slow the test down. */
+/** Reads return the set only after `readingAt`, because long answers slow the test down. */
 const forgetful = (shownAt: number): VirtualProgram => () => {
   const messages: number[] = [];
   return ({ body: { type, message }, others, now, send, reply }) => {
@@ -35,5 +35,5 @@ export function forgetfulReport({ rate = 100, timeMs = 1000, cutAt = 500 } = {})
   const summary = summarize(record);
   const parts = { summary, statsText: describeSummary(summary, false), stderrExcerpt: [] };
   const transcript = { flights, stderrLines, isComplete: true };
-  return { record, testRun: testRunReport({ ...run, ...parts, transcript }) };
+  return { record, testRun: buildTestRunReport({ ...run, ...parts, transcript }) };
 }

@@ -1,21 +1,29 @@
 import assert from "node:assert/strict";
-import { eventHeading, eventText, filterRows } from "../../../src/tester/report/event_rows.ts";
+import {
+  eventText,
+  filterRows,
+  formatEventHeading,
+} from "../../../src/tester/report/event_rows.ts";
 import { summarize } from "../../../src/tester/report/run_summary.ts";
 import { forgetfulReport } from "./forgetful_report.ts";
 
-const ALL = { hidden: new Set<never>(), lane: null, search: "" };
+const ALL = { hiddenKinds: new Set<never>(), lane: null, search: "" };
 
 Deno.test("events are in time order, and each message has its two ends", () => {
   const { events } = forgetfulReport().testRun;
   assert.ok(events.every(({ at }, i) => i === 0 || events[i - 1].at <= at));
-  for (const [index, { kind, twin, fate, lane, other }] of events.entries()) {
+  for (const [index, { kind, pairedEvent, outcome, lane, peer }] of events.entries()) {
     if (kind !== "send") continue;
-    assert.equal(twin !== undefined, fate === "arrived");
-    if (twin === undefined) continue;
-    assert.ok(twin > index);
-    assert.deepEqual([events[twin].twin, events[twin].lane, events[twin].other], [
+    assert.equal(pairedEvent !== undefined, outcome === "arrived");
+    if (pairedEvent === undefined) continue;
+    assert.ok(pairedEvent > index);
+    assert.deepEqual([
+      events[pairedEvent].pairedEvent,
+      events[pairedEvent].lane,
+      events[pairedEvent].peer,
+    ], [
       index,
-      other,
+      peer,
       lane,
     ]);
   }
@@ -31,7 +39,7 @@ Deno.test("the witnesses are the request whose message is missing, and the read 
     "answer",
     "violation",
   ]);
-  assert.match(eventHeading(lanes, witnesses[0]), /^c\d asks n[12]$/);
+  assert.match(formatEventHeading(lanes, witnesses[0]), /^c\d asks n[12]$/);
   assert.match(witnesses[2].text!, /"type":"read"/);
 });
 

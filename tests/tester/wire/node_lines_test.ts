@@ -13,7 +13,11 @@ Deno.test("lines are the same wherever the text is cut", () => {
     for (const part of [text.slice(0, cut), text.slice(cut)]) {
       splitter.push(part, (line) => lines.push(line) > 0);
     }
-    assert.deepEqual([lines, splitter.rest, splitter.lines], [["one", "", "two\r"], "three", 3]);
+    assert.deepEqual([lines, splitter.partialLine, splitter.lines], [
+      ["one", "", "two\r"],
+      "three",
+      3,
+    ]);
   }
 });
 

@@ -55,17 +55,17 @@ class HistoryBuilder {
   }
 
   history(change: Partial<RingHistory> = {}): RingHistory {
-    const known: RingNodeState = { epoch: 1, view: 1, members: [0, 1, 2], isCutOff: false };
+    const known: RingNodeState = { epoch: 1, view: 1, members: [0, 1, 2], hasNoQuorum: false };
     return {
       nodes: NODES,
       events: this.events,
       settledAt: 0,
       quietAt: 900,
       endAt: 1000,
-      noticeMs: NOTICE_MS,
-      bounds: { hopMs: 1, grantMs: 100, noticeMs: 500, repairMs: 1000 },
+      wantDeliveryMs: NOTICE_MS,
+      bounds: { hopMs: 1, grantMs: 100, wantDeliveryMs: 500, recoveryMs: 1000 },
       crashes: [],
-      calm: [],
+      faultFreePeriods: [],
       finalStates: [known, known, known],
       ...change,
     };
@@ -152,7 +152,7 @@ Deno.test("a superseded token beside a new one is still unique in its epoch", ()
     10,
     2,
   );
-  const known = { epoch: 2, view: 1, members: [0, 1, 2], isCutOff: false };
+  const known = { epoch: 2, view: 1, members: [0, 1, 2], hasNoQuorum: false };
   assert.deepEqual(builder.check({ settledAt: 4, finalStates: [known, known, known] }), []);
 });
 
@@ -172,7 +172,7 @@ Deno.test("no token exists although there are no faults", () => {
 });
 
 Deno.test("at the end a node is down, outside the view, or in a different state", () => {
-  const known = { epoch: 1, view: 3, members: [0, 1, 2], isCutOff: false };
+  const known = { epoch: 1, view: 3, members: [0, 1, 2], hasNoQuorum: false };
   assert.deepEqual(round().check({ finalStates: [known, null, known] }), [
     "alive: node 1 wasn't up at the end",
   ]);
@@ -218,7 +218,7 @@ Deno.test("the token's owner serves itself repeatedly while another node waits",
 
 Deno.test("a free lock is not granted in time", () => {
   // 500 ms for the `want` to arrive, 100 ms for a lease, and a hop.
-  const bounds = { hopMs: 1, grantMs: 100, noticeMs: 500, repairMs: 1000 };
+  const bounds = { hopMs: 1, grantMs: 100, wantDeliveryMs: 500, recoveryMs: 1000 };
   const waiting = (ms: number) =>
     new HistoryBuilder().arrive(1, 0, 1).ask(2, 1, 1).arrive(3, 1, 2).grant(2 + ms, 1, 1).end(
       900,
@@ -243,12 +243,12 @@ Deno.test("time in which others use the lock is no delay", () => {
 
 Deno.test("a late replacement of a lost token only counts if there is no other fault", () => {
   const builder = new HistoryBuilder().arrive(1, 0, 1).arrive(1500, 1, 2, 2).arrive(1501, 2, 3, 2);
-  const check = (calmUntil: number) =>
+  const check = (faultFreeUntil: number) =>
     builder.check({
       settledAt: 1501,
       quietAt: 1600,
       endAt: 1700,
-      crashes: [{ node: 0, at: 10, calmUntil }],
+      crashes: [{ node: 0, at: 10, faultFreeUntil }],
     });
   assert.deepEqual(check(1009), []);
   assert.deepEqual(check(1010), [
@@ -265,9 +265,9 @@ Deno.test("candidates ask for one epoch after another without backoff", () => {
       bounds: {
         hopMs: 1,
         grantMs: 1,
-        noticeMs: 1,
-        repairMs: 1,
-        campaigns: { processes: 3, pauseMs: 50 },
+        wantDeliveryMs: 1,
+        recoveryMs: 1,
+        campaigns: { processes: 3, backoffMs: 50 },
       },
     }).filter((words) => words.startsWith("pace"));
   // Two for each token, and three for each of three nodes.
@@ -281,7 +281,7 @@ Deno.test("candidates ask for one epoch after another without backoff", () => {
 Deno.test("a token is replaced in a period without faults", () => {
   const builder = new HistoryBuilder().arrive(1, 0, 1).arrive(50, 1, 2, 2).arrive(51, 2, 3, 2);
   const check = (since: number) =>
-    builder.check({ settledAt: 51, calm: [{ since, until: Infinity }] });
+    builder.check({ settledAt: 51, faultFreePeriods: [{ since, until: Infinity }] });
   assert.deepEqual(check(50), []);
   assert.deepEqual(check(20), [
     "alive: at 0.05 s a new token of epoch 2 arrived at node 1, although there had been no faults " +
@@ -298,10 +298,13 @@ Deno.test("a ring takes too long to create a token after the faults have ended",
 });
 
 Deno.test("a node still reports no quorum at the end", () => {
-  const known: RingNodeState = { epoch: 1, view: 1, members: [0, 1, 2], isCutOff: false };
-  assert.deepEqual(round().check({ finalStates: [known, { ...known, isCutOff: true }, known] }), [
-    "alive: at the end, node 1 reported no quorum",
-  ]);
+  const known: RingNodeState = { epoch: 1, view: 1, members: [0, 1, 2], hasNoQuorum: false };
+  assert.deepEqual(
+    round().check({ finalStates: [known, { ...known, hasNoQuorum: true }, known] }),
+    [
+      "alive: at the end, node 1 reported no quorum",
+    ],
+  );
 });
 
 /** Three requests of two nodes and hops of two epochs, in any order and with any numbers. */

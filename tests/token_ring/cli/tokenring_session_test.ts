@@ -136,7 +136,7 @@ Deno.test("at the end a held lock is released, and a waiting request is cancelle
   const { session, node } = makeSession();
   for (const line of ["start", "lock"]) session.feed(line);
   node.listener!.granted(7, Infinity);
-  session.end();
+  session.releaseLock();
   assert.deepEqual(node.did, ["start", "lock", "unlock"]);
 });
 

@@ -27,7 +27,7 @@ async function run({ command, args, leaseMs, everyMs }: Plan): Promise<number> {
   say("prepared", { pid: Deno.pid });
   guarded.start({ fence: 7_000_000_042, remainingMs: leaseMs });
   const timer = everyMs > 0 ? setInterval(() => guarded.extend(leaseMs), everyMs) : undefined;
-  const end = await guarded.ended;
+  const end = await guarded.exited;
   clearInterval(timer);
   say("ended", end);
   return end.code;

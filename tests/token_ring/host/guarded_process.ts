@@ -11,7 +11,7 @@ import {
   GuardedCommand,
 } from "../../../src/token_ring/host/guard/guarded_command.ts";
 import { writeExecutable } from "../../executable_file.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 import type { Plan } from "./guarded_command_fixture.ts";
 
 /** Prepended to each script: opens the witness as descriptor 9. */
@@ -19,7 +19,7 @@ const PROLOGUE = 'exec 9>"$0"; ';
 
 /** The text of a stream, as it arrives. */
 class StreamText {
-  readonly #changed = new News(() => `There is ${JSON.stringify(this.text)}`);
+  readonly #changed = new Waiter(() => `There is ${JSON.stringify(this.text)}`);
   text = "";
 
   constructor(source: AsyncIterable<Uint8Array>) {
@@ -40,7 +40,7 @@ class StreamText {
     const decoder = new TextDecoder();
     for await (const bytes of source) {
       this.text += decoder.decode(bytes, { stream: true });
-      this.#changed.tell();
+      this.#changed.notify();
     }
     this.#changed.end();
   }
@@ -94,11 +94,11 @@ export class GuardedScript implements AsyncDisposable {
 
   /** Waits for its end. */
   get ended(): Promise<CommandExit> {
-    return this.command.ended;
+    return this.command.exited;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.command.abandon();
+    await this.command.close();
     await waitForAllToExit(this.#location.fifo, this.witness);
     await Deno.remove(this.#location.folder, { recursive: true });
   }

@@ -9,7 +9,7 @@ import {
 } from "../../../src/token_ring/host/ring_machines.ts";
 import type { RingMessage } from "../../../src/token_ring/protocol/messages.ts";
 import { decodeListPart } from "../../../src/token_ring/wire/list_datagrams.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 import { RING_MESSAGES } from "../wire/ring_fixture.ts";
 
 const NAMES = ["ada", "ben", "cem", "dan", "eva", "fay", "gil"];
@@ -23,7 +23,7 @@ class Node {
   readonly warnings: string[] = [];
   readonly otherLists: [sender: string, size: number][] = [];
   readonly heard: { readonly from: string; readonly message: RingMessage }[] = [];
-  readonly #changed = new News(() => `${this.name} heard ${this.heard.length}`);
+  readonly #changed = new Waiter(() => `${this.name} heard ${this.heard.length}`);
   /** How many datagrams about lists it has sent. */
   listDatagrams = 0;
 
@@ -46,18 +46,18 @@ class Node {
       machines,
       leaseMs,
       group: (await identifyRing(machines, leaseMs)).group,
-      isSealed: false,
-      destinations: new RingDestinations(machines, { address, onHeard: null }),
+      isEncrypted: false,
+      destinations: new RingDestinations(machines, { address, onAccepted: null }),
       send(bytes, { host }) {
         node.listDatagrams++;
         all.get(host)?.receive(bytes, address);
       },
       receive: (bytes, from) => node.receive(bytes, from),
       ageMs: () => null,
-      sawOtherList: (sender, list) => node.otherLists.push([sender.name, list.length]),
+      onOtherList: (sender, list) => node.otherLists.push([sender.name, list.length]),
       warn: (reason) => {
         node.warnings.push(reason);
-        node.#changed.tell();
+        node.#changed.notify();
       },
     });
     const node = new Node(name, machines, lists);
@@ -70,7 +70,7 @@ class Node {
     assert.notEqual(reading, "malformed");
     if (reading === null || reading === "malformed") return;
     this.heard.push({ from: this.machines[reading.from]!.name, message: reading.message });
-    this.#changed.tell();
+    this.#changed.notify();
   }
 
   send(message: RingMessage, to: Node): void {
@@ -196,8 +196,8 @@ Deno.test("a list that doesn't match its ID is rejected", async () => {
   changed.set(new TextEncoder().encode("eva"), text.indexOf("fay"));
   receive(changed, MACHINES[1]!.address);
   const { group } = await identifyRing(liar.machines, 1500);
-  assert.ok(!ada.lists.knows(group));
+  assert.ok(!ada.lists.isKnownList(group));
   receive(part!, MACHINES[1]!.address);
-  while (!ada.lists.knows(group)) await new Promise((resolve) => setTimeout(resolve));
+  while (!ada.lists.isKnownList(group)) await new Promise((resolve) => setTimeout(resolve));
   assert.deepEqual(ada.warnings, []);
 });

@@ -5,7 +5,7 @@ import { RingClient } from "../../../src/token_ring/host/ring_client.ts";
 import { localNodeAddress } from "../../../src/token_ring/host/ring_machines.ts";
 import {
   isAddressInUse,
-  type RingEvent,
+  type RingHostEvent,
   RingNode,
   type TokenRingHostOptions,
 } from "../../../src/token_ring/host/ring_node.ts";
@@ -22,9 +22,9 @@ class SingleNodeRing extends TemporaryFolder {
     self: 0,
     next: null,
     leaseMs: 1000,
-    paceMs: 10,
+    idleHoldMs: 10,
     stateFile: `${this}/a.json`,
-    onEvent: (event: RingEvent) => {
+    onEvent: (event: RingHostEvent) => {
       if (event.type === "warning") this.warned.resolve(event.reason);
     },
   };
@@ -143,7 +143,7 @@ ioTest("a node that is leaving can be asked until its address is free", async ()
       self,
       next: null,
       leaseMs: 1000,
-      paceMs: 10,
+      idleHoldMs: 10,
       stateFile: `${folder}/${self}`,
       onEvent: (event) => {
         if (event.type === "view" && event.members.length === 2) together.resolve();

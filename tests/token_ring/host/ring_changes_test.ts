@@ -4,7 +4,7 @@ import { RingNode, type TokenRingHostOptions } from "../../../src/token_ring/hos
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 
 /** Nodes with one-letter names, whose machines files change. */
 class Machines implements AsyncDisposable {
@@ -12,7 +12,7 @@ class Machines implements AsyncDisposable {
   readonly #addresses = new Map<string, RingMachine["address"]>();
   readonly nodes = new Map<string, RingNode>();
   readonly #warnings: string[] = [];
-  readonly #changed = new News(() => `The warnings were: ${this.#warnings.join("\n")}`);
+  readonly #changed = new Waiter(() => `The warnings were: ${this.#warnings.join("\n")}`);
 
   /** Starts or restarts each of `names` with a file that lists `list`. */
   async run(names: string, list: string, more: Partial<TokenRingHostOptions> = {}): Promise<void> {
@@ -24,11 +24,11 @@ class Machines implements AsyncDisposable {
         self: list.indexOf(name),
         next: null,
         leaseMs: 500,
-        paceMs: 20,
+        idleHoldMs: 20,
         stateFile: `${this.#folder}/${name}.json`,
         onEvent: (event) => {
           if (event.type === "warning") this.#warnings.push(`${name}: ${event.reason}`);
-          this.#changed.tell();
+          this.#changed.notify();
         },
         ...more,
       });
@@ -124,7 +124,7 @@ ioTest(
     await machines.stop("bc");
     await machines.run("a", "a");
     await machines.warns(/^a: .* waiting for 1 of b, c .* --dead/);
-    await machines.run("a", "a", { dead: ["b", "c", "z"] });
+    await machines.run("a", "a", { deadNames: ["b", "c", "z"] });
     await machines.warns(/^a: --dead has no effect for z: .* are b, c$/);
     assert.ok(await machines.fence("a") > before);
   },

@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers";
 import { type ConnectionHandler, TcpServer } from "../../../src/net/tcp_server.ts";
 import { RingTokenLink } from "../../../src/token_ring/host/ring_token_link.ts";
 import type { TokenMessage } from "../../../src/token_ring/protocol/messages.ts";
-import { RingDatagrams } from "../../../src/token_ring/wire/ring_datagrams.ts";
+import { RingDatagramCodec } from "../../../src/token_ring/wire/ring_datagrams.ts";
 import { ioTest } from "../../permissions.ts";
 
 const GROUP = 77;
@@ -19,7 +19,7 @@ const VIEW = {
 function token(sequence: number): TokenMessage {
   return {
     type: "token",
-    to: 9,
+    toIncarnation: 9,
     token: { epoch: 1, sequence, grants: 0, view: VIEW, waiting: [] },
   };
 }
@@ -58,7 +58,7 @@ class Successors implements AsyncDisposable {
   private constructor(servers: TcpServer[]) {
     this.#servers = servers;
     const machines = servers.map(({ address }, node) => ({ name: `n${node}`, address }));
-    const datagrams = new RingDatagrams({ group: GROUP, self: 0, size: machines.length });
+    const datagrams = new RingDatagramCodec({ group: GROUP, self: 0, size: machines.length });
     this.link = new RingTokenLink("n0", machines, { codecFor: () => datagrams });
   }
 
@@ -68,20 +68,20 @@ class Successors implements AsyncDisposable {
     const listen = (node: number) =>
       TcpServer.listen({ host: "127.0.0.1", port: 0 }, async (connection) => {
         const hello = await connection.receive();
-        all?.tell(`${node} ${JSON.stringify(hello)}`);
+        all?.notify(`${node} ${JSON.stringify(hello)}`);
         if (serve !== undefined) return await serve(connection);
-        const datagrams = new RingDatagrams({ group: GROUP, self: node, size: 3 });
+        const datagrams = new RingDatagramCodec({ group: GROUP, self: node, size: 3 });
         await connection.receiveAll((body) => {
           const reading = datagrams.decode(body);
           assert.ok(typeof reading === "object" && reading.message.type === "token");
-          all?.tell(`${node} ${reading.message.token.sequence}`);
+          all?.notify(`${node} ${reading.message.token.sequence}`);
         });
-        all?.tell(`${node} end`);
+        all?.notify(`${node} end`);
       });
     return all = new Successors(await Promise.all([0, 1, 2].map(listen)));
   }
 
-  tell(what: string): void {
+  notify(what: string): void {
     this.heard.push(what);
     this.#wake();
   }

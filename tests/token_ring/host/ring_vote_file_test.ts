@@ -20,8 +20,8 @@ async function makeOwner(...lines: string[]): Promise<VoteFileOwner> {
   });
   const { ring, list } = await identifyRing(machines, 1500);
   const self = machines.findIndex(({ name }) => name === "a");
-  const bound = `10.0.0.1:${machines[self]!.address.port}`;
-  return { ring, list, machines, bound, node: "a", self, leaseMs: 1500 };
+  const boundAddress = `10.0.0.1:${machines[self]!.address.port}`;
+  return { ring, list, machines, boundAddress, node: "a", self, leaseMs: 1500 };
 }
 
 const OWNER = await makeOwner("b 2", "a 1", "c 3");
@@ -225,7 +225,7 @@ ioTest("with other machines, a node remembers its vote and its previous list", a
     await makeOwner("b 2", "a 1"),
     await makeOwner("a 1"),
     await makeOwner("a 11", "b 2", "c 3"),
-    { ...await makeOwner("a 11", "b 12", "c 13"), bound: OWNER.bound },
+    { ...await makeOwner("a 11", "b 12", "c 13"), boundAddress: OWNER.boundAddress },
   ];
   for (const owner of changes) {
     for (const isDefault of [true, false]) {
@@ -267,7 +267,7 @@ ioTest("a ring at other addresses is a separate one, whose numbers begin higher"
   other.store({ epoch: 30, candidate: 0 });
   const again = await state.openDefault(OWNER);
   assert.deepEqual([again.vote, again.lists.floor], [{ epoch: 7, candidate: 2 }, 0]);
-  assert.equal(again.otherFloor, 31);
+  assert.equal(again.otherRingsEpochFloor, 31);
 });
 
 ioTest("a renamed node continues above the numbers of the node that had its address", async () => {
@@ -297,7 +297,7 @@ ioTest(
   "a removed machine is switched only if it isn't running, and then waits for the new list",
   async () => {
     using state = new StateFolder();
-    const b = { ...OWNER, node: "b", self: 0, bound: "10.0.0.1:2" };
+    const b = { ...OWNER, node: "b", self: 0, boundAddress: "10.0.0.1:2" };
     for (const owner of [OWNER, b]) {
       const file = await state.openDefault(owner);
       file.storeList(0, false);
@@ -306,15 +306,15 @@ ioTest(
     const alone = await state.openDefault(await makeOwner("a 1"));
     {
       using _running = new VoteFileLock(state.defaultPath(b), "b");
-      assert.deepEqual(await alone.switchStopped(), []);
+      assert.deepEqual(await alone.switchStoppedMachines(), []);
     }
-    const [switched] = await alone.switchStopped();
+    const [switched] = await alone.switchStoppedMachines();
     assert.deepEqual([switched!.own, switched!.floor, switched!.quarantineMs], [
       [THREE_LINES[1]],
       10,
       1500,
     ]);
-    assert.deepEqual(await alone.switchStopped(), []);
+    assert.deepEqual(await alone.switchStoppedMachines(), []);
     const again = await state.openDefault(b);
     assert.deepEqual([again.lists.previous, again.vote.epoch], [[alone.lists.current], 9]);
   },

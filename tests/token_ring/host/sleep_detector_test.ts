@@ -3,7 +3,7 @@ import { SleepDetector } from "../../../src/token_ring/host/sleep_detector.ts";
 
 /** A machine's clocks. */
 class Machine {
-  wall = { now: () => 0, aheadMs: 0 };
+  wall = { now: () => 0, forwardJumpsMs: 0 };
   steadyMs = 5000;
   startedMs = 900_000;
   readonly watch = new SleepDetector({
@@ -20,7 +20,7 @@ class Machine {
 
   sleep(ms: number): void {
     this.startedMs += ms;
-    this.wall.aheadMs += ms;
+    this.wall.forwardJumpsMs += ms;
   }
 }
 
@@ -40,9 +40,9 @@ Deno.test("a wall clock that was set ahead is no sleep, unless the step is too s
   const machine = new Machine();
   for (let i = 0; i < 20; i++) {
     machine.run(137);
-    machine.wall.aheadMs += 2000 + 1000 * i;
+    machine.wall.forwardJumpsMs += 2000 + 1000 * i;
     assert.equal(machine.watch.sleptMs(), 0);
   }
-  machine.wall.aheadMs += 1500;
+  machine.wall.forwardJumpsMs += 1500;
   assert.equal(machine.watch.sleptMs(), 1500);
 });

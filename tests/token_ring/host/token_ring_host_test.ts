@@ -5,19 +5,19 @@ import type { LockListener } from "../../../src/token_ring/host/ring_lock.ts";
 import { identifyRing, type RingMachine } from "../../../src/token_ring/host/ring_machines.ts";
 import {
   isAddressInUse,
-  type RingEvent,
+  type RingHostEvent,
   RingNode,
 } from "../../../src/token_ring/host/ring_node.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { News } from "../../waiter.ts";
+import { Waiter } from "../../waiter.ts";
 
 const LEASE_MS = 3000;
 
 /** A lock request's listener, which records its events. */
 class RecordingListener implements LockListener {
   readonly #received: string[] = [];
-  readonly #changed = new News(() => `Received: ${this.#received.join()}`);
+  readonly #changed = new Waiter(() => `Received: ${this.#received.join()}`);
   until = -Infinity;
   fence = 0;
 
@@ -56,17 +56,17 @@ class RecordingListener implements LockListener {
 
   #record(event: string): void {
     this.#received.push(event);
-    this.#changed.tell();
+    this.#changed.notify();
   }
 }
 
 /** Nodes on this machine. */
 class Nodes implements AsyncDisposable {
   readonly nodes: RingNode[] = [];
-  readonly events: RingEvent[] = [];
+  readonly events: RingHostEvent[] = [];
   /** How often a token arrived at one of them. */
   hops = 0;
-  readonly #changed = new News(() => `There were ${this.hops} hops`);
+  readonly #changed = new Waiter(() => `There were ${this.hops} hops`);
 
   private constructor(
     readonly folder: string,
@@ -91,12 +91,12 @@ class Nodes implements AsyncDisposable {
       self,
       next: null,
       leaseMs: LEASE_MS,
-      paceMs: this.idleHoldMs,
+      idleHoldMs: this.idleHoldMs,
       stateFile: `${this.folder}/${self}.json`,
       onEvent: (event) => {
         this.events.push(event);
         if (event.type === "token") this.hops++;
-        this.#changed.tell();
+        this.#changed.notify();
       },
     });
   }

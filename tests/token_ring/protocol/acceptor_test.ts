@@ -11,7 +11,7 @@ function acceptor(vote = NO_VOTE, isQuarantined = false): Acceptor {
 
 Deno.test("a node votes once in an epoch, and repeats that vote when asked again", () => {
   const node = acceptor();
-  assert.deepEqual(node.cast(1, 3, 0), { epoch: 1, candidate: 3 });
+  assert.deepEqual(node.castVote(1, 3, 0), { epoch: 1, candidate: 3 });
   assert.equal(node.mayVote(1, 4, 0), false);
   assert.equal(node.mayVote(1, 3, 0), true);
   assert.deepEqual(node.vote, { epoch: 1, candidate: 3 });
@@ -19,19 +19,19 @@ Deno.test("a node votes once in an epoch, and repeats that vote when asked again
 
 Deno.test("a node never votes in an epoch below one that it has voted in or seen", () => {
   const node = acceptor();
-  node.cast(5, 1, 0);
+  node.castVote(5, 1, 0);
   assert.equal(node.mayVote(4, 1, 0), false);
   node.observeEpoch(9);
   assert.equal(node.mayVote(5, 1, 0), false, "its own vote is outdated, too");
   assert.equal(node.mayVote(9, 1, 0), false, "the token of 9 was made without it");
   assert.equal(node.mayVote(10, 1, 0), true);
   node.observeEpoch(2);
-  assert.equal(node.highest, 9, "it never goes back");
+  assert.equal(node.highestEpoch, 9, "it never goes back");
 });
 
 Deno.test("a vote that was kept over a restart counts", () => {
   const node = acceptor({ epoch: 7, candidate: 2 });
-  assert.equal(node.highest, 7);
+  assert.equal(node.highestEpoch, 7);
   assert.equal(node.mayVote(7, 1, 0), false);
   assert.equal(node.mayVote(6, 2, 0), false);
   assert.equal(node.mayVote(7, 2, 0), true);
@@ -59,7 +59,7 @@ Deno.test("a node can withdraw its support for itself, but not for others", () =
   node.support(1, false, 100);
   node.support(1, true, 500);
   assert.equal(node.supportsUntil, 1500);
-  node.release();
+  node.releaseOwnSupport();
   assert.equal(node.supportsUntil, 1100);
 });
 
@@ -68,20 +68,20 @@ Deno.test("the successor of a killed process doesn't vote for one lease", () => 
   assert.equal(node.mayVote(4, 0, 999), false);
   assert.equal(node.mayVote(3, 1, 999), false, "not even as before");
   assert.equal(node.mayVote(4, 0, 1000), true);
-  node.release();
+  node.releaseOwnSupport();
   assert.equal(acceptor(NO_VOTE, true).mayVote(1, 0, 999), false);
 });
 
 Deno.test("releasing its own lease doesn't end a node's quarantine", () => {
   const node = acceptor(NO_VOTE, true);
-  node.release();
+  node.releaseOwnSupport();
   assert.equal(node.mayVote(1, 0, 999), false);
 });
 
 Deno.test("casting a forbidden vote is a bug in the caller", () => {
   const node = acceptor({ epoch: 3, candidate: 1 });
-  assert.throws(() => node.cast(3, 2, 0), /only cast when it is allowed/);
-  assert.throws(() => node.cast(2, 1, 0), /only cast when it is allowed/);
+  assert.throws(() => node.castVote(3, 2, 0), /only cast when it is allowed/);
+  assert.throws(() => node.castVote(2, 1, 0), /only cast when it is allowed/);
 });
 
 /** Arbitrary inputs to an acceptor. */
@@ -109,14 +109,14 @@ Deno.test("for any inputs, votes only increase, with one per epoch and none duri
         node.support(epoch, what === "own", now);
         supportedAt = now;
       } else if (node.mayVote(epoch, candidate, now)) {
-        node.cast(epoch, candidate, now);
+        node.castVote(epoch, candidate, now);
         assert.ok(epoch >= last);
         assert.equal(votes.get(epoch) ?? candidate, candidate);
         assert.ok(now - supportedAt >= LEASE_MS);
         votes.set(epoch, candidate);
         last = epoch;
       }
-      assert.ok(node.highest >= node.vote.epoch);
+      assert.ok(node.highestEpoch >= node.vote.epoch);
     }
   }));
 });

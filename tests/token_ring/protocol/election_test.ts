@@ -7,10 +7,10 @@ import {
   type PromiseMessage,
   type Refuse,
 } from "../../../src/token_ring/protocol/messages.ts";
-import { ringTimes } from "../../../src/token_ring/protocol/ring_options.ts";
+import { computeRingTiming } from "../../../src/token_ring/protocol/ring_options.ts";
 
 const LEASE_MS = 1000;
-const times = ringTimes(LEASE_MS);
+const times = computeRingTiming(LEASE_MS);
 const NOTHING = { epoch: 0, sequence: 0 };
 
 /** Node 0 of five, at its first start unless it has voted. */
@@ -28,18 +28,23 @@ function candidate(): Election {
   return one;
 }
 
-function promise(epoch: number, incarnation = 1, last = NOTHING, viewNumber = 0): PromiseMessage {
-  return { type: "promise", epoch, incarnation, next: null, last, viewNumber };
+function promise(
+  epoch: number,
+  incarnation = 1,
+  lastToken = NOTHING,
+  viewNumber = 0,
+): PromiseMessage {
+  return { type: "promise", epoch, incarnation, next: null, lastToken, viewNumber };
 }
 
-function refusal(epoch: number, promised: number, waitMs: number): Refuse {
-  return { type: "refuse", epoch, promised, waitMs };
+function refusal(epoch: number, highestEpoch: number, waitMs: number): Refuse {
+  return { type: "refuse", epoch, highestEpoch, waitMs };
 }
 
 /** Makes a node ask for pre-votes and get them. Returns the epoch that it then proposes. */
 function proposed(one: Election, now: number): number | null | undefined {
   assert.equal(one.advance(NOTHING, 0, now)?.epoch, null);
-  for (const node of [1, 2]) one.refused(node, refusal(1, 0, 0), now);
+  for (const node of [1, 2]) one.receiveRefusal(node, refusal(1, 0, 0), now);
   return one.advance(NOTHING, 0, now)?.epoch;
 }
 
@@ -49,8 +54,8 @@ Deno.test("without a majority of pre-votes, a node asks for no votes", () => {
     const now = one.deadline;
     assert.equal(one.advance(NOTHING, 0, now)?.epoch, null);
     // Pre-votes of different rounds don't add up.
-    one.refused(1 + round, refusal(1, 4, 0), now);
-    one.refused(4, refusal(1, 4, 500), now);
+    one.receiveRefusal(1 + round, refusal(1, 4, 0), now);
+    one.receiveRefusal(4, refusal(1, 4, 500), now);
     assert.equal(one.advance(NOTHING, 0, now), null);
   }
 });
@@ -59,17 +64,17 @@ Deno.test("the answers to a pre-vote give the candidate the epoch to ask for", (
   const { election: one } = election(4);
   const now = one.deadline;
   one.advance(NOTHING, 0, now);
-  one.refused(1, refusal(1, 8, 0), now);
-  one.promised(2, promise(1), now);
+  one.receiveRefusal(1, refusal(1, 8, 0), now);
+  one.receivePromise(2, promise(1), now);
   assert.equal(one.advance(NOTHING, 0, now)?.epoch, 9);
 });
 
 Deno.test("a node that has just seen the token gives a pre-vote only to a better-informed candidate", () => {
   const { election: one } = election(4);
   one.resetTimer(100);
-  assert.equal(one.preVoteWaitMs(false, 100), times.freshMs);
+  assert.equal(one.preVoteWaitMs(false, 100), times.heartbeatFreshMs);
   assert.equal(one.preVoteWaitMs(true, 100), 0);
-  assert.equal(one.preVoteWaitMs(false, 100 + times.freshMs), 0);
+  assert.equal(one.preVoteWaitMs(false, 100 + times.heartbeatFreshMs), 0);
 });
 
 Deno.test("a node started without a known token campaigns immediately, in the first epoch", () => {
@@ -113,54 +118,57 @@ Deno.test("each heartbeat postpones the campaign, and nodes have different timeo
 Deno.test("shortly after a heartbeat, a candidate with an older token gets no vote", () => {
   const { election: one } = election();
   one.resetTimer(100);
-  assert.deepEqual(one.refusal(1, 1, true, 100), { promised: 0, waitMs: times.freshMs });
-  assert.equal(one.refusal(1, 1, false, 100), null, "the other knows as much");
-  assert.equal(one.refusal(1, 1, true, 100 + times.freshMs), null);
+  assert.deepEqual(one.checkVoteRequest(1, 1, true, 100), {
+    highestEpoch: 0,
+    waitMs: times.heartbeatFreshMs,
+  });
+  assert.equal(one.checkVoteRequest(1, 1, false, 100), null, "the other knows as much");
+  assert.equal(one.checkVoteRequest(1, 1, true, 100 + times.heartbeatFreshMs), null);
 });
 
 Deno.test("the candidate's own vote is cast last, when it decides", () => {
   const { election: one, acceptor } = election();
   one.start(0);
   const epoch = one.advance(NOTHING, 0, 0)!.epoch!;
-  one.promised(1, promise(epoch), 1);
-  assert.equal(one.result(1), null);
+  one.receivePromise(1, promise(epoch), 1);
+  assert.equal(one.tryWin(1), null);
   assert.equal(acceptor.vote.epoch, 0, "it has not voted, and refuses no token");
-  one.promised(2, promise(epoch), 1);
-  assert.deepEqual(one.result(2)?.vote, { epoch, candidate: 0 });
+  one.receivePromise(2, promise(epoch), 1);
+  assert.deepEqual(one.tryWin(2)?.vote, { epoch, candidate: 0 });
   assert.deepEqual(acceptor.vote, { epoch, candidate: 0 });
 });
 
 Deno.test("a vote for another epoch, or twice by one node, makes no majority", () => {
   const one = candidate();
-  one.promised(1, promise(1), 1);
-  one.promised(1, promise(1), 1);
-  one.promised(2, promise(2), 1);
-  assert.equal(one.result(1), null);
+  one.receivePromise(1, promise(1), 1);
+  one.receivePromise(1, promise(1), 1);
+  one.receivePromise(2, promise(2), 1);
+  assert.equal(one.tryWin(1), null);
 });
 
 Deno.test("votes received before a heartbeat don't count after it", () => {
   const one = candidate();
-  one.promised(1, promise(1), 1);
+  one.receivePromise(1, promise(1), 1);
   one.resetTimer(1);
-  one.promised(2, promise(1), 1);
-  one.promised(3, promise(1), 1);
-  assert.equal(one.result(2), null);
+  one.receivePromise(2, promise(1), 1);
+  one.receivePromise(3, promise(1), 1);
+  assert.equal(one.tryWin(2), null);
 });
 
 Deno.test("no token is made without the candidate's own vote, which a restart remembers", () => {
   const { election: one, acceptor } = election(4);
   const at = one.deadline;
   assert.equal(proposed(one, at), 5);
-  for (const node of [1, 2, 3, 4]) one.promised(node, promise(5), 1);
+  for (const node of [1, 2, 3, 4]) one.receivePromise(node, promise(5), 1);
   // It supports a token of epoch 4 by now: a process after it would ask for votes in 5 again.
   acceptor.support(4, false, at + 1);
-  const result = one.result(at + 1);
+  const result = one.tryWin(at + 1);
   assert.ok(result === null || result.vote !== null, "nothing would keep 5 from being made twice");
 });
 
 Deno.test("the same epoch is asked for again, after pauses, and only of those who haven't voted", () => {
   const one = candidate();
-  one.promised(3, promise(1, 77), 1);
+  one.receivePromise(3, promise(1, 77), 1);
   const pauses: number[] = [];
   let last = 0;
   for (let i = 0; i < 10; i++) {
@@ -182,24 +190,24 @@ Deno.test("a node sends no requests before its deadline", () => {
 
 Deno.test("a candidate that learns of a higher epoch asks for one above that", () => {
   const one = candidate();
-  one.refused(1, refusal(1, 6, 0), 1);
+  one.receiveRefusal(1, refusal(1, 6, 0), 1);
   assert.equal(proposed(one, one.deadline), 7);
 });
 
 Deno.test("a candidate retries when a supporter's wait ends, and no later than it would have", () => {
   const one = candidate();
   const planned = one.deadline;
-  one.refused(1, refusal(1, 0, 5), 2);
+  one.receiveRefusal(1, refusal(1, 0, 5), 2);
   assert.ok(one.deadline > 2 && one.deadline <= planned);
   const soon = one.deadline;
-  one.refused(1, refusal(1, 0, 5000), 2);
+  one.receiveRefusal(1, refusal(1, 0, 5000), 2);
   assert.equal(one.deadline, soon);
 });
 
 Deno.test("a refusal of another epoch changes nothing", () => {
   const one = candidate();
   const planned = one.deadline;
-  one.refused(1, refusal(2, 99, 1), 1);
+  one.receiveRefusal(1, refusal(2, 99, 1), 1);
   assert.equal(one.deadline, planned);
   assert.equal(one.advance(NOTHING, 0, planned)?.epoch, 1);
 });
@@ -217,15 +225,15 @@ Deno.test("a node that supports a token doesn't campaign until its support has e
 Deno.test("a superseded token is replaced immediately, above the epoch that superseded it", () => {
   const { election: one } = election(4);
   one.resetTimer(100);
-  one.challenged(9, 150);
+  one.tokenSuperseded(9, 150);
   assert.equal(one.deadline, 150);
   assert.equal(proposed(one, 150), 10);
 });
 
 Deno.test("a voter gives its candidate less time than the election timeout", () => {
   const { election: one, acceptor } = election(4);
-  acceptor.cast(5, 3, 200);
-  one.voted(200);
+  acceptor.castVote(5, 3, 200);
+  one.votedForOther(200);
   assert.ok(one.deadline >= 200 + times.campaignMaxMs);
   assert.ok(one.deadline <= 200 + 2 * times.campaignMaxMs);
   one.resetTimer(300);
@@ -242,23 +250,23 @@ Deno.test("after the last epoch there are no more, and no deadline", () => {
 
 Deno.test("a node that votes twice counts once, with its latest incarnation", () => {
   const campaign = new Campaign(4, { epoch: 3, sequence: 10 }, 2, 0);
-  campaign.voted(1, promise(4, 11));
-  campaign.voted(1, promise(4, 12));
-  assert.equal(campaign.votes, 1);
+  campaign.addVote(1, promise(4, 11));
+  campaign.addVote(1, promise(4, 12));
+  assert.equal(campaign.voteCount, 1);
   assert.deepEqual(campaign.voters, [{ node: 1, incarnation: 12, next: null }]);
 });
 
 Deno.test("the new token continues from the highest sequence and view that any voter has seen", () => {
   const campaign = new Campaign(4, { epoch: 3, sequence: 10 }, 2, 0);
   assert.deepEqual([campaign.sequence, campaign.viewNumber], [10, 2]);
-  campaign.voted(1, promise(4, 11, { epoch: 3, sequence: 15 }, 1));
-  campaign.voted(2, promise(4, 12, { epoch: 2, sequence: 90 }, 7));
-  campaign.voted(3, promise(4, 13, { epoch: 3, sequence: 12 }, 3));
+  campaign.addVote(1, promise(4, 11, { epoch: 3, sequence: 15 }, 1));
+  campaign.addVote(2, promise(4, 12, { epoch: 2, sequence: 90 }, 7));
+  campaign.addVote(3, promise(4, 13, { epoch: 3, sequence: 12 }, 3));
   assert.deepEqual([campaign.sequence, campaign.viewNumber], [90, 7]);
 });
 
 Deno.test("voters keep their preferred successors", () => {
   const campaign = new Campaign(1, NOTHING, 0, 0);
-  campaign.voted(2, { ...promise(1, 5), next: 0 });
+  campaign.addVote(2, { ...promise(1, 5), next: 0 });
   assert.deepEqual(campaign.voters, [{ node: 2, incarnation: 5, next: 0 }]);
 });

@@ -11,7 +11,7 @@ function firstProposal(heard: readonly number[], more: Partial<TokenRingOptions>
   const outbox: Partial<TokenRingOutbox> = {
     send: (_to, message) =>
       void (message.type === "propose" && proposals.push([now, message.epoch])),
-    quorum: () => {},
+    quorumChanged: () => {},
   };
   const options = {
     self: 0,
@@ -19,7 +19,7 @@ function firstProposal(heard: readonly number[], more: Partial<TokenRingOptions>
     incarnation: 1,
     next: null,
     leaseMs: 1500,
-    paceMs: 100,
+    idleHoldMs: 100,
     vote: { epoch: 0, candidate: 0 },
     isQuarantined: false,
     ...more,
@@ -28,16 +28,16 @@ function firstProposal(heard: readonly number[], more: Partial<TokenRingOptions>
   for (const node of heard) ring.receive(node, { type: "hello", incarnation: 2, next: null }, now);
   ring.start(now);
   while (proposals.length === 0) ring.tick(now = ring.deadline);
-  if (options.otherFloor === undefined) return proposals[0];
-  ring.receive(1, { type: "refuse", epoch: 1, promised: 0, waitMs: 0 }, now);
+  if (options.otherRingsEpochFloor === undefined) return proposals[0];
+  ring.receive(1, { type: "refuse", epoch: 1, highestEpoch: 0, waitMs: 0 }, now);
   return proposals.at(-1);
 }
 
 Deno.test("the first token is delayed only while a machine is silent", () => {
-  assert.deepEqual(firstProposal([1], { silentStartMs: 1000 }), [1000, 1]);
-  assert.deepEqual(firstProposal([1, 2], { silentStartMs: 1000 }), [0, 1]);
+  assert.deepEqual(firstProposal([1], { firstTokenDelayMs: 1000 }), [1000, 1]);
+  assert.deepEqual(firstProposal([1, 2], { firstTokenDelayMs: 1000 }), [0, 1]);
 });
 
 Deno.test("a node makes its token above the epochs of its other rings", () => {
-  assert.deepEqual(firstProposal([1, 2], { otherFloor: 8 }), [0, 9]);
+  assert.deepEqual(firstProposal([1, 2], { otherRingsEpochFloor: 8 }), [0, 9]);
 });

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
-import { DEAD_EPOCHS, ListChange } from "../../../src/token_ring/protocol/list_change.ts";
+import {
+  EPOCHS_SKIPPED_FOR_DEAD,
+  ListChange,
+} from "../../../src/token_ring/protocol/list_change.ts";
 import type { ListReport, RingMessage } from "../../../src/token_ring/protocol/messages.ts";
 import type { TokenRingOutbox } from "../../../src/token_ring/protocol/outbox.ts";
 import type { ListHistory } from "../../../src/token_ring/protocol/ring_options.ts";
@@ -21,15 +24,21 @@ function node(history: Partial<ListHistory>, isQuarantined = false) {
     incarnation: INCARNATION,
     next: null,
     leaseMs: LEASE_MS,
-    paceMs: 100,
+    idleHoldMs: 100,
     vote: { epoch: 0, candidate: 0 },
     isQuarantined,
-    history: { ids: [0], previous: [], floor: 0, isUsed: false, dead: [], ...history },
+    history: { ids: [0], previous: [], floor: 0, isUsed: false, deadIds: [], ...history },
   };
   const change = new ListChange(options, outbox as TokenRingOutbox, 0);
   const report = (from: number, fields: Partial<ListReport> = {}) => {
-    const defaults = { to: INCARNATION, floor: 0, isEstablished: false, ids: [from], previous: [] };
-    change.reported(from, { type: "report", ...defaults, ...fields }, 1);
+    const defaults = {
+      toIncarnation: INCARNATION,
+      floor: 0,
+      isEstablished: false,
+      ids: [from],
+      previous: [],
+    };
+    change.receiveReport(from, { type: "report", ...defaults, ...fields }, 1);
   };
   return { change, said, report };
 }
@@ -44,7 +53,7 @@ Deno.test("a node waits for a majority of its previous list, and takes the highe
 
 Deno.test("a report to an earlier process doesn't count, nor one of a new machine with an old name", () => {
   const { change, report } = node({ previous: [THREE] });
-  report(1, { to: INCARNATION - 1 });
+  report(1, { toIncarnation: INCARNATION - 1 });
   report(2, { ids: [102] });
   assert.notEqual(change.wait, null);
   report(2, { ids: [102, 2] });
@@ -64,16 +73,16 @@ Deno.test("a late node joins a ring that a majority runs, but doesn't trust fewe
   for (const other of [1, 2]) report(other, { isEstablished: true, floor: 6 });
   assert.notEqual(change.wait, null);
   report(3, { isEstablished: true });
-  assert.deepEqual([change.wait, change.floor], [null, 6]);
+  assert.deepEqual([change.wait, change.epochFloor], [null, 6]);
 });
 
 Deno.test("a node neither reports nor continues while an earlier process's support may last", () => {
   const { change, said, report } = node({ previous: [THREE] }, true);
   const query = { type: "query", incarnation: 5, isChanging: true } as const;
   report(1);
-  change.queried(1, query, LEASE_MS - 1);
+  change.receiveQuery(1, query, LEASE_MS - 1);
   assert.deepEqual([change.wait, said], [{ reason: "other-nodes", nodes: [] }, []]);
-  change.queried(1, query, LEASE_MS);
+  change.receiveQuery(1, query, LEASE_MS);
   // It stores that it has used the list before another node depends on that.
   assert.deepEqual(said.map((each) => "type" in each ? each.type : each), [
     [0, false],
@@ -83,20 +92,20 @@ Deno.test("a node neither reports nor continues while an earlier process's suppo
 });
 
 Deno.test("dead machines count after a lease, and the ring skips the epochs that they may have had", () => {
-  const { change } = node({ previous: [THREE], floor: 4, dead: [1, 2] });
+  const { change } = node({ previous: [THREE], floor: 4, deadIds: [1, 2] });
   change.tick(0);
   assert.notEqual(change.wait, null);
   change.tick(LEASE_MS);
-  assert.deepEqual([change.wait, change.floor], [null, 4 + DEAD_EPOCHS]);
+  assert.deepEqual([change.wait, change.epochFloor], [null, 4 + EPOCHS_SKIPPED_FOR_DEAD]);
 });
 
 Deno.test("a new machine that hears of a change waits until a node has completed it", () => {
   const { change, report } = node({});
-  change.queried(1, { type: "query", incarnation: 5, isChanging: true }, 0);
+  change.receiveQuery(1, { type: "query", incarnation: 5, isChanging: true }, 0);
   report(2);
   assert.deepEqual(change.wait, { reason: "other-nodes", nodes: [1] });
   report(1, { isEstablished: true, floor: 6 });
-  assert.deepEqual([change.wait, change.floor], [null, 6]);
+  assert.deepEqual([change.wait, change.epochFloor], [null, 6]);
 });
 
 Deno.test("a new machine waits while another list that it has heard of could have a majority", () => {
@@ -111,7 +120,7 @@ Deno.test("a node of a running ring ignores other lists", () => {
   const { change } = node({});
   change.establish();
   change.sawOtherList(8, [0, 8, 9], 0);
-  change.queried(1, { type: "query", incarnation: 5, isChanging: true }, 0);
+  change.receiveQuery(1, { type: "query", incarnation: 5, isChanging: true }, 0);
   assert.equal(change.wait, null);
 });
 
@@ -121,11 +130,11 @@ Deno.test("a ring stops for an older one, until a majority of that has joined it
   change.yieldTo(1, [1, 2, 9], 0);
   report(3, { isEstablished: true });
   assert.deepEqual(change.wait, { reason: "other-list", missing: [1, 2, 9] });
-  assert.equal(change.yieldsToToken, false);
+  assert.equal(change.endsOnToken, false);
   report(1, { previous: [[1, 2, 9]], floor: 5 });
   assert.notEqual(change.wait, null);
   report(2, { previous: [[1, 2, 9]], floor: 7 });
-  assert.deepEqual([change.wait, change.floor], [null, 7]);
+  assert.deepEqual([change.wait, change.epochFloor], [null, 7]);
   // A node of the older ring takes a while to notice that it has no quorum.
   change.yieldTo(9, [1, 2, 9], 2);
   assert.equal(change.wait, null);
@@ -133,10 +142,13 @@ Deno.test("a ring stops for an older one, until a majority of that has joined it
 
 Deno.test("a stopped machine counts with its floor, once its last promise has expired", () => {
   const { change } = node({ previous: [[0, 8, 9]], floor: 4 });
-  change.switched({ ids: [8], previous: [[0, 8, 9]], floor: 6, quarantineMs: LEASE_MS }, 0);
+  change.addStoppedMachine(
+    { ids: [8], previous: [[0, 8, 9]], floor: 6, quarantineMs: LEASE_MS },
+    0,
+  );
   assert.notEqual(change.wait, null);
   change.tick(LEASE_MS);
-  assert.deepEqual([change.wait, change.floor], [null, 6]);
+  assert.deepEqual([change.wait, change.epochFloor], [null, 6]);
 });
 
 Deno.test("a machine counts as dead a lease after another has reported from its address", () => {
@@ -145,5 +157,5 @@ Deno.test("a machine counts as dead a lease after another has reported from its 
   change.tick(LEASE_MS);
   assert.notEqual(change.wait, null);
   change.tick(2 * LEASE_MS);
-  assert.deepEqual([change.wait, change.floor], [null, DEAD_EPOCHS]);
+  assert.deepEqual([change.wait, change.epochFloor], [null, EPOCHS_SKIPPED_FOR_DEAD]);
 });

@@ -17,7 +17,7 @@ const OPTIONS: TokenRingOptions = {
   incarnation: 1,
   next: null,
   leaseMs: LEASE_MS,
-  paceMs: 1000,
+  idleHoldMs: 1000,
   vote: { epoch: 0, candidate: 0 },
   isQuarantined: false,
 };
@@ -30,36 +30,40 @@ const TOKEN: Token = {
 };
 
 /** The lock at a node, and its outputs. */
-function lockAtNode(): { grants: LockGrants; told: unknown[][] } {
+function lockAtNode(): { grants: LockGrants; outputs: unknown[][] } {
   const outputs: unknown[][] = [];
   const record = (method: string) => (...args: unknown[]) => void outputs.push([method, ...args]);
   const outbox: TokenRingOutbox = {
     send: record("send"),
-    store: record("store"),
+    storeVote: record("store"),
     storeList: record("storeList"),
-    arrived: record("arrived"),
+    tokenArrived: record("arrived"),
     viewChanged: record("viewed"),
-    quorum: record("quorum"),
+    quorumChanged: record("quorum"),
     granted: record("granted"),
     extended: record("extended"),
     lost: record("lost"),
     busy: record("busy"),
     left: record("left"),
   };
-  return { grants: new LockGrants(OPTIONS, outbox, NEEDED_MS), told: outputs };
+  return { grants: new LockGrants(OPTIONS, outbox, NEEDED_MS), outputs };
 }
 
 /** Two of three support the token since then. */
 function support(grants: LockGrants, sentAt: number): void {
-  for (const node of [0, 1]) grants.supported(TOKEN.epoch, node, sentAt);
+  for (const node of [0, 1]) grants.recordSupport(TOKEN.epoch, node, sentAt);
 }
 
 Deno.test("a grant needs enough lease for its user to be warned of the expiry", () => {
-  const { grants, told: outputs } = lockAtNode();
+  const { grants, outputs } = lockAtNode();
   grants.queue.add(7);
-  assert.deepEqual([grants.isWanted, grants.isDue], [true, false], "the token hasn't come");
+  assert.deepEqual(
+    [grants.hasWaitingRequests, grants.isGrantDue],
+    [true, false],
+    "the token hasn't come",
+  );
   grants.queue.scheduleAll();
-  assert.ok(grants.isDue);
+  assert.ok(grants.isGrantDue);
   assert.equal(grants.mayGrant(TOKEN, 0), false);
   support(grants, 0);
   assert.equal(grants.mayGrant(TOKEN, SPAN_MS - NEEDED_MS + 1), false);
@@ -68,11 +72,15 @@ Deno.test("a grant needs enough lease for its user to be warned of the expiry", 
   const granted = grants.grant(TOKEN);
   assert.equal(granted.grants, TOKEN.grants + 1);
   assert.deepEqual(outputs, [["granted", 7, fencingNumber(granted), SPAN_MS]]);
-  assert.deepEqual([grants.isInUse, grants.isNeeded, grants.isWanted], [true, true, false]);
+  assert.deepEqual([grants.isInUse, grants.needsToken, grants.hasWaitingRequests], [
+    true,
+    true,
+    false,
+  ]);
 });
 
 Deno.test("more support extends the grant in use, and without it the grant is lost", () => {
-  const { grants, told: outputs } = lockAtNode();
+  const { grants, outputs } = lockAtNode();
   grants.queue.add(7);
   grants.queue.scheduleAll();
   support(grants, 0);
@@ -90,28 +98,32 @@ Deno.test("more support extends the grant in use, and without it the grant is lo
 });
 
 Deno.test("releasing returns whether the request held the lock", () => {
-  const { grants, told: outputs } = lockAtNode();
+  const { grants, outputs } = lockAtNode();
   for (const request of [1, 2, 3]) grants.queue.add(request);
   grants.queue.scheduleAll();
   support(grants, 0);
   const once = grants.grant(TOKEN);
-  assert.equal(grants.isDue, false, "the lock is in use");
-  assert.deepEqual([grants.released(2), grants.released(1)], [false, true]);
-  assert.ok(grants.isDue);
+  assert.equal(grants.isGrantDue, false, "the lock is in use");
+  assert.deepEqual([grants.release(2), grants.release(1)], [false, true]);
+  assert.ok(grants.isGrantDue);
   grants.grant(once);
   assert.deepEqual(outputs.map(([, request]) => request), [1, 3]);
   assert.equal(grants.queue.size, 0);
 });
 
 Deno.test("at the end nothing waits, nothing is in use, and there is no lease", () => {
-  const { grants, told: outputs } = lockAtNode();
+  const { grants, outputs } = lockAtNode();
   for (const request of [1, 2]) grants.queue.add(request);
   grants.queue.scheduleAll();
   support(grants, 0);
   grants.grant(TOKEN);
   outputs.length = 0;
-  grants.end();
-  assert.deepEqual([grants.isNeeded, grants.isWanted, grants.fence], [false, false, null]);
+  grants.clear();
+  assert.deepEqual([grants.needsToken, grants.hasWaitingRequests, grants.fence], [
+    false,
+    false,
+    null,
+  ]);
   assert.equal(grants.mayGrant(TOKEN, 0), false);
   assert.deepEqual(outputs, []);
 });

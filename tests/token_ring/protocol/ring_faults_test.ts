@@ -101,11 +101,11 @@ Deno.test("whenever one of three stops receiving, the other two go on", () => {
 Deno.test("a candidate of an earlier version that hears nothing delays the others only once", () => {
   const ring = startedRing(3);
   ring.kill(0);
-  const last = { epoch: 1, sequence: 1e6 };
+  const lastToken = { epoch: 1, sequence: 1e6 };
   const request = ring.lock(1, 1);
   for (let i = 0; i < 2 * REPAIR_MS / 200; i++) {
     for (const node of [1, 2]) {
-      ring.forge(0, node, { type: "propose", epoch: 2, incarnation: 1, last });
+      ring.forge(0, node, { type: "propose", epoch: 2, incarnation: 1, lastToken });
     }
     ring.run(200);
   }
@@ -164,7 +164,7 @@ Deno.test("a node has a quorum only while a majority answers it, wherever the to
 });
 
 Deno.test("a joiner that can send but not receive isn't added to the view", () => {
-  const ring = new VirtualRing({ size: 5, paceMs: 100, absent: [3] });
+  const ring = new VirtualRing({ size: 5, idleHoldMs: 100, absent: [3] });
   cut(ring, (_from, to) => to === 3);
   ring.start(0);
   ring.runUntil(() => ring.members(4).length === 4);

@@ -38,14 +38,14 @@ Deno.test("nodes that wait for a majority don't flood the network", () => {
 });
 
 Deno.test("a token that is at its node for a long time is known to be there", () => {
-  const ring = begunRing({ size: 3, paceMs: 3_600_000 }, 1);
+  const ring = begunRing({ size: 3, idleHoldMs: 3_600_000 }, 1);
   ring.run(600_000);
   assert.deepEqual(ring.owners, [1]);
   assert.deepEqual([0, 2].map((node) => ring.ring(node).status.owner), [1, 1]);
 });
 
 Deno.test("at full speed the token moves on with each arrival, without needless ticks", () => {
-  const ring = begunRing({ size: 5, paceMs: 0 });
+  const ring = begunRing({ size: 5, idleHoldMs: 0 });
   ring.run(100);
   const before = ring.of("arrived").length;
   ring.run(1000);
@@ -55,19 +55,19 @@ Deno.test("at full speed the token moves on with each arrival, without needless 
 
 Deno.test("at full speed, with periodic heartbeats, the epoch stays the same", () => {
   for (const size of [2, 5, 20]) {
-    const ring = begunRing({ size, paceMs: 0 });
+    const ring = begunRing({ size, idleHoldMs: 0 });
     ring.run(10_000);
     assert.equal(epochsOf(ring).length, 1);
   }
 });
 
 Deno.test("at any pace and ring size, a token that isn't lost isn't replaced", () => {
-  for (const paceMs of [1, 20, 100, 240, 260, 500, 2000]) {
+  for (const idleHoldMs of [1, 20, 100, 240, 260, 500, 2000]) {
     for (const size of [3, 30]) {
-      const ring = begunRing({ size, paceMs });
+      const ring = begunRing({ size, idleHoldMs });
       ring.run(6000);
       const epochs = epochsOf(ring).length;
-      assert.equal(epochs, 1, `${size} nodes, ${paceMs} ms`);
+      assert.equal(epochs, 1, `${size} nodes, ${idleHoldMs} ms`);
     }
   }
 });

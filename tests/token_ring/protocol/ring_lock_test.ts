@@ -238,7 +238,7 @@ Deno.test("when an epoch has no fencing numbers left, a higher one begins", () =
   const grants = GRANTS_PER_EPOCH - 2;
   ring.forge(1 - owner, owner, {
     type: "token",
-    to: member.incarnation,
+    toIncarnation: member.incarnation,
     token: { epoch, sequence: sequence + 1, grants, view, waiting: [] },
   });
   const last = ring.lock(owner, 1);

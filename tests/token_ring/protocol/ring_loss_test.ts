@@ -174,7 +174,7 @@ Deno.test("a holder that restarts before its crash is noticed has no lock and do
 Deno.test("an owner that learns that its token is superseded drops it, and a new one is created soon", () => {
   const ring = startedRing(3, 60_000);
   const owner = ring.owners[0]!;
-  ring.forge((owner + 1) % 3, owner, { type: "refuse", epoch: 1, promised: 7, waitMs: 0 });
+  ring.forge((owner + 1) % 3, owner, { type: "refuse", epoch: 1, highestEpoch: 7, waitMs: 0 });
   assert.notEqual(ring.ring(owner).status.owner, owner);
   ring.runUntil(() => epochsOf(ring).length === 2, 200);
   assert.ok(epochsOf(ring)[1]! > 7);
@@ -183,7 +183,7 @@ Deno.test("an owner that learns that its token is superseded drops it, and a new
 Deno.test("a superseded token is dropped only after the lock is no longer in use", () => {
   const ring = startedRing(3, 60_000);
   const held = hold(ring, 1);
-  const refuse = () => ring.forge(2, 1, { type: "refuse", epoch: 1, promised: 7, waitMs: 0 });
+  const refuse = () => ring.forge(2, 1, { type: "refuse", epoch: 1, highestEpoch: 7, waitMs: 0 });
   refuse();
   ring.run(3000);
   assert.deepEqual(ring.of("lost"), []);
@@ -199,8 +199,8 @@ Deno.test("a superseded token is dropped only after the lock is no longer in use
 Deno.test("a refusal of another token than ours changes nothing", () => {
   const ring = startedRing(3, 60_000);
   const owner = ring.owners[0]!;
-  ring.forge((owner + 1) % 3, owner, { type: "refuse", epoch: 99, promised: 100, waitMs: 0 });
-  ring.forge((owner + 1) % 3, owner, { type: "refuse", epoch: 1, promised: 1, waitMs: 0 });
+  ring.forge((owner + 1) % 3, owner, { type: "refuse", epoch: 99, highestEpoch: 100, waitMs: 0 });
+  ring.forge((owner + 1) % 3, owner, { type: "refuse", epoch: 1, highestEpoch: 1, waitMs: 0 });
   ring.run(3000);
   assert.equal(epochsOf(ring).length, 1);
 });

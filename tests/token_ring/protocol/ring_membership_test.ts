@@ -15,7 +15,7 @@ function untilOwns(ring: VirtualRing, node: number): void {
 }
 
 Deno.test("a late joiner is in the next view, and the epoch stays the same", () => {
-  const ring = new VirtualRing({ size: 5, paceMs: 100, absent: [2, 4] });
+  const ring = new VirtualRing({ size: 5, idleHoldMs: 100, absent: [2, 4] });
   ring.start(0);
   ring.runUntil(() => ring.of("arrived").length >= 4);
   assert.deepEqual(ring.members(0), [0, 1, 3]);
@@ -79,7 +79,7 @@ Deno.test("the token follows preferred successors, and the order of the file oth
 });
 
 Deno.test("a late joiner's preferred successor is honored too", () => {
-  const ring = new VirtualRing({ size: 4, paceMs: 100, absent: [2], next: { 2: 0 } });
+  const ring = new VirtualRing({ size: 4, idleHoldMs: 100, absent: [2], next: { 2: 0 } });
   ring.start(0);
   ring.runUntil(() => ring.of("arrived").length >= 5);
   ring.boot(2);

@@ -11,7 +11,7 @@ function assertOneToken(ring: VirtualRing): void {
 
 for (const size of [1, 2, 3, 5, 20, 64]) {
   Deno.test(`of ${size}, one starts: one token goes round, with a value that grows by one`, () => {
-    const ring = begunRing({ size, paceMs: 100 });
+    const ring = begunRing({ size, idleHoldMs: 100 });
     ring.runUntil(() => ring.of("arrived").length >= size + 3, 60_000);
     assertOneToken(ring);
     const round = ring.of("arrived").slice(-size).map(({ node }) => node);
@@ -21,7 +21,7 @@ for (const size of [1, 2, 3, 5, 20, 64]) {
 
   Deno.test(`of ${size}, all start at once: there is one token`, () => {
     for (let seed = 1; seed <= (size > 5 ? 2 : 10); seed++) {
-      const ring = new VirtualRing({ size, paceMs: 50, seed });
+      const ring = new VirtualRing({ size, idleHoldMs: 50, seed });
       for (let node = 0; node < size; node++) ring.start(node);
       ring.runUntil(() => ring.of("arrived").length >= 10);
       assertOneToken(ring);
@@ -32,7 +32,7 @@ for (const size of [1, 2, 3, 5, 20, 64]) {
 Deno.test("two simultaneous starts create one token, however long a datagram takes", () => {
   for (const hopMs of [0.05, 1, 20, 90]) {
     for (let seed = 1; seed <= 20; seed++) {
-      const ring = new VirtualRing({ size: 5, paceMs: 100, seed });
+      const ring = new VirtualRing({ size: 5, idleHoldMs: 100, seed });
       ring.fate = () => [hopMs];
       ring.run(5);
       ring.start(1);
@@ -44,7 +44,7 @@ Deno.test("two simultaneous starts create one token, however long a datagram tak
 });
 
 Deno.test("a start while a token exists creates no second one", () => {
-  const ring = new VirtualRing({ size: 3, paceMs: 100 });
+  const ring = new VirtualRing({ size: 3, idleHoldMs: 100 });
   ring.start(0);
   ring.runUntil(() => ring.of("arrived").length >= 5);
   for (const node of [0, 1, 2]) ring.start(node);
@@ -88,7 +88,7 @@ Deno.test("two nodes need both", () => {
 });
 
 Deno.test("a ring whose nodes all exited continues in a higher epoch, with higher fencing numbers", () => {
-  const ring = new VirtualRing({ size: 3, paceMs: 100 });
+  const ring = new VirtualRing({ size: 3, idleHoldMs: 100 });
   ring.start(0);
   ring.lock(1, 5);
   ring.runUntil(() => ring.of("unlocked").length === 1);

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { MAX_NODES, type RingMember } from "../../../src/token_ring/protocol/messages.ts";
 import {
-  includes,
-  inRingOrder,
+  findSuccessor,
   NO_VIEW,
-  successor,
+  sortIntoRingOrder,
+  viewIncludes,
 } from "../../../src/token_ring/protocol/ring_view.ts";
 
 /** Returns members with incarnation 100 + node, and these preferred successors. */
@@ -16,7 +16,7 @@ function makeMembers(preferences: Readonly<Record<number, number | null>>): Ring
 
 /** Returns the ring order, starting at node 0. */
 function ringOrder(preferences: Readonly<Record<number, number | null>>): number[] {
-  const order = inRingOrder(makeMembers(preferences)).map(({ node }) => node);
+  const order = sortIntoRingOrder(makeMembers(preferences)).map(({ node }) => node);
   const first = order.indexOf(0);
   return [...order.slice(first), ...order.slice(0, first)];
 }
@@ -66,7 +66,7 @@ Deno.test("preferences that would form two rings are honored as far as they form
 
 Deno.test("for any preferences, the result is one ring of all members with their incarnations", () => {
   fc.assert(fc.property(anyMembers, (members) => {
-    const ring = inRingOrder(members);
+    const ring = sortIntoRingOrder(members);
     const byNode = (one: RingMember, other: RingMember) => one.node - other.node;
     assert.deepEqual(ring.toSorted(byNode), members.toSorted(byNode));
   }));
@@ -76,7 +76,7 @@ Deno.test("all nodes order the same members in the same way, whatever order they
   fc.assert(fc.property(anyMembers, fc.infiniteStream(fc.nat()), (members, keys) => {
     const shuffled = members.map((member) => [keys.next().value!, member] as const)
       .sort(([one], [other]) => one - other).map(([, member]) => member);
-    assert.deepEqual(inRingOrder(shuffled), inRingOrder(members));
+    assert.deepEqual(sortIntoRingOrder(shuffled), sortIntoRingOrder(members));
   }));
 });
 
@@ -86,7 +86,7 @@ Deno.test("the only preference in a ring is honored", () => {
     const from = plain[fromIndex % plain.length]!;
     const to = plain[toIndex % plain.length]!;
     if (from === to) return;
-    const ring = inRingOrder(
+    const ring = sortIntoRingOrder(
       plain.map((member) => member === from ? { ...member, next: to.node } : member),
     );
     assert.equal(successors(ring).get(from.node), to.node);
@@ -98,23 +98,23 @@ Deno.test("preferences that form one ring are all honored", () => {
   fc.assert(fc.property(rings, (nodes) => {
     const preferences = new Map(nodes.map((node, i) => [node, nodes[(i + 1) % nodes.length]!]));
     const members = nodes.map((node) => ({ node, incarnation: 1, next: preferences.get(node)! }));
-    assert.deepEqual(successors(inRingOrder(members)), preferences);
+    assert.deepEqual(successors(sortIntoRingOrder(members)), preferences);
   }));
 });
 
 Deno.test("the token goes from each member to the next, and from the last to the first", () => {
   const view = { number: 1, members: makeMembers({ 0: null, 2: null, 5: null }) };
-  assert.deepEqual([0, 2, 5].map((node) => successor(view, node)?.node), [2, 5, 0]);
+  assert.deepEqual([0, 2, 5].map((node) => findSuccessor(view, node)?.node), [2, 5, 0]);
 });
 
 Deno.test("a node that is alone or in no view has no successor", () => {
-  assert.equal(successor({ number: 1, members: makeMembers({ 3: null }) }, 3), null);
-  assert.equal(successor(NO_VIEW, 3), null);
+  assert.equal(findSuccessor({ number: 1, members: makeMembers({ 3: null }) }, 3), null);
+  assert.equal(findSuccessor(NO_VIEW, 3), null);
 });
 
 Deno.test("a view includes a process, and not the one that ran before it", () => {
   const view = { number: 1, members: makeMembers({ 0: null, 1: null }) };
-  assert.ok(includes(view, 1, 101));
-  assert.equal(includes(view, 1, 100), false);
-  assert.equal(includes(view, 2, 102), false);
+  assert.ok(viewIncludes(view, 1, 101));
+  assert.equal(viewIncludes(view, 1, 100), false);
+  assert.equal(viewIncludes(view, 2, 102), false);
 });

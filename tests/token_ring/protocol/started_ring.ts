@@ -1,7 +1,7 @@
 /** Helpers for tests of whole rings. */
 
 import type { Millis, ProcessId } from "../../../src/base/process.ts";
-import type { LockRequest } from "../../../src/token_ring/protocol/outbox.ts";
+import type { LockRequestId } from "../../../src/token_ring/protocol/outbox.ts";
 import { VirtualRing, type VirtualRingOptions } from "./virtual_ring.ts";
 
 export const LEASE_MS: Millis = 1500;
@@ -23,10 +23,10 @@ export function begunRing(options: VirtualRingOptions, starter: ProcessId = 0): 
 /** Returns a ring with a token and all nodes in its view. */
 export function startedRing(
   size: number,
-  paceMs: Millis = 100,
+  idleHoldMs: Millis = 100,
   options: Pick<VirtualRingOptions, "seed" | "next"> = {},
 ): VirtualRing {
-  const ring = begunRing({ size, paceMs, leaseMs: LEASE_MS, ...options });
+  const ring = begunRing({ size, idleHoldMs, leaseMs: LEASE_MS, ...options });
   ring.runUntil(() => ring.running.every((node) => ring.members(node).length === size));
   return ring;
 }
@@ -37,7 +37,7 @@ export function epochsOf(ring: VirtualRing): number[] {
 }
 
 /** Makes a node get the lock and keep it. Returns its request. */
-export function hold(ring: VirtualRing, node: ProcessId): LockRequest {
+export function hold(ring: VirtualRing, node: ProcessId): LockRequestId {
   const request = ring.lock(node);
   ring.runUntil(() => ring.isGranted(node, request));
   return request;

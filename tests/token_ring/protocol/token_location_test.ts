@@ -17,7 +17,7 @@ function resends(of: Handover, untilMs: number): number[] {
   const times: number[] = [];
   while (of.deadline < Math.min(of.timeoutAt, untilMs)) {
     const at = of.deadline;
-    if (of.isDue(at)) times.push(at - 1000);
+    if (of.takeResend(at)) times.push(at - 1000);
   }
   return times;
 }
@@ -28,38 +28,38 @@ Deno.test("a token that is not acknowledged is sent again, at first soon and the
 
 Deno.test("a token is due once for each time, and not before", () => {
   const sent = handover();
-  assert.equal(sent.isDue(1019), false);
-  assert.equal(sent.isDue(1020), true);
-  assert.equal(sent.isDue(1020), false);
+  assert.equal(sent.takeResend(1019), false);
+  assert.equal(sent.takeResend(1020), true);
+  assert.equal(sent.takeResend(1020), false);
 });
 
 Deno.test("after a sleep the token is retransmitted once, not for each missed deadline", () => {
   const sent = handover(5000);
-  assert.equal(sent.isDue(3000), true);
-  assert.equal(sent.isDue(3000), false);
+  assert.equal(sent.takeResend(3000), true);
+  assert.equal(sent.takeResend(3000), false);
   assert.ok(sent.deadline > 3000);
 });
 
 Deno.test("the handover times out, and the timeout is a deadline", () => {
   const sent = handover(30);
   assert.equal(sent.timeoutAt, 1030);
-  sent.isDue(1020);
+  sent.takeResend(1020);
   assert.equal(sent.deadline, 1030);
 });
 
 Deno.test("the receiver's ack, or any later version of the token, completes the handover", () => {
   const sent = handover();
-  assert.equal(sent.isDone(3, 39), false);
-  assert.equal(sent.isDone(3, 40), true);
-  assert.equal(sent.isDone(3, 45), true);
-  assert.equal(sent.isDone(4, 1), true, "a new epoch");
-  assert.equal(sent.isDone(2, 99), false, "an old one says nothing");
+  assert.equal(sent.isConfirmedBy(3, 39), false);
+  assert.equal(sent.isConfirmedBy(3, 40), true);
+  assert.equal(sent.isConfirmedBy(3, 45), true);
+  assert.equal(sent.isConfirmedBy(4, 1), true, "a new epoch");
+  assert.equal(sent.isConfirmedBy(2, 99), false, "an old one says nothing");
 });
 
 Deno.test("a token version is new once, and a higher epoch is new whatever its sequence", () => {
   const location = new TokenLocation(0);
   assert.ok(location.isNew(token(1, 1)));
-  location.arrived(token(1, 7));
+  location.recordArrival(token(1, 7));
   assert.deepEqual([1, 7, 8].map((sequence) => location.isNew(token(1, sequence))), [
     false,
     false,
@@ -75,26 +75,26 @@ Deno.test("a token version is new once, and a higher epoch is new whatever its s
 Deno.test("a passed token is in transit until another node reports it or a later version", () => {
   for (const seen of [token(1, 8), token(1, 9), token(2, 1)]) {
     const location = new TokenLocation(0);
-    location.arrived(token(1, 7));
+    location.recordArrival(token(1, 7));
     assert.deepEqual([location.owner, location.epoch], [0, 1]);
-    location.passed(new Handover(token(1, 8), TO, 600, 0));
+    location.recordHandover(new Handover(token(1, 8), TO, 600, 0));
     assert.deepEqual([location.here, location.owner, location.epoch], [null, 1, 1]);
-    assert.equal(location.seen(token(1, 7)), false, "that was seen before it went on");
+    assert.equal(location.observeVersion(token(1, 7)), false, "that was seen before it went on");
     assert.notEqual(location.handover, null);
-    assert.equal(location.seen(seen), true);
+    assert.equal(location.observeVersion(seen), true);
     assert.deepEqual([location.handover, location.epoch], [null, null]);
-    assert.equal(location.seen(seen), false, "it arrives once");
+    assert.equal(location.observeVersion(seen), false, "it arrives once");
   }
 });
 
 Deno.test("a version seen elsewhere is remembered, unless it is older", () => {
   const location = new TokenLocation(0);
-  location.seen({ epoch: 2, sequence: 5 });
-  location.seen({ epoch: 1, sequence: 9 });
-  assert.deepEqual(location.last, { epoch: 2, sequence: 5 });
-  location.ownedBy(3, 77);
+  location.observeVersion({ epoch: 2, sequence: 5 });
+  location.observeVersion({ epoch: 1, sequence: 9 });
+  assert.deepEqual(location.latestVersion, { epoch: 2, sequence: 5 });
+  location.recordOwner(3, 77);
   assert.deepEqual([location.owner, location.fence], [3, 77]);
-  location.arrived(token(2, 6));
+  location.recordArrival(token(2, 6));
   assert.equal(location.fence, null, "that was a grant of another node");
 });
 
@@ -108,8 +108,8 @@ Deno.test("retiring an epoch retires the older ones too, but not the next", () =
 
 Deno.test("a lost token has no owner, but its version is remembered", () => {
   const location = new TokenLocation(0);
-  location.arrived(token(3, 4));
-  location.lost();
+  location.recordArrival(token(3, 4));
+  location.markLost();
   assert.deepEqual([location.here, location.epoch, location.owner], [null, null, null]);
   assert.equal(location.isNew(token(3, 4)), false);
 });

@@ -21,7 +21,7 @@ import type {
   Token,
   Vote,
 } from "../../../src/token_ring/protocol/messages.ts";
-import type { LockRequest, TokenRingOutbox } from "../../../src/token_ring/protocol/outbox.ts";
+import type { LockRequestId, TokenRingOutbox } from "../../../src/token_ring/protocol/outbox.ts";
 import { RING_RULES, type RingRules } from "../../../src/token_ring/protocol/ring_options.ts";
 import { TokenRing } from "../../../src/token_ring/protocol/token_ring.ts";
 import { deepCopy, VirtualProcess, VirtualWorld } from "../../base/virtual_world.ts";
@@ -32,7 +32,7 @@ export type Fate = (from: ProcessId, to: ProcessId, message: RingMessage) => rea
 export interface VirtualRingOptions {
   readonly size: number;
   readonly leaseMs?: Millis;
-  readonly paceMs?: Millis;
+  readonly idleHoldMs?: Millis;
   readonly seed?: number;
   /** The nodes' preferred successors. */
   readonly next?: Readonly<Record<ProcessId, ProcessId>>;
@@ -53,13 +53,13 @@ export type RingEvent =
     | { readonly type: "quorum"; readonly hasQuorum: boolean; readonly reached: number }
     | {
       readonly type: "granted";
-      readonly request: LockRequest;
+      readonly request: LockRequestId;
       readonly fence: number;
       /** By the clock of the node. */
       readonly leaseUntil: Millis;
     }
-    | { readonly type: "unlocked"; readonly request: LockRequest }
-    | { readonly type: "lost"; readonly request: LockRequest }
+    | { readonly type: "unlocked"; readonly request: LockRequestId }
+    | { readonly type: "lost"; readonly request: LockRequestId }
     | { readonly type: "busy"; readonly holder: ProcessId; readonly fence: number }
     | { readonly type: "left" }
   );
@@ -70,7 +70,7 @@ export const HOP_MS: Millis = 1;
 /** The current use of the lock. It ends with the lease, by its node's clock. */
 interface Use {
   readonly node: ProcessId;
-  readonly request: LockRequest;
+  readonly request: LockRequestId;
   readonly fence: number;
   /** By the clock of the node. */
   leaseUntil: Millis;
@@ -96,14 +96,14 @@ export class VirtualRing extends VirtualWorld {
   #incarnations = 0;
   #requests = 0;
   /** How long each request is to keep the lock. */
-  readonly #holdMs = new Map<LockRequest, Millis>();
+  readonly #holdMs = new Map<LockRequestId, Millis>();
 
   /** Boots all nodes, without starting the ring. */
   constructor(options: VirtualRingOptions) {
     super();
     this.#options = {
       leaseMs: 1500,
-      paceMs: 1000,
+      idleHoldMs: 1000,
       seed: 1,
       next: {},
       rules: RING_RULES,
@@ -123,7 +123,7 @@ export class VirtualRing extends VirtualWorld {
   boot(node: ProcessId): void {
     assert.equal(this.#nodes[node], null, `${node} runs already`);
     const isQuarantined = this.clock(node) < (this.#promisedUntil.get(node) ?? -Infinity);
-    const { size, leaseMs, paceMs: idleHoldMs, seed, next, rules } = this.#options;
+    const { size, leaseMs, idleHoldMs, seed, next, rules } = this.#options;
     const incarnation = ++this.#incarnations;
     const make = () =>
       new TokenRing(
@@ -132,7 +132,7 @@ export class VirtualRing extends VirtualWorld {
           size,
           incarnation,
           leaseMs,
-          paceMs: idleHoldMs,
+          idleHoldMs,
           isQuarantined,
           next: next[node] ?? null,
           vote: this.#votes[node]!,
@@ -172,7 +172,7 @@ export class VirtualRing extends VirtualWorld {
   }
 
   /** Requests the lock. With `holdMs`, it is released that long after the grant. */
-  lock(node: ProcessId, holdMs = Infinity): LockRequest {
+  lock(node: ProcessId, holdMs = Infinity): LockRequestId {
     const request = ++this.#requests;
     this.#holdMs.set(request, holdMs);
     this.#at(node).do((ring, now) => ring.lock(request, now));
@@ -180,7 +180,7 @@ export class VirtualRing extends VirtualWorld {
   }
 
   /** Releases the lock, or cancels the request. */
-  unlock(node: ProcessId, request: LockRequest): void {
+  unlock(node: ProcessId, request: LockRequestId): void {
     this.#record(node, { type: "unlocked", request });
     if (this.#use?.request === request) this.#use = null;
     this.#at(node).do((ring, now) => ring.unlock(request, now));
@@ -226,13 +226,13 @@ export class VirtualRing extends VirtualWorld {
     );
   }
 
-  isGranted(node: ProcessId, request: LockRequest): boolean {
+  isGranted(node: ProcessId, request: LockRequestId): boolean {
     return this.of("granted", node).some((event) => event.request === request);
   }
 
   /** Runs until all these requests are granted, each at its node. */
   runUntilGranted(
-    requests: readonly (readonly [node: ProcessId, request: LockRequest])[],
+    requests: readonly (readonly [node: ProcessId, request: LockRequestId])[],
     boundMs?: Millis,
   ): void {
     const isGranted = () => requests.every(([node, request]) => this.isGranted(node, request));
@@ -260,11 +260,11 @@ export class VirtualRing extends VirtualWorld {
     const record = (event: Untimed) => this.#record(node, event);
     return {
       send: (to, message) => this.#send(node, to, message),
-      store: (vote) => record({ type: "stored", vote }),
+      storeVote: (vote) => record({ type: "stored", vote }),
       storeList: () => {}, // The list never changes here.
-      arrived: (token) => record({ type: "arrived", token }),
+      tokenArrived: (token) => record({ type: "arrived", token }),
       viewChanged: (view) => record({ type: "viewed", view }),
-      quorum: (hasQuorum, reached) => record({ type: "quorum", hasQuorum, reached }),
+      quorumChanged: (hasQuorum, reached) => record({ type: "quorum", hasQuorum, reached }),
       granted: (request, fence, leaseUntil) => {
         record({ type: "granted", request, fence, leaseUntil });
         this.#grant({ node, request, fence, leaseUntil });
@@ -338,7 +338,7 @@ export class VirtualRing extends VirtualWorld {
     });
   }
 
-  #extend(request: LockRequest, leaseUntil: Millis): void {
+  #extend(request: LockRequestId, leaseUntil: Millis): void {
     if (this.#use?.request !== request) return;
     assert.ok(leaseUntil > this.#use.leaseUntil, "an extended lease lasts longer");
     this.#use.leaseUntil = leaseUntil;

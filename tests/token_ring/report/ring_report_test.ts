@@ -6,7 +6,7 @@ import {
 } from "../../../src/token_ring/history/ring_history.ts";
 import { ringSteps } from "../../../src/token_ring/report/model/ring_steps.ts";
 import {
-  RING_ITEMS_MAX,
+  MAX_RING_ITEMS,
   ringReport,
   type RingReportInput,
 } from "../../../src/token_ring/report/ring_report.ts";
@@ -24,10 +24,10 @@ function reportOf(
     settledAt: 60,
     quietAt: 80,
     endAt: 100,
-    noticeMs: 5,
-    bounds: { hopMs: 1, grantMs: 100, noticeMs: 500, repairMs: 1000 },
+    wantDeliveryMs: 5,
+    bounds: { hopMs: 1, grantMs: 100, wantDeliveryMs: 500, recoveryMs: 1000 },
     crashes: [],
-    calm: [],
+    faultFreePeriods: [],
     finalStates: [],
     ...changes,
   };
@@ -142,7 +142,7 @@ Deno.test("of a long run, the part around the violation is kept", () => {
   const { requests, focusAt } = reportOf(uses, { endAt: 6000 });
   assert.equal(focusAt, 5500);
   assert.equal(requests.total, 6000);
-  assert.equal(requests.items.length, RING_ITEMS_MAX);
+  assert.equal(requests.items.length, MAX_RING_ITEMS);
   assert.equal(requests.first, 1000);
   assert.equal(requests.items[0]?.requestedAt, 1000);
 });

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { findRingViolations } from "../../../src/token_ring/cli/ring_campaign.ts";
-import { plainRingRun } from "../../../src/token_ring/cli/ring_knobs.ts";
+import { defaultRingRun } from "../../../src/token_ring/cli/ring_knobs.ts";
 import type { LockEnded, LockGranted } from "../../../src/token_ring/history/ring_history.ts";
 import { RING_BUGS } from "../../../src/token_ring/simulator/ring_bugs.ts";
 import {
@@ -62,7 +62,7 @@ Deno.test("each crash, goodbye and cut has its span, and nobody is down in the e
 
 Deno.test("without faults one token serves all, and nothing else happens", () => {
   for (const nodes of [1, 2, 3, 9]) {
-    const result = finish(new RingSimulation({ ...plainRingRun(1), nodes }));
+    const result = finish(new RingSimulation({ ...defaultRingRun(1), nodes }));
     assert.deepEqual(findRingViolations(result), []);
     const { grants, hops, epochs, ...faults } = result.faults;
     assert.ok(grants >= 20 * nodes && hops >= 2 && epochs === 1, `${grants}, ${hops}, ${epochs}`);
@@ -72,15 +72,15 @@ Deno.test("without faults one token serves all, and nothing else happens", () =>
 
 Deno.test("nodes whose files have different orders are one ring, and keep their votes", () => {
   // In this run a node would otherwise vote again, for who has that number in its new file.
-  const restarted = { ...drawRingRun(801), otherFileRate: 0.8 };
-  for (const options of [restarted, { ...plainRingRun(1), nodes: 9, otherFileRate: 1 }]) {
+  const restarted = { ...drawRingRun(801), reorderedFileRate: 0.8 };
+  for (const options of [restarted, { ...defaultRingRun(1), nodes: 9, reorderedFileRate: 1 }]) {
     assert.deepEqual(findRingViolations(finish(new RingSimulation(options))), []);
   }
 });
 
 Deno.test("several starts at once make one token", () => {
   for (let seed = 1; seed <= 10; seed++) {
-    const result = finish(new RingSimulation({ ...plainRingRun(seed), nodes: 5, starters: 5 }));
+    const result = finish(new RingSimulation({ ...defaultRingRun(seed), nodes: 5, starters: 5 }));
     assert.deepEqual(findRingViolations(result), [], `seed ${seed}`);
     // Those who ask at once for the votes of the first epoch may share them, and then ask for more.
     const made = new Set(
@@ -92,7 +92,7 @@ Deno.test("several starts at once make one token", () => {
 
 Deno.test("the use of the lock ends with the lease, even though the node's process is paused", () => {
   const options: RingSimulationOptions = {
-    ...plainRingRun(1),
+    ...defaultRingRun(1),
     longHoldRate: 1,
     longHoldMaxMs: 10_000,
     faults: { ...NO_RING_FAULTS, holderPauses: 3, pauseMaxMs: 10_000 },
@@ -110,7 +110,7 @@ Deno.test("a holder that was killed uses the lock until its lease is over at the
   const faults = { ...NO_RING_FAULTS, holderCrashes: 10, downMaxMs: 200 };
   const result = finish(
     new RingSimulation({
-      ...plainRingRun(3),
+      ...defaultRingRun(3),
       longHoldRate: 1,
       longHoldMaxMs: 60_000,
       loadMs: 0,
@@ -133,14 +133,14 @@ Deno.test("who is elected after an outage crashes, and the repair of that is jud
   for (let seed = 1; seed <= 5; seed++) {
     const result = finish(
       new RingSimulation({
-        ...plainRingRun(seed),
+        ...defaultRingRun(seed),
         faults: { ...NO_RING_FAULTS, outageMs: 12_000 },
         faultPeriodMs: 30_000,
       }),
     );
     assert.deepEqual(findRingViolations(result), []);
-    for (const { at, calmUntil } of result.history.crashes) {
-      assert.ok(at > 12_000 && calmUntil === Infinity, `${at}, ${calmUntil}`);
+    for (const { at, faultFreeUntil } of result.history.crashes) {
+      assert.ok(at > 12_000 && faultFreeUntil === Infinity, `${at}, ${faultFreeUntil}`);
       judged++;
     }
   }
@@ -189,7 +189,7 @@ const FOUND: readonly RegressionRun<RingSimulationOptions>[] = [
     title: "a node needs the token for longer than it rests, and can't get a lease",
     seeds: [1, 2, 3],
     options: {
-      paceMs: 100,
+      idleHoldMs: 100,
       faults: { ...NO_RING_FAULTS, holderCuts: 3, holderPauses: 2, crashes: 3 },
     },
   },
@@ -197,7 +197,7 @@ const FOUND: readonly RegressionRun<RingSimulationOptions>[] = [
     // Each node passed it on before its sign was due, so those far away took it for lost.
     title: "a token goes round that rests at each node for less than a sixth of a lease",
     seeds: [3, 4, 5],
-    options: { nodes: 9, paceMs: 153, pauseMaxMs: 5000, faultPeriodMs: 5000 },
+    options: { nodes: 9, idleHoldMs: 153, pauseMaxMs: 5000, faultPeriodMs: 5000 },
   },
   {
     // Who refused the token was heard only while it was in use, and it was always in use.
@@ -223,7 +223,7 @@ const FOUND: readonly RegressionRun<RingSimulationOptions>[] = [
     seeds: [4881],
     options: {
       leaseMs: 1113,
-      paceMs: 198.197,
+      idleHoldMs: 198.197,
       pauseMinMs: 0,
       pauseMaxMs: 0.865,
       holdMaxMs: 15.009,
@@ -252,7 +252,7 @@ const FOUND: readonly RegressionRun<RingSimulationOptions>[] = [
     seeds: [4, 25, 27],
     options: {
       nodes: 2,
-      paceMs: 100,
+      idleHoldMs: 100,
       pauseMinMs: 100,
       pauseMaxMs: 2000,
       longHoldRate: 0.3,
@@ -272,7 +272,7 @@ const FOUND: readonly RegressionRun<RingSimulationOptions>[] = [
     title: "nodes leave with the token soon after they came",
     seeds: [29, 47],
     options: {
-      paceMs: 50,
+      idleHoldMs: 50,
       pauseMaxMs: 30,
       faultPeriodMs: 60_000,
       recoveryMs: 0,
@@ -282,4 +282,4 @@ const FOUND: readonly RegressionRun<RingSimulationOptions>[] = [
   },
 ];
 
-RING.testRegressions(FOUND, (seed, options) => ({ ...plainRingRun(seed), ...options }));
+RING.testRegressions(FOUND, (seed, options) => ({ ...defaultRingRun(seed), ...options }));

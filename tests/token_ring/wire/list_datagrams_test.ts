@@ -15,27 +15,35 @@ const MACHINES = Array.from({ length: 64 }, (_, i) => ({
     port: 7001,
   },
 }));
-const HEAD = { group: 77, from: 3, leaseMs: 1500, isQuestion: true, size: MACHINES.length };
+const HEAD = { group: 77, from: 3, leaseMs: 1500, wantsReply: true, size: MACHINES.length };
 
 Deno.test("a list arrives in parts that fit into datagrams", () => {
   const read: RingListPart["machines"][number][] = [];
   for (const part of splitList(MACHINES)) {
     const bytes = encodeListPart({ ...HEAD, ...part });
     assert.ok(bytes.length <= 1200, `${bytes.length} bytes`);
-    const { first, machines, ...head } = decodeListPart(bytes)!;
+    const { firstIndex, machines, ...head } = decodeListPart(bytes)!;
     assert.deepEqual(head, HEAD);
-    assert.equal(first, read.length);
+    assert.equal(firstIndex, read.length);
     read.push(...machines);
   }
   assert.deepEqual(read, MACHINES);
 });
 
 Deno.test("other datagrams aren't decoded as parts of a list", () => {
-  const valid = { ...HEAD, first: 62, machines: MACHINES.slice(0, 2) };
+  const valid = { ...HEAD, firstIndex: 62, machines: MACHINES.slice(0, 2) };
   const elements = decodeValue(encodeListPart(valid)) as unknown[];
   assert.equal(elements[1], LIST_KIND);
-  assert.equal(decodeListPart(encodeListPart({ ...valid, first: 63 })), null, "beyond the end");
-  assert.equal(decodeListPart(encodeListPart({ ...valid, size: 3, first: 0 })), null, "no sender");
+  assert.equal(
+    decodeListPart(encodeListPart({ ...valid, firstIndex: 63 })),
+    null,
+    "beyond the end",
+  );
+  assert.equal(
+    decodeListPart(encodeListPart({ ...valid, size: 3, firstIndex: 0 })),
+    null,
+    "no sender",
+  );
   const wrong: [number, unknown][] = [[0, 2], [1, 25], [2, -1], [4, "1s"], [6, 65], [8, ["a"]]];
   for (const [i, value] of [...wrong, [8, ["a", "nowhere"]], [8, ["a\n", "b:1"]]] as const) {
     assert.equal(decodeListPart(encodeValue(elements.with(i as number, value))), null, `${i}`);

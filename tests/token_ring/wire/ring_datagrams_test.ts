@@ -12,14 +12,14 @@ import {
 import {
   MAX_INCARNATION,
   MAX_WAIT_MS,
-  RingDatagrams,
+  RingDatagramCodec,
   type RingDecodeResult,
 } from "../../../src/token_ring/wire/ring_datagrams.ts";
 import { testMessageReader, withElements } from "../../codec/message_reader_tests.ts";
 import { GROUP, RING_MESSAGES, SIZE } from "./ring_fixture.ts";
 
-const SENDER = new RingDatagrams({ group: GROUP, self: 0, size: SIZE });
-const RECEIVER = new RingDatagrams({ group: GROUP, self: 2, size: SIZE });
+const SENDER = new RingDatagramCodec({ group: GROUP, self: 0, size: SIZE });
+const RECEIVER = new RingDatagramCodec({ group: GROUP, self: 2, size: SIZE });
 const VALID = Object.values(RING_MESSAGES).map((message) => SENDER.encode(message));
 const MAX = Number.MAX_SAFE_INTEGER;
 
@@ -39,14 +39,14 @@ Deno.test("the largest numbers and views of a ring are read as they were written
   const waiting = members.map(({ node }) => node);
   const token = { epoch: MAX_EPOCH, sequence: MAX, grants: GRANTS_PER_EPOCH, view, waiting };
   const messages: RingMessage[] = [
-    { type: "token", to: MAX_INCARNATION, token },
+    { type: "token", toIncarnation: MAX_INCARNATION, token },
     { ...RING_MESSAGES.renew, epoch: MAX_EPOCH, sequence: MAX, view, sentAt: -0.1, fence: null },
-    { ...RING_MESSAGES.propose, last: { epoch: 0, sequence: 0 } },
-    { ...RING_MESSAGES.promise, next: null, last: { epoch: MAX_EPOCH, sequence: MAX } },
-    { type: "refuse", epoch: MAX_EPOCH, promised: 0, waitMs: MAX_WAIT_MS },
+    { ...RING_MESSAGES.propose, lastToken: { epoch: 0, sequence: 0 } },
+    { ...RING_MESSAGES.promise, next: null, lastToken: { epoch: MAX_EPOCH, sequence: MAX } },
+    { type: "refuse", epoch: MAX_EPOCH, highestEpoch: 0, waitMs: MAX_WAIT_MS },
   ];
   const [sender, receiver] = [63, 0].map((self) =>
-    new RingDatagrams({ group: MAX, self, size: MAX_NODES })
+    new RingDatagramCodec({ group: MAX, self, size: MAX_NODES })
   );
   for (const message of messages) {
     const bytes = sender!.encode(message);
@@ -57,11 +57,11 @@ Deno.test("the largest numbers and views of a ring are read as they were written
 
 Deno.test("in a closed ring, a promise names its candidate, also in a reordered list", () => {
   const message = { ...RING_MESSAGES.promise, candidate: 2 };
-  const ring = { group: GROUP, size: SIZE, isSealed: true };
+  const ring = { group: GROUP, size: SIZE, isEncrypted: true };
   const [sender, receiver, open] = [
-    new RingDatagrams({ ...ring, self: 0 }),
-    new RingDatagrams({ ...ring, self: 0, numbers: [2, 1, 0] }),
-    new RingDatagrams({ ...ring, self: 2, isSealed: false }),
+    new RingDatagramCodec({ ...ring, self: 0 }),
+    new RingDatagramCodec({ ...ring, self: 0, numbers: [2, 1, 0] }),
+    new RingDatagramCodec({ ...ring, self: 2, isEncrypted: false }),
   ];
   const bytes = sender!.encode(message);
   assert.deepEqual(receiver!.decode(bytes), {
@@ -73,7 +73,10 @@ Deno.test("in a closed ring, a promise names its candidate, also in a reordered 
 });
 
 Deno.test("a ring is bounded", () => {
-  assert.throws(() => new RingDatagrams({ group: 1, self: 0, size: MAX_NODES + 1 }), RangeError);
+  assert.throws(
+    () => new RingDatagramCodec({ group: 1, self: 0, size: MAX_NODES + 1 }),
+    RangeError,
+  );
 });
 
 Deno.test("an encoded datagram is unchanged by encoding the next one", () => {
@@ -84,7 +87,7 @@ Deno.test("an encoded datagram is unchanged by encoding the next one", () => {
 });
 
 Deno.test("a datagram from another ring is recognized, whatever it contains", () => {
-  const other = new RingDatagrams({ group: GROUP + 1, self: 5, size: 9 });
+  const other = new RingDatagramCodec({ group: GROUP + 1, self: 5, size: 9 });
   for (const message of Object.values(RING_MESSAGES)) {
     assert.equal(RECEIVER.decode(other.encode(message)), "other ring");
   }
@@ -172,7 +175,7 @@ testMessageReader<Exclude<RingDecodeResult, string>>({
   what: "a ring's datagram",
   read: (bytes) => RECEIVER.decode(bytes),
   write: ({ from, message }) =>
-    new RingDatagrams({ group: GROUP, self: from, size: SIZE }).encode(message),
+    new RingDatagramCodec({ group: GROUP, self: from, size: SIZE }).encode(message),
   valid: VALID,
   forged: FORGED,
   beginning: [0x96, 1, 17],

@@ -27,7 +27,7 @@ export const TOKEN: Token = { epoch: 2, sequence: 1000, grants: 5, view: VIEW, w
 
 /** One of each kind. */
 export const RING_MESSAGES = {
-  token: { type: "token", to: 300, token: TOKEN },
+  token: { type: "token", toIncarnation: 300, token: TOKEN },
   ack: { type: "ack", epoch: 2, sequence: 1000 },
   hello: { type: "hello", incarnation: 11, next: null },
   want: { type: "want", incarnation: 11, next: 2 },
@@ -44,20 +44,20 @@ export const RING_MESSAGES = {
     hasQuorum: true,
   },
   support: { type: "support", epoch: 2, incarnation: 11, sentAt: 1500.25, isLease: true },
-  propose: { type: "propose", epoch: 3, incarnation: 11, last: { epoch: 2, sequence: 1000 } },
+  propose: { type: "propose", epoch: 3, incarnation: 11, lastToken: { epoch: 2, sequence: 1000 } },
   promise: {
     type: "promise",
     epoch: 3,
     incarnation: 300,
     next: 0,
-    last: { epoch: 2, sequence: 1001 },
+    lastToken: { epoch: 2, sequence: 1001 },
     viewNumber: 4,
   },
-  refuse: { type: "refuse", epoch: 3, promised: 4, waitMs: 812.5 },
+  refuse: { type: "refuse", epoch: 3, highestEpoch: 4, waitMs: 812.5 },
   query: { type: "query", incarnation: 11, isChanging: true },
   report: {
     type: "report",
-    to: 11,
+    toIncarnation: 11,
     floor: 5,
     isEstablished: false,
     ids: [4_000_000_000, 7],

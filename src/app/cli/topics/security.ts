@@ -11,9 +11,9 @@ import {
   MAX_MANAGED,
   MAX_MESSAGE_BYTES,
   MAX_PARTICIPANTS,
+  MAX_PAYLOAD_BYTES,
   MAX_RING_NODES,
   MAX_RUMOR_BYTES,
-  MAX_TEXT_BYTES,
 } from "../../host/help_limits.ts";
 
 export const title =
@@ -133,7 +133,7 @@ export const blocks = [
     ],
     [
       "message",
-      `${MAX_MESSAGE_BYTES} bytes in a run, ${MAX_TEXT_BYTES} at a coordinator, ${MAX_RUMOR_BYTES} in ` +
+      `${MAX_MESSAGE_BYTES} bytes in a run, ${MAX_PAYLOAD_BYTES} at a coordinator, ${MAX_RUMOR_BYTES} in ` +
       `gossip, ${MAX_CHAT_LINE_BYTES} in a chat`,
     ],
     ["the rest", "Connections, queues and stored messages are limited, too."],

@@ -2,7 +2,11 @@
 
 import { examples, heading, items, paragraph } from "../../../cli/topics/topic.ts";
 import { formatDuration } from "../../../os/parse_quantity.ts";
-import { HEARTBEAT_TIMEOUT_MS, MAX_PARTICIPANTS, MAX_TEXT_BYTES } from "../../host/help_limits.ts";
+import {
+  HEARTBEAT_TIMEOUT_MS,
+  MAX_PARTICIPANTS,
+  MAX_PAYLOAD_BYTES,
+} from "../../host/help_limits.ts";
 
 export const title = "td, the persistence threshold: what a participant gets after being offline";
 
@@ -72,7 +76,7 @@ export const blocks = [
       "if the coordinator says so.",
   ),
   paragraph(
-    `Limits: ${MAX_PARTICIPANTS} members, ${MAX_TEXT_BYTES} bytes per message. Messages that ` +
+    `Limits: ${MAX_PARTICIPANTS} members, ${MAX_PAYLOAD_BYTES} bytes per message. Messages that ` +
       "no member needs any more are deleted.",
   ),
   heading("Try it"),

@@ -6,7 +6,7 @@ import { AWS_2020, LAN } from "../../../net/emulation/topologies.ts";
 
 export const title = "Topologies: where processes are, and the links between them";
 
-export const FILE = [
+export const EXAMPLE_FILE_LINES = [
   "# from  to      link",
   "home    home    delay=0.2ms",
   "home    office  delay=12ms,jitter=3ms,loss=0.5%",
@@ -46,7 +46,7 @@ export const blocks = [
   paragraph(
     "Any other name is a file; write ./lan for a file called lan. Each line describes one link:",
   ),
-  lines(...FILE),
+  lines(...EXAMPLE_FILE_LINES),
   paragraph(
     "A line also applies to the opposite direction, unless that direction has its own line. " +
       "Every pair of regions needs a line; within a region, the link is perfect by default. Links " +

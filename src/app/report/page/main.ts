@@ -2,7 +2,7 @@
 
 import type { LiveMessage } from "../../../report/live_message.ts";
 import { LiveView } from "../../../report/page/live/live_view.ts";
-import { isLive, pageRoot, reportText } from "../../../report/page/page_data.ts";
+import { isLive, pageRoot, readReportJson } from "../../../report/page/page_data.ts";
 import type { ReportData } from "../../../report/report_data.ts";
 import { showReport } from "./show_report.ts";
 
@@ -12,7 +12,7 @@ const EVENTS_PATH = "events";
 /** Shows the embedded report, or the live view until a report is ready. */
 async function main(): Promise<void> {
   if (isLive()) return showLivePage();
-  const text = reportText();
+  const text = readReportJson();
   if (text === null) return;
   const report: ReportData = JSON.parse(text);
   await showReport(report);
@@ -33,7 +33,7 @@ function showLivePage(): void {
         view.close();
         view = new LiveView();
         pageRoot().replaceChildren(view.element);
-        return view.begin(message);
+        return view.reset(message);
       case "report":
         view.close();
         return void showReport(message.report);

@@ -6,11 +6,16 @@
  */
 
 import { setImmediate } from "node:timers/promises";
-import { LOAD_BYTES } from "../../../persistent/protocol/loaded_messages.ts";
+import { MAX_LOAD_BYTES } from "../../../persistent/protocol/loaded_messages.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import type { Loss } from "../../../persistent/protocol/store_history.ts";
-import { hasChecksum, verifyChecksum } from "../sqlite/sqlite_backup.ts";
-import { IN_USE, storeError, StoreInUseError, transientError } from "../sqlite/sqlite_errors.ts";
+import { hasBackupChecksum, verifyBackupChecksum } from "../sqlite/sqlite_backup.ts";
+import {
+  IN_USE_REASON,
+  StoreInUseError,
+  toStoreError,
+  transientError,
+} from "../sqlite/sqlite_errors.ts";
 import { lockWal } from "../sqlite/sqlite_open.ts";
 import { SqliteReader } from "../sqlite/sqlite_reader.ts";
 import { lossSince, readMarker } from "../sqlite/store_marker.ts";
@@ -52,11 +57,11 @@ export class FileSource implements Disposable {
     try {
       return new FileSource(path, mayBeInUse);
     } catch (error) {
-      const storeFailure = storeError(error, path);
+      const storeFailure = toStoreError(error, path);
       if (!mayBeInUse || !(storeFailure instanceof StoreInUseError)) throw storeFailure;
       throw transientError(
         path,
-        `${IN_USE}, and lets nobody read it; a coordinator of an earlier version must be stopped first`,
+        `${IN_USE_REASON}, and lets nobody read it; a coordinator of an earlier version must be stopped first`,
       );
     }
   }
@@ -70,9 +75,9 @@ export class FileSource implements Disposable {
     const backupLoss = isBackup ? { after: lastSeq, upTo: lastSeq } : null;
     this.loss = (marker && lossSince(marker, reader)) ?? backupLoss;
     this.#path = path;
-    this.#seesConcurrentWrites = reader.seesChanges;
+    this.#seesConcurrentWrites = reader.seesConcurrentWrites;
     this.#versionAtOpen = fileVersion(path);
-    this.#isVerified = !hasChecksum(reader.db);
+    this.#isVerified = !hasBackupChecksum(reader.db);
     this.#endTransaction();
     this.#resources = resources.move();
   }
@@ -80,8 +85,8 @@ export class FileSource implements Disposable {
   /** Implements `StoreSource`: copies all messages, then all answers. */
   async copyTo(sink: StoreSink, signal?: AbortSignal): Promise<StoreState> {
     if (!this.#isVerified) {
-      await runSteps(verifyChecksum(this.#reader.db, this.#path), signal).catch((error) => {
-        throw storeError(error, this.#path);
+      await runSteps(verifyBackupChecksum(this.#reader.db, this.#path), signal).catch((error) => {
+        throw toStoreError(error, this.#path);
       });
       this.#isVerified = true;
     }
@@ -153,7 +158,7 @@ export class FileSource implements Disposable {
   }
 
   #endTransaction(): void {
-    if (this.#seesConcurrentWrites) this.#reader.renew();
+    if (this.#seesConcurrentWrites) this.#reader.renewSnapshot();
   }
 
   #replacedError(): Error {
@@ -169,7 +174,7 @@ function takeChunk(messages: Iterable<Message>, lastSeq: number): Message[] {
     const isNext = chunk.length === 0 || message.seq === chunk.at(-1)!.seq + 1;
     if (!isNext || message.seq > lastSeq) break;
     bytes += message.payload.length;
-    if (chunk.push(message) >= CHUNK_ITEMS || bytes >= LOAD_BYTES) break;
+    if (chunk.push(message) >= CHUNK_ITEMS || bytes >= MAX_LOAD_BYTES) break;
   }
   return chunk;
 }

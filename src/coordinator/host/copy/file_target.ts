@@ -11,11 +11,11 @@ import { realpathSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import type { Millis } from "../../../base/process.ts";
-import { isAtPath, syncParentFolder } from "../../../persistent/host/file_paths.ts";
+import { isFileAtPath, syncParentFolder } from "../../../persistent/host/file_paths.ts";
 import type { Answer } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
-import { addChecksum } from "../sqlite/sqlite_backup.ts";
-import { fileError, storeError, transientError } from "../sqlite/sqlite_errors.ts";
+import { addBackupChecksum } from "../sqlite/sqlite_backup.ts";
+import { toFileError, toStoreError, transientError } from "../sqlite/sqlite_errors.ts";
 import {
   insertAnswers,
   insertMessages,
@@ -110,7 +110,7 @@ class TempStoreFile implements StoreSink, Disposable {
       resources.defer(() => this.#isAtTempPath && rmSync(this.#tempPath));
       if (replaced !== undefined && !isBackup) this.#inheritPermissions(replaced);
     } catch (error) {
-      throw fileError(error, path);
+      throw toFileError(error, path);
     }
     try {
       const options = { readOnly: false, defensive: false }; // Defensive mode doesn't allow turning off the journal.
@@ -121,7 +121,7 @@ class TempStoreFile implements StoreSink, Disposable {
       db.exec(`PRAGMA user_version = ${NO_FORMAT}; COMMIT`);
       this.#statements = prepareStatements(db);
     } catch (error) {
-      throw storeError(error, path);
+      throw toStoreError(error, path);
     }
     this.#resources = resources.move();
   }
@@ -162,8 +162,8 @@ class TempStoreFile implements StoreSink, Disposable {
       writeMetadata(this.#db, { store, history, lastSeq, lastAt, changedAt: 0, isBackup })
     );
     if (isBackup) {
-      await runSteps(addChecksum(this.#db), signal).catch((error) => {
-        throw storeError(error, this.#path);
+      await runSteps(addBackupChecksum(this.#db), signal).catch((error) => {
+        throw toStoreError(error, this.#path);
       });
     }
     await this.#sync();
@@ -181,7 +181,7 @@ class TempStoreFile implements StoreSink, Disposable {
   }
 
   get #isAtTempPath(): boolean {
-    return isAtPath(this.#file.statSync(), this.#tempPath);
+    return isFileAtPath(this.#file.statSync(), this.#tempPath);
   }
 
   /**
@@ -245,7 +245,7 @@ class TempStoreFile implements StoreSink, Disposable {
       if (!this.#db.isTransaction) this.#db.exec("BEGIN");
       write();
     } catch (error) {
-      throw storeError(error, this.#path);
+      throw toStoreError(error, this.#path);
     }
   }
 
@@ -253,7 +253,7 @@ class TempStoreFile implements StoreSink, Disposable {
     this.#unsyncedBytes = 0;
     this.#write(() => this.#db.exec("COMMIT"));
     await this.#file.sync().catch((error) => {
-      throw fileError(error, this.#path);
+      throw toFileError(error, this.#path);
     });
   }
 }
@@ -270,6 +270,6 @@ async function replaceStoreFile(path: string, tempFile: string): Promise<void> {
     await Deno.rename(tempFile, path);
     await syncParentFolder(path);
   } catch (error) {
-    throw fileError(error, path);
+    throw toFileError(error, path);
   }
 }

@@ -3,18 +3,18 @@
  * backup, another file, or nothing.
  */
 
-import { fileReason } from "../../../os/files.ts";
+import { describeFileError } from "../../../os/files.ts";
 import { isTransient } from "../../../os/transient_error.ts";
-import { hasChecksum } from "../sqlite/sqlite_backup.ts";
+import { hasBackupChecksum } from "../sqlite/sqlite_backup.ts";
 import {
   requireWritable,
   StoreError,
   StoreInUseError,
   transientError,
 } from "../sqlite/sqlite_errors.ts";
-import { fileIdentity, isOpenHere, lockWal } from "../sqlite/sqlite_open.ts";
+import { fileIdentity, isOpenInProcess, lockWal } from "../sqlite/sqlite_open.ts";
 import { SqliteReader } from "../sqlite/sqlite_reader.ts";
-import { isStore } from "../sqlite/sqlite_schema.ts";
+import { isStoreFile } from "../sqlite/sqlite_schema.ts";
 import { lossSince, readMarker, type StoreMarker } from "../sqlite/store_marker.ts";
 import { lostUpTo, type StoreHead } from "./store_copy.ts";
 
@@ -43,9 +43,9 @@ export class ReplacedFile implements Disposable {
     this.#marker = readMarker(path);
     this.hasContents = fileSize(path) > 0;
     // A rename would bypass write protection, and could replace another user's store.
-    if (!isOpenHere(path)) requireWritable(path);
+    if (!isOpenInProcess(path)) requireWritable(path);
     try {
-      isStore(path);
+      isStoreFile(path);
     } catch (error) {
       if (isTransient(error)) throw error;
       // A file with a marker is a store, even if its header is damaged.
@@ -53,7 +53,7 @@ export class ReplacedFile implements Disposable {
     }
     try {
       const reader = resources.use(SqliteReader.open(path, { acceptsIncomplete: true }));
-      this.isBackup = hasChecksum(reader.db);
+      this.isBackup = hasBackupChecksum(reader.db);
       const { store, history, lastSeq } = reader;
       this.#head = { store, history, lastSeq };
     } catch (error) {
@@ -99,7 +99,7 @@ function fileSize(path: string): number {
     info = Deno.statSync(path);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return 0;
-    throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
+    throw new StoreError(`${path}: ${describeFileError(error)}`, { cause: error });
   }
   if (!info.isFile) throw new StoreError(`${path}: not a file`);
   return info.size;

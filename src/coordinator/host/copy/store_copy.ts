@@ -13,15 +13,15 @@
 import { setImmediate } from "node:timers/promises";
 import type { Millis } from "../../../base/process.ts";
 import { TransientError } from "../../../os/transient_error.ts";
-import { ANSWERS_KEPT } from "../../../persistent/protocol/answer_index.ts";
+import { DEFAULT_ANSWER_CAPACITY } from "../../../persistent/protocol/answer_index.ts";
 import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import {
+  compareLogWithStore,
   type Deletion,
   type HistoryLog,
   MAX_DELETIONS,
   recordRestore,
-  relate,
   type StoreHistory,
 } from "../../../persistent/protocol/store_history.ts";
 
@@ -106,7 +106,7 @@ export class SourceError extends Error {
 }
 
 /** The source is inconsistent. */
-export class DamagedSource extends Error {
+export class DamagedSourceError extends Error {
   constructor(problem: string) {
     super(`the store is damaged: ${problem}`);
   }
@@ -124,7 +124,7 @@ export async function copyStore(
 ): Promise<CopyResult> {
   const verifier = new VerifyingSink(sink, options);
   try {
-    return verifier.end(await source(verifier));
+    return verifier.finish(await source(verifier));
   } catch (error) {
     options.signal.throwIfAborted();
     throw verifier.isInSink ? error : new SourceError(error as Error);
@@ -149,7 +149,7 @@ class VerifyingSink implements StoreSink {
 
   async addMessages(messages: readonly Message[]): Promise<void> {
     const first = messages[0]!.seq;
-    if (first <= this.#lastSeq) throw new DamagedSource(`it has message ${first} twice`);
+    if (first <= this.#lastSeq) throw new DamagedSourceError(`it has message ${first} twice`);
     if (first > this.#lastSeq + 1) this.#gaps.push({ first: this.#lastSeq + 1, last: first - 1 });
     this.#lastSeq = messages.at(-1)!.seq;
     await this.#forward((sink) => sink.addMessages(messages));
@@ -162,21 +162,21 @@ class VerifyingSink implements StoreSink {
     this.#answerCount += answers.length;
   }
 
-  end(state: StoreState): CopyResult {
+  finish(state: StoreState): CopyResult {
     this.#options.signal.throwIfAborted();
     const { lastSeq, prunedUpTo, history } = state;
-    if (this.#lastSeq > lastSeq) throw new DamagedSource(`it has messages after its last one`);
+    if (this.#lastSeq > lastSeq) throw new DamagedSourceError(`it has messages after its last one`);
     let messages = lastSeq - prunedUpTo;
     for (const gap of [...this.#gaps, { first: this.#lastSeq + 1, last: lastSeq }]) {
       const first = Math.max(gap.first, prunedUpTo + 1);
       const last = gap.last;
       if (first > last) continue;
       if (!isRecorded({ first, last }, history)) {
-        throw new DamagedSource(`messages ${first} to ${last} are missing`);
+        throw new DamagedSourceError(`messages ${first} to ${last} are missing`);
       }
       messages -= last - first + 1;
     }
-    return { state, messages, answers: Math.min(this.#answerCount, ANSWERS_KEPT) };
+    return { state, messages, answers: Math.min(this.#answerCount, DEFAULT_ANSWER_CAPACITY) };
   }
 
   async #forward(add: (sink: StoreSink) => Promise<void>): Promise<void> {
@@ -201,7 +201,7 @@ function isRecorded(gap: Deletion, { deletions }: StoreHistory): boolean {
 export function lostUpTo(copy: StoreHead, replaced: StoreHead | null): number {
   if (replaced === null) return copy.lastSeq;
   const { store, lastSeq: logged, history: { epochs } } = copy;
-  const relation = relate({ store, logged, epochs, isMember: true }, replaced);
+  const relation = compareLogWithStore({ store, logged, epochs, isMember: true }, replaced);
   return relation.type === "unrelated" ? copy.lastSeq : Math.max(copy.lastSeq, replaced.lastSeq);
 }
 

@@ -16,21 +16,21 @@ import type {
 import { EntryStream } from "../../../persistent/protocol/replication/entry_stream.ts";
 import { REPLICATION_LIMITS } from "../../../persistent/protocol/replication/limits.ts";
 import {
-  type Salvage,
+  type RecoveryPlan,
   StoreReader,
 } from "../../../persistent/protocol/replication/store_reader.ts";
 import {
-  attempt,
   call,
   type CheckpointKey,
   StreamFailure,
   type Task,
+  tryCall,
 } from "../../../persistent/protocol/replication/tasks.ts";
 import { EMPTY_HISTORY } from "../../../persistent/protocol/store_history.ts";
 import type { JetStream } from "../replication/jet_stream.ts";
 import {
   CHUNK_ITEMS,
-  DamagedSource,
+  DamagedSourceError,
   MAX_SNAPSHOT_ATTEMPTS,
   prunedTooFastError,
   type StoreHead,
@@ -40,7 +40,7 @@ import {
 
 /** Reading a store sequentially needs almost no answers and few cached positions. */
 const READER_OPTIONS = {
-  limits: { ...REPLICATION_LIMITS, answersKept: 16, marksKept: 256 },
+  limits: { ...REPLICATION_LIMITS, maxAnswers: 16, maxCachedPositions: 256 },
   seed: 0,
 };
 
@@ -78,7 +78,7 @@ export class ReplicatedStore {
 
   async #findLiveLeader(states: readonly Checkpoint[]): Promise<Leader | null> {
     for (const { leader } of states) {
-      if (leader !== null && await this.run(attempt("ping", leader)) !== null) return leader;
+      if (leader !== null && await this.run(tryCall("ping", leader)) !== null) return leader;
     }
     return null;
   }
@@ -118,7 +118,7 @@ export class ReplicatedStore {
       if (isIntact) progress = await this.#copyMessages(sink, progress, state);
       const mayBePruned = problems.length > 0 || isUnexplained(progress.lastMissing, state);
       if (mayBePruned && (await this.run(this.stream.bounds())).first > first) continue;
-      if (!isIntact) throw new DamagedSource(problems.join("; ") || "its name is lost");
+      if (!isIntact) throw new DamagedSourceError(problems.join("; ") || "its name is lost");
       await this.#requireEntry(end);
       for (const problem of problems) onDamage?.(problem);
       return toStoreState(state);
@@ -162,15 +162,15 @@ export class ReplicatedStore {
   }
 
   /** Reads the state at the stream's end, and copies its answers. */
-  async #salvage(answers: AnswerQueue): Promise<Salvage> {
+  async #salvage(answers: AnswerQueue): Promise<RecoveryPlan> {
     const options = { ...READER_OPTIONS, onEntry: (entry: Entry) => answers.add(entry) };
     const acknowledgedIndex = await this.#lastAcknowledged();
     for (const startedAt = performance.now();;) {
       const reader = await this.run(StoreReader.open(this.stream, options), () => answers.flush());
       await answers.flush();
-      const salvage = reader.salvage();
+      const salvage = reader.planRecovery();
       if (salvage.state.index >= acknowledgedIndex) return salvage;
-      if (performance.now() - startedAt > REPLICATION_LIMITS.silenceMs) {
+      if (performance.now() - startedAt > REPLICATION_LIMITS.leaderTimeoutMs) {
         throw new Error(
           "the servers don't have all entries that its coordinator has acknowledged: try again",
         );
@@ -185,7 +185,7 @@ export class ReplicatedStore {
    */
   async #lastAcknowledged(): Promise<number> {
     const leader = (await this.#inspect()).checkpoints.at(-1)?.leader ?? null;
-    const pong = leader && await this.run(attempt("ping", leader));
+    const pong = leader && await this.run(tryCall("ping", leader));
     return pong === null || pong instanceof StreamFailure || pong.term === null ? 0 : pong.index;
   }
 

@@ -7,8 +7,8 @@ import { existsSync, realpathSync, rmSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { isTransient } from "../../../os/transient_error.ts";
 import { type CopyOptions, runSteps, type StoreSink } from "../copy/store_copy.ts";
-import { hasChecksum, verifyChecksum } from "../sqlite/sqlite_backup.ts";
-import { type Incompleteness, StoreError, storeError } from "../sqlite/sqlite_errors.ts";
+import { hasBackupChecksum, verifyBackupChecksum } from "../sqlite/sqlite_backup.ts";
+import { type Incompleteness, StoreError, toStoreError } from "../sqlite/sqlite_errors.ts";
 import { lockWal } from "../sqlite/sqlite_open.ts";
 import { SqliteReader } from "../sqlite/sqlite_reader.ts";
 import {
@@ -22,10 +22,10 @@ import {
 import { isBeforeFirstCheckpoint } from "../sqlite/sqlite_stamp.ts";
 import { readMarker, type StoreMarker } from "../sqlite/store_marker.ts";
 import { isIntact, UNKNOWN_MEMBERS } from "./findings.ts";
-import { salvageRows, tablesInSchema } from "./salvage.ts";
+import { readSchemaTables, salvageRows } from "./salvage.ts";
 import { PageFile } from "./sqlite_pages.ts";
 import { type Row, type StoreRows, TABLES } from "./store_rows.ts";
-import { type FileFindings, surveyRows } from "./survey.ts";
+import { type FileFindings, scanRows } from "./survey.ts";
 
 /** The maximum number of SQLite integrity errors that are reported. */
 const MAX_INTEGRITY_ERRORS = 5;
@@ -77,9 +77,9 @@ export async function checkFile(path: string, options: CopyOptions): Promise<Fil
     const evidence = {
       format: application === APPLICATION_ID && format <= LATEST_FORMAT ? format : null,
       marker,
-      isEndInDoubt: check.incomplete !== null || file.walDamagedAt !== null,
+      mayBeTruncated: check.incomplete !== null || file.walDamagedAt !== null,
     };
-    const findings = await surveyRows(salvageRows(file), evidence, sink);
+    const findings = await scanRows(salvageRows(file), evidence, sink);
     // The checksum shows a change, and only a member's row can vanish without a trace.
     const lost = check.isAltered && isIntact(findings) ? [UNKNOWN_MEMBERS] : findings.lost;
     return { ...findings, lost, problems: [...new Set([...problems, ...findings.problems])] };
@@ -108,7 +108,7 @@ function checkPages(path: string): string[] {
   if (!Deno.statSync(path).isFile) throw new StoreError(`${path}: not a file`);
   using file = new PageFile(path);
   const { application, format } = readHeader(file);
-  const tables = tablesInSchema(file);
+  const tables = readSchemaTables(file);
   if (application !== APPLICATION_ID && tables?.size && !tables.has("members")) {
     throw new StoreError(`${path}: the database of another program`);
   }
@@ -122,8 +122,8 @@ function checkPages(path: string): string[] {
   return pageProblems(reopenedFile).filter((problem) => problems.includes(problem));
 }
 
-function pageProblems({ isCutOff, walDamagedAt }: PageFile): string[] {
-  const problems = isCutOff ? ["the file is truncated within a page"] : [];
+function pageProblems({ isTruncated, walDamagedAt }: PageFile): string[] {
+  const problems = isTruncated ? ["the file is truncated within a page"] : [];
   if (walDamagedAt !== null) problems.push(`its -wal file is damaged at byte ${walDamagedAt}`);
   return problems;
 }
@@ -144,21 +144,21 @@ async function readWithSqlite(
     return { ...check, problems: [INCOMPLETENESS_DESCRIPTIONS.empty], incomplete: "empty" };
   }
   try {
-    using reader = SqliteReader.open(path, { acceptsIncomplete: true, isOneSnapshot: true });
+    using reader = SqliteReader.open(path, { acceptsIncomplete: true, isSingleSnapshot: true });
     const { db, format } = reader;
     check.incomplete = reader.incomplete ?? (isBeforeFirstCheckpoint(db) ? "missing-wal" : null);
     if (check.incomplete !== null) problems.push(INCOMPLETENESS_DESCRIPTIONS[check.incomplete]);
     problems.push(...schemaProblems(reader), ...integrityProblems(db));
     if (problems.length > 0) return check;
-    const evidence = { format, marker, isEndInDoubt: false };
-    const findings = await surveyRows(readRows(db), evidence, countingSink(options));
+    const evidence = { format, marker, mayBeTruncated: false };
+    const findings = await scanRows(readRows(db), evidence, countingSink(options));
     check.findings = { ...findings, hasChecksums: hasRowChecksums(db) };
     check.isAltered = true; // Stays set if the next line throws.
-    if (hasChecksum(db)) await runSteps(verifyChecksum(db, path), options.signal);
+    if (hasBackupChecksum(db)) await runSteps(verifyBackupChecksum(db, path), options.signal);
     check.isAltered = false;
   } catch (error) {
     options.signal.throwIfAborted();
-    const storeFailure = storeError(error, path);
+    const storeFailure = toStoreError(error, path);
     if (isTransient(storeFailure)) throw storeFailure;
     const { message } = (storeFailure.cause ?? storeFailure) as Error;
     const reason = message.replace(`${path}: `, "").replace(/;.*/, "");

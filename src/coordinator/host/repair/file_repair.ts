@@ -6,10 +6,10 @@
 import { constants, copyFileSync, lstatSync, rmSync, statSync } from "node:fs";
 import { writeStoreFile } from "../copy/file_target.ts";
 import type { CopyOptions } from "../copy/store_copy.ts";
-import { fileError, requireWritable, StoreInUseError } from "../sqlite/sqlite_errors.ts";
+import { requireWritable, StoreInUseError, toFileError } from "../sqlite/sqlite_errors.ts";
 import { fileIdentity, lockWal } from "../sqlite/sqlite_open.ts";
 import { checkFile } from "./file_check.ts";
-import { type CheckOutcome, checkOutcome, repairedState } from "./findings.ts";
+import { type CheckOutcome, toCheckOutcome, toRepairedState } from "./findings.ts";
 
 const DATA_FILE_SUFFIXES = ["", "-wal"];
 
@@ -23,7 +23,7 @@ export async function repairFile(path: string, options: CopyOptions): Promise<Ch
   lockWal(path)[Symbol.dispose](); // Refuse a running store before reading it.
   const versionBeforeCheck = fileVersion(realPath);
   const { findings, salvage } = await checkFile(path, options);
-  const outcome = checkOutcome(findings);
+  const outcome = toCheckOutcome(findings);
   if (outcome.result === "whole" || findings.state === null) return outcome;
 
   requireWritable(path);
@@ -35,7 +35,7 @@ export async function repairFile(path: string, options: CopyOptions): Promise<Ch
   await writeStoreFile(path, async (sink) => {
     salvaged = await salvage(sink);
     if (salvaged.state === null) throw new StoreInUseError(path);
-    return repairedState(salvaged.state, salvaged.lost);
+    return toRepairedState(salvaged.state, salvaged.lost);
   }, {
     ...options,
     isBackup,
@@ -92,7 +92,7 @@ function keepOriginal(path: string, name: string): void {
       }
     }
   } catch (error) {
-    throw fileError(error, name);
+    throw toFileError(error, name);
   }
 }
 

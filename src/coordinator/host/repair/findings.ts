@@ -58,7 +58,7 @@ export interface CheckOutcome {
 }
 
 /** Returns the outcome of a check without a repair. */
-export function checkOutcome(findings: Findings): CheckOutcome {
+export function toCheckOutcome(findings: Findings): CheckOutcome {
   return { result: isIntact(findings) ? "whole" : "damaged", findings };
 }
 
@@ -77,7 +77,7 @@ export function affectedMembers(loss: LostData, state: StoreState | null): Membe
  * Returns the remaining state with the losses recorded in its history, so that members are
  * notified.
  */
-export function repairedState(state: StoreState, lost: readonly LostData[]): StoreState {
+export function toRepairedState(state: StoreState, lost: readonly LostData[]): StoreState {
   const { lastSeq, prunedUpTo } = state;
   const log = createHistoryLog(state.store, withDeletions(state.history, lost));
   const end = lost.find((loss) => loss.what === "end");
@@ -134,7 +134,10 @@ function mergeClosest(gaps: readonly Deletion[]): Deletion[] {
 }
 
 /** Returns the parts of a gap that a history doesn't record. */
-export function unrecorded({ first, last }: Deletion, { deletions }: StoreHistory): Deletion[] {
+export function findUnrecordedGaps(
+  { first, last }: Deletion,
+  { deletions }: StoreHistory,
+): Deletion[] {
   const parts: Deletion[] = [];
   for (const recorded of deletions.toSorted((one, other) => one.first - other.first)) {
     if (recorded.last < first || recorded.first > last) continue;

@@ -55,7 +55,7 @@ export function salvageRows(file: PageFile): StoreRows {
   }
   for (let number = FIRST_ROOT_PAGE; number <= file.pageCount; number++) {
     if (visited.has(number) || ["free", "unknown"].includes(file.pageUse(number).type)) continue;
-    const page = file.tree(number);
+    const page = file.readTreePage(number);
     const kind = page && detectKind(page);
     const table = kind && tables.get(kind);
     if (table && table.holes.size > 0) table.pages.push({ number, key: middleKey(page) });
@@ -64,7 +64,7 @@ export function salvageRows(file: PageFile): StoreRows {
 }
 
 /** Returns the root page of each table by name, or null unless the whole schema is readable. */
-export function tablesInSchema(file: PageFile): Map<unknown, number> | null {
+export function readSchemaTables(file: PageFile): Map<unknown, number> | null {
   const tables = new Map<unknown, number>();
   for (const row of readRows(file, walkTree(file, 1, new Set()))) {
     if (typeof row?.[3] !== "number") return null;
@@ -76,7 +76,7 @@ export function tablesInSchema(file: PageFile): Map<unknown, number> | null {
 }
 
 function findRootsInSchema(file: PageFile): Map<RowKind, number> | null {
-  const tables = tablesInSchema(file);
+  const tables = readSchemaTables(file);
   const roots = new Map<RowKind, number>();
   for (const kind of ROW_KINDS) {
     const root = TABLES[kind].map((name) => tables?.get(name)).find((root) => root !== undefined);
@@ -100,7 +100,9 @@ function findRootsByContents(file: PageFile): Map<RowKind, number> {
   for (let i = 0; i < MAX_ROOTS; i++) {
     const isCore = i < CORE_KINDS.length;
     const { pages, holes } = walkTree(file, FIRST_ROOT_PAGE + i, new Set());
-    const kind = pages.values().map(({ number }) => detectKind(file.tree(number)!)).find(Boolean);
+    const kind = pages.values().map(({ number }) => detectKind(file.readTreePage(number)!)).find(
+      Boolean,
+    );
     if (kind && CORE_KINDS.includes(kind) === isCore && !roots.has(kind)) {
       roots.set(kind, FIRST_ROOT_PAGE + i);
     } else if (isCore && pages.length + holes.size > 0) isAnyUnknown = true;
@@ -114,7 +116,7 @@ function walkTree(file: PageFile, root: number, visited: Set<number>): Table {
   const visit = (number: number, { parent, depth, isFirst, isLast }: TreePosition): void => {
     const use = file.pageUse(number);
     const isInvalid = visited.has(number) || use.type === "free" || depth > MAX_TREE_DEPTH;
-    const page = isInvalid ? null : file.tree(number);
+    const page = isInvalid ? null : file.readTreePage(number);
     const isMisplaced = use.type === "child" && use.parent !== parent;
     const isEmptyChild = parent !== null && page?.cells.length === 0 && page.children.length === 0;
     if (page === null || !page.isIntact || isMisplaced || isEmptyChild) {
@@ -142,7 +144,7 @@ function walkTree(file: PageFile, root: number, visited: Set<number>): Table {
 function* readRows(file: PageFile, { pages, holes }: Table): Generator<Row | null> {
   if (holes.has("start")) yield null;
   for (const [i, { number }] of pages.toSorted((one, other) => one.key - other.key).entries()) {
-    for (const cell of file.tree(number)?.cells ?? []) yield readRow(cell);
+    for (const cell of file.readTreePage(number)?.cells ?? []) yield readRow(cell);
     // One null stands for all holes in the middle. Gaps in the keys show where they are.
     if (i === 0 && holes.size > 0 && pages.length > 1) yield null;
   }

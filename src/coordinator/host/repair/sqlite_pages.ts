@@ -83,7 +83,7 @@ export class PageFile implements Disposable {
   /**
    * Whether the file ends within a page that isn't in the WAL. SQLite pads such a page with zeros.
    */
-  get isCutOff(): boolean {
+  get isTruncated(): boolean {
     const last = Math.ceil(this.#fileBytes / PAGE_BYTES);
     return last > 0 && last <= this.pageCount && this.read(last) === null;
   }
@@ -100,7 +100,7 @@ export class PageFile implements Disposable {
   }
 
   /** Parses a b-tree page. Returns null for any other kind of page. */
-  tree(number: number): TreePage | null {
+  readTreePage(number: number): TreePage | null {
     const bytes = this.read(number);
     const start = number === 1 ? FILE_HEADER_BYTES : 0;
     const isTree = Object.values<number | undefined>(PAGE_TYPE).includes(bytes?.[start]);

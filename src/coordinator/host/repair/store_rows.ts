@@ -20,7 +20,7 @@ import type { StoreMetadata as HistoryRow } from "../sqlite/sqlite_queries.ts";
 export type Row = readonly Column[];
 
 /** A row's consecutive messages or answers, with the numbers of the first and the last. */
-export interface Run<T> {
+export interface RowItems<T> {
   readonly first: number;
   readonly last: number;
   /** The time of the last item. */
@@ -56,7 +56,7 @@ export const TABLES: Readonly<Record<RowKind, readonly string[]>> = {
  */
 export type StoreRows = (kind: RowKind) => Iterable<Row | null>;
 
-function decodeMessageRow([seq, time, third, fourth]: Row): Run<Message> {
+function decodeMessageRow([seq, time, third, fourth]: Row): RowItems<Message> {
   const last = count(seq, "seq");
   const at = count(time, "at");
   if (third instanceof Uint8Array) verifyChecksum(fourth, [last, at, third]);
@@ -68,7 +68,7 @@ function decodeMessageRow([seq, time, third, fourth]: Row): Run<Message> {
   return toRowItems(items, last, at);
 }
 
-function decodeAnswerRow([n, time, third, fourth]: Row): Run<Answer> {
+function decodeAnswerRow([n, time, third, fourth]: Row): RowItems<Answer> {
   const last = count(n, "n");
   const at = count(time, "at");
   if (typeof third === "string") {
@@ -114,7 +114,7 @@ function decodeHistoryRow(row: Row): HistoryRow {
   };
 }
 
-function toRowItems<T>(items: readonly T[], last: number, at: number): Run<T> {
+function toRowItems<T>(items: readonly T[], last: number, at: number): RowItems<T> {
   if (items.length === 0 || items.length > last) {
     throw new TypeError("The row's key doesn't match its item count");
   }

@@ -8,15 +8,15 @@ import type { Entry } from "../../../persistent/protocol/replication/entries.ts"
 import { EntryStream } from "../../../persistent/protocol/replication/entry_stream.ts";
 import { REPLICATION_LIMITS } from "../../../persistent/protocol/replication/limits.ts";
 import {
-  type Salvage,
+  type RecoveryPlan,
   StoreReader,
 } from "../../../persistent/protocol/replication/store_reader.ts";
 import {
-  attempt,
-  type Bounds,
   MissingFailure,
+  type StreamBounds,
   StreamFailure,
   type Task,
+  tryCall,
 } from "../../../persistent/protocol/replication/tasks.ts";
 import type { Deletion } from "../../../persistent/protocol/store_history.ts";
 import type { CopyOptions } from "../copy/store_copy.ts";
@@ -25,18 +25,18 @@ import type { JetStream } from "../replication/jet_stream.ts";
 import { UnusableStoreError } from "../replication/nats_errors.ts";
 import {
   type CheckOutcome,
-  checkOutcome,
   type Findings,
+  findUnrecordedGaps,
   type LostData,
+  toCheckOutcome,
   UNKNOWN_MEMBERS,
-  unrecorded,
   withDeletions,
 } from "./findings.ts";
 
 /** The result of reading the bucket and the entries after the checkpoint. */
 interface StreamScan {
   readonly reader: StoreReader;
-  readonly salvage: Salvage;
+  readonly salvage: RecoveryPlan;
   /** The number of answers in those entries, and the number missing. */
   readonly answers: number;
   readonly lostAnswers: number;
@@ -44,7 +44,7 @@ interface StreamScan {
 
 /** Treats a missing stream as empty, since the bucket may still have the members. */
 class OptionalStream extends EntryStream {
-  override *bounds(): Task<Bounds> {
+  override *bounds(): Task<StreamBounds> {
     try {
       return yield* super.bounds();
     } catch (error) {
@@ -69,7 +69,7 @@ export async function repairStream(
   options: CopyOptions,
 ): Promise<CheckOutcome> {
   const { findings, scan } = await scanStore(jetStream, options);
-  const outcome = checkOutcome(findings);
+  const outcome = toCheckOutcome(findings);
   if (outcome.result === "whole" || findings.state === null) return outcome;
   const unsafeSettings = jetStream.admin.unsafeSettings();
   if (unsafeSettings !== null) {
@@ -107,7 +107,7 @@ async function scanStore(jetStream: JetStream, { signal, onProgress }: CopyOptio
   }
   const { messages, gaps } = await store.run(readMessages(scan, onProgress));
   let findings = buildFindings(scan, gaps, messages);
-  if (checkOutcome(findings).result !== "whole") {
+  if (toCheckOutcome(findings).result !== "whole") {
     // A running coordinator may have pruned those entries or handled their loss in the meantime.
     scan = await store.run(scanStream());
     findings = buildFindings(scan, gaps, messages);
@@ -122,7 +122,7 @@ async function scanStore(jetStream: JetStream, { signal, onProgress }: CopyOptio
 }
 
 function* scanStream(): Task<StreamScan> {
-  const storedCheckpoint = yield* attempt("getCheckpoint", {});
+  const storedCheckpoint = yield* tryCall("getCheckpoint", {});
   let answered = storedCheckpoint instanceof StreamFailure
     ? undefined
     : storedCheckpoint?.checkpoint?.answered;
@@ -137,14 +137,14 @@ function* scanStream(): Task<StreamScan> {
     answers += entry.answers.length;
     answered = entry.answered;
   };
-  const limits = { ...REPLICATION_LIMITS, answersKept: 16 };
+  const limits = { ...REPLICATION_LIMITS, maxAnswers: 16 };
   const stream = new OptionalStream({
     limits,
     now: () => performance.now(),
     reportFailure: () => {},
   });
   const reader = yield* StoreReader.open(stream, { limits, seed: 0, onEntry });
-  const salvage = reader.salvage();
+  const salvage = reader.planRecovery();
   lostAnswers += Math.max(0, salvage.state.answered - (answered ?? Infinity));
   return { reader, salvage, answers, lostAnswers };
 }
@@ -173,7 +173,7 @@ function buildFindings(scan: StreamScan, gaps: readonly Deletion[], messages: nu
   const lost = gaps
     .filter(({ last }) => last >= firstNeeded)
     .flatMap(({ first, last }) =>
-      unrecorded({ first: Math.max(first, firstNeeded), last }, state.history)
+      findUnrecordedGaps({ first: Math.max(first, firstNeeded), last }, state.history)
     )
     .map((range): LostData => ({ what: "messages", ...range }));
   if (loss !== null) lost.push({ what: "end", after: loss.after, upTo: loss.upTo });

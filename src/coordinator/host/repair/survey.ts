@@ -4,7 +4,7 @@
  */
 
 import { sumBy } from "../../../base/sum.ts";
-import { LOAD_BYTES, LOAD_MESSAGES } from "../../../persistent/protocol/loaded_messages.ts";
+import { MAX_LOAD_BYTES, MAX_LOAD_MESSAGES } from "../../../persistent/protocol/loaded_messages.ts";
 import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import {
   isMemberId,
@@ -16,16 +16,16 @@ import { type Deletion, EMPTY_HISTORY } from "../../../persistent/protocol/store
 import type { StoreSink } from "../copy/store_copy.ts";
 import { LATEST_FORMAT } from "../sqlite/sqlite_schema.ts";
 import { lossSince, type StoreMarker } from "../sqlite/store_marker.ts";
-import { type Findings, type LostData, unrecorded } from "./findings.ts";
-import { DECODERS, type Row, type Run, type StoreRows } from "./store_rows.ts";
+import { type Findings, findUnrecordedGaps, type LostData } from "./findings.ts";
+import { DECODERS, type Row, type RowItems, type StoreRows } from "./store_rows.ts";
 
 /** What is known about a store apart from its rows. */
-export interface Evidence {
+export interface StoreHints {
   /** Null if the header is damaged. */
   readonly format: number | null;
   readonly marker: StoreMarker | null;
   /** Whether the latest commits may be missing. */
-  readonly isEndInDoubt: boolean;
+  readonly mayBeTruncated: boolean;
 }
 
 export interface FileFindings extends Findings {
@@ -53,9 +53,9 @@ interface MemberScan {
 }
 
 /** Copies the usable rows into the sink, and returns the findings. */
-export async function surveyRows(
+export async function scanRows(
   rows: StoreRows,
-  hints: Evidence,
+  hints: StoreHints,
   sink: StoreSink,
 ): Promise<FileFindings> {
   const { head, hasName, ...identity } = readHead(rows, hints);
@@ -65,12 +65,12 @@ export async function surveyRows(
 
   // A message that a member has acknowledged did exist, so its number isn't reused. But if the end
   // of the table is intact, it is just as likely that the cursor is corrupt.
-  const mayBeTruncated = hints.isEndInDoubt || messages.isEndDamaged;
+  const mayBeTruncated = hints.mayBeTruncated || messages.isEndDamaged;
   const acknowledged = Math.max(0, ...members.records.map(({ cursor }) => cursor));
   const lastSeq = Math.max(messages.last, head.lastSeq, mayBeTruncated ? acknowledged : 0);
   const prunedUpTo = findFirstNeededSeq(members, messages, lastSeq, hints) - 1;
   const lost = findGaps(messages, prunedUpTo, lastSeq)
-    .flatMap((gap) => unrecorded(gap, history))
+    .flatMap((gap) => findUnrecordedGaps(gap, history))
     .map((range): LostData => ({ what: "messages", ...range }));
 
   const answers = await readAnswers(rows("answers"), lastSeq, sink);
@@ -108,7 +108,7 @@ export async function surveyRows(
 }
 
 /** Reads the name and the history. The name is stored twice, and also in the marker file. */
-function readHead(rows: StoreRows, { format, marker }: Evidence) {
+function readHead(rows: StoreRows, { format, marker }: StoreHints) {
   const [name] = [...rows("name")].map(DECODERS.name).filter((name) => name !== null);
   const historyRows = [...rows("history")].map(DECODERS.history);
   // An earlier version may have renamed a store of its own format, which makes the history obsolete.
@@ -155,10 +155,10 @@ async function readMessages(rows: Iterable<Row | null>, sink: StoreSink): Promis
   const scan = newTableScan();
   let batch: Message[] = [];
   let bytes = 0;
-  const isInOrder = (previous: Run<Message>, next: Run<Message>) =>
+  const isInOrder = (previous: RowItems<Message>, next: RowItems<Message>) =>
     previous.last < next.first && previous.at <= next.items[0]!.at;
   for (const run of consistentRuns(Iterator.from(rows).map(DECODERS.messages), isInOrder, scan)) {
-    const isFull = batch.length >= LOAD_MESSAGES || bytes >= LOAD_BYTES;
+    const isFull = batch.length >= MAX_LOAD_MESSAGES || bytes >= MAX_LOAD_BYTES;
     if (isFull || batch.length > 0 && batch.at(-1)!.seq + 1 !== run.first) {
       await sink.addMessages(batch);
       batch = [];
@@ -179,13 +179,14 @@ async function readAnswers(rows: Iterable<Row | null>, lastSeq: number, sink: St
   let batch: Answer[] = [];
   let highestSeq = 0;
   let count = 0;
-  const isInOrder = (previous: Run<Answer>, next: Run<Answer>) => previous.last < next.first;
+  const isInOrder = (previous: RowItems<Answer>, next: RowItems<Answer>) =>
+    previous.last < next.first;
   for (const run of consistentRuns(Iterator.from(rows).map(DECODERS.answers), isInOrder, scan)) {
     for (const answer of run.items) {
       highestSeq = Math.max(highestSeq, answer.seq);
       if (answer.seq <= lastSeq) batch.push(answer);
     }
-    if (batch.length < LOAD_MESSAGES) continue;
+    if (batch.length < MAX_LOAD_MESSAGES) continue;
     await sink.addAnswers(batch, run.at);
     count += batch.length;
     batch = [];
@@ -215,13 +216,13 @@ function newTableScan(): TableScan {
  * disqualify all later rows.
  */
 function* consistentRuns<T>(
-  runs: Iterable<Run<T> | null>,
-  isInOrder: (previous: Run<T>, next: Run<T>) => boolean,
+  runs: Iterable<RowItems<T> | null>,
+  isInOrder: (previous: RowItems<T>, next: RowItems<T>) => boolean,
   scan: TableScan,
-): Generator<Run<T>> {
-  let lastKept: Run<T> | null = null;
-  let pendingRun: Run<T> | null = null;
-  const keep = (run: Run<T>): Run<T> => {
+): Generator<RowItems<T>> {
+  let lastKept: RowItems<T> | null = null;
+  let pendingRun: RowItems<T> | null = null;
+  const keep = (run: RowItems<T>): RowItems<T> => {
     if (lastKept !== null && run.first > lastKept.last + 1) {
       scan.gaps.push({ first: lastKept.last + 1, last: run.first - 1 });
     }
@@ -256,7 +257,7 @@ function findFirstNeededSeq(
   members: MemberScan,
   messages: TableScan,
   lastSeq: number,
-  hints: Evidence,
+  hints: StoreHints,
 ): number {
   // It is unknown what the lost members still need, and which of the unreadable messages were
   // pruned.

@@ -53,7 +53,7 @@ interface SyncSetting {
  * @throws {UnusableStoreError | Error} with a one-line message if the servers can't report which of
  * them have the stream.
  */
-export async function findAcknowledgement(
+export async function detectDurability(
   jetStream: JetStream,
   monitors: readonly Address[],
 ): Promise<Acknowledgement> {
@@ -80,11 +80,11 @@ export async function findAcknowledgement(
  *
  * @throws {Error} with a one-line message if too few servers are running for the stream.
  */
-export async function predictAcknowledgement(
+export async function predictDurability(
   jetStream: JetStream,
   monitors: readonly Address[],
 ): Promise<Acknowledgement> {
-  const { server, admin: { newReplicas } } = jetStream;
+  const { server, admin: { newReplicaCount } } = jetStream;
   if (server === undefined) throw new Error("the connection to a server has ended");
   const varzByServer = await queryMonitors(server, monitors);
   const allVarz = [...varzByServer.values()];
@@ -100,8 +100,8 @@ export async function predictAcknowledgement(
   const unmonitoredCount = runningCount - new Set([...varzByServer.keys(), ...names]).size;
   if (unmonitoredCount > 0 && jetStreamCount > names.size || names.size === 0) {
     names.add("another server");
-  } else if (allVarz.length > 0 && names.size < newReplicas) {
-    throw new Error(`the stream needs ${newReplicas} servers with JetStream, and fewer run`);
+  } else if (allVarz.length > 0 && names.size < newReplicaCount) {
+    throw new Error(`the stream needs ${newReplicaCount} servers with JetStream, and fewer run`);
   }
   const replicaServers = [...names].map((name) => ({ name, state: "follower" } as const));
   return determineDurability(replicaServers, server, varzByServer, monitors);
@@ -153,7 +153,7 @@ function describeMissingSync(
 }
 
 /** Whether the real durability may be higher than the known one. */
-export function isUncertain({ means, servers = [] }: Acknowledgement): boolean {
+export function isDurabilityUncertain({ means, servers = [] }: Acknowledgement): boolean {
   return means !== "disk" && servers.every(({ syncs }) => syncs !== false);
 }
 

@@ -18,25 +18,30 @@ import { errors, type NatsConnection } from "@nats-io/transport-node";
 import type { Millis } from "../../../base/process.ts";
 import type { Checkpoint, Entry, Pong } from "../../../persistent/protocol/replication/entries.ts";
 import {
-  type Bounds,
   type Call,
   type CheckpointKey,
   FullFailure,
   MissingFailure,
   type StoredCheckpoint,
+  type StreamBounds,
   StreamFailure,
-  type Unreadable,
+  type UnreadableReason,
 } from "../../../persistent/protocol/replication/tasks.ts";
 import {
   decodeCheckpoint,
   decodeEntry,
   decodePong,
   encodeEntry,
-  encodePlain,
+  encodeMetadata,
 } from "../../../persistent/wire/stored_data.ts";
 import { NatsLink, type NatsLocation } from "./nats_connection.ts";
-import { apiErrorCode, describeNatsError, isFull, UnusableStoreError } from "./nats_errors.ts";
-import { requireSubscribing } from "./nats_permissions.ts";
+import {
+  apiErrorCode,
+  describeNatsError,
+  isStorageFullError,
+  UnusableStoreError,
+} from "./nats_errors.ts";
+import { requireSubscribeAccess } from "./nats_permissions.ts";
 import { ServerQuota } from "./server_quota.ts";
 import { isOptionalSubject, StreamAdmin } from "./stream_admin.ts";
 import { entrySubject } from "./stream_config.ts";
@@ -141,7 +146,7 @@ export class JetStream {
   }
 
   /** Rejects if the login turns out to be missing a permission. */
-  get forbidden(): Promise<never> {
+  get permissionDenied(): Promise<never> {
     return this.#permissionDenied.promise;
   }
 
@@ -182,7 +187,7 @@ export class JetStream {
 
   /** @throws {UnusableStoreError} if the login lacks the permission for {@linkcode answerPings}. */
   requirePingAccess(): Promise<void> {
-    return requireSubscribing(this.#connection, this.#pingSubject(crypto.randomUUID()));
+    return requireSubscribeAccess(this.#connection, this.#pingSubject(crypto.randomUUID()));
   }
 
   /**
@@ -192,7 +197,7 @@ export class JetStream {
    */
   async overwriteCheckpoint(key: CheckpointKey, checkpoint: Checkpoint): Promise<void> {
     try {
-      await this.#bucket.put(key, encodePlain(checkpoint));
+      await this.#bucket.put(key, encodeMetadata(checkpoint));
     } catch (error) {
       throw this.#toFailure({ type: "putCheckpoint" }, error);
     }
@@ -201,7 +206,7 @@ export class JetStream {
   /** Answers pings for the coordinator with this name. */
   answerPings(name: string, pong: () => Pong): void {
     this.#connection.subscribe(this.#pingSubject(name), {
-      callback: (error, ping) => void (error === null && ping.respond(encodePlain(pong()))),
+      callback: (error, ping) => void (error === null && ping.respond(encodeMetadata(pong()))),
     });
   }
 
@@ -232,7 +237,7 @@ export class JetStream {
       const part = type === "getCheckpoint" || type === "putCheckpoint" ? "bucket" : "stream";
       return new MissingFailure(`the ${part} ${this.#location.name} has been deleted`);
     }
-    if (isFull(error)) return new FullFailure(describeNatsError(error));
+    if (isStorageFullError(error)) return new FullFailure(describeNatsError(error));
     return new StreamFailure(this.#link.problem ?? describeNatsError(error));
   }
 
@@ -292,7 +297,7 @@ export class JetStream {
         const { key = "checkpoint", checkpoint, revision } = call;
         const stored = revision === 0 ? await this.#readKey(key) : { revision };
         if (stored.checkpoint !== undefined) return false;
-        const data = encodePlain(checkpoint);
+        const data = encodeMetadata(checkpoint);
         if (!this.quota.tryReserve(data.length)) await this.quota.reserve(data.length);
         await this.#bucket.put(key, data, { previousSeq: stored.revision ?? 0 });
         return true;
@@ -309,9 +314,9 @@ export class JetStream {
     const data = encodeEntry(entry);
     const last = entry.index - 1;
     if (this.admin.mayTakeSpareEntry(entry.index) && isRefusable(entry)) {
-      await this.admin.refuseSpareEntry(entry.index);
+      await this.admin.throwIfSpareEntry(entry.index);
     }
-    if (this.admin.mayOverflow) await this.admin.refuseOverflow(entry.index, data.length);
+    if (this.admin.mayOverflow) await this.admin.throwIfOverflow(entry.index, data.length);
     if (!this.quota.tryReserve(data.length)) await this.quota.reserve(data.length);
     if (entry.leader !== null) this.#term = entry.term;
     this.#throwIfFenced(entry);
@@ -405,7 +410,7 @@ function isRefusable({ isSnapshot, messages, padding }: Entry): boolean {
   return !isSnapshot && (messages.length > 0 || padding !== undefined);
 }
 
-function toEntry({ seq, data, header }: StoredMsg): Entry | Unreadable {
+function toEntry({ seq, data, header }: StoredMsg): Entry | UnreadableReason {
   try {
     const entry = decodeEntry(new Uint8Array(data));
     if (entry.index === seq) return entry;
@@ -415,7 +420,7 @@ function toEntry({ seq, data, header }: StoredMsg): Entry | Unreadable {
   return header.has(INDEX_HEADER) ? "damaged" : "foreign";
 }
 
-function toBounds({ created, state }: StreamInfo): Bounds {
+function toBounds({ created, state }: StreamInfo): StreamBounds {
   const { first_seq: first, last_seq: last, messages } = state;
   return {
     first,

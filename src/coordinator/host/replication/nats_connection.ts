@@ -300,7 +300,7 @@ class Dialer {
     const isRefusal = error instanceof errors.AuthorizationError && !/timeout/i.test(reason) ||
       error instanceof errors.UserAuthenticationExpiredError ||
       /Authentication Revoked/i.test(reason);
-    if (isRefusal) return new UnusableStoreError(this.#credentials.whyRefused());
+    if (isRefusal) return new UnusableStoreError(this.#credentials.describeRefusal());
     if (/attempted to connect to \w+ port/.test(reason)) {
       return new UnusableStoreError(`this isn't the server's port for clients (${reason})`);
     }

@@ -23,7 +23,7 @@ export function isAccountWithoutJetStream(error: unknown): boolean {
 }
 
 /** Whether a write was refused because of a server, account or stream limit. */
-export function isFull(error: unknown): boolean {
+export function isStorageFullError(error: unknown): boolean {
   return /insufficient (?:storage )?resources|resource limits exceeded|maximum \w+ exceeded/
     .test((error as Error).message);
 }

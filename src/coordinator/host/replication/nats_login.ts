@@ -12,7 +12,7 @@ import {
   tokenAuthenticator,
   usernamePasswordAuthenticator,
 } from "@nats-io/transport-node";
-import { fileReason, readBoundedFile } from "../../../os/files.ts";
+import { describeFileError, readBoundedFile } from "../../../os/files.ts";
 import { decodeText } from "../../../os/text_source.ts";
 import { UnusableStoreError } from "./nats_errors.ts";
 
@@ -43,7 +43,7 @@ export interface Credentials {
   /** Certificates and the key, in PEM. */
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
   /** Returns the message for a refused login. The server itself gives no reason. */
-  whyRefused(): string;
+  describeRefusal(): string;
 }
 
 /** Generous: a bundle of all public certificate authorities is about 220 kB. */
@@ -85,7 +85,7 @@ export async function readCredentials(login: NatsLogin): Promise<Credentials> {
     authenticator: (nonce) =>
       Object.assign({}, ...authenticators.map((authenticate) => authenticate(nonce))),
     tls,
-    whyRefused() {
+    describeRefusal() {
       if (jwt) return `the server refuses the login in NATS_CREDS: ${describeJwtRefusal(jwt)}`;
       if (seed) return "the server refuses the login with the nkey in NATS_NKEY";
       if (user || token) return "the server refuses the user, password or token";
@@ -119,11 +119,14 @@ function clientCertificate(certFile: LoginFile | undefined, keyFile: LoginFile |
     if (keyFile !== undefined) throw new UnusableStoreError("NATS_KEY is set, but NATS_CERT isn't");
     return {};
   }
-  if (!certFile.has("CERTIFICATE") && certFile.has("PRIVATE KEY") && keyFile?.has("CERTIFICATE")) {
+  if (
+    !certFile.hasPemBlock("CERTIFICATE") && certFile.hasPemBlock("PRIVATE KEY") &&
+    keyFile?.hasPemBlock("CERTIFICATE")
+  ) {
     throw new UnusableStoreError("NATS_CERT names the key and NATS_KEY the certificate: swap them");
   }
   const chain = certFile.certificates();
-  if (keyFile === undefined && !certFile.has("PRIVATE KEY")) {
+  if (keyFile === undefined && !certFile.hasPemBlock("PRIVATE KEY")) {
     throw new UnusableStoreError("NATS_CERT is set, but NATS_KEY isn't");
   }
   const key = (keyFile ?? certFile).privateKey();
@@ -159,10 +162,12 @@ export class LoginFile {
       const mayBeSecret = variable.endsWith("_FILE") ||
         /-----|eyJ|S[A-Z2-7]{20}|\n|.{256}/.test(path);
       throw mayBeSecret
-        ? new UnusableStoreError(`${variable} must name a file: ${fileReason(error)}`, {
+        ? new UnusableStoreError(`${variable} must name a file: ${describeFileError(error)}`, {
           cause: error,
         })
-        : new UnusableStoreError(`${variable}: ${path}: ${fileReason(error)}`, { cause: error });
+        : new UnusableStoreError(`${variable}: ${path}: ${describeFileError(error)}`, {
+          cause: error,
+        });
     }
     const source = `${variable}: ${path}`;
     if (bytes === null) {
@@ -228,14 +233,14 @@ export class LoginFile {
   }
 
   /** Whether the file has a PEM block whose label ends with `label`. */
-  has(label: string): boolean {
+  hasPemBlock(label: string): boolean {
     return this.#pemBlocks(label).length > 0;
   }
 
   certificates(): string[] {
     const blocks = this.#pemBlocks("CERTIFICATE");
     if (blocks.length === 0) {
-      const hint = this.has("PRIVATE KEY") ? ", only a private key" : "";
+      const hint = this.hasPemBlock("PRIVATE KEY") ? ", only a private key" : "";
       throw this.error(`no complete certificate in PEM format${hint}`);
     }
     try {
@@ -249,7 +254,7 @@ export class LoginFile {
   privateKey(): { readonly pem: string; readonly object: KeyObject } {
     const [pem] = this.#pemBlocks("PRIVATE KEY");
     if (pem === undefined) {
-      const hint = this.has("CERTIFICATE") ? ", only a certificate" : "";
+      const hint = this.hasPemBlock("CERTIFICATE") ? ", only a certificate" : "";
       throw this.error(`no complete private key in PEM format${hint}`);
     }
     if (/BEGIN ENCRYPTED|4,ENCRYPTED/.test(pem)) {

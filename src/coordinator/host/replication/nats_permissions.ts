@@ -8,7 +8,7 @@ import type { Millis } from "../../../base/process.ts";
 import { waitAtMost } from "../../../os/pause.ts";
 import { TransientError } from "../../../os/transient_error.ts";
 import { describeNatsError, findPermissionError, UnusableStoreError } from "./nats_errors.ts";
-import { entrySubject, PARTS, streamName } from "./stream_config.ts";
+import { entrySubject, STORE_PARTS, streamName } from "./stream_config.ts";
 
 /** How long to wait for rejections after the connected server has checked the permissions. */
 const REPLY_WAIT_MS: Millis = 500;
@@ -22,7 +22,7 @@ const REQUEST_TIMEOUT_MS: Millis = 30_000;
 /** @throws {UnusableStoreError} if the login may not create and write a group's store. */
 export async function requireWriteAccess(connection: NatsConnection, group: string): Promise<void> {
   await requirePublishAccess(connection, [
-    ...PARTS.map((part) => `$JS.API.STREAM.CREATE.${streamName(group, part)}`),
+    ...STORE_PARTS.map((part) => `$JS.API.STREAM.CREATE.${streamName(group, part)}`),
     entrySubject(group),
     `$KV.${group}.checkpoint`,
     `$KV.${group}.latest`,
@@ -34,12 +34,12 @@ export async function requireDeleteAccess(
   connection: NatsConnection,
   group: string,
 ): Promise<void> {
-  const subjects = PARTS.map((part) => `$JS.API.STREAM.DELETE.${streamName(group, part)}`);
+  const subjects = STORE_PARTS.map((part) => `$JS.API.STREAM.DELETE.${streamName(group, part)}`);
   await requirePublishAccess(connection, subjects);
 }
 
 /** @throws {UnusableStoreError} if the login may not subscribe to the subject. */
-export async function requireSubscribing(
+export async function requireSubscribeAccess(
   connection: NatsConnection,
   subject: string,
 ): Promise<void> {

@@ -26,9 +26,9 @@ import type {
   CoordinatorStats,
   RunningCoordinator,
 } from "../coordinator_events.ts";
-import { MachineClock, readBoot } from "../machine_clock.ts";
+import { bootIdOrRandom, MachineClock } from "../machine_clock.ts";
 import { listenForRequests, parseRequest } from "../request_connections.ts";
-import { findAcknowledgement, findFreeSpace, isUncertain } from "./acknowledgement.ts";
+import { detectDurability, findFreeSpace, isDurabilityUncertain } from "./acknowledgement.ts";
 import type { JetStream } from "./jet_stream.ts";
 import { relay } from "./relay.ts";
 
@@ -91,7 +91,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
    * @throws {Error} with a one-line message that names the address.
    */
   static async listen(address: Address, options: ReplicaHostOptions): Promise<ReplicaHost> {
-    const host = new ReplicaHost(options, await readBoot());
+    const host = new ReplicaHost(options, await bootIdOrRandom());
     const serve = (connection: TcpConnection) => host.#serve(connection);
     host.#server = await listenForRequests(
       address,
@@ -110,19 +110,19 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   }
 
   /** Reads the store, and follows the leader or becomes it. */
-  begin(): void {
+  start(): void {
     const { tdMs, jetStream, advertise } = this.#options;
     const name = crypto.randomUUID();
     const seed = crypto.getRandomValues(new Uint32Array(1))[0]!;
     this.#advertisedAddress = advertise(this.address);
     const options = { ...PUSH_OPTIONS, tdMs, name, seed, address: this.#advertisedAddress };
     jetStream.quota.query = () => findFreeSpace(jetStream, this.#options.monitors);
-    jetStream.answerPings(name, () => replica.pinged(this.#clock.now()));
+    jetStream.answerPings(name, () => replica.handlePing(this.#clock.now()));
     const replica = this.#replica = new Replica(options, this, this.#clock.now());
     this.#clock.subscribe(null, ({ at }, aheadMs) => replica.clockSetAhead(aheadMs, at));
     this.#backgroundWork = this.#watchServers();
     jetStream.onProblem = () => this.#reportStoreFailure();
-    jetStream.forbidden.catch(this.#fatalError.reject);
+    jetStream.permissionDenied.catch(this.#fatalError.reject);
   }
 
   get address(): Address {
@@ -146,7 +146,8 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     return {
       ...this.#server.counters,
       status: this.#activeCoordinator?.status() ?? null,
-      delivered: this.#deliveredInEarlierTerms + (this.#activeCoordinator?.core.delivered ?? 0),
+      delivered: this.#deliveredInEarlierTerms +
+        (this.#activeCoordinator?.core.deliveredCount ?? 0),
       storeFailure: this.#storeFailure,
     };
   }
@@ -167,7 +168,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   call(callId: number, call: Call): void {
     void this.#options.jetStream.perform(call).then((outcome) => {
       if (this.#closeController.signal.aborted) return;
-      this.#replica!.answered(callId, outcome, this.#clock.now());
+      this.#replica!.callCompleted(callId, outcome, this.#clock.now());
       this.#activeCoordinator?.afterTurn();
     }).catch(this.#fatalError.reject);
   }
@@ -185,10 +186,10 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
       onError: this.#fatalError.reject,
       now: () => this.#clock.now(),
       log: (term) => term.log,
-      confirm: (term, onConfirmed) => term.confirm(onConfirmed),
-      whyUnconfirmed: () =>
+      confirm: (term, onConfirmed) => term.confirmLeadership(onConfirmed),
+      describeConfirmationTimeout: () =>
         `${NO_LEADER_TEXTS.storeUnavailable}: ${this.#storeFailure ?? "the servers don't answer"}`,
-      describe: () => ({ acknowledgement: this.#acknowledgement, leader, location }),
+      storeStatusFields: () => ({ acknowledgement: this.#acknowledgement, leader, location }),
     });
   }
 
@@ -221,7 +222,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
 
   #changeRole(leader: Leader | null): void {
     if (this.#activeCoordinator !== null) {
-      this.#deliveredInEarlierTerms += this.#activeCoordinator.core.delivered;
+      this.#deliveredInEarlierTerms += this.#activeCoordinator.core.deliveredCount;
       this.#backgroundWork = Promise.all([this.#backgroundWork, this.#activeCoordinator.close()])
         .then(() => {});
     }
@@ -302,7 +303,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     const { host } = this.#advertisedAddress;
     if (address.host === host || isOwnHost(host)) return;
     this.#advertisedAddress = address;
-    this.#replica!.moved(address);
+    this.#replica!.setAddress(address);
   }
 
   async #watchServers(): Promise<void> {
@@ -315,11 +316,11 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
       await pause(POLL_INTERVAL_MS, signal)
     ) {
       try {
-        const acknowledgement = await findAcknowledgement(jetStream, monitors);
+        const acknowledgement = await detectDurability(jetStream, monitors);
         this.#checkAddress();
         await jetStream.quota.refresh();
         // A server that has just exited is still counted for a few seconds.
-        uncertainPolls = isUncertain(acknowledgement) ? uncertainPolls + 1 : 0;
+        uncertainPolls = isDurabilityUncertain(acknowledgement) ? uncertainPolls + 1 : 0;
         const hasChanged = acknowledgement.means !== this.#acknowledgement.means ||
           acknowledgement.servers?.length !== this.#acknowledgement.servers?.length;
         if (

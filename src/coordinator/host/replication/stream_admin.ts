@@ -29,18 +29,18 @@ import {
 } from "./nats_errors.ts";
 import { requireDeleteAccess, requireWriteAccess } from "./nats_permissions.ts";
 import {
-  DESCRIPTION,
+  describeIfForeign,
+  describeUnsafeSettings,
   entrySubject,
-  type Part,
-  PARTS,
-  spareEntries,
+  spareEntryCount,
+  STORE_PARTS,
+  type StorePart,
+  STREAM_DESCRIPTION,
   streamName,
-  whyForeign,
-  whyUnsafe,
 } from "./stream_config.ts";
 
 /** The servers' information about the stream and the bucket, or null if one doesn't exist. */
-export type Parts = Readonly<Record<Part, StreamInfo | null>>;
+export type StoreParts = Readonly<Record<StorePart, StreamInfo | null>>;
 
 /** The servers announce changes to a stream on the subject `<prefix>.<action>.<stream>`. */
 const ADVISORY_PREFIX = "$JS.EVENT.ADVISORY.STREAM";
@@ -75,12 +75,12 @@ export class StreamAdmin {
   readonly #manager: JetStreamManager;
   readonly #onChecked: () => void;
   /** The latest information about each part. */
-  readonly #latestInfo: Record<Part, StreamInfo | null> = { stream: null, bucket: null };
+  readonly #latestInfo: Record<StorePart, StreamInfo | null> = { stream: null, bucket: null };
   /**
    * The parts whose settings may have changed since they were fetched, each with a token that is
    * replaced on every change. Only the response to a request made after the change clears a part.
    */
-  readonly #staleParts = new Map<Part, symbol>(PARTS.map((part) => [part, Symbol()]));
+  readonly #staleParts = new Map<StorePart, symbol>(STORE_PARTS.map((part) => [part, Symbol()]));
   #unsafeReason: string | null = null;
   /** Whether a part of this store has been seen, even if it has since been deleted. */
   #hasExisted = false;
@@ -98,7 +98,7 @@ export class StreamAdmin {
     this.#client = client;
     this.#manager = manager;
     this.#onChecked = onChecked;
-    for (const part of PARTS) this.#subscribeToAdvisories(part);
+    for (const part of STORE_PARTS) this.#subscribeToAdvisories(part);
   }
 
   /** Returns why writing is unsafe according to the latest information, or null if it is safe. */
@@ -112,7 +112,7 @@ export class StreamAdmin {
   }
 
   /** Records that a part's settings may have changed. */
-  markStale(part: Part): void {
+  markStale(part: StorePart): void {
     this.#staleParts.set(part, Symbol());
   }
 
@@ -140,7 +140,7 @@ export class StreamAdmin {
   }
 
   /** @throws {Error} as a newer server would, if this is the next entry and it doesn't fit. */
-  async refuseOverflow(index: number, entryBytes: number): Promise<void> {
+  async throwIfOverflow(index: number, entryBytes: number): Promise<void> {
     const { config, state } = await this.#manager.streams.info(this.#location.name);
     const isFull = config.max_bytes > 0 &&
       state.bytes + entryBytes + RECORD_OVERHEAD_BYTES >= config.max_bytes;
@@ -153,7 +153,7 @@ export class StreamAdmin {
   }
 
   /**
-   * Whether this entry may use the slots that `spareEntries` reserves. If so, an entry with
+   * Whether this entry may use the slots that `spareEntryCount` reserves. If so, an entry with
    * messages or padding needs {@linkcode refuseSpareEntry}.
    */
   mayTakeSpareEntry(index: number): boolean {
@@ -164,7 +164,7 @@ export class StreamAdmin {
    * @throws {Error} as a server does at `max_msgs`, if this is the next entry and only reserved
    * slots are left.
    */
-  async refuseSpareEntry(index: number): Promise<void> {
+  async throwIfSpareEntry(index: number): Promise<void> {
     const info = await this.#fetchInfo("stream");
     if (info?.state.last_seq === index - 1 && takesSpareEntry(info, index)) {
       throw new Error("maximum messages exceeded");
@@ -189,15 +189,15 @@ export class StreamAdmin {
    * Fetches both parts, and refuses any that doesn't belong to this group. Their settings may be
    * unsafe.
    */
-  async inspect(): Promise<Parts> {
+  async inspect(): Promise<StoreParts> {
     const [stream, bucket] = await Promise.all([
       this.#fetchInfo("stream"),
       this.#fetchInfo("bucket"),
     ]);
-    const parts: Parts = { stream, bucket };
-    for (const part of PARTS) {
+    const parts: StoreParts = { stream, bucket };
+    for (const part of STORE_PARTS) {
       const reason = parts[part] &&
-        whyForeign(this.#location.name, part, { ...parts[part].config });
+        describeIfForeign(this.#location.name, part, { ...parts[part].config });
       if (reason !== null) throw new UnusableStoreError(reason);
     }
     this.#hasExisted ||= stream !== null || bucket !== null;
@@ -208,7 +208,7 @@ export class StreamAdmin {
    * The number of replicas for a new stream: three in a cluster, or five if that many servers are
    * configured.
    */
-  get newReplicas(): number {
+  get newReplicaCount(): number {
     return !this.#connection.info?.cluster ? 1 : this.#location.servers.length < 5 ? 3 : 5;
   }
 
@@ -224,13 +224,13 @@ export class StreamAdmin {
       await this.#checkSimilarNames();
       await requireWriteAccess(this.#connection, name);
     }
-    const replicas = stream?.config.num_replicas ?? this.newReplicas;
+    const replicas = stream?.config.num_replicas ?? this.newReplicaCount;
     await this.#checkAccountLimits(replicas, stream === null && bucket === null);
     try {
       if (stream === null) {
         await this.#manager.streams.add({
           name,
-          description: DESCRIPTION,
+          description: STREAM_DESCRIPTION,
           subjects: [entrySubject(name)],
           num_replicas: replicas,
           storage: StorageType.File,
@@ -250,7 +250,7 @@ export class StreamAdmin {
 
   /** Does nothing if the bucket exists. */
   async #createBucket(replicas: number): Promise<void> {
-    const options = { description: DESCRIPTION, replicas, history: 1, allow_direct: false };
+    const options = { description: STREAM_DESCRIPTION, replicas, history: 1, allow_direct: false };
     await new Kvm(this.#client).create(this.#location.name, options);
   }
 
@@ -264,14 +264,14 @@ export class StreamAdmin {
     const { name } = this.#location;
     const { stream, bucket } = await this.inspect();
     const isNew = stream === null && bucket === null;
-    const replicas = this.newReplicas;
+    const replicas = this.newReplicaCount;
     if (!this.#hasExisted) await this.#checkSimilarNames();
     await requireWriteAccess(this.#connection, name);
     if (!isNew) await requireDeleteAccess(this.#connection, name);
     await this.#checkAccountLimits(replicas, isNew);
     await this.#requireSpace(bytes, stream);
     if (bucket !== null) {
-      if (whyUnsafe(name, "bucket", { ...bucket.config }, replicas) === null) return;
+      if (describeUnsafeSettings(name, "bucket", { ...bucket.config }, replicas) === null) return;
       await this.#delete(streamName(name, "bucket"));
     }
     await this.#createBucket(replicas).catch((error) => {
@@ -282,7 +282,7 @@ export class StreamAdmin {
 
   /** Refuses a stream of this size that wouldn't fit even without the old one. */
   async #requireSpace(bytes: number, oldStream: StreamInfo | null): Promise<void> {
-    const replicas = this.newReplicas;
+    const replicas = this.newReplicaCount;
     const freedBytes = oldStream === null
       ? 0
       : oldStream.state.bytes * oldStream.config.num_replicas / replicas;
@@ -306,7 +306,7 @@ export class StreamAdmin {
    * cluster, where they may be on other servers.
    */
   async #unreservedBytes(): Promise<number> {
-    if (this.newReplicas > 1) return 0;
+    if (this.newReplicaCount > 1) return 0;
     let bytes = 0;
     const streams = await ifPermitted(() => Array.fromAsync(this.#manager.streams.list())) ?? [];
     for (const { config: { name, storage, max_bytes }, state } of streams) {
@@ -329,8 +329,8 @@ export class StreamAdmin {
     if (parts.stream === null && parts.bucket === null) return;
     await requireWriteAccess(this.#connection, this.#location.name);
     await requireDeleteAccess(this.#connection, this.#location.name);
-    await this.#checkAccountLimits(this.newReplicas, false);
-    if (this.newReplicas > 1) await this.#tryPlacement();
+    await this.#checkAccountLimits(this.newReplicaCount, false);
+    if (this.newReplicaCount > 1) await this.#tryPlacement();
     for (const part of ["bucket", "stream"] as const) {
       if (parts[part] !== null) await this.#delete(streamName(this.#location.name, part));
     }
@@ -341,7 +341,7 @@ export class StreamAdmin {
    * before any later write is confirmed. Without the permission to subscribe, only the periodic
    * inspections find it.
    */
-  #subscribeToAdvisories(part: Part): void {
+  #subscribeToAdvisories(part: StorePart): void {
     // An election can lose an advisory. The bucket's elections are ignored, because they must not
     // delay entries.
     const actions = ["CREATED", "UPDATED", ...(part === "stream" ? ["LEADER_ELECTED"] : [])];
@@ -354,7 +354,7 @@ export class StreamAdmin {
     });
   }
 
-  async #fetchInfo(part: Part): Promise<StreamInfo | null> {
+  async #fetchInfo(part: StorePart): Promise<StreamInfo | null> {
     const token = this.#staleParts.get(part);
     const fetchInfo = () => this.#manager.streams.info(streamName(this.#location.name, part));
     const info = await fetchInfo().catch(async (error) => {
@@ -374,13 +374,14 @@ export class StreamAdmin {
     return info;
   }
 
-  #findProblem(part: Part): string | null {
+  #findProblem(part: StorePart): string | null {
     const info = this.#latestInfo[part];
     if (info === null) return null; // The replication protocol handles a missing part.
     const { name } = this.#location;
     const settings = { ...info.config };
     const streamReplicas = this.#latestInfo.stream?.config.num_replicas ?? 1;
-    return whyForeign(name, part, settings) ?? whyUnsafe(name, part, settings, streamReplicas);
+    return describeIfForeign(name, part, settings) ??
+      describeUnsafeSettings(name, part, settings, streamReplicas);
   }
 
   /**
@@ -388,7 +389,7 @@ export class StreamAdmin {
    * system ignores case, as is usual on macOS and Windows. Clients can't detect that.
    */
   async #checkSimilarNames(): Promise<void> {
-    const ownNames = PARTS.map((part) => streamName(this.#location.name, part));
+    const ownNames = STORE_PARTS.map((part) => streamName(this.#location.name, part));
     const names = await ifPermitted(() => Array.fromAsync(this.#manager.streams.names())) ?? [];
     const similarName = names.find((name) =>
       ownNames.some((ownName) => ownName !== name && ownName.toLowerCase() === name.toLowerCase())
@@ -410,13 +411,18 @@ export class StreamAdmin {
     const { streams } = this.#manager;
     const name = this.#location.name + TEMP_STREAM_SUFFIX;
     const subjects = [`mpcomm.${this.#location.name}.trial`];
-    const replicas = this.newReplicas;
+    const replicas = this.newReplicaCount;
     try {
       // A killed command may have left it behind. This also tests the permission to delete it.
       await streams.delete(name).catch((error) => {
         if (apiErrorCode(error) !== JetStreamApiCodes.StreamNotFound) throw error;
       });
-      await streams.add({ name, description: DESCRIPTION, subjects, num_replicas: replicas });
+      await streams.add({
+        name,
+        description: STREAM_DESCRIPTION,
+        subjects,
+        num_replicas: replicas,
+      });
       try {
         // Reserve with an update, because creating a stream with `max_bytes` would count the old
         // stream's data as used.
@@ -460,12 +466,14 @@ export class StreamAdmin {
           "mpcomm sets none: remove that requirement",
       );
     }
-    if (!isNew || limits.max_streams <= 0 || streams + PARTS.length <= limits.max_streams) return;
+    if (!isNew || limits.max_streams <= 0 || streams + STORE_PARTS.length <= limits.max_streams) {
+      return;
+    }
     // Another coordinator may be creating this same store.
     if (await this.#fetchInfo("stream") !== null) return;
     throw new UnusableStoreError(
       `the NATS account has ${streams} of its ${limits.max_streams} streams (max_streams), and a ` +
-        `store needs ${PARTS.length}: raise that limit`,
+        `store needs ${STORE_PARTS.length}: raise that limit`,
     );
   }
 }
@@ -475,7 +483,7 @@ export class StreamAdmin {
  */
 function takesSpareEntry({ config, state }: StreamInfo, index: number): boolean {
   const count = state.messages + index - state.last_seq;
-  return config.max_msgs > 0 && count > config.max_msgs - spareEntries(config.max_msgs);
+  return config.max_msgs > 0 && count > config.max_msgs - spareEntryCount(config.max_msgs);
 }
 
 /**

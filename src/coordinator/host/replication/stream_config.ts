@@ -9,7 +9,7 @@
 import { MAX_ENTRY_BYTES } from "../../../persistent/protocol/replication/limits.ts";
 
 /** Marks mpcomm's streams and buckets, and records their format. */
-export const DESCRIPTION = "A part of an mpcomm coordinator's store, format 1";
+export const STREAM_DESCRIPTION = "A part of an mpcomm coordinator's store, format 1";
 
 /** The size of the largest entry with its headers. */
 export const MAX_PUBLICATION_BYTES = MAX_ENTRY_BYTES + 128;
@@ -21,22 +21,22 @@ const MAX_SPARE_ENTRIES = 256;
 const MIN_SAFE_MAX_MSGS = 128;
 
 /** The two parts of a store. To the servers, a bucket is a stream too. */
-export const PARTS = ["stream", "bucket"] as const;
-export type Part = (typeof PARTS)[number];
+export const STORE_PARTS = ["stream", "bucket"] as const;
+export type StorePart = (typeof STORE_PARTS)[number];
 
 /** A stream's configuration as the servers report it, including fields that the client doesn't know. */
-export type Settings = Readonly<Record<string, unknown>>;
+export type StreamSettings = Readonly<Record<string, unknown>>;
 
 export function entrySubject(group: string): string {
   return `mpcomm.${group}.entries`;
 }
 
 /** Returns the name of the stream behind a part. */
-export function streamName(group: string, part: Part): string {
+export function streamName(group: string, part: StorePart): string {
   return part === "stream" ? group : `KV_${group}`;
 }
 
-function partSubject(group: string, part: Part): string {
+function partSubject(group: string, part: StorePart): string {
   return part === "stream" ? entrySubject(group) : `$KV.${group}.>`;
 }
 
@@ -44,15 +44,19 @@ function partSubject(group: string, part: Part): string {
  * Returns why a stream with a part's name isn't that part, or null if it is. The name alone proves
  * nothing: the bucket of the group `shop` and the stream of the group `KV_shop` have the same name.
  */
-export function whyForeign(group: string, part: Part, settings: Settings): string | null {
+export function describeIfForeign(
+  group: string,
+  part: StorePart,
+  settings: StreamSettings,
+): string | null {
   const hasSubject = (subject: string) =>
     Array.isArray(settings.subjects) && settings.subjects.includes(subject);
   const subject = partSubject(group, part);
   const partName = `the ${part} ${group}`;
   const advice = "end the URL with another /NAME";
-  if (settings.description !== DESCRIPTION) {
+  if (settings.description !== STREAM_DESCRIPTION) {
     const remedy = hasSubject(entrySubject(group))
-      ? `, or set its description back to "${DESCRIPTION}" if that was edited`
+      ? `, or set its description back to "${STREAM_DESCRIPTION}" if that was edited`
       : "";
     return `${partName} belongs to another program, or another version of mpcomm: ${advice}${remedy}`;
   }
@@ -67,8 +71,8 @@ export function whyForeign(group: string, part: Part, settings: Settings): strin
 /** The inputs of a rule besides the value of its field. */
 interface RuleContext {
   readonly group: string;
-  readonly part: Part;
-  readonly settings: Settings;
+  readonly part: StorePart;
+  readonly settings: StreamSettings;
   /** The number of servers that have the group's entries. */
   readonly streamReplicas: number;
 }
@@ -96,7 +100,7 @@ function oneOf(
     isZero(value) || safe.includes(value as string) ? null : `${consequence}: ${remedy}`;
 }
 
-function onlyFor(part: Part, rule: Rule): Rule {
+function onlyFor(part: StorePart, rule: Rule): Rule {
   return (value, context) => context.part === part ? rule(value, context) : null;
 }
 
@@ -213,10 +217,10 @@ const UNKNOWN_SETTING_RULE: Rule = mustBeUnset(
  *
  * @param streamReplicas `num_replicas` of the group's stream.
  */
-export function whyUnsafe(
+export function describeUnsafeSettings(
   group: string,
-  part: Part,
-  settings: Settings,
+  part: StorePart,
+  settings: StreamSettings,
   streamReplicas: number,
 ): string | null {
   const context: RuleContext = { group, part, settings, streamReplicas };
@@ -236,12 +240,12 @@ export function whyUnsafe(
  * Returns how many of a stream's `max_msgs` are reserved for entries without messages. The leader's
  * padding can't serve that purpose, since it has many bytes but few entries.
  */
-export function spareEntries(maxMessages: number): number {
+export function spareEntryCount(maxMessages: number): number {
   return Math.min(Math.floor(maxMessages / 2), MAX_SPARE_ENTRIES);
 }
 
 /** Returns a warning for each setting that is safe, but keeps a full stream from recovering. */
-export function whyStuckWhenFull(group: string, settings: Settings): string[] {
+export function describeFullStreamRisks(group: string, settings: StreamSettings): string[] {
   const { deny_delete: deniesDelete, max_msgs: maxMessages } = settings;
   const reasons: string[] = [];
   if (deniesDelete === true) {

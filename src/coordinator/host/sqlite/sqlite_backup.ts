@@ -10,8 +10,13 @@ import type { DatabaseSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { verifyChecksum as verifyRow } from "./row_checksum.ts";
 import { StoreError } from "./sqlite_errors.ts";
-import { iterateRows, type PageRow, prepareAnswers, prepareMessages } from "./sqlite_queries.ts";
-import { hasTable, pragma } from "./sqlite_schema.ts";
+import {
+  iterateRows,
+  type PageRow,
+  prepareAnswerQuery,
+  prepareMessageQuery,
+} from "./sqlite_queries.ts";
+import { hasTable, readPragma } from "./sqlite_schema.ts";
 
 const ROWS_PER_STEP = 256;
 
@@ -25,18 +30,18 @@ const PAGE_COLUMNS: ReadonlyMap<string, string> = new Map([
 export type Steps<T = void> = Generator<void, T>;
 
 /** Whether this is a backup that no coordinator has used yet. */
-export function hasChecksum(db: DatabaseSync): boolean {
+export function hasBackupChecksum(db: DatabaseSync): boolean {
   return hasTable(db, "backup");
 }
 
 /** Adds the checksum to a complete backup. */
-export function* addChecksum(db: DatabaseSync): Steps {
+export function* addBackupChecksum(db: DatabaseSync): Steps {
   db.exec("CREATE TABLE backup (checksum INTEGER NOT NULL) STRICT");
   db.prepare("INSERT INTO backup VALUES (?)").run(yield* computeBackupChecksum(db));
 }
 
 /** Turns a backup into an ordinary store, in the open transaction. */
-export function dropChecksum(db: DatabaseSync): void {
+export function dropBackupChecksum(db: DatabaseSync): void {
   db.exec("DROP TABLE backup");
 }
 
@@ -45,8 +50,9 @@ export function dropChecksum(db: DatabaseSync): void {
  *
  * @throws {Error} if the backup has changed.
  */
-export function* verifyChecksum(db: DatabaseSync, path: string): Steps {
-  const isTruncated = Deno.statSync(path).size < pragma(db, "page_count") * pragma(db, "page_size");
+export function* verifyBackupChecksum(db: DatabaseSync, path: string): Steps {
+  const isTruncated =
+    Deno.statSync(path).size < readPragma(db, "page_count") * readPragma(db, "page_size");
   const storedChecksum = db.prepare("SELECT checksum FROM backup").get()?.checksum;
   // A corrupt key in a b-tree would make a search skip rows that a scan finds.
   const isIntact = !isTruncated && db.prepare("PRAGMA quick_check(1)").get()!.quick_check === "ok";
@@ -60,8 +66,8 @@ export function* verifyChecksum(db: DatabaseSync, path: string): Steps {
  * @throws {Error} if the backup has changed.
  */
 export function verifyBackup(db: DatabaseSync, path: string): void {
-  Array.from(verifyChecksum(db, path));
-  for (const rows of [prepareMessages(db), prepareAnswers(db)]) {
+  Array.from(verifyBackupChecksum(db, path));
+  for (const rows of [prepareMessageQuery(db), prepareAnswerQuery(db)]) {
     for (const { last, at, page, checksum } of iterateRows<PageRow>(rows, 0)) {
       verifyRow(checksum, [last, at, page]);
     }

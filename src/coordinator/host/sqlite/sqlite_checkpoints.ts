@@ -6,10 +6,10 @@
 
 import type { DatabaseSync } from "node:sqlite";
 import { CheckpointThread } from "./sqlite_checkpoint_thread.ts";
-import { SETTINGS, type WriterConnection } from "./sqlite_connection.ts";
-import { mayBeFull } from "./sqlite_errors.ts";
+import { WRITER_PRAGMAS, type WriterConnection } from "./sqlite_connection.ts";
+import { mayBeDiskFull } from "./sqlite_errors.ts";
 import { fileSizeLimit } from "./sqlite_reserve.ts";
-import { addOptionalTables, pragma } from "./sqlite_schema.ts";
+import { addOptionalTables, readPragma } from "./sqlite_schema.ts";
 import type { DiskSpace } from "./sqlite_space.ts";
 import { newStampId, readMainStamp, readStamp, type Stamp, writeStamp } from "./sqlite_stamp.ts";
 import type { Transactions } from "./sqlite_transactions.ts";
@@ -73,7 +73,7 @@ export class Checkpointer {
     this.#listener = listener;
     this.#mainStampId = readMainStamp(connection.realPath).id;
     this.#latestStampId = readStamp(this.#db).id;
-    this.#schemaCookie = pragma(this.#db, "schema_version");
+    this.#schemaCookie = readPragma(this.#db, "schema_version");
     this.#transactions.onWalTruncated = () => this.#stampState = null;
     this.readFileSizeLimit();
   }
@@ -102,7 +102,7 @@ export class Checkpointer {
   get isDue(): boolean {
     const { log, checkpointed } = this.#transactions.wal;
     if (this.#blockedAtFrame !== null) return log - this.#blockedAtFrame >= CHECKPOINT_FRAMES;
-    const frames = this.#space.isShort ? CHECKPOINT_FRAMES_WHEN_FULL : CHECKPOINT_FRAMES;
+    const frames = this.#space.isLowOnSpace ? CHECKPOINT_FRAMES_WHEN_FULL : CHECKPOINT_FRAMES;
     return log - checkpointed >= Math.min(frames, this.#limitFrames);
   }
 
@@ -145,7 +145,7 @@ export class Checkpointer {
     try {
       this.#checkpoint("open");
     } catch (error) {
-      if (!mayBeFull(error)) throw error;
+      if (!mayBeDiskFull(error)) throw error;
       // The WAL may have no room for the stamp until it is restarted.
       if (this.#copyWal()) this.#checkpoint("open");
     }
@@ -165,7 +165,7 @@ export class Checkpointer {
 
   #checkpoint(finalState: "open" | "closed"): void {
     if (this.#latestStampId === this.#mainStampId) this.#latestStampId = newStampId();
-    const walLimitBytes = this.#space.isShort
+    const walLimitBytes = this.#space.isLowOnSpace
       ? MAX_WAL_BYTES_WHEN_FULL
       : Math.max(MAX_WAL_BYTES, this.#connection.walBytes - MAX_WAL_BYTES);
     this.#listener.onCheckpoint(this.#latestStampId);
@@ -192,7 +192,7 @@ export class Checkpointer {
       if (this.#stampState === null) addOptionalTables(this.#db);
       write?.();
       writeStamp(this.#db, { id: this.#latestStampId, previous: this.#mainStampId, state });
-      cookie = pragma(this.#db, "schema_version");
+      cookie = readPragma(this.#db, "schema_version");
     });
     this.#schemaCookie = cookie;
     this.#stampState = state;
@@ -211,9 +211,9 @@ export class Checkpointer {
   #checkpointInBackground(): void {
     const transactions = this.#transactions;
     const checkpointedBefore = transactions.wal.checkpointed;
-    const sql = `${SETTINGS} PRAGMA wal_checkpoint(PASSIVE)`;
+    const sql = `${WRITER_PRAGMAS} PRAGMA wal_checkpoint(PASSIVE)`;
     this.#thread.run(this.#connection.realPath, sql, () => {
-      if (!this.#db.isOpen || transactions.lost !== null) return;
+      if (!this.#db.isOpen || transactions.lostError !== null) return;
       transactions.rollBack(); // The WAL's position can only be read between transactions.
       this.#blockedAtFrame = transactions.wal.log;
       if (transactions.wal.checkpointed > checkpointedBefore) this.#listener.onBackgroundProgress();

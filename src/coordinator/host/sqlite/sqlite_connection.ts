@@ -8,15 +8,15 @@
 
 import { realpathSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
-import { dropChecksum, hasChecksum, verifyBackup } from "./sqlite_backup.ts";
+import { dropBackupChecksum, hasBackupChecksum, verifyBackup } from "./sqlite_backup.ts";
 import {
   damagedError,
-  mayBeFull,
-  openingError,
-  storeError,
+  mayBeDiskFull,
   StoreInUseError,
+  toOpeningError,
+  toStoreError,
 } from "./sqlite_errors.ts";
-import { isOpenHere, lockWal, trackOpen } from "./sqlite_open.ts";
+import { isOpenInProcess, lockWal, trackOpen } from "./sqlite_open.ts";
 import {
   pathExists,
   type PreparedFiles,
@@ -27,19 +27,19 @@ import {
 import { DiskReserve } from "./sqlite_reserve.ts";
 import {
   addOptionalTables,
-  checkContents,
   createIfEmpty,
   IN_MEMORY,
-  migrate,
-  pragma,
+  migrateFormat1,
+  quickCheck,
   readFormat,
+  readPragma,
 } from "./sqlite_schema.ts";
 import {
   isBeforeFirstCheckpoint,
-  isCopyOfRunning,
+  isCopyOfRunningStore,
   readStamp,
   usesWal,
-  walBytes,
+  walSizeBytes,
   writeStamp,
 } from "./sqlite_stamp.ts";
 import { Transactions } from "./sqlite_transactions.ts";
@@ -49,7 +49,7 @@ const BUSY_TIMEOUT_MS = 50;
 const OPENING_BUSY_TIMEOUT_MS = 200;
 
 /** The settings of every connection that writes or checkpoints. */
-export const SETTINGS = `
+export const WRITER_PRAGMAS = `
   PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = 0; PRAGMA cache_size = -4096;
   -- On macOS, fsync leaves data in the drive's cache. Elsewhere these do nothing.
   PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON;
@@ -114,7 +114,9 @@ export class WriterConnection {
     try {
       return existed ? retryIfFull(path, attempt) : attempt(false);
     } catch (error) {
-      const storeFailure = isOpenHere(path) ? storeError(error, path) : openingError(error, path);
+      const storeFailure = isOpenInProcess(path)
+        ? toStoreError(error, path)
+        : toOpeningError(error, path);
       const mustKeepFiles = existed || storeFailure instanceof StoreInUseError;
       if (!mustKeepFiles) {
         removeFiles(path, preparedFiles === null ? [""] : ["", "-wal", "-shm", "-journal"]);
@@ -143,24 +145,24 @@ export class WriterConnection {
     if (isExclusive) db.exec("PRAGMA locking_mode = EXCLUSIVE");
     // This pragma writes to the file immediately, so only set it on an empty one.
     if (!preparedFiles?.hasStore) db.exec("PRAGMA auto_vacuum = INCREMENTAL");
-    db.exec(SETTINGS);
+    db.exec(WRITER_PRAGMAS);
     if (usesWal(db)) this.#lock(resources);
     db.exec("BEGIN IMMEDIATE");
     this.isNew = createIfEmpty(db);
-    this.pageBytes = pragma(db, "page_size");
+    this.pageBytes = readPragma(db, "page_size");
     this.isOlderCopy = (preparedFiles?.incomplete ?? null) !== null ||
-      isCopyOfRunning(db, this.realPath);
-    const isTruncated = preparedFiles?.hasStore && !walBytes(this.realPath) &&
+      isCopyOfRunningStore(db, this.realPath);
+    const isTruncated = preparedFiles?.hasStore && !walSizeBytes(this.realPath) &&
       Deno.statSync(path).size % this.pageBytes !== 0;
     if (isTruncated) throw damagedError(path);
-    checkContents(db, path);
-    if (hasChecksum(db)) {
+    quickCheck(db, path);
+    if (hasBackupChecksum(db)) {
       if (!fresh) verifyBackup(db, path);
-      dropChecksum(db);
+      dropBackupChecksum(db);
     }
     if (readFormat(db, path) === 1) {
       if (!fresh && isBeforeFirstCheckpoint(db)) this.warnings.push(formatIncompleteWarning(path));
-      migrate(db);
+      migrateFormat1(db);
     }
     this.transactions = new Transactions(db, path, this.realPath);
     this.#resources = resources.move();
@@ -217,14 +219,14 @@ function retryIfFull<T>(path: string, attempt: (isExclusive: boolean) => T): T {
   try {
     return attempt(false);
   } catch (error) {
-    if (!mayBeFull(error)) throw error;
+    if (!mayBeDiskFull(error)) throw error;
   }
   const reserve = new DiskReserve(realpathSync(path));
   reserve.release();
   try {
     return attempt(false);
   } catch (error) {
-    if (!mayBeFull(error)) throw error;
+    if (!mayBeDiskFull(error)) throw error;
     // There is no space for the WAL's index. With an exclusive lock, SQLite keeps it in memory.
     return attempt(true);
   } finally {

@@ -1,15 +1,15 @@
 /** Describes failures of a store's file in one line that names the file. */
 
 import { existsSync, realpathSync } from "node:fs";
-import { fileReason } from "../../../os/files.ts";
+import { describeFileError } from "../../../os/files.ts";
 import { shellQuote } from "../../../os/shell_quote.ts";
 import { TransientError } from "../../../os/transient_error.ts";
 import { directoryPrefix } from "../../../persistent/host/file_paths.ts";
 import { ChecksumError } from "./row_checksum.ts";
 
 const DAMAGED_REASON = "the store is damaged";
-export const IN_USE = "another process is using this store";
-export const DISK_FULL = "the disk is full";
+export const IN_USE_REASON = "another process is using this store";
+export const DISK_FULL_REASON = "the disk is full";
 const IO_ERROR_REASON = "the disk can't be read or written";
 
 /** How to report one of SQLite's errors. Deno exposes its message, but not its code. */
@@ -26,10 +26,10 @@ const NO_ACCESS_PATTERN = /^(unable to open database file|attempt to write a rea
 const ERROR_MAPPINGS: readonly ErrorMapping[] = [
   {
     pattern: /^(database is locked|locking protocol)/,
-    reason: IN_USE,
+    reason: IN_USE_REASON,
     isTransient: true,
   },
-  { pattern: /^database or disk is full/, reason: DISK_FULL, isTransient: true },
+  { pattern: /^database or disk is full/, reason: DISK_FULL_REASON, isTransient: true },
   { pattern: /^disk I\/O error/, reason: IO_ERROR_REASON, isTransient: true },
   { pattern: /^out of memory/, reason: "out of memory", isTransient: true },
   { pattern: NO_ACCESS_PATTERN, reason: "the file can't be opened for writing", isTransient: true },
@@ -50,8 +50,8 @@ export class StoreError extends Error {}
 
 /** Another process holds a lock on the store. */
 export class StoreInUseError extends StoreError {
-  constructor(path: string, cause: unknown = new TransientError(IN_USE)) {
-    super(`${path}: ${IN_USE}`, { cause });
+  constructor(path: string, cause: unknown = new TransientError(IN_USE_REASON)) {
+    super(`${path}: ${IN_USE_REASON}`, { cause });
   }
 }
 
@@ -63,7 +63,7 @@ export class IncompleteStoreError extends StoreError {
   readonly kind: Incompleteness;
 
   constructor(path: string, kind: Incompleteness) {
-    const repair = repairCommand(path);
+    const repair = formatRepairCommand(path);
     const reasons = {
       "missing-wal":
         `an incomplete copy: its latest changes are in ${path}-wal, which is missing ` +
@@ -80,14 +80,16 @@ export class IncompleteStoreError extends StoreError {
 }
 
 /** Returns the command that repairs the store at `path`, in backticks. */
-export function repairCommand(path: string): string {
+export function formatRepairCommand(path: string): string {
   return `\`mpcomm coordinator check --repair ${shellQuote(path)}\``;
 }
 
 /** Returns the error for damage that needs a repair or a restore. */
 export function damagedError(path: string, cause?: unknown): StoreError {
   const detail = cause instanceof ChecksumError ? ": a row doesn't match its checksum" : "";
-  const message = `${path}: ${DAMAGED_REASON}${detail}; ${repairCommand(path)} saves what is left`;
+  const message = `${path}: ${DAMAGED_REASON}${detail}; ${
+    formatRepairCommand(path)
+  } saves what is left`;
   return new StoreError(message, { cause });
 }
 
@@ -97,29 +99,29 @@ export function transientError(path: string, reason: string): StoreError {
 }
 
 /** Converts an error to a one-line message about the store at `path`. */
-export function storeError(error: unknown, path: string): Error {
+export function toStoreError(error: unknown, path: string): Error {
   if (error instanceof StoreError) return error;
   const [sqliteMessage] = (error as Error).message.split("\n");
   const isUnreadable = error instanceof SyntaxError || error instanceof TypeError;
   const mapping = ERROR_MAPPINGS.find(({ pattern }) => pattern.test(sqliteMessage!));
   if (isUnreadable || mapping?.reason === DAMAGED_REASON) return damagedError(path, error);
   const cause = mapping?.isTransient ? new TransientError(sqliteMessage, { cause: error }) : error;
-  if (mapping?.reason === IN_USE) return new StoreInUseError(path, cause);
+  if (mapping?.reason === IN_USE_REASON) return new StoreInUseError(path, cause);
   return new StoreError(`${path}: ${mapping?.reason ?? sqliteMessage}`, { cause });
 }
 
-/** Like `storeError`, for a file system error. */
-export function fileError(error: unknown, path: string): Error {
+/** Like `toStoreError`, for a file system error. */
+export function toFileError(error: unknown, path: string): Error {
   if (error instanceof StoreError) return error;
-  return new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
+  return new StoreError(`${path}: ${describeFileError(error)}`, { cause: error });
 }
 
 /**
- * Like `storeError`, for a store that couldn't be opened for writing and that this process has
+ * Like `toStoreError`, for a store that couldn't be opened for writing and that this process has
  * closed.
  */
-export function openingError(error: unknown, path: string): Error {
-  return (isNoAccess(error) ? diagnoseAccess(path) : null) ?? storeError(error, path);
+export function toOpeningError(error: unknown, path: string): Error {
+  return (isNoAccess(error) ? diagnoseAccess(path) : null) ?? toStoreError(error, path);
 }
 
 /** Whether SQLite couldn't create one of a store's files, or open it for writing. */
@@ -131,9 +133,9 @@ export function isNoAccess(error: unknown): boolean {
  * Whether SQLite may have failed for lack of space. It reports a quota or a file size limit as an I/O
  * error.
  */
-export function mayBeFull(error: unknown): boolean {
+export function mayBeDiskFull(error: unknown): boolean {
   const mapping = ERROR_MAPPINGS.find(({ pattern }) => pattern.test((error as Error).message));
-  return mapping?.reason === DISK_FULL || mapping?.reason === IO_ERROR_REASON;
+  return mapping?.reason === DISK_FULL_REASON || mapping?.reason === IO_ERROR_REASON;
 }
 
 /**
@@ -141,7 +143,7 @@ export function mayBeFull(error: unknown): boolean {
  * too many open files. Returns null if it is writable or doesn't exist. SQLite must not have it
  * open, because closing any descriptor of a file releases the process's locks on it.
  */
-export function writeError(file: string): Error | null {
+export function probeWritable(file: string): Error | null {
   try {
     // Deno's `access` only looks at the mode bits. Opening a pipe would block.
     if (Deno.statSync(file).isFile) Deno.openSync(file, { write: true }).close();
@@ -159,9 +161,9 @@ export function requireWritable(path: string): void {
 }
 
 function probeStoreWritable(path: string): Error | null {
-  let error = writeError(path);
+  let error = probeWritable(path);
   const realPath = existsSync(path) ? realpathSync(path) : path;
-  for (const suffix of ["-wal", "-shm", "-journal"]) error ??= writeError(realPath + suffix);
+  for (const suffix of ["-wal", "-shm", "-journal"]) error ??= probeWritable(realPath + suffix);
   return error;
 }
 
@@ -181,6 +183,6 @@ function diagnoseAccess(path: string): Error | null {
 function describeWriteError(error: unknown, file: string, permissionReason: string): StoreError {
   const reason = error instanceof Deno.errors.PermissionDenied
     ? permissionReason
-    : fileReason(error);
+    : describeFileError(error);
   return new StoreError(`${file}: ${reason}`, { cause: error });
 }

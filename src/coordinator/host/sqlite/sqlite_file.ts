@@ -13,10 +13,10 @@
 import type { DatabaseSync } from "node:sqlite";
 import { Checkpointer } from "./sqlite_checkpoints.ts";
 import { type FileOptions, WriterConnection } from "./sqlite_connection.ts";
-import { mayBeFull, storeError, transientError } from "./sqlite_errors.ts";
+import { mayBeDiskFull, toStoreError, transientError } from "./sqlite_errors.ts";
 import { type ExpectedFiles, FileGuard, StoreLostError } from "./sqlite_guard.ts";
 import { DiskReserve, fileSizeLimit } from "./sqlite_reserve.ts";
-import { pragma } from "./sqlite_schema.ts";
+import { readPragma } from "./sqlite_schema.ts";
 import { describeSizeLimit, DiskSpace } from "./sqlite_space.ts";
 import { readStamp, writeStamp } from "./sqlite_stamp.ts";
 import type { Transactions } from "./sqlite_transactions.ts";
@@ -121,8 +121,8 @@ export class StoreFile {
       try {
         this.#commit(write);
       } catch (error) {
-        if (this.#disk === null || !mayBeFull(error)) throw error;
-        this.space.free();
+        if (this.#disk === null || !mayBeDiskFull(error)) throw error;
+        this.space.freeUpSpace();
         this.#commit(write);
       }
       this.#writeFailure = null;
@@ -132,7 +132,7 @@ export class StoreFile {
       throw storeFailure;
     } finally {
       // When space is short, checkpoint now, before `endBatch` reclaims the reserve that it needs.
-      if (this.space.isShort) this.#prepareNextTransaction();
+      if (this.space.isLowOnSpace) this.#prepareNextTransaction();
       else this.afterCommit(this.#prepareNextTransaction);
       this.space.endBatch();
     }
@@ -155,10 +155,10 @@ export class StoreFile {
   #toStoreError(error: unknown): Error {
     const { walBytes, pageBytes } = this.#connection;
     const largestFileBytes = Math.max(this.#disk?.guard.mainBytes ?? 0, walBytes);
-    const isAtLimit = mayBeFull(error) && largestFileBytes + pageBytes > fileSizeLimit();
+    const isAtLimit = mayBeDiskFull(error) && largestFileBytes + pageBytes > fileSizeLimit();
     return isAtLimit
       ? transientError(this.path, describeSizeLimit())
-      : storeError(error, this.path);
+      : toStoreError(error, this.path);
   }
 
   // --- checking the files
@@ -170,7 +170,7 @@ export class StoreFile {
 
   #checkFiles(isThorough: boolean = false): "moved" | "present" {
     const transactions = this.#transactions;
-    if (transactions.lost !== null) throw transactions.lost;
+    if (transactions.lostError !== null) throw transactions.lostError;
     if (this.#disk === null) return "present";
     const { guard, checkpointer } = this.#disk;
     const { pageBytes } = this.#connection;
@@ -181,14 +181,14 @@ export class StoreFile {
       cookie: checkpointer.mainCookie,
       pageBytes,
       frames: transactions.wal.log,
-      minBytes: () => Math.min(guard.mainBytes, pragma(this.db, "page_count") * pageBytes),
+      minBytes: () => Math.min(guard.mainBytes, readPragma(this.db, "page_count") * pageBytes),
     };
     try {
       const fileState = guard.check(expected, isThorough);
       if (fileState === "checkpointed") checkpointer.noteOtherCheckpoint();
       return fileState === "moved" ? "moved" : "present";
     } catch (error) {
-      if (error instanceof StoreLostError) transactions.lost = error;
+      if (error instanceof StoreLostError) transactions.lostError = error;
       throw error;
     }
   }
@@ -207,7 +207,7 @@ export class StoreFile {
       if (this.#checkFiles(true) === "moved") return;
       guard.checkIndex();
     } catch (error) {
-      if (error instanceof StoreLostError) throw this.#transactions.lost = error;
+      if (error instanceof StoreLostError) throw this.#transactions.lostError = error;
       return; // Another process has the write lock, which the next transaction reports.
     }
     checkpointer.readFileSizeLimit();
@@ -233,7 +233,7 @@ export class StoreFile {
       this.#disk.checkpointer.run();
     } catch (error) {
       // No data is lost, and the next transaction reports the failure if it persists.
-      if (mayBeFull(error)) this.space.free();
+      if (mayBeDiskFull(error)) this.space.freeUpSpace();
       this.space.reclaim();
     }
     this.#transactions.holdWriteLock();
@@ -278,7 +278,7 @@ export class StoreFile {
     try {
       return this.#checkFiles(true) === "present";
     } catch {
-      return this.#transactions.lost?.canCheckpoint ?? false;
+      return this.#transactions.lostError?.canCheckpoint ?? false;
     }
   }
 }

@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import { StoreError } from "./sqlite_errors.ts";
 import { fileIdentity } from "./sqlite_open.ts";
-import { hasFrame, readMainStamp, WAL } from "./sqlite_stamp.ts";
+import { hasFrame, readMainStamp, WAL_LAYOUT } from "./sqlite_stamp.ts";
 
 /** A fatal error: the files no longer hold the store that this process has open. */
 export class StoreLostError extends StoreError {
@@ -74,8 +74,8 @@ export class FileGuard {
   check(expected: ExpectedFiles, isThorough: boolean): "unchanged" | "moved" | "checkpointed" {
     const main = this.#statMain();
     if (main === null) return "moved";
-    const frameBytes = WAL.frameHeaderBytes + expected.pageBytes;
-    const lastFrameOffset = WAL.headerBytes + (expected.frames - 1) * frameBytes;
+    const frameBytes = WAL_LAYOUT.frameHeaderBytes + expected.pageBytes;
+    const lastFrameOffset = WAL_LAYOUT.headerBytes + (expected.frames - 1) * frameBytes;
     // Seek instead of `stat`: after a `stat`, Linux gives the next write a new timestamp, which
     // makes its sync slower.
     if (

@@ -8,7 +8,7 @@
  * const payload = new TextEncoder().encode("hello");
  * log.append({ seq: 1, at: 1_732_100_000_000, sender: "ada", payload }, "ada 1");
  * log.commit();
- * console.assert(log.seqOfRequest("ada 1") === 1);
+ * console.assert(log.findAnswer("ada 1") === 1);
  * console.assert(log.read(0, 10, 1000)[0]?.sender === "ada");
  * ```
  *
@@ -18,11 +18,11 @@
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { AnswerIndex, ANSWERS_KEPT } from "../../../persistent/protocol/answer_index.ts";
+import { AnswerIndex, DEFAULT_ANSWER_CAPACITY } from "../../../persistent/protocol/answer_index.ts";
 import {
-  LOAD_BYTES,
-  LOAD_MESSAGES,
-  LoadedMessages,
+  MAX_LOAD_BYTES,
+  MAX_LOAD_MESSAGES,
+  PageCache,
   takeMessages,
 } from "../../../persistent/protocol/loaded_messages.ts";
 import type { Answer, MemberRecord, MessageLog } from "../../../persistent/protocol/message_log.ts";
@@ -30,7 +30,7 @@ import type { MemberId, Message } from "../../../persistent/protocol/messages.ts
 import { EMPTY_HISTORY, type StoreHistory } from "../../../persistent/protocol/store_history.ts";
 import type { ClockReading } from "../machine_clock.ts";
 import type { FileOptions } from "./sqlite_connection.ts";
-import { storeError } from "./sqlite_errors.ts";
+import { toStoreError } from "./sqlite_errors.ts";
 import { StoreFile } from "./sqlite_file.ts";
 import {
   decodeAnswerPage,
@@ -102,7 +102,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   /** The limits up to which messages and answers may be deleted. */
   #prunableUpTo = 0;
   #answersBefore = 0;
-  readonly #messageCache = new LoadedMessages();
+  readonly #messageCache = new PageCache();
   /**
    * The last result of `firstSince`, cached because a status request repeats the query for each
    * member.
@@ -120,7 +120,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   private constructor(file: StoreFile, options: StoreOptions) {
-    const { answersKept = ANSWERS_KEPT, fresh = false } = options;
+    const { answersKept = DEFAULT_ANSWER_CAPACITY, fresh = false } = options;
     const { db } = file;
     this.file = file;
     this.#db = db;
@@ -247,7 +247,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   append(message: Message, request: string): void {
     this.#pendingMessages.push(message);
-    this.remember(request, message.seq, message.at);
+    this.recordAnswer(request, message.seq, message.at);
   }
 
   /**
@@ -258,7 +258,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     for (const message of messages) this.#pendingMessages.push(message);
   }
 
-  remember(request: string, seq: number, at: number): void {
+  recordAnswer(request: string, seq: number, at: number): void {
     this.#pendingAnswers.push({ request, seq });
     this.#answeredAt = at;
     this.#answerIndex.add(request, seq);
@@ -377,7 +377,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   // --- reading
 
-  seqOfRequest(request: string): number | undefined {
+  findAnswer(request: string): number | undefined {
     return this.#answerIndex.find(request);
   }
 
@@ -388,7 +388,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
         yield* decodeAnswerPage(row);
       }
     } catch (error) {
-      throw storeError(error, this.file.path);
+      throw toStoreError(error, this.file.path);
     }
   }
 
@@ -404,14 +404,14 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     if (from >= this.#lastSeq) {
       return takeMessages(this.#pendingMessages, after, maxMessages, maxBytes);
     }
-    const cachedMessages = this.#messageCache.after(from, maxMessages, maxBytes);
+    const cachedMessages = this.#messageCache.messagesAfter(from, maxMessages, maxBytes);
     if (cachedMessages !== null) return cachedMessages;
     return this.#checkedRead(() => {
       const storedMessages = untilGap(readMessagesAfter(this.#statements.messages, from));
       const checkedMessages = withoutUnrecordedGaps(storedMessages, from, this.history.deletions);
-      const messages = takeMessages(checkedMessages, from, LOAD_MESSAGES, LOAD_BYTES);
+      const messages = takeMessages(checkedMessages, from, MAX_LOAD_MESSAGES, MAX_LOAD_BYTES);
       this.#messageCache.add(messages);
-      return this.#messageCache.after(messages[0]!.seq - 1, maxMessages, maxBytes)!;
+      return this.#messageCache.messagesAfter(messages[0]!.seq - 1, maxMessages, maxBytes)!;
     });
   }
 
@@ -450,7 +450,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
       this.file.verify();
       return read();
     } catch (error) {
-      throw storeError(error, this.file.path);
+      throw toStoreError(error, this.file.path);
     }
   }
 
@@ -482,7 +482,9 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     return this.#checkedRead(() => {
       let last = 0;
       let bytes = 0;
-      const rows = this.file.space.isShort ? MAX_ROWS_PER_CLEANUP_WHEN_FULL : MAX_ROWS_PER_CLEANUP;
+      const rows = this.file.space.isLowOnSpace
+        ? MAX_ROWS_PER_CLEANUP_WHEN_FULL
+        : MAX_ROWS_PER_CLEANUP;
       for (const row of iterateRows<PageRow & { readonly bytes: number }>(selectOldestRows, rows)) {
         if (bytes >= MAX_BYTES_PER_CLEANUP || !isPruned(row)) break;
         last = row.last;
@@ -499,7 +501,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
       totalPages: number;
     };
     if (
-      emptyPages < VACUUM_THRESHOLD_PAGES || emptyPages < totalPages / 2 || this.file.space.isShort
+      emptyPages < VACUUM_THRESHOLD_PAGES || emptyPages < totalPages / 2 ||
+      this.file.space.isLowOnSpace
     ) {
       return false;
     }

@@ -5,8 +5,13 @@
 
 import { realpathSync, statSync } from "node:fs";
 import { type Incompleteness, IncompleteStoreError, StoreInUseError } from "./sqlite_errors.ts";
-import { hasRollbackJournal, isStore } from "./sqlite_schema.ts";
-import { findIncompleteness, isCompleteAlone, WAL, walBytes } from "./sqlite_stamp.ts";
+import { hasRollbackJournal, isStoreFile } from "./sqlite_schema.ts";
+import {
+  findIncompleteness,
+  isCompleteWithoutWal,
+  WAL_LAYOUT,
+  walSizeBytes,
+} from "./sqlite_stamp.ts";
 import { readMarker } from "./store_marker.ts";
 
 /**
@@ -37,7 +42,7 @@ export function trackOpen(path: string): Disposable {
   };
 }
 
-export function isOpenHere(path: string): boolean {
+export function isOpenInProcess(path: string): boolean {
   return (openConnectionCounts.get(fileIdentity(path) ?? path) ?? 0) > 0;
 }
 
@@ -50,7 +55,7 @@ export function isOpenHere(path: string): boolean {
 export function lockWal(path: string): Disposable {
   using resources = new DisposableStack();
   const realPath = fileIdentity(path) === null ? path : realpathSync(path);
-  if (walBytes(realPath) !== null) {
+  if (walSizeBytes(realPath) !== null) {
     // On Windows a lock would keep SQLite itself from writing to the file.
     const lock = Deno.build.os === "windows"
       ? resources.use(Deno.openSync(`${realPath}-lock`, { write: true, create: true }))
@@ -60,7 +65,7 @@ export function lockWal(path: string): Disposable {
   return resources.move();
 }
 
-export interface Inspection {
+export interface StoreInspection {
   /** The path without symbolic links. SQLite keeps the WAL next to it. */
   readonly realPath: string;
   /** False if the file is missing or empty. */
@@ -74,13 +79,16 @@ export interface Inspection {
  * @param accepted The kinds of incompleteness that the caller handles.
  * @throws {Error} if the file isn't a store, or is an incomplete copy.
  */
-export function inspect(path: string, acceptedKinds: readonly Incompleteness[]): Inspection {
-  const hasStore = isOpenHere(path) || isStore(path);
+export function inspectStoreFiles(
+  path: string,
+  acceptedKinds: readonly Incompleteness[],
+): StoreInspection {
+  const hasStore = isOpenInProcess(path) || isStoreFile(path);
   const exists = statSync(path, { throwIfNoEntry: false }) !== undefined;
   const realPath = exists ? realpathSync(path) : path;
   let incomplete: Incompleteness | null = null;
-  const hasWal = (walBytes(realPath) ?? 0) >= WAL.headerBytes;
-  const needsNoWal = hasStore && !isOpenHere(path) && hasRollbackJournal(path);
+  const hasWal = (walSizeBytes(realPath) ?? 0) >= WAL_LAYOUT.headerBytes;
+  const needsNoWal = hasStore && !isOpenInProcess(path) && hasRollbackJournal(path);
   if (needsNoWal && hasWal) {
     incomplete = "foreign-wal";
   } else if (hasStore) {
@@ -92,7 +100,7 @@ export function inspect(path: string, acceptedKinds: readonly Incompleteness[]):
     if (hasWal || readMarker(realPath) !== null) incomplete = "empty";
   }
   // This happens when a complete copy is written over a store that had crashed.
-  const isRestore = incomplete === "foreign-wal" && isCompleteAlone(realPath, needsNoWal);
+  const isRestore = incomplete === "foreign-wal" && isCompleteWithoutWal(realPath, needsNoWal);
   if (incomplete !== null && !acceptedKinds.includes(incomplete) && !isRestore) {
     throw new IncompleteStoreError(path, incomplete);
   }

@@ -4,12 +4,17 @@
  */
 
 import { existsSync, rmSync } from "node:fs";
-import { fileError, requireWritable } from "./sqlite_errors.ts";
-import { inspect, type Inspection, isOpenHere, lockWal } from "./sqlite_open.ts";
-import { walBytes } from "./sqlite_stamp.ts";
+import { requireWritable, toFileError } from "./sqlite_errors.ts";
+import {
+  inspectStoreFiles,
+  isOpenInProcess,
+  lockWal,
+  type StoreInspection,
+} from "./sqlite_open.ts";
+import { walSizeBytes } from "./sqlite_stamp.ts";
 
 /** Files that are ready to be opened. */
-export interface PreparedFiles extends Inspection {
+export interface PreparedFiles extends StoreInspection {
   /**
    * The new name of a write-ahead log (WAL) that doesn't belong to the store, or null if there was
    * none.
@@ -28,8 +33,8 @@ export interface PreparedFiles extends Inspection {
 export function prepareFiles(path: string, fresh: boolean): PreparedFiles {
   // SQLite would open a read-only file for reading, and leave behind a WAL that its owner can't
   // write to.
-  if (!isOpenHere(path)) requireWritable(path);
-  const inspection = inspect(path, fresh ? ["missing-wal", "foreign-wal", "empty"] : []);
+  if (!isOpenInProcess(path)) requireWritable(path);
+  const inspection = inspectStoreFiles(path, fresh ? ["missing-wal", "foreign-wal", "empty"] : []);
   const { realPath, hasStore, incomplete } = inspection;
   // A coordinator may still be running on a file that was deleted or overwritten.
   using _lock = incomplete !== null || !hasStore ? lockWal(path) : null;
@@ -42,7 +47,7 @@ export function prepareFiles(path: string, fresh: boolean): PreparedFiles {
     );
   }
   // SQLite would discard a WAL without its main file, which may only have been moved.
-  const isOrphan = !hasStore && !fresh && (walBytes(realPath) ?? 0) > 0;
+  const isOrphan = !hasStore && !fresh && (walSizeBytes(realPath) ?? 0) > 0;
   const foreignWal = incomplete === "foreign-wal" || isOrphan ? moveWalAside(realPath) : null;
   if (foreignWal !== null) {
     const reason = isOrphan
@@ -63,7 +68,7 @@ function moveWalAside(path: string): string {
   try {
     Deno.renameSync(`${path}-wal`, name);
   } catch (error) {
-    throw fileError(error, `${path}-wal`);
+    throw toFileError(error, `${path}-wal`);
   }
   // A program that still has the earlier store open would keep that WAL's index alive.
   removeFiles(path, ["-shm"]);

@@ -15,7 +15,7 @@ import {
   decodeMessages,
   encodeAnswers,
   encodeMessages,
-  encodePlain,
+  encodeMetadata,
 } from "../../../persistent/wire/stored_data.ts";
 import type { ClockReading } from "../machine_clock.ts";
 import { type Column, rowChecksum, verifyChecksum } from "./row_checksum.ts";
@@ -25,7 +25,7 @@ import {
   hasRowChecksums,
   hasTable,
   LATEST_FORMAT,
-  pragma,
+  readPragma,
 } from "./sqlite_schema.ts";
 
 const MAX_MESSAGES_PER_ROW = 1024;
@@ -75,11 +75,11 @@ export function prepareStatements(db: DatabaseSync) {
   return {
     insertMessages: prepareInsert(db, "INSERT INTO message_pages", 3),
     insertAnswers: prepareInsert(db, "INSERT INTO answer_pages", 3),
-    messages: prepareMessages(db),
+    messages: prepareMessageQuery(db),
     time: selectMessagePages("at", "WHERE seq >= ? ORDER BY seq LIMIT 1"),
     lastMessage: selectMessagePages("at", "ORDER BY seq DESC LIMIT 1"),
     oldMessages: selectMessagePages("at, length(messages) AS bytes", "ORDER BY seq LIMIT ?"),
-    answers: prepareAnswers(db),
+    answers: prepareAnswerQuery(db),
     lastAnswer: db.prepare("SELECT max(n) AS last FROM answer_pages"),
     oldAnswers: selectAnswerPages("at, length(answers) AS bytes", "ORDER BY n LIMIT ?"),
     saveMember: prepareInsert(db, "INSERT OR REPLACE INTO members", 9),
@@ -94,13 +94,13 @@ export function prepareStatements(db: DatabaseSync) {
 }
 
 /** Selects the rows with the messages after a sequence number. */
-export function prepareMessages(db: DatabaseSync): StatementSync {
+export function prepareMessageQuery(db: DatabaseSync): StatementSync {
   const columns = `seq AS last, at, messages AS page${hasRowChecksums(db) ? ", checksum" : ""}`;
   return db.prepare(`SELECT ${columns} FROM message_pages WHERE seq > ? ORDER BY seq`);
 }
 
 /** Selects the rows with the answers after an index. */
-export function prepareAnswers(db: DatabaseSync): StatementSync {
+export function prepareAnswerQuery(db: DatabaseSync): StatementSync {
   const columns = `n AS last, at, answers AS page${hasRowChecksums(db) ? ", checksum" : ""}`;
   return db.prepare(`SELECT ${columns} FROM answer_pages WHERE n > ? ORDER BY n`);
 }
@@ -243,7 +243,7 @@ export function readMetadata(db: DatabaseSync): StoreMetadata {
   const row = hasTable(db, "history")
     ? db.prepare("SELECT * FROM history WHERE store = ?").get(store)
     : undefined;
-  if (row === undefined && pragma(db, "user_version") === LATEST_FORMAT) {
+  if (row === undefined && readPragma(db, "user_version") === LATEST_FORMAT) {
     throw new TypeError("The history is missing");
   }
   if (row !== undefined) verifyRow(row);
@@ -268,12 +268,12 @@ export function writeMetadata(db: DatabaseSync, metadata: StoreMetadata): void {
   const { store, history, lastSeq, lastAt, changedAt, isBackup } = metadata;
   addOptionalTables(db);
   db.exec("DELETE FROM history");
-  const columns = [store, encodePlain(history), lastSeq, lastAt, changedAt, Number(isBackup)];
+  const columns = [store, encodeMetadata(history), lastSeq, lastAt, changedAt, Number(isBackup)];
   db.prepare("INSERT INTO history VALUES (?, ?, ?, ?, ?, ?, ?)").run(
     ...columns,
     rowChecksum(columns),
   );
   db.prepare("UPDATE store SET id = ?").run(store);
   const format = isBackup || lastSeq > 0 || hasRowChecksums(db) ? LATEST_FORMAT : COMPATIBLE_FORMAT;
-  if (pragma(db, "user_version") !== format) db.exec(`PRAGMA user_version = ${format}`);
+  if (readPragma(db, "user_version") !== format) db.exec(`PRAGMA user_version = ${format}`);
 }

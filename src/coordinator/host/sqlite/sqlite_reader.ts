@@ -11,17 +11,22 @@ import type { ClockReading } from "../machine_clock.ts";
 import {
   type Incompleteness,
   isNoAccess,
+  probeWritable,
   StoreError,
-  storeError,
-  writeError,
+  toStoreError,
 } from "./sqlite_errors.ts";
-import { inspect, type Inspection, isOpenHere, trackOpen } from "./sqlite_open.ts";
+import {
+  inspectStoreFiles,
+  isOpenInProcess,
+  type StoreInspection,
+  trackOpen,
+} from "./sqlite_open.ts";
 import {
   decodeAnswerPage,
   iterateRows,
   type PageRow,
-  prepareAnswers,
-  prepareMessages,
+  prepareAnswerQuery,
+  prepareMessageQuery,
   readClockReading,
   readMembers,
   readMessagesAfter,
@@ -30,7 +35,13 @@ import {
   withoutUnrecordedGaps,
 } from "./sqlite_queries.ts";
 import { readFormat } from "./sqlite_schema.ts";
-import { isCopyOfRunning, openMainFile, openSnapshot, usesWal, walBytes } from "./sqlite_stamp.ts";
+import {
+  isCopyOfRunningStore,
+  openMainFile,
+  openSnapshot,
+  usesWal,
+  walSizeBytes,
+} from "./sqlite_stamp.ts";
 
 /** How long to wait for a coordinator that is starting or stopping. */
 const BUSY_TIMEOUT_MS = 1000;
@@ -45,8 +56,8 @@ export interface TimedAnswer extends Answer {
 export interface SqliteReaderOptions {
   /** Reads the main file of an incomplete copy alone, instead of refusing it. */
   readonly acceptsIncomplete?: boolean;
-  /** `renew` won't be called, so the reader needn't write to the WAL's index. */
-  readonly isOneSnapshot?: boolean;
+  /** `renewSnapshot` won't be called, so the reader needn't write to the WAL's index. */
+  readonly isSingleSnapshot?: boolean;
 }
 
 /**
@@ -79,18 +90,18 @@ export class SqliteReader implements Disposable {
    */
   static open(path: string, options: SqliteReaderOptions = {}): SqliteReader {
     try {
-      const inspection = inspect(
+      const inspection = inspectStoreFiles(
         path,
         options.acceptsIncomplete ? ["missing-wal", "foreign-wal"] : [],
       );
       if (!inspection.hasStore) throw new StoreError(`${path}: no such store`);
       return new SqliteReader(path, inspection, options);
     } catch (error) {
-      throw storeError(error, path);
+      throw toStoreError(error, path);
     }
   }
 
-  private constructor(path: string, inspection: Inspection, options: SqliteReaderOptions) {
+  private constructor(path: string, inspection: StoreInspection, options: SqliteReaderOptions) {
     using resources = new DisposableStack();
     this.db = resources.use(connect(inspection, options));
     resources.use(trackOpen(path));
@@ -115,7 +126,7 @@ export class SqliteReader implements Disposable {
    * not, a coordinator that starts may corrupt the snapshot, since a reader without write
    * permission takes no locks.
    */
-  get seesChanges(): boolean {
+  get seesConcurrentWrites(): boolean {
     return usesWal(this.db) &&
       this.db.prepare("PRAGMA locking_mode").get()!.locking_mode === "normal";
   }
@@ -126,7 +137,7 @@ export class SqliteReader implements Disposable {
    */
   get isBackup(): boolean {
     return this.#metadata.isBackup || this.incomplete === "foreign-wal" ||
-      this.#read(() => isCopyOfRunning(this.db, this.#realPath));
+      this.#read(() => isCopyOfRunningStore(this.db, this.#realPath));
   }
 
   /** See {@linkcode StoreMetadata.changedAt}. */
@@ -166,14 +177,14 @@ export class SqliteReader implements Disposable {
           ),
           after,
         )
-        : readMessagesAfter(this.#messageRows ??= prepareMessages(this.db), after);
+        : readMessagesAfter(this.#messageRows ??= prepareMessageQuery(this.db), after);
       yield* withoutUnrecordedGaps(
         storedMessages,
         null,
         this.#deletions ??= this.history.deletions,
       );
     } catch (error) {
-      throw storeError(error, this.#path);
+      throw toStoreError(error, this.#path);
     }
   }
 
@@ -193,7 +204,9 @@ export class SqliteReader implements Disposable {
         );
         return;
       }
-      for (const row of iterateRows<PageRow>(this.#answerRows ??= prepareAnswers(this.db), after)) {
+      for (
+        const row of iterateRows<PageRow>(this.#answerRows ??= prepareAnswerQuery(this.db), after)
+      ) {
         const answers = decodeAnswerPage(row);
         let n = row.last - answers.length;
         for (const { request, seq } of answers) {
@@ -201,12 +214,12 @@ export class SqliteReader implements Disposable {
         }
       }
     } catch (error) {
-      throw storeError(error, this.#path);
+      throw toStoreError(error, this.#path);
     }
   }
 
   /** Ends the snapshot. The next read takes a new one. */
-  renew(): void {
+  renewSnapshot(): void {
     this.#cachedMetadata = undefined;
     this.#read(() => this.db.exec("COMMIT; BEGIN"));
   }
@@ -235,18 +248,21 @@ export class SqliteReader implements Disposable {
     try {
       return read();
     } catch (error) {
-      throw storeError(error, this.#path);
+      throw toStoreError(error, this.#path);
     }
   }
 }
 
-function connect({ realPath, incomplete }: Inspection, options: SqliteReaderOptions): DatabaseSync {
+function connect(
+  { realPath, incomplete }: StoreInspection,
+  options: SqliteReaderOptions,
+): DatabaseSync {
   if (incomplete !== null) return openMainFile(realPath);
   // A writable connection would checkpoint the WAL of a crashed store when it closes.
-  if (walBytes(realPath) !== null) {
-    return openSnapshot(realPath, BUSY_TIMEOUT_MS, options.isOneSnapshot ?? false);
+  if (walSizeBytes(realPath) !== null) {
+    return openSnapshot(realPath, BUSY_TIMEOUT_MS, options.isSingleSnapshot ?? false);
   }
-  if (!isOpenHere(realPath) && writeError(realPath) !== null) return openMainFile(realPath);
+  if (!isOpenInProcess(realPath) && probeWritable(realPath) !== null) return openMainFile(realPath);
   // SQLite creates a WAL and its index, and only a writable connection removes them.
   const db = new DatabaseSync(realPath, { timeout: BUSY_TIMEOUT_MS });
   try {

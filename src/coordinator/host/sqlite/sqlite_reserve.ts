@@ -5,8 +5,8 @@
  */
 
 import { statSync } from "node:fs";
-import { fileReason } from "../../../os/files.ts";
-import { DISK_FULL } from "./sqlite_errors.ts";
+import { describeFileError } from "../../../os/files.ts";
+import { DISK_FULL_REASON } from "./sqlite_errors.ts";
 
 /**
  * The space for writes other than messages: the WAL's index, a short WAL, and a few thousand
@@ -52,7 +52,7 @@ export class DiskReserve {
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (!DISK_FULL_ERRNOS.has(code)) return null;
-      return code === "ENOSPC" ? DISK_FULL : fileReason(error);
+      return code === "ENOSPC" ? DISK_FULL_REASON : describeFileError(error);
     }
   }
 

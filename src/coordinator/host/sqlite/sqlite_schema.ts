@@ -4,13 +4,13 @@
  */
 
 import type { DatabaseSync } from "node:sqlite";
-import { fileReason } from "../../../os/files.ts";
-import { LOAD_BYTES, takeMessages } from "../../../persistent/protocol/loaded_messages.ts";
+import { describeFileError } from "../../../os/files.ts";
+import { MAX_LOAD_BYTES, takeMessages } from "../../../persistent/protocol/loaded_messages.ts";
 import type { Answer } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import { encodeAnswers, encodeMessages } from "../../../persistent/wire/stored_data.ts";
 import { PAGE_BYTES } from "../repair/sqlite_wal.ts";
-import { damagedError, repairCommand, StoreError } from "./sqlite_errors.ts";
+import { damagedError, formatRepairCommand, StoreError } from "./sqlite_errors.ts";
 
 /** The path of an in-memory store. */
 export const IN_MEMORY = ":memory:";
@@ -99,7 +99,7 @@ const MIGRATION_BATCH_ROWS = 256;
  *
  * @throws {StoreError} if the file is something else.
  */
-export function isStore(path: string): boolean {
+export function isStoreFile(path: string): boolean {
   const header = new Uint8Array(HEADER_LAYOUT.bytes);
   let length = 0;
   try {
@@ -114,7 +114,7 @@ export function isStore(path: string): boolean {
       requireParentFolder(path);
       return false;
     }
-    throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
+    throw new StoreError(`${path}: ${describeFileError(error)}`, { cause: error });
   }
   const view = new DataView(header.buffer);
   if (
@@ -122,7 +122,7 @@ export function isStore(path: string): boolean {
     new TextDecoder().decode(header.subarray(0, 16)) !== SQLITE_MAGIC
   ) {
     const mayBeStore = Deno.statSync(path).size % PAGE_BYTES === 0;
-    const advice = `; if it was one, ${repairCommand(path)} saves what is left`;
+    const advice = `; if it was one, ${formatRepairCommand(path)} saves what is left`;
     throw new StoreError(`${path}: not a coordinator's store${mayBeStore ? advice : ""}`);
   }
   if (isUnfinished(view)) return false;
@@ -165,12 +165,12 @@ function requireParentFolder(path: string): void {
   try {
     Deno.statSync(folder);
   } catch (error) {
-    throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
+    throw new StoreError(`${path}: ${describeFileError(error)}`, { cause: error });
   }
 }
 
 /** Returns the value of a numeric pragma. */
-export function pragma(db: DatabaseSync, name: string): number {
+export function readPragma(db: DatabaseSync, name: string): number {
   return Object.values(db.prepare(`PRAGMA ${name}`).get()!)[0] as number;
 }
 
@@ -191,7 +191,7 @@ export function hasRowChecksums(db: DatabaseSync): boolean {
  * @throws {StoreError} if this version doesn't support the format.
  */
 export function readFormat(db: DatabaseSync, path: string): number {
-  const format = pragma(db, "user_version");
+  const format = readPragma(db, "user_version");
   if (format >= 1 && format <= LATEST_FORMAT) return format;
   throw new StoreError(`${path}: made by another version of mpcomm`);
 }
@@ -213,7 +213,7 @@ export function addOptionalTables(db: DatabaseSync): void {
 }
 
 /** Migrates format 1, which had a row for each message and answer, in the open transaction. */
-export function migrate(db: DatabaseSync): void {
+export function migrateFormat1(db: DatabaseSync): void {
   db.exec(SCHEMA_2);
   const selectMessages = db.prepare(
     `SELECT * FROM messages ORDER BY seq LIMIT ${MIGRATION_BATCH_ROWS}`,
@@ -228,7 +228,7 @@ export function migrate(db: DatabaseSync): void {
   const deleteAnswers = db.prepare("DELETE FROM answers WHERE n <= ?");
   for (;;) {
     const rows = selectMessages.iterate() as Iterable<unknown> as Iterable<Message>;
-    const messages = takeMessages(rows, 0, MIGRATION_BATCH_ROWS, LOAD_BYTES);
+    const messages = takeMessages(rows, 0, MIGRATION_BATCH_ROWS, MAX_LOAD_BYTES);
     const last = messages.at(-1);
     if (last === undefined) break;
     insertMessages.run(last.seq, last.at, encodeMessages(messages));
@@ -245,7 +245,7 @@ export function migrate(db: DatabaseSync): void {
 }
 
 /** @throws {StoreError} if SQLite finds damage in a small file. */
-export function checkContents(db: DatabaseSync, path: string): void {
+export function quickCheck(db: DatabaseSync, path: string): void {
   const { bytes } = db.prepare(
     "SELECT page_count * page_size AS bytes FROM pragma_page_count, pragma_page_size",
   ).get() as { bytes: number };

@@ -6,7 +6,7 @@
 
 import type { DatabaseSync } from "node:sqlite";
 import { type DiskReserve, fileSizeLimit, RESERVE_BYTES } from "./sqlite_reserve.ts";
-import { pragma } from "./sqlite_schema.ts";
+import { readPragma } from "./sqlite_schema.ts";
 
 /** Space for messages is reserved in steps between these sizes. */
 const MIN_STEP_BYTES = 64 * 1024;
@@ -43,7 +43,7 @@ interface Refusal {
   /** The refused message's size. Smaller messages may still fit. */
   readonly bytes: number;
   /** The space that the message and its batch needed. */
-  readonly wantedBytes: number;
+  readonly requiredBytes: number;
   readonly at: number;
 }
 
@@ -70,7 +70,7 @@ export class DiskSpace {
   }
 
   /** Whether disk space is short, so that transactions and the WAL should stay small. */
-  get isShort(): boolean {
+  get isLowOnSpace(): boolean {
     return this.#isLowOnSpace;
   }
 
@@ -100,7 +100,7 @@ export class DiskSpace {
   }
 
   /** Releases the reserve and empties the WAL, for a write that ran out of space. */
-  free(): void {
+  freeUpSpace(): void {
     this.#isLowOnSpace = true;
     this.#availableBytes = 0;
     this.#reserve.release();
@@ -130,7 +130,7 @@ export class DiskSpace {
     if (this.#file.mainBytes() === null) return null;
     const refusal = this.#refusal;
     const followsRefusal = refusal !== null && bytes >= refusal.bytes && isRecent(refusal);
-    const requiredBytes = Math.max(bytes, followsRefusal ? refusal.wantedBytes : MIN_STEP_BYTES);
+    const requiredBytes = Math.max(bytes, followsRefusal ? refusal.requiredBytes : MIN_STEP_BYTES);
     let reason: string | null;
     try {
       reason = this.#allocateMore(bytes) ? null : this.#allocate(requiredBytes);
@@ -141,7 +141,7 @@ export class DiskSpace {
     this.#refusal = {
       reason,
       bytes: bytes > MIN_STEP_BYTES ? bytes : 0,
-      wantedBytes: requiredBytes + this.#batchBytes,
+      requiredBytes: requiredBytes + this.#batchBytes,
       at: performance.now(),
     };
     return reason;
@@ -164,7 +164,7 @@ export class DiskSpace {
     let reason = this.#growReserve(bytes);
     // A store that stays full shouldn't release its reserve over and over.
     if (reason !== null && (!this.#isLowOnSpace || !this.#file.isCheckpointed())) {
-      this.free();
+      this.freeUpSpace();
       reason = this.#growReserve(bytes);
     }
     for (let step = 0; reason !== null && step < MAX_SHRINK_STEPS && this.#shrink(); step++) {
@@ -185,9 +185,9 @@ export class DiskSpace {
   #growReserve(bytes: number): string | null {
     const batchBytes = this.#batchBytes + bytes;
     const { db } = this.#file;
-    const pageBytes = pragma(db, "page_size");
-    const freeBytes = pragma(db, "freelist_count") * pageBytes;
-    const usedBytes = pragma(db, "page_count") * pageBytes;
+    const pageBytes = readPragma(db, "page_size");
+    const freeBytes = readPragma(db, "freelist_count") * pageBytes;
+    const usedBytes = readPragma(db, "page_count") * pageBytes;
     const limitBytes = fileSizeLimit();
     const spareBytes = Math.min(RESERVE_BYTES, limitBytes / 4);
     if (usedBytes - freeBytes + batchBytes + spareBytes > limitBytes) return describeSizeLimit();
@@ -198,7 +198,7 @@ export class DiskSpace {
 
   /** Returns some free pages to the file system, and reports whether there were any. */
   #shrink(): boolean {
-    const freePages = pragma(this.#file.db, "freelist_count");
+    const freePages = readPragma(this.#file.db, "freelist_count");
     if (freePages === 0) return false;
     this.#reserve.release();
     try {
@@ -206,8 +206,8 @@ export class DiskSpace {
     } catch {
       return false; // The caller reports the lack of space.
     }
-    this.free();
-    return pragma(this.#file.db, "freelist_count") < freePages;
+    this.freeUpSpace();
+    return readPragma(this.#file.db, "freelist_count") < freePages;
   }
 }
 

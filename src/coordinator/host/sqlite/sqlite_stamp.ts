@@ -18,8 +18,8 @@ import { existsSync, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
 import { PAGE_BYTES, WAL_MAGIC } from "../repair/sqlite_wal.ts";
-import { type Incompleteness, isNoAccess, mayBeFull, writeError } from "./sqlite_errors.ts";
-import { hasTable, pragma } from "./sqlite_schema.ts";
+import { type Incompleteness, isNoAccess, mayBeDiskFull, probeWritable } from "./sqlite_errors.ts";
+import { hasTable, readPragma } from "./sqlite_schema.ts";
 import { readMarker } from "./store_marker.ts";
 
 export interface Stamp {
@@ -36,7 +36,7 @@ export interface Stamp {
 }
 
 /** A stamp as a connection reads it, with the database's current schema cookie. */
-export interface SeenStamp extends Stamp {
+export interface ObservedStamp extends Stamp {
   readonly actualCookie: number;
 }
 
@@ -47,7 +47,12 @@ const NO_STAMP_ID = "0".repeat(16);
 const STAMP_PATTERN = /mpcomm stamp (\w{16}) (\w{16}) (partial|open|closed) +(-?\d+)\./;
 
 /** The layout of a WAL: see https://sqlite.org/fileformat.html#the_write_ahead_log. */
-export const WAL = { headerBytes: 32, frameHeaderBytes: 24, salts: 16, frameSalts: 8 } as const;
+export const WAL_LAYOUT = {
+  headerBytes: 32,
+  frameHeaderBytes: 24,
+  salts: 16,
+  frameSalts: 8,
+} as const;
 
 export function newStampId(): string {
   return crypto.getRandomValues(new Uint8Array(8)).toHex();
@@ -55,7 +60,7 @@ export function newStampId(): string {
 
 /** Replaces the stamp in the open transaction. */
 export function writeStamp(db: DatabaseSync, { id, previous, state }: Omit<Stamp, "cookie">): void {
-  const cookie = String(pragma(db, "schema_version"));
+  const cookie = String(readPragma(db, "schema_version"));
   // An UPDATE that changes nothing wouldn't put the page into the WAL.
   db.exec("DELETE FROM stamp");
   db.prepare("INSERT INTO stamp VALUES (?)")
@@ -63,8 +68,8 @@ export function writeStamp(db: DatabaseSync, { id, previous, state }: Omit<Stamp
 }
 
 /** Reads the stamp of the store, including its WAL. */
-export function readStamp(db: DatabaseSync): SeenStamp {
-  const actualCookie = pragma(db, "schema_version");
+export function readStamp(db: DatabaseSync): ObservedStamp {
+  const actualCookie = readPragma(db, "schema_version");
   const row = hasTable(db, "stamp") ? db.prepare("SELECT stamp FROM stamp").get() : undefined;
   const stamp = parseStamp(String(row?.stamp)) ??
     { id: NO_STAMP_ID, previous: NO_STAMP_ID, state: "closed", cookie: actualCookie };
@@ -118,7 +123,7 @@ export function openSnapshot(
   }
   try {
     // An index that another user has created would lock the owner out.
-    return open(hasIndex || writeError(`${path}-wal`) === null ? "" : "readonly_shm=1");
+    return open(hasIndex || probeWritable(`${path}-wal`) === null ? "" : "readonly_shm=1");
   } catch (error) {
     if (hasIndex || !isNoAccess(error)) throw error;
   }
@@ -131,13 +136,13 @@ export function openSnapshot(
 
 function hasUsableWal(path: string): boolean {
   using wal = Deno.openSync(`${path}-wal`);
-  const header = new DataView(readAt(wal, 0, WAL.headerBytes).buffer);
+  const header = new DataView(readAt(wal, 0, WAL_LAYOUT.headerBytes).buffer);
   return header.getUint32(0) >>> 1 === WAL_MAGIC >>> 1 && header.getUint32(8) === PAGE_BYTES &&
-    hasFrame(wal, WAL.headerBytes);
+    hasFrame(wal, WAL_LAYOUT.headerBytes);
 }
 
 /** Reads the stamp in the main file alone. */
-export function readMainStamp(path: string): SeenStamp {
+export function readMainStamp(path: string): ObservedStamp {
   using db = openMainFile(path);
   return readStamp(db);
 }
@@ -146,10 +151,10 @@ export function readMainStamp(path: string): SeenStamp {
  * Whether SQLite made this file as a copy of a running store. Such a copy is recognizable because
  * `VACUUM INTO` makes a file without a WAL, and `.backup` restarts the schema cookie at 1.
  */
-export function isCopyOfRunning(db: DatabaseSync, path: string): boolean {
+export function isCopyOfRunningStore(db: DatabaseSync, path: string): boolean {
   const { state, cookie, actualCookie } = readStamp(db);
   if (state === "closed" || actualCookie === cookie) return false;
-  return actualCookie < cookie || (walBytes(path) === null && !usesWal(db));
+  return actualCookie < cookie || (walSizeBytes(path) === null && !usesWal(db));
 }
 
 /** Whether a connection is in WAL mode. */
@@ -158,7 +163,7 @@ export function usesWal(db: DatabaseSync): boolean {
 }
 
 /** Returns the size of a store's WAL, or null if there is none. */
-export function walBytes(path: string): number | null {
+export function walSizeBytes(path: string): number | null {
   return statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? null;
 }
 
@@ -169,7 +174,9 @@ export function walBytes(path: string): number | null {
  * @param path Without symbolic links, since the WAL is next to the real file.
  */
 export function findIncompleteness(path: string): Incompleteness | null {
-  if ((walBytes(path) ?? 0) < WAL.headerBytes) return needsMissingWal(path) ? "missing-wal" : null;
+  if ((walSizeBytes(path) ?? 0) < WAL_LAYOUT.headerBytes) {
+    return needsMissingWal(path) ? "missing-wal" : null;
+  }
   const mainStamp = readMainStamp(path);
   const firstStamp = firstStampInWal(path);
   const isCopy = mainStamp.cookie !== mainStamp.actualCookie;
@@ -189,7 +196,7 @@ export function findIncompleteness(path: string): Incompleteness | null {
     return [latestStamp.id, latestStamp.previous].includes(mainStamp.id) ? null : "foreign-wal";
   } catch (error) {
     // Without space for the WAL's index, rely on the first frame.
-    if (mayBeFull(error) && isFirstRelated) return null;
+    if (mayBeDiskFull(error) && isFirstRelated) return null;
     throw error;
   }
 }
@@ -203,7 +210,9 @@ function stampPageInMain(path: string): unknown {
 function needsMissingWal(path: string): boolean {
   using db = openMainFile(path);
   const { id, state, cookie, actualCookie } = readStamp(db);
-  if (id === NO_STAMP_ID) return pragma(db, "user_version") === 2 && isBeforeFirstCheckpoint(db);
+  if (id === NO_STAMP_ID) {
+    return readPragma(db, "user_version") === 2 && isBeforeFirstCheckpoint(db);
+  }
   // After a crash between steps 1 and 3, another program may have finished the checkpoint.
   return state === "partial" && cookie === actualCookie && readMarker(path)?.checkpoint !== id;
 }
@@ -213,7 +222,7 @@ function needsMissingWal(path: string): boolean {
  *
  * @param hasRollbackJournal From the file's header.
  */
-export function isCompleteAlone(path: string, hasRollbackJournal: boolean): boolean {
+export function isCompleteWithoutWal(path: string, hasRollbackJournal: boolean): boolean {
   const { id, state } = readMainStamp(path);
   return id === NO_STAMP_ID ? hasRollbackJournal : state !== "partial";
 }
@@ -225,7 +234,7 @@ export function isCompleteAlone(path: string, hasRollbackJournal: boolean): bool
  */
 export function isBeforeFirstCheckpoint(db: DatabaseSync): boolean {
   if (hasTable(db, "clock")) return false;
-  const isFormat1 = pragma(db, "user_version") === 1;
+  const isFormat1 = readPragma(db, "user_version") === 1;
   const tables = isFormat1 ? ["messages", "answers"] : ["message_pages", "answer_pages"];
   return ["members", ...tables]
     .every((table) => db.prepare(`SELECT 1 FROM ${table}`).get() === undefined);
@@ -237,8 +246,8 @@ export function isBeforeFirstCheckpoint(db: DatabaseSync): boolean {
  */
 function firstStampInWal(path: string): (Stamp & { readonly page: number }) | null {
   using file = Deno.openSync(`${path}-wal`);
-  if (!hasFrame(file, WAL.headerBytes)) return null;
-  const header = readAt(file, 0, WAL.headerBytes + WAL.frameHeaderBytes);
+  if (!hasFrame(file, WAL_LAYOUT.headerBytes)) return null;
+  const header = readAt(file, 0, WAL_LAYOUT.headerBytes + WAL_LAYOUT.frameHeaderBytes);
   const pageBytes = Math.min(65_536, new DataView(header.buffer).getUint32(8));
   const page = readAt(file, header.length, pageBytes);
   // Require a table leaf with one short cell, so that a message that quotes a stamp can't match.
@@ -247,13 +256,14 @@ function firstStampInWal(path: string): (Stamp & { readonly page: number }) | nu
   const stamp = cell !== null && cell.length < 80
     ? parseStamp(new TextDecoder().decode(cell))
     : null;
-  return stamp && { ...stamp, page: new DataView(header.buffer).getUint32(WAL.headerBytes) };
+  return stamp && { ...stamp, page: new DataView(header.buffer).getUint32(WAL_LAYOUT.headerBytes) };
 }
 
 /** Whether a frame of the WAL's current generation starts at this offset. */
 export function hasFrame(wal: Deno.FsFile, offset: number): boolean {
-  const salts = readAt(wal, WAL.salts, 8).toHex();
-  return salts !== "0".repeat(16) && readAt(wal, offset + WAL.frameSalts, 8).toHex() === salts;
+  const salts = readAt(wal, WAL_LAYOUT.salts, 8).toHex();
+  return salts !== "0".repeat(16) &&
+    readAt(wal, offset + WAL_LAYOUT.frameSalts, 8).toHex() === salts;
 }
 
 /** Reads `length` bytes at an offset, padded with zeros past the end of the file. */

@@ -8,7 +8,7 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { StoreLostError } from "./sqlite_guard.ts";
 import { IN_MEMORY } from "./sqlite_schema.ts";
-import { walBytes } from "./sqlite_stamp.ts";
+import { walSizeBytes } from "./sqlite_stamp.ts";
 
 /** The number of frames in the write-ahead log (WAL), and how many of them are checkpointed. */
 export interface WalPosition {
@@ -21,7 +21,7 @@ const EMPTY_WAL: WalPosition = { log: 0, checkpointed: 0 };
 /** Begins and ends transactions, and tracks the WAL's position. */
 export class Transactions {
   /** Set once the files no longer hold this store. */
-  lost: StoreLostError | null = null;
+  lostError: StoreLostError | null = null;
   /** Called when another program's checkpoint has emptied the WAL. */
   onWalTruncated: () => void = () => {};
   readonly #db: DatabaseSync;
@@ -83,10 +83,10 @@ export class Transactions {
     const version = this.#readDataVersion();
     if (version === this.#dataVersion) return;
     // A checkpoint that truncates the WAL counts as a change too.
-    const wasTruncated = walBytes(this.#realPath) === 0;
+    const wasTruncated = walSizeBytes(this.#realPath) === 0;
     if (!wasTruncated) {
       const reason = "another program has written to it while the coordinator was running";
-      throw this.lost = new StoreLostError(this.#path, reason, true);
+      throw this.lostError = new StoreLostError(this.#path, reason, true);
     }
     this.#dataVersion = version;
     this.#wal = EMPTY_WAL;
@@ -96,7 +96,7 @@ export class Transactions {
   /** Like {@linkcode begin}, but never throws. */
   holdWriteLock(): void {
     try {
-      if (this.lost === null) this.begin();
+      if (this.lostError === null) this.begin();
     } catch {
       // The next transaction tries again, or reports the failure.
     }

@@ -8,11 +8,11 @@
 
 import { realpathSync } from "node:fs";
 import { crc32 } from "node:zlib";
-import { fileReason } from "../../../os/files.ts";
+import { describeFileError } from "../../../os/files.ts";
 import {
+  compareLogWithStore,
   type Epoch,
   type Loss,
-  relate,
   type StoreHistory,
   withEpoch,
 } from "../../../persistent/protocol/store_history.ts";
@@ -71,7 +71,7 @@ export function lossSince(marker: StoreMarker, progress: StoreProgress): Loss | 
   if (formerNames.includes(marker.store)) return null; // The marker is stale.
   // The marker is compared like the log of a member that has every message.
   const epochs = withEpoch(history.epochs, { id: "next", after: lastSeq });
-  const relation = relate(
+  const relation = compareLogWithStore(
     { store: marker.store, logged: marker.lastSeq, epochs: marker.epochs, isMember: true },
     { store, history: { ...history, epochs } },
   );
@@ -155,7 +155,9 @@ export class MarkerWriter {
       if (this.#hasWarned) return;
       this.#hasWarned = true;
       this.#onWarning(
-        `${this.#path}: ${fileReason(error)}; without this file, only members that have lost ` +
+        `${this.#path}: ${
+          describeFileError(error)
+        }; without this file, only members that have lost ` +
           "messages notice if an older copy replaces the store",
       );
     }

@@ -1,19 +1,27 @@
 /** Lays out a gossip network as timeline lanes. Doesn't use the DOM. */
 
-import { formatAt, processColor } from "../../../report/model/formats.ts";
-import { linkFaults, phaseRules, processFaults } from "../../../report/model/lanes/fault_bars.ts";
-import { bar, type LaneItems, type LaneMark } from "../../../report/model/lanes/lane_items.ts";
+import { formatTimestamp, processColor } from "../../../report/model/formats.ts";
 import {
+  buildPhaseRules,
+  buildProcessFaultBars,
+  layOutLinkFaults,
+} from "../../../report/model/lanes/fault_bars.ts";
+import {
+  createBar,
+  type LaneItems,
+  type LaneMark,
+} from "../../../report/model/lanes/lane_items.ts";
+import {
+  buildViolationMarks,
+  buildViolationRules,
   type LocatedViolation,
   locateViolations,
-  violationMarks,
-  violationRules,
 } from "../../../report/model/lanes/violation_marks.ts";
 import { rumorKey } from "../../history/gossip_history.ts";
 import type { GossipSwarmReport } from "../gossip_swarm_report.ts";
 
 /** The maximum number of nodes that get a lane. */
-export const LANES_MAX = 60;
+export const MAX_LANES = 60;
 
 /**
  * Returns everything that the timeline draws.
@@ -22,18 +30,18 @@ export const LANES_MAX = 60;
  */
 export function swarmLanes(swarm: GossipSwarmReport, selectedIndex: number | null): LaneItems {
   const { nodes, faults, durationMs, incarnations, healedAt, settledAt } = swarm;
-  const links = linkFaults(faults, nodes, durationMs);
+  const links = layOutLinkFaults(faults, nodes, durationMs);
   const toLane = (node: number) => node + links.lanes.length;
-  const isVisible = (node: number | null) => node === null || node < LANES_MAX;
+  const isVisible = (node: number | null) => node === null || node < MAX_LANES;
   const violations = swarmViolations(swarm);
   const visibleFaults = faults.filter(({ process }) => isVisible(process));
   return {
-    lanes: [...links.lanes, ...nodes.slice(0, LANES_MAX)],
+    lanes: [...links.lanes, ...nodes.slice(0, MAX_LANES)],
     bars: [
-      ...processFaults(visibleFaults, nodes, toLane, durationMs),
+      ...buildProcessFaultBars(visibleFaults, nodes, toLane, durationMs),
       ...links.bars,
       ...incarnations.filter(({ node }) => isVisible(node)).map(({ node, from, to }) =>
-        bar({
+        createBar({
           kind: "up",
           lane: toLane(node),
           from,
@@ -42,17 +50,17 @@ export function swarmLanes(swarm: GossipSwarmReport, selectedIndex: number | nul
           bottom: 0.72,
           fill: processColor(node),
           opacity: 0.5,
-          tip: `${nodes[node]} was up\n${formatAt(from)} to ${formatAt(to)}`,
+          tooltip: `${nodes[node]} was up\n${formatTimestamp(from)} to ${formatTimestamp(to)}`,
         })
       ),
     ],
-    marks: [...rumorMarks(swarm, selectedIndex), ...violationMarks(violations, (node) => node)]
+    marks: [...rumorMarks(swarm, selectedIndex), ...buildViolationMarks(violations, (node) => node)]
       .filter(({ lane }) => isVisible(lane))
       .map((mark) => ({ ...mark, lane: toLane(mark.lane) })),
     lines: [],
     rules: [
-      ...phaseRules(healedAt, settledAt),
-      ...violationRules(violations),
+      ...buildPhaseRules(healedAt, settledAt),
+      ...buildViolationRules(violations),
     ],
   };
 }
@@ -64,7 +72,7 @@ export function swarmViolations({ run, rumors }: GossipSwarmReport): LocatedViol
     rumors.map((rumor) => ({
       key: rumorKey({ ...rumor, origin: rumor.node }),
       sentAt: rumor.startedAt,
-      arrivals: rumor.hearings,
+      arrivals: rumor.deliveries,
     })),
   );
 }
@@ -85,17 +93,17 @@ function rumorMarks(
       symbol: "tick",
       isFilled: true,
       color: "var(--fg)",
-      tip: `${nodes[node]} started its rumor ${seq}\n${formatAt(startedAt)}`,
+      tooltip: `${nodes[node]} started its rumor ${seq}\n${formatTimestamp(startedAt)}`,
     }),
   );
-  const deliveryMarks = (rumor?.hearings ?? []).map(([node, at]): LaneMark => ({
+  const deliveryMarks = (rumor?.deliveries ?? []).map(([node, at]): LaneMark => ({
     lane: node,
     at,
     y: 0.5,
     symbol: "circle",
     isFilled: true,
     color: "var(--fg)",
-    tip: `${nodes[node]} heard it\n${formatAt(at)}`,
+    tooltip: `${nodes[node]} heard it\n${formatTimestamp(at)}`,
   }));
   return [...startMarks, ...deliveryMarks];
 }

@@ -1,7 +1,7 @@
 /** Lists the steps of a gossip run for the stepper. Doesn't use the DOM. */
 
 import { formatSpan } from "../../../report/model/formats.ts";
-import { simulationSteps } from "../../../report/model/steps/fault_steps.ts";
+import { buildSimulationSteps } from "../../../report/model/steps/fault_steps.ts";
 import type { Step } from "../../../report/model/steps/step.ts";
 import type { GossipSwarmReport, PeerUpdate, RumorSpread } from "../gossip_swarm_report.ts";
 import { swarmViolations } from "./swarm_lanes.ts";
@@ -18,11 +18,11 @@ export function swarmSteps(swarm: GossipSwarmReport, selected: number | null): S
     ...visibleRumors.flatMap((rumor) => rumorSteps(rumor, nodes)),
     ...(selected === null ? peerUpdates.map((update) => peerUpdateStep(update, nodes)) : []),
   ];
-  return simulationSteps(swarm, protocolSteps, swarmViolations(swarm), nodes);
+  return buildSimulationSteps(swarm, protocolSteps, swarmViolations(swarm), nodes);
 }
 
 function rumorSteps(rumor: RumorSpread, nodes: readonly string[]): Step[] {
-  const { node: origin, seq, text, startedAt, hearings, halfAt, allAt } = rumor;
+  const { node: origin, seq, text, startedAt, deliveries, halfAt, allAt } = rumor;
   const name = `${nodes[origin]}'s rumor ${seq}`;
   const startStep: Step = {
     at: startedAt,
@@ -37,7 +37,7 @@ function rumorSteps(rumor: RumorSpread, nodes: readonly string[]): Step[] {
       ? "; now half of the live nodes have"
       : "";
   // Skip the delivery at the origin, which coincides with the start.
-  const remoteDeliveries = hearings.filter(([node, at]) => node !== origin || at > startedAt);
+  const remoteDeliveries = deliveries.filter(([node, at]) => node !== origin || at > startedAt);
   return [
     startStep,
     ...remoteDeliveries.map(([node, at, isSupplied]): Step => ({

@@ -10,10 +10,10 @@ import {
 import { logPosition } from "../../../report/model/lanes/lane_items.ts";
 import { createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
 import { h } from "../../../report/page/elements.ts";
-import { DASHES } from "../../../report/page/labels.ts";
+import { RUN_DASHES } from "../../../report/page/labels.ts";
 import { lineIcon } from "../../../report/page/simulated/icons.ts";
 import { createLegend } from "../../../report/page/simulated/legend.ts";
-import { omittedNote } from "../../../report/page/simulated/run_verdict.ts";
+import { createOmittedNote } from "../../../report/page/simulated/run_verdict.ts";
 import type { EpidemicRow, EpidemicTable } from "../gossip_report.ts";
 
 /** The maximum number of curves in a chart: one per colour. */
@@ -220,11 +220,11 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
       {},
       createLegend(
         kValues.map((k, i) => ({
-          icon: lineIcon(processColor(i), DASHES[i % DASHES.length]!),
+          icon: lineIcon(processColor(i), RUN_DASHES[i % RUN_DASHES.length]!),
           text: `k = ${k}`,
         })),
       ),
-      omittedNote(fullTable.rows.length - kValues.length, "curves"),
+      createOmittedNote(fullTable.rows.length - kValues.length, "curves"),
       h(
         "p",
         { class: "legend muted" },
@@ -255,7 +255,9 @@ function curve(points: readonly CurvePoint[], i: number, { band }: ChartSpec): P
       y: "share",
       stroke,
       strokeWidth: 2,
-      ...(i % DASHES.length === 0 ? {} : { strokeDasharray: DASHES[i % DASHES.length]! }),
+      ...(i % RUN_DASHES.length === 0
+        ? {}
+        : { strokeDasharray: RUN_DASHES[i % RUN_DASHES.length]! }),
     }),
   ];
 }

@@ -3,28 +3,31 @@
 import * as Plot from "@observablehq/plot";
 import { plural } from "../../../base/plural.ts";
 import {
-  formatAt,
-  formatOptionalAt,
+  formatOptionalTimestamp,
   formatPercent,
   formatSpan,
+  formatTimestamp,
 } from "../../../report/model/formats.ts";
 import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
 import type { Child } from "../../../report/page/elements.ts";
 import { h } from "../../../report/page/elements.ts";
 import { createDropdown, type Dropdown } from "../../../report/page/simulated/dropdown.ts";
-import { type Duration, durationsChart } from "../../../report/page/simulated/durations_chart.ts";
+import {
+  createDurationsChart,
+  type DurationPoint,
+} from "../../../report/page/simulated/durations_chart.ts";
 import { ICONS } from "../../../report/page/simulated/icons.ts";
 import {
   createLegend,
+  createViolationLinks,
   FAULT_LEGEND,
   violationLegend,
-  violationLinks,
 } from "../../../report/page/simulated/legend.ts";
-import { processLegend } from "../../../report/page/simulated/process_shapes.ts";
-import { omittedNote, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
-import { createTimeline, faultTable } from "../../../report/page/simulated/timeline.ts";
+import { createProcessLegend } from "../../../report/page/simulated/process_shapes.ts";
+import { createOmittedNote, createRunVerdict } from "../../../report/page/simulated/run_verdict.ts";
+import { createFaultTable, createTimeline } from "../../../report/page/simulated/timeline.ts";
 import type { GossipSwarmReport, RumorSpread } from "../gossip_swarm_report.ts";
-import { LANES_MAX, swarmLanes, swarmViolations } from "../model/swarm_lanes.ts";
+import { MAX_LANES, swarmLanes, swarmViolations } from "../model/swarm_lanes.ts";
 import { swarmSteps } from "../model/swarm_steps.ts";
 
 export function swarmElements(swarm: GossipSwarmReport, summary: readonly string[]): Child[] {
@@ -32,7 +35,7 @@ export function swarmElements(swarm: GossipSwarmReport, summary: readonly string
   const selector = createDropdown(
     "Rumor",
     "all",
-    rumors.map((rumor) => `${rumorName(rumor, nodes)}, at ${formatAt(rumor.startedAt)}`),
+    rumors.map((rumor) => `${rumorName(rumor, nodes)}, at ${formatTimestamp(rumor.startedAt)}`),
     () => {
       spread.redraw();
       lanes.redraw();
@@ -46,9 +49,13 @@ export function swarmElements(swarm: GossipSwarmReport, summary: readonly string
   const speed = speedChart(swarm);
   const lanes = lanesChart(swarm, selector, [spread, speed]);
   return [
-    ...runVerdict(swarm.run, summary, violationLinks(swarmViolations(swarm), selector, lanes)),
-    nodes.length > LANES_MAX ? omittedNote(nodes.length - LANES_MAX, "nodes") : null,
-    omittedNote(rumorsOmitted, "rumors"),
+    ...createRunVerdict(
+      swarm.run,
+      summary,
+      createViolationLinks(swarmViolations(swarm), selector, lanes),
+    ),
+    nodes.length > MAX_LANES ? createOmittedNote(nodes.length - MAX_LANES, "nodes") : null,
+    createOmittedNote(rumorsOmitted, "rumors"),
     rumors.length === 0 ? null : h("p", {}, selector.element, " ", details),
     rumors.length === 0 ? null : spread.element,
     rumors.length === 0 ? null : speed.element,
@@ -61,10 +68,10 @@ function rumorName({ node, seq, text }: RumorSpread, nodes: readonly string[]): 
 }
 
 function describeSpread(
-  { hearings, startedAt, halfAt, allAt }: RumorSpread,
+  { deliveries, startedAt, halfAt, allAt }: RumorSpread,
   nodes: readonly string[],
 ): string {
-  const otherReceiverCount = new Set(hearings.map(([node]) => node)).size - 1;
+  const otherReceiverCount = new Set(deliveries.map(([node]) => node)).size - 1;
   const halfText = halfAt === null
     ? "never by half of the live nodes"
     : `by half of the live nodes after ${formatSpan(halfAt - startedAt)}`;
@@ -139,7 +146,9 @@ function spreadChart(swarm: GossipSwarmReport, selector: Dropdown): Chart {
             fill: "var(--panel)",
             stroke: "var(--line)",
             title: ({ rumor, at, share }) =>
-              `${rumorName(rumors[rumor]!, nodes)}\n${formatAt(at)}: ${Math.round(100 * share)} %`,
+              `${rumorName(rumors[rumor]!, nodes)}\n${formatTimestamp(at)}: ${
+                Math.round(100 * share)
+              } %`,
           }),
         ),
       ],
@@ -157,8 +166,8 @@ function spreadChart(swarm: GossipSwarmReport, selector: Dropdown): Chart {
         ["rumor", "started", "heard by", "half after", "all after"],
         rumors.map((rumor) => [
           rumorName(rumor, nodes),
-          formatAt(rumor.startedAt),
-          String(new Set(rumor.hearings.map(([node]) => node)).size),
+          formatTimestamp(rumor.startedAt),
+          String(new Set(rumor.deliveries.map(([node]) => node)).size),
           ...[rumor.halfAt, rumor.allAt].map((at) =>
             at === null ? "–" : formatSpan(at - rumor.startedAt)
           ),
@@ -169,7 +178,7 @@ function spreadChart(swarm: GossipSwarmReport, selector: Dropdown): Chart {
 
 function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport): Chart {
   const fullySpreadCount = rumors.filter(({ allAt }) => allAt !== null).length;
-  return durationsChart({
+  return createDurationsChart({
     title: "How fast each rumor spread",
     durationMs,
     markedAt: healedAt,
@@ -179,20 +188,23 @@ function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport):
       `For each of ${plural(rumors.length, "rumor")}, how long it took until half of the ` +
       `live nodes had heard it, and until all had; ${fullySpreadCount} got that far`,
     durations: rumors.flatMap((rumor) => spreadDurations(rumor, nodes)),
-    legend: processLegend(["half of the live nodes had heard it", "all live nodes had heard it"]),
+    legend: createProcessLegend([
+      "half of the live nodes had heard it",
+      "all live nodes had heard it",
+    ]),
   });
 }
 
 /** Returns how long the rumor took to reach half and all of the nodes, where it did. */
-function spreadDurations(rumor: RumorSpread, nodes: readonly string[]): Duration[] {
+function spreadDurations(rumor: RumorSpread, nodes: readonly string[]): DurationPoint[] {
   const { startedAt, halfAt, allAt } = rumor;
-  const toDuration = (reachedAt: number | null, share: "half" | "all"): Duration[] =>
+  const toDuration = (reachedAt: number | null, share: "half" | "all"): DurationPoint[] =>
     reachedAt === null ? [] : [{
       at: startedAt,
-      tookMs: reachedAt - startedAt,
+      elapsedMs: reachedAt - startedAt,
       shape: share === "half" ? 0 : 1,
       isFilled: true,
-      tip: `${rumorName(rumor, nodes)}: ${share} after ${formatSpan(reachedAt - startedAt)}`,
+      tooltip: `${rumorName(rumor, nodes)}: ${share} after ${formatSpan(reachedAt - startedAt)}`,
     }];
   return [...toDuration(halfAt, "half"), ...toDuration(allAt, "all")];
 }
@@ -221,13 +233,13 @@ function lanesChart(swarm: GossipSwarmReport, selector: Dropdown, linkedCharts: 
       h(
         "div",
         {},
-        faultTable(faults, nodes),
+        createFaultTable(faults, nodes),
         dataTable(
           "Processes",
           ["node", "up from", "to"],
           incarnations.map((
             { node, from, to },
-          ) => [nodes[node]!, formatAt(from), formatOptionalAt(to)]),
+          ) => [nodes[node]!, formatTimestamp(from), formatOptionalTimestamp(to)]),
         ),
       ),
   });

@@ -14,7 +14,7 @@ import type { Executables } from "../hosts/executables.ts";
 import { HostFailures } from "../hosts/host_failures.ts";
 import type { Inventory, InventoryHost } from "../hosts/inventory_file.ts";
 import type { LabHosts } from "../hosts/lab_hosts.ts";
-import { checkResources, findPortConflicts, hostNotes } from "./host_checks.ts";
+import { checkResources, describeReadyHost, findPortConflicts } from "./host_checks.ts";
 import { findFaults, listenPorts, requiredPaths } from "./network_faults.ts";
 
 /** The deployment on each host; null if the host has none. */
@@ -92,7 +92,7 @@ export async function checkHosts(
     prepareErrors,
   );
   const hosts = inventory.hosts.filter((host) => !prepareErrors.has(host));
-  const installed = new Map(hosts.map((host) => [host, labHosts.at(host)]));
+  const installed = new Map(hosts.map((host) => [host, labHosts.getReadyHost(host)]));
   const deployed = new Map<InventoryHost, DeploymentState | null>();
   const inspectErrors = new Map<InventoryHost, string>();
   /** The problems that are local to each host. */
@@ -141,7 +141,7 @@ export async function checkHosts(
     }
     if (problems.get(host)!.length > 0 || faultyHosts.has(host)) continue;
     const probeResult = probeResults[hosts.indexOf(host)]!;
-    const notes = hostNotes(host, probeResult, deployed.get(host));
+    const notes = describeReadyHost(host, probeResult, deployed.get(host));
     const clockMs = Math.round(probeResult.clockMs);
     terminal.event({ event: "ready", host: host.host, clockMs, notes });
     terminal.result([`${host.host}: ready`, ...notes].join("; "));

@@ -2,7 +2,11 @@
 
 import type { Millis } from "../../../base/process.ts";
 import { nameList } from "../../../cli/quote.ts";
-import { findPortOwner, freeBytes, trySessions } from "../../host/check/host_resources.ts";
+import {
+  checkSessionLimit,
+  findPortOwner,
+  queryFreeBytes,
+} from "../../host/check/host_resources.ts";
 import type { HostProbeResult } from "../../host/check/network_probes.ts";
 import type { ProbePort } from "../../host/check/probe_messages.ts";
 import type { DeploymentState } from "../../host/deploy/deployed_state.ts";
@@ -25,7 +29,7 @@ export async function checkResources(
 ): Promise<string[]> {
   const problems: string[] = [];
   try {
-    const availableBytes = await freeBytes(ssh, ssh.home);
+    const availableBytes = await queryFreeBytes(ssh, ssh.home);
     const neededBytes = isDeployed ? LOG_BYTES : LOG_BYTES + EXECUTABLE_BYTES;
     if (availableBytes !== null && availableBytes < neededBytes) {
       const freeMb = Math.floor(availableBytes / BYTES_PER_MB);
@@ -35,7 +39,7 @@ export async function checkResources(
       );
     }
     // One session per process, plus one to control them.
-    await trySessions(ssh, roles.size + 1);
+    await checkSessionLimit(ssh, roles.size + 1);
   } catch (error) {
     problems.push((error as Error).message);
   }
@@ -81,7 +85,7 @@ function isDeploymentPort(
 }
 
 /** Returns informational notes about a host that is ready. */
-export function hostNotes(
+export function describeReadyHost(
   host: InventoryHost,
   { taken, clockMs, clockErrorMs }: HostProbeResult,
   deployment: DeploymentState | null | undefined,

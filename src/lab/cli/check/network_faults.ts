@@ -2,17 +2,17 @@
 
 import { type Address, wildcardHostFor } from "../../../base/address.ts";
 import { nameList } from "../../../cli/quote.ts";
-import { PATH_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
+import { SAFE_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
 import type { ProbePort } from "../../host/check/probe_messages.ts";
-import type { Outcome, Path, Transport } from "../../protocol/messages.ts";
-import { type Inventory, type InventoryHost, withoutUser } from "../hosts/inventory_file.ts";
+import type { NetworkPath, PathOutcome, Transport } from "../../protocol/messages.ts";
+import { type Inventory, type InventoryHost, stripUser } from "../hosts/inventory_file.ts";
 
 /** The largest packet that a group sends: a datagram plus the UDP and IPv6 headers. */
-const MAX_PACKET_BYTES = PATH_DATAGRAM_BYTES + 48;
+const MAX_PACKET_BYTES = SAFE_DATAGRAM_BYTES + 48;
 
 /** A network fault. Paths that fail in the same way are merged into one fault. */
 export interface NetworkFault {
-  readonly fault: Exclude<Outcome, "reached">;
+  readonly fault: Exclude<PathOutcome, "reached">;
   readonly transport: Transport;
   readonly port: number;
   readonly from: readonly InventoryHost[];
@@ -38,9 +38,9 @@ export function listenPorts({ roles, peer, manager }: InventoryHost): ProbePort[
 export function requiredPaths(
   { manager, compare, peers }: Inventory,
   hosts: readonly InventoryHost[],
-): Path[] {
+): NetworkPath[] {
   const hostIndexes = new Map(hosts.map((host, i) => [host, i]));
-  const paths: Path[] = [];
+  const paths: NetworkPath[] = [];
   const addPath = (
     from: InventoryHost,
     to: InventoryHost,
@@ -63,7 +63,7 @@ export function requiredPaths(
 /** Merges the failed paths into as few faults as possible. */
 export function findFaults(
   hosts: readonly InventoryHost[],
-  paths: readonly (readonly [Path, Outcome])[],
+  paths: readonly (readonly [NetworkPath, PathOutcome])[],
 ): NetworkFault[] {
   const pathsBy = {
     ports: Map.groupBy(paths, ([path]) => portKey(path)),
@@ -87,7 +87,7 @@ export function findFaults(
         return {
           fault,
           path,
-          isAll: isFromAllSources,
+          isFromAllSources,
           from: new Set<number>(),
           to: new Set<number>(),
         };
@@ -96,7 +96,7 @@ export function findFaults(
       merged.to.add(path.to);
     }
   }
-  return Array.from(groups.values(), ({ fault, path, isAll: isFromAllSources, ...group }) => {
+  return Array.from(groups.values(), ({ fault, path, isFromAllSources, ...group }) => {
     const from = Array.from(group.from, (index) => hosts[index]!);
     const to = Array.from(group.to, (index) => hosts[index]!);
     const { transport, address: { port } } = path;
@@ -108,22 +108,22 @@ export function findFaults(
 /** Paths with the same fault. Hosts are identified by index. */
 interface FaultGroup extends Pick<NetworkFault, "fault"> {
   /** A representative path. */
-  readonly path: Path;
+  readonly path: NetworkPath;
   /** Whether the paths from all sources failed. */
-  readonly isAll: boolean;
+  readonly isFromAllSources: boolean;
   readonly from: Set<number>;
   readonly to: Set<number>;
 }
 
-function portKey({ transport, address: { port }, to }: Path): string {
+function portKey({ transport, address: { port }, to }: NetworkPath): string {
   return `${transport} ${port} ${to}`;
 }
 
-function nameKey({ address: { host }, to }: Path): string {
+function nameKey({ address: { host }, to }: NetworkPath): string {
   return `${host} ${to}`;
 }
 
-function sourceHosts(paths: readonly (readonly [Path, Outcome])[]): Set<number> {
+function sourceHosts(paths: readonly (readonly [NetworkPath, PathOutcome])[]): Set<number> {
   return new Set(paths.map(([{ from }]) => from));
 }
 
@@ -160,5 +160,5 @@ function describeFault(
 
 /** Formats a host's name, adding its address if the two differ. */
 function formatHost({ host, peer }: InventoryHost): string {
-  return withoutUser(host) === peer.host ? host : `${host} (${peer.host})`;
+  return stripUser(host) === peer.host ? host : `${host} (${peer.host})`;
 }

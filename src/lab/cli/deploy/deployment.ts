@@ -7,7 +7,7 @@ import { EXIT_FAILURE, UsageError } from "../../../cli/exit_codes.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import type { DeployedHost } from "../../host/deploy/deployed_host.ts";
 import { LabProcesses } from "../../host/lab_processes.ts";
-import { isThere } from "../../host/remote_executable.ts";
+import { isInstalled } from "../../host/remote_executable.ts";
 import { checkHosts, type Deployments } from "../check/check_hosts.ts";
 import type { DeployOptions } from "../deploy_options.ts";
 import type { Executables } from "../hosts/executables.ts";
@@ -15,7 +15,12 @@ import { forEachHost, printFailures } from "../hosts/host_failures.ts";
 import type { InventoryHost } from "../hosts/inventory_file.ts";
 import { describeExperiment, startManager, startPeers } from "../hosts/inventory_group.ts";
 import type { LabHosts } from "../hosts/lab_hosts.ts";
-import { type DeploymentHosts, describeState, missingServer, SERVERS } from "./deployment_hosts.ts";
+import {
+  type DeploymentHosts,
+  describeMissingServer,
+  describeState,
+  SERVER_ROLES,
+} from "./deployment_hosts.ts";
 import { DeploymentRuns } from "./deployment_runs.ts";
 
 /**
@@ -51,7 +56,7 @@ export class Deployment {
     const { hosts, compare } = this.#hosts.inventory;
     const deployments = await this.#hosts.inspect();
     const run = deployments.get(compare)?.run;
-    let exitCode = run?.code ?? EXIT_FAILURE;
+    let exitCode = run?.exitCode ?? EXIT_FAILURE;
     if (run?.fetchState === "leaving" && run.commandLine === this.#runs.runCommandLine) {
       this.#hosts.notice(
         compare,
@@ -85,8 +90,8 @@ export class Deployment {
       this.#executables!,
       this.#terminal,
       async (host, ssh) => {
-        const state = await this.#hosts.on(host, ssh).inspect();
-        this.#hosts.refuseOtherGroup(host, state);
+        const state = await this.#hosts.deployedHost(host, ssh).inspect();
+        this.#hosts.checkSameGroup(host, state);
         return state;
       },
     );
@@ -97,7 +102,7 @@ export class Deployment {
     const { hosts, compare } = this.#hosts.inventory;
     const deployments = await this.#hosts.inspect();
     const isRunInProgress = deployments.get(compare)?.running.has("compare") ?? false;
-    await forEachHost(hosts, (host) => this.#hosts.refuseOtherGroup(host, deployments.get(host)));
+    await forEachHost(hosts, (host) => this.#hosts.checkSameGroup(host, deployments.get(host)));
     try {
       await this.#prepare(deployments, isRunInProgress);
     } catch (error) {
@@ -105,9 +110,9 @@ export class Deployment {
       throw error;
     }
     await this.#hosts.forEachHost(hosts, async (deployed, host) => {
-      for (const role of SERVERS) {
-        const { running, own } = deployments.get(host) ?? {};
-        if (host.roles.has(role) || !running?.has(role) || !own?.has(role)) continue;
+      for (const role of SERVER_ROLES) {
+        const { running, ownRoles } = deployments.get(host) ?? {};
+        if (host.roles.has(role) || !running?.has(role) || !ownRoles?.has(role)) continue;
         if (isRunInProgress) throw new Error(`a run is in progress, and its ${role} is here`);
         await deployed.stop(role);
       }
@@ -146,7 +151,7 @@ export class Deployment {
       async (deployed, host) => {
         const state = await deployed.inspect();
         if (state === null) throw new Error("nothing is deployed there");
-        const missingServerError = missingServer(host, state);
+        const missingServerError = describeMissingServer(host, state);
         const lines = describeState(host, state);
         if (missingServerError !== undefined) {
           throw new Error(
@@ -164,7 +169,7 @@ export class Deployment {
       host === (requestedHost ?? host)
     );
     if (hosts.length === 0) throw new UsageError(`the inventory has no host ${requestedHost}`);
-    return await this.#printPerHost("log", hosts, (deployed) => deployed.logs());
+    return await this.#printPerHost("log", hosts, (deployed) => deployed.readLogs());
   }
 
   /**
@@ -192,18 +197,18 @@ export class Deployment {
   /** Installs mpcomm on the hosts and checks them, without starting or stopping any process. */
   async #prepare(deployments: Deployments, isRunInProgress: boolean): Promise<void> {
     const { hosts } = this.#hosts.inventory;
-    await this.#hosts.refuseSameMachine();
+    await this.#hosts.checkDistinctMachines();
     const existingSecret = this.#hosts.findSecret(deployments);
     const secret = existingSecret === undefined
       ? await this.#hosts.agreeOnSecret()
       : existingSecret;
     await this.#labHosts.prepare(hosts, this.#executables!, async (host, ssh, executable) => {
-      const launcher = this.#hosts.on(host, ssh).createLauncher(
+      const launcher = this.#hosts.deployedHost(host, ssh).createLauncher(
         executable.sha256,
         isRunInProgress,
         secret,
       );
-      if (!isRunInProgress || await isThere(ssh, executable, launcher)) return launcher;
+      if (!isRunInProgress || await isInstalled(ssh, executable, launcher)) return launcher;
       throw new Error("a run is in progress with a different executable, so nothing was changed");
     });
     this.#terminal.notice(describeExperiment(this.#options, this.#hosts.inventory));
@@ -238,7 +243,9 @@ export class Deployment {
         `nothing was removed: ${run} whose results haven't been fetched (${hint})`,
       );
     }
-    const newHosts = hosts.filter((host) => (initialDeployments.get(host)?.own.size ?? 0) === 0);
+    const newHosts = hosts.filter((host) =>
+      (initialDeployments.get(host)?.ownRoles.size ?? 0) === 0
+    );
     if (newHosts.length < hosts.length) {
       this.#terminal.warn('earlier deployments stay ("down" removes them)');
     }
@@ -255,7 +262,7 @@ export class Deployment {
       const ssh = await this.#labHosts.connect(host).catch(({ message }) => {
         throw new Error(`can't be reached: ${message}`);
       });
-      return await query(this.#hosts.on(host, ssh), host);
+      return await query(this.#hosts.deployedHost(host, ssh), host);
     }));
     for (const [i, result] of results.entries()) {
       const { host } = hosts[i]!;

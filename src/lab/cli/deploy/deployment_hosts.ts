@@ -14,7 +14,7 @@ import type { LabHosts } from "../hosts/lab_hosts.ts";
 import { resolveAliases } from "../hosts/ssh_aliases.ts";
 
 /** The roles whose processes keep running between runs. */
-export const SERVERS = ["manager", "peer"] as const;
+export const SERVER_ROLES = ["manager", "peer"] as const;
 
 /** The hosts of a deployment. Connections are opened on demand. */
 export class DeploymentHosts {
@@ -46,7 +46,7 @@ export class DeploymentHosts {
   }
 
   /** Returns a handle to the deployment on a host, which need not exist yet. */
-  on({ roles, manager, peer }: InventoryHost, ssh: SshHost): DeployedHost {
+  deployedHost({ roles, manager, peer }: InventoryHost, ssh: SshHost): DeployedHost {
     return new DeployedHost(ssh, {
       claim: this.#claim,
       isForced: this.#isForced,
@@ -65,7 +65,7 @@ export class DeploymentHosts {
     work: (deployed: DeployedHost, host: InventoryHost) => Promise<void>,
   ): Promise<void> {
     await forEachHost(hosts, async (host) => {
-      await work(this.on(host, await this.#labHosts.connect(host)), host);
+      await work(this.deployedHost(host, await this.#labHosts.connect(host)), host);
     });
   }
 
@@ -93,7 +93,7 @@ export class DeploymentHosts {
     const candidates = [
       deployments.get(manager)?.secrets.get("manager"),
       ...peers.map((host) => deployments.get(host)).filter((state) =>
-        state?.group === managerAddress
+        state?.managerAddress === managerAddress
       )
         .map((state) => state?.secrets.get("peer")),
     ];
@@ -121,11 +121,11 @@ export class DeploymentHosts {
   }
 
   /** Throws if the host runs a peer of another group, which may be in a run with other hosts. */
-  refuseOtherGroup({ roles }: InventoryHost, state: DeploymentState | null | undefined): void {
+  checkSameGroup({ roles }: InventoryHost, state: DeploymentState | null | undefined): void {
     const manager = formatAddress(this.#inventory.manager.manager);
-    const { group: managerAddress = manager, others } = state ?? {};
+    const { managerAddress = manager, otherOwners } = state ?? {};
     if (managerAddress === manager || !roles.has("peer") || this.#isForced) return;
-    const owner = others?.get("peer");
+    const owner = otherOwners?.get("peer");
     throw new Error(
       `its peer belongs to the group of ${managerAddress}: run "down" for that group first` +
         (owner === undefined ? "" : `; it is used by ${owner}`),
@@ -135,7 +135,7 @@ export class DeploymentHosts {
   /**
    * Throws if two hosts are the same machine: the run would wait for a process that never starts.
    */
-  async refuseSameMachine(): Promise<void> {
+  async checkDistinctMachines(): Promise<void> {
     const hostsByFolderId = new Map<string, string>();
     await this.forEachHost(this.#inventory.hosts, async (deployed, { host }) => {
       const firstHost = hostsByFolderId.getOrInsert(await deployed.makeFolder(), host);
@@ -155,7 +155,7 @@ export class DeploymentHosts {
     const installed = new Map<InventoryHost, InstalledHost>();
     await forEachHost(this.#inventory.hosts, async (host) => {
       const ssh = await this.#labHosts.connect(host);
-      installed.set(host, { ssh, launcher: this.on(host, ssh).executable });
+      installed.set(host, { ssh, launcher: this.deployedHost(host, ssh).executable });
     });
     await checkNetwork(
       this.#inventory,
@@ -174,17 +174,17 @@ export class DeploymentHosts {
 /** Describes the processes on a host, and the latest run, for `status`. */
 export function describeState({ roles }: InventoryHost, state: DeploymentState): string[] {
   const describeOwner = (role: string) => {
-    const owner = state.others.get(role);
+    const owner = state.otherOwners.get(role);
     return owner === undefined ? "" : `, used by ${owner}`;
   };
-  const lines = SERVERS.filter((role) => state.running.has(role))
+  const lines = SERVER_ROLES.filter((role) => state.running.has(role))
     .map((role) => `${role} ${state.running.get(role)}${describeOwner(role)}`);
   return roles.has("compare") ? [...lines, describeRun(state) + describeOwner("compare")] : lines;
 }
 
 /** Throws if the run on the compare host belongs to another inventory. */
-export function refuseForeignRun(compare: InventoryHost, deployments: Deployments): void {
-  const owner = deployments.get(compare)?.others.get("compare");
+export function checkRunOwnership(compare: InventoryHost, deployments: Deployments): void {
+  const owner = deployments.get(compare)?.otherOwners.get("compare");
   if (owner === undefined) return;
   throw hostFailure(
     compare,
@@ -195,12 +195,12 @@ export function refuseForeignRun(compare: InventoryHost, deployments: Deployment
 /**
  * Describes the first server process missing from a host, or returns undefined if all are running.
  */
-export function missingServer(
+export function describeMissingServer(
   { roles }: InventoryHost,
   state: DeploymentState | null,
 ): string | undefined {
-  const role = SERVERS.find((role) =>
-    roles.has(role) && !(state?.running.has(role) && state.own.has(role))
+  const role = SERVER_ROLES.find((role) =>
+    roles.has(role) && !(state?.running.has(role) && state.ownRoles.has(role))
   );
   if (role === undefined) return undefined;
   return `the ${role} ${state?.running.has(role) ? "isn't this inventory's" : "isn't running"}`;
@@ -210,5 +210,5 @@ function describeRun({ run, running }: DeploymentState): string {
   if (run === null) return "no run so far";
   if (running.has("compare")) return `run in progress since ${run.id}: ${run.commandLine}`;
   const fetchNote = run.fetchState === "unfetched" ? "results not fetched yet" : "results fetched";
-  return `run of ${run.id} ended with exit code ${run.code}, ${fetchNote}`;
+  return `run of ${run.id} ended with exit code ${run.exitCode}, ${fetchNote}`;
 }

@@ -7,12 +7,16 @@ import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { experimentArgs } from "../../../compare/cli/format_experiment.ts";
 import { commandLine } from "../../../os/shell_quote.ts";
 import { startProgram } from "../../../os/subprocess.ts";
-import { collect } from "../../host/child_output.ts";
+import { readTail } from "../../host/child_output.ts";
 import type { DeployedRun } from "../../host/deploy/deployed_state.ts";
 import type { Deployments } from "../check/check_hosts.ts";
 import type { DeployOptions } from "../deploy_options.ts";
 import { forEachHost, hostFailure, printFailures } from "../hosts/host_failures.ts";
-import { type DeploymentHosts, missingServer, refuseForeignRun } from "./deployment_hosts.ts";
+import {
+  checkRunOwnership,
+  type DeploymentHosts,
+  describeMissingServer,
+} from "./deployment_hosts.ts";
 
 /** Manages the runs of a deployment, one at a time. */
 export class DeploymentRuns {
@@ -33,7 +37,7 @@ export class DeploymentRuns {
     const deployments = await this.#hosts.inspect();
     const { run = null, running } = deployments.get(compare) ?? {};
     const isRunning = running?.has("compare");
-    if (run?.fetchState === "unfetched") refuseForeignRun(compare, deployments);
+    if (run?.fetchState === "unfetched") checkRunOwnership(compare, deployments);
     if (run?.fetchState === "unfetched" && run.commandLine === this.runCommandLine) {
       const state = isRunning ? "is in progress: showing its output" : "has ended in the meantime";
       this.#hosts.notice(compare, `the run ${state}`);
@@ -68,7 +72,7 @@ export class DeploymentRuns {
     const { compare } = this.#hosts.inventory;
     const deployments = await this.#hosts.inspect([compare]);
     const isRunning = deployments.get(compare)?.running.has("compare");
-    if (isRunning) refuseForeignRun(compare, deployments);
+    if (isRunning) checkRunOwnership(compare, deployments);
     this.#hosts.notice(compare, isRunning ? "stopping the run" : "no run is in progress");
     if (!isRunning) return 0;
     await this.#hosts.forEachHost([compare], (deployed) => deployed.stop("compare"));
@@ -81,24 +85,24 @@ export class DeploymentRuns {
     const deployments = await this.#hosts.inspect([compare]);
     const { run = null, running } = deployments.get(compare) ?? {};
     if (run === null) throw hostFailure(compare, "no run has been started");
-    refuseForeignRun(compare, deployments);
+    checkRunOwnership(compare, deployments);
     if (running?.has("compare")) throw hostFailure(compare, "the run is still in progress");
     await this.#hosts.forEachHost([compare], async (deployed) => {
       const folder = await saveResults(this.#options.results, run.id, async (tempFolder) => {
-        await unpack(deployed.results(), tempFolder);
+        await unpack(deployed.readResults(), tempFolder);
         await Deno.copyFile(file, `${tempFolder}/inventory.txt`);
         await Deno.mkdir(`${tempFolder}/hosts`);
         // The log of an unreachable host is skipped, but failing to write a log is an error.
         const logs = new Map<string, string>();
         await this.#hosts.forEachHost(hosts, async (deployed, { host }) => {
-          logs.set(host, await deployed.logs());
+          logs.set(host, await deployed.readLogs());
         }).catch((error) => printFailures(error, this.#terminal));
         for (const [host, text] of logs) {
           await Deno.writeTextFile(`${tempFolder}/hosts/${host}.log`, text);
         }
       });
       this.#terminal.notice(`results: ${folder}`);
-      await deployed.mark(fetchState);
+      await deployed.setFetchState(fetchState);
     });
     return 0;
   }
@@ -106,7 +110,7 @@ export class DeploymentRuns {
   async #start(deployments: Deployments): Promise<void> {
     const { hosts, compare } = this.#hosts.inventory;
     await forEachHost(hosts, (host) => {
-      const missingServerError = missingServer(host, deployments.get(host) ?? null);
+      const missingServerError = describeMissingServer(host, deployments.get(host) ?? null);
       if (missingServerError !== undefined) {
         throw new Error(`can't start a run: ${missingServerError} ("up" starts it)`);
       }
@@ -187,7 +191,7 @@ async function unpack(archive: AsyncIterable<Uint8Array>, folder: string): Promi
     stdout: "null",
     stderr: "piped",
   });
-  const stderr = collect(tar.stderr);
+  const stderr = readTail(tar.stderr);
   const pipeError = await ReadableStream.from(archive).pipeTo(tar.stdin).then(
     () => null,
     (error) => error,

@@ -3,7 +3,7 @@
 import { parseRows } from "../../../cli/config_files/rows.ts";
 import { inputError, UsageError } from "../../../cli/exit_codes.ts";
 import { ownVariable } from "../../../os/environment.ts";
-import { fileReason, readTextFile } from "../../../os/files.ts";
+import { describeFileError, readTextFile } from "../../../os/files.ts";
 import { type Executable, readExecutable } from "../../host/remote_executable.ts";
 
 const MAX_CHECKSUMS_BYTES = 2 ** 20;
@@ -44,7 +44,7 @@ export class Executables {
       return new Executables(/^(.*)[\\/]/.exec(localExecutable)?.[1] ?? ".", localExecutable);
     }
     const info = await Deno.stat(folder).catch((error) => {
-      throw inputError(error, "--executables", `${folder}: ${fileReason(error)}`);
+      throw inputError(error, "--executables", `${folder}: ${describeFileError(error)}`);
     });
     if (!info.isDirectory) throw new UsageError(`--executables: ${folder}: not a folder`);
     return new Executables(folder, null);
@@ -61,12 +61,12 @@ export class Executables {
    * @param system The output of `uname -sm` on that machine.
    * @throws {Error} with a one-line message, if the executable is missing or unreadable.
    */
-  async for(system: string): Promise<Executable> {
+  async forSystem(system: string): Promise<Executable> {
     const platform = PLATFORMS.get(system);
     if (platform === undefined) {
       throw new Error(`there is no mpcomm for its platform, ${system === "" ? "unknown" : system}`);
     }
-    const path = this.#localExecutable !== null && platform === ownPlatform()
+    const path = this.#localExecutable !== null && platform === localPlatform()
       ? this.#localExecutable
       : `${this.#folder}/mpcomm-${platform}`;
     let pendingRead = this.#cache.get(path);
@@ -76,7 +76,7 @@ export class Executables {
     }
     const executable = await pendingRead.catch((error) => {
       throw new Error(
-        `no executable for ${platform}: ${path}: ${fileReason(error)} (see --executables)`,
+        `no executable for ${platform}: ${path}: ${describeFileError(error)} (see --executables)`,
         { cause: error },
       );
     });
@@ -125,7 +125,7 @@ function findRunningExecutable(): string | null {
 }
 
 /** Returns the release's name for this machine's platform. */
-export function ownPlatform(): string {
+export function localPlatform(): string {
   const { os, arch } = Deno.build;
   return `${os === "darwin" ? "macos" : os}-${arch === "aarch64" ? "arm64" : arch}`;
 }

@@ -18,8 +18,8 @@ import { quote } from "../../../cli/quote.ts";
 import { checkTopologyRereadable, loadTopology } from "../../../cli/topology_file.ts";
 import { parseAddress } from "../../../cli/values/address.ts";
 import { parseName } from "../../../cli/values/keywords.ts";
-import { knownRegion } from "../../../net/emulation/topology.ts";
-import { inContext, readTextFile } from "../../../os/files.ts";
+import { checkRegion } from "../../../net/emulation/topology.ts";
+import { readTextFile, withErrorLocation } from "../../../os/files.ts";
 import { type Role, ROLES } from "../../protocol/messages.ts";
 
 /** One line of an inventory. */
@@ -101,7 +101,7 @@ export async function readInventory(
   });
   for (const { region, line } of inventory.peers) {
     try {
-      knownRegion(loadedTopology, region);
+      checkRegion(loadedTopology, region);
     } catch (error) {
       throw inputError(error, `--inventory: ${inventory.file}:${line}`);
     }
@@ -132,7 +132,7 @@ export async function parseInventory(text: string, file: string, warn?: Warn): P
   const check = (entry: Entry<Field>) => readHost(entry, []);
   for (const entry of await readEntries(text, file, INVENTORY_SCHEMA, { check, warn })) {
     const location = `${file}:${entry.line}`;
-    hosts.push(inContext(location, () => checkConflicts(readHost(entry, hosts), hosts)));
+    hosts.push(withErrorLocation(location, () => checkConflicts(readHost(entry, hosts), hosts)));
     // Check inside the loop, because comparing each host with all earlier ones is quadratic.
     if (hostsWithRole("peer").length > MAX_PEERS) {
       throw new SyntaxError(`${location}: a group has at most ${MAX_PEERS} processes`);
@@ -165,7 +165,7 @@ function readHost(entry: Entry<Field>, earlierHosts: readonly InventoryHost[]): 
   if (unquotedRoles?.split(",").some((role) => !roles.has(role as Role))) {
     throw new SyntaxError(`put several roles in quotes: "${unquotedRoles}"`);
   }
-  const address = entry.find("address") ?? withoutUser(host);
+  const address = entry.find("address") ?? stripUser(host);
   const [, port] = /^[^:]+:(\d+)$/.exec(address) ?? [];
   if (port !== undefined) {
     throw new SyntaxError(`${quote(address)}: give the port separately, as port=${port}`);
@@ -185,7 +185,7 @@ function readHost(entry: Entry<Field>, earlierHosts: readonly InventoryHost[]): 
 }
 
 /** Returns the host part of `[user@]host`. */
-export function withoutUser(host: string): string {
+export function stripUser(host: string): string {
   return host.slice(host.indexOf("@") + 1);
 }
 

@@ -8,9 +8,9 @@ import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../../net/emulation/topologies.ts";
 import { shellQuote } from "../../../os/shell_quote.ts";
 import type { LabProcesses } from "../../host/lab_processes.ts";
-import { explainTooOld, type RemoteLauncher } from "../../host/remote_launcher.ts";
+import { explainOutdatedExecutable, type RemoteLauncher } from "../../host/remote_launcher.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
-import { linkOverride } from "../lab_experiment.ts";
+import { formatLinkOption } from "../lab_experiment.ts";
 import type { LabOptions } from "../lab_options.ts";
 import { forEachHost } from "./host_failures.ts";
 import type { Inventory } from "./inventory_file.ts";
@@ -26,7 +26,9 @@ export async function startManager(
 ): Promise<void> {
   const args = ["manager", "--listen", wildcardAddress(manager.manager)];
   await forEachHost([manager], async () => {
-    await processes.startServer(args, labHosts.at(manager).launcher).catch(rethrowWithHint);
+    await processes.startServer(args, labHosts.getReadyHost(manager).launcher).catch(
+      rethrowWithHint,
+    );
   });
 }
 
@@ -44,11 +46,11 @@ export async function startPeers(
   processes: LabProcesses,
   terminal: Terminal,
 ): Promise<void> {
-  const link = linkOverride(options);
+  const link = formatLinkOption(options);
   const { countCrashes = () => 0 } = options;
   let startedCount = 0;
   await forEachHost(peers, async (host) => {
-    const { ssh, launcher } = labHosts.at(host);
+    const { ssh, launcher } = labHosts.getReadyHost(host);
     const topology = await prepareTopologyArgs(options, ssh, launcher);
     const args = [
       "peer",
@@ -78,7 +80,7 @@ export async function startPeers(
 /** Rethrows a process's error with a hint for fixing it. */
 function rethrowWithHint({ message }: Error): never {
   const hint = /^Unknown host /.test(message) ? ": write address=ADDR in the inventory" : "";
-  throw new Error(explainTooOld(message) ?? message + hint);
+  throw new Error(explainOutdatedExecutable(message) ?? message + hint);
 }
 
 /** Returns a peer's topology arguments, copying a topology file to its host if necessary. */
@@ -97,7 +99,7 @@ async function prepareTopologyArgs(
 /** Returns the sentence that announces the experiment. */
 export function describeExperiment(options: NetworkOptions, { hosts, peers }: Inventory): string {
   const { topology } = options;
-  const link = linkOverride(options);
+  const link = formatLinkOption(options);
   const regions = nameList([...new Set(peers.map(({ region }) => region))]);
   return `Starting ${plural(peers.length, "process", "processes")} on ${
     plural(hosts.length, "host")

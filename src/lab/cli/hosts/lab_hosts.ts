@@ -7,7 +7,7 @@ import { pause } from "../../../os/pause.ts";
 import {
   type Executable,
   installFromCache,
-  isThere,
+  isInstalled,
   uploadExecutable,
   verifyExecutable,
 } from "../../host/remote_executable.ts";
@@ -147,12 +147,12 @@ export class LabHosts implements AsyncDisposable {
     this.#stop.addEventListener("abort", killConnections);
     try {
       await onAllHosts(async (host) => {
-        await executables.for((await this.connect(host)).system);
+        await executables.forSystem((await this.connect(host)).system);
       });
       // Nothing is copied until all hosts have been reached.
       await onAllHosts(async (host) => {
         const ssh = this.#connections.get(host.host)!;
-        const executable = await executables.for(ssh.system);
+        const executable = await executables.forSystem(ssh.system);
         const launcher = await createLauncher(host, ssh, executable);
         await install(ssh, executable, launcher, reportProgress);
         this.#launchers.set(host.host, launcher);
@@ -166,7 +166,7 @@ export class LabHosts implements AsyncDisposable {
   }
 
   /** Returns a host that {@linkcode prepare} has set up. */
-  at(host: InventoryHost): ReadyHost {
+  getReadyHost(host: InventoryHost): ReadyHost {
     return { ssh: this.#connections.get(host.host)!, launcher: this.#launchers.get(host.host)! };
   }
 
@@ -194,7 +194,7 @@ async function install(
   launcher: RemoteLauncher,
   reportProgress: ReturnType<typeof createProgressReporter>,
 ): Promise<void> {
-  const wasInstalled = await isThere(ssh, executable, launcher);
+  const wasInstalled = await isInstalled(ssh, executable, launcher);
   if (!wasInstalled && !await installFromCache(ssh, executable, launcher)) {
     reportProgress({ totalBytes: executable.bytes.length });
     await uploadExecutable(ssh, executable, launcher, (sentBytes) => reportProgress({ sentBytes }));

@@ -6,7 +6,7 @@
 import { isLoopback } from "../../../base/address.ts";
 import { shellQuote } from "../../../os/shell_quote.ts";
 import { forEachHost } from "./host_failures.ts";
-import { type Inventory, type InventoryHost, withoutUser } from "./inventory_file.ts";
+import { type Inventory, type InventoryHost, stripUser } from "./inventory_file.ts";
 import type { LabHosts } from "./lab_hosts.ts";
 
 /** A script that prints the names that the host can't resolve. macOS has no getent. */
@@ -25,7 +25,7 @@ for name; do knows "$name" >/dev/null 2>&1 || echo "unknown $name"; done`;
 export async function resolveAliases(inventory: Inventory, labHosts: LabHosts): Promise<Inventory> {
   const hostNames = new Map<InventoryHost, string>();
   await forEachHost(inventory.hosts, async (host) => {
-    const name = withoutUser(host.host);
+    const name = stripUser(host.host);
     if (name !== host.peer.host || /^[\d.]+$|:/.test(name)) return;
     const hostName = await labHosts.lookUpHostName(host);
     if (hostName !== null && hostName !== name.toLowerCase()) hostNames.set(host, hostName);

@@ -95,8 +95,8 @@ export class SupervisedHosts {
 
   /** Returns whether another host is connected, which rules out a local network failure. */
   #isOtherHostConnected(host: InventoryHost): boolean {
-    return this.#hosts.entries().some(([otherHost, { until }]) =>
-      otherHost !== host && until === null
+    return this.#hosts.entries().some(([otherHost, { orphanDeadline }]) =>
+      otherHost !== host && orphanDeadline === null
     );
   }
 
@@ -108,11 +108,11 @@ export class SupervisedHosts {
   /** Stops all remote processes, and warns about unreachable hosts. */
   async close(): Promise<void> {
     await Promise.all(this.#hosts.values().map((supervisedHost) => supervisedHost.close()));
-    for (const [{ host }, { until }] of this.#hosts) {
-      if (until === null) continue;
+    for (const [{ host }, { orphanDeadline }] of this.#hosts) {
+      if (orphanDeadline === null) continue;
       this.#terminal.warn(
         `${host}: can't be reached; what the lab started there ends by itself by ${
-          formatTime(until)
+          formatTime(orphanDeadline)
         }`,
       );
     }

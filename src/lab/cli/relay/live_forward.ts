@@ -31,7 +31,7 @@ export function checkLiveAddress(listen: Address | undefined): void {
  * @returns The address at which the remote server should serve the page.
  * @throws {Error} with a one-line message, if no such port is free.
  */
-export async function forwardLive(ports: SshPorts, port: number): Promise<Address> {
+export async function forwardLivePage(ports: SshPorts, port: number): Promise<Address> {
   for (let attempt = 1; attempt <= (port === 0 ? MAX_PORT_ATTEMPTS : 1); attempt++) {
     const localPort = port === 0 ? findFreePort(port) : port;
     if (await ports.isTaken(localPort)) continue;

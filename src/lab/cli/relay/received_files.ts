@@ -4,12 +4,12 @@
  * The names come from another machine, so only requested files are accepted.
  */
 
-import { REPORT_NAME } from "../../../cli/lab_relay.ts";
+import { REPORT_FILE_NAME } from "../../../cli/lab_relay.ts";
 import { quote } from "../../../cli/quote.ts";
 import { writeFully } from "../../../cli/terminal/write_fully.ts";
-import { FACTS_FILE } from "../../../multicast/host/log_directory.ts";
-import { beginRun, finishRun, isWrittenFile } from "../../../multicast/host/run_folder.ts";
-import { fileReason, overwrite, writeChunks } from "../../../os/files.ts";
+import { RUN_METADATA_FILE } from "../../../multicast/host/log_directory.ts";
+import { commitRun, createDraft, isWrittenFile } from "../../../multicast/host/run_folder.ts";
+import { describeFileError, overwrite, writeChunks } from "../../../os/files.ts";
 
 /** The files that the user requested. */
 export interface RequestedFiles {
@@ -51,9 +51,9 @@ export class ReceivedFiles implements Disposable {
     return this.#failure;
   }
 
-  async begin(name: string): Promise<void> {
+  async startFile(name: string): Promise<void> {
     this.#closeCurrent();
-    if (name === REPORT_NAME && this.#requested.report !== undefined) {
+    if (name === REPORT_FILE_NAME && this.#requested.report !== undefined) {
       this.#reportChunks = [];
       return;
     }
@@ -69,7 +69,7 @@ export class ReceivedFiles implements Disposable {
     if (this.#failedOrders.has(order)) return;
     this.#currentFile = [order, file];
     try {
-      const draftFolder = this.#draftFolders.get(order) ?? await beginRun(out, order);
+      const draftFolder = this.#draftFolders.get(order) ?? await createDraft(out, order);
       this.#draftFolders.set(order, draftFolder);
       this.#file = await Deno.create(`${draftFolder}/${file}`);
     } catch (error) {
@@ -87,17 +87,17 @@ export class ReceivedFiles implements Disposable {
     }
   }
 
-  async end(): Promise<void> {
+  async finishFile(): Promise<void> {
     const report = this.#reportChunks;
     const file = this.#file;
     const currentFile = this.#currentFile;
     this.#closeCurrent();
     if (report !== null) await this.#writeReport(this.#requested.report!, report);
-    if (file === null || currentFile?.[1] !== FACTS_FILE) return;
+    if (file === null || currentFile?.[1] !== RUN_METADATA_FILE) return;
     const [order] = currentFile;
     this.#draftFolders.delete(order);
     try {
-      await finishRun(this.#requested.out!, order);
+      await commitRun(this.#requested.out!, order);
     } catch (error) {
       this.#failure ??= (error as Error).message;
     }
@@ -121,7 +121,7 @@ export class ReceivedFiles implements Disposable {
       await overwrite(path, () => writeChunks(path, report));
       this.#onReport(path);
     } catch (error) {
-      this.#failure ??= `Cannot write ${path}: ${fileReason(error)}`;
+      this.#failure ??= `Cannot write ${path}: ${describeFileError(error)}`;
     }
   }
 
@@ -135,7 +135,9 @@ export class ReceivedFiles implements Disposable {
   /** Abandons the current file's run, so that an incomplete run doesn't replace a complete one. */
   #fail(error: unknown): void {
     const [order, name] = this.#currentFile!;
-    this.#failure ??= `Cannot write ${this.#requested.out}/${order}/${name}: ${fileReason(error)}`;
+    this.#failure ??= `Cannot write ${this.#requested.out}/${order}/${name}: ${
+      describeFileError(error)
+    }`;
     this.#failedOrders.add(order);
     this.#closeCurrent();
   }

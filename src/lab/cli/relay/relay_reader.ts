@@ -6,7 +6,7 @@
 import { TerminalSanitizer } from "../../../cli/quote.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { type Frame, FrameDecoder } from "../../../net/relay_frames.ts";
-import type { Received } from "../../host/lab_processes.ts";
+import type { OutputCompleteness } from "../../host/lab_processes.ts";
 import type { ReceivedFiles } from "./received_files.ts";
 
 /** The destinations of the relayed data. */
@@ -29,10 +29,10 @@ export async function readRelay(
   stream: ReadableStream<Uint8Array>,
   targets: RelayTargets,
   onActivity: () => void,
-): Promise<Received> {
+): Promise<OutputCompleteness> {
   const decoder = new FrameDecoder();
   const reader = new RelayReader(targets);
-  let received: Received = "nothing";
+  let received: OutputCompleteness = "nothing";
   for await (const bytes of stream) {
     onActivity();
     for (const frame of decoder.push(bytes)) {
@@ -68,8 +68,8 @@ class RelayReader {
     // `ring` is the relay format's name for the start signal.
     if (type === "ring") onStartSignal();
     else if (type === "live") await onLive();
-    else if (type === "file") await files.begin(String(name));
-    else if (type === "end") await files.end();
+    else if (type === "file") await files.startFile(String(name));
+    else if (type === "end") await files.finishFile();
   }
 }
 

@@ -1,11 +1,11 @@
 /** Queries a host for free disk space, ssh session limits and the owners of ports. */
 
 import { shellQuote } from "../../../os/shell_quote.ts";
-import { collect, findLine } from "../child_output.ts";
-import { FOLDER } from "../deploy/deployed_scripts.ts";
+import { findLine, readTail } from "../child_output.ts";
+import { DEPLOY_FOLDER } from "../deploy/deployed_scripts.ts";
 import { closeInput } from "../launcher.ts";
 import type { SshHost } from "../ssh/ssh_host.ts";
-import { SUPERVISOR_FOLDER } from "../supervisor/supervisor.ts";
+import { SUPERVISOR_FOLDER_PATTERN } from "../supervisor/supervisor.ts";
 import type { ProbePort } from "./probe_messages.ts";
 
 const BYTES_PER_KB = 1024;
@@ -14,7 +14,7 @@ const BYTES_PER_KB = 1024;
  * Returns the bytes available to the user in a remote folder, or null if the host doesn't report
  * them.
  */
-export async function freeBytes(ssh: SshHost, folder: string): Promise<number | null> {
+export async function queryFreeBytes(ssh: SshHost, folder: string): Promise<number | null> {
   // -P prints one line per file system, however long its name.
   const output = await ssh.run(`df -Pk ${shellQuote(folder)} | awk 'END { print "free", $4 }'`);
   const [, kilobytes] = /^free (\d+)$/m.exec(output) ?? [];
@@ -26,13 +26,13 @@ export async function freeBytes(ssh: SshHost, folder: string): Promise<number | 
  *
  * @throws {Error} with a one-line message, if the host doesn't allow that many.
  */
-export async function trySessions(ssh: SshHost, count: number): Promise<void> {
+export async function checkSessionLimit(ssh: SshHost, count: number): Promise<void> {
   const sessions = Array.from({ length: count }, () => ssh.spawn("echo; exec cat >/dev/null"));
   const errors = await Promise.all(sessions.map(async (session) => {
-    const stderr = collect(session.stderr);
+    const stderr = readTail(session.stderr);
     if (await findLine(session.stdout, () => true)) return null;
     const { code } = await session.status;
-    return await ssh.failure(code, await stderr) ?? "its shell exits immediately";
+    return await ssh.explainTransportError(code, await stderr) ?? "its shell exits immediately";
   }));
   await Promise.all(sessions.map(async (session) => {
     await closeInput(session);
@@ -61,13 +61,13 @@ pid=$({ ss -Hlnp --${transport} "sport = :${port}" | sed -n 's/.*pid=\\([0-9]*\\
 [ -z "$pid" ] || echo "owner $pid $(ps -ww -o args= -p "$pid")"
 [ -z "$pid" ] || echo "folder $(readlink "/proc/$pid/cwd")"`);
   const [, folder = ""] = /^folder (\S+)$/m.exec(output) ?? [];
-  if (SUPERVISOR_FOLDER.test(folder)) {
+  if (SUPERVISOR_FOLDER_PATTERN.test(folder)) {
     return "another lab: wait for it, or if nobody needs it any more, end it with " +
       `'rm -r ${folder}' on that host`;
   }
   const [, pid, command] = /^owner (\d+) (.*)$/m.exec(output) ?? [];
   if (pid === undefined || command === undefined) return null;
-  if (command.includes(`/${FOLDER}/`)) return '"mpcomm deploy", whose "down" ends it';
+  if (command.includes(`/${DEPLOY_FOLDER}/`)) return '"mpcomm deploy", whose "down" ends it';
   const shortCommand = command.replace(MPCOMM_COMMAND_PATTERN, "mpcomm ");
   const truncatedCommand = shortCommand.length > MAX_COMMAND_LENGTH
     ? `${shortCommand.slice(0, MAX_COMMAND_LENGTH - 1)}…`

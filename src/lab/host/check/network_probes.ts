@@ -6,9 +6,9 @@
 import type { Millis } from "../../../base/process.ts";
 import { skipPreamble } from "../../../net/relay_frames.ts";
 import { pause } from "../../../os/pause.ts";
-import type { Path, PathUpdate } from "../../protocol/messages.ts";
+import type { NetworkPath, PathUpdate } from "../../protocol/messages.ts";
 import { PathResults } from "../../protocol/path_results.ts";
-import { collect, lastLine, readLines } from "../child_output.ts";
+import { extractErrorLine, readLines, readTail } from "../child_output.ts";
 import { type LabChild, type Launcher, signalChild, waitOrKill, writeText } from "../launcher.ts";
 import { PROBE_ARGS } from "./probe_entry.ts";
 import {
@@ -54,7 +54,7 @@ export interface HostProbeResult {
 export interface NetworkProbeResult {
   /** In the same order as the `hosts` argument. */
   readonly hosts: readonly HostProbeResult[];
-  readonly paths: PathResults["all"];
+  readonly paths: PathResults["outcomes"];
 }
 
 /**
@@ -64,7 +64,7 @@ export interface NetworkProbeResult {
  */
 export async function probeNetwork(
   hosts: readonly ProbedHost[],
-  paths: readonly Path[],
+  paths: readonly NetworkPath[],
   signal: AbortSignal,
   onProgress: (done: number, total: number) => void = () => {},
 ): Promise<NetworkProbeResult> {
@@ -91,7 +91,7 @@ export async function probeNetwork(
       });
     }
     while (!results.isComplete && !probes.every((probe) => probe.isQuiet)) {
-      onProgress(results.settled, testablePaths.length);
+      onProgress(results.finalCount, testablePaths.length);
       const timeoutController = new AbortController();
       const outputTimeout = pause(OUTPUT_TIMEOUT_MS, timeoutController.signal).then(() => false);
       const hasUpdate = await Promise.race([nextUpdate.promise, outputTimeout]);
@@ -99,8 +99,8 @@ export async function probeNetwork(
       if (!hasUpdate || signal.aborted) break;
       nextUpdate = Promise.withResolvers();
     }
-    await Promise.all(probes.map((probe) => probe.end()));
-    const outcomes = results.all.filter(([{ from, to }]) =>
+    await Promise.all(probes.map((probe) => probe.stop()));
+    const outcomes = results.outcomes.filter(([{ from, to }]) =>
       probes[from]!.isRunning && probes[to]!.isRunning
     );
     return { hosts: probes.map(({ result }) => result), paths: outcomes };
@@ -111,7 +111,7 @@ export async function probeNetwork(
 
 /** Returns the targets of each probe, by host index. */
 function targetsByHost(
-  paths: readonly Path[],
+  paths: readonly NetworkPath[],
   probes: readonly HostProbe[],
 ): ReadonlyMap<number, readonly ProbeTarget[]> {
   const targets = new Map<number, ProbeTarget[]>();
@@ -188,7 +188,7 @@ class HostProbe {
   }
 
   /** Stops the probe, and resolves when it has released its ports. */
-  async end(): Promise<void> {
+  async stop(): Promise<void> {
     this.#isStopping = true;
     this.#launcher.terminate(this.#child);
     await waitOrKill(this.#child, EXIT_TIMEOUT_MS);
@@ -200,7 +200,7 @@ class HostProbe {
 
   async #open(plan: ProbePlan): Promise<void> {
     const ready = Promise.withResolvers<boolean>();
-    const stderr = collect(this.#child.stderr);
+    const stderr = readTail(this.#child.stderr);
     void readLines(ReadableStream.from(skipPreamble(this.#child.stdout)), (line) => {
       const message = JSON.parse(line);
       if ("taken" in message) {
@@ -229,8 +229,9 @@ class HostProbe {
       ? "it is too old"
       : code === 0
       ? null
-      : lastLine(output);
-    this.#error = await this.#launcher.failure(code, output) ?? reason ?? fallbackReason;
+      : extractErrorLine(output);
+    this.#error = await this.#launcher.explainTransportError(code, output) ?? reason ??
+      fallbackReason;
   }
 
   #handleUpdate(update: PathUpdate): void {

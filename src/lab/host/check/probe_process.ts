@@ -4,13 +4,13 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import type { DatagramSeal } from "../../../codec/encryption/datagram_seal.ts";
+import type { DatagramCipher } from "../../../codec/encryption/datagram_seal.ts";
 import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../../../codec/encryption/envelope.ts";
 import { decodeProbe, encodeProbe } from "../../../multicast/wire/probe_datagram.ts";
-import { PATH_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
+import { SAFE_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
 import { isIPv6, resolveHost } from "../../../net/resolve.ts";
 import { pause } from "../../../os/pause.ts";
-import type { Outcome } from "../../protocol/messages.ts";
+import type { PathOutcome } from "../../protocol/messages.ts";
 import { readLines } from "../child_output.ts";
 import type {
   ProbeCommand,
@@ -70,9 +70,9 @@ class ProbeProcess {
    * Seals datagrams for deployed processes. Datagrams between probes aren't sealed: a handshake
    * needs both directions, and probes test each direction separately.
    */
-  #seal: DatagramSeal<Deno.NetAddr> | null = null;
+  #seal: DatagramCipher<Deno.NetAddr> | null = null;
   readonly #servedPathsByAddress = new Map<string, number>();
-  #pendingOutcomes: [path: number, outcome: Outcome][] = [];
+  #pendingOutcomes: [path: number, outcome: PathOutcome][] = [];
   #pendingArrivals: [path: number, isLarge: boolean][] = [];
   #rounds = 0;
   #isReportScheduled = false;
@@ -143,8 +143,8 @@ class ProbeProcess {
   async #openSeal(): Promise<void> {
     const { secret } = this.#plan;
     if (secret === null) return;
-    const { sealFromLine } = await import("../../../net/secret_file.ts");
-    this.#seal = sealFromLine(secret).datagrams((datagram, to) => {
+    const { cipherFromSecretLine } = await import("../../../net/secret_file.ts");
+    this.#seal = cipherFromSecretLine(secret).createDatagramCipher((datagram, to) => {
       this.#socket.send(datagram, to).catch((error) => {
         const path = this.#servedPathsByAddress.get(addressKey(to));
         if (path !== undefined) this.#recordOutcome(path, classifyError(error));
@@ -238,7 +238,7 @@ class ProbeProcess {
     }));
     for (let i = 0; !this.#stop.aborted; i++) {
       for (const [{ path, isServed }, address] of addresses) {
-        for (const bytes of i === 0 ? [PATH_DATAGRAM_BYTES] : [PATH_DATAGRAM_BYTES, 0]) {
+        for (const bytes of i === 0 ? [SAFE_DATAGRAM_BYTES] : [SAFE_DATAGRAM_BYTES, 0]) {
           try {
             if (isServed) await this.#sendToProcess(path, bytes, address);
             else await this.#socket.send(encodeProbe(this.#plan.check, path, bytes), address);
@@ -268,18 +268,19 @@ class ProbeProcess {
         : datagram;
       if (!(bytes instanceof Uint8Array)) continue;
       const probe = decodeProbe(bytes);
-      if (probe?.check !== this.#plan.check) continue;
-      const isLarge = datagram.length === PATH_DATAGRAM_BYTES;
-      if (probe.path === LOCAL_PATH_INDEX) this.#onAnswer();
-      else if (probe.isAnswer) this.#recordOutcome(probe.path, isLarge ? "reached" : "small");
-      else {
-        this.#pendingArrivals.push([probe.path, isLarge]);
+      if (probe?.checkId !== this.#plan.check) continue;
+      const isLarge = datagram.length === SAFE_DATAGRAM_BYTES;
+      if (probe.probeNumber === LOCAL_PATH_INDEX) this.#onAnswer();
+      else if (probe.isAnswer) {
+        this.#recordOutcome(probe.probeNumber, isLarge ? "reached" : "small");
+      } else {
+        this.#pendingArrivals.push([probe.probeNumber, isLarge]);
         this.#scheduleReport();
       }
     }
   }
 
-  #recordOutcome(path: number, outcome: Outcome): void {
+  #recordOutcome(path: number, outcome: PathOutcome): void {
     if (this.#stop.aborted) return;
     this.#pendingOutcomes.push([path, outcome]);
     this.#scheduleReport();
@@ -327,7 +328,7 @@ async function readFirstLine(connection: Deno.TcpConn): Promise<string> {
 }
 
 /** Maps a send or connect error to an outcome. */
-function classifyError(error: unknown): Outcome {
+function classifyError(error: unknown): PathOutcome {
   if (error instanceof Deno.errors.ConnectionRefused) return "refused";
   if (error instanceof Deno.errors.PermissionDenied) return "unsent";
   if (error instanceof Deno.errors.TimedOut) return "closed";

@@ -15,7 +15,7 @@ export interface Claim {
    * edited file and a copy both count as the same inventory.
    */
   readonly keys: readonly [contents: string, place: string];
-  readonly who: string;
+  readonly owner: string;
   /** The address of the inventory's manager. */
   readonly manager: string;
 }
@@ -36,7 +36,7 @@ export async function createClaim(file: string, contents: string, manager: strin
   return {
     keys,
     manager,
-    who: `${origin} with ${path} (manager ${manager})`.replaceAll(/\s/g, " "),
+    owner: `${origin} with ${path} (manager ${manager})`.replaceAll(/\s/g, " "),
   };
 }
 
@@ -54,7 +54,7 @@ async function hashKey(...parts: readonly string[]): Promise<string> {
  * @param isForced Whether to ignore other inventories' claims.
  */
 export function claimFunctions(
-  { keys, who, manager }: Claim,
+  { keys, owner, manager }: Claim,
   managerPort: number | null,
   isForced: boolean,
 ): string {
@@ -66,7 +66,7 @@ export function claimFunctions(
   const ownPatterns = [...keys, ...legacyOwners].map(shellQuote);
   // Split the string "mpcomm-", so that the deployment folder's name doesn't appear on the script's
   // command line, where `processes` would match it.
-  const claimLine = shellQuote(`${keys.join(" ")} ${who}`).replaceAll("mpcomm-", "mpcomm''-");
+  const claimLine = shellQuote(`${keys.join(" ")} ${owner}`).replaceAll("mpcomm-", "mpcomm''-");
   return `
 # Prints the claims on the process of role $1.
 claims() {

@@ -20,14 +20,14 @@ import { type RemoteExecutable, type RemoteLauncher, SECRET_OPTION } from "../re
 import type { SshHost } from "../ssh/ssh_host.ts";
 import { type Claim, claimFunctions } from "./claims.ts";
 import {
-  FOLDER,
+  DEPLOY_FOLDER,
   FOLLOW_SCRIPT,
   INSPECT_SCRIPT,
-  NOT_DEPLOYED,
+  NOT_DEPLOYED_ERROR,
   REMOVE_SCRIPT,
   SHELL_LIBRARY,
 } from "./deployed_scripts.ts";
-import { type DeployedRun, type DeploymentState, parseState } from "./deployed_state.ts";
+import { type DeployedRun, type DeploymentState, parseDeploymentState } from "./deployed_state.ts";
 
 export interface DeployedHostOptions {
   readonly claim: Claim;
@@ -54,16 +54,16 @@ export class DeployedHost {
   /** Returns the state of the deployment, or null if the host has none. */
   async inspect(): Promise<DeploymentState | null> {
     try {
-      return parseState(await this.#read(INSPECT_SCRIPT));
+      return parseDeploymentState(await this.#read(INSPECT_SCRIPT));
     } catch (error) {
-      if ((error as Error).message === NOT_DEPLOYED) return null;
+      if ((error as Error).message === NOT_DEPLOYED_ERROR) return null;
       throw error;
     }
   }
 
   /** Creates the deployment folder if necessary, and returns its unique ID. */
   async makeFolder(): Promise<string> {
-    const folders = ["bin", "run", "log", "cache/tmp"].map((name) => `~/${FOLDER}/${name}`);
+    const folders = ["bin", "run", "log", "cache/tmp"].map((name) => `~/${DEPLOY_FOLDER}/${name}`);
     return await this.#read(
       `ln -s ${crypto.randomUUID()} run/host 2>/dev/null\nreadlink run/host`,
       `ps -ww -o args= -p $$ | awk 1 | grep -q . || {
@@ -77,7 +77,7 @@ mkdir -p ${folders.join(" ")} || exit 1
 
   /** The location of the deployed executable. */
   get executable(): RemoteExecutable {
-    const folder = `${this.#ssh.home}/${FOLDER}`;
+    const folder = `${this.#ssh.home}/${DEPLOY_FOLDER}`;
     return {
       file: `${folder}/bin/mpcomm`,
       environment: { XDG_CACHE_HOME: `${folder}/cache`, TMPDIR: `${folder}/cache/tmp` },
@@ -136,7 +136,7 @@ done`);
       },
       terminate: closeStdin,
       interrupt: closeStdin,
-      failure: (code, stderr) => this.#ssh.failure(code, stderr),
+      explainTransportError: (code, stderr) => this.#ssh.explainTransportError(code, stderr),
     };
   }
 
@@ -188,23 +188,23 @@ launch compare ${shellQuote(script)}`;
       for await (const bytes of skipPreamble(child[name])) await onOutput(name, bytes);
     }));
     const { code, signal } = await child.status;
-    if (signal === null && await this.#ssh.failure(code, "") === null) return code;
+    if (signal === null && await this.#ssh.explainTransportError(code, "") === null) return code;
     throw new Error(
       "the connection broke, but the run continues: run the same command again to follow it",
     );
   }
 
   /** Returns the files of the latest run as a tar archive. */
-  results(): AsyncGenerator<Uint8Array> {
+  readResults(): AsyncGenerator<Uint8Array> {
     return this.#ssh.read(`${this.#shellLibrary}cd out && exec tar -cf - ./*`);
   }
 
-  async mark(fetchState: DeployedRun["fetchState"]): Promise<void> {
+  async setFetchState(fetchState: DeployedRun["fetchState"]): Promise<void> {
     await this.#run(`put run/fate ${fetchState}`);
   }
 
   /** Returns the output of all processes. */
-  async logs(): Promise<string> {
+  async readLogs(): Promise<string> {
     return await this.#read(`for log in log/*.log out/stderr.txt; do
   name=\${log##*/} name=\${name%.*}
   [ "$name" != stderr ] || name=compare

@@ -1,19 +1,19 @@
 /** The shell scripts of {@linkcode DeployedHost}. */
 
-import { RELAY_MARK } from "../../../net/relay_frames.ts";
+import { RELAY_MARKER } from "../../../net/relay_frames.ts";
 import { SECURE_FOLDER } from "../../../os/secure_folder.ts";
 import { ROLES } from "../../protocol/messages.ts";
-import { DETACH } from "../ssh/ssh_args.ts";
+import { DETACH_FUNCTION } from "../ssh/ssh_args.ts";
 
 /** The name of the deployment folder in the user's home folder. */
-export const FOLDER = "mpcomm-deploy";
+export const DEPLOY_FOLDER = "mpcomm-deploy";
 /** The error that scripts print if the folder doesn't exist. */
-export const NOT_DEPLOYED = "nothing is deployed there";
+export const NOT_DEPLOYED_ERROR = "nothing is deployed there";
 /**
  * Shell functions shared by all scripts. No script may contain the folder's full path, or
  * `processes` would match the shell that runs it.
  */
-export const SHELL_LIBRARY = `${DETACH}${SECURE_FOLDER}
+export const SHELL_LIBRARY = `${DETACH_FUNCTION}${SECURE_FOLDER}
 umask 077
 die() { echo "$1" >&2; exit 1; }
 nap() { sleep 0.2 2>/dev/null || sleep 1; }
@@ -94,17 +94,17 @@ END
 lock() {
   number=0
   until ln -s "$$" "run/lock.$number" 2>/dev/null; do
-    [ -d run ] || die '${NOT_DEPLOYED}'
+    [ -d run ] || die '${NOT_DEPLOYED_ERROR}'
     holder=$(readlink "run/lock.$number") || continue # It was released a moment ago.
     case $(ps -ww -o args= -p "$holder") in
-      *${FOLDER}*) nap ;;
+      *${DEPLOY_FOLDER}*) nap ;;
       *) number=$((number + 1)) ;;
     esac
   done
   taken=$PWD/run/lock.$number
   trap 'rm -f "$taken"' EXIT
 }
-cd -P ~/${FOLDER} 2>/dev/null || die '${NOT_DEPLOYED}'
+cd -P ~/${DEPLOY_FOLDER} 2>/dev/null || die '${NOT_DEPLOYED_ERROR}'
 `;
 
 /** Prints a line `run/ROLE.runs:ID` for each running process, and lines `FILE:TEXT`. */
@@ -131,7 +131,7 @@ for role in ${ROLES.join(" ")}; do
   read_claims "$role"
   [ -z "$who" ] || { printf '%s\\n' "$role:$who"; kept="$kept $role "; }
 done
-[ -n "$kept" ] || { stop ''; cd && rm -rf ~/${FOLDER}; exit; }
+[ -n "$kept" ] || { stop ''; cd && rm -rf ~/${DEPLOY_FOLDER}; exit; }
 for role in ${ROLES.join(" ")}; do
   case $kept in *" $role "*) unclaim "$role" && continue ;; esac
   stop_role "$role"
@@ -144,8 +144,8 @@ done`;
  * second, so as not to disturb the measurement.
  */
 export const FOLLOW_SCRIPT = `runs compare || pid=
-echo '${RELAY_MARK}'
-echo '${RELAY_MARK}' >&2
+echo '${RELAY_MARKER}'
+echo '${RELAY_MARKER}' >&2
 # Prints the file $1 without its first $2 bytes.
 show() {
   size=$(($(wc -c <"$1")))

@@ -8,7 +8,7 @@ export interface DeployedRun {
   /** The run's start time, which also names its results folder. */
   readonly id: string;
   /** The exit code; null while the run is in progress. */
-  readonly code: number | null;
+  readonly exitCode: number | null;
   /**
    * Whether the results were fetched; "leaving" means fetched, with the deployment's removal
    * pending.
@@ -22,18 +22,18 @@ export interface DeploymentState {
   /** The running processes by role, each with its start time and address as text. */
   readonly running: ReadonlyMap<string, string>;
   /** The roles whose processes belong to the inventory. */
-  readonly own: ReadonlySet<string>;
+  readonly ownRoles: ReadonlySet<string>;
   /** For each role that other inventories use: the owners and the start time, as text. */
-  readonly others: ReadonlyMap<string, string>;
+  readonly otherOwners: ReadonlyMap<string, string>;
   /** The secrets of the running processes, by role; null for a process started without one. */
   readonly secrets: ReadonlyMap<string, string | null>;
   /** The address of the peer's manager; undefined if no peer runs. */
-  readonly group: string | undefined;
+  readonly managerAddress: string | undefined;
   readonly run: DeployedRun | null;
 }
 
 /** Parses the output of `INSPECT_SCRIPT`. */
-export function parseState(output: string): DeploymentState {
+export function parseDeploymentState(output: string): DeploymentState {
   const files = new Map<string, string>();
   for (const [, name, text] of output.matchAll(/^(.*?):(.*)$/gm)) {
     files.set(name!, (files.get(name!) ?? "") + text);
@@ -64,15 +64,15 @@ export function parseState(output: string): DeploymentState {
   return {
     running,
     secrets,
-    own: new Set(ROLES.filter((role) => files.has(`run/${role}.ours`))),
-    others: otherOwners,
-    group: running.has("peer")
+    ownRoles: new Set(ROLES.filter((role) => files.has(`run/${role}.ours`))),
+    otherOwners,
+    managerAddress: running.has("peer")
       ? / --manager '*([^ ']*)/.exec(files.get("run/peer.sh") ?? "")?.[1]
       : undefined,
     run: files.has("out/id")
       ? {
         id: files.get("out/id")!,
-        code: code === undefined ? null : Number(code),
+        exitCode: code === undefined ? null : Number(code),
         fetchState: (files.get("run/fate") ?? "unfetched") as DeployedRun["fetchState"],
         commandLine: files.get("out/words")!,
       }

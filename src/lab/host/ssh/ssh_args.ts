@@ -79,7 +79,7 @@ export function remoteCommand(script: string): string {
  * A shell function: `detach COMMAND...` starts a command in its own process group, so that it
  * outlives the connection.
  */
-export const DETACH = `detach() {
+export const DETACH_FUNCTION = `detach() {
   if command -v setsid >/dev/null; then
     setsid "$@" </dev/null >/dev/null 2>&1 &
   else

@@ -10,10 +10,10 @@
  */
 
 import { shellQuote } from "../../../os/shell_quote.ts";
-import { lastLine } from "../child_output.ts";
+import { extractErrorLine } from "../child_output.ts";
 
 /** ssh's own exit code, as opposed to that of the command on the host. */
-export const SSH_FAILED = 255;
+export const SSH_ERROR_EXIT_CODE = 255;
 
 /** Error patterns as of OpenSSH 9.2, each with our message for it. The first match wins. */
 const ERROR_EXPLANATIONS: readonly (readonly [RegExp, (...match: string[]) => string])[] = [
@@ -74,7 +74,7 @@ export function explainSshError(stderr: string): string | null {
     if (match !== null) return format(...match.slice(1));
   }
   const causes = text.split("\n").filter((line) => !FOLLOW_UP_ERROR_PATTERN.test(line)).join("\n");
-  return (lastLine(causes) ?? lastLine(text))?.replace(/^ssh: /, "") ?? null;
+  return (extractErrorLine(causes) ?? extractErrorLine(text))?.replace(/^ssh: /, "") ?? null;
 }
 
 /** Returns whether the error could come from a machine that is still booting. */

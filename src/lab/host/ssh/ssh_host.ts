@@ -6,13 +6,13 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import { RELAY_MARK, skipPreamble } from "../../../net/relay_frames.ts";
+import { RELAY_MARKER, skipPreamble } from "../../../net/relay_frames.ts";
 import { pause } from "../../../os/pause.ts";
 import { startProgram } from "../../../os/subprocess.ts";
-import { collect, lastLine, readLines } from "../child_output.ts";
+import { extractErrorLine, readLines, readTail } from "../child_output.ts";
 import { closeInput, signalChild, waitOrKill } from "../launcher.ts";
 import { remoteCommand } from "./ssh_args.ts";
-import { explainSshError, SSH_FAILED } from "./ssh_errors.ts";
+import { explainSshError, SSH_ERROR_EXIT_CODE } from "./ssh_errors.ts";
 import { SshPorts } from "./ssh_ports.ts";
 
 export interface SshOptions {
@@ -70,7 +70,7 @@ export class SshHost {
    * Whether `kill` closes ssh's stdin instead of sending a signal, so that the host can distinguish
    * a shutdown from a broken connection.
    */
-  endsWithInput = false;
+  closesStdinOnKill = false;
 
   /**
    * Opens the master connection.
@@ -121,7 +121,7 @@ export class SshHost {
       "ClearAllForwardings=yes",
       ...(options.acceptNewHostKeys ? ["-o", "StrictHostKeyChecking=accept-new"] : []),
     ], MASTER_SCRIPT);
-    this.#stderr = collect(this.#master.stderr);
+    this.#stderr = readTail(this.#master.stderr);
     void this.#stderr.then((text) =>
       this.#closeReason = explainSshError(text) ?? CONNECTION_LOST_ERROR
     );
@@ -177,8 +177,8 @@ export class SshHost {
    */
   async run(script: string, input: ScriptInput | null = null): Promise<string> {
     const child = this.spawn(script);
-    const stderr = collect(child.stderr);
-    const stdout = collect(child.stdout);
+    const stderr = readTail(child.stderr);
+    const stdout = readTail(child.stdout);
     const [{ code }] = await Promise.all([child.status, writeInput(child, input)]);
     await this.#checkExitCode(code, stderr);
     return await stdout;
@@ -190,15 +190,15 @@ export class SshHost {
    * @throws {Error} if it fails, like {@linkcode SshHost.run}.
    */
   async *read(script: string): AsyncGenerator<Uint8Array> {
-    const child = this.spawn(`echo '${RELAY_MARK}'\n${script}`);
-    const stderr = collect(child.stderr);
+    const child = this.spawn(`echo '${RELAY_MARKER}'\n${script}`);
+    const stderr = readTail(child.stderr);
     yield* skipPreamble(child.stdout);
     await this.#checkExitCode((await child.status).code, stderr);
   }
 
   /** Returns the error if the exit code means that ssh itself failed; otherwise null. */
-  async failure(code: number, message: string): Promise<string | null> {
-    if (code !== SSH_FAILED) return null;
+  async explainTransportError(code: number, message: string): Promise<string | null> {
+    if (code !== SSH_ERROR_EXIT_CODE) return null;
     // If the master connection has failed, its error message is about to arrive.
     await Promise.race([this.#stderr, pause(ERROR_WAIT_MS)]);
     return this.#closeReason ?? explainSshError(message) ?? CONNECTION_LOST_ERROR;
@@ -207,7 +207,7 @@ export class SshHost {
   async close(): Promise<void> {
     this.#isClosing = true;
     await closeInput(this.#master);
-    this.endsWithInput = false;
+    this.closesStdinOnKill = false;
     await waitOrKill(this.#master, CLOSE_TIMEOUT_MS, () => this.kill());
   }
 
@@ -215,7 +215,7 @@ export class SshHost {
   kill(): void {
     this.#isClosing = true;
     for (const child of this.#children) {
-      if (this.endsWithInput) void closeInput(child);
+      if (this.closesStdinOnKill) void closeInput(child);
       else signalChild(child, "SIGKILL");
     }
   }
@@ -224,7 +224,10 @@ export class SshHost {
   async #checkExitCode(code: number, stderr: Promise<string>): Promise<void> {
     if (code === 0) return;
     const message = await stderr;
-    throw new Error(await this.failure(code, message) ?? lastLine(message) ?? COMMAND_FAILED_ERROR);
+    throw new Error(
+      await this.explainTransportError(code, message) ?? extractErrorLine(message) ??
+        COMMAND_FAILED_ERROR,
+    );
   }
 
   async #readFacts(): Promise<HostFacts> {
@@ -245,11 +248,11 @@ export class SshHost {
     if (system !== undefined && home !== undefined) return { system, home };
     const stderr = await this.#stderr;
     const { code } = await this.#master.status;
-    if (system !== undefined || code === SSH_FAILED && stderr !== "") {
+    if (system !== undefined || code === SSH_ERROR_EXIT_CODE && stderr !== "") {
       throw new Error(explainSshError(stderr) ?? CONNECTION_LOST_ERROR);
     }
     // Cloud images, and accounts without a shell, print the reason as a login banner.
-    const message = banner || lastLine(stderr);
+    const message = banner || extractErrorLine(stderr);
     throw new Error(
       message
         ? `its shell exited immediately with the message: ${message}`

@@ -1,9 +1,9 @@
 /** Probes and forwards a host's loopback ports through the master connection. */
 
 import { startProgram } from "../../../os/subprocess.ts";
-import { collect, lastLine } from "../child_output.ts";
+import { extractErrorLine, readTail } from "../child_output.ts";
 import { waitOrKill } from "../launcher.ts";
-import { SSH_FAILED } from "./ssh_errors.ts";
+import { SSH_ERROR_EXIT_CODE } from "./ssh_errors.ts";
 
 const CONTROL_TIMEOUT_MS = 5000;
 
@@ -28,7 +28,7 @@ export class SshPorts {
       "-L",
       `${address}:${address}`,
     ]);
-    if (code !== 0) throw new Error(`port ${port} can't be forwarded: ${lastLine(stderr)}`);
+    if (code !== 0) throw new Error(`port ${port} can't be forwarded: ${extractErrorLine(stderr)}`);
   }
 
   /**
@@ -38,9 +38,9 @@ export class SshPorts {
    */
   async isTaken(port: number): Promise<boolean> {
     const { code, stderr } = await this.#sendControlRequest(null, ["-W", `127.0.0.1:${port}`]);
-    if (code !== SSH_FAILED) return true;
+    if (code !== SSH_ERROR_EXIT_CODE) return true;
     if (/refused/i.test(stderr)) return false;
-    throw new Error(`ports can't be forwarded: ${lastLine(stderr)}`);
+    throw new Error(`ports can't be forwarded: ${extractErrorLine(stderr)}`);
   }
 
   /** Runs ssh without a script or input. */
@@ -69,7 +69,7 @@ export class SshPorts {
     ];
     const stdio = { stdin: "null", stdout: "null", stderr: "piped" } as const;
     const child = startProgram("ssh", { args, ...stdio, detached: true });
-    const stderr = collect(child.stderr);
+    const stderr = readTail(child.stderr);
     await waitOrKill(child, CONTROL_TIMEOUT_MS);
     return { code: (await child.status).code, stderr: await stderr };
   }

@@ -7,15 +7,15 @@ import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
 import { OWN_HOST_VARIABLE } from "../../../net/tcp_client.ts";
 import { pause, waitAtMost } from "../../../os/pause.ts";
-import { collect, findLine, lastLine } from "../child_output.ts";
+import { extractErrorLine, findLine, readTail } from "../child_output.ts";
 import { closeInput, forwardInterrupt, writeText } from "../launcher.ts";
-import { execScript, type RemoteLauncher, SECRET_OPTION } from "../remote_launcher.ts";
+import { buildExecScript, type RemoteLauncher, SECRET_OPTION } from "../remote_launcher.ts";
 import {
   type ConnectionSource,
   type SupervisedConnection,
   SupervisedProcess,
 } from "./supervised_process.ts";
-import { FOLDER_MARK, followScript, INPUT_FDS, resumeScript, startScript } from "./supervisor.ts";
+import { FOLDER_PREFIX, followScript, INPUT_FDS, resumeScript, startScript } from "./supervisor.ts";
 
 /** Shortened if fewer than `MIN_HEARTBEATS_PER_TIMEOUT` would fit in the orphan timeout. */
 const HEARTBEAT_INTERVAL_S = 5;
@@ -73,7 +73,7 @@ export class SupervisedHost implements ConnectionSource {
   /**
    * While the host is unreachable, the time at which it will stop the processes; otherwise null.
    */
-  get until(): Date | null {
+  get orphanDeadline(): Date | null {
     return this.#controlSession === null ? null : this.#orphanDeadline;
   }
 
@@ -102,21 +102,22 @@ export class SupervisedHost implements ConnectionSource {
         const input = this.#freeInputFds.shift();
         assert(input !== undefined, "a host has a free input descriptor");
         const fullArgs = [...args, SECRET_OPTION, `${this.#folder}/secret`];
-        const script = execScript({ file, environment }, fullArgs, extraEnvironment);
+        const script = buildExecScript({ file, environment }, fullArgs, extraEnvironment);
         const buildFollowScript = (offset: number) =>
           followScript(this.#folder, processNumber, input, script, offset);
         const child = new SupervisedProcess(this, buildFollowScript);
-        void child.ended.then(() => this.#freeInputFds.push(input));
+        void child.exited.then(() => this.#freeInputFds.push(input));
         return child;
       },
       release: (child) => void closeInput(child),
       terminate: (child) => void closeInput(child),
       interrupt: forwardInterrupt,
-      failure: (code, errorOutput) => this.#ssh.failure(code, errorOutput),
+      explainTransportError: (code, errorOutput) =>
+        this.#ssh.explainTransportError(code, errorOutput),
     };
   }
 
-  async connection(broken: SupervisedConnection | null): Promise<SupervisedConnection> {
+  async getConnection(broken: SupervisedConnection | null): Promise<SupervisedConnection> {
     if (broken === this.#ssh) await this.#connectionLost;
     return await this.#nextConnection;
   }
@@ -143,18 +144,19 @@ export class SupervisedHost implements ConnectionSource {
    */
   async #attach(ssh: SupervisedConnection, script: string, input = ""): Promise<void> {
     const session = ssh.spawn(script);
-    ssh.endsWithInput = true;
+    ssh.closesStdinOnKill = true;
     if (input !== "") void writeText(session, input);
-    const stderr = collect(session.stderr);
+    const stderr = readTail(session.stderr);
     const folder = await findLine(
       session.stdout,
-      (text) => text.startsWith(FOLDER_MARK) ? text.slice(FOLDER_MARK.length) : null,
+      (text) => text.startsWith(FOLDER_PREFIX) ? text.slice(FOLDER_PREFIX.length) : null,
     );
     if (folder === null) {
       const errorOutput = await stderr;
       const { code } = await session.status;
       throw new Error(
-        await ssh.failure(code, errorOutput) ?? lastLine(errorOutput) ?? "its shell has ended",
+        await ssh.explainTransportError(code, errorOutput) ?? extractErrorLine(errorOutput) ??
+          "its shell has ended",
       );
     }
     const timer = setInterval(() => void writeText(session, "alive\n"), this.#heartbeatS * 1000);

@@ -3,12 +3,12 @@
  * across reconnects.
  */
 
-import { RELAY_MARK, skipPreamble } from "../../../net/relay_frames.ts";
-import { lastLine, readLines } from "../child_output.ts";
+import { RELAY_MARKER, skipPreamble } from "../../../net/relay_frames.ts";
+import { extractErrorLine, readLines } from "../child_output.ts";
 import { closeInput, type LabChild, writeBytes } from "../launcher.ts";
-import { SSH_FAILED } from "../ssh/ssh_errors.ts";
+import { SSH_ERROR_EXIT_CODE } from "../ssh/ssh_errors.ts";
 import type { SshHost } from "../ssh/ssh_host.ts";
-import { END_MARK, SUPERVISOR_GONE } from "./supervisor.ts";
+import { EXIT_PREFIX, SUPERVISOR_GONE_ERROR } from "./supervisor.ts";
 
 /** The exit code reported for a process that was abandoned before it exited. */
 const DETACHED_EXIT_CODE = 137;
@@ -16,7 +16,7 @@ const DETACHED_EXIT_CODE = 137;
 /** The part of an ssh connection that a supervised process uses. */
 export type SupervisedConnection = Pick<
   SshHost,
-  "spawn" | "failure" | "closeReason" | "untilLost" | "endsWithInput" | "ports"
+  "spawn" | "explainTransportError" | "closeReason" | "untilLost" | "closesStdinOnKill" | "ports"
 >;
 
 /** A source of successive connections to one host. */
@@ -26,7 +26,7 @@ export interface ConnectionSource {
    *
    * @throws {Error} with a one-line message, if reconnecting has failed permanently.
    */
-  connection(broken: SupervisedConnection | null): Promise<SupervisedConnection>;
+  getConnection(broken: SupervisedConnection | null): Promise<SupervisedConnection>;
 }
 
 interface ExitStatus {
@@ -65,7 +65,7 @@ export class SupervisedProcess implements LabChild {
   }
 
   /** Resolves when the process exits, unless the handle was detached first. */
-  get ended(): Promise<void> {
+  get exited(): Promise<void> {
     return this.#exited.promise;
   }
 
@@ -82,10 +82,10 @@ export class SupervisedProcess implements LabChild {
     try {
       let ssh: SupervisedConnection | null = null;
       do {
-        ssh = await Promise.race([this.#host.connection(ssh), this.#detached.promise]);
+        ssh = await Promise.race([this.#host.getConnection(ssh), this.#detached.promise]);
       } while (ssh !== null && !(yield* this.#readFrom(ssh)));
     } catch (error) {
-      this.#exitStatus.resolve({ code: SSH_FAILED, stderrTail: (error as Error).message });
+      this.#exitStatus.resolve({ code: SSH_ERROR_EXIT_CODE, stderrTail: (error as Error).message });
     } finally {
       this.kill();
     }
@@ -108,10 +108,10 @@ export class SupervisedProcess implements LabChild {
       outputComplete.resolve(null);
     };
     void readLines(session.stderr, (line) => {
-      if (line === RELAY_MARK) stderrTail = "";
-      else if (!line.startsWith(END_MARK)) stderrTail += `${line}\n`;
+      if (line === RELAY_MARKER) stderrTail = "";
+      else if (!line.startsWith(EXIT_PREFIX)) stderrTail += `${line}\n`;
       else {
-        [code, totalBytes] = line.slice(END_MARK.length).split(/ +/).map(Number) as [
+        [code, totalBytes] = line.slice(EXIT_PREFIX.length).split(/ +/).map(Number) as [
           number,
           number,
         ];
@@ -144,8 +144,8 @@ export class SupervisedProcess implements LabChild {
       checkComplete();
     }
     await session.status;
-    const reason = await ssh.failure(SSH_FAILED, stderrTail);
+    const reason = await ssh.explainTransportError(SSH_ERROR_EXIT_CODE, stderrTail);
     if (ssh.closeReason !== null) return false;
-    throw new Error(lastLine(stderrTail) === null ? SUPERVISOR_GONE : reason!);
+    throw new Error(extractErrorLine(stderrTail) === null ? SUPERVISOR_GONE_ERROR : reason!);
   }
 }

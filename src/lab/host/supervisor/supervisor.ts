@@ -17,9 +17,9 @@
  * connection is dead.
  */
 
-import { RELAY_MARK } from "../../../net/relay_frames.ts";
+import { RELAY_MARKER } from "../../../net/relay_frames.ts";
 import { shellQuote } from "../../../os/shell_quote.ts";
-import { DETACH } from "../ssh/ssh_args.ts";
+import { DETACH_FUNCTION } from "../ssh/ssh_args.ts";
 
 /**
  * The supervisor's file descriptors for its children's stdin, which limit how many can run at once.
@@ -28,15 +28,15 @@ import { DETACH } from "../ssh/ssh_args.ts";
 export const INPUT_FDS: readonly number[] = [4, 5, 6, 7, 8];
 
 /** Matches the path of a supervisor's folder. Removing the folder stops the supervisor. */
-export const SUPERVISOR_FOLDER = /\/mpcomm-[\da-f-]{36}$/;
+export const SUPERVISOR_FOLDER_PATTERN = /\/mpcomm-[\da-f-]{36}$/;
 
 /** Precedes the folder's path in the output of `startScript` and `resumeScript`. */
-export const FOLDER_MARK = "mpcomm-folder ";
+export const FOLDER_PREFIX = "mpcomm-folder ";
 
 /** Precedes a process's exit code and the length of its output. */
-export const END_MARK = "mpcomm-ended ";
+export const EXIT_PREFIX = "mpcomm-ended ";
 
-export const SUPERVISOR_GONE =
+export const SUPERVISOR_GONE_ERROR =
   "what the lab started there has ended: the host rebooted, or it had no contact with this " +
   "machine for too long";
 
@@ -87,7 +87,7 @@ finish`;
 const CONTROL_SCRIPT = `{ cat over; kill 0; } >/dev/null 2>&1 &
 exec 3>ask
 echo alive >&3
-echo "${FOLDER_MARK}$PWD"
+echo "${FOLDER_PREFIX}$PWD"
 while read -r word; do echo "$word" >&3; done
 sleep ${SSHD_EXIT_WAIT_S}
 kill -0 "$PPID" 2>/dev/null || kill 0
@@ -100,7 +100,7 @@ wait`;
  * line.
  */
 export function startScript(maxTicks: number, tickS: number): string {
-  return `${DETACH}umask 077
+  return `${DETACH_FUNCTION}umask 077
 IFS= read -r secret || exit 1
 folder=\${TMPDIR:-/tmp}/mpcomm-${crypto.randomUUID()}
 mkdir "$folder" && cd "$folder" && mkfifo ask over && cat >secret <<END || exit 1
@@ -134,13 +134,13 @@ export function followScript(
   mkfifo ${n}.in ${n}.run && : >${n}.out && printf %s ${shellQuote(script)} >${n}.sh || exit 1
   echo start ${n} ${inputFd} >ask
 fi
-echo '${RELAY_MARK}'
-echo '${RELAY_MARK}' >&2
+echo '${RELAY_MARKER}'
+echo '${RELAY_MARKER}' >&2
 tail -c +${offset + 1} -f ${n}.out &
 {
   cat ${n}.run 2>/dev/null
   tail -n ${STDERR_TAIL_LINES} ${n}.err
-  echo "${END_MARK}$(cat ${n}.code) $(wc -c <${n}.out)"
+  echo "${EXIT_PREFIX}$(cat ${n}.code) $(wc -c <${n}.out)"
   cat over 2>/dev/null
   kill 0
 } >&2 &
@@ -150,6 +150,6 @@ kill 0`;
 
 function enterFolder(folder: string): string {
   return `cd ${shellQuote(folder)} 2>/dev/null || { echo ${
-    shellQuote(SUPERVISOR_GONE)
+    shellQuote(SUPERVISOR_GONE_ERROR)
   } >&2; exit 1; }\n`;
 }

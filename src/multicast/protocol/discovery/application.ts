@@ -12,7 +12,7 @@ import type { NamedGroupEvent } from "./named_group_events.ts";
  */
 export interface RestoreResult {
   /** The number of this process's messages that the state includes. */
-  readonly ownCount: number;
+  readonly ownMessageCount: number;
   /** This process's latest messages that its former group delivered and the new one is missing. */
   readonly toResend: readonly Uint8Array[];
   /**
@@ -32,13 +32,13 @@ export interface Application {
    */
   deliver(sender: Member, payload: Uint8Array): number;
   /** Returns the current state, for a joiner. */
-  save(): Uint8Array;
+  saveState(): Uint8Array;
   /**
    * Replaces the state. Returns null if the state is malformed.
    *
    * @param isMerge Whether this process comes from another group of the same name.
    */
-  restore(state: Uint8Array, isMerge: boolean): RestoreResult | null;
+  restoreState(state: Uint8Array, isMerge: boolean): RestoreResult | null;
   /**
    * Describes in one line what may be lost if this process stops during a merge, before it has
    * compared its history with the winning group's. Only called if `hasHistory`.

@@ -14,7 +14,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 import { hasSameAddress, type Member } from "../views/view.ts";
-import type { Awaited, Contact } from "./named_group_events.ts";
+import type { AwaitedMembers, Contact } from "./named_group_events.ts";
 
 /** If a group exists, one of its members answers a join request within this time. */
 const ANSWER_TIMEOUT_MS: Millis = 1000;
@@ -46,7 +46,7 @@ const ANNOUNCE_TIMEOUT_MS: Millis = 400;
  */
 const CONTACT_LIST_TTL_MS: Millis = 1500;
 
-const NONE_AWAITED: Awaited = { names: [] };
+const NONE_AWAITED: AwaitedMembers = { names: [] };
 
 /** What a process knows about the other candidates, while it looks for a group or has no quorum. */
 export class Bootstrap {
@@ -77,7 +77,7 @@ export class Bootstrap {
    * group is created while a contact may be in another one.
    */
   constructor(
-    { isStatic, isStrict: preventsSplitBrain }: { isStatic: boolean; isStrict: boolean },
+    { isStatic, preventsSplitBrain }: { isStatic: boolean; preventsSplitBrain: boolean },
     now: Millis,
   ) {
     this.#isStatic = isStatic;
@@ -145,14 +145,14 @@ export class Bootstrap {
   }
 
   /** Returns the members of an existing group that have answered recently. */
-  answering(now: Millis): readonly Member[] {
+  answeringMembers(now: Millis): readonly Member[] {
     return this.#groupMembers.filter(({ name }) =>
       now - (this.#answerTimes.get(name) ?? -Infinity) < ADMISSION_TIMEOUT_MS
     );
   }
 
   /** Whether an existing group has answered recently. */
-  isAnswered(now: Millis): boolean {
+  hasRecentAnswer(now: Millis): boolean {
     return now - this.#answeredAt < ADMISSION_TIMEOUT_MS;
   }
 
@@ -166,16 +166,16 @@ export class Bootstrap {
   }
 
   /** Returns the contacts that are neither present nor dead, and so may be in another group. */
-  absent(present: readonly Member[], dead: readonly Member[] = []): readonly Contact[] {
+  absentContacts(present: readonly Member[], dead: readonly Member[] = []): readonly Contact[] {
     return this.#contacts.filter((contact) =>
       !this.#isPresent(contact, present) && !this.#isDead(contact, dead)
     );
   }
 
   /** Whether every process that can be in a group is either present or dead. */
-  isExhaustive(present: readonly Member[], dead: readonly Member[] = []): boolean {
+  areAllAccountedFor(present: readonly Member[], dead: readonly Member[] = []): boolean {
     return !this.#preventsSplitBrain ||
-      (this.#isListComplete && this.absent(present, dead).length === 0);
+      (this.#isListComplete && this.absentContacts(present, dead).length === 0);
   }
 
   /** Whether the manager has recently listed this process. Other processes then wait for it. */
@@ -205,7 +205,7 @@ export class Bootstrap {
   ): readonly Member[] | null {
     if (now - this.#answeredAt < ANSWER_TIMEOUT_MS) return null;
     if (this.#isStatic && isFirstJoin) return this.#staticFounders(self, joiners, now);
-    if (!this.isExhaustive([self, ...joiners])) return null;
+    if (!this.areAllAccountedFor([self, ...joiners])) return null;
     if (this.#preventsSplitBrain && !this.isListed(self, now)) return null;
     const isAlone = isFirstJoin && this.#contacts.every(({ name }) => name === self.name);
     if (!isAlone && now - this.#searchStartedAt < ANSWER_TIMEOUT_MS) return null;
@@ -213,14 +213,14 @@ export class Bootstrap {
   }
 
   /** Returns the processes that a joiner is waiting for, and the members that answer it. */
-  awaited(self: Member, joiners: readonly Member[], now: Millis): Awaited {
-    if (this.isAnswered(now)) {
+  awaitedMembers(self: Member, joiners: readonly Member[], now: Millis): AwaitedMembers {
+    if (this.hasRecentAnswer(now)) {
       return now - this.#searchStartedAt < ADMISSION_TIMEOUT_MS
         ? NONE_AWAITED
         : this.#awaitedGroupMembers(self, now);
     }
     if (!this.#isStatic && !this.#preventsSplitBrain) return NONE_AWAITED;
-    const names = [...new Set(this.absent([self, ...joiners]).map(({ name }) => name))];
+    const names = [...new Set(this.absentContacts([self, ...joiners]).map(({ name }) => name))];
     if (names.length > 0) {
       return { names, reason: names.includes(self.name) ? "name-conflict" : "unreachable" };
     }
@@ -238,9 +238,9 @@ export class Bootstrap {
     return { names: formerNames, answered: formerNames, reason: "admission" };
   }
 
-  #awaitedGroupMembers(self: Member, now: Millis): Awaited {
+  #awaitedGroupMembers(self: Member, now: Millis): AwaitedMembers {
     const memberNames = this.#groupMembers.map(({ name }) => name);
-    const answered = this.answering(now).map(({ name }) => name);
+    const answered = this.answeringMembers(now).map(({ name }) => name);
     if (this.#groupMembers.some(({ id, name }) => name === self.name && id !== self.id)) {
       return { names: [self.name], answered, reason: "name-conflict" };
     }

@@ -5,7 +5,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 import type { Application } from "./application.ts";
-import type { Awaited, NamedGroupEvent } from "./named_group_events.ts";
+import type { AwaitedMembers, NamedGroupEvent } from "./named_group_events.ts";
 
 /**
  * A process that reaches the others again learns within this time whether they have excluded it.
@@ -42,7 +42,7 @@ export class EventNotifier {
   }
 
   /** Reports that this process isn't a member yet, and which processes it is waiting for. */
-  waiting(awaited: Awaited): void {
+  reportWaiting(awaited: AwaitedMembers): void {
     const key = awaited.names.length === 0 ? "" : JSON.stringify(awaited);
     if (key === this.#lastWaitingKey) return;
     this.#lastWaitingKey = key;
@@ -53,7 +53,7 @@ export class EventNotifier {
    * Reports that this process has no quorum. Empty `names` means that all members are reachable
    * again. `tick` reports that later, in case this process was excluded meanwhile.
    */
-  blocked({ names, reason = "unreachable" }: Awaited): void {
+  reportNoQuorum({ names, reason = "unreachable" }: AwaitedMembers): void {
     const key = names.length === 0 ? "" : JSON.stringify([names, reason]);
     if (key === this.#lastNoQuorumKey) return;
     this.#lastNoQuorumKey = key;
@@ -65,7 +65,7 @@ export class EventNotifier {
   }
 
   /** Reports that this process is in a view with a quorum. */
-  unblocked(): void {
+  reportQuorumRestored(): void {
     this.#lastNoQuorumKey = "";
     this.#isRestorePending = false;
     if (this.#hasReportedNoQuorum) this.emit({ type: "blocked", names: [] });
@@ -76,7 +76,7 @@ export class EventNotifier {
   tick(now: Millis, isNonMember: boolean): void {
     if (!this.#isRestorePending || isNonMember) return;
     this.#reachableSince = Math.min(this.#reachableSince, now);
-    if (now - this.#reachableSince >= EXCLUSION_NOTICE_MS) this.unblocked();
+    if (now - this.#reachableSince >= EXCLUSION_NOTICE_MS) this.reportQuorumRestored();
   }
 
   /** Reports a warning, unless the same one was reported before. */
@@ -85,6 +85,6 @@ export class EventNotifier {
       this.#reportedWarnings.size >= MAX_REMEMBERED_WARNINGS || this.#reportedWarnings.has(reason)
     ) return;
     this.#reportedWarnings.add(reason);
-    this.emit({ type: "warning", reason, isTaken: isNameTaken });
+    this.emit({ type: "warning", reason, isNameTaken });
   }
 }

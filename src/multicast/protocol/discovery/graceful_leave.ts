@@ -7,11 +7,11 @@ const LEAVE_TIMEOUT_MS: Millis = 5000;
 
 export interface LeaveConditions {
   /** Whether all of this member's messages have been delivered. */
-  readonly isDone: boolean;
+  readonly areMessagesDelivered: boolean;
   /** Whether no other member can receive the leave request. */
-  readonly isAlone: boolean;
+  readonly cannotRequestLeave: boolean;
   /** Whether a joiner is receiving the state from this member. The transfer has no time limit. */
-  readonly isProviding: boolean;
+  readonly isProvidingState: boolean;
 }
 
 export class GracefulLeave {
@@ -33,8 +33,7 @@ export class GracefulLeave {
    * request or the messages don't get through, the member eventually abandons the group.
    */
   decide(
-    { isDone: areMessagesDelivered, isAlone: cannotRequestLeave, isProviding: isProvidingState }:
-      LeaveConditions,
+    { areMessagesDelivered, cannotRequestLeave, isProvidingState }: LeaveConditions,
     now: Millis,
   ): "wait" | "request-leave" | "abandon" {
     this.#isRequested ||= areMessagesDelivered;
@@ -46,11 +45,11 @@ export class GracefulLeave {
 }
 
 /** What may be lost when a process exits. */
-export interface Losses {
+export interface LeaveLosses {
   /** The number of its messages that haven't been delivered. */
-  readonly undelivered: number;
+  readonly undeliveredCount: number;
   /** Whether the process has delivered some of its own messages that the others may be missing. */
-  readonly hasUnconfirmed: boolean;
+  readonly hasUnconfirmedMessages: boolean;
   /**
    * Whether a second group of the same name continues, possibly without the messages delivered
    * here.
@@ -63,10 +62,10 @@ export interface Losses {
 }
 
 /** Describes in one line why a leave failed. Returns null if nothing was lost. */
-export function describeLosses(losses: Losses): string | null {
+export function describeLosses(losses: LeaveLosses): string | null {
   const {
-    undelivered: undeliveredCount,
-    hasUnconfirmed: hasUnconfirmedMessages,
+    undeliveredCount,
+    hasUnconfirmedMessages,
     isUnmerged,
     joiners,
     unreachable,

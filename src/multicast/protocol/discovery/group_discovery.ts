@@ -25,14 +25,14 @@ import {
 import { Bootstrap } from "./bootstrap.ts";
 import type { EventNotifier } from "./event_notifier.ts";
 import { GroupNumbers } from "./group_numbers.ts";
-import type { Removal } from "./group_status.ts";
+import type { RemovalResult } from "./group_status.ts";
 import { NameConflicts } from "./name_conflicts.ts";
-import type { Awaited, Contact } from "./named_group_events.ts";
+import type { AwaitedMembers, Contact } from "./named_group_events.ts";
 import type { NamedGroupOptions, NamedGroupOutbox } from "./named_group_options.ts";
 import { Recovery } from "./recovery.ts";
 import type { Roster } from "./roster.ts";
-import { isSmaller, type Side, yieldDelayMs } from "./split_brain.ts";
-import { Streaks } from "./streaks.ts";
+import { isSmaller, type RivalGroup, yieldDelayMs } from "./split_brain.ts";
+import { ConditionTimers } from "./streaks.ts";
 
 /** How often a group's first member announces the group, so that duplicates find each other. */
 const ANNOUNCE_INTERVAL_MS: Millis = 1000;
@@ -67,11 +67,11 @@ export interface DiscoveryContext {
   readonly notifier: EventNotifier;
   readonly roster: Roster;
   /** Receives the output of whichever group the process is in. */
-  readonly upcalls: Pick<ViewSyncOutbox, "deliver" | "save" | "restore" | "onEvent">;
+  readonly callbacks: Pick<ViewSyncOutbox, "deliver" | "saveState" | "restoreState" | "onEvent">;
   /** Called when the process abandons a group. Its messages in flight have to be sent again. */
   onGroupDiscarded(): void;
   /** Whether the process wants to leave, and has nothing more to send. */
-  isDone(): boolean;
+  isReadyToLeave(): boolean;
   /** Whether the process has delivered messages that would be lost with its state. */
   hasHistory(): boolean;
   /** Called when the process has yielded to a second group that doesn't admit it. */
@@ -117,9 +117,9 @@ export class GroupDiscovery {
   /** Tracks joiners that use a member's name. This process may be one of them. */
   readonly #nameConflicts: NameConflicts;
   /** The processes that use the same group name with different settings. */
-  readonly #settingsMismatches = new Streaks();
+  readonly #settingsMismatches = new ConditionTimers();
   /** The other groups with this name, by group number. */
-  readonly #rivalGroups = new Streaks();
+  readonly #rivalGroups = new ConditionTimers();
   /** When this process last wasn't stuck in a state transfer, or received a part of the state. */
   #lastProgressAt: Millis = -Infinity;
   #statePartCount = 0;
@@ -135,10 +135,10 @@ export class GroupDiscovery {
    */
   isMerging = false;
   /** Whether the others may be missing messages that this process sent before it was excluded. */
-  hasUnconfirmed = false;
+  hasUnconfirmedMessages = false;
 
   constructor(options: NamedGroupOptions, context: DiscoveryContext, now: Millis) {
-    const { self, kind, isStrict: preventsSplitBrain } = options;
+    const { self, kind, preventsSplitBrain } = options;
     const { outbox } = context;
     this.#options = options;
     this.#context = context;
@@ -146,7 +146,7 @@ export class GroupDiscovery {
     this.#roster = context.roster;
     this.#now = now;
     this.#bootstrap = new Bootstrap(
-      { isStatic: kind === "static", isStrict: preventsSplitBrain },
+      { isStatic: kind === "static", preventsSplitBrain },
       now,
     );
     const announceMs = preventsSplitBrain && kind === "static"
@@ -155,9 +155,9 @@ export class GroupDiscovery {
     this.#announceTimer = new RetryTimer(announceMs, announceMs);
     this.#nameConflicts = new NameConflicts(preventsSplitBrain);
     this.#recovery = new Recovery(this.#bootstrap);
-    this.#groupNumbers = new GroupNumbers(options.list);
+    this.#groupNumbers = new GroupNumbers(options.listId);
     this.#groupOutbox = {
-      ...context.upcalls,
+      ...context.callbacks,
       open: (run, members, index) => {
         this.#isNonMember = false;
         this.#openRunNumbers.add(run);
@@ -168,8 +168,8 @@ export class GroupDiscovery {
         outbox.close(run);
       },
       sendViewMessage: (to, message) => this.#send(to, message),
-      multicasted: () => {},
-      received: () => {},
+      onMulticast: () => {},
+      onReceive: () => {},
       onEvent: (event) => this.#onEvent(event),
     };
     this.#group = this.#makeGroup(self);
@@ -180,12 +180,12 @@ export class GroupDiscovery {
     return this.#group;
   }
 
-  get isOutside(): boolean {
+  get isNonMember(): boolean {
     return this.#isNonMember;
   }
 
   /** Whether another process already has this process's name, so that it won't be admitted. */
-  get isRefused(): boolean {
+  get isNameRefused(): boolean {
     return this.#isNameRefused;
   }
 
@@ -195,7 +195,7 @@ export class GroupDiscovery {
   }
 
   /** Whether this process is the first reachable member, which announces the group. */
-  get isFirst(): boolean {
+  get isAnnouncer(): boolean {
     const first = this.#members.find((member) => !this.#roster.unreachable.includes(member));
     return first !== undefined && isSameMember(first, this.#group.self);
   }
@@ -210,17 +210,19 @@ export class GroupDiscovery {
   }
 
   /** Returns the processes that this one waits for, while it is no member or has no quorum. */
-  awaited(now: Millis): Awaited {
+  awaitedMembers(now: Millis): AwaitedMembers {
     const { self, minority } = this.#group;
     const joiners = this.#group.pendingJoiners(now);
     if (minority === null) {
-      const awaitedMembers = this.#bootstrap.awaited(self, joiners, now);
-      if (awaitedMembers.names.length > 0 || this.#bootstrap.isAnswered(now)) return awaitedMembers;
-      return this.#recovery.awaitedOutside(joiners);
+      const awaitedMembers = this.#bootstrap.awaitedMembers(self, joiners, now);
+      if (awaitedMembers.names.length > 0 || this.#bootstrap.hasRecentAnswer(now)) {
+        return awaitedMembers;
+      }
+      return this.#recovery.awaitedByNonMember(joiners);
     }
     const { unreachable } = this.#roster;
-    if (this.#options.isStrict) {
-      return this.#recovery.awaitedInside(minority, unreachable, joiners);
+    if (this.#options.preventsSplitBrain) {
+      return this.#recovery.awaitedByMember(minority, unreachable, joiners);
     }
     return { names: unreachable.map(({ name }) => name), reason: "unreachable" };
   }
@@ -229,14 +231,18 @@ export class GroupDiscovery {
    * Handles an operator's declaration that the unreachable process of this name is dead. Messages
    * that only that process has delivered are lost.
    */
-  remove(name: string, now: Millis): Removal {
-    const { self, suspected, minority, isOutside: isNonMember } = this.#group;
+  remove(name: string, now: Millis): RemovalResult {
+    const { self, suspectedMembers, minority, isNonMember } = this.#group;
     const joiners = this.#group.pendingJoiners(now);
-    const present = [self, ...minority?.survivors ?? this.#bootstrap.answering(now), ...joiners];
-    const members = suspected.filter((member) => member.name === name);
+    const present = [
+      self,
+      ...minority?.survivors ?? this.#bootstrap.answeringMembers(now),
+      ...joiners,
+    ];
+    const members = suspectedMembers.filter((member) => member.name === name);
     // If a process of this name was replaced, the request refers to the old one.
     const isReplaced = this.contacts.some((other) => other.name === name && other.isSuperseded);
-    const contacts = this.#bootstrap.absent(present)
+    const contacts = this.#bootstrap.absentContacts(present)
       .filter((contact) => contact.name === name && (contact.isSuperseded || !isReplaced));
     for (const member of members) this.#group.markDead(member);
     this.#bootstrap.markDead(contacts);
@@ -249,19 +255,19 @@ export class GroupDiscovery {
   }
 
   /** Records proof that the process with this name, address and, if given, ID is dead. */
-  confirmDead(contact: Contact): void {
+  markContactDead(contact: Contact): void {
     const matches = (other: Contact) =>
       other.name === contact.name && hasSameAddress(other, contact) &&
       (other.id === undefined || contact.id === undefined || other.id === contact.id);
     // The proof may be late, and concern an earlier process at a live member's address.
-    for (const member of this.#group.suspected.filter(matches)) this.#group.markDead(member);
+    for (const member of this.#group.suspectedMembers.filter(matches)) this.#group.markDead(member);
     this.#bootstrap.markDead(this.contacts.filter(matches));
   }
 
   setContacts(contacts: readonly Contact[], isComplete: boolean): void {
     if (!this.#bootstrap.setContacts(contacts, isComplete)) return;
     if (this.#isNonMember) this.#requestJoin([]);
-    else if (this.isFirst) this.#announce();
+    else if (this.isAnnouncer) this.#announce();
   }
 
   /** Handles a membership message. Returns false if no process of this group can have sent it. */
@@ -293,12 +299,14 @@ export class GroupDiscovery {
   tick(now: Millis): void {
     this.#group.tick(now);
     this.#formerGroup = this.#group.view?.group ?? this.#formerGroup;
-    if (this.#options.isStrict) this.#lastView = this.#group.view?.number ?? this.#lastView;
+    if (this.#options.preventsSplitBrain) {
+      this.#lastView = this.#group.view?.number ?? this.#lastView;
+    }
     if (this.#mustAbandonGroup(now)) this.#switchGroup(this.#joinersWithLaterView(now), now);
     if (this.#wasExcluded) this.#rejoin();
     this.#checkMergeTimeout(now);
     if (this.#isNonMember) this.#tryBootstrap(now);
-    else if (this.isFirst && this.#announceTimer.due(now)) this.#announce();
+    else if (this.isAnnouncer && this.#announceTimer.fireIfDue(now)) this.#announce();
   }
 
   get #members(): readonly Member[] {
@@ -307,7 +315,7 @@ export class GroupDiscovery {
 
   /** Whether this process is in a program group that has no quorum. */
   get #lacksQuorum(): boolean {
-    return this.#options.isStrict && this.#roster.unreachable.length > 0;
+    return this.#options.preventsSplitBrain && this.#roster.unreachable.length > 0;
   }
 
   /**
@@ -320,17 +328,17 @@ export class GroupDiscovery {
 
   #onEvent(event: ViewSyncEvent): void {
     if (event.type === "view") {
-      this.#mayCreateAlone = this.isMerging = this.hasUnconfirmed = false;
+      this.#mayCreateAlone = this.isMerging = this.hasUnconfirmedMessages = false;
       this.#recovery.reset();
       this.#bootstrap.forgetDead();
     }
     if (event.type === "outside") {
       this.#isNonMember = true;
-      this.#wasExcluded = this.#options.isStrict;
+      this.#wasExcluded = this.#options.preventsSplitBrain;
       this.isMerging ||= this.isSplit;
       this.#recordSuccessors(this.#group.successors);
     }
-    this.#context.upcalls.onEvent(event);
+    this.#context.callbacks.onEvent(event);
     if (event.type !== "view") return;
     // Two processes with the same name may have been admitted at the same time.
     const first = event.members.findIndex(({ name }) => name === this.#group.self.name);
@@ -342,9 +350,9 @@ export class GroupDiscovery {
       order,
       fragmentBytes,
       failureTimeoutMs = FAILURE_TIMEOUT_MS,
-      paths,
+      pathHints,
       isAddressForwarded,
-      isStrict: preventsSplitBrain,
+      preventsSplitBrain,
     } = this.#options;
     return new ViewSyncGroup(self, {
       order,
@@ -359,7 +367,7 @@ export class GroupDiscovery {
           this.#group.pendingJoiners(this.#now),
           this.#now,
         ),
-      ...paths,
+      ...pathHints,
     }, this.#groupOutbox);
   }
 
@@ -368,7 +376,7 @@ export class GroupDiscovery {
    * outdated.
    */
   #recordSuccessors(members: readonly Member[]): void {
-    if (this.#lastView > 0) this.#recovery.supersede(this.#group.self, members);
+    if (this.#lastView > 0) this.#recovery.recordSuccessors(this.#group.self, members);
   }
 
   /** Discards the current group, and replaces it by one that hasn't joined yet. */
@@ -377,7 +385,7 @@ export class GroupDiscovery {
     this.#isNonMember = true;
     this.#formerGroup = 0;
     this.#roster.unreachable = [];
-    this.hasUnconfirmed ||= !this.#group.isSettled;
+    this.hasUnconfirmedMessages ||= !this.#group.isSettled;
     this.#context.onGroupDiscarded();
     this.#earlierGroupCounts = collectGroupStats(this.#group, this.#earlierGroupCounts);
     this.#group = this.#makeGroup(self);
@@ -400,11 +408,13 @@ export class GroupDiscovery {
       statePartCount !== this.#statePartCount;
     if (isProgressing) this.#lastProgressAt = now;
     this.#statePartCount = statePartCount;
-    this.#orphanedSince = this.#group.isOrphaned ? Math.min(this.#orphanedSince, now) : Infinity;
+    this.#orphanedSince = this.#group.hasLostStateProviders
+      ? Math.min(this.#orphanedSince, now)
+      : Infinity;
     if (this.#isNonMember) return false;
     if (now - this.#orphanedSince >= PROVIDER_TIMEOUT_MS) return true;
     if (now - this.#lastProgressAt >= this.#options.stateTimeoutMs) return true;
-    if (!this.#options.isStrict) return this.#group.hasLostQuorum;
+    if (!this.#options.preventsSplitBrain) return this.#group.hasLostQuorumPermanently;
     return this.#roster.unreachable.length > 0 &&
       this.#bootstrap.isOutdated(this.#lastView, this.#group.pendingJoiners(now));
   }
@@ -449,7 +459,7 @@ export class GroupDiscovery {
   }
 
   #checkMergeTimeout(now: Millis): void {
-    const isWaiting = this.isMerging && this.#isNonMember && this.#bootstrap.isAnswered(now);
+    const isWaiting = this.isMerging && this.#isNonMember && this.#bootstrap.hasRecentAnswer(now);
     this.#mergingSince = isWaiting ? Math.min(this.#mergingSince, now) : Infinity;
     if (now - this.#mergingSince >= MERGE_TIMEOUT_MS && this.#context.hasHistory()) {
       this.#context.onMergeFailed();
@@ -461,9 +471,9 @@ export class GroupDiscovery {
     const { self } = this.#group;
     const isAnnouncer = !this.#roster.hasJoined;
     const joiners = this.#group.pendingJoiners(now);
-    const isLeaving = isAnnouncer && this.#context.isDone();
+    const isLeaving = isAnnouncer && this.#context.isReadyToLeave();
     const mayCreate = !isLeaving && (this.#mayCreateAlone || joiners.length > 0) &&
-      this.#recovery.awaitedOutside(joiners).names.length === 0;
+      this.#recovery.awaitedByNonMember(joiners).names.length === 0;
     if (this.#lastView === 0) this.#groupNumbers.expire(now);
     this.#bootstrap.recordLastView(self, this.#lastView);
     const founders = mayCreate ? this.#bootstrap.founders(self, joiners, isAnnouncer, now) : null;
@@ -471,14 +481,16 @@ export class GroupDiscovery {
       this.#createGroup(this.#groupNumbers.draw(this.#options.random), founders, now);
       this.#sendMemberList(joiners);
       if (isAnnouncer) this.#reportUnanswered([self, ...founders, ...joiners]);
-    } else if (isAnnouncer || this.#options.isStrict) {
-      this.#notifier.waiting(this.awaited(now));
+    } else if (isAnnouncer || this.#options.preventsSplitBrain) {
+      this.#notifier.reportWaiting(this.awaitedMembers(now));
     }
   }
 
   #createGroup(number: number, members: readonly Member[], now: Millis): void {
     if (this.#formerGroup !== 0) this.#discardGroup(this.#group.self);
-    if (this.#options.isStrict && this.#lastView === 0) this.#notifier.emit({ type: "bootstrap" });
+    if (this.#options.preventsSplitBrain && this.#lastView === 0) {
+      this.#notifier.emit({ type: "bootstrap" });
+    }
     this.#group.create(number, members, now, this.#lastView + 1);
   }
 
@@ -497,12 +509,12 @@ export class GroupDiscovery {
     this.#bootstrap.recordLastView(from, message.view);
     const isNewJoiner = this.#isNonMember &&
       !group.pendingJoiners(now).some((other) => isSameMember(other, from));
-    const isAnyGroup = requestedGroup === this.#groupNumbers.any;
+    const isAnyGroup = requestedGroup === this.#groupNumbers.wildcard;
     if (!isAnyGroup && group.view !== null && group.view.group !== requestedGroup) {
       this.#sendMemberList([from]); // The group that the joiner wants may no longer exist.
       return true;
     }
-    const nameHolder = this.#nameConflicts.holder(from, isForwarded, this.#members);
+    const nameHolder = this.#nameConflicts.findNameHolder(from, isForwarded, this.#members);
     if (nameHolder !== undefined && !this.#releaseName(nameHolder)) {
       return this.#rejectJoin(from, nameHolder, now);
     }
@@ -516,7 +528,7 @@ export class GroupDiscovery {
    * two chats can merge. A program group needs proof that the member is dead.
    */
   #releaseName(nameHolder: Member): boolean {
-    if (this.#options.isStrict) return this.#group.minority!.dead.includes(nameHolder);
+    if (this.#options.preventsSplitBrain) return this.#group.minority!.dead.includes(nameHolder);
     const isUnreachable = this.#roster.unreachable.includes(nameHolder);
     if (isUnreachable) this.#group.suspect(nameHolder);
     return isUnreachable;
@@ -533,20 +545,20 @@ export class GroupDiscovery {
 
   /** Handles a message from a process with a different list of members. */
   #receiveFromOtherList({ from, view, body }: ViewMessage, now: Millis): void {
-    const { isStrict: preventsSplitBrain } = this.#options;
+    const { preventsSplitBrain } = this.#options;
     const isMismatch = !preventsSplitBrain ||
       this.#settingsMismatches.observe(from.id, now) >= ADOPT_TIMEOUT_MS;
     if (isMismatch && this.contacts.some(({ name }) => name === from.name)) {
       this.#notifier.warn(`${from.name} ${this.#mismatchDescription}`);
     }
     if (!preventsSplitBrain) return;
-    this.#group.withdraw(from);
+    this.#group.withdrawJoinRequest(from);
     if (body.type === "join") this.#sendMemberList([from]); // The reply makes the sender print a warning too.
     const isAnnouncement = body.type === "inside" && view === 0;
     if (body.type === "join" || isAnnouncement) this.#sendTerms([from], 0);
     // The sender's members file lists this process. A join request makes the sender reply with its
     // group's settings hash.
-    if (isAnnouncement && this.#isNonMember && this.#joinRequestTimer.due(now)) {
+    if (isAnnouncement && this.#isNonMember && this.#joinRequestTimer.fireIfDue(now)) {
       this.#sendJoin(from);
     }
   }
@@ -562,13 +574,13 @@ export class GroupDiscovery {
   ): void {
     const { group, view, from } = message;
     const { terms, members } = body;
-    if (terms !== this.#options.terms || this.#groupNumbers.includes(group)) return;
-    this.#settingsMismatches.end(from.id);
+    if (terms !== this.#options.settingsHash || this.#groupNumbers.includes(group)) return;
+    this.#settingsMismatches.reset(from.id);
     const currentView = this.#group.view;
-    if (GroupNumbers.isAny(group)) {
+    if (GroupNumbers.isWildcard(group)) {
       // The sender is in no group either. The process with the later view will create one.
-      const isAhead = (view - this.#lastView || this.#groupNumbers.any - group) > 0;
-      if (this.#isNonMember && isAhead && !this.#bootstrap.isAnswered(now)) {
+      const isAhead = (view - this.#lastView || this.#groupNumbers.wildcard - group) > 0;
+      if (this.#isNonMember && isAhead && !this.#bootstrap.hasRecentAnswer(now)) {
         this.#groupNumbers.adopt(group, now);
         this.#discardGroup(this.#group.self);
         this.#requestJoin([]);
@@ -577,7 +589,7 @@ export class GroupDiscovery {
       if (view === 0) this.#sendTerms(members, currentView.number);
       this.#relayAnnouncement(message, now);
       this.#resolveSplitBrain(currentView, { group, members }, now);
-    } else if (this.#isNonMember && !this.#bootstrap.isAnswered(now)) {
+    } else if (this.#isNonMember && !this.#bootstrap.hasRecentAnswer(now)) {
       this.isMerging ||= this.#lastView > 0;
       this.#groupNumbers.adopt(group, now);
       this.#bootstrap.recordGroup(from, members, false, now);
@@ -611,7 +623,7 @@ export class GroupDiscovery {
     // Only announcements are answered, or two groups would answer each other forever.
     const mayAnswer = !isSameGroup || !this.#lacksQuorum;
     if (view === 0 && mayAnswer) {
-      for (const other of this.#options.isStrict ? members : [from]) {
+      for (const other of this.#options.preventsSplitBrain ? members : [from]) {
         this.#sendBody(other, currentView.number, {
           type: "inside",
           members: this.#announcedMembers,
@@ -619,7 +631,7 @@ export class GroupDiscovery {
       }
     }
     if (isSameGroup && view < currentView.number && !this.#lacksQuorum) return true;
-    if (this.#options.isStrict && !isSameGroup) this.#relayAnnouncement(message, now);
+    if (this.#options.preventsSplitBrain && !isSameGroup) this.#relayAnnouncement(message, now);
     this.#resolveSplitBrain(currentView, { group, members }, now);
     return false;
   }
@@ -631,13 +643,13 @@ export class GroupDiscovery {
     now: Millis,
   ): boolean {
     const { self } = this.#group;
-    const { isStrict: preventsSplitBrain, isAddressForwarded = false } = this.#options;
+    const { preventsSplitBrain, isAddressForwarded = false } = this.#options;
     // The announcement of a group without a quorum lists fewer members than its answers do.
-    const isAnswering = this.#bootstrap.answering(now).some(({ id }) => id === from.id);
+    const isAnswering = this.#bootstrap.answeringMembers(now).some(({ id }) => id === from.id);
     if (preventsSplitBrain && view === 0 && isAnswering) return true;
     this.#bootstrap.recordGroup(from, members, view > 0, now);
     if (view >= this.#lastView) this.#recordSuccessors(members);
-    const nameHolder = this.#nameConflicts.holder(self, isAddressForwarded, members);
+    const nameHolder = this.#nameConflicts.findNameHolder(self, isAddressForwarded, members);
     if (nameHolder === undefined) this.#nameConflicts.clear(self);
     else {
       if (this.#nameConflicts.recordRejection(self, nameHolder, from, now)) this.#reportNameTaken();
@@ -669,7 +681,7 @@ export class GroupDiscovery {
    */
   #relayAnnouncement({ group, from, body }: ViewMessage, now: Millis): void {
     const { self, view } = this.#group;
-    if (this.#members.some(({ id }) => id === from.id) || !this.#relayTimer.due(now)) return;
+    if (this.#members.some(({ id }) => id === from.id) || !this.#relayTimer.fireIfDue(now)) return;
     for (const member of this.#members) {
       if (member.id !== self.id) {
         this.#send(member, { group, view: view!.number, from: self, body });
@@ -678,8 +690,8 @@ export class GroupDiscovery {
   }
 
   /** Handles a second group with this name, and yields to it if this side loses. */
-  #resolveSplitBrain(ownView: View, other: Side, now: Millis): void {
-    if (!this.#options.isStrict) {
+  #resolveSplitBrain(ownView: View, other: RivalGroup, now: Millis): void {
+    if (!this.#options.preventsSplitBrain) {
       if (isSmaller(ownView, other)) this.#switchGroup(other.members, now);
       return;
     }
@@ -692,7 +704,7 @@ export class GroupDiscovery {
     const delayMs = yieldDelayMs(rank, hasHistory);
     // The group sizes change as members yield. Restart the delay while this side is winning, so
     // that it doesn't yield as soon as the sizes flip.
-    if (delayMs === Infinity) this.#rivalGroups.end(other.group);
+    if (delayMs === Infinity) this.#rivalGroups.reset(other.group);
     if (this.#rivalGroups.observe(other.group, now) < delayMs) return;
     if (!hasHistory) this.#lastView = 0;
     this.isMerging = true;
@@ -703,7 +715,7 @@ export class GroupDiscovery {
 
   /** Describes the settings that differ in a process with the same group name. */
   get #mismatchDescription(): string {
-    const { isStrict: preventsSplitBrain, kind } = this.#options;
+    const { preventsSplitBrain, kind } = this.#options;
     if (!preventsSplitBrain) return "has a different list of members, or a different manager";
     const list = kind === "static" ? "a different list of members, " : "a different ";
     return `has ${list}--order or --from-now-on: they must be the same for all`;
@@ -723,12 +735,12 @@ export class GroupDiscovery {
    * answer if `view` is 0. A former member that is in no view sends only itself and its last view.
    */
   #sendTerms(to: readonly Member[], view: number): void {
-    const { terms, kind } = this.#options;
-    if (terms === undefined || kind !== "static" || this.#lastView === 0) return;
+    const { settingsHash, kind } = this.#options;
+    if (settingsHash === undefined || kind !== "static" || this.#lastView === 0) return;
     const isMember = this.#members.length > 0;
     const body = {
       type: "terms",
-      terms,
+      terms: settingsHash,
       members: isMember ? this.#announcedMembers : [this.#group.self],
     } as const;
     for (const other of to) this.#sendBody(other, isMember ? view : this.#lastView, body);
@@ -762,7 +774,7 @@ export class GroupDiscovery {
   #send(to: Member, message: ViewMessage): void {
     this.#context.outbox.sendViewMessage(to, {
       ...message,
-      group: message.group || this.#groupNumbers.any,
+      group: message.group || this.#groupNumbers.wildcard,
       view: message.body.type === "join" ? this.#lastView : message.view,
     });
   }

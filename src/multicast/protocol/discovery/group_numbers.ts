@@ -23,12 +23,12 @@ export class GroupNumbers {
   }
 
   /** Whether this number is the wildcard for any group of its list. */
-  static isAny(group: number): boolean {
+  static isWildcard(group: number): boolean {
     return group % GROUPS_PER_LIST === 0;
   }
 
   /** The wildcard for any group of the current list. */
-  get any(): number {
+  get wildcard(): number {
     return this.#listId * GROUPS_PER_LIST;
   }
 
@@ -55,6 +55,6 @@ export class GroupNumbers {
 
   /** Returns a random number for a new group. */
   draw(random: Random): number {
-    return this.any + 1 + random.below(GROUPS_PER_LIST - 1);
+    return this.wildcard + 1 + random.below(GROUPS_PER_LIST - 1);
   }
 }

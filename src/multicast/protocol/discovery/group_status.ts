@@ -32,4 +32,4 @@ export interface GroupStatus {
  * The result of an operator's request to remove a member: the member was declared dead, it is still
  * reachable, or this process doesn't wait for a member of that name.
  */
-export type Removal = "removed" | "reachable" | "unknown";
+export type RemovalResult = "removed" | "reachable" | "unknown";

@@ -5,7 +5,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 import { hasSameAddress, hasTakenPort, type Member } from "../views/view.ts";
-import { Streaks } from "./streaks.ts";
+import { ConditionTimers } from "./streaks.ts";
 
 /**
  * A name is taken if its holder is still a member after another process has requested it for this
@@ -17,7 +17,7 @@ const NAME_TAKEN_AFTER_MS: Millis = 3000;
 export class NameConflicts {
   readonly #preventsSplitBrain: boolean;
   /** Keyed by the joiner's ID. */
-  readonly #conflictDurations = new Streaks();
+  readonly #conflictDurations = new ConditionTimers();
 
   /** @param preventsSplitBrain True for a program group, false for a chat. */
   constructor(preventsSplitBrain: boolean) {
@@ -28,7 +28,11 @@ export class NameConflicts {
    * Returns the member that holds the joiner's name, unless the joiner's address shows that this
    * member is dead.
    */
-  holder(joiner: Member, isForwarded: boolean, members: readonly Member[]): Member | undefined {
+  findNameHolder(
+    joiner: Member,
+    isForwarded: boolean,
+    members: readonly Member[],
+  ): Member | undefined {
     const isReplaced = (member: Member) =>
       this.#preventsSplitBrain
         ? hasTakenPort(joiner, isForwarded, member)
@@ -51,6 +55,6 @@ export class NameConflicts {
 
   /** Records that the joiner's name is free. */
   clear(joiner: Member): void {
-    this.#conflictDurations.end(joiner.id);
+    this.#conflictDurations.reset(joiner.id);
   }
 }

@@ -26,8 +26,8 @@ import type { Application } from "./application.ts";
 import { EventNotifier } from "./event_notifier.ts";
 import { describeLosses, GracefulLeave } from "./graceful_leave.ts";
 import { GroupDiscovery } from "./group_discovery.ts";
-import type { GroupStatus, Removal } from "./group_status.ts";
-import type { Contact, Presence } from "./named_group_events.ts";
+import type { GroupStatus, RemovalResult } from "./group_status.ts";
+import type { Contact, MemberStatus } from "./named_group_events.ts";
 import type { NamedGroupOptions, NamedGroupOutbox } from "./named_group_options.ts";
 import { Roster } from "./roster.ts";
 
@@ -79,27 +79,27 @@ export class NamedGroup {
       outbox,
       notifier: this.#notifier,
       roster: this.#roster,
-      upcalls: {
+      callbacks: {
         deliver: (sender, _seq, _time, payload) => this.#deliver(sender, payload),
-        save: () => application.save(),
-        restore: (state) => this.#restore(state),
+        saveState: () => application.saveState(),
+        restoreState: (state) => this.#restore(state),
         onEvent: (event) => this.#onEvent(event),
       },
       onGroupDiscarded: () => this.#queue.rewind(),
-      isDone: () => this.#gracefulLeave.hasStarted && this.inFlight === 0,
+      isReadyToLeave: () => this.#gracefulLeave.hasStarted && this.inFlightCount === 0,
       hasHistory: () => application.hasHistory,
       onMergeFailed: () => this.#leaveWithConflict(application.describeUnmerged()),
     }, now);
   }
 
   /** Whether the process has left the group. It then has nothing more to do. */
-  get left(): boolean {
-    return this.#isAbandoned || this.#group.left;
+  get hasLeft(): boolean {
+    return this.#isAbandoned || this.#group.hasLeft;
   }
 
   /** Whether the process is leaving, but has to stay until a joiner has the state. */
-  get isHandingOver(): boolean {
-    return this.#gracefulLeave.hasStarted && !this.left && this.#group.isProviding;
+  get isHandingOverState(): boolean {
+    return this.#gracefulLeave.hasStarted && !this.hasLeft && this.#group.isProvidingState;
   }
 
   /**
@@ -107,21 +107,21 @@ export class NamedGroup {
    * left.
    */
   get leaveFailure(): string | null {
-    if (!this.left || this.#historyConflict !== null) return null;
-    const { self, view, left } = this.#group;
+    if (!this.hasLeft || this.#historyConflict !== null) return null;
+    const { self, view, hasLeft } = this.#group;
     const holdsState = view !== null && this.#application.hasHistory;
     const otherNames = this.members.filter(({ id }) => id !== self.id).map(({ name }) => name);
     const pendingJoiners = this.#group.pendingJoiners(this.#tickedAt).map(({ name }) => name);
     const isLastWithState = otherNames.every((name) => this.#stateReceivers.includes(name));
     return describeLosses({
-      undelivered: this.undelivered,
-      hasUnconfirmed: !this.#group.isSettled || this.#discovery.hasUnconfirmed,
+      undeliveredCount: this.undeliveredCount,
+      hasUnconfirmedMessages: !this.#group.isSettled || this.#discovery.hasUnconfirmedMessages,
       isUnmerged: (this.#discovery.isMerging && this.#application.hasHistory) ||
         (this.#discovery.isSplit && holdsState && isLastWithState),
       joiners: holdsState && isLastWithState
         ? [...new Set([...this.#stateReceivers, ...pendingJoiners])]
         : [],
-      unreachable: holdsState && !left ? otherNames : [],
+      unreachable: holdsState && !hasLeft ? otherNames : [],
     });
   }
 
@@ -140,7 +140,7 @@ export class NamedGroup {
   }
 
   /** The number of messages passed to `multicast`. */
-  get sent(): number {
+  get sentCount(): number {
     return this.#queue.count;
   }
 
@@ -150,57 +150,59 @@ export class NamedGroup {
   }
 
   /** The number of own messages that haven't been delivered yet, including unsent ones. */
-  get inFlight(): number {
+  get inFlightCount(): number {
     return this.#queue.unsettledCount;
   }
 
   /** Like `inFlightCount`, but a subclass may exclude its control messages. */
-  get undelivered(): number {
-    return this.inFlight;
+  get undeliveredCount(): number {
+    return this.inFlightCount;
   }
 
   /** The number of own messages that no other member is known to have. */
-  get unseen(): number {
+  get unreplicatedCount(): number {
     return this.#queue.count - this.#replicatedCount;
   }
 
   get stats(): GroupStats {
     const { stats } = this.#discovery;
-    const { multicast, delivered, resent } = stats;
-    if (this.left) return { ...EMPTY_GROUP_STATS, multicast, delivered, resent };
-    return { ...stats, waiting: stats.waiting + this.#queue.waitingCount };
+    const { multicastCount, deliveredCount, retransmittedCount } = stats;
+    if (this.hasLeft) {
+      return { ...EMPTY_GROUP_STATS, multicastCount, deliveredCount, retransmittedCount };
+    }
+    return { ...stats, undeliveredCount: stats.undeliveredCount + this.#queue.waitingCount };
   }
 
   /** Whether this process must look for others. Otherwise joiners will find it. */
-  get isSeeking(): boolean {
+  get isSearching(): boolean {
     return this.members.length <= 1 || this.#roster.unreachable.length > 0;
   }
 
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
   get deadline(): Millis {
-    if (this.left) return Infinity;
-    if (this.#queue.waitingCount > 0 && this.#group.writable && this.#historyConflict === null) {
+    if (this.hasLeft) return Infinity;
+    if (this.#queue.waitingCount > 0 && this.#group.isWritable && this.#historyConflict === null) {
       return -Infinity;
     }
-    const needsPolling = this.isSeeking || this.#discovery.isFirst ||
+    const needsPolling = this.isSearching || this.#discovery.isAnnouncer ||
       this.#gracefulLeave.hasStarted ||
       this.#notifier.needsPolling;
     return Math.min(this.#group.deadline, needsPolling ? this.#pollAt : Infinity);
   }
 
   /** Returns the members in view order, followed by the known processes that aren't members. */
-  presences(now: Millis): Presence[] {
+  memberStatuses(now: Millis): MemberStatus[] {
     const isComplete = this.members.length > 1 && this.#options.kind === "open";
     const contacts = isComplete ? [] : this.#discovery.contacts;
     const { paths } = this.#group;
-    return this.#roster.presences(this.self, contacts, this.#group.pendingJoiners(now), paths);
+    return this.#roster.memberStatuses(this.self, contacts, this.#group.pendingJoiners(now), paths);
   }
 
   status(now: Millis): GroupStatus {
     const { view } = this.#group;
-    const isWaiting = !this.left &&
-      (this.#discovery.isOutside || this.#roster.unreachable.length > 0);
-    const { names = [], reason = null } = isWaiting ? this.#discovery.awaited(now) : {};
+    const isWaiting = !this.hasLeft &&
+      (this.#discovery.isNonMember || this.#roster.unreachable.length > 0);
+    const { names = [], reason = null } = isWaiting ? this.#discovery.awaitedMembers(now) : {};
     return {
       state: this.#state,
       view: view && { group: view.group, number: view.number, members: view.members },
@@ -215,7 +217,7 @@ export class NamedGroup {
    * that only that process has delivered are lost. A newer process of that name that is requesting
    * to join isn't affected.
    */
-  remove(name: string, now: Millis): Removal {
+  remove(name: string, now: Millis): RemovalResult {
     this.#pollAt = -Infinity;
     return this.#discovery.remove(name, now);
   }
@@ -224,8 +226,8 @@ export class NamedGroup {
    * Records proof, from a process on the same machine, that the process with this name and address
    * is dead.
    */
-  confirmDead(contact: Contact): void {
-    this.#discovery.confirmDead(contact);
+  markContactDead(contact: Contact): void {
+    this.#discovery.markContactDead(contact);
   }
 
   /**
@@ -250,9 +252,9 @@ export class NamedGroup {
     if (this.#gracefulLeave.hasStarted) {
       throw new Error("A member that is leaving can't send anything");
     }
-    const { maxQueued } = this.#options;
-    if (this.#queue.waitingCount >= maxQueued) {
-      throw new RangeError(`${maxQueued} messages are already waiting`);
+    const { maxQueuedMessages } = this.#options;
+    if (this.#queue.waitingCount >= maxQueuedMessages) {
+      throw new RangeError(`${maxQueuedMessages} messages are already waiting`);
     }
     return this.#queue.push(payload);
   }
@@ -289,32 +291,32 @@ export class NamedGroup {
 
   /** Handles a membership message. Returns false if the message is invalid for this group. */
   receive(message: ViewMessage, now: Millis): boolean {
-    return this.left || this.#discovery.receive(message, now);
+    return this.hasLeft || this.#discovery.receive(message, now);
   }
 
   /** Handles a frame with this run number. Returns false if the frame is invalid. */
   receiveFrame(run: number, frame: Frame, now: Millis): boolean {
-    return this.left || this.#group.receiveFrame(run, frame, now);
+    return this.hasLeft || this.#group.receiveFrame(run, frame, now);
   }
 
   /** Delivers the deliverable messages and sends the datagrams that are due. */
   tick(now: Millis): void {
-    if (this.left) return;
+    if (this.hasLeft) return;
     this.#tickedAt = now;
     this.#discovery.advance(now);
-    if (this.left) return; // The application has abandoned the group during a delivery.
+    if (this.hasLeft) return; // The application has abandoned the group during a delivery.
     if (this.#historyConflict === null) this.#sendQueuedMessages(now);
     this.#discovery.tick(now);
     // Report on every tick: the reason can change while the same members are unreachable.
-    if (this.#roster.unreachable.length > 0 && !this.#discovery.isOutside) {
-      this.#notifier.blocked(this.#discovery.awaited(now));
+    if (this.#roster.unreachable.length > 0 && !this.#discovery.isNonMember) {
+      this.#notifier.reportNoQuorum(this.#discovery.awaitedMembers(now));
     }
-    this.#notifier.tick(now, this.#discovery.isOutside);
+    this.#notifier.tick(now, this.#discovery.isNonMember);
     if (this.members.length > 1) {
       this.#replicatedCount = Math.max(this.#replicatedCount, this.#queue.settledCount);
     }
     if (this.#gracefulLeave.hasStarted) this.#continueLeave(now);
-    if (this.left && this.#historyConflict !== null) {
+    if (this.hasLeft && this.#historyConflict !== null) {
       this.#application.onEvent({ type: "failed", reason: this.#historyConflict });
     }
     if (now >= this.#pollAt) this.#pollAt = now + POLL_INTERVAL_MS;
@@ -325,16 +327,18 @@ export class NamedGroup {
   }
 
   get #state(): GroupStatus["state"] {
-    if (this.left) return "left";
+    if (this.hasLeft) return "left";
     if (this.#gracefulLeave.hasStarted) return "leaving";
-    if (this.#discovery.isOutside) return "joining";
+    if (this.#discovery.isNonMember) return "joining";
     if (this.view === null) return "receiving-state";
     return this.#roster.unreachable.length > 0 ? "cut-off" : "member";
   }
 
   #sendQueuedMessages(now: Millis): void {
     const group = this.#group;
-    while (this.#queue.waitingCount > 0 && group.writable) group.multicast(this.#queue.take(), now);
+    while (this.#queue.waitingCount > 0 && group.isWritable) {
+      group.multicast(this.#queue.take(), now);
+    }
   }
 
   #settle(lastSeq: number): void {
@@ -342,21 +346,22 @@ export class NamedGroup {
   }
 
   #continueLeave(now: Millis): void {
-    const { isProviding } = this.#group;
+    const { isProvidingState } = this.#group;
     this.#trackStateReceivers();
     // The last member admits a joiner that is already waiting, so that the state survives.
     const isNeededByJoiner = this.members.length === 1 && this.#application.hasHistory &&
       this.#group.pendingJoiners(now).length > 0;
-    const cannotRequestLeave = this.#roster.unreachable.length > 0 || this.#discovery.isOutside ||
+    const cannotRequestLeave = this.#roster.unreachable.length > 0 || this.#discovery.isNonMember ||
       isNeededByJoiner;
-    const mayFindRecipient = this.unseen > 0 &&
+    const mayFindRecipient = this.unreplicatedCount > 0 &&
       (this.view === null || this.#mayDiscoverOthers(now));
-    const isDone = this.#discovery.isRefused || this.#historyConflict !== null ||
-      this.inFlight === 0 && !mayFindRecipient && !isNeededByJoiner && !this.#mustConfirmMessages;
+    const areMessagesDelivered = this.#discovery.isNameRefused || this.#historyConflict !== null ||
+      this.inFlightCount === 0 && !mayFindRecipient && !isNeededByJoiner &&
+        !this.#mustConfirmMessages;
     const decision = this.#gracefulLeave.decide({
-      isDone,
-      isAlone: cannotRequestLeave,
-      isProviding,
+      areMessagesDelivered,
+      cannotRequestLeave,
+      isProvidingState,
     }, now);
     if (decision === "abandon") this.abandon();
     if (decision !== "request-leave") return;
@@ -366,7 +371,7 @@ export class NamedGroup {
 
   /** Keeps track of the joiners until one of them has the state. */
   #trackStateReceivers(): void {
-    const { view, isProviding, hasProvided } = this.#group;
+    const { view, isProvidingState, hasProvidedState } = this.#group;
     if (view === null) return;
     const joiners = view.joiners.map((p) => view.members[p]!)
       .filter(({ id }) => id !== this.self.id).map(({ name }) => name);
@@ -374,20 +379,20 @@ export class NamedGroup {
       this.#stateReceivers.includes(name) && !joiners.includes(name);
     // Only the provider sees a transfer end. The others learn of it from the next view.
     const isProvider = view.members[0]!.id === this.self.id;
-    if (isProviding || (!isProvider && joiners.length > 0)) this.#stateReceivers = joiners;
-    else if ((hasProvided && joiners.length > 0) || view.members.some(hasState)) {
+    if (isProvidingState || (!isProvider && joiners.length > 0)) this.#stateReceivers = joiners;
+    else if ((hasProvidedState && joiners.length > 0) || view.members.some(hasState)) {
       this.#stateReceivers = [];
     }
   }
 
   /** Whether this process has to rejoin to find out if the others have its messages. */
   get #mustConfirmMessages(): boolean {
-    return this.#options.isStrict && this.#discovery.hasUnconfirmed;
+    return this.#options.preventsSplitBrain && this.#discovery.hasUnconfirmedMessages;
   }
 
   /** Whether this process may be alone only because it hasn't discovered the others yet. */
   #mayDiscoverOthers(now: Millis): boolean {
-    const { kind, isStrict: preventsSplitBrain } = this.#options;
+    const { kind, preventsSplitBrain } = this.#options;
     return kind === "open" && !preventsSplitBrain && this.members.length === 1 &&
       now - this.#startedAt < DISCOVERY_TIMEOUT_MS;
   }
@@ -401,12 +406,12 @@ export class NamedGroup {
 
   /** Restores the state that the group has reached without this process. */
   #restore(bytes: Uint8Array): void {
-    const restored = this.#application.restore(bytes, this.#discovery.isMerging);
+    const restored = this.#application.restoreState(bytes, this.#discovery.isMerging);
     if (restored === null) return;
     if (restored.conflict !== undefined) return this.#leaveWithConflict(restored.conflict);
     // After a merge, each member resends its own messages that the winning group is missing.
     this.#queue.requeue(restored.toResend);
-    this.#settle(restored.ownCount);
+    this.#settle(restored.ownMessageCount);
   }
 
   /** Leaves the group, and then reports the conflict between the two histories. */
@@ -421,21 +426,23 @@ export class NamedGroup {
       case "view":
         return this.#installView(event);
       case "halted":
-        this.#roster.unreachable = event.from;
+        this.#roster.unreachable = event.unreachable;
         // The next view will show whether the unreachable members are back.
-        if (event.from.length > 0) this.#notifier.emit(...this.#roster.takeEvents());
-        else this.#notifier.blocked({ names: [] });
+        if (event.unreachable.length > 0) this.#notifier.emit(...this.#roster.takeEvents());
+        else this.#notifier.reportNoQuorum({ names: [] });
         return;
       case "outside":
         this.#notifier.emit(event);
     }
   }
 
-  #installView({ number, members, left }: ViewSyncEvent & { type: "view" }): void {
-    const lostNames = left.filter(({ why }) => why !== "left").map(({ member }) => member.name);
+  #installView({ number, members, departures }: ViewSyncEvent & { type: "view" }): void {
+    const lostNames = departures.filter(({ why }) => why !== "left").map(({ member }) =>
+      member.name
+    );
     // Losing exactly half of the members loses nothing with Lamport ordering, where every member
     // has a message before it is delivered. The same holds in a group of two.
-    const { isStrict: preventsSplitBrain, order } = this.#options;
+    const { preventsSplitBrain, order } = this.#options;
     const previousSize = this.#roster.members.length;
     const isLosingHalfSafe = order === "lamport" || previousSize === 2;
     if (
@@ -450,12 +457,12 @@ export class NamedGroup {
     this.#roster.unreachable = [];
     // A joiner that has left no longer needs the state.
     this.#stateReceivers = this.#stateReceivers.filter((name) =>
-      !left.some(({ member, why }) => member.name === name && why === "left")
+      !departures.some(({ member, why }) => member.name === name && why === "left")
     );
-    const changes = this.#roster.installView(members, left);
+    const changes = this.#roster.installView(members, departures);
     const names = members.map(({ name }) => name);
-    this.#notifier.waiting({ names: [] });
-    this.#notifier.unblocked();
+    this.#notifier.reportWaiting({ names: [] });
+    this.#notifier.reportQuorumRestored();
     this.#notifier.emit(
       { type: "view", number, members: names, ...changes },
       ...this.#roster.takeEvents(),

@@ -5,7 +5,7 @@ import type { Departure } from "../../../base/view_record.ts";
 import type { WaitReason } from "./group_status.ts";
 
 /** The processes that a process is waiting for, and why. */
-export interface Awaited {
+export interface AwaitedMembers {
   readonly names: readonly string[];
   /** The members that answer this process; undefined if no group is known to exist. */
   readonly answered?: readonly string[];
@@ -36,7 +36,7 @@ export type NamedGroupEvent =
    * This process isn't a member yet, and waits for these processes. The list is empty when the wait
    * is over.
    */
-  | { readonly type: "waiting" } & Awaited
+  | { readonly type: "waiting" } & AwaitedMembers
   /** These contacts didn't answer, so this process has created a group without them. */
   | { readonly type: "unanswered"; readonly names: readonly string[] }
   /** The next view is the first of a program group, which starts with an empty state. */
@@ -68,13 +68,13 @@ export type NamedGroupEvent =
     readonly type: "warning";
     readonly reason: string;
     /** Another process already has this process's name, so it can't join. */
-    readonly isTaken?: boolean;
+    readonly isNameTaken?: boolean;
     /** The next view doesn't include a majority of the previous one. */
     readonly isMinority?: boolean;
   };
 
 /** The status of a member or of an expected member. */
-export interface Presence {
+export interface MemberStatus {
   readonly name: string;
   /**
    * `silent`: unreachable. `left`: left gracefully. `missing`: known, but not in the group. Before

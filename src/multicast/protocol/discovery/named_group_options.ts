@@ -9,7 +9,7 @@ import type { ViewSyncOutbox } from "../views/view_sync_group.ts";
 /** The properties of the network that a host may know. */
 export type PathHints = Pick<
   ViewOptions,
-  "limits" | "datagramBytes" | "largerDatagrams" | "isLocal"
+  "limits" | "datagramBytes" | "largerDatagramSizes" | "isLocal"
 >;
 
 export interface NamedGroupOptions
@@ -21,12 +21,12 @@ export interface NamedGroupOptions
    * Identifies the list of members: 1 to 2^24 - 1. Only processes with the same value share a
    * group.
    */
-  readonly list: number;
+  readonly listId: number;
   /**
    * A 32-bit hash of the settings that `listId` covers besides the members' names. A joiner with
    * the same hash is admitted even if its members file differs. If undefined, the files must match.
    */
-  readonly terms?: number | undefined;
+  readonly settingsHash?: number | undefined;
   /**
    * `static`: the group is created when all contacts are running. `open`: it is created with those
    * that are.
@@ -36,18 +36,18 @@ export interface NamedGroupOptions
    * Whether to prevent split brain, by not creating a group while any process may be in an existing
    * one. True for a *program group* (`mpcomm member`), and false for a chat.
    */
-  readonly isStrict: boolean;
+  readonly preventsSplitBrain: boolean;
   /**
    * How long a member may be silent before it is suspected.
    *
    * @default {FAILURE_TIMEOUT_MS}
    */
   readonly failureTimeoutMs?: Millis;
-  readonly paths?: PathHints;
+  readonly pathHints?: PathHints;
   /** A joiner that receives no part of the state for this long looks for another group. */
   readonly stateTimeoutMs: Millis;
   /** The maximum number of messages that may wait to be multicast. */
-  readonly maxQueued: number;
+  readonly maxQueuedMessages: number;
   /** Draws group numbers. */
   readonly random: Random;
 }

@@ -11,7 +11,7 @@ import type { Millis } from "../../../base/process.ts";
 import type { Member } from "../views/view.ts";
 import type { Minority } from "../views/view_options.ts";
 import type { Bootstrap } from "./bootstrap.ts";
-import type { Awaited } from "./named_group_events.ts";
+import type { AwaitedMembers } from "./named_group_events.ts";
 
 /**
  * Tracks the views that are later than this process's own, and the members that an operator has
@@ -35,7 +35,7 @@ export class Recovery {
   }
 
   /** Records the members of a view that followed the last view of `self`. */
-  supersede(self: Member, members: readonly Member[]): void {
+  recordSuccessors(self: Member, members: readonly Member[]): void {
     this.#successors = members.filter(({ id }) => id !== self.id);
   }
 
@@ -61,23 +61,23 @@ export class Recovery {
     joiners: readonly Member[],
     now: Millis,
   ): boolean {
-    const { survivors, dead, deadAfterGap } = minority;
+    const { survivors, dead, deadAfterContactLoss } = minority;
     if (this.#bootstrap.isOutdated(viewNumber, joiners)) return false;
     if (survivors.length >= dead.length) return true; // The dead members weren't a majority, so they can't have decided a view.
     // After a loss of contact, the dead members may have admitted other processes in place of the
     // survivors. Only a fresh list of contacts would show those processes.
-    const hasFreshContacts = deadAfterGap.length === 0 ||
+    const hasFreshContacts = deadAfterContactLoss.length === 0 ||
       survivors.some((survivor) => this.#bootstrap.isListed(survivor, now));
     return hasFreshContacts && this.#membersPossiblyAhead(minority, joiners).length === 0 &&
-      this.#bootstrap.isExhaustive([...survivors, ...joiners], dead);
+      this.#bootstrap.areAllAccountedFor([...survivors, ...joiners], dead);
   }
 
   /** Returns the processes that a member without a quorum waits for. */
-  awaitedInside(
+  awaitedByMember(
     minority: Minority,
     unreachable: readonly Member[],
     joiners: readonly Member[],
-  ): Awaited {
+  ): AwaitedMembers {
     const { survivors, dead } = minority;
     const possiblyAlive = unreachable.filter((member) => !includesProcess(dead, member));
     if (possiblyAlive.length > 0) {
@@ -85,7 +85,7 @@ export class Recovery {
     }
     const membersAhead = this.#membersPossiblyAhead(minority, joiners);
     if (membersAhead.length > 0) return { names: uniqueNames(membersAhead), reason: "outdated" };
-    const absentContacts = this.#bootstrap.absent([...survivors, ...joiners], dead);
+    const absentContacts = this.#bootstrap.absentContacts([...survivors, ...joiners], dead);
     return {
       names: uniqueNames(absentContacts.length > 0 ? absentContacts : unreachable),
       reason: "unreachable",
@@ -96,7 +96,7 @@ export class Recovery {
    * Returns the processes that a former member waits for before it recreates the group from its own
    * state. A joiner isn't awaited, since its request carries its last view.
    */
-  awaitedOutside(joiners: readonly Member[]): Awaited {
+  awaitedByNonMember(joiners: readonly Member[]): AwaitedMembers {
     const membersAhead = this.#successors.filter((successor) =>
       !this.#removedIds.has(successor.id) && !includesProcess(joiners, successor)
     );
@@ -109,13 +109,13 @@ export class Recovery {
    * Returns the dead members that may have delivered messages in a view unknown to the survivors.
    */
   #membersPossiblyAhead(
-    { survivors, dead, deadAfterGap }: Minority,
+    { survivors, dead, deadAfterContactLoss }: Minority,
     joiners: readonly Member[],
   ): Member[] {
-    const wereMajority = 2 * deadAfterGap.length > survivors.length + dead.length;
-    const isLossAccepted = deadAfterGap.some(({ id }) => this.#removedIds.has(id));
+    const wereMajority = 2 * deadAfterContactLoss.length > survivors.length + dead.length;
+    const isLossAccepted = deadAfterContactLoss.some(({ id }) => this.#removedIds.has(id));
     return wereMajority && !isLossAccepted
-      ? deadAfterGap.filter((successor) => !includesProcess(joiners, successor))
+      ? deadAfterContactLoss.filter((successor) => !includesProcess(joiners, successor))
       : [];
   }
 }

@@ -4,8 +4,8 @@
  */
 
 import type { Member, MemberPath } from "../views/view.ts";
-import type { Departed } from "../views/view_sync_outbox.ts";
-import type { Contact, FormerMember, NamedGroupEvent, Presence } from "./named_group_events.ts";
+import type { DepartedMember } from "../views/view_sync_outbox.ts";
+import type { Contact, FormerMember, MemberStatus, NamedGroupEvent } from "./named_group_events.ts";
 
 /** The difference between two consecutive views. */
 interface ViewChanges {
@@ -37,7 +37,7 @@ export class Roster {
   }
 
   /** Records a new view and returns the changes. `departures` has the known reasons for leaving. */
-  installView(members: readonly Member[], departures: readonly Departed[]): ViewChanges {
+  installView(members: readonly Member[], departures: readonly DepartedMember[]): ViewChanges {
     const previous = this.members;
     this.members = members;
     const joined = previous.length === 0
@@ -83,15 +83,15 @@ export class Roster {
    *
    * @param joiners The processes that are requesting to join.
    */
-  presences(
+  memberStatuses(
     self: Member,
     contacts: readonly Contact[],
     joiners: readonly Member[],
     paths: readonly MemberPath[],
-  ): Presence[] {
+  ): MemberStatus[] {
     const hasName = (name: string, processes: readonly Member[]) =>
       processes.some((process) => process.name === name);
-    const memberState = (name: string): Presence["state"] => {
+    const memberState = (name: string): MemberStatus["state"] => {
       if (this.#reportedUnreachable.has(name)) return "silent";
       if (name === self.name || hasName(name, this.members) || hasName(name, joiners)) {
         return "here";

@@ -22,13 +22,13 @@ const NO_QUORUM_DELAY_MS: Millis = 2500;
 const SMALLER_DELAY_MS: Millis = 3500;
 
 /** One of the two groups. */
-export type Side = Pick<View, "group" | "members">;
+export type RivalGroup = Pick<View, "group" | "members">;
 
 /**
  * Whether `ownGroup` ranks below `otherGroup`. Ties in size are broken by group number, and then by
  * the first member's ID, since two branches of one group have the same number.
  */
-export function isSmaller(ownGroup: Side, otherGroup: Side): boolean {
+export function isSmaller(ownGroup: RivalGroup, otherGroup: RivalGroup): boolean {
   const difference = otherGroup.members.length - ownGroup.members.length ||
     ownGroup.group - otherGroup.group ||
     ownGroup.members[0]!.id - otherGroup.members[0]!.id;

@@ -11,27 +11,27 @@ const MAX_GAP_MS: Millis = 5000;
 const MAX_TIMERS = 1000;
 
 /** One timer per condition, keyed by a process ID or a group number. */
-export class Streaks {
-  readonly #timers = new Map<number, { readonly since: Millis; readonly lastAt: Millis }>();
+export class ConditionTimers {
+  readonly #timers = new Map<number, { readonly since: Millis; readonly lastObservedAt: Millis }>();
 
   /** Records an observation, and returns how long the condition has held. */
   observe(key: number, now: Millis): Millis {
     if (this.#timers.size > MAX_TIMERS) this.#timers.clear();
     const timer = this.#timers.get(key);
-    const since = timer !== undefined && now - timer.lastAt <= MAX_GAP_MS ? timer.since : now;
-    this.#timers.set(key, { since, lastAt: now });
+    const since = timer !== undefined && now - timer.lastObservedAt <= MAX_GAP_MS
+      ? timer.since
+      : now;
+    this.#timers.set(key, { since, lastObservedAt: now });
     return now - since;
   }
 
   /** Whether any condition has been observed recently. */
   isAnyRunning(now: Millis): boolean {
-    return this.#timers.values().some(({ lastAt: lastObservedAt }) =>
-      now - lastObservedAt <= MAX_GAP_MS
-    );
+    return this.#timers.values().some(({ lastObservedAt }) => now - lastObservedAt <= MAX_GAP_MS);
   }
 
   /** Records that the condition no longer holds. */
-  end(key: number): void {
+  reset(key: number): void {
     this.#timers.delete(key);
   }
 }

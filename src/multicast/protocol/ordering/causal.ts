@@ -33,15 +33,15 @@ export class CausalOrdering implements Ordering {
 
   readonly time = NaN;
   readonly isUniform = false;
-  readonly writable = true;
-  readonly room = Infinity;
+  readonly isWritable = true;
+  readonly freeSlots = Infinity;
 
   constructor(context: OrderingContext) {
-    const { size, limit } = context;
+    const { size, holdbackLimit } = context;
     this.#context = context;
     this.#clock = new VectorClock(size);
     this.#sentClock = new VectorClock(size);
-    this.#holdback = Array.from({ length: size }, () => new SegmentQueue(limit));
+    this.#holdback = Array.from({ length: size }, () => new SegmentQueue(holdbackLimit));
   }
 
   multicast(kind: number, payload: Uint8Array): void {
@@ -52,7 +52,7 @@ export class CausalOrdering implements Ordering {
   }
 
   hasRoom(sender: ProcessId): boolean {
-    return this.#holdback[sender]!.room > 0;
+    return this.#holdback[sender]!.freeSlots > 0;
   }
 
   accept(sender: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void {
@@ -114,7 +114,7 @@ export class CausalOrdering implements Ordering {
     while (queue.count > 0 && !this.#context.sink.isBudgetSpent) {
       const { seq, kind, payload } = queue;
       if (kind === SegmentKind.order && !this.#coversAll(payload)) {
-        ORDER_COVERAGE.causal.waitedForCause.hit();
+        ORDER_COVERAGE.causal.waitedForPredecessor.hit();
         break;
       }
       queue.pop();

@@ -16,8 +16,8 @@ export class FifoOrdering implements Ordering {
 
   readonly time = NaN;
   readonly isUniform = false;
-  readonly writable = true;
-  readonly room = Infinity;
+  readonly isWritable = true;
+  readonly freeSlots = Infinity;
 
   constructor(context: OrderingContext) {
     this.#context = context;

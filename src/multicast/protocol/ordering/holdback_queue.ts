@@ -22,7 +22,7 @@ export class HoldbackQueue {
   }
 
   /** A read-only view of `sender`'s queue. */
-  of(sender: ProcessId): Omit<SegmentQueue, "push" | "pop"> {
+  queueOf(sender: ProcessId): Omit<SegmentQueue, "push" | "pop"> {
     return this.#queues[sender]!;
   }
 
@@ -88,7 +88,7 @@ export class SegmentQueue {
     return this.#count;
   }
 
-  get room(): number {
+  get freeSlots(): number {
     return this.#limit - this.#count;
   }
 

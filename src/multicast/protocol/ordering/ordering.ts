@@ -24,13 +24,13 @@ export interface OrderingContext {
    * sender gets no acknowledgements and stops. This can't deadlock: the next segment to deliver is
    * its sender's oldest, so it always has a slot.
    */
-  readonly limit: number;
+  readonly holdbackLimit: number;
   /** The maximum number of positions in one `order` segment. */
   readonly positionLimit: number;
   /** Whether the group may continue without some of its members. */
   readonly hasViewChanges: boolean;
   /** The initial logical time. */
-  readonly time: number;
+  readonly initialTime: number;
   readonly ackMatrix: AckMatrix;
   readonly transport: ReliableMulticast;
   readonly sink: SegmentSink;
@@ -41,14 +41,14 @@ export interface Ordering extends SegmentHandler {
   /** The logical clock, NaN for an order without one. */
   readonly time: number;
   /** Whether the application may multicast now. */
-  readonly writable: boolean;
+  readonly isWritable: boolean;
   /**
    * Whether every survivor delivers each message that any process has delivered, even one that then
    * fails.
    */
   readonly isUniform: boolean;
   /** The free slots for own segments in the hold-back queue. */
-  readonly room: number;
+  readonly freeSlots: number;
   /**
    * Multicasts a segment; there must be room. An order without a clock may deliver it immediately.
    */

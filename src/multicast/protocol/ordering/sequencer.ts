@@ -48,21 +48,21 @@ export class SequencerOrdering implements Ordering {
   readonly isUniform: boolean;
 
   constructor(context: OrderingContext) {
-    const { size, limit, hasViewChanges } = context;
+    const { size, holdbackLimit, hasViewChanges } = context;
     this.#context = context;
-    this.#holdback = Array.from({ length: size }, () => new SegmentQueue(limit));
+    this.#holdback = Array.from({ length: size }, () => new SegmentQueue(holdbackLimit));
     this.#lastSequencedSeqs = new Array(size).fill(0);
     this.#lastSafeSeqs = new Array(size).fill(hasViewChanges ? 0 : Infinity);
     this.isUniform = hasViewChanges;
   }
 
-  get writable(): boolean {
+  get isWritable(): boolean {
     // Half of the queue is reserved for the fragments of the next message.
-    return this.room > this.#context.limit / 2;
+    return this.freeSlots > this.#context.holdbackLimit / 2;
   }
 
-  get room(): number {
-    return this.#holdback[this.#context.self]!.room;
+  get freeSlots(): number {
+    return this.#holdback[this.#context.self]!.freeSlots;
   }
 
   multicast(kind: number, payload: Uint8Array): void {
@@ -71,7 +71,7 @@ export class SequencerOrdering implements Ordering {
   }
 
   hasRoom(sender: ProcessId): boolean {
-    return this.#holdback[sender]!.room > 0;
+    return this.#holdback[sender]!.freeSlots > 0;
   }
 
   accept(sender: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void {
@@ -117,7 +117,7 @@ export class SequencerOrdering implements Ordering {
     const { transport, positionLimit } = this.#context;
     for (let positions = this.#unsequencedPositions(); positions.length > 0;) {
       const batch = positions.slice(0, positionLimit);
-      if (transport.room <= 0) return; // The send queue is full, because a member doesn't acknowledge.
+      if (transport.freeSlots <= 0) return; // The send queue is full, because a member doesn't acknowledge.
       this.multicast(SegmentKind.order, writePositions(batch));
       for (const [p, seq] of batch) this.#lastSequencedSeqs[p] = seq;
       positions = positions.slice(positionLimit);
@@ -180,7 +180,9 @@ export class SequencerOrdering implements Ordering {
 
   /** Whether the survivors of any failure will have this segment of p. */
   #isSafe(p: ProcessId, seq: number): boolean {
-    if (seq > this.#lastSafeSeqs[p]!) this.#lastSafeSeqs[p] = this.#context.ackMatrix.safe(p);
+    if (seq > this.#lastSafeSeqs[p]!) {
+      this.#lastSafeSeqs[p] = this.#context.ackMatrix.lastSafeSeq(p);
+    }
     return seq <= this.#lastSafeSeqs[p]!;
   }
 

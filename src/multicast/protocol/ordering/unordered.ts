@@ -18,7 +18,7 @@ import { Frame, FrameKind, type GroupOutbox, MAX_MESSAGE_BYTES } from "../frame.
 /** The maximum number of incomplete messages per sender. The oldest is evicted. */
 const MAX_INCOMPLETE_MESSAGES = 16;
 
-export class UnorderedMulticast {
+export class BestEffortMulticast {
   readonly #self: ProcessId;
   readonly #outbox: GroupOutbox;
   readonly #fragmentBytes: number;
@@ -48,14 +48,14 @@ export class UnorderedMulticast {
   multicast(seq: number, payload: Uint8Array): void {
     const frame = this.#frame;
     frame.bestEffortSeq = seq;
-    frame.fragments = Math.max(1, Math.ceil(payload.length / this.#fragmentBytes));
-    frame.fragment = 0;
+    frame.fragmentCount = Math.max(1, Math.ceil(payload.length / this.#fragmentBytes));
+    frame.fragmentIndex = 0;
     for (const fragment of splitIntoFragments(payload, this.#fragmentBytes)) {
       frame.payloads[0] = fragment;
       this.#outbox.multicast(frame);
-      frame.fragment++;
+      frame.fragmentIndex++;
     }
-    this.#streams[this.#self]!.delivered++;
+    this.#streams[this.#self]!.deliveredCount++;
     this.#outbox.deliver(this.#self, seq, NaN, payload);
   }
 
@@ -64,26 +64,26 @@ export class UnorderedMulticast {
     const stream = this.#streams[frame.from]!;
     const payload = stream.add(frame);
     if (payload === null) return;
-    stream.latestAt = now;
-    this.#outbox.received(frame.from, frame.bestEffortSeq, NaN);
+    stream.lastArrivalAt = now;
+    this.#outbox.onReceive(frame.from, frame.bestEffortSeq, NaN);
     this.#outbox.deliver(frame.from, frame.bestEffortSeq, NaN, payload);
   }
 
   /** Returns the number of `sender`'s messages that have been delivered. */
-  delivered(sender: ProcessId): number {
-    return this.#streams[sender]!.delivered;
+  deliveredCount(sender: ProcessId): number {
+    return this.#streams[sender]!.deliveredCount;
   }
 
   /** Returns when `sender`'s latest message arrived, or -Infinity. */
-  latestAt(sender: ProcessId): Millis {
-    return this.#streams[sender]!.latestAt;
+  lastArrivalAt(sender: ProcessId): Millis {
+    return this.#streams[sender]!.lastArrivalAt;
   }
 }
 
 /** Reassembly and duplicate detection for one sender. */
 class BestEffortStream {
-  delivered = 0;
-  latestAt: Millis = -Infinity;
+  deliveredCount = 0;
+  lastArrivalAt: Millis = -Infinity;
   #highestSeq = 0;
   readonly #dedupWindow: number;
   /** A bit for each of the messages `#highestSeq - #dedupWindow + 1` to `#highestSeq`. */
@@ -99,17 +99,17 @@ class BestEffortStream {
   add(frame: Frame): Uint8Array | null {
     const seq = frame.bestEffortSeq;
     if (this.#hasSeen(seq)) return null;
-    const payload = frame.fragments === 1 ? frame.payloads[0]! : this.#assemble(frame);
+    const payload = frame.fragmentCount === 1 ? frame.payloads[0]! : this.#assemble(frame);
     if (payload === null) return null;
     this.#markSeen(seq);
-    this.delivered++;
+    this.deliveredCount++;
     return payload;
   }
 
   #assemble(frame: Frame): Uint8Array | null {
     let message = this.#incompleteMessages.get(frame.bestEffortSeq);
     if (message === undefined) {
-      message = { parts: [], fragments: frame.fragments, receivedCount: 0, sizeBytes: 0 };
+      message = { parts: [], fragmentCount: frame.fragmentCount, receivedCount: 0, sizeBytes: 0 };
       this.#incompleteMessages.set(frame.bestEffortSeq, message);
       if (this.#incompleteMessages.size > MAX_INCOMPLETE_MESSAGES) {
         ORDER_COVERAGE.none.evicted.hit();
@@ -120,13 +120,13 @@ class BestEffortStream {
       }
     }
     const fragment = frame.payloads[0]!;
-    if (frame.fragments !== message.fragments) return null; // One of the fragments is forged.
-    if (message.parts[frame.fragment] !== undefined) return null;
+    if (frame.fragmentCount !== message.fragmentCount) return null; // One of the fragments is forged.
+    if (message.parts[frame.fragmentIndex] !== undefined) return null;
     if (message.sizeBytes + fragment.length > MAX_MESSAGE_BYTES) return null;
     // Copy the fragment, because a subarray would keep the socket's whole receive buffer alive.
-    message.parts[frame.fragment] = fragment.slice();
+    message.parts[frame.fragmentIndex] = fragment.slice();
     message.sizeBytes += fragment.length;
-    if (++message.receivedCount < frame.fragments) return null;
+    if (++message.receivedCount < frame.fragmentCount) return null;
     this.#incompleteMessages.delete(frame.bestEffortSeq);
     return concatBytes(message.parts, message.sizeBytes);
   }
@@ -159,7 +159,7 @@ class BestEffortStream {
 
 interface IncompleteMessage {
   parts: Uint8Array[];
-  fragments: number;
+  fragmentCount: number;
   receivedCount: number;
   sizeBytes: number;
 }

@@ -28,7 +28,7 @@ class LimitingFactorCounts {
   readonly #counts: Record<PathLimit, number> = { sender: 0, start: 0, path: 0, receiver: 0 };
   #consecutiveBusyRounds = 0;
 
-  rounds = 0;
+  roundCount = 0;
 
   /**
    * Records the limiting factor of a finished round.
@@ -36,7 +36,7 @@ class LimitingFactorCounts {
    * @param isSlowStart Whether the window was still doubling. Such a round doesn't show saturation.
    */
   add(limit: PathLimit, isSlowStart: boolean): void {
-    this.rounds++;
+    this.roundCount++;
     this.#counts[limit]++;
     this.#consecutiveBusyRounds = limit === "sender" || isSlowStart
       ? 0
@@ -44,9 +44,9 @@ class LimitingFactorCounts {
   }
 
   /** The limiting factor of most rounds. */
-  get dominant(): PathLimit {
+  get dominantFactor(): PathLimit {
     const { sender, receiver, start } = this.#counts;
-    const busyRounds = this.rounds - sender;
+    const busyRounds = this.roundCount - sender;
     if (busyRounds <= sender) return "sender";
     if (2 * receiver > busyRounds) return "receiver";
     return 2 * start > busyRounds ? "start" : "path";
@@ -165,7 +165,7 @@ const MAX_BDP_MULTIPLE = 8;
 
 /** The stream's state when a round-trip measurement started. */
 interface PendingSample {
-  readonly at: Millis;
+  readonly sentAt: Millis;
   readonly sentBytes: number;
   readonly inFlightBytes: number;
 }
@@ -253,7 +253,7 @@ export class CongestionWindow {
   }
 
   /** The minimum round-trip time; Infinity if none is measured. */
-  get shortestMs(): Millis {
+  get minRoundTripMs(): Millis {
     return this.#minRtt.value;
   }
 
@@ -271,8 +271,8 @@ export class CongestionWindow {
 
   /** Traffic within one machine isn't paced. */
   get #pathPacingRate(): number {
-    if (this.#mayBeLocal || this.shortestMs <= 2 * LOCAL_RTT_MS) return Infinity;
-    const roundTripMs = Math.min(this.shortestMs, MAX_PACING_RTT_MS);
+    if (this.#mayBeLocal || this.minRoundTripMs <= 2 * LOCAL_RTT_MS) return Infinity;
+    const roundTripMs = Math.min(this.minRoundTripMs, MAX_PACING_RTT_MS);
     if (this.#phase === "competing") {
       return PACING_GAIN * this.#windowBytes / (roundTripMs + this.#queueDelayMs);
     }
@@ -286,8 +286,8 @@ export class CongestionWindow {
 
   /** The factor that has limited the stream most of the time, as far as this path can see. */
   get limitedBy(): PathLimit {
-    const { dominant: dominantFactor } = this.#limitingFactors;
-    const isRemote = this.#isNetworkPath && this.shortestMs > LOCAL_RTT_MS;
+    const { dominantFactor } = this.#limitingFactors;
+    const isRemote = this.#isNetworkPath && this.minRoundTripMs > LOCAL_RTT_MS;
     return dominantFactor === "sender" || isRemote ? dominantFactor : "receiver";
   }
 
@@ -301,7 +301,7 @@ export class CongestionWindow {
   }
 
   /** Whether this path has limited the stream in this round or the last. */
-  get isBusy(): boolean {
+  get isPathLimited(): boolean {
     return this.#isPathLimited || this.#wasPathLimited;
   }
 
@@ -338,7 +338,11 @@ export class CongestionWindow {
       ? MAX_SAMPLE_INTERVAL_MS
       : Math.min(roundTripMs, MAX_SAMPLE_INTERVAL_MS) / SAMPLES_PER_RTT;
     this.#nextSampleAt = now + Math.max(intervalMs, 1);
-    this.#pendingSamples.push({ at: now, sentBytes, inFlightBytes: sentBytes - this.arrivedBytes });
+    this.#pendingSamples.push({
+      sentAt: now,
+      sentBytes,
+      inFlightBytes: sentBytes - this.arrivedBytes,
+    });
     return true;
   }
 
@@ -353,13 +357,13 @@ export class CongestionWindow {
   sample(roundTripMs: Millis, oneWayMs: Millis, sentBytes: number, now: Millis): void {
     this.#minRtt.add(roundTripMs, now);
     this.#minOneWay.add(oneWayMs, now);
-    if (this.#limitingFactors.rounds === 0) {
+    if (this.#limitingFactors.roundCount === 0) {
       this.#windowBytes = Math.min(this.#bufferShareBytes, INITIAL_WINDOW_BYTES);
     }
     let pending: PendingSample | null = null;
     while (
       this.#pendingSamples.length > 0 &&
-      this.#pendingSamples[0]!.at <= now - roundTripMs + EPSILON_MS
+      this.#pendingSamples[0]!.sentAt <= now - roundTripMs + EPSILON_MS
     ) {
       pending = this.#pendingSamples.shift()!;
     }
@@ -425,7 +429,7 @@ export class CongestionWindow {
     if (this.#isWindowLimited) this.#grow(newBytes, now);
     // A gap report advances `bytes` a little early, so a round also lasts at least one round trip.
     const hasRoundTripElapsed = now >= this.#roundStartedAt + this.#minRtt.value ||
-      this.#limitingFactors.rounds === 0;
+      this.#limitingFactors.roundCount === 0;
     if (bytes >= this.#roundEndBytes && hasRoundTripElapsed) this.#endRound(sentBytes, now);
   }
 
@@ -471,7 +475,7 @@ export class CongestionWindow {
     }
 
     this.#limitingFactors.add(this.#roundLimitingFactor, this.#phase === "slow-start");
-    if (this.#delays.shortestMs < Infinity) this.#queueDelayMs = this.#delays.shortestMs;
+    if (this.#delays.minDelayMs < Infinity) this.#queueDelayMs = this.#delays.minDelayMs;
     this.#roundEndBytes = sentBytes;
     this.#roundStartedAt = now;
     this.#arrivedBytesAtRoundStart = this.arrivedBytes;
@@ -526,7 +530,7 @@ export class CongestionWindow {
    * minimum delay. (BBR's ProbeRTT state, draft-ietf-ccwg-bbr.)
    */
   #startProbeRtt(): void {
-    const queueDelayMs = this.#delays.shortestMs;
+    const queueDelayMs = this.#delays.minDelayMs;
     this.#beforeProbeRtt = {
       windowBytes: this.#windowBytes,
       queueDelayMs,
@@ -542,7 +546,7 @@ export class CongestionWindow {
     this.#beforeProbeRtt = null;
     this.#probeRttAt = now + FILTER_WINDOW_MS;
     const isOwnQueue = this.#roundDeliveryRate > OWN_QUEUE_RATE_FRACTION * rate &&
-      this.#delays.shortestMs < OWN_QUEUE_DELAY_FRACTION * queueDelayMs;
+      this.#delays.minDelayMs < OWN_QUEUE_DELAY_FRACTION * queueDelayMs;
     const areCompetitorsGone = this.#phase === "competing" && (isOwnQueue || !this.#isQueueing);
     if (!areCompetitorsGone) return this.#setWindow(windowBytes);
     this.#cubic = null;
@@ -576,7 +580,7 @@ export class CongestionWindow {
   }
 
   #compete(now: Millis): void {
-    this.#queueFreeRounds = this.#delays.shortestMs < MIN_QUEUE_DELAY_MS
+    this.#queueFreeRounds = this.#delays.minDelayMs < MIN_QUEUE_DELAY_MS
       ? this.#queueFreeRounds + 1
       : 0;
     if (
@@ -620,8 +624,8 @@ export class CongestionWindow {
   #setWindow(bytes: number): void {
     if (this.#mayBeLocal) this.#windowBytes = this.#bufferShareBytes;
     else {
-      const isShortPath = this.#phase !== "competing" && this.#limitingFactors.rounds > 0 &&
-        this.shortestMs < SHORT_PATH_MS;
+      const isShortPath = this.#phase !== "competing" && this.#limitingFactors.roundCount > 0 &&
+        this.minRoundTripMs < SHORT_PATH_MS;
       const maxBytes = isShortPath
         ? Math.max(
           this.#bufferShareBytes,

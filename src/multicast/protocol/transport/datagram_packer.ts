@@ -13,11 +13,11 @@ const MIN_FREE_FRACTION = 1 / 8;
 /** Predicts how a sequence of segments is distributed over datagrams. */
 export class DatagramPacker {
   /** The bytes available for segments in one datagram. */
-  capacity: number;
+  capacityBytes: number;
   #usedBytes = 0;
 
   constructor(capacityBytes: number) {
-    this.capacity = capacityBytes;
+    this.capacityBytes = capacityBytes;
   }
 
   startDatagram(): void {
@@ -27,13 +27,15 @@ export class DatagramPacker {
   /** Appends a segment, in a new datagram if it doesn't fit into the current one. */
   add(payloadBytes: number): void {
     const bytes = payloadBytes + SEGMENT_OVERHEAD_BYTES;
-    this.#usedBytes = this.#usedBytes + bytes > this.capacity ? bytes : this.#usedBytes + bytes;
+    this.#usedBytes = this.#usedBytes + bytes > this.capacityBytes
+      ? bytes
+      : this.#usedBytes + bytes;
   }
 
   /** Whether a segment fits into the current, non-empty datagram. */
   fits(payloadBytes: number): boolean {
     return this.#usedBytes > 0 &&
-      this.#usedBytes + payloadBytes + SEGMENT_OVERHEAD_BYTES <= this.capacity;
+      this.#usedBytes + payloadBytes + SEGMENT_OVERHEAD_BYTES <= this.capacityBytes;
   }
 
   /**
@@ -41,8 +43,9 @@ export class DatagramPacker {
    * enough to fill the datagram.
    */
   nextFragmentBytes(payloadBytes: number): number {
-    const freeBytes = this.capacity - this.#usedBytes - SEGMENT_OVERHEAD_BYTES;
-    const isWorthFilling = this.#usedBytes > 0 && freeBytes > MIN_FREE_FRACTION * this.capacity;
+    const freeBytes = this.capacityBytes - this.#usedBytes - SEGMENT_OVERHEAD_BYTES;
+    const isWorthFilling = this.#usedBytes > 0 &&
+      freeBytes > MIN_FREE_FRACTION * this.capacityBytes;
     return isWorthFilling ? Math.min(payloadBytes, freeBytes) : payloadBytes;
   }
 }

@@ -47,7 +47,7 @@ export class LossReporter {
 
   constructor(self: ProcessId, groupSize: number, outbox: FrameOutbox) {
     this.#outbox = outbox;
-    this.#frame.kind = FrameKind.lost;
+    this.#frame.kind = FrameKind.lossReport;
     this.#frame.from = self;
     this.#receivedCounts = new Float64Array(groupSize);
     this.#lostCounts = new Float64Array(groupSize);
@@ -59,7 +59,7 @@ export class LossReporter {
 
   /** Counts a frame. Call it before the stream receives the frame's segments. */
   add(
-    { kind, from: q, firstSeq, times, datagrams: datagramCount }: Frame,
+    { kind, from: q, firstSeq, timestamps, recoveredDatagramCount: datagramCount }: Frame,
     incoming: ReceivedSegments,
   ): void {
     this.#hasTraffic[q] = 1;
@@ -67,11 +67,11 @@ export class LossReporter {
       this.#receivedCounts[q]!++;
     }
     if (kind === FrameKind.data && !this.#hasLosses(q)) return;
-    const missingCount = times.filter((_, i) => incoming.isMissing(firstSeq + i)).length;
+    const missingCount = timestamps.filter((_, i) => incoming.isMissing(firstSeq + i)).length;
     // A recovered datagram may only be late, so it counts as lost only after another report
     // interval.
     if (kind === FrameKind.parity) {
-      this.#recoveredCounts[q]! += Math.ceil(datagramCount * missingCount / times.length);
+      this.#recoveredCounts[q]! += Math.ceil(datagramCount * missingCount / timestamps.length);
     } else if (missingCount === 0) this.#undoLoss(q);
   }
 
@@ -100,7 +100,7 @@ export class LossReporter {
     this.#recoveredCounts[q] = 0;
     if (lostCount < MIN_LOSS_RATE * (receivedCount + PRIOR_DATAGRAMS)) this.#lostCounts[q] = 0;
     else if (roundTripMs >= MIN_RTT_MS) {
-      this.#frame.lostRate = (lostCount + recoveredCount) /
+      this.#frame.lossRate = (lostCount + recoveredCount) /
         (lostCount + recoveredCount + receivedCount + PRIOR_DATAGRAMS);
       this.#outbox.send(q, this.#frame);
     }
@@ -193,7 +193,7 @@ export class FecSender {
   }
 
   /** Returns the loss rate that q last reported. */
-  lostRate(q: ProcessId): number {
+  lossRate(q: ProcessId): number {
     return this.#lossRates[q]!;
   }
 
@@ -243,7 +243,7 @@ export class FecSender {
       this.#nextParityAt = now;
       this.#stripeEndsAt = Infinity;
       this.#frame.stripe = this.#stripeNumber;
-      this.#frame.parity = 0;
+      this.#frame.parityIndex = 0;
       this.#sendParity(receivers);
     }
     if (this.#unsentParities === 0) this.#nextParityAt = Infinity;
@@ -251,7 +251,7 @@ export class FecSender {
 
   #sendParity(receivers: readonly ProcessId[]): void {
     for (const q of receivers) this.#outbox.send(q, this.#frame);
-    this.#frame.parity++;
+    this.#frame.parityIndex++;
     this.#unsentParities--;
     this.#nextParityAt += this.#paritySpacingMs;
   }

@@ -59,7 +59,7 @@ export class ReceiveRateLimiter {
 
   constructor(self: ProcessId, groupSize: number, outbox: FrameOutbox) {
     this.#outbox = outbox;
-    this.#frame.from = this.#frame.probed = self;
+    this.#frame.from = this.#frame.probeTarget = self;
     this.#recentBytes = new Float64Array(groupSize);
     this.#rates = new Float64Array(groupSize);
   }
@@ -79,14 +79,14 @@ export class ReceiveRateLimiter {
     const isProbePending = this.#probedAt !== null && now < this.#probedAt + PROBE_TIMEOUT_MS;
     if (isProbeDue && !isProbePending) {
       this.#probedAt = now;
-      this.#frame.kind = FrameKind.size;
-      this.#frame.probedBytes = PROBE_BYTES;
+      this.#frame.kind = FrameKind.mtuProbe;
+      this.#frame.probeBytes = PROBE_BYTES;
       this.#outbox.send(this.#frame.from, this.#frame);
     }
     if (now > this.#measuredAt + RATE_LIMIT_TTL_MS) this.#rateLimit = Infinity;
     if (this.#rateLimit === Infinity || now < this.#advertisedAt + ADVERTISE_INTERVAL_MS) return;
     this.#advertisedAt = now;
-    this.#frame.kind = FrameKind.pace;
+    this.#frame.kind = FrameKind.rateLimit;
     this.#frame.bytesPerSecond = Math.ceil(1000 * this.#rateLimit);
     this.#outbox.multicast(this.#frame);
   }

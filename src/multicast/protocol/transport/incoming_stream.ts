@@ -6,7 +6,7 @@
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import { BUFFER_COVERAGE, TRANSPORT_COVERAGE } from "../coverage.ts";
 import type { GroupLimits } from "../limits.ts";
-import { isWorthSecondCopy, SECOND_COPY_DELAY_MS } from "./recent_repairs.ts";
+import { DUPLICATE_DELAY_MS, isWorthDuplicating } from "./recent_repairs.ts";
 import type { RttEstimator } from "./rtt_estimator.ts";
 import { SegmentBuffer } from "./segment_buffer.ts";
 
@@ -23,7 +23,7 @@ export interface SegmentHandler {
 /** A `SegmentHandler` for a single sender. */
 export interface SegmentConsumer {
   hasRoom(): boolean;
-  take(seq: number, time: number, kind: number, payload: Uint8Array): void;
+  accept(seq: number, time: number, kind: number, payload: Uint8Array): void;
 }
 
 /**
@@ -37,13 +37,13 @@ const MAX_SEGMENTS_PER_TURN = 512;
 interface Gap {
   readonly first: number;
   last: number;
-  readonly since: Millis;
+  readonly detectedAt: Millis;
   /** When to request the segments that are still missing. */
   nackAt: Millis;
   /** When the gap was last requested. */
   nackedAt: Millis;
   /** Whether the next request is a duplicate of the first one, rather than a retry. */
-  isCopyDue: boolean;
+  isDuplicateDue: boolean;
 }
 
 /**
@@ -92,7 +92,7 @@ export class IncomingStream {
   receive(seq: number, time: number, kind: number, payload: Uint8Array, now: Millis): boolean {
     if (seq <= this.#lastInOrderSeq) return false;
     if (seq > this.#highestSeq) {
-      this.noteExists(seq - 1, now);
+      this.recordHighestSeq(seq - 1, now);
       this.#highestSeq = seq;
     } else this.#classifyLateArrival(seq, now);
     if (seq > this.#lastInOrderSeq + 1) {
@@ -110,9 +110,9 @@ export class IncomingStream {
   }
 
   /** Records that the segments up to `seq` exist. */
-  noteExists(seq: number, now: Millis): void {
+  recordHighestSeq(seq: number, now: Millis): void {
     if (seq <= this.#highestSeq) return;
-    this.#addGap(this.#highestSeq + 1, seq, now, now + this.#roundTrip.reorderingMs);
+    this.#addGap(this.#highestSeq + 1, seq, now, now + this.#roundTrip.reorderingWindowMs);
     this.#highestSeq = seq;
   }
 
@@ -133,7 +133,7 @@ export class IncomingStream {
     this.#gaps = [];
     const last = this.#highestSeq;
     this.#highestSeq = this.#lastInOrderSeq;
-    this.noteExists(last, now);
+    this.recordHighestSeq(last, now);
     return true;
   }
 
@@ -174,15 +174,15 @@ export class IncomingStream {
       if (isFirstRequest) {
         firstRequestCount += (ranges.length - lengthBefore) / 2;
         TRANSPORT_COVERAGE.nackSent.hit();
-      } else if (!gap.isCopyDue) isRepeated = true;
-      if (!gap.isCopyDue) gap.nackedAt = now;
-      gap.isCopyDue = isFirstRequest && this.#duplicatesNacks &&
-        isWorthSecondCopy(this.#highestSeq - gap.last, this.#roundTrip);
+      } else if (!gap.isDuplicateDue) isRepeated = true;
+      if (!gap.isDuplicateDue) gap.nackedAt = now;
+      gap.isDuplicateDue = isFirstRequest && this.#duplicatesNacks &&
+        isWorthDuplicating(this.#highestSeq - gap.last, this.#roundTrip);
       const timeoutMs = this.#roundTrip.timeoutMs(isRepeated ? this.#nackRetries + 1 : 0);
-      gap.nackAt = now + (gap.isCopyDue ? SECOND_COPY_DELAY_MS : timeoutMs);
+      gap.nackAt = now + (gap.isDuplicateDue ? DUPLICATE_DELAY_MS : timeoutMs);
     }
     this.#gaps = remainingGaps;
-    if (ranges.length >= maxLength) TRANSPORT_COVERAGE.gapsLeftOver.hit();
+    if (ranges.length >= maxLength) TRANSPORT_COVERAGE.gapLimitExceeded.hit();
     if (!isRepeated) return firstRequestCount;
     TRANSPORT_COVERAGE.nackRepeated.hit();
     this.#nackRetries++;
@@ -208,10 +208,10 @@ export class IncomingStream {
     this.#gaps.push({
       first,
       last,
-      since: detectedAt,
+      detectedAt,
       nackAt,
       nackedAt: -Infinity,
-      isCopyDue: false,
+      isDuplicateDue: false,
     });
   }
 
@@ -225,12 +225,12 @@ export class IncomingStream {
     const isRepair = gap.nackedAt !== -Infinity && !this.#roundTrip.isTooEarly(now - gap.nackedAt);
     const isSpurious = !isRepair && gap.nackedAt !== -Infinity;
     if (isSpurious) TRANSPORT_COVERAGE.nackSpurious.hit();
-    this.#roundTrip.onGapFilled(isRepair ? 0 : now - gap.since, isSpurious, now);
+    this.#roundTrip.onGapFilled(isRepair ? 0 : now - gap.detectedAt, isSpurious, now);
   }
 
   #buffer(seq: number, time: number, kind: number, payload: Uint8Array, now: Millis): void {
     if (seq > this.#lastInOrderSeq + this.#reorderLimit) {
-      BUFFER_COVERAGE.beyondAhead.hit();
+      BUFFER_COVERAGE.reorderLimitExceeded.hit();
       // The dropped segment will be requested once it fits into the buffer.
       const gap = this.#gaps.at(-1);
       if (gap?.last === seq - 1) gap.last = seq;
@@ -262,13 +262,13 @@ export class IncomingStream {
   #handOver(seq: number, time: number, kind: number, payload: Uint8Array): void {
     this.#lastInOrderSeq = seq;
     this.#nackRetries = 0;
-    this.#consumer.take(seq, time, kind, payload);
+    this.#consumer.accept(seq, time, kind, payload);
   }
 
   #hasRoom(): boolean {
     if (this.#consumer.hasRoom()) return true;
     this.#isConsumerFull = true;
-    BUFFER_COVERAGE.noRoom.hit();
+    BUFFER_COVERAGE.bufferFull.hit();
     return false;
   }
 }

@@ -26,17 +26,17 @@ export class MemberLink {
   /** Whether the member has sent segments that haven't been acknowledged to it. */
   isAckPending = false;
   /** The segments that the member has requested, as pairs of first and last. */
-  requested: number[] = [];
+  requestedRanges: number[] = [];
 
   /** The highest segment that the member has ever requested. */
-  highestRequested = 0;
+  highestRequestedSeq = 0;
   /** When to send the next batch of requested segments. */
   repairAt: Millis = Infinity;
   /**
    * The last segment retransmitted to the member, when it was sent, and the bytes retransmitted
    * since the member last caught up.
    */
-  repaired = 0;
+  lastRepairedSeq = 0;
   repairedAt: Millis = -Infinity;
   repairedBytes = 0;
   /** The number of segments retransmitted to the member. */
@@ -46,9 +46,9 @@ export class MemberLink {
   /** When the retransmission timer expires. */
   resendAt: Millis = Infinity;
   /** Since when the member has owed an acknowledgement. */
-  owedSince: Millis = Infinity;
+  ackOwedSince: Millis = Infinity;
   /** The number of timeouts since the member's acknowledgement last advanced. */
-  resends = 0;
+  timeoutCount = 0;
   /**
    * Whether the acknowledgement of the timed segment will be a valid sample: nothing has been
    * retransmitted to the member since (Karn's rule).
@@ -60,13 +60,13 @@ export class MemberLink {
    */
   isSampleAmbiguous = false;
   /** The number of consecutive samples that were both ambiguous and late. */
-  ambiguousSamples = 0;
+  ambiguousSampleCount = 0;
 
   /** Whether the latest reply was so late that the round trip has to be measured again. */
   needsRemeasuring = false;
 
   /** The send time of the latest hello that the member has answered. */
-  helloAt: Millis = -Infinity;
+  helloSentAt: Millis = -Infinity;
 
   /**
    * When an unusually slow hello was answered, until a later hello confirms it; otherwise Infinity.
@@ -79,7 +79,7 @@ export class MemberLink {
   /** When to probe the member for its acknowledgements, if a delivery waits for them. */
   probeAt: Millis = Infinity;
   /** The number of probes since the member last sent new information. */
-  probes = 0;
+  probeCount = 0;
 
   constructor(roundTrip: RttEstimator, incoming: IncomingStream) {
     this.roundTrip = roundTrip;
@@ -92,27 +92,27 @@ export class MemberLink {
    * Delayed hellos and their replies can be reordered.
    */
   sample(roundTripMs: Millis, now: Millis): void {
-    if (now - roundTripMs < this.helloAt) return;
-    this.helloAt = now - roundTripMs;
+    if (now - roundTripMs < this.helloSentAt) return;
+    this.helloSentAt = now - roundTripMs;
     const { roundTrip } = this;
     const { isMeasured } = roundTrip;
     const isSlow = roundTripMs > (isMeasured ? roundTrip.timeoutMs() : SLOW_FIRST_SAMPLE_MS);
     // A process may have been paused. Only a new hello shows whether the path is that slow; those
     // already in flight don't.
-    const isUnconfirmed = isSlow && this.helloAt < this.slowSampleAt;
+    const isUnconfirmed = isSlow && this.helloSentAt < this.slowSampleAt;
     this.needsRemeasuring = isUnconfirmed && this.slowSampleAt === Infinity;
     this.slowSampleAt = isUnconfirmed ? Math.min(this.slowSampleAt, now) : Infinity;
     if (isUnconfirmed && isMeasured) return;
     // The estimator expects one sample per round trip, but the handshake's samples are all used.
-    if (this.#sampleCount >= HANDSHAKE_SAMPLES && this.helloAt < this.#sampledAt) return;
+    if (this.#sampleCount >= HANDSHAKE_SAMPLES && this.helloSentAt < this.#sampledAt) return;
     this.#sampleCount++;
     this.#sampledAt = now;
     roundTrip.sample(roundTripMs);
   }
 
   /** Records the retransmission of `count` segments, up to `lastSeq`. */
-  noteRepair(lastSeq: number, count: number, bytes: number, now: Millis): void {
-    this.repaired = lastSeq;
+  recordRepair(lastSeq: number, count: number, bytes: number, now: Millis): void {
+    this.lastRepairedSeq = lastSeq;
     this.repairedAt = now;
     this.repairedBytes += bytes;
     this.repairCount += count;
@@ -137,11 +137,11 @@ export class MemberLink {
   /** Call this when the member has sent new information, or is no longer awaited. */
   stopProbing(): void {
     this.probeAt = Infinity;
-    this.probes = 0;
+    this.probeCount = 0;
   }
 
   /** Call this when another frame has already requested a reply. */
   postponeProbe(now: Millis): void {
-    if (this.probeAt !== Infinity) this.probeAt = now + this.roundTrip.timeoutMs(this.probes);
+    if (this.probeAt !== Infinity) this.probeAt = now + this.roundTrip.timeoutMs(this.probeCount);
   }
 }

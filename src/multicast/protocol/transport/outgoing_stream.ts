@@ -17,13 +17,13 @@ const INITIAL_CAPACITY = 64;
 class SentBytes {
   #totals = new Float64Array(INITIAL_CAPACITY);
 
-  total = 0;
+  totalBytes = 0;
 
   /** Records that segment `seq` is sent. The totals from `first` on are still needed. */
   add(first: number, seq: number, bytes: number): void {
     if (seq - first >= this.#totals.length) this.#grow(first, seq);
-    this.total += bytes;
-    this.#totals[seq & (this.#totals.length - 1)] = this.total;
+    this.totalBytes += bytes;
+    this.#totals[seq & (this.#totals.length - 1)] = this.totalBytes;
   }
 
   /** Returns the total up to and including segment `seq`. */
@@ -141,12 +141,12 @@ export class OutgoingStream {
   }
 
   /** The last segment sent at least once. */
-  get transmitted(): number {
+  get lastSentSeq(): number {
     return this.#lastSentSeq;
   }
 
   /** The last segment that all members have. */
-  get stable(): number {
+  get stableSeq(): number {
     return this.#stableSeq;
   }
 
@@ -163,7 +163,7 @@ export class OutgoingStream {
   }
 
   /** Whether another segment would be sent soon, rather than sit in the queue. */
-  get writable(): boolean {
+  get isWritable(): boolean {
     const openBytes = Math.max(this.#openBytes, this.#minOpenBytes);
     return this.#queuedBytes < Math.min(openBytes, 2 * this.#pacer.quantumBytes) &&
       this.#lastQueuedSeq - this.#stableSeq < this.#reorderLimit && this.#lastQueuedSeq < MAX_SEQ;
@@ -186,7 +186,7 @@ export class OutgoingStream {
   }
 
   /** The number of segments that can be queued, regardless of the windows. */
-  get room(): number {
+  get freeSlots(): number {
     return Math.min(
       MAX_QUEUED_SEGMENTS - (this.#lastQueuedSeq - this.#stableSeq),
       MAX_SEQ - this.#lastQueuedSeq,
@@ -197,12 +197,12 @@ export class OutgoingStream {
    * Returns whether to measure the path to q now, and if so records the start of the measurement.
    */
   startSample(q: ProcessId, now: Millis): boolean {
-    return this.#windows[q]!.startSample(this.#sentBytes.total, now);
+    return this.#windows[q]!.startSample(this.#sentBytes.totalBytes, now);
   }
 
   /** Records a round-trip time to q, and its one-way part. */
   sample(q: ProcessId, roundTripMs: Millis, oneWayMs: Millis, now: Millis): void {
-    this.#windows[q]!.sample(roundTripMs, oneWayMs, this.#sentBytes.total, now);
+    this.#windows[q]!.sample(roundTripMs, oneWayMs, this.#sentBytes.totalBytes, now);
     this.#updateLimits();
   }
 
@@ -224,7 +224,7 @@ export class OutgoingStream {
   /** Sets how much larger than the base size a datagram may be. */
   set extraDatagramBytes(bytes: number) {
     const capacity = this.#fragmentBytes + SEGMENT_OVERHEAD_BYTES + bytes;
-    this.#queuedPacker.capacity = this.#sendingPacker.capacity = capacity;
+    this.#queuedPacker.capacityBytes = this.#sendingPacker.capacityBytes = capacity;
   }
 
   /** Returns how many of a message's remaining bytes go into the next segment. */
@@ -259,7 +259,7 @@ export class OutgoingStream {
     }
     if (this.#lastSentSeq === 0) this.#startedAt = now;
     const previous = this.#lastSentSeq;
-    let allowedBytes = this.#pacer.allow(this.#pacingRate, this.#queuedBytes, now);
+    let allowedBytes = this.#pacer.allowedBytes(this.#pacingRate, this.#queuedBytes, now);
     const packsDatagrams = this.#packsDatagrams;
     this.#sendingPacker.startDatagram();
     while (this.hasUnsent) {
@@ -277,7 +277,7 @@ export class OutgoingStream {
     }
     const hasBacklog = this.hasUnsent && !this.#pacer.isCoalescing;
     if (this.#openBytes <= this.#queuedBytes || hasBacklog) this.#markBottlenecks();
-    this.#pacer.isBusy = hasBacklog || this.#openBytes <= 0;
+    this.#pacer.hasBacklog = hasBacklog || this.#openBytes <= 0;
     return this.#lastSentSeq - previous;
   }
 
@@ -285,7 +285,7 @@ export class OutgoingStream {
    * The size of one batch of retransmissions to a member. Retransmissions are paced too, and delay
    * new segments.
    */
-  get repairBytes(): number {
+  get repairBatchBytes(): number {
     return Math.min(MAX_REPAIR_BYTES, Math.max(this.#pacer.quantumBytes, MIN_REPAIR_BYTES));
   }
 
@@ -308,13 +308,13 @@ export class OutgoingStream {
 
   /** Records that every segment up to `seq` has either reached q or been lost. */
   onAckedOrLost(q: ProcessId, seq: number, now: Millis): void {
-    this.#windows[q]!.onAckedOrLost(this.#sentBytes.upTo(seq), this.#sentBytes.total, now);
+    this.#windows[q]!.onAckedOrLost(this.#sentBytes.upTo(seq), this.#sentBytes.totalBytes, now);
     this.#updateLimits();
   }
 
   /** Records that every segment up to `seq` has reached q. */
   onAcked(q: ProcessId, seq: number, now: Millis): void {
-    this.#windows[q]!.onAcked(this.#sentBytes.upTo(seq), this.#sentBytes.total, now);
+    this.#windows[q]!.onAcked(this.#sentBytes.upTo(seq), this.#sentBytes.totalBytes, now);
     this.#updateLimits();
   }
 
@@ -329,7 +329,7 @@ export class OutgoingStream {
    * Appends the segments from `first` to `last` to the frame, stopping at `maxBytes`. Returns their
    * size.
    */
-  fill(frame: Frame, first: number, last: number, maxBytes: number): number {
+  fillFrame(frame: Frame, first: number, last: number, maxBytes: number): number {
     frame.firstSeq = first;
     let bytes = 0;
     for (let seq = first; seq <= last && bytes < maxBytes; seq++) {
@@ -357,7 +357,7 @@ export class OutgoingStream {
 
   get #packsDatagrams(): boolean {
     return !this.#isLocal &&
-      this.#sendingPacker.capacity < PACKING_FRACTION * (this.#tightestWindow?.bytes ?? 0);
+      this.#sendingPacker.capacityBytes < PACKING_FRACTION * (this.#tightestWindow?.bytes ?? 0);
   }
 
   get #minOpenBytes(): number {
@@ -370,7 +370,7 @@ export class OutgoingStream {
   /** Marks the windows whose paths limit the stream, or nearly do. */
   #markBottlenecks(): void {
     for (const window of this.#peerWindows) {
-      const openBytes = window.bytes - (this.#sentBytes.total - window.arrivedBytes);
+      const openBytes = window.bytes - (this.#sentBytes.totalBytes - window.arrivedBytes);
       if (openBytes <= this.#queuedBytes) window.markLimiting(true);
       else if (openBytes < window.bytes / 4 || window.rate < BOTTLENECK_FACTOR * this.#pacingRate) {
         window.markLimiting(false);
@@ -384,13 +384,13 @@ export class OutgoingStream {
     let minRoundTripMs = Infinity;
     let inFlightBytes = 0;
     for (const window of this.#peerWindows) {
-      inFlightBytes = Math.max(inFlightBytes, this.#sentBytes.total - window.arrivedBytes);
-      const openBytes = window.bytes - (this.#sentBytes.total - window.arrivedBytes);
+      inFlightBytes = Math.max(inFlightBytes, this.#sentBytes.totalBytes - window.arrivedBytes);
+      const openBytes = window.bytes - (this.#sentBytes.totalBytes - window.arrivedBytes);
       if (openBytes < this.#openBytes) {
         this.#openBytes = openBytes;
         this.#tightestWindow = window;
       }
-      minRoundTripMs = Math.min(minRoundTripMs, window.shortestMs);
+      minRoundTripMs = Math.min(minRoundTripMs, window.minRoundTripMs);
       const { rate } = window;
       if (rate < this.#pacingRate) this.#pacingRate = rate;
     }

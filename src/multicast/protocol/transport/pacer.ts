@@ -25,7 +25,7 @@ export class Pacer {
   #refilledAt: Millis = -Infinity;
 
   /** Whether the sender had a backlog. Only an idle sender may send a burst. */
-  isBusy = false;
+  hasBacklog = false;
 
   /** When bytes were last sent, and how long later bytes are held back to be coalesced. */
   #sentAt: Millis = -Infinity;
@@ -46,10 +46,10 @@ export class Pacer {
    * Sets the rate in bytes per millisecond, and returns how many bytes may be sent now. Returns 0
    * until the credit covers a quantum, or all of `waitingBytes`.
    */
-  allow(rate: number, waitingBytes: number, now: Millis): number {
+  allowedBytes(rate: number, waitingBytes: number, now: Millis): number {
     this.#rate = rate;
     if (rate === Infinity) return Infinity;
-    const maxCreditBytes = Math.max(this.isBusy ? 0 : this.#burstBytes, MAX_CATCH_UP_MS * rate);
+    const maxCreditBytes = Math.max(this.hasBacklog ? 0 : this.#burstBytes, MAX_CATCH_UP_MS * rate);
     this.#creditBytes = Math.min(
       this.#creditBytes + (now - this.#refilledAt) * rate,
       maxCreditBytes,

@@ -111,7 +111,7 @@ export class PathMtuDiscovery {
       { length: groupSize },
       (_, q) => q === self ? null : new PathMtu(candidateSizes),
     );
-    this.#frame.kind = FrameKind.size;
+    this.#frame.kind = FrameKind.mtuProbe;
   }
 
   /** When to call `probe` next. */
@@ -123,12 +123,12 @@ export class PathMtuDiscovery {
     return deadline;
   }
 
-  to(q: ProcessId): PathMtu {
+  pathTo(q: ProcessId): PathMtu {
     return this.#paths[q]!;
   }
 
   /** Returns the largest datagram size that all paths carry. A large batch starts the searches. */
-  commonBytes(batchBytes: number, now: Millis): number {
+  commonDatagramBytes(batchBytes: number, now: Millis): number {
     let smallestBytes = Infinity;
     for (const path of this.#paths) {
       if (path === null) continue;
@@ -144,8 +144,8 @@ export class PathMtuDiscovery {
       const path = this.#paths[q]!;
       if (path === null || now < path.deadline) continue;
       for (const bytes of path.probe(now, (probeCount) => timeoutMs(q, probeCount))) {
-        this.#frame.probed = q;
-        this.#frame.probedBytes = bytes;
+        this.#frame.probeTarget = q;
+        this.#frame.probeBytes = bytes;
         this.#outbox.send(q, this.#frame);
       }
     }

@@ -27,7 +27,7 @@ export class QueueDelaySamples {
 
   count = 0;
   /** The minimum queueing delay; Infinity without samples. */
-  shortestMs: Millis = Infinity;
+  minDelayMs: Millis = Infinity;
   /**
    * The path's queue-free capacity: the bytes in flight at the minimum delay, less the queued
    * bytes. It is kept across rounds.
@@ -43,8 +43,8 @@ export class QueueDelaySamples {
   add(delayMs: Millis, inFlightBytes: number, roundTripMs: Millis): void {
     this.count++;
     this.#maxDelayMs = Math.max(this.#maxDelayMs, delayMs);
-    if (delayMs >= this.shortestMs) return;
-    this.shortestMs = delayMs;
+    if (delayMs >= this.minDelayMs) return;
+    this.minDelayMs = delayMs;
     this.capacityBytes = inFlightBytes * roundTripMs / (roundTripMs + delayMs);
   }
 
@@ -55,19 +55,19 @@ export class QueueDelaySamples {
    * @param rate The delivery rate, in bytes per millisecond.
    */
   indicatesQueue(roundTripMs: Millis, overflowDelayMs: Millis, rate: number): boolean {
-    if (this.count < MIN_SAMPLES || this.shortestMs === Infinity) return false;
+    if (this.count < MIN_SAMPLES || this.minDelayMs === Infinity) return false;
     const thresholdMs = Math.max(
       MIN_QUEUE_DELAY_MS,
       Math.min(roundTripMs * THRESHOLD_FRACTION, MAX_THRESHOLD_MS, overflowDelayMs),
     ) +
       Math.min(SERIALIZATION_BYTES / rate, MAX_THRESHOLD_MS);
-    const spreadMs = this.#maxDelayMs - this.shortestMs;
-    return this.shortestMs > thresholdMs + Math.min(JITTER_FRACTION * spreadMs, MAX_THRESHOLD_MS);
+    const spreadMs = this.#maxDelayMs - this.minDelayMs;
+    return this.minDelayMs > thresholdMs + Math.min(JITTER_FRACTION * spreadMs, MAX_THRESHOLD_MS);
   }
 
   /** Discards the delays so far, but keeps counting. */
   resetDelays(): void {
-    this.shortestMs = Infinity;
+    this.minDelayMs = Infinity;
     this.#maxDelayMs = 0;
   }
 

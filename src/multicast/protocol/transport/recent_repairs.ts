@@ -10,7 +10,7 @@ import type { Millis } from "../../../base/process.ts";
 import type { RttEstimator } from "./rtt_estimator.ts";
 
 /** The duplicate follows this much later, because datagrams are often lost in bursts. */
-export const SECOND_COPY_DELAY_MS: Millis = 4;
+export const DUPLICATE_DELAY_MS: Millis = 4;
 
 /** Below this round trip, a timeout costs too little to justify a duplicate. */
 const MIN_ROUND_TRIP_MS: Millis = 20;
@@ -19,15 +19,15 @@ const MIN_ROUND_TRIP_MS: Millis = 20;
 const MIN_BLOCKED_SEGMENTS = 8;
 
 /** Whether to send a request or a retransmission twice, given the segments that follow its gap. */
-export function isWorthSecondCopy(blockedSegments: number, roundTrip: RttEstimator): boolean {
-  return blockedSegments >= MIN_BLOCKED_SEGMENTS && roundTrip.shortestMs >= MIN_ROUND_TRIP_MS;
+export function isWorthDuplicating(blockedSegments: number, roundTrip: RttEstimator): boolean {
+  return blockedSegments >= MIN_BLOCKED_SEGMENTS && roundTrip.minMs >= MIN_ROUND_TRIP_MS;
 }
 
 /** Consecutive segments that were retransmitted together. */
 export interface Repair {
   readonly first: number;
   readonly last: number;
-  readonly at: Millis;
+  readonly sentAt: Millis;
 }
 
 export class RecentRepairs {
@@ -42,7 +42,7 @@ export class RecentRepairs {
 
   /** When the next duplicate is due; Infinity if none is. */
   get deadline(): Millis {
-    return (this.#awaitingDuplicate[0]?.at ?? Infinity) + SECOND_COPY_DELAY_MS;
+    return (this.#awaitingDuplicate[0]?.sentAt ?? Infinity) + DUPLICATE_DELAY_MS;
   }
 
   /** Records a retransmission, and schedules its duplicate if `isDuplicated`. */
@@ -57,7 +57,9 @@ export class RecentRepairs {
    */
   isInFlight(first: number, last: number, now: Millis): boolean {
     if (this.#inFlight.length === 0) return false;
-    this.#inFlight = this.#inFlight.filter(({ at }) => this.#roundTrip.isTooEarly(now - at));
+    this.#inFlight = this.#inFlight.filter(({ sentAt }) =>
+      this.#roundTrip.isTooEarly(now - sentAt)
+    );
     return this.#inFlight.some((repair) => repair.first <= first && last <= repair.last);
   }
 

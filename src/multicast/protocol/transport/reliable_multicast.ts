@@ -25,7 +25,7 @@ import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { AckMatrix } from "../ack_matrix.ts";
 import { TRANSPORT_COVERAGE } from "../coverage.ts";
 import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "../frame.ts";
-import { GROUP_LIMITS, type PathOptions } from "../limits.ts";
+import { GROUP_LIMITS, type NetworkPathOptions } from "../limits.ts";
 import { AckTimer, ImmediateAckPolicy } from "./delayed_acks.ts";
 import { FecSender, LossReporter } from "./fec.ts";
 import { ReceiveRateLimiter } from "./flow_control.ts";
@@ -96,8 +96,8 @@ export class ReliableMulticast {
     maxAckDelayMs: Millis = 0,
     limits = GROUP_LIMITS,
     retained: RetainedSegments | null = null,
-    { fragmentBytes, datagramBytes = fragmentBytes, largerDatagrams = [], isLocal = false }:
-      PathOptions = { fragmentBytes: Infinity },
+    { fragmentBytes, datagramBytes = fragmentBytes, largerDatagramSizes = [], isLocal = false }:
+      NetworkPathOptions = { fragmentBytes: Infinity },
   ) {
     this.#self = self;
     this.#groupSize = groupSize;
@@ -105,9 +105,9 @@ export class ReliableMulticast {
     this.#outbox = outbox;
     this.#frame = new Frame(groupSize);
     this.#frame.kind = FrameKind.data;
-    this.#pathMtus = new PathMtuDiscovery(self, groupSize, outbox, largerDatagrams);
+    this.#pathMtus = new PathMtuDiscovery(self, groupSize, outbox, largerDatagramSizes);
     this.#datagramBytes = datagramBytes;
-    const supportsPathFrames = largerDatagrams.length > 0;
+    const supportsPathFrames = largerDatagramSizes.length > 0;
     this.#rateLimiter = supportsPathFrames ? new ReceiveRateLimiter(self, groupSize, outbox) : null;
     this.#lossReporter = supportsPathFrames ? new LossReporter(self, groupSize, outbox) : null;
     this.#fec = supportsPathFrames ? new FecSender(self, groupSize, outbox) : null;
@@ -121,7 +121,7 @@ export class ReliableMulticast {
     // a datagram that was merely late.
     const duplicatesRepairs = this.#fec === null;
     const repairOutbox: RepairOutbox = {
-      header: (flags) => this.#emptyFrame(flags),
+      emptyFrame: (flags) => this.#emptyFrame(flags),
       send: (q, frame) => this.#send(q, frame),
     };
     const delaysAcks = maxAckDelayMs > 0;
@@ -136,7 +136,7 @@ export class ReliableMulticast {
     this.#links = Array.from({ length: groupSize }, (_, q) => {
       const consumer = {
         hasRoom: () => this.#handler.hasRoom(q),
-        take: (seq: number, time: number, kind: number, payload: Uint8Array) =>
+        accept: (seq: number, time: number, kind: number, payload: Uint8Array) =>
           this.#accept(q, seq, time, kind, payload),
       };
       const roundTrip = new RttEstimator();
@@ -148,23 +148,23 @@ export class ReliableMulticast {
   }
 
   /** Whether the send window has room. If not, a multicast segment is queued. */
-  get writable(): boolean {
-    return this.#outgoing.writable;
+  get isWritable(): boolean {
+    return this.#outgoing.isWritable;
   }
 
   /**
    * The number of segments that can be queued, regardless of the window. A few slots are reserved
    * for the `order` segments that precede a message.
    */
-  get room(): number {
-    return this.#outgoing.room - RESERVED_SLOTS;
+  get freeSlots(): number {
+    return this.#outgoing.freeSlots - RESERVED_SLOTS;
   }
 
   /** Appends to `awaited` the processes whose missing acknowledgements keep the window closed. */
   collectAwaited(awaited: ProcessId[]): void {
     if (!this.#outgoing.isBlocked) return;
     for (let q = 0; q < this.#groupSize; q++) {
-      if (this.#ackMatrix.acknowledged(q, this.#self) <= this.#outgoing.stable) awaited.push(q);
+      if (this.#ackMatrix.ackedSeq(q, this.#self) <= this.#outgoing.stableSeq) awaited.push(q);
     }
   }
 
@@ -192,18 +192,20 @@ export class ReliableMulticast {
   receivePathFrame(frame: Frame, now: Millis): boolean {
     const { kind, from: q } = frame;
     if (q === this.#self) {
-      if (kind === FrameKind.size) this.#rateLimiter?.receiveProbe(now);
-      return kind === FrameKind.size;
+      if (kind === FrameKind.mtuProbe) this.#rateLimiter?.receiveProbe(now);
+      return kind === FrameKind.mtuProbe;
     }
-    if (kind === FrameKind.size) this.#pathMtus.to(q).confirm(frame.probedBytes, now);
-    if (kind === FrameKind.pace) this.#outgoing.applyRateLimit(q, frame.bytesPerSecond / 1000, now);
-    if (kind === FrameKind.lost) this.#fec?.receiveLossReport(q, frame.lostRate, now);
+    if (kind === FrameKind.mtuProbe) this.#pathMtus.pathTo(q).confirm(frame.probeBytes, now);
+    if (kind === FrameKind.rateLimit) {
+      this.#outgoing.applyRateLimit(q, frame.bytesPerSecond / 1000, now);
+    }
+    if (kind === FrameKind.lossReport) this.#fec?.receiveLossReport(q, frame.lossRate, now);
     return true;
   }
 
   /** The number of retransmitted segments. */
-  get retransmitted(): number {
-    return this.#retransmitter.count;
+  get retransmittedCount(): number {
+    return this.#retransmitter.retransmittedCount;
   }
 
   /** The retransmission timeout towards q. */
@@ -215,7 +217,7 @@ export class ReliableMulticast {
   get roundTripMs(): Millis {
     let slowestMs = 0;
     for (const { roundTrip } of this.#links) {
-      if (roundTrip.isMeasured) slowestMs = Math.max(slowestMs, roundTrip.shortestMs);
+      if (roundTrip.isMeasured) slowestMs = Math.max(slowestMs, roundTrip.minMs);
     }
     return slowestMs;
   }
@@ -224,12 +226,12 @@ export class ReliableMulticast {
   get paths(): (PathState | null)[] {
     return this.#links.map(({ roundTrip, repairCount }, q) => {
       if (q === this.#self) return null;
-      const repairRate = repairCount / Math.max(1, this.#outgoing.transmitted);
+      const repairRate = repairCount / Math.max(1, this.#outgoing.lastSentSeq);
       return {
-        roundTripMs: roundTrip.isMeasured ? roundTrip.shortestMs : null,
+        roundTripMs: roundTrip.isMeasured ? roundTrip.minMs : null,
         bytesPerSecond: this.#outgoing.bytesPerSecond(q, this.#now),
-        lostRate: Math.max(repairRate, this.#fec?.lostRate(q) ?? 0),
-        datagramBytes: this.#pathMtus.to(q).bytes,
+        lostRate: Math.max(repairRate, this.#fec?.lossRate(q) ?? 0),
+        datagramBytes: this.#pathMtus.pathTo(q).bytes,
         limitedBy: this.#outgoing.windowTo(q).limitedBy,
       };
     });
@@ -250,7 +252,7 @@ export class ReliableMulticast {
   multicast(time: number, kind: number, payload: Uint8Array): number {
     const seq = this.#outgoing.push(time, kind, payload);
     this.#retainedSegments?.retain(this.#self, seq, kind, payload);
-    this.#ackMatrix.multicasted(seq);
+    this.#ackMatrix.recordMulticast(seq);
     this.#needsTick = true;
     return seq;
   }
@@ -262,7 +264,7 @@ export class ReliableMulticast {
   collectGarbage(): void {
     if (this.#hasNewAcks) this.acknowledge();
     for (let p = 0; p < this.#groupSize; p++) {
-      this.#retainedSegments?.discardUpTo(p, this.#ackMatrix.stable(p));
+      this.#retainedSegments?.discardUpTo(p, this.#ackMatrix.lastStableSeq(p));
     }
   }
 
@@ -278,16 +280,16 @@ export class ReliableMulticast {
    */
   receive(frame: Frame, now: Millis, handler: SegmentHandler): boolean {
     const q = frame.from;
-    if (frame.acks[this.#self]! > this.#outgoing.transmitted) return false;
+    if (frame.acks[this.#self]! > this.#outgoing.lastSentSeq) return false;
     this.#handler = handler;
     this.#now = now;
     const link = this.#links[q]!;
-    const previousAckedSeq = this.#ackMatrix.acknowledged(q, this.#self);
-    if (this.#ackMatrix.merge(q, frame.acks, frame.sent, frame.clock)) link.stopProbing();
-    if (this.#ackMatrix.acknowledged(q, this.#self) > previousAckedSeq) this.#handleAck(q);
+    const previousAckedSeq = this.#ackMatrix.ackedSeq(q, this.#self);
+    if (this.#ackMatrix.merge(q, frame.acks, frame.lastSentSeq, frame.clock)) link.stopProbing();
+    if (this.#ackMatrix.ackedSeq(q, this.#self) > previousAckedSeq) this.#handleAck(q);
     this.#receiveSegments(frame, link);
     this.#ackMatrix.applyPendingClock(q);
-    const ackedSeq = this.#ackMatrix.acknowledged(q, this.#self);
+    const ackedSeq = this.#ackMatrix.ackedSeq(q, this.#self);
     if (frame.gaps.length > 0) {
       this.#retransmitter.receiveNack(q, link, ackedSeq, frame.gaps, now);
     }
@@ -362,16 +364,16 @@ export class ReliableMulticast {
   // --- receiving
 
   #receiveSegments(frame: Frame, link: MemberLink): void {
-    const { from, firstSeq, times, kinds, payloads } = frame;
+    const { from, firstSeq, timestamps, kinds, payloads } = frame;
     const { incoming } = link;
     this.#rateLimiter?.add(from, payloads);
-    if (times.length > 0) this.#lossReporter?.add(frame, incoming);
-    for (let i = 0; i < times.length; i++) {
+    if (timestamps.length > 0) this.#lossReporter?.add(frame, incoming);
+    for (let i = 0; i < timestamps.length; i++) {
       const seq = firstSeq + i;
-      const isNew = incoming.receive(seq, times[i]!, kinds[i]!, payloads[i]!, this.#now);
+      const isNew = incoming.receive(seq, timestamps[i]!, kinds[i]!, payloads[i]!, this.#now);
       if (!isNew) link.isReplyOwed = true;
     }
-    incoming.noteExists(frame.sent, this.#now);
+    incoming.recordHighestSeq(frame.lastSentSeq, this.#now);
   }
 
   #accept(q: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void {
@@ -388,10 +390,10 @@ export class ReliableMulticast {
     let slowestMs = 0;
     for (let q = 0; q < this.#groupSize; q++) {
       if (q === this.#self) continue;
-      const { isMeasured, smoothedMs, shortestMs } = this.#links[q]!.roundTrip;
+      const { isMeasured, smoothedMs, minMs } = this.#links[q]!.roundTrip;
       if (!isMeasured) return 0;
       // On an idle link the only samples may be the handshake's, which a starting process inflates.
-      slowestMs = Math.max(slowestMs, Math.min(smoothedMs, 2 * shortestMs));
+      slowestMs = Math.max(slowestMs, Math.min(smoothedMs, 2 * minMs));
     }
     return slowestMs;
   };
@@ -402,27 +404,27 @@ export class ReliableMulticast {
 
   /** Handles an acknowledgement from q that has advanced. */
   #handleAck(q: ProcessId): void {
-    const ackedSeq = this.#ackMatrix.acknowledged(q, this.#self);
+    const ackedSeq = this.#ackMatrix.ackedSeq(q, this.#self);
     const link = this.#links[q]!;
     this.#rttSampler.stop(link, ackedSeq, this.#now);
-    if (ackedSeq >= link.repaired) {
+    if (ackedSeq >= link.lastRepairedSeq) {
       // An acknowledgement this early is for the original transmission, which wasn't lost after
       // all.
       const isSpurious = link.roundTrip.isTooEarly(this.#now - link.repairedAt);
       if (isSpurious) this.#outgoing.windowTo(q).onSpuriousLoss(link.repairedBytes);
       link.repairedBytes = 0;
     }
-    if (link.resends >= HIGH_BACKOFF_RESENDS) TRANSPORT_COVERAGE.backoffReset.hit();
-    link.resends = 0;
-    const hasUnacked = ackedSeq < this.#outgoing.transmitted;
-    link.owedSince = hasUnacked ? this.#now : Infinity;
+    if (link.timeoutCount >= HIGH_BACKOFF_RESENDS) TRANSPORT_COVERAGE.backoffReset.hit();
+    link.timeoutCount = 0;
+    const hasUnacked = ackedSeq < this.#outgoing.lastSentSeq;
+    link.ackOwedSince = hasUnacked ? this.#now : Infinity;
     link.resendAt = hasUnacked ? this.#firstResendAt(q) : Infinity;
     this.#outgoing.onAcked(q, ackedSeq, this.#now);
     this.#releaseStableSegments();
   }
 
   #releaseStableSegments(): void {
-    this.#outgoing.release(this.#ackMatrix.stable(this.#self));
+    this.#outgoing.release(this.#ackMatrix.lastStableSeq(this.#self));
   }
 
   // --- sending
@@ -434,20 +436,21 @@ export class ReliableMulticast {
       if (this.#now < this.#ackTimer.deadline) return;
       if (this.#ackTimer.isForSendersOnly) return this.#ackToSenders();
     }
-    const { transmitted: lastSeq, stable } = this.#outgoing;
+    const { lastSentSeq: lastSeq, stableSeq } = this.#outgoing;
     const firstSeq = lastSeq - count + 1;
-    const isTimed = count > 0 && this.#rttSampler.start(firstSeq, stable, this.#links, this.#now);
+    const isTimed = count > 0 &&
+      this.#rttSampler.start(firstSeq, stableSeq, this.#links, this.#now);
     const requestsAck = count > 0 && this.#delaysAcks &&
       this.#immediateAcks.shouldRequest(
         this.#now,
         lastSeq,
-        stable,
+        stableSeq,
         this.#outgoing.isNearlyFull,
         isTimed,
       );
     const frame = this.#emptyFrame(requestsAck ? FrameFlag.replyRequested : 0);
-    const bytes = this.#outgoing.fill(frame, firstSeq, lastSeq, Infinity);
-    frame.datagramBytes = this.#pathMtus.commonBytes(bytes, this.#now);
+    const bytes = this.#outgoing.fillFrame(frame, firstSeq, lastSeq, Infinity);
+    frame.datagramBytes = this.#pathMtus.commonDatagramBytes(bytes, this.#now);
     const datagramBytes = Math.max(this.#datagramBytes, frame.datagramBytes);
     this.#outgoing.extraDatagramBytes = datagramBytes - this.#datagramBytes;
     if (this.#outgoing.saturatesPath) this.#fec?.abandonStripe();
@@ -461,7 +464,7 @@ export class ReliableMulticast {
     for (let q = 0; q < this.#groupSize; q++) {
       const link = this.#links[q]!;
       link.isReplyOwed = link.isAckPending = false;
-      if (count > 0 && link.resends === 0) this.#restartResendTimer(q, link);
+      if (count > 0 && link.timeoutCount === 0) this.#restartResendTimer(q, link);
     }
     this.#links[this.#self]!.resendAt = Infinity; // A process sends nothing to itself.
     if (this.#groupSize > 1) return;
@@ -475,11 +478,11 @@ export class ReliableMulticast {
    * 9002, section 6.2.1).
    */
   #restartResendTimer(q: ProcessId, link: MemberLink): void {
-    if (link.owedSince === Infinity) link.owedSince = this.#now;
+    if (link.ackOwedSince === Infinity) link.ackOwedSince = this.#now;
     const timeoutMs = this.#firstResendAt(q) - this.#now;
     link.resendAt = Math.min(
       this.#now + timeoutMs,
-      link.owedSince + MAX_POSTPONED_TIMEOUTS * timeoutMs,
+      link.ackOwedSince + MAX_POSTPONED_TIMEOUTS * timeoutMs,
     );
   }
 
@@ -495,17 +498,17 @@ export class ReliableMulticast {
   #firstResendAt(q: ProcessId): Millis {
     const timeoutMs = this.#links[q]!.roundTrip.firstTimeoutMs;
     const isAckRequested = this.#immediateAcks.isPending(
-      this.#ackMatrix.acknowledged(q, this.#self),
+      this.#ackMatrix.ackedSeq(q, this.#self),
     );
     return this.#now + timeoutMs + (isAckRequested ? 0 : this.#ackTimer.maxAckDelayMs);
   }
 
   /** Sends a member the repairs, NACKs, acknowledgement and loss report that are due. */
   #tickLink(q: ProcessId, link: MemberLink): void {
-    this.#retransmitter.tick(q, link, this.#ackMatrix.acknowledged(q, this.#self), this.#now);
+    this.#retransmitter.tick(q, link, this.#ackMatrix.ackedSeq(q, this.#self), this.#now);
     if (this.#now >= link.incoming.deadline) this.#sendNack(q, link);
     if (link.isReplyOwed) this.#send(q, this.#emptyFrame());
-    this.#lossReporter?.tick(q, link.roundTrip.shortestMs, this.#now);
+    this.#lossReporter?.tick(q, link.roundTrip.minMs, this.#now);
   }
 
   #probe(q: ProcessId): void {
@@ -515,7 +518,7 @@ export class ReliableMulticast {
     } else if (this.#now >= link.probeAt) {
       TRANSPORT_COVERAGE.probed.hit();
       this.#send(q, this.#emptyFrame(FrameFlag.replyRequested));
-      link.probeAt = this.#now + link.roundTrip.timeoutMs(++link.probes);
+      link.probeAt = this.#now + link.roundTrip.timeoutMs(++link.probeCount);
     }
   }
 
@@ -535,9 +538,9 @@ export class ReliableMulticast {
     frame.flags = this.#flags | flags;
     frame.datagramBytes = 0;
     frame.stripe = 0;
-    frame.sent = this.#outgoing.transmitted;
+    frame.lastSentSeq = this.#outgoing.lastSentSeq;
     frame.clock = this.#outgoing.announcedClock(this.#clock);
-    frame.acks.set(this.#ackMatrix.own);
+    frame.acks.set(this.#ackMatrix.ownRow);
     return frame;
   }
 

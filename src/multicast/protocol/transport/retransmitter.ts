@@ -10,7 +10,7 @@ import type { GroupLimits } from "../limits.ts";
 import type { MemberLink } from "./member_link.ts";
 import type { OutgoingStream } from "./outgoing_stream.ts";
 import type { PathMtuDiscovery } from "./path_mtu.ts";
-import { isWorthSecondCopy } from "./recent_repairs.ts";
+import { isWorthDuplicating } from "./recent_repairs.ts";
 
 /**
  * A member's queue of requested ranges holds at most this many times `gapLimit` array elements. The
@@ -26,7 +26,7 @@ const MIN_REPAIR_INTERVAL_MS: Millis = 2;
 
 export interface RepairOutbox {
   /** Returns a frame with this process's acknowledgements and clock, and no segments. */
-  header(flags?: number): Frame;
+  emptyFrame(flags?: number): Frame;
   send(to: ProcessId, frame: Frame): void;
 }
 
@@ -42,7 +42,7 @@ export class Retransmitter {
   #ackedSeq = 0;
   #now: Millis = 0;
 
-  count = 0;
+  retransmittedCount = 0;
 
   /**
    * @param delaysAcks Whether receivers may delay their acknowledgements.
@@ -77,15 +77,17 @@ export class Retransmitter {
   ): void {
     for (let i = 0; i + 1 < gaps.length; i += 2) {
       const first = Math.max(gaps[i]!, ackedSeq + 1);
-      const last = Math.min(gaps[i + 1]!, this.#outgoing.transmitted);
+      const last = Math.min(gaps[i + 1]!, this.#outgoing.lastSentSeq);
       if (first > last) continue; // The range has since arrived.
       if (link.recentRepairs.isInFlight(first, last, now)) continue;
-      if (last > link.highestRequested) {
-        this.#outgoing.onLoss(q, first, last, this.#pathMtus.to(q).bytes);
-      } else this.#pathMtus.to(q).revalidate(now);
-      link.highestRequested = Math.max(link.highestRequested, last);
+      if (last > link.highestRequestedSeq) {
+        this.#outgoing.onLoss(q, first, last, this.#pathMtus.pathTo(q).bytes);
+      } else this.#pathMtus.pathTo(q).revalidate(now);
+      link.highestRequestedSeq = Math.max(link.highestRequestedSeq, last);
       this.#outgoing.onAckedOrLost(q, last, now);
-      if (link.requested.length < this.#maxRequestedLength) link.requested.push(first, last);
+      if (link.requestedRanges.length < this.#maxRequestedLength) {
+        link.requestedRanges.push(first, last);
+      }
     }
     link.repairAt = -Infinity;
   }
@@ -101,33 +103,33 @@ export class Retransmitter {
 
   /** Sends one paced batch of the segments that a member has requested. */
   #sendRepairs(q: ProcessId, link: MemberLink): void {
-    const { requested } = link;
+    const { requestedRanges } = link;
     const repairedBytesBefore = link.repairedBytes;
-    let budgetBytes = this.#outgoing.repairBytes;
+    let budgetBytes = this.#outgoing.repairBatchBytes;
     let i = 0;
-    for (; i + 1 < requested.length && budgetBytes > 0; i += 2) {
-      const first = Math.max(requested[i]!, this.#ackedSeq + 1);
-      const last = requested[i + 1]!;
+    for (; i + 1 < requestedRanges.length && budgetBytes > 0; i += 2) {
+      const first = Math.max(requestedRanges[i]!, this.#ackedSeq + 1);
+      const last = requestedRanges[i + 1]!;
       if (first > last) continue; // The range has since arrived.
       // Closing a gap can acknowledge many segments, so request the acknowledgement immediately.
       const flags = this.#delaysAcks ? FrameFlag.replyRequested : 0;
       budgetBytes -= this.#resend(q, link, first, last, budgetBytes, flags);
       link.recentRepairs.add(
-        { first, last: link.repaired, at: this.#now },
+        { first, last: link.lastRepairedSeq, sentAt: this.#now },
         this.#duplicatesRepairs,
       );
-      if (link.repaired >= last) continue;
-      requested[i] = link.repaired + 1;
+      if (link.lastRepairedSeq >= last) continue;
+      requestedRanges[i] = link.lastRepairedSeq + 1;
       break;
     }
-    link.requested = requested.slice(i);
+    link.requestedRanges = requestedRanges.slice(i);
     const pauseMs = Math.max(
       MIN_REPAIR_INTERVAL_MS,
       this.#outgoing.chargeRepair(link.repairedBytes - repairedBytesBefore),
     );
-    link.repairAt = link.requested.length > 0 ? this.#now + pauseMs : Infinity;
+    link.repairAt = link.requestedRanges.length > 0 ? this.#now + pauseMs : Infinity;
     if (link.resendAt !== Infinity) {
-      link.resendAt = this.#now + link.roundTrip.timeoutMs(link.resends);
+      link.resendAt = this.#now + link.roundTrip.timeoutMs(link.timeoutCount);
     }
   }
 
@@ -135,26 +137,26 @@ export class Retransmitter {
   #sendDuplicateRepairs(q: ProcessId, link: MemberLink): void {
     for (const repair of link.recentRepairs.takeDue(this.#now)) {
       const first = Math.max(repair.first, this.#ackedSeq + 1);
-      if (first > repair.last || this.#outgoing.windowTo(q).isBusy) continue;
-      if (!isWorthSecondCopy(this.#outgoing.transmitted - repair.last, link.roundTrip)) {
+      if (first > repair.last || this.#outgoing.windowTo(q).isPathLimited) continue;
+      if (!isWorthDuplicating(this.#outgoing.lastSentSeq - repair.last, link.roundTrip)) {
         continue;
       }
       TRANSPORT_COVERAGE.repairedTwice.hit();
-      const frame = this.#outbox.header();
-      frame.datagramBytes = this.#pathMtus.to(q).bytes;
-      this.#outgoing.chargeRepair(this.#outgoing.fill(frame, first, repair.last, Infinity));
+      const frame = this.#outbox.emptyFrame();
+      frame.datagramBytes = this.#pathMtus.pathTo(q).bytes;
+      this.#outgoing.chargeRepair(this.#outgoing.fillFrame(frame, first, repair.last, Infinity));
       this.#outbox.send(q, frame);
     }
   }
 
   #resendUnacknowledged(q: ProcessId, link: MemberLink): void {
     const first = this.#ackedSeq + 1;
-    const { transmitted } = this.#outgoing;
-    this.#resend(q, link, first, transmitted, MAX_TIMEOUT_RESEND_BYTES, FrameFlag.replyRequested);
+    const { lastSentSeq } = this.#outgoing;
+    this.#resend(q, link, first, lastSentSeq, MAX_TIMEOUT_RESEND_BYTES, FrameFlag.replyRequested);
     TRANSPORT_COVERAGE.resentOnTimeout.hit();
-    if (link.resends > 0) this.#outgoing.windowTo(q).onRepeatedTimeout();
+    if (link.timeoutCount > 0) this.#outgoing.windowTo(q).onRepeatedTimeout();
     link.roundTrip.onTimeout();
-    link.resendAt = this.#now + link.roundTrip.timeoutMs(++link.resends);
+    link.resendAt = this.#now + link.roundTrip.timeoutMs(++link.timeoutCount);
     link.postponeProbe(this.#now);
   }
 
@@ -168,12 +170,17 @@ export class Retransmitter {
   ): number {
     link.isSampleAmbiguous ||= link.isTimed;
     link.isTimed = false;
-    const frame = this.#outbox.header(flags);
+    const frame = this.#outbox.emptyFrame(flags);
     // After a timeout, fall back to the base size: the datagrams may be too large for the path.
-    frame.datagramBytes = link.resends > 0 ? 0 : this.#pathMtus.to(q).bytes;
-    const bytes = this.#outgoing.fill(frame, first, last, maxBytes);
-    link.noteRepair(first + frame.times.length - 1, frame.times.length, bytes, this.#now);
-    this.count += frame.times.length;
+    frame.datagramBytes = link.timeoutCount > 0 ? 0 : this.#pathMtus.pathTo(q).bytes;
+    const bytes = this.#outgoing.fillFrame(frame, first, last, maxBytes);
+    link.recordRepair(
+      first + frame.timestamps.length - 1,
+      frame.timestamps.length,
+      bytes,
+      this.#now,
+    );
+    this.retransmittedCount += frame.timestamps.length;
     this.#outbox.send(q, frame);
     return bytes;
   }

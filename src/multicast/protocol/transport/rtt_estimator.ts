@@ -58,11 +58,11 @@ export class RttEstimator {
   readonly #negatedMaxDelay = new WindowedMin(REORDERING_MEMORY_MS);
 
   /** The minimum round-trip time; Infinity before the first sample. */
-  shortestMs: Millis = Infinity;
+  minMs: Millis = Infinity;
 
   /** Whether a datagram that arrives this soon after a request is too early to be the reply. */
   isTooEarly(elapsedMs: Millis): boolean {
-    return this.isMeasured && elapsedMs < TOO_EARLY_FRACTION * this.shortestMs;
+    return this.isMeasured && elapsedMs < TOO_EARLY_FRACTION * this.minMs;
   }
 
   get smoothedMs(): Millis {
@@ -76,7 +76,7 @@ export class RttEstimator {
   /** Adds a sample. Never sample a retransmitted segment (Karn's rule). */
   sample(roundTripMs: Millis): void {
     this.#timeoutCount = 0;
-    this.shortestMs = Math.min(this.shortestMs, roundTripMs);
+    this.minMs = Math.min(this.minMs, roundTripMs);
     // An estimate can be far too high, for example after a pause during the handshake, and the
     // average would take too long to adapt.
     if (this.#smoothedMs < 0 || roundTripMs < this.#smoothedMs / RESTART_FACTOR) {
@@ -126,7 +126,7 @@ export class RttEstimator {
    */
   onGapFilled(delayMs: Millis, isSpurious: boolean, now: Millis): void {
     if (this.#negatedMaxDelay.value === Infinity) {
-      this.#negatedMaxDelay.add(-this.reorderingMs, now);
+      this.#negatedMaxDelay.add(-this.reorderingWindowMs, now);
     }
     this.#negatedMaxDelay.add(-delayMs, now);
     if (isSpurious) {
@@ -140,7 +140,7 @@ export class RttEstimator {
    * recent reordering delay, but at most a quarter of a round trip, plus a quarter for each
    * spurious request, as in RACK (RFC 8985, section 6.2).
    */
-  get reorderingMs(): Millis {
+  get reorderingWindowMs(): Millis {
     if (!this.isMeasured) return 1;
     const delayMs = this.#negatedMaxDelay.value === Infinity
       ? INITIAL_REORDERING_FRACTION * this.smoothedMs

@@ -49,8 +49,9 @@ export class RttSampler {
     link.isTimed = link.isSampleAmbiguous = false;
     const roundTripMs = now - this.#sentAt;
     const isLate = roundTrip.isMeasured && roundTripMs > roundTrip.timeoutMs();
-    link.ambiguousSamples = isSampleAmbiguous && isLate ? link.ambiguousSamples + 1 : 0;
-    link.needsRemeasuring = isLate && (isTimed || link.ambiguousSamples >= MAX_AMBIGUOUS_SAMPLES);
+    link.ambiguousSampleCount = isSampleAmbiguous && isLate ? link.ambiguousSampleCount + 1 : 0;
+    link.needsRemeasuring = isLate &&
+      (isTimed || link.ambiguousSampleCount >= MAX_AMBIGUOUS_SAMPLES);
     if (link.needsRemeasuring) TRANSPORT_COVERAGE.estimateRemeasured.hit();
     else if (isTimed) roundTrip.sample(roundTripMs);
   }

@@ -24,7 +24,7 @@ export class CoordinatorTimer {
    * When this member starts coordinating, unless another does first; Infinity if no view change is
    * needed.
    */
-  at: Millis = Infinity;
+  startAt: Millis = Infinity;
 
   constructor(self: ProcessId, detector: FailureDetector) {
     this.#self = self;
@@ -34,7 +34,7 @@ export class CoordinatorTimer {
   /** Postpones this member's attempt, because another member coordinates. */
   deferTo(coordinator: ProcessId, roundTripMs: Millis, now: Millis): void {
     this.#coordinator = coordinator;
-    this.at = now + TAKEOVER_TIMEOUT_MS + 4 * roundTripMs + this.#staggerMs(roundTripMs);
+    this.startAt = now + TAKEOVER_TIMEOUT_MS + 4 * roundTripMs + this.#staggerMs(roundTripMs);
   }
 
   /** Like `deferTo`, for a coordinator that this member may not be able to reach. */
@@ -51,14 +51,14 @@ export class CoordinatorTimer {
   shouldStart(isNeeded: boolean, roundTripMs: Millis, now: Millis): boolean {
     const isCoordinatorLost = this.#coordinator !== -1 &&
       this.#detector.isUnreachable(this.#coordinator);
-    if (!isNeeded || isCoordinatorLost) this.at = Infinity;
+    if (!isNeeded || isCoordinatorLost) this.startAt = Infinity;
     if (isCoordinatorLost) this.#coordinator = -1;
-    if (isNeeded && this.at === Infinity) this.at = now + this.#staggerMs(roundTripMs);
+    if (isNeeded && this.startAt === Infinity) this.startAt = now + this.#staggerMs(roundTripMs);
     // Members that suspect each other would otherwise outbid each other at the speed of the network.
-    this.at = Math.max(this.at, this.#lastAttemptAt + STAGGER_MS);
-    if (now < this.at) return false;
+    this.startAt = Math.max(this.startAt, this.#lastAttemptAt + STAGGER_MS);
+    if (now < this.startAt) return false;
     this.#lastAttemptAt = now;
-    this.at = Infinity;
+    this.startAt = Infinity;
     this.#coordinator = -1;
     return true;
   }

@@ -17,7 +17,7 @@ import type { ViewSyncOutbox } from "./view_sync_outbox.ts";
 /** Message counts over all views, by sender ID. */
 class MessageCounts {
   /** The messages that the group delivered before the current view. */
-  delivered: ReadonlyMap<number, number> = new Map();
+  deliveredCounts: ReadonlyMap<number, number> = new Map();
   readonly #receivedCounts = new Map<number, number>();
   /**
    * The messages that this process had delivered when it was excluded. These counts may stay above
@@ -28,8 +28,8 @@ class MessageCounts {
   /** The sum of `delivered`. */
   deliveredTotal = 0;
   /** The totals of the earlier views' `GroupProcess` counters. */
-  retransmitted = 0;
-  inconsistencies = 0;
+  retransmittedCount = 0;
+  stopMarkerMismatches = 0;
 
   /** Returns the number of messages received from each member of the view, by position. */
   receivedByPosition({ members }: View): number[] {
@@ -45,37 +45,37 @@ class MessageCounts {
   add(
     { view: { members }, process, hasState, deliveredCounts, receivedCounts }: ViewProcess,
   ): void {
-    this.retransmitted += process.retransmitted;
-    this.inconsistencies += process.inconsistencies;
-    const delivered = new Map(this.delivered);
+    this.retransmittedCount += process.retransmittedCount;
+    this.stopMarkerMismatches += process.stopMarkerMismatches;
+    const delivered = new Map(this.deliveredCounts);
     for (const [p, { id }] of members.entries()) {
       if (hasState) delivered.set(id, deliveredCounts[p]!);
       this.#receivedCounts.set(id, receivedCounts[p]!);
     }
-    this.setDelivered({ delivered });
+    this.setDelivered({ deliveredCounts: delivered });
   }
 
   /** Records that this process has been excluded. */
   onExcluded(): void {
-    this.skip(this.delivered);
+    this.markAlreadyDelivered(this.deliveredCounts);
   }
 
   /** The counts that are higher at this process than in the group. */
-  get ahead(): ReadonlyMap<number, number> {
+  get aheadCounts(): ReadonlyMap<number, number> {
     return new Map(
-      [...this.#aheadCounts].filter(([id, count]) => count > (this.delivered.get(id) ?? 0)),
+      [...this.#aheadCounts].filter(([id, count]) => count > (this.deliveredCounts.get(id) ?? 0)),
     );
   }
 
   /** Records that the application already has these messages, whatever the group has delivered. */
-  skip(counts: ReadonlyMap<number, number>): void {
+  markAlreadyDelivered(counts: ReadonlyMap<number, number>): void {
     for (const [id, count] of counts) {
       this.#aheadCounts.set(id, Math.max(count, this.#aheadCounts.get(id) ?? 0));
     }
   }
 
-  setDelivered({ delivered: deliveredCounts }: Pick<GroupState, "delivered">): void {
-    this.delivered = deliveredCounts;
+  setDelivered({ deliveredCounts }: Pick<GroupState, "deliveredCounts">): void {
+    this.deliveredCounts = deliveredCounts;
     this.deliveredTotal = sum(deliveredCounts.values());
   }
 }
@@ -94,19 +94,19 @@ export class CrossViewMessages {
 
   readonly counts = new MessageCounts();
   /** Receives a view's output, and passes it on to the application without duplicates. */
-  readonly outbox: Pick<ViewOutbox, "multicasted" | "received" | "deliver">;
+  readonly outbox: Pick<ViewOutbox, "onMulticast" | "onReceive" | "deliver">;
   /** Whether `stop` has been called. */
   isStopping = false;
 
   constructor(application: ViewSyncOutbox) {
     this.#application = application;
     this.outbox = {
-      multicasted: (seq, time, sizeBytes) => {
+      onMulticast: (seq, time, sizeBytes) => {
         if (seq <= this.#reportedSeq) return;
         this.#reportedSeq = seq;
-        application.multicasted(seq, time, sizeBytes);
+        application.onMulticast(seq, time, sizeBytes);
       },
-      received: (sender, seq, time) => application.received(sender, seq, time),
+      onReceive: (sender, seq, time) => application.onReceive(sender, seq, time),
       deliver: (sender, seq, time, payload) => {
         if (!this.counts.isDuplicate(sender, seq)) application.deliver(sender, seq, time, payload);
       },
@@ -118,13 +118,13 @@ export class CrossViewMessages {
   }
 
   /** Whether the others have, or will have, all own messages. */
-  get areSettled(): boolean {
+  get areAllSettled(): boolean {
     return this.#queue.unsettledCount === 0;
   }
 
   /** Whether a new message can be multicast in this view. Messages from earlier views go first. */
   hasRoom({ isOpen, process }: ViewProcess): boolean {
-    return !this.isStopping && isOpen && this.#queue.waitingCount === 0 && process.writable;
+    return !this.isStopping && isOpen && this.#queue.waitingCount === 0 && process.isWritable;
   }
 
   /**
@@ -132,8 +132,8 @@ export class CrossViewMessages {
    */
   canSendPending({ isOpen, process }: ViewProcess): boolean {
     if (!isOpen) return false;
-    if (this.#queue.waitingCount > 0) return process.writable;
-    return this.isStopping && process.state === "running" && process.room > 0;
+    if (this.#queue.waitingCount > 0) return process.isWritable;
+    return this.isStopping && process.state === "running" && process.freeSlots > 0;
   }
 
   /** Multicasts the messages that the last view didn't deliver, and then the stop marker. */
@@ -171,8 +171,12 @@ export class CrossViewMessages {
    * @param includesApplication Whether a joiner needs the application's state.
    */
   state(includesApplication: boolean): GroupState {
-    const application = includesApplication ? this.#application.save() : EMPTY_STATE;
-    return { delivered: this.counts.delivered, ahead: this.counts.ahead, application };
+    const applicationState = includesApplication ? this.#application.saveState() : EMPTY_STATE;
+    return {
+      deliveredCounts: this.counts.deliveredCounts,
+      aheadCounts: this.counts.aheadCounts,
+      applicationState,
+    };
   }
 
   /**
@@ -184,9 +188,9 @@ export class CrossViewMessages {
     return {
       time: Math.max(time, this.#logicalTime),
       state,
-      received: this.counts.receivedByPosition(view),
+      receivedCounts: this.counts.receivedByPosition(view),
       roundTripMs: this.#roundTripMs,
-      contactAt: this.#contactAt,
+      lastContactAt: this.#contactAt,
     };
   }
 
@@ -196,9 +200,9 @@ export class CrossViewMessages {
    */
   restore(state: GroupState, self: number): void {
     this.counts.setDelivered(state);
-    if (state.ahead !== undefined) this.counts.skip(state.ahead);
-    this.#queue.settle(state.delivered.get(self) ?? 0);
-    this.#application.restore(state.application);
+    if (state.aheadCounts !== undefined) this.counts.markAlreadyDelivered(state.aheadCounts);
+    this.#queue.settle(state.deliveredCounts.get(self) ?? 0);
+    this.#application.restoreState(state.applicationState);
   }
 
   /** Keeps the counts, the clock and the measurements of a view that has ended. */
@@ -206,6 +210,6 @@ export class CrossViewMessages {
     this.counts.add(endedView);
     this.#logicalTime = Math.max(this.#logicalTime, endedView.process.time);
     this.#roundTripMs = endedView.roundTripMs || this.#roundTripMs;
-    this.#contactAt = endedView.contactAt;
+    this.#contactAt = endedView.lastContactAt;
   }
 }

@@ -63,7 +63,7 @@ export class EndedViews {
   }
 
   /** Retains an ended view, since other members may still be missing some of its segments. */
-  keep({ number: viewNumber, members }: View, flush: Flush | null): void {
+  retain({ number: viewNumber, members }: View, flush: Flush | null): void {
     for (const member of members) {
       this.#formerMembers.delete(member.id);
       this.#formerMembers.set(member.id, member);
@@ -77,13 +77,13 @@ export class EndedViews {
   /** Restarts the reminders when a new view is installed. */
   restartReminders(now: Millis): void {
     this.#reminderTimer.restart();
-    this.#reminderTimer.due(now);
+    this.#reminderTimer.fireIfDue(now);
   }
 
   /** Returns when to call `tick` next, while not all members have installed this view. */
   deadlineFor({ number: viewNumber }: View): Millis {
     const flushDeadlines = [...this.#flushes.values()].map(({ deadline }) => deadline);
-    const reminderAt = this.#successors.has(viewNumber - 1) ? this.#reminderTimer.at : Infinity;
+    const reminderAt = this.#successors.has(viewNumber - 1) ? this.#reminderTimer.dueAt : Infinity;
     return Math.min(reminderAt, ...flushDeadlines);
   }
 
@@ -91,7 +91,7 @@ export class EndedViews {
   tick({ number: viewNumber }: View, laggingMembers: readonly Member[], now: Millis): void {
     for (const flush of this.#flushes.values()) flush.tick(now);
     const successor = this.#successors.get(viewNumber - 1);
-    if (successor === undefined || !this.#reminderTimer.due(now)) return;
+    if (successor === undefined || !this.#reminderTimer.fireIfDue(now)) return;
     for (const member of laggingMembers) {
       this.#send(member, viewNumber - 1, { type: "decided", successor });
     }
@@ -101,8 +101,8 @@ export class EndedViews {
    * Contacts the members of earlier views when this view has no quorum, since the group may have
    * continued among them.
    */
-  search({ number: viewNumber, members }: View, now: Millis): void {
-    if (!this.#searchTimer.due(now)) return;
+  contactFormerMembers({ number: viewNumber, members }: View, now: Millis): void {
+    if (!this.#searchTimer.fireIfDue(now)) return;
     for (const [id, member] of this.#formerMembers) {
       if (members.every((other) => other.id !== id)) {
         this.#send(member, viewNumber, { type: "alive" });

@@ -24,7 +24,7 @@ export const FAILURE_TIMEOUT_MS: Millis = 1000;
 const HEARTBEATS_PER_TIMEOUT = 10;
 
 /** Extra time for a new member's first heartbeat, since its round-trip time is unknown. */
-export const FIRST_HEARTBEAT_MS: Millis = 1000;
+export const NEW_MEMBER_GRACE_MS: Millis = 1000;
 
 /** The number of members that monitor each member. */
 const MONITORS_PER_MEMBER = 3;
@@ -84,7 +84,7 @@ export class FailureDetector {
    * When this member last received from all monitored members while none was suspected, in this
    * view or an earlier one.
    */
-  contactAt: Millis = -Infinity;
+  lastContactAt: Millis = -Infinity;
 
   /**
    * @param self This member's position in the view.
@@ -154,7 +154,7 @@ export class FailureDetector {
    * The members whose death was proven only long after this one had lost contact. They may have
    * continued without this member in the meantime.
    */
-  get deadAfterGap(): ProcessId[] {
+  get deadAfterContactLoss(): ProcessId[] {
     return this.#selectMembers(({ isDead, diedInContact }) => isDead && !diedInContact);
   }
 
@@ -213,7 +213,7 @@ export class FailureDetector {
     // Just after a partition heals, both sides briefly report that they have no quorum.
     const isPersistent = now - sender.lacksQuorumSince >= ISOLATED_HEARTBEATS * this.heartbeatMs;
     sender.isIsolated = lacksQuorum && (reachableCount === 1 || isPersistent);
-    for (const p of silentMembers) if (p !== this.#self) this.#peers[p]!.isReported = true;
+    for (const p of silentMembers) if (p !== this.#self) this.#peers[p]!.isSuspectedByOthers = true;
     for (const p of crashedMembers) {
       if (p === this.#self) continue;
       const peer = this.#peers[p]!;
@@ -228,8 +228,8 @@ export class FailureDetector {
    * Expects a reply from all members, not only the monitored ones. Members that others already
    * suspect get less time.
    */
-  expectAll(earliestReplyAt: Millis): void {
-    for (const peer of this.#peers) peer.expect(earliestReplyAt, this.#failureTimeoutMs);
+  expectRepliesFromAll(earliestReplyAt: Millis): void {
+    for (const peer of this.#peers) peer.expectReply(earliestReplyAt, this.#failureTimeoutMs);
     this.#checkAt = Math.min(this.#checkAt, this.#nextCheckAt());
   }
 
@@ -251,8 +251,8 @@ export class FailureDetector {
    */
   expectMonitoredOnly(): void {
     for (const [p, peer] of this.#peers.entries()) {
-      if (!peer.isExpected) continue;
-      peer.isExpected = false;
+      if (!peer.isReplyExpected) continue;
+      peer.isReplyExpected = false;
       if (!this.#monitored.includes(p)) peer.isSilent = false;
     }
   }
@@ -299,9 +299,9 @@ export class FailureDetector {
   trackContact(isViewStable: boolean, now: Millis): void {
     if (isViewStable && now >= this.#staleUntil && !this.isAnySuspected) {
       const heardAt = Math.min(now, ...this.#monitored.map((p) => this.#peers[p]!.receivedAt));
-      this.contactAt = Math.max(this.contactAt, heardAt);
+      this.lastContactAt = Math.max(this.lastContactAt, heardAt);
     }
-    if (now - this.contactAt >= this.#recentContactMs) return;
+    if (now - this.lastContactAt >= this.#recentContactMs) return;
     for (const peer of this.#peers) peer.diedInContact = peer.isDead;
   }
 
@@ -338,8 +338,8 @@ export class FailureDetector {
   }
 
   #expectsDatagramFrom(p: ProcessId): boolean {
-    const { isExpected, isPinged } = this.#peers[p]!;
-    return this.#monitored.includes(p) || isExpected || isPinged;
+    const { isReplyExpected, isPinged } = this.#peers[p]!;
+    return this.#monitored.includes(p) || isReplyExpected || isPinged;
   }
 
   #nextCheckAt(): Millis {
@@ -375,7 +375,7 @@ class PeerState {
 
   /** Whether this detector has timed the member out. */
   isSilent = false;
-  isReported = false;
+  isSuspectedByOthers = false;
   /** Since when the member seems to have crashed; Infinity if it doesn't. */
   crashSuspectedAt: Millis = Infinity;
   isDead = false;
@@ -391,7 +391,7 @@ class PeerState {
   /** Since when the member has continuously reported that it has no quorum. */
   lacksQuorumSince: Millis = Infinity;
   /** Whether the member owes a reply in a view change. */
-  isExpected = false;
+  isReplyExpected = false;
   /** Whether the member has been pinged and hasn't replied. */
   isPinged = false;
 
@@ -408,7 +408,7 @@ class PeerState {
   }
 
   get isSuspected(): boolean {
-    return this.isUnreachable || this.isReported;
+    return this.isUnreachable || this.isSuspectedByOthers;
   }
 
   recordHeartbeat(failureTimeoutMs: Millis, now: Millis): void {
@@ -419,7 +419,7 @@ class PeerState {
     this.#deviationMs += (Math.abs(intervalMs - this.#meanIntervalMs) - this.#deviationMs) / 4;
     this.#meanIntervalMs += (intervalMs - this.#meanIntervalMs) / 8;
     this.#silentSince = Math.max(now, this.#silentSince);
-    this.isSilent = this.isReported = this.isPinged = false;
+    this.isSilent = this.isSuspectedByOthers = this.isPinged = false;
     this.receivedAt = now;
     this.refute(failureTimeoutMs, now);
   }
@@ -447,10 +447,12 @@ class PeerState {
     this.#silentSince = now; // The timeout starts now, since no heartbeat was expected before.
   }
 
-  expect(earliestReplyAt: Millis, failureTimeoutMs: Millis): void {
-    if (this.isExpected) return;
-    this.isExpected = true;
-    const reductionMs = this.isReported ? failureTimeoutMs * (1 - REPORTED_TIMEOUT_FRACTION) : 0;
+  expectReply(earliestReplyAt: Millis, failureTimeoutMs: Millis): void {
+    if (this.isReplyExpected) return;
+    this.isReplyExpected = true;
+    const reductionMs = this.isSuspectedByOthers
+      ? failureTimeoutMs * (1 - REPORTED_TIMEOUT_FRACTION)
+      : 0;
     this.#silentSince = Math.max(this.#silentSince, earliestReplyAt - reductionMs);
   }
 

@@ -34,7 +34,7 @@ export interface FlushOutbox {
 interface SegmentRequest {
   readonly from: ProcessId;
   readonly transfer: Transfer;
-  heardAt: Millis;
+  lastFrameAt: Millis;
   readonly retryTimer: RetryTimer;
 }
 
@@ -68,7 +68,7 @@ export class Flush {
     this.#process = process;
     this.#fragmentBytes = fragmentBytes;
     this.#outbox = outbox;
-    this.#heldSeqs = [...process.held];
+    this.#heldSeqs = [...process.heldSeqs];
   }
 
   /** Returns the segments received since the freeze that belong to the view. */
@@ -80,7 +80,7 @@ export class Flush {
    * Returns whether all segments up to the cut have been received. If not, requests them from one
    * source at a time.
    */
-  obtain(
+  fetchUpToCut(
     cut: readonly number[],
     sources: readonly ProcessId[],
     roundTripMs: Millis,
@@ -90,7 +90,7 @@ export class Flush {
     const request = this.#request;
     const isPending = request !== null && sources.includes(request.from);
     const timeoutMs = SOURCE_TIMEOUT_MS + 4 * roundTripMs;
-    if (isPending && now < request.heardAt + timeoutMs) return false;
+    if (isPending && now < request.lastFrameAt + timeoutMs) return false;
     const otherSources = sources.filter((p) => p !== this.#self);
     if (otherSources.length === 0) return false;
     this.#endRequest();
@@ -104,7 +104,7 @@ export class Flush {
     this.#request = {
       from,
       transfer: this.#openTransfer(run, from, this.#self, null),
-      heardAt: now,
+      lastFrameAt: now,
       retryTimer: new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS),
     };
     return false;
@@ -131,14 +131,16 @@ export class Flush {
   /** Handles a frame of a transfer. Returns undefined if no transfer has this run number. */
   receive(run: number, frame: Frame, now: Millis): boolean | undefined {
     const transfer = this.#transfers().find((candidate) => candidate.run === run);
-    if (this.#request !== null && this.#request.transfer === transfer) this.#request.heardAt = now;
+    if (this.#request !== null && this.#request.transfer === transfer) {
+      this.#request.lastFrameAt = now;
+    }
     return transfer?.receive(frame, now);
   }
 
   /** When to call `tick` next. */
   get deadline(): Millis {
     const transfers = this.#transfers().map(({ deadline }) => deadline);
-    return Math.min(this.#request?.retryTimer.at ?? Infinity, ...transfers);
+    return Math.min(this.#request?.retryTimer.dueAt ?? Infinity, ...transfers);
   }
 
   /** Drives the transfers, and repeats the outstanding request. */
@@ -146,13 +148,13 @@ export class Flush {
     for (const transfer of this.#transfers()) if (transfer.deadline <= now) transfer.tick(now);
     if (this.#request === null) return;
     const { from, transfer, retryTimer } = this.#request;
-    if (transfer.received !== null) {
-      for (const part of transfer.received) {
+    if (transfer.receivedParts !== null) {
+      for (const part of transfer.receivedParts) {
         const segment = decodeSegmentPart(part, this.#view.members.length);
         if (segment !== null) this.#accept(segment); // If a segment is still missing, another member is asked.
       }
       this.#endRequest();
-    } else if (retryTimer.due(now)) {
+    } else if (retryTimer.fireIfDue(now)) {
       this.#outbox.sendViewMessage(from, { type: "want", run: transfer.run, held: this.#heldSeqs });
     }
   }

@@ -6,33 +6,33 @@ import type { ViewSyncGroup } from "./view_sync_group.ts";
 /** Cumulative counters. */
 export interface GroupCounts {
   /** The messages multicast and delivered. */
-  readonly multicast: number;
-  readonly delivered: number;
+  readonly multicastCount: number;
+  readonly deliveredCount: number;
   /** The segments retransmitted. */
-  readonly resent: number;
+  readonly retransmittedCount: number;
 }
 
 /** The counters and the current gauges. */
 export interface GroupStats extends GroupCounts {
   /** The number and the size of the current view; 0 without one. */
-  readonly view: number;
-  readonly members: number;
+  readonly viewNumber: number;
+  readonly memberCount: number;
   /** Whether this process is in no view, or in a view without a quorum. */
-  readonly isCutOff: boolean;
+  readonly hasNoQuorum: boolean;
   /** The messages that can't be delivered yet. */
-  readonly waiting: number;
+  readonly undeliveredCount: number;
   /** The network paths to the other members. */
   readonly paths: readonly MemberPath[];
 }
 
 export const EMPTY_GROUP_STATS: GroupStats = {
-  multicast: 0,
-  delivered: 0,
-  resent: 0,
-  view: 0,
-  members: 0,
-  isCutOff: false,
-  waiting: 0,
+  multicastCount: 0,
+  deliveredCount: 0,
+  retransmittedCount: 0,
+  viewNumber: 0,
+  memberCount: 0,
+  hasNoQuorum: false,
+  undeliveredCount: 0,
   paths: [],
 };
 
@@ -41,24 +41,24 @@ export function collectGroupStats(
   group: Pick<
     ViewSyncGroup,
     | "view"
-    | "isCutOff"
+    | "hasNoQuorum"
     | "multicastCount"
     | "deliveredCount"
-    | "retransmitted"
+    | "retransmittedCount"
     | "undeliveredCount"
     | "paths"
   >,
   earlierCounts: GroupCounts = EMPTY_GROUP_STATS,
 ): GroupStats {
-  const { view, isCutOff: hasNoQuorum, paths } = group;
+  const { view, hasNoQuorum, paths } = group;
   return {
-    view: view?.number ?? 0,
-    members: view?.members.length ?? 0,
-    isCutOff: hasNoQuorum,
-    multicast: earlierCounts.multicast + group.multicastCount,
-    delivered: earlierCounts.delivered + group.deliveredCount,
-    resent: earlierCounts.resent + group.retransmitted,
-    waiting: group.undeliveredCount,
+    viewNumber: view?.number ?? 0,
+    memberCount: view?.members.length ?? 0,
+    hasNoQuorum,
+    multicastCount: earlierCounts.multicastCount + group.multicastCount,
+    deliveredCount: earlierCounts.deliveredCount + group.deliveredCount,
+    retransmittedCount: earlierCounts.retransmittedCount + group.retransmittedCount,
+    undeliveredCount: group.undeliveredCount,
     paths,
   };
 }

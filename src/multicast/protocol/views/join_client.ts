@@ -30,7 +30,7 @@ export class JoinClient {
 
   /** When to call `tick` next. */
   get deadline(): Millis {
-    return this.contacts.length > 0 ? this.#retryTimer.at : Infinity;
+    return this.contacts.length > 0 ? this.#retryTimer.dueAt : Infinity;
   }
 
   /** Starts sending requests to these contacts, which must not include this process. */
@@ -52,7 +52,7 @@ export class JoinClient {
 
   /** Sends the requests if they are due. */
   tick(now: Millis, send: (to: Member, body: ViewMessageBody) => void): void {
-    if (this.contacts.length === 0 || !this.#retryTimer.due(now)) return;
+    if (this.contacts.length === 0 || !this.#retryTimer.fireIfDue(now)) return;
     const body: ViewMessageBody = {
       type: "join",
       heard: [...this.#forwardingMarker, ...this.#answeredIds],

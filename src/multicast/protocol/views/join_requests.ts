@@ -29,7 +29,7 @@ interface CurrentView {
 
 interface JoinRequest {
   readonly member: Member;
-  readonly heard: ReadonlySet<number>;
+  readonly answeredIds: ReadonlySet<number>;
   readonly requestedAt: Millis;
 }
 
@@ -81,7 +81,7 @@ export class JoinRequests {
         (other.name === member.name || !isForwarded(member, answeredIds));
       if (isPredecessor) this.#requests.delete(other.id); // Replies no longer reach the earlier process.
     }
-    this.#requests.set(member.id, { member, heard: new Set(answeredIds), requestedAt: now });
+    this.#requests.set(member.id, { member, answeredIds: new Set(answeredIds), requestedAt: now });
   }
 
   withdraw({ id }: Member): void {
@@ -122,7 +122,7 @@ export class JoinRequests {
   }
 
   /** Returns the processes whose requests haven't expired. */
-  pending(now: Millis): Member[] {
+  pendingJoiners(now: Millis): Member[] {
     for (const [id, { requestedAt }] of this.#requests) {
       if (now - requestedAt > REQUEST_TTL_MS) this.#requests.delete(id);
     }
@@ -133,9 +133,9 @@ export class JoinRequests {
    * Returns the joiners that all these members have answered. A joiner that only some members can
    * reach would be excluded again immediately.
    */
-  admissible(members: readonly Member[], now: Millis): Member[] {
-    return this.pending(now).filter((member) => {
-      const { heard: answeredIds } = this.#requests.get(member.id)!;
+  admissibleJoiners(members: readonly Member[], now: Millis): Member[] {
+    return this.pendingJoiners(now).filter((member) => {
+      const { answeredIds } = this.#requests.get(member.id)!;
       return members.every(({ id }) => answeredIds.has(id)) &&
         !members.some((other) => isSameMember(other, member));
     });

@@ -45,13 +45,13 @@ export class StateTransfers {
   }
 
   /** The state, once a joiner has received all of it; otherwise null. */
-  get received(): GroupState | null {
-    const parts = this.#transfers[0]?.received ?? null;
+  get receivedState(): GroupState | null {
+    const parts = this.#transfers[0]?.receivedParts ?? null;
     return parts === null ? null : decodeStateParts(parts);
   }
 
-  get receivedCount(): number {
-    return this.#transfers[0]?.receivedCount ?? 0;
+  get receivedPartCount(): number {
+    return this.#transfers[0]?.receivedPartCount ?? 0;
   }
 
   /** When to call `tick` next. */

@@ -40,8 +40,8 @@ export class Transfer {
     this.#process = new GroupProcess({ self, size: 2, order: "fifo", fragmentBytes, isReady }, {
       send: (to, frame) => frameOutbox.send(to, frame),
       multicast: (frame) => frameOutbox.multicast(frame),
-      multicasted: () => {},
-      received: () => {},
+      onMulticast: () => {},
+      onReceive: () => {},
       deliver: (sender, _seq, _time, payload) => {
         if (sender === PROVIDER && parts === null) this.#receivedParts.push(payload);
       },
@@ -50,22 +50,22 @@ export class Transfer {
 
   /** Whether both ends know that all parts have arrived. */
   get isComplete(): boolean {
-    return this.#process.complete;
+    return this.#process.areAllFinished;
   }
 
   /** All parts, once they have arrived; null before that, and at the provider. */
-  get received(): readonly Uint8Array[] | null {
-    return this.#parts === null && this.#process.finished ? this.#receivedParts : null;
+  get receivedParts(): readonly Uint8Array[] | null {
+    return this.#parts === null && this.#process.isFinished ? this.#receivedParts : null;
   }
 
-  get receivedCount(): number {
+  get receivedPartCount(): number {
     return this.#receivedParts.length;
   }
 
   /** When to call `tick` next. */
   get deadline(): Millis {
-    const { state, writable, deadline } = this.#process;
-    return state === "running" && (writable || this.#nextPart.done) ? -Infinity : deadline;
+    const { state, isWritable, deadline } = this.#process;
+    return state === "running" && (isWritable || this.#nextPart.done) ? -Infinity : deadline;
   }
 
   receive(frame: Frame, now: Millis): boolean {
@@ -77,7 +77,7 @@ export class Transfer {
     const process = this.#process;
     process.tick(now);
     if (process.state !== "running") return;
-    while (!this.#nextPart.done && process.writable) {
+    while (!this.#nextPart.done && process.isWritable) {
       process.multicast(this.#nextPart.value, now);
       this.#nextPart = this.#parts!.next();
     }

@@ -16,55 +16,55 @@ const SEGMENT_HEADER_BYTES = 9;
 /** A group's state at the boundary of a view. */
 export interface GroupState {
   /** The number of delivered messages of each process, by ID. */
-  readonly delivered: ReadonlyMap<number, number>;
+  readonly deliveredCounts: ReadonlyMap<number, number>;
   /**
    * The counts that are higher in the application's state than in the group. In `fifo` and `causal`
    * order, a provider that was once excluded may already have delivered messages that the group
    * will deliver only later.
    */
-  readonly ahead?: ReadonlyMap<number, number>;
+  readonly aheadCounts?: ReadonlyMap<number, number>;
   /** The application's serialized state. */
-  readonly application: Uint8Array;
+  readonly applicationState: Uint8Array;
 }
 
 /** Returns the number of delivered messages of each member, by position. */
 export function deliveredByPosition(
   members: readonly Member[],
-  { delivered }: GroupState,
+  { deliveredCounts }: GroupState,
 ): number[] {
-  return members.map(({ id }) => delivered.get(id) ?? 0);
+  return members.map(({ id }) => deliveredCounts.get(id) ?? 0);
 }
 
 export function* encodeStateParts(
-  { delivered, ahead, application }: GroupState,
+  { deliveredCounts, aheadCounts, applicationState }: GroupState,
 ): Generator<Uint8Array> {
   // A sender with an ahead count has two entries. Earlier releases read only the second.
-  const aheadEntries = [...ahead ?? []];
-  const zeroEntries = aheadEntries.filter(([id]) => !delivered.has(id)).map((
+  const aheadEntries = [...aheadCounts ?? []];
+  const zeroEntries = aheadEntries.filter(([id]) => !deliveredCounts.has(id)).map((
     [id],
   ): [number, number] => [id, 0]);
-  yield writePositions([...aheadEntries, ...delivered, ...zeroEntries]);
-  for (let offset = 0; offset < application.length; offset += PART_BYTES) {
-    yield application.subarray(offset, offset + PART_BYTES);
+  yield writePositions([...aheadEntries, ...deliveredCounts, ...zeroEntries]);
+  for (let offset = 0; offset < applicationState.length; offset += PART_BYTES) {
+    yield applicationState.subarray(offset, offset + PART_BYTES);
   }
 }
 
 export function decodeStateParts(
   [countsPart, ...applicationParts]: readonly Uint8Array[],
 ): GroupState {
-  const delivered = new Map<number, number>();
-  const ahead = new Map<number, number>();
+  const deliveredCounts = new Map<number, number>();
+  const aheadCounts = new Map<number, number>();
   // If the part was truncated, only whole positions count.
   for (let i = 0; countsPart !== undefined && i + 1 <= positionCount(countsPart); i++) {
     const id = processAt(countsPart, i);
-    if (delivered.has(id)) ahead.set(id, delivered.get(id)!);
-    delivered.set(id, seqAt(countsPart, i));
+    if (deliveredCounts.has(id)) aheadCounts.set(id, deliveredCounts.get(id)!);
+    deliveredCounts.set(id, seqAt(countsPart, i));
   }
   const sizeBytes = sumBy(applicationParts, (part) => part.length);
   return {
-    delivered,
-    ...(ahead.size > 0 && { ahead }),
-    application: concatBytes(applicationParts, sizeBytes),
+    deliveredCounts,
+    ...(aheadCounts.size > 0 && { aheadCounts }),
+    applicationState: concatBytes(applicationParts, sizeBytes),
   };
 }
 

@@ -22,11 +22,11 @@ import { RetryTimer } from "../../../base/backoff.ts";
 import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../../base/process.ts";
 import { sum } from "../../../base/sum.ts";
 import { isQuorum, positionOf, type Successor, type View } from "./view.ts";
-import type { Accepted, Frozen, ViewMessageBody } from "./view_messages.ts";
+import type { AcceptedProposal, FrozenPromise, ViewMessageBody } from "./view_messages.ts";
 import { hasBrokenLink } from "./view_proposal.ts";
 
 /** The state that a member reports when it freezes. */
-export type FrozenState = Pick<Frozen, "held" | "time" | "unheard" | "hasState">;
+export type FrozenState = Pick<FrozenPromise, "held" | "time" | "unheard" | "hasState">;
 
 /** What a view change needs from its member. The methods must not call back into it. */
 export interface ViewChangeContext {
@@ -37,18 +37,18 @@ export interface ViewChangeContext {
   /**
    * Returns a new proposal, given the promises of the reachable members; null if none is possible.
    */
-  plan(promises: ReadonlyMap<ProcessId, Frozen>): Successor | null;
+  planProposal(promises: ReadonlyMap<ProcessId, FrozenPromise>): Successor | null;
   /**
    * Returns whether this member has all segments up to the cut. If not, requests them from
    * `sources`.
    */
-  obtain(successor: Successor, sources: readonly ProcessId[], now: Millis): boolean;
+  fetchUpToCut(successor: Successor, sources: readonly ProcessId[], now: Millis): boolean;
   /** Whether these survivors may continue as a minority, all other members being dead. */
   mayContinue(survivors: readonly ProcessId[]): boolean;
 }
 
 /** The part of the failure detector that a coordinator consults. */
-export interface Suspicions {
+export interface FailureDetectorView {
   /** Whether p seems to have crashed, or is proven dead. */
   hasCrashed(p: ProcessId): boolean;
   /** Whether p is proven dead. */
@@ -71,18 +71,18 @@ export class ViewChange {
   readonly #view: View;
   readonly #self: ProcessId;
   readonly #context: ViewChangeContext;
-  readonly #detector: Suspicions;
+  readonly #detector: FailureDetectorView;
   /** The highest ballot seen. Lower ones are ignored. */
   #promisedBallot = 0;
-  #acceptedProposal: Accepted | null = null;
+  #acceptedProposal: AcceptedProposal | null = null;
   /**
    * The proposal that this member will accept once it has the segments up to the cut, and its
    * proposer.
    */
-  #pendingProposal: (Accepted & { readonly from: ProcessId }) | null = null;
+  #pendingProposal: (AcceptedProposal & { readonly from: ProcessId }) | null = null;
   /** This member's own ballot, while it coordinates; 0 otherwise. */
   #ownBallot = 0;
-  readonly #promises = new Map<ProcessId, Frozen>();
+  readonly #promises = new Map<ProcessId, FrozenPromise>();
   /** The number of promises at the last check, and when it last changed. */
   #promiseCount = 0;
   #promiseCountChangedAt: Millis = -Infinity;
@@ -96,11 +96,16 @@ export class ViewChange {
   readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
 
   /** The decision; null until this member learns it. */
-  decided: Successor | null = null;
+  decision: Successor | null = null;
   /** Whether this member made the decision, and so has to announce it. */
   isDecider = false;
 
-  constructor(view: View, self: ProcessId, context: ViewChangeContext, detector: Suspicions) {
+  constructor(
+    view: View,
+    self: ProcessId,
+    context: ViewChangeContext,
+    detector: FailureDetectorView,
+  ) {
     this.#view = view;
     this.#self = self;
     this.#context = context;
@@ -113,11 +118,12 @@ export class ViewChange {
 
   /** Whether this member's ballot is the highest that it knows of. */
   get isCoordinating(): boolean {
-    return this.#ownBallot > 0 && this.#ownBallot === this.#promisedBallot && this.decided === null;
+    return this.#ownBallot > 0 && this.#ownBallot === this.#promisedBallot &&
+      this.decision === null;
   }
 
   /** The members whose replies the coordinator is waiting for. */
-  get awaited(): ProcessId[] {
+  get awaitedMembers(): ProcessId[] {
     if (!this.isCoordinating) return [];
     const responders = this.#proposal === null ? this.#promises : this.#acceptors;
     return this.#memberPositions().filter((p) => !responders.has(p));
@@ -125,12 +131,12 @@ export class ViewChange {
 
   /** When to call `tick` next. */
   get deadline(): Millis {
-    return this.isCoordinating ? this.#retryTimer.at : Infinity;
+    return this.isCoordinating ? this.#retryTimer.dueAt : Infinity;
   }
 
   /** Starts coordinating, with a ballot above all that this member has seen. */
   start(): void {
-    if (this.decided !== null) return;
+    if (this.decision !== null) return;
     const round = Math.floor(this.#promisedBallot / BALLOTS_PER_ROUND) + 1;
     this.#ownBallot = round * BALLOTS_PER_ROUND + this.#self;
     this.#promises.clear();
@@ -142,10 +148,10 @@ export class ViewChange {
 
   /** Handles a message from another member of this view. */
   receive(from: ProcessId, body: ViewMessageBody): void {
-    if (this.decided !== null) {
+    if (this.decision !== null) {
       const isRequest = body.type === "freeze" || body.type === "propose";
       if (isRequest) {
-        this.#context.sendViewMessage(from, { type: "decided", successor: this.decided });
+        this.#context.sendViewMessage(from, { type: "decided", successor: this.decision });
       }
       return;
     }
@@ -169,7 +175,7 @@ export class ViewChange {
 
   /** Records a decision that another process has announced. */
   learn(successor: Successor): void {
-    this.decided ??= successor;
+    this.decision ??= successor;
   }
 
   /**
@@ -181,12 +187,12 @@ export class ViewChange {
     if (!this.isCoordinating) return;
     if (this.#proposal === null) this.#propose(now);
     if (this.#proposal !== null && this.isDecided(this.#proposal)) {
-      this.decided = this.#proposal;
+      this.decision = this.#proposal;
       this.isDecider = true;
       return;
     }
     if (this.#isProposalOutdated) this.start();
-    if (!this.#retryTimer.due(now)) return;
+    if (!this.#retryTimer.fireIfDue(now)) return;
     const body = this.#currentRequest();
     for (const p of this.#memberPositions()) {
       if (p !== this.#self) this.#context.sendViewMessage(p, body);
@@ -215,13 +221,13 @@ export class ViewChange {
     return true;
   }
 
-  #freeze(ballot: number): Frozen {
+  #freeze(ballot: number): FrozenPromise {
     const state = this.#context.freeze();
     this.#promisedBallot = ballot;
     return { type: "frozen", ballot, ...state, accepted: this.#acceptedProposal };
   }
 
-  #receiveProposal(proposal: Accepted & { readonly from: ProcessId }): void {
+  #receiveProposal(proposal: AcceptedProposal & { readonly from: ProcessId }): void {
     if (this.#rejectIfOutbid(proposal.from, proposal.ballot)) return;
     this.#context.freeze();
     this.#promisedBallot = proposal.ballot;
@@ -233,10 +239,10 @@ export class ViewChange {
    * later obtain them from the acceptors.
    */
   #acceptPending(now: Millis): void {
-    if (this.#pendingProposal === null || this.decided !== null) return;
+    if (this.#pendingProposal === null || this.decision !== null) return;
     const { from, ballot, successor } = this.#pendingProposal;
     if (ballot < this.#promisedBallot) this.#pendingProposal = null;
-    else if (this.#context.obtain(successor, [from], now)) {
+    else if (this.#context.fetchUpToCut(successor, [from], now)) {
       this.#acceptedProposal = { ballot, successor };
       this.#pendingProposal = null;
       this.#context.sendViewMessage(from, { type: "accept", ballot });
@@ -257,20 +263,20 @@ export class ViewChange {
       if (hasBrokenLink(this.#promises)) this.#retryTimer.restart();
     }
     if (!this.hasQuorum(this.#promises)) return;
-    if (this.awaited.some((p) => !this.#detector.isUnreachable(p))) return;
+    if (this.awaitedMembers.some((p) => !this.#detector.isUnreachable(p))) return;
     // Just after a partition heals, some members still consider each other unreachable. Wait for
     // their updated promises.
     if (
       now < this.#promiseCountChangedAt + 3 * this.#detector.heartbeatMs &&
       hasBrokenLink(this.#promises)
     ) return;
-    const successor = this.choose(this.#promises);
+    const successor = this.chooseProposal(this.#promises);
     if (successor === null) return;
     // Prefer the members that have accepted the proposal, then those with the most segments.
     const sources = [...this.#promises].sort(([, a], [, b]) =>
       (b.accepted?.ballot ?? 0) - (a.accepted?.ballot ?? 0) || sum(b.held) - sum(a.held)
     ).map(([p]) => p);
-    if (!this.#context.obtain(successor, sources, now)) return;
+    if (!this.#context.fetchUpToCut(successor, sources, now)) return;
     if (this.#highestAccepted(this.#promises) === null) this.#ownValueBallot = this.#ownBallot;
     this.#proposal = successor;
     this.#acceptedProposal = { ballot: this.#ownBallot, successor };
@@ -279,13 +285,13 @@ export class ViewChange {
   }
 
   /** Returns the value to propose: one that may already have been decided, or else a new one. */
-  protected choose(promises: ReadonlyMap<ProcessId, Frozen>): Successor | null {
-    return this.#highestAccepted(promises)?.successor ?? this.#context.plan(promises);
+  protected chooseProposal(promises: ReadonlyMap<ProcessId, FrozenPromise>): Successor | null {
+    return this.#highestAccepted(promises)?.successor ?? this.#context.planProposal(promises);
   }
 
   /** Returns the accepted proposal that may have been decided, or null. */
-  #highestAccepted(promises: ReadonlyMap<ProcessId, Frozen>): Accepted | null {
-    const accepted = [...promises.values()].reduce<Accepted | null>(
+  #highestAccepted(promises: ReadonlyMap<ProcessId, FrozenPromise>): AcceptedProposal | null {
+    const accepted = [...promises.values()].reduce<AcceptedProposal | null>(
       (highest, { accepted: candidate }) =>
         (candidate?.ballot ?? 0) > (highest?.ballot ?? 0) ? candidate : highest,
       null,

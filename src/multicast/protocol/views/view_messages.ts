@@ -10,13 +10,13 @@ import type { ProcessId } from "../../../base/process.ts";
 import type { Member, Successor } from "./view.ts";
 
 /** A proposal that a member has accepted, and its ballot. */
-export interface Accepted {
+export interface AcceptedProposal {
   readonly ballot: number;
   readonly successor: Successor;
 }
 
 /** A Paxos promise, with the state in which the member has frozen. */
-export interface Frozen {
+export interface FrozenPromise {
   readonly type: "frozen";
   /** The promised ballot. */
   readonly ballot: number;
@@ -24,7 +24,7 @@ export interface Frozen {
   readonly held: readonly number[];
   /** The sender's logical clock. */
   readonly time: number;
-  readonly accepted: Accepted | null;
+  readonly accepted: AcceptedProposal | null;
   /**
    * The positions of the members that the sender can't reach. The name is fixed by the wire format.
    */
@@ -49,7 +49,7 @@ export type ViewMessageBody =
   }
   /** Paxos prepare: freeze in this view, and reply with `frozen`. */
   | { readonly type: "freeze"; readonly ballot: number }
-  | Frozen
+  | FrozenPromise
   /** Paxos accept request. */
   | { readonly type: "propose"; readonly ballot: number; readonly successor: Successor }
   /** Paxos accepted. */

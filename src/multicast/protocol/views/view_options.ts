@@ -4,12 +4,12 @@ import type { Millis, Order } from "../../../base/process.ts";
 import type { GroupOutbox } from "../frame.ts";
 import { type GroupOptions, GroupProcess } from "../group_process.ts";
 import type { GroupLimits } from "../limits.ts";
-import type { PathOptions } from "../limits.ts";
+import type { NetworkPathOptions } from "../limits.ts";
 import type { Member } from "./view.ts";
 import { ViewChange } from "./view_change.ts";
 import { planSuccessor } from "./view_proposal.ts";
 
-export interface ViewOptions extends Omit<PathOptions, "fragmentBytes"> {
+export interface ViewOptions extends Omit<NetworkPathOptions, "fragmentBytes"> {
   readonly order: Order;
   /** Returns the maximum fragment size for a group of this size. */
   readonly fragmentBytes: (groupSize: number) => number;
@@ -36,17 +36,17 @@ export interface Minority {
   /** The members that are proven dead. */
   readonly dead: readonly Member[];
   /** The dead members that may have continued without the survivors before they died. */
-  readonly deadAfterGap: readonly Member[];
+  readonly deadAfterContactLoss: readonly Member[];
 }
 
 /** Factories for the components of a view. The simulator replaces them to plant bugs. */
-export interface ViewParts {
+export interface ViewFactories {
   makeProcess(options: GroupOptions, outbox: GroupOutbox): GroupProcess;
   makeViewChange(...args: ConstructorParameters<typeof ViewChange>): ViewChange;
   planSuccessor: typeof planSuccessor;
 }
 
-export const VIEW_PARTS: ViewParts = {
+export const DEFAULT_VIEW_FACTORIES: ViewFactories = {
   makeProcess: (options, outbox) => new GroupProcess(options, outbox),
   makeViewChange: (...args) => new ViewChange(...args),
   planSuccessor,

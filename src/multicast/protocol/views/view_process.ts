@@ -7,7 +7,7 @@ import type { Millis, ProcessId } from "../../../base/process.ts";
 import { type Frame, FrameKind, type FrameOutbox, type GroupOutbox } from "../frame.ts";
 import { GroupProcess } from "../group_process.ts";
 import { CoordinatorTimer } from "./coordinator_timer.ts";
-import { FailureDetector, FIRST_HEARTBEAT_MS } from "./failure_detector.ts";
+import { FailureDetector, NEW_MEMBER_GRACE_MS } from "./failure_detector.ts";
 import { Flush } from "./flush.ts";
 import type { JoinRequests } from "./join_requests.ts";
 import { StateTransfers } from "./state_transfers.ts";
@@ -22,7 +22,7 @@ import {
 } from "./view.ts";
 import { coordinatorOf, type FrozenState, ViewChange } from "./view_change.ts";
 import type { ViewMessageBody } from "./view_messages.ts";
-import type { Minority, ViewOptions, ViewParts } from "./view_options.ts";
+import type { Minority, ViewFactories, ViewOptions } from "./view_options.ts";
 
 /** A freeze that lasts this long without a quorum is reported. */
 const NO_QUORUM_TIMEOUT_MS: Millis = 1000;
@@ -41,11 +41,11 @@ export interface ViewStart {
   /**
    * The number of messages already received from each member, by position. They may be sent again.
    */
-  readonly received: readonly number[];
+  readonly receivedCounts: readonly number[];
   /** The longest round-trip time known from the previous view. */
   readonly roundTripMs: Millis;
   /** When this process was last in contact with its group. */
-  readonly contactAt: Millis;
+  readonly lastContactAt: Millis;
 }
 
 /** The outbox of a view. Its methods must not call back into the view. */
@@ -59,8 +59,8 @@ export interface ViewOutbox {
   /**
    * As in `GroupOutbox`, but `sender` is a member ID, and `seq` counts its messages over all views.
    */
-  multicasted(seq: number, time: number, sizeBytes: number): void;
-  received(sender: number, seq: number, time: number): void;
+  onMulticast(seq: number, time: number, sizeBytes: number): void;
+  onReceive(sender: number, seq: number, time: number): void;
   deliver(sender: number, seq: number, time: number, payload: Uint8Array): void;
 }
 
@@ -122,10 +122,10 @@ export class ViewProcess implements GroupOutbox {
     view: View,
     self: ProcessId,
     options: ViewOptions,
-    { time, state, received, roundTripMs, contactAt: lastContactAt }: ViewStart,
+    { time: initialTime, state, receivedCounts, roundTripMs, lastContactAt }: ViewStart,
     joinRequests: JoinRequests,
     outbox: ViewOutbox,
-    factories: ViewParts,
+    factories: ViewFactories,
     now: Millis,
   ) {
     this.view = view;
@@ -141,12 +141,12 @@ export class ViewProcess implements GroupOutbox {
       mayContinue = () => false,
     } = options;
     this.#mayContinue = mayContinue;
-    const { datagramBytes, largerDatagrams, isLocal } = options;
+    const { datagramBytes, largerDatagramSizes, isLocal } = options;
     const size = view.members.length;
     const sendViewMessage = (to: ProcessId, body: ViewMessageBody) =>
       outbox.sendViewMessage(to, body);
     const isNew = (p: ProcessId) => view.number === 1 || state === null || view.joiners.includes(p);
-    const initialGraceMs = view.members.map((_, p) => isNew(p) ? FIRST_HEARTBEAT_MS : roundTripMs);
+    const initialGraceMs = view.members.map((_, p) => isNew(p) ? NEW_MEMBER_GRACE_MS : roundTripMs);
     this.#detector = new FailureDetector(
       self,
       initialGraceMs,
@@ -154,16 +154,16 @@ export class ViewProcess implements GroupOutbox {
       sendViewMessage,
       now,
     );
-    this.#detector.contactAt = lastContactAt;
+    this.#detector.lastContactAt = lastContactAt;
     this.#coordinatorTimer = new CoordinatorTimer(self, this.#detector);
     this.#viewChange = factories.makeViewChange(view, self, {
       sendViewMessage,
       freeze: () => this.#freeze(),
-      plan: (promises) => {
+      planProposal: (promises) => {
         const present = [...promises.keys()].map((p) => view.members[p]!);
         // Admit no joiners during a state transfer, since each view change restarts it.
         const allHaveState = [...promises.values()].every(({ hasState }) => hasState);
-        const joiners = allHaveState ? joinRequests.admissible(present, this.#now) : [];
+        const joiners = allHaveState ? joinRequests.admissibleJoiners(present, this.#now) : [];
         const chooseCut = order === "lamport" ? Math.min : Math.max;
         const departures = {
           leaving: [...this.#leavingMembers].filter((p) => p !== self || !this.#areAllLeaving),
@@ -171,7 +171,7 @@ export class ViewProcess implements GroupOutbox {
         };
         return factories.planSuccessor(view, promises, departures, joiners, chooseCut);
       },
-      obtain: (successor, sources, fetchAt) => {
+      fetchUpToCut: (successor, sources, fetchAt) => {
         // In Lamport order all staying members already have the segments up to the cut, so a
         // leaving coordinator needn't fetch them.
         const needsCut = order !== "lamport" || this.#stayingMembers(successor).includes(self);
@@ -181,7 +181,7 @@ export class ViewProcess implements GroupOutbox {
     }, this.#detector);
     this.#deliveredInView = view.members.map(() => 0);
     this.#receivedInView = view.members.map(() => 0);
-    this.#receivedBefore = received;
+    this.#receivedBefore = receivedCounts;
     this.#deliveredBefore = state === null ? null : deliveredByPosition(view.members, state);
     this.isOpen = state !== null;
     this.#memberIds = view.members.map(({ id }) => id);
@@ -193,9 +193,9 @@ export class ViewProcess implements GroupOutbox {
         order,
         limits,
         fragmentBytes: fragmentBytes(size),
-        time,
+        initialTime,
         datagramBytes,
-        largerDatagrams,
+        largerDatagramSizes,
         isLocal,
         hasViewChanges: failureTimeoutMs < Infinity && size > 1,
       },
@@ -207,8 +207,8 @@ export class ViewProcess implements GroupOutbox {
 
   /** The decided successor, once this member has finished its part of the flush; null before. */
   get successor(): Successor | null {
-    const { decided } = this.#viewChange;
-    return decided !== null && this.#isFlushed ? decided : null;
+    const { decision } = this.#viewChange;
+    return decision !== null && this.#isFlushed ? decision : null;
   }
 
   /** Whether this member has the group's state. */
@@ -218,11 +218,11 @@ export class ViewProcess implements GroupOutbox {
 
   /** The number of parts of the state received so far, during a state transfer. */
   get statePartCount(): number {
-    return this.#transfers.receivedCount;
+    return this.#transfers.receivedPartCount;
   }
 
   /** Whether no joiner is waiting for the state from this member. */
-  get isProvided(): boolean {
+  get areTransfersComplete(): boolean {
     return this.#transfers.areComplete;
   }
 
@@ -258,7 +258,7 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** The members that this one or another can't reach. */
-  get suspected(): Member[] {
+  get suspectedMembers(): Member[] {
     return this.view.members.filter((_, p) => this.#detector.isSuspected(p));
   }
 
@@ -270,13 +270,13 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** When this process was last in contact with its group. */
-  get contactAt(): Millis {
-    return this.#detector.contactAt;
+  get lastContactAt(): Millis {
+    return this.#detector.lastContactAt;
   }
 
   /** Whether this member has been frozen for a while, and can't reach a quorum. */
   lacksQuorum(now: Millis): boolean {
-    if (now - this.frozenAt < NO_QUORUM_TIMEOUT_MS || this.#viewChange.decided !== null) {
+    if (now - this.frozenAt < NO_QUORUM_TIMEOUT_MS || this.#viewChange.decision !== null) {
       return false;
     }
     return !this.#canReachQuorum;
@@ -284,7 +284,7 @@ export class ViewProcess implements GroupOutbox {
 
   /** The members that this one waits for. */
   get waitingFor(): ProcessId[] {
-    if (this.frozenAt < Infinity) return this.#viewChange.awaited;
+    if (this.frozenAt < Infinity) return this.#viewChange.awaitedMembers;
     return this.process.waitingFor;
   }
 
@@ -318,7 +318,7 @@ export class ViewProcess implements GroupOutbox {
     }
     const { isCoordinating } = this.#viewChange;
     this.#viewChange.receive(from, body);
-    if (this.#viewChange.isCoordinating || this.#viewChange.decided !== null) return;
+    if (this.#viewChange.isCoordinating || this.#viewChange.decision !== null) return;
     if (body.type !== "outbid") this.#detector.expectMonitoredOnly();
     // Two coordinators may be unable to reach each other. The outbid coordinator gives the other
     // one time to finish, and keeps suspecting the members that haven't replied.
@@ -344,10 +344,10 @@ export class ViewProcess implements GroupOutbox {
    * return null.
    */
   takeDecision(): Successor | null {
-    const { decided, isDecider } = this.#viewChange;
+    const { decision, isDecider } = this.#viewChange;
     if (!isDecider || this.#isDecisionAnnounced) return null;
     this.#isDecisionAnnounced = true;
-    return decided;
+    return decision;
   }
 
   /**
@@ -394,7 +394,7 @@ export class ViewProcess implements GroupOutbox {
   /** Returns the transferred state once it is complete; otherwise null. */
   takeState(): GroupState | null {
     if (this.hasState || this.frozenAt < Infinity) return null;
-    return this.#transfers.received;
+    return this.#transfers.receivedState;
   }
 
   /** Starts delivering from the transferred state, beginning with the buffered messages. */
@@ -402,7 +402,7 @@ export class ViewProcess implements GroupOutbox {
     this.#deliveredBefore = deliveredByPosition(this.view.members, state);
     this.isOpen = this.frozenAt === Infinity;
     for (const { sender, seq, time, payload } of this.#bufferedEvents) {
-      if (payload === null) this.received(sender, seq, time);
+      if (payload === null) this.onReceive(sender, seq, time);
       else this.deliver(sender, seq, time, payload);
     }
     this.#bufferedEvents = [];
@@ -437,7 +437,7 @@ export class ViewProcess implements GroupOutbox {
     for (const p of this.#newSuspects.splice(0)) this.#detector.suspect(p, now);
     if (this.#detector.tick(now)) {
       this.process.collectGarbage();
-      if (this.frozenAt === Infinity) this.#detector.ping(this.process.needed, now);
+      if (this.frozenAt === Infinity) this.#detector.ping(this.process.neededProcesses, now);
       else if (now - this.frozenAt >= NO_QUORUM_TIMEOUT_MS && !this.#viewChange.isCoordinating) {
         // The coordinator may have no quorum, which this member only learns by pinging the suspects
         // itself. If this member has no quorum either, it pings all members, so that it can report
@@ -455,13 +455,13 @@ export class ViewProcess implements GroupOutbox {
     this.#coordinateIfNeeded(now);
     this.#flush?.tick(now);
     this.#viewChange.tick(now);
-    const { decided } = this.#viewChange;
-    this.#isFlushed = decided !== null && this.#isDoneWithView(decided, now);
+    const { decision } = this.#viewChange;
+    this.#isFlushed = decision !== null && this.#isDoneWithView(decision, now);
     this.#transfers.tick(now);
     this.#membershipDueAt = Math.min(
       this.#detector.deadline,
       this.#viewChange.deadline,
-      this.#coordinatorTimer.at,
+      this.#coordinatorTimer.startAt,
       this.#flush?.deadline ?? Infinity,
       this.#transfers.deadline,
     );
@@ -479,13 +479,13 @@ export class ViewProcess implements GroupOutbox {
     }
     // If this member left immediately and its announcement were lost, the others might be too few
     // to learn the decision.
-    if (!this.#isDecisionHandedOver) this.#detector.expectAll(now);
+    if (!this.#isDecisionHandedOver) this.#detector.expectRepliesFromAll(now);
     return this.#isDecisionHandedOver || staying.every((p) => this.#detector.isUnreachable(p));
   }
 
   /** Returns whether this member has all segments up to the cut. If not, requests them. */
   #fetchUpToCut({ cut }: Successor, sources: readonly ProcessId[], now: Millis): boolean {
-    return this.#flush === null || this.#flush.obtain(cut, sources, this.roundTripMs, now);
+    return this.#flush === null || this.#flush.fetchUpToCut(cut, sources, this.roundTripMs, now);
   }
 
   get #canReachQuorum(): boolean {
@@ -505,7 +505,7 @@ export class ViewProcess implements GroupOutbox {
     return {
       survivors: survivors.map((p) => members[p]!),
       dead: members.filter((_, p) => this.#detector.isDead(p)),
-      deadAfterGap: this.#detector.deadAfterGap.map((p) => members[p]!),
+      deadAfterContactLoss: this.#detector.deadAfterContactLoss.map((p) => members[p]!),
     };
   }
 
@@ -518,26 +518,26 @@ export class ViewProcess implements GroupOutbox {
 
   /** Starts coordinating if a view change is needed and no preceding member has started one. */
   #coordinateIfNeeded(now: Millis): void {
-    const { isCoordinating, isFrozen, decided } = this.#viewChange;
+    const { isCoordinating, isFrozen, decision } = this.#viewChange;
     const { roundTripMs } = this;
     // A member that can't reach a quorum would only outbid a coordinator that can.
-    const isNeeded = !isCoordinating && decided === null && (!isFrozen || this.#canReachQuorum) &&
+    const isNeeded = !isCoordinating && decision === null && (!isFrozen || this.#canReachQuorum) &&
       (isFrozen || this.#detector.isAnySuspected || this.#leavingMembers.size > 0 ||
         (this.#mayAdmitJoiners && this.#admissibleJoiners().length > 0));
     if (!this.#coordinatorTimer.shouldStart(isNeeded, roundTripMs, now)) return;
     this.#viewChange.start();
-    this.#detector.expectAll(now + roundTripMs);
+    this.#detector.expectRepliesFromAll(now + roundTripMs);
   }
 
   /** Whether no state transfer is in progress, as far as this member can know. */
   get #mayAdmitJoiners(): boolean {
     const onlyProviderKnows = this.view.joiners.length > 0 && !this.#transfers.isProvider;
-    return this.hasState && this.isProvided && !onlyProviderKnows;
+    return this.hasState && this.areTransfersComplete && !onlyProviderKnows;
   }
 
   #admissibleJoiners(): Member[] {
     const reachable = this.view.members.filter((_, p) => !this.#detector.isUnreachable(p));
-    return this.#joinRequests.admissible(reachable, this.#now);
+    return this.#joinRequests.admissibleJoiners(reachable, this.#now);
   }
 
   /** Whether all reachable members want to leave. One of them then has to stay until last. */
@@ -562,7 +562,7 @@ export class ViewProcess implements GroupOutbox {
         this.#outbox,
       );
     }
-    return { held: process.held, time: process.time, unheard: this.unreachable, hasState };
+    return { held: process.heldSeqs, time: process.time, unheard: this.unreachable, hasState };
   }
 
   // --- GroupOutbox
@@ -578,12 +578,12 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** @ignore */
-  multicasted(seq: number, time: number, sizeBytes: number): void {
-    this.#outbox.multicasted(this.#deliveredBefore![this.self]! + seq, time, sizeBytes);
+  onMulticast(seq: number, time: number, sizeBytes: number): void {
+    this.#outbox.onMulticast(this.#deliveredBefore![this.self]! + seq, time, sizeBytes);
   }
 
   /** @ignore */
-  received(sender: ProcessId, seq: number, time: number): void {
+  onReceive(sender: ProcessId, seq: number, time: number): void {
     this.#receivedInView[sender] = seq;
     if (this.#deliveredBefore === null) {
       this.#bufferedEvents.push({ sender, seq, time, payload: null });
@@ -591,7 +591,7 @@ export class ViewProcess implements GroupOutbox {
     }
     const number = this.#deliveredBefore[sender]! + seq;
     if (number <= this.#receivedBefore[sender]!) return; // Already received in an earlier view.
-    this.#outbox.received(this.#memberIds[sender]!, number, time);
+    this.#outbox.onReceive(this.#memberIds[sender]!, number, time);
   }
 
   /** @ignore */

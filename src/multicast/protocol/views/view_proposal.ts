@@ -4,7 +4,7 @@
 
 import { MAX_GROUP_SIZE, type ProcessId } from "../../../base/process.ts";
 import type { Member, Successor, View } from "./view.ts";
-import type { Frozen } from "./view_messages.ts";
+import type { FrozenPromise } from "./view_messages.ts";
 
 /** The members that can't be in the next view. */
 interface Departures {
@@ -24,7 +24,7 @@ interface Departures {
  */
 export function planSuccessor(
   view: View,
-  promises: ReadonlyMap<ProcessId, Frozen>,
+  promises: ReadonlyMap<ProcessId, FrozenPromise>,
   { leaving, hasCrashed }: Departures,
   joiners: readonly Member[],
   chooseCut: (...held: readonly number[]) => number,
@@ -53,7 +53,7 @@ export function planSuccessor(
 }
 
 /** Whether two of these members can't reach each other. */
-export function hasBrokenLink(promises: ReadonlyMap<ProcessId, Frozen>): boolean {
+export function hasBrokenLink(promises: ReadonlyMap<ProcessId, FrozenPromise>): boolean {
   return [...promises.values()].some(({ unheard }) => unheard.some((p) => promises.has(p)));
 }
 
@@ -62,7 +62,7 @@ export function hasBrokenLink(promises: ReadonlyMap<ProcessId, Frozen>): boolean
  * progress. Of two members that can't reach each other, the one with the state stays, or else the
  * one with fewer broken links. If that leaves no majority, all stay.
  */
-function selectConnected(view: View, promises: ReadonlyMap<ProcessId, Frozen>): ProcessId[] {
+function selectConnected(view: View, promises: ReadonlyMap<ProcessId, FrozenPromise>): ProcessId[] {
   const candidates = [...promises.keys()];
   const isBroken = (p: ProcessId, q: ProcessId) =>
     promises.get(p)!.unheard.includes(q) || promises.get(q)!.unheard.includes(p);

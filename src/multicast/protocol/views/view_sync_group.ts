@@ -37,9 +37,9 @@ import {
   type View,
 } from "./view.ts";
 import type { ViewMessage, ViewMessageBody } from "./view_messages.ts";
-import { type Minority, VIEW_PARTS, type ViewOptions } from "./view_options.ts";
+import { DEFAULT_VIEW_FACTORIES, type Minority, type ViewOptions } from "./view_options.ts";
 import { type ViewOutbox, ViewProcess } from "./view_process.ts";
-import { type Departed, listDepartures, type ViewSyncOutbox } from "./view_sync_outbox.ts";
+import { type DepartedMember, listDepartures, type ViewSyncOutbox } from "./view_sync_outbox.ts";
 
 export type { ViewSyncEvent, ViewSyncOutbox } from "./view_sync_outbox.ts";
 
@@ -47,7 +47,7 @@ export type { ViewSyncEvent, ViewSyncOutbox } from "./view_sync_outbox.ts";
 export class ViewSyncGroup {
   readonly #options: ViewOptions;
   readonly #outbox: ViewSyncOutbox;
-  readonly #factories: typeof VIEW_PARTS;
+  readonly #factories: typeof DEFAULT_VIEW_FACTORIES;
   readonly #joinRequests = new JoinRequests();
   readonly #endedViews = new EndedViews((to, number, body) => this.#send(to, number, body));
   #self: Member;
@@ -67,11 +67,16 @@ export class ViewSyncGroup {
   #now: Millis = 0;
 
   /** Whether this process has left permanently. */
-  left = false;
+  hasLeft = false;
   /** The members of the view that last excluded this process. */
   successors: readonly Member[] = [];
 
-  constructor(self: Member, options: ViewOptions, outbox: ViewSyncOutbox, factories = VIEW_PARTS) {
+  constructor(
+    self: Member,
+    options: ViewOptions,
+    outbox: ViewSyncOutbox,
+    factories = DEFAULT_VIEW_FACTORIES,
+  ) {
     this.#self = self;
     this.#options = options;
     this.#outbox = outbox;
@@ -96,34 +101,34 @@ export class ViewSyncGroup {
   }
 
   /** Whether this process is in no view, and is requesting to join. */
-  get isOutside(): boolean {
+  get isNonMember(): boolean {
     return this.#viewProcess === null;
   }
 
   /** Whether this process is in no view, or in one without a quorum. */
-  get isCutOff(): boolean {
+  get hasNoQuorum(): boolean {
     return this.view === null || this.#viewProcess!.lacksQuorum(this.#now);
   }
 
   /** Whether the quorum is lost permanently, because all unreachable members have crashed. */
-  get hasLostQuorum(): boolean {
+  get hasLostQuorumPermanently(): boolean {
     const viewProcess = this.#viewProcess;
     return viewProcess !== null && viewProcess.lacksQuorum(this.#now) &&
       viewProcess.unreachable.every((p) => viewProcess.hasCrashed(p));
   }
 
   /** The members that this process or another member can't reach. */
-  get suspected(): readonly Member[] {
-    return this.#viewProcess?.suspected ?? [];
+  get suspectedMembers(): readonly Member[] {
+    return this.#viewProcess?.suspectedMembers ?? [];
   }
 
   /**
    * Whether this process is waiting for the state, and can't reach any member that had it when the
    * view was installed.
    */
-  get isOrphaned(): boolean {
+  get hasLostStateProviders(): boolean {
     if (this.#viewProcess === null || this.#viewProcess.hasState) return false;
-    const { view: { members, joiners }, suspected: suspectedMembers } = this.#viewProcess;
+    const { view: { members, joiners }, suspectedMembers } = this.#viewProcess;
     return members.every((member, p) => joiners.includes(p) || suspectedMembers.includes(member));
   }
 
@@ -133,53 +138,54 @@ export class ViewSyncGroup {
   }
 
   /** Whether a joiner is receiving the state from this process. */
-  get isProviding(): boolean {
-    return this.view !== null && !this.#viewProcess!.isProvided;
+  get isProvidingState(): boolean {
+    return this.view !== null && !this.#viewProcess!.areTransfersComplete;
   }
 
   /**
    * Whether this process's state transfers in this view are complete. A view change aborts them.
    */
-  get hasProvided(): boolean {
-    return this.#viewProcess !== null && this.#viewProcess.isOpen && this.#viewProcess.isProvided;
+  get hasProvidedState(): boolean {
+    return this.#viewProcess !== null && this.#viewProcess.isOpen &&
+      this.#viewProcess.areTransfersComplete;
   }
 
   /** Whether the others have, or will have, all messages of this process. */
   get isSettled(): boolean {
-    return this.#messages.areSettled;
+    return this.#messages.areAllSettled;
   }
 
   /** Returns the other processes that are requesting to join. */
   pendingJoiners(now: Millis): Member[] {
-    return this.#joinRequests.pending(now);
+    return this.#joinRequests.pendingJoiners(now);
   }
 
   /** Whether every member has heard from every other. */
-  get ready(): boolean {
+  get isReady(): boolean {
     return this.#viewProcess !== null && this.#viewProcess.hasState &&
-      this.#viewProcess.process.ready;
+      this.#viewProcess.process.isReady;
   }
 
   /** Whether the application may multicast now. If not, a later tick frees capacity. */
-  get writable(): boolean {
+  get isWritable(): boolean {
     return !this.#isLeaving && this.#viewProcess !== null &&
       this.#messages.hasRoom(this.#viewProcess);
   }
 
   /** Whether this process has delivered everything up to the last stop marker. */
-  get finished(): boolean {
-    return this.#viewProcess?.isOpen === true && this.#viewProcess.process.finished;
+  get isFinished(): boolean {
+    return this.#viewProcess?.isOpen === true && this.#viewProcess.process.isFinished;
   }
 
   /** Whether every member is known to be finished. */
-  get complete(): boolean {
-    return this.#viewProcess?.isOpen === true && this.#viewProcess.process.complete;
+  get areAllFinished(): boolean {
+    return this.#viewProcess?.isOpen === true && this.#viewProcess.process.areAllFinished;
   }
 
   get state(): Phase {
     if (this.#viewProcess === null || !this.#viewProcess.hasState) return "handshake";
     const { state } = this.#viewProcess.process;
-    if (this.complete) return "finished";
+    if (this.areAllFinished) return "finished";
     if (this.#messages.isStopping) return "waiting";
     return state === "finished" ? "waiting" : state;
   }
@@ -199,14 +205,15 @@ export class ViewSyncGroup {
   }
 
   /** The number of retransmitted segments. */
-  get retransmitted(): number {
-    return this.#messages.counts.retransmitted + (this.#viewProcess?.process.retransmitted ?? 0);
+  get retransmittedCount(): number {
+    return this.#messages.counts.retransmittedCount +
+      (this.#viewProcess?.process.retransmittedCount ?? 0);
   }
 
   /** See `GroupProcess.stopMarkerMismatches`. */
-  get inconsistencies(): number {
-    return this.#messages.counts.inconsistencies +
-      (this.#viewProcess?.process.inconsistencies ?? 0);
+  get stopMarkerMismatches(): number {
+    return this.#messages.counts.stopMarkerMismatches +
+      (this.#viewProcess?.process.stopMarkerMismatches ?? 0);
   }
 
   /** The largest of the minimum round-trip times to the members; 0 if none is measured. */
@@ -230,14 +237,14 @@ export class ViewSyncGroup {
 
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
   get deadline(): Millis {
-    if (this.left) return Infinity;
+    if (this.hasLeft) return Infinity;
     const viewProcess = this.#viewProcess;
     if (viewProcess === null) return this.#joinClient.deadline;
     if (this.#messages.canSendPending(viewProcess) || viewProcess.successor !== null) {
       return -Infinity;
     }
     const { process, view, deadline } = viewProcess;
-    return process.ready ? deadline : Math.min(deadline, this.#endedViews.deadlineFor(view));
+    return process.isReady ? deadline : Math.min(deadline, this.#endedViews.deadlineFor(view));
   }
 
   /**
@@ -287,7 +294,7 @@ export class ViewSyncGroup {
    */
   leave(): void {
     this.#isLeaving = true;
-    if (this.#viewProcess === null) this.left = this.#mayLeave;
+    if (this.#viewProcess === null) this.hasLeft = this.#mayLeave;
     else this.#viewProcess.wake();
   }
 
@@ -296,7 +303,7 @@ export class ViewSyncGroup {
   }
 
   /** Drops the join request of a process that has turned to another group. */
-  withdraw(joiner: Member): void {
+  withdrawJoinRequest(joiner: Member): void {
     this.#joinRequests.withdraw(joiner);
   }
 
@@ -314,7 +321,7 @@ export class ViewSyncGroup {
 
   /** Handles a membership message. Returns false if the message is invalid for this group. */
   receive({ group, view: number, from: sender, body }: ViewMessage, now: Millis): boolean {
-    if (this.left || sender.id === this.#self.id) return true;
+    if (this.hasLeft || sender.id === this.#self.id) return true;
     const viewProcess = this.#viewProcess;
     if (body.type === "join") {
       if (group !== 0 && viewProcess !== null && group !== viewProcess.view.group) return true;
@@ -368,7 +375,7 @@ export class ViewSyncGroup {
    */
   tick(now: Millis): void {
     this.#now = now;
-    if (this.left) return;
+    if (this.hasLeft) return;
     const viewProcess = this.#viewProcess;
     if (viewProcess === null) {
       return this.#joinClient.tick(now, (to, body) => this.#send(to, 0, body));
@@ -379,13 +386,15 @@ export class ViewSyncGroup {
     const state = viewProcess.takeState();
     if (state !== null) this.#applyState(viewProcess, state);
     if (this.#mayLeave) this.#leaveIfPossible(viewProcess);
-    if (!viewProcess.process.ready) {
+    if (!viewProcess.process.isReady) {
       const laggingMembers = viewProcess.process.waitingFor.map((p) =>
         viewProcess.view.members[p]!
       );
       this.#endedViews.tick(viewProcess.view, laggingMembers, now);
     } else this.#endedViews.closeFlushes();
-    if (this.#checkQuorum(viewProcess, now)) this.#endedViews.search(viewProcess.view, now);
+    if (this.#checkQuorum(viewProcess, now)) {
+      this.#endedViews.contactFormerMembers(viewProcess.view, now);
+    }
     const decision = viewProcess.takeDecision();
     if (decision !== null) this.#endedViews.announce(viewProcess.view, decision);
     if (viewProcess.successor !== null) this.#changeView(viewProcess, viewProcess.successor, now);
@@ -438,7 +447,7 @@ export class ViewSyncGroup {
 
   /** Closes the current view, and keeps the state that outlives it. */
   #close(viewProcess: ViewProcess): void {
-    this.#endedViews.keep(viewProcess.view, viewProcess.close());
+    this.#endedViews.retain(viewProcess.view, viewProcess.close());
     this.#messages.endView(viewProcess);
   }
 
@@ -451,15 +460,15 @@ export class ViewSyncGroup {
 
   /** Whether this process wants to leave, and all its messages are settled. */
   get #mayLeave(): boolean {
-    return this.#isLeaving && this.#messages.areSettled;
+    return this.#isLeaving && this.#messages.areAllSettled;
   }
 
   #leaveIfPossible(viewProcess: ViewProcess): void {
-    if (!viewProcess.isProvided) return;
+    if (!viewProcess.areTransfersComplete) return;
     if (viewProcess.view.members.length > 1) return viewProcess.leave();
     if (!viewProcess.isOpen) return; // A joiner is being admitted, and will need the state.
     viewProcess.close();
-    this.left = true;
+    this.hasLeft = true;
   }
 
   #send(to: Member, view: number, body: ViewMessageBody): void {
@@ -469,13 +478,17 @@ export class ViewSyncGroup {
 
   // --- events for the application
 
-  #reportView({ members, number }: View, left: readonly Departed[], since: Millis): void {
+  #reportView(
+    { members, number }: View,
+    departures: readonly DepartedMember[],
+    blockedSince: Millis,
+  ): void {
     const previousMembers = this.#reportedMembers;
     const joined = members.filter((member) =>
       !previousMembers.some((other) => isSameMember(other, member))
     );
     this.#reportedMembers = members;
-    this.#outbox.onEvent({ type: "view", number, members, joined, left, since });
+    this.#outbox.onEvent({ type: "view", number, members, joined, departures, blockedSince });
   }
 
   /** Reports the loss or the return of the quorum. Returns true while there is no quorum. */
@@ -488,7 +501,7 @@ export class ViewSyncGroup {
     const ids = sender.map(({ id }) => id).join();
     if (ids === this.#reportedUnreachable) return lacksQuorum;
     this.#reportedUnreachable = ids;
-    this.#outbox.onEvent({ type: "halted", from: sender });
+    this.#outbox.onEvent({ type: "halted", unreachable: sender });
     return lacksQuorum;
   }
 
@@ -503,8 +516,8 @@ export class ViewSyncGroup {
     this.successors = successors;
     this.#viewProcess = null;
     this.#endedViews.closeFlushes();
-    this.left = this.#mayLeave;
-    if (this.left) return;
+    this.hasLeft = this.#mayLeave;
+    if (this.hasLeft) return;
     this.#messages.counts.onExcluded();
     this.#self = { ...this.#self, incarnation: this.#self.incarnation + 1 };
     this.#excludedAt = this.#now;

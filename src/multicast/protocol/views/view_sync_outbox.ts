@@ -7,7 +7,7 @@ import { type Member, positionOf, type Successor, type View } from "./view.ts";
 import type { ViewMessage } from "./view_messages.ts";
 
 /** A former member, and why it left the view. */
-export interface Departed {
+export interface DepartedMember {
   readonly member: Member;
   readonly why: Departure;
 }
@@ -22,15 +22,15 @@ export type ViewSyncEvent =
     readonly number: number;
     readonly members: readonly Member[];
     readonly joined: readonly Member[];
-    readonly left: readonly Departed[];
+    readonly departures: readonly DepartedMember[];
     /** When the view change started to block this process. */
-    readonly since: Millis;
+    readonly blockedSince: Millis;
   }
   /**
    * This process has no quorum, because these members are unreachable. The list is empty when the
    * quorum is back. The type string matches the `halted` event in JSON output.
    */
-  | { readonly type: "halted"; readonly from: readonly Member[] }
+  | { readonly type: "halted"; readonly unreachable: readonly Member[] }
   /** The others have excluded this process, which is now rejoining as a non-member. */
   | { readonly type: "outside" };
 
@@ -43,19 +43,19 @@ export interface ViewSyncOutbox {
   /** Sends a membership message, which may be lost. */
   sendViewMessage(to: Member, message: ViewMessage): void;
   /** This process has multicast its message `seq`, counted from 1. */
-  multicasted(seq: number, time: number, sizeBytes: number): void;
+  onMulticast(seq: number, time: number, sizeBytes: number): void;
   /** A message from the process with this ID has been received from the network. */
-  received(sender: number, seq: number, time: number): void;
+  onReceive(sender: number, seq: number, time: number): void;
   /** Delivers a message to the application, which may read `payload` but not keep it. */
   deliver(sender: number, seq: number, time: number, payload: Uint8Array): void;
   /** Returns the application's current state, for a joiner. */
-  save(): Uint8Array;
+  saveState(): Uint8Array;
   /**
    * Replaces the application's state after missed deliveries. In `fifo` and `causal` order, this
    * process may have delivered messages that the others haven't. They will deliver them later, but
    * this process doesn't deliver them again.
    */
-  restore(state: Uint8Array): void;
+  restoreState(state: Uint8Array): void;
   onEvent(event: ViewSyncEvent): void;
 }
 
@@ -68,7 +68,7 @@ export function listDepartures(
   successor: Successor,
   detector: { hasCrashed(p: ProcessId): boolean },
   joiners: readonly Member[],
-): Departed[] {
+): DepartedMember[] {
   const liveIds = new Set([...successor.members, ...joiners].map(({ id }) => id));
   return members.flatMap((member, p) => {
     if (positionOf(member, successor.members) !== -1) return [];

@@ -6,19 +6,19 @@
 
 import type { Millis } from "../../../base/process.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
-import { LOAD_BYTES, LOAD_MESSAGES } from "../loaded_messages.ts";
+import { MAX_LOAD_BYTES, MAX_LOAD_MESSAGES } from "../loaded_messages.ts";
 import type { Message } from "../messages.ts";
 import type { Deletion } from "../store_history.ts";
 import { copyPosition, type Entry, type StreamPosition } from "./entries.ts";
 import type { ReplicationLimits } from "./limits.ts";
 import {
-  attempt,
-  type Bounds,
   call,
   FullFailure,
   MissingFailure,
+  type StreamBounds,
   StreamFailure,
   type Task,
+  tryCall,
 } from "./tasks.ts";
 
 /**
@@ -66,7 +66,7 @@ export class EntryStream {
   #batchLength = 2;
 
   /** @param batchMessages The approximate number of messages or answers per read. */
-  constructor(context: StreamContext, batchMessages: number = LOAD_MESSAGES) {
+  constructor(context: StreamContext, batchMessages: number = MAX_LOAD_MESSAGES) {
     this.#context = context;
     this.#batchMessages = batchMessages;
   }
@@ -80,8 +80,8 @@ export class EntryStream {
   }
 
   /** Returns the stream's first and last index, which may be slightly stale. */
-  *bounds(): Task<Bounds> {
-    const bounds = yield* attempt("bounds", {});
+  *bounds(): Task<StreamBounds> {
+    const bounds = yield* tryCall("bounds", {});
     this.#missingFailure = bounds instanceof MissingFailure ? bounds : null;
     this.#wasDeleted ||= this.#missingFailure !== null;
     if (bounds instanceof StreamFailure) throw bounds;
@@ -106,7 +106,7 @@ export class EntryStream {
     // A term's first entry is a snapshot, which doesn't depend on the previous entry.
     const needsPrevious = entry.leader === null && entry.index - 1 > this.#deletedUpTo;
     for (let isInDoubt = false;; isInDoubt = true) {
-      const outcome = yield* attempt("append", { entry, needsPrevious });
+      const outcome = yield* tryCall("append", { entry, needsPrevious });
       if (outcome instanceof MissingFailure) throw outcome;
       if (outcome instanceof FullFailure) {
         if (isInDoubt) return false;
@@ -115,7 +115,7 @@ export class EntryStream {
       }
       if (typeof outcome === "boolean" && (outcome || !isInDoubt)) return outcome;
       const storedEntry = outcome === false
-        ? yield* attempt("get", { index: entry.index })
+        ? yield* tryCall("get", { index: entry.index })
         : outcome;
       if (storedEntry === null && !(yield* this.#mayHaveEntry(entry.index - 1))) return false;
       if (storedEntry === null || storedEntry instanceof StreamFailure) {
@@ -129,7 +129,7 @@ export class EntryStream {
   }
 
   *#mayHaveEntry(index: number): Task<boolean> {
-    const bounds = yield* attempt("bounds", {});
+    const bounds = yield* tryCall("bounds", {});
     if (bounds instanceof StreamFailure) return true;
     return bounds.first <= Math.max(1, index) && index <= bounds.last && bounds.holes === 0;
   }
@@ -139,7 +139,7 @@ export class EntryStream {
     this.#deletedUpTo = Math.max(this.#deletedUpTo, ...indexes);
     const startedAt = this.#context.now();
     for (const index of indexes) {
-      for (let outcome; (outcome = yield* attempt("delete", { index })) !== null;) {
+      for (let outcome; (outcome = yield* tryCall("delete", { index })) !== null;) {
         yield* this.#waitToRetry(outcome, startedAt);
       }
     }
@@ -149,15 +149,15 @@ export class EntryStream {
    * Reads an entry that has been appended. Returns null if it has since been deleted or damaged.
    */
   get(index: number): Task<Entry | null> {
-    return this.next(index, index);
+    return this.readNext(index, index);
   }
 
   /** Reads the first remaining entry from `from` to `last`, or returns null if none remains. */
-  *next(from: number, last: number): Task<Entry | null> {
+  *readNext(from: number, last: number): Task<Entry | null> {
     let startedAt = this.#context.now();
     for (let index = Math.max(from, this.#firstIndex); index <= last;) {
-      const outcome = yield* attempt("get", { index });
-      if (isEntry(outcome)) return this.track(outcome);
+      const outcome = yield* tryCall("get", { index });
+      if (isEntry(outcome)) return this.recordPosition(outcome);
       if (outcome === "foreign") this.#foreignIndexes.add(index);
       let nextIndex = typeof outcome === "string" ? index + 1 : index;
       if (outcome === null) nextIndex = yield* this.skipDeleted(index, startedAt);
@@ -184,7 +184,7 @@ export class EntryStream {
     const { last, holes } = yield* this.bounds();
     if (index < this.#firstIndex) return this.#firstIndex;
     // A server that can't read a block of its disk may still count the entries in it.
-    const isOverdue = this.#context.now() - startedAt >= this.#context.limits.silenceMs;
+    const isOverdue = this.#context.now() - startedAt >= this.#context.limits.leaderTimeoutMs;
     if (index > last || holes === 0 && !isOverdue) return index;
     return (yield* call("locate", { index })) ?? index + 1;
   }
@@ -208,14 +208,16 @@ export class EntryStream {
     let batchFraction = 0;
     for (const [i, outcome] of outcomes.entries()) {
       if (from + i <= (entries.at(-1)?.index ?? 0)) continue; // Skipped as deleted.
-      const entry = isEntry(outcome) ? this.track(outcome) : yield* this.next(from + i, last);
+      const entry = isEntry(outcome)
+        ? this.recordPosition(outcome)
+        : yield* this.readNext(from + i, last);
       if (entry === null) break;
       entries.push(entry);
       // Entries written by a store copy have answers without their messages.
       batchFraction += Math.max(0, entry.answers.length - entry.messages.length) /
         this.#batchMessages;
       for (const { payload } of entry.messages) {
-        batchFraction += Math.max(payload.length / LOAD_BYTES, 1 / this.#batchMessages);
+        batchFraction += Math.max(payload.length / MAX_LOAD_BYTES, 1 / this.#batchMessages);
       }
     }
     this.#batchLength = Math.max(
@@ -232,7 +234,7 @@ export class EntryStream {
     const previous = this.#findEntryEndingWith(after);
     let entries = previous === undefined ? [] : yield* this.readBatch(previous + 1, end.index);
     if (!entries.some(hasLaterMessages)) {
-      entries = yield* this.readBatch(yield* this.find(hasLaterMessages, end.index), end.index);
+      entries = yield* this.readBatch(yield* this.bisect(hasLaterMessages, end.index), end.index);
     }
     const messages: Message[] = [];
     for (const entry of entries.filter(hasLaterMessages)) {
@@ -262,7 +264,7 @@ export class EntryStream {
    * Finds by binary search the index from which all remaining entries satisfy `hasReached`. The
    * entry `last` must satisfy it.
    */
-  *find(hasReached: (position: StreamPosition) => boolean, last: number): Task<number> {
+  *bisect(hasReached: (position: StreamPosition) => boolean, last: number): Task<number> {
     const leadingCount = this.#countWhile((position) => !hasReached(position));
     let low = this.#positions[leadingCount - 1]?.index ?? 0;
     let high = Math.min(last, this.#positions[leadingCount]?.index ?? last);
@@ -271,7 +273,7 @@ export class EntryStream {
       if (high <= low + 1) return low + 1;
       REPLICATION_COVERAGE_POINTS.bisected.hit();
       const middle = Math.floor((low + high) / 2);
-      const entry = yield* this.next(middle, high - 1);
+      const entry = yield* this.readNext(middle, high - 1);
       if (entry === null || hasReached(entry)) high = middle;
       else low = entry.index;
     }
@@ -284,10 +286,10 @@ export class EntryStream {
   }
 
   /** Records the position of an entry that is in the stream. */
-  track(entry: Entry): Entry {
+  recordPosition(entry: Entry): Entry {
     this.#wasDeleted = false;
     if (this.#foreignIndexes.size > 0) this.#foreignIndexes.delete(entry.index);
-    if (this.#positions.length >= this.#context.limits.marksKept) {
+    if (this.#positions.length >= this.#context.limits.maxCachedPositions) {
       this.#positions = this.#positions.filter((_, i) => i % 2 === 0);
     }
     const insertAt = this.#countWhile(({ index }) => index < entry.index);
@@ -310,12 +312,12 @@ export class EntryStream {
   }
 
   *#waitToRetry(failure: StreamFailure, startedAt: Millis): Task<void> {
-    const { patienceMs: failureTimeoutMs, retryMs, silenceMs } = this.#context.limits;
+    const { stepDownTimeoutMs: failureTimeoutMs, retryMs, leaderTimeoutMs } = this.#context.limits;
     const waitedMs = this.#context.now() - startedAt;
     if (this.#missingFailure !== null || waitedMs >= failureTimeoutMs) {
       throw this.#missingFailure ?? failure;
     }
-    if (waitedMs >= silenceMs) this.#context.reportFailure(failure.message);
+    if (waitedMs >= leaderTimeoutMs) this.#context.reportFailure(failure.message);
     yield* call("pause", { ms: retryMs });
   }
 }

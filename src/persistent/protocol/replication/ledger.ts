@@ -60,7 +60,7 @@ export class Ledger {
    */
   constructor(checkpoint: Checkpoint, limits: ReplicationLimits, seed: number) {
     this.#limits = limits;
-    this.#answers = new AnswerIndex(limits.answersKept, seed);
+    this.#answers = new AnswerIndex(limits.maxAnswers, seed);
     this.adopt(checkpoint);
     if (this.#isComplete) {
       this.#checkpointCandidates.push(this.#eligibleCheckpoint = checkpoint);
@@ -98,7 +98,7 @@ export class Ledger {
    * Returns the sequence number that answered a request, or undefined if the request is unknown or
    * has expired.
    */
-  seqOfRequest(request: string): number | undefined {
+  findAnswer(request: string): number | undefined {
     return this.#answers.find(request);
   }
 
@@ -116,7 +116,7 @@ export class Ledger {
   }
 
   /** The number of members. */
-  get size(): number {
+  get memberCount(): number {
     return this.#members.size;
   }
 
@@ -132,7 +132,7 @@ export class Ledger {
   }
 
   /** The latest entries that have messages or answers, oldest first. */
-  get recent(): readonly Entry[] {
+  get recentEntries(): readonly Entry[] {
     return [...this.#previousRecentEntries, ...this.#recentEntries];
   }
 
@@ -140,7 +140,7 @@ export class Ledger {
    * Whether an entry continues this ledger. Skipped entries are allowed if they only recorded
    * members' progress.
    */
-  isNext(entry: Entry): boolean {
+  isContinuedBy(entry: Entry): boolean {
     const { index, lastSeq, answered } = this.#position;
     if (entry.isSnapshot) {
       return entry.index > index && entry.lastSeq === lastSeq && entry.answered === answered;
@@ -172,9 +172,10 @@ export class Ledger {
     if (entry.padding !== undefined) this.#paddingIndexes = [...this.#paddingIndexes, entry.index];
     this.#cacheRecentEntry(entry);
     const { time = -Infinity, answered = 0 } = this.#checkpointCandidates.at(-1) ?? {};
-    const { upkeepMs, answersKept } = this.#limits;
+    const { maintenanceIntervalMs, maxAnswers } = this.#limits;
     if (
-      entry.time - time >= upkeepMs || entry.answered - answered >= CANDIDATE_SPACING * answersKept
+      entry.time - time >= maintenanceIntervalMs ||
+      entry.answered - answered >= CANDIDATE_SPACING * maxAnswers
     ) {
       this.#addCandidate();
     }
@@ -229,9 +230,9 @@ export class Ledger {
    * Returns the latest checkpoint whose answers have all been evicted or are older than
    * `answersBefore`. Falls back to the checkpoint that the ledger started from.
    */
-  checkpoint(answersBefore: Millis): Checkpoint | undefined {
+  selectCheckpoint(answersBefore: Millis): Checkpoint | undefined {
     if (this.#checkpointCandidates.at(-1)?.index !== this.#position.index) this.#addCandidate();
-    const evictedUpTo = this.#position.answered - this.#limits.answersKept;
+    const evictedUpTo = this.#position.answered - this.#limits.maxAnswers;
     const eligibleIndex = this.#checkpointCandidates.findLastIndex(({ time, answered }) =>
       time < answersBefore || answered <= evictedUpTo
     );

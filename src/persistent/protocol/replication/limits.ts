@@ -4,24 +4,24 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import { ANSWERS_KEPT } from "../answer_index.ts";
+import { DEFAULT_ANSWER_CAPACITY } from "../answer_index.ts";
 
 export interface ReplicationLimits {
   /** How often followers ping the leader and read its new entries. */
-  readonly pingMs: Millis;
+  readonly pingIntervalMs: Millis;
   /**
    * A leader that neither answers nor writes for this long is replaced. A lower value replaces a
    * paused leader sooner, but may replace a busy one needlessly. A leader whose process has exited
    * is replaced immediately.
    */
-  readonly silenceMs: Millis;
+  readonly leaderTimeoutMs: Millis;
   /** The delay before a failed call is retried. */
   readonly retryMs: Millis;
   /**
    * A leader that can't reach the stream for this long steps down. It must exceed the servers' own
    * leader election, which takes up to nine seconds.
    */
-  readonly patienceMs: Millis;
+  readonly stepDownTimeoutMs: Millis;
   /**
    * How often a coordinator reads its clock. A gap of twice this interval means that it was paused.
    * That gap must be shorter than the time after which clients fail over.
@@ -33,13 +33,13 @@ export interface ReplicationLimits {
    */
   readonly quarantineMs: Millis;
   /** How often the leader looks for entries to delete. */
-  readonly upkeepMs: Millis;
+  readonly maintenanceIntervalMs: Millis;
   /**
    * How long an operator has to restore a deleted stream or bucket before it is recreated. The
    * group is unavailable while the stream is missing, so this is well below a request's default
    * timeout.
    */
-  readonly recreateMs: Millis;
+  readonly recreateDelayMs: Millis;
   /** An entry of this size accepts no more messages. */
   readonly entryBytes: number;
   /**
@@ -49,27 +49,27 @@ export interface ReplicationLimits {
    */
   readonly reserveBytes: number;
   /** The maximum number of answers kept. Must be a power of two. */
-  readonly answersKept: number;
+  readonly maxAnswers: number;
   /**
    * The maximum number of cached entry positions. With fewer, finding an old entry takes more
    * calls.
    */
-  readonly marksKept: number;
+  readonly maxCachedPositions: number;
 }
 
 export const REPLICATION_LIMITS: ReplicationLimits = {
-  pingMs: 200,
-  silenceMs: 2500,
+  pingIntervalMs: 200,
+  leaderTimeoutMs: 2500,
   retryMs: 100,
-  patienceMs: 12_000,
+  stepDownTimeoutMs: 12_000,
   pauseCheckMs: 1000,
   quarantineMs: 2500,
-  upkeepMs: 5000,
-  recreateMs: 5000,
+  maintenanceIntervalMs: 5000,
+  recreateDelayMs: 5000,
   entryBytes: 256 * 1024,
   reserveBytes: 32 * 1024,
-  answersKept: ANSWERS_KEPT,
-  marksKept: 16_384,
+  maxAnswers: DEFAULT_ANSWER_CAPACITY,
+  maxCachedPositions: 16_384,
 };
 
 /** The maximum entry size: NATS's default message limit, minus room for two headers. */

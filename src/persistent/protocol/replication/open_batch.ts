@@ -7,7 +7,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 import type { Answer, MemberRecord } from "../message_log.ts";
-import { MAX_ID, MAX_REQUEST, type MemberId, type Message } from "../messages.ts";
+import { MAX_ID_LENGTH, MAX_REQUEST_ID_LENGTH, type MemberId, type Message } from "../messages.ts";
 import type { StoreHistory } from "../store_history.ts";
 import { emptyEntry, type Entry, type StreamPosition } from "./entries.ts";
 import { MAX_ENTRY_BYTES } from "./limits.ts";
@@ -28,7 +28,8 @@ const SNAPSHOT_BYTES = 2048;
 const MAX_BYTES_PER_CODE_UNIT = 3;
 
 /** An upper bound on the size of an answer with its key: a member ID, a space and a request ID. */
-const MAX_ANSWER_BYTES = ANSWER_BYTES + MAX_BYTES_PER_CODE_UNIT * (MAX_ID + MAX_REQUEST) + 1;
+const MAX_ANSWER_BYTES = ANSWER_BYTES +
+  MAX_BYTES_PER_CODE_UNIT * (MAX_ID_LENGTH + MAX_REQUEST_ID_LENGTH) + 1;
 
 /** The contents of one entry. */
 interface EntryDraft {
@@ -63,12 +64,12 @@ export class OpenBatch {
   }
 
   /** Whether the batch has more than one entry. */
-  get isLarge(): boolean {
+  get isSplit(): boolean {
     return this.#drafts.length > 1;
   }
 
   /** Whether the batch changes anything relative to this position. */
-  changes({ prunedUpTo }: StreamPosition): boolean {
+  hasChanges({ prunedUpTo }: StreamPosition): boolean {
     return this.#drafts[0]!.bytes > HEADER_BYTES || this.prunedUpTo > prunedUpTo;
   }
 
@@ -76,12 +77,12 @@ export class OpenBatch {
   append(message: Message, request: string): void {
     this.#draftWithRoom(messageBytes(message), this.#entryBytes).messages.push(message);
     this.messages.push(message);
-    this.remember(request, message.seq);
+    this.recordAnswer(request, message.seq);
     this.#justAppendedSeq = message.seq;
   }
 
   /** Adds an answer to the entry that holds its request's changes. */
-  remember(request: string, seq: number): void {
+  recordAnswer(request: string, seq: number): void {
     const draft = this.#drafts.at(-1)!;
     draft.answers.push({ request, seq });
     draft.bytes += answerBytes(request);
@@ -89,7 +90,7 @@ export class OpenBatch {
   }
 
   /** Replaces a member's record, or removes the member if `record` is null. */
-  change(id: MemberId, record: MemberRecord | null): void {
+  setMember(id: MemberId, record: MemberRecord | null): void {
     const bytes = recordBytes(id, record);
     // The record update for a queued message belongs in that message's entry, and no answer follows
     // that would need space.
@@ -112,7 +113,7 @@ export class OpenBatch {
   }
 
   /** Returns the sequence number that answered a request in this batch, if any. */
-  seqOfRequest(request: string): number | undefined {
+  findAnswer(request: string): number | undefined {
     return this.#seqByRequest.get(request);
   }
 
@@ -120,7 +121,7 @@ export class OpenBatch {
    * Returns the batch's entries, at least one, to follow `previous`. Only the last entry prunes
    * messages, because it has the cursors that allow it.
    */
-  entries(previous: StreamPosition, term: string, time: Millis): Entry[] {
+  toEntries(previous: StreamPosition, term: string, time: Millis): Entry[] {
     return this.#drafts.map((draft) => {
       const { messages, answers, changes } = draft;
       const isLast = draft === this.#drafts.at(-1);

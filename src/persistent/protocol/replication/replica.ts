@@ -12,7 +12,7 @@
  * unless it is still the leader, it enters a quarantine: it reports no leader for a while, and its
  * host closes these connections.
  *
- * - Input: `answered`, `pinged`, `moved`, `clockSetAhead`.
+ * - Input: `answered`, `handlePing`, `moved`, `clockSetAhead`.
  */
 
 import { type Address, formatAddress } from "../../../base/address.ts";
@@ -31,10 +31,9 @@ import type { Ledger } from "./ledger.ts";
 import { REPLICATION_LIMITS, type ReplicationLimits } from "./limits.ts";
 import { ReplicatedLog } from "./replicated_log.ts";
 import { type MaintenanceContext, StoreMaintenance } from "./store_maintenance.ts";
-import { type Salvage, StoreReader } from "./store_reader.ts";
-import { type LastFull, releaseReserve, StoreSpace } from "./store_space.ts";
+import { type RecoveryPlan, StoreReader } from "./store_reader.ts";
+import { type LastFullFailure, releaseReserve, StoreSpace } from "./store_space.ts";
 import {
-  attempt,
   type Call,
   call,
   catchFailure,
@@ -43,6 +42,7 @@ import {
   StreamFailure,
   type Task,
   TaskRunner,
+  tryCall,
 } from "./tasks.ts";
 import { Term, type TermContext } from "./term.ts";
 
@@ -97,7 +97,7 @@ export interface ReplicaParts {
   makeSpace(...args: ConstructorParameters<typeof StoreSpace>): StoreSpace;
   makeClock(): GroupClock;
   makeMaintenance(context: MaintenanceContext): StoreMaintenance;
-  salvage(reader: StoreReader, ownTerm: string | null): Salvage;
+  planRecovery(reader: StoreReader, ownTerm: string | null): RecoveryPlan;
 }
 
 /** The production implementations. */
@@ -108,7 +108,7 @@ export const REPLICA_PARTS: ReplicaParts = {
   makeSpace: (...args) => new StoreSpace(...args),
   makeClock: () => new GroupClock(),
   makeMaintenance: (context) => new StoreMaintenance(context),
-  salvage: (reader, ownTerm) => reader.salvage(ownTerm),
+  planRecovery: (reader, ownTerm) => reader.planRecovery(ownTerm),
 };
 
 /** A coordinator of a replicated store. */
@@ -135,7 +135,7 @@ export class Replica {
   /** This coordinator's latest term as leader, and the earliest time for its next takeover. */
   #lastOwnTerm: string | null = null;
   #nextTermAt: Millis = -Infinity;
-  readonly #lastFull: LastFull = { at: -Infinity, reason: "" };
+  readonly #lastFull: LastFullFailure = { at: -Infinity, reason: "" };
   readonly #backoff = new ReconnectBackoff();
   /** This coordinator's term, from the start of a takeover attempt. Null while it is a follower. */
   #term: string | null = null;
@@ -175,15 +175,15 @@ export class Replica {
   }
 
   /** Handles the outcome of a call, which may be a {@linkcode StreamFailure}. */
-  answered(callId: number, outcome: unknown, now: Millis): void {
+  callCompleted(callId: number, outcome: unknown, now: Millis): void {
     this.#advanceClock(now);
     const isLeading = this.#term !== null && this.#reportedTerm === this.#term;
     if (this.#isQuarantined && !isLeading) this.#reportLeader(null);
-    this.#tasks.answered(callId, outcome);
+    this.#tasks.callCompleted(callId, outcome);
   }
 
   /** Answers a follower's ping. */
-  pinged(now: Millis): Pong {
+  handlePing(now: Millis): Pong {
     return {
       term: this.#term,
       index: this.#reader?.ledger.position.index ?? 0,
@@ -192,7 +192,7 @@ export class Replica {
   }
 
   /** Changes the address at which other coordinators reach this one. */
-  moved(address: Address): void {
+  setAddress(address: Address): void {
     this.#address = address;
   }
 
@@ -251,7 +251,7 @@ export class Replica {
       if (failure instanceof MissingFailure) yield* this.#recreate(failure);
       else this.#reportFailure(failure.message);
       if (failure instanceof FullFailure) yield* catchFailure(this.#freeSpace(failure));
-      yield* call("pause", { ms: this.#context.limits.pingMs });
+      yield* call("pause", { ms: this.#context.limits.pingIntervalMs });
     }
   }
 
@@ -262,7 +262,7 @@ export class Replica {
     const { stream, ledger } = this.#reader;
     if (yield* releaseReserve(stream, ledger.reserve)) return;
     // Wait before retrying: in a cluster, each refusal makes the stream's leader step down.
-    yield* call("pause", { ms: this.#context.limits.silenceMs });
+    yield* call("pause", { ms: this.#context.limits.leaderTimeoutMs });
   }
 
   /**
@@ -270,15 +270,15 @@ export class Replica {
    * so the operator needs time for that.
    */
   *#recreate({ message }: MissingFailure): Task<void> {
-    const { recreateMs } = this.#context.limits;
+    const { recreateDelayMs } = this.#context.limits;
     this.#missingSince ??= this.#now;
-    if (this.#now - this.#missingSince < recreateMs) {
-      const seconds = Math.ceil(recreateMs / 1000);
+    if (this.#now - this.#missingSince < recreateDelayMs) {
+      const seconds = Math.ceil(recreateDelayMs / 1000);
       return this.#reportFailure(
         `${message}: it is created again unless restored within ${seconds} s`,
       );
     }
-    const outcome = yield* attempt("create", {});
+    const outcome = yield* tryCall("create", {});
     if (outcome instanceof StreamFailure) this.#reportFailure(`${message}, and ${outcome.message}`);
     else REPLICATION_COVERAGE_POINTS.recreated.hit();
   }
@@ -300,16 +300,18 @@ export class Replica {
 
   /** Returns when the leader is suspected, or when this coordinator has been paused. */
   *#follow(reader: StoreReader, { name }: Leader, term: string): Task<void> {
-    const { pingMs, silenceMs } = this.#context.limits;
+    const { pingIntervalMs, leaderTimeoutMs } = this.#context.limits;
     let lastPongAt = this.#now;
     for (let wasAbsent = false;;) {
       const sentAt = this.#now;
-      const pong = yield* attempt("ping", { name });
+      const pong = yield* tryCall("ping", { name });
       if (this.#isQuarantined) return;
       if (pong instanceof StreamFailure) {
         // A process that was suspended has pinged only once, which isn't enough to suspect the
         // leader.
-        if (sentAt - lastPongAt >= silenceMs / 2 && this.#now - lastPongAt >= silenceMs) return;
+        if (
+          sentAt - lastPongAt >= leaderTimeoutMs / 2 && this.#now - lastPongAt >= leaderTimeoutMs
+        ) return;
       } else if (pong === null) {
         // Allow one miss: the leader may be reconnecting to another server.
         if (wasAbsent) return;
@@ -324,14 +326,14 @@ export class Replica {
         lastPongAt = this.#now;
       }
       wasAbsent = pong === null;
-      yield* call("pause", { ms: wasAbsent ? pingMs / 2 : pingMs });
+      yield* call("pause", { ms: wasAbsent ? pingIntervalMs / 2 : pingIntervalMs });
     }
   }
 
   *#takeOver(reader: StoreReader): Task<void> {
     const { retryMs } = this.#context.limits;
     yield* this.#readOrReopen(reader.verify());
-    const salvage = this.#parts.salvage(reader, this.#lastOwnTerm);
+    const salvage = this.#parts.planRecovery(reader, this.#lastOwnTerm);
     if (this.#mustWait(salvage)) return void (yield* call("pause", { ms: retryMs }));
     const { name, tdMs } = this.#options;
     const term = this.#term = `${name}-${++this.#termCount}`;
@@ -342,7 +344,7 @@ export class Replica {
     );
     const leader = { name, address: this.#address, tdMs };
     const start = { term, leader, time: Math.floor(this.#groupTime()), name: this.#epoch };
-    if (yield* reader.beginTerm(salvage, start)) {
+    if (yield* reader.startTerm(salvage, start)) {
       if (salvage.loss !== null) REPLICATION_COVERAGE_POINTS.restoreRecorded.hit();
       this.#lastOwnTerm = term;
       this.#damagedSince = null;
@@ -360,19 +362,19 @@ export class Replica {
    * Whether to delay the takeover. The previous leader has the most complete state, so it gets the
    * first chance to repair the store without loss.
    */
-  #mustWait({ state, loss, problems }: Salvage): boolean {
+  #mustWait({ state, loss, problems }: RecoveryPlan): boolean {
     const isUnknown = state.store === "" && problems.length > 0;
     if (loss === null && !isUnknown) this.#damagedSince = null;
     else if (state.term !== this.#lastOwnTerm) {
-      const { silenceMs } = this.#context.limits;
+      const { leaderTimeoutMs } = this.#context.limits;
       // Time spent waiting for the servers mostly doesn't count toward the grace period, because
       // the store may have been repaired in the meantime.
-      const unobservedMs = Math.max(0, this.#now - this.#damageSeenAt - silenceMs / 5);
+      const unobservedMs = Math.max(0, this.#now - this.#damageSeenAt - leaderTimeoutMs / 5);
       this.#damagedSince = this.#damagedSince === null
         ? this.#now
         : this.#damagedSince + unobservedMs;
       this.#damageSeenAt = this.#now;
-      if (this.#now - this.#damagedSince < silenceMs) return true;
+      if (this.#now - this.#damagedSince < leaderTimeoutMs) return true;
     }
     return this.#now < this.#nextTermAt;
   }
@@ -422,14 +424,14 @@ export class Replica {
       log,
       space,
       warn: (reason) => this.#outbox.warn(reason),
-      time: (now) => this.#groupTime(now),
+      groupTime: (now) => this.#groupTime(now),
       isStoreFailing: () => this.#reportedFailure !== null,
       hasMoved: () => formatAddress(this.#address) !== address,
       run: (task) => this.#tasks.run(task),
       end: () => {
         // Back off, so that a recurring failure doesn't fill the stream with new terms.
-        if (this.#now - startedAt >= this.#context.limits.silenceMs) this.#backoff.reset();
-        this.#nextTermAt = this.#backoff.after(startedAt);
+        if (this.#now - startedAt >= this.#context.limits.leaderTimeoutMs) this.#backoff.reset();
+        this.#nextTermAt = this.#backoff.nextAttemptAt(startedAt);
         this.#term = null;
         this.#reportLeader(null);
         this.#tasks.run(this.#runFollower());
@@ -467,7 +469,10 @@ export class Replica {
 }
 
 /** Describes the damage to a store, and how the new term recovered from it. */
-function describeSalvage({ state, loss, problems }: Salvage, missing: readonly Deletion[]): string {
+function describeSalvage(
+  { state, loss, problems }: RecoveryPlan,
+  missing: readonly Deletion[],
+): string {
   const problemText = problems.join(", and ");
   if (state.store === "") return `${problemText}: the group continues with a new store`;
   const lostRanges = missing.slice(0, MAX_LISTED_GAPS).map(({ first, last }) =>

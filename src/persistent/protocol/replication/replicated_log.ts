@@ -2,16 +2,21 @@
  * Adapts a replicated store to the leader's `MessageLog` interface.
  *
  * The coordinator expects its store to be synchronous. Every operation that needs the servers is
- * therefore a task that the term runs in advance: `write` before the commit, `lookUp` before the td
+ * therefore a task that the term runs in advance: `write` before the commit, `lookUpTime` before the td
  * rule is applied, and `load` after a cache miss.
  */
 
 import type { Millis } from "../../../base/process.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
-import { LoadedMessages } from "../loaded_messages.ts";
+import { PageCache } from "../loaded_messages.ts";
 import type { MemberRecord, MessageLog } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";
-import { type Deletion, isRecorded, recordDeletion, type StoreHistory } from "../store_history.ts";
+import {
+  type Deletion,
+  isDeletionRecorded,
+  recordDeletion,
+  type StoreHistory,
+} from "../store_history.ts";
 import type { Entry } from "./entries.ts";
 import type { EntryStream } from "./entry_stream.ts";
 import type { Ledger } from "./ledger.ts";
@@ -38,7 +43,7 @@ export class ReplicatedLog implements MessageLog {
   readonly #space: StoreSpace;
   readonly #term: string;
   readonly #entryBytes: number;
-  readonly #pageCache = new LoadedMessages();
+  readonly #pageCache = new PageCache();
   #lookups: TimeLookup[] = [];
   #batch: OpenBatch;
   #answersBefore: Millis = 0;
@@ -89,7 +94,7 @@ export class ReplicatedLog implements MessageLog {
   }
 
   /** Whether a write is due even without input. */
-  get isDue(): boolean {
+  get isWriteDue(): boolean {
     return this.#snapshotCopiesBefore !== null || this.#unrecordedDeletions.length > 0 ||
       this.#space.isCheckDue;
   }
@@ -115,7 +120,7 @@ export class ReplicatedLog implements MessageLog {
     for (const missing of this.#unrecordedDeletions.splice(0)) {
       const { last } = missing;
       const first = Math.max(missing.first, this.#ledger.position.prunedUpTo + 1);
-      if (first > last || isRecorded(this.history, { first, last })) continue;
+      if (first > last || isDeletionRecorded(this.history, { first, last })) continue;
       REPLICATION_COVERAGE_POINTS.deletionRecorded.hit();
       recordDeletion(this, { first, last });
       recorded.push({ first, last });
@@ -135,16 +140,16 @@ export class ReplicatedLog implements MessageLog {
     this.#batch.append(message, request);
   }
 
-  remember(request: string, seq: number): void {
-    this.#batch.remember(request, seq);
+  recordAnswer(request: string, seq: number): void {
+    this.#batch.recordAnswer(request, seq);
   }
 
   saveMember(record: MemberRecord): void {
-    this.#batch.change(record.id, record);
+    this.#batch.setMember(record.id, record);
   }
 
   removeMember(id: MemberId): void {
-    this.#batch.change(id, null);
+    this.#batch.setMember(id, null);
   }
 
   /** The latest message is never pruned, as in a file store. */
@@ -162,16 +167,16 @@ export class ReplicatedLog implements MessageLog {
    */
   *write(time: Millis, isForced: boolean): Task<void> {
     const { position } = this.#ledger;
-    if (isForced || this.#batch.changes(position)) {
-      if (this.#batch.isLarge) REPLICATION_COVERAGE_POINTS.batchCut.hit();
-      const entries = this.#batch.entries(position, this.#term, time);
+    if (isForced || this.#batch.hasChanges(position)) {
+      if (this.#batch.isSplit) REPLICATION_COVERAGE_POINTS.batchSplit.hit();
+      const entries = this.#batch.toEntries(position, this.#term, time);
       this.#batch = new OpenBatch(this.#entryBytes);
       for (const entry of entries) yield* this.#space.append(entry);
     }
     const copyBefore = this.#snapshotCopiesBefore;
     if (copyBefore === null) return;
     this.#snapshotCopiesBefore = null;
-    const sources = this.#ledger.recent.filter(({ index }) => index < copyBefore);
+    const sources = this.#ledger.recentEntries.filter(({ index }) => index < copyBefore);
     yield* this.#space.appendSnapshot(sources, this.#entryBytes);
   }
 
@@ -181,8 +186,8 @@ export class ReplicatedLog implements MessageLog {
 
   // --- reading
 
-  seqOfRequest(request: string): number | undefined {
-    return this.#batch.seqOfRequest(request) ?? this.#ledger.seqOfRequest(request);
+  findAnswer(request: string): number | undefined {
+    return this.#batch.findAnswer(request) ?? this.#ledger.findAnswer(request);
   }
 
   /**
@@ -197,9 +202,9 @@ export class ReplicatedLog implements MessageLog {
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[] {
     const { lastSeq, prunedUpTo } = this.#ledger.position;
     const from = Math.max(after, prunedUpTo);
-    const messages = this.#pageCache.after(from, maxMessages, maxBytes);
+    const messages = this.#pageCache.messagesAfter(from, maxMessages, maxBytes);
     const isMiss = messages === null && from < lastSeq &&
-      !isRecorded(this.history, { first: from + 1, last: from + 1 });
+      !isDeletionRecorded(this.history, { first: from + 1, last: from + 1 });
     if (isMiss) this.cacheMisses.add(from);
     return messages ?? [];
   }
@@ -208,7 +213,7 @@ export class ReplicatedLog implements MessageLog {
   *load(after: number): Task<void> {
     const { position } = this.#ledger;
     if (after < position.prunedUpTo || after >= position.lastSeq) return;
-    if (this.#pageCache.after(after, 1, 0) !== null) return;
+    if (this.#pageCache.messagesAfter(after, 1, 0) !== null) return;
     const { messages, missing } = yield* this.#stream.messagesAfter(after, position);
     if (missing === null) this.#pageCache.add(messages);
     else this.#unrecordedDeletions.push(missing);
@@ -216,7 +221,7 @@ export class ReplicatedLog implements MessageLog {
 
   /** Checks whether the oldest messages that members may need are missing. */
   *checkOldest(): Task<void> {
-    const oldest = yield* this.#stream.next(1, this.#ledger.position.index);
+    const oldest = yield* this.#stream.readNext(1, this.#ledger.position.index);
     if (oldest !== null) yield* this.#checkMissingBefore(oldest);
   }
 
@@ -236,13 +241,13 @@ export class ReplicatedLog implements MessageLog {
   }
 
   /** Finds the first message at or after `at`, so that `firstSince` is exact for that time. */
-  *lookUp(at: Millis): Task<void> {
+  *lookUpTime(at: Millis): Task<void> {
     const { index, lastSeq, lastAt } = this.#ledger.position;
     if (lastSeq === 0 || at > lastAt) return;
     let lookup = this.#lookups.find(({ from, to }) => from <= at && at <= to);
     if (lookup === undefined) {
-      const from = yield* this.#stream.find((position) => position.lastAt >= at, index);
-      const entry = yield* this.#stream.next(from, index);
+      const from = yield* this.#stream.bisect((position) => position.lastAt >= at, index);
+      const entry = yield* this.#stream.readNext(from, index);
       if (entry === null) return; // The stream has lost its tail, so the next append will be refused.
       // A member that resumes here must be notified of lost messages that it would have received.
       yield* this.#checkMissingBefore(entry);

@@ -64,12 +64,12 @@ export class StoreMaintenance {
     if (
       first > space.snapshotIndex || holes > (this.#checkedHoles ?? holes) && !space.isNearlyFull
     ) {
-      REPLICATION_COVERAGE_POINTS.trimNoticed.hit();
+      REPLICATION_COVERAGE_POINTS.trimDetected.hit();
       warn("entries have been deleted from the stream: storing the members again");
       log.requestSnapshot(holes > 0 ? Infinity : first);
     }
     this.#checkedHoles = holes;
-    space.check(first);
+    space.recordFirstIndex(first);
     if (first > this.#checkedFirst) yield* log.checkOldest();
     this.#checkedFirst = Math.max(this.#checkedFirst, first);
     const checkpoint = yield* this.#updateBucket();
@@ -80,7 +80,7 @@ export class StoreMaintenance {
   /** Updates the bucket. Returns a checkpoint that the bucket is known to have reached, if any. */
   *#updateBucket(): Task<Checkpoint | undefined> {
     const { ledger, log, limits, now, warn } = this.#context;
-    const checkpoint = ledger.checkpoint(log.answersBefore);
+    const checkpoint = ledger.selectCheckpoint(log.answersBefore);
     try {
       const isSaved = checkpoint !== undefined && (yield* saveCheckpoint("checkpoint", checkpoint));
       yield* this.#saveLatest();
@@ -91,7 +91,7 @@ export class StoreMaintenance {
       if (!(error instanceof MissingFailure)) throw error;
       if (this.#bucketMissingSince === null) warn(`${error.message}: it will be created again`);
       this.#bucketMissingSince ??= now();
-      if (now() - this.#bucketMissingSince < limits.recreateMs) return undefined;
+      if (now() - this.#bucketMissingSince < limits.recreateDelayMs) return undefined;
       yield* call("create", {});
       yield* this.#saveLatest();
       this.#isBucketFailing = false;
@@ -119,7 +119,7 @@ export class StoreMaintenance {
     const { index, lastSeq, prunedUpTo } = ledger.position;
     const firstNeededIndex = lastSeq === 0
       ? index
-      : yield* stream.find((position) => position.lastSeq > prunedUpTo, index);
+      : yield* stream.bisect((position) => position.lastSeq > prunedUpTo, index);
     const purgeableBefore = Math.min(checkpoint.index, firstNeededIndex);
     if (purgeableBefore > space.snapshotIndex) log.requestSnapshot();
     const before = Math.min(purgeableBefore, space.snapshotIndex);
@@ -127,7 +127,7 @@ export class StoreMaintenance {
     REPLICATION_COVERAGE_POINTS.purged.hit();
     this.#checkedFirst = before;
     yield* call("purge", { before });
-    space.check(before);
+    space.recordFirstIndex(before);
   }
 }
 

@@ -16,7 +16,7 @@ import {
   type Deletion,
   EMPTY_HISTORY,
   type HistoryLog,
-  isRecorded,
+  isDeletionRecorded,
   recordRestore,
   type Restore,
 } from "../store_history.ts";
@@ -34,14 +34,14 @@ import type { ReplicationLimits } from "./limits.ts";
 import { withCopies } from "./open_batch.ts";
 import { saveCheckpoint } from "./store_maintenance.ts";
 import {
-  attempt,
-  type Bounds,
   call,
   catchFailure,
   type CheckpointKey,
   MissingFailure,
+  type StreamBounds,
   StreamFailure,
   type Task,
+  tryCall,
 } from "./tasks.ts";
 
 export interface ReaderOptions {
@@ -55,7 +55,7 @@ export interface ReaderOptions {
 }
 
 /** The state to continue from, and the damage that was found. */
-export interface Salvage {
+export interface RecoveryPlan {
   /** As of the stream's last index. Its store name is empty if it is unknown. */
   readonly state: Checkpoint;
   /** The loss to record with `recordRestore`, or null if the store still has its latest state. */
@@ -86,7 +86,7 @@ export class StoreReader {
   #ledger: Ledger;
   #previousLedger: Ledger | undefined;
   readonly #bucket = new Map<CheckpointKey, Checkpoint>();
-  #bounds: Bounds = { first: 1, last: 0, holes: 0, isRestored: false };
+  #bounds: StreamBounds = { first: 1, last: 0, holes: 0, isRestored: false };
   /** Whether entries were skipped since the roster was last replaced as a whole. */
   #hasSkipped = false;
   #problems: string[] = [];
@@ -140,7 +140,7 @@ export class StoreReader {
     const firstNeededSeq = Math.max(prunedUpTo, minCursor) + 1;
     return this.#gaps
       .map(({ first, last }) => ({ first: Math.max(first, firstNeededSeq), last }))
-      .filter((gap) => gap.first <= gap.last && !isRecorded(history, gap));
+      .filter((gap) => gap.first <= gap.last && !isDeletionRecorded(history, gap));
   }
 
   get #isEmpty(): boolean {
@@ -175,7 +175,7 @@ export class StoreReader {
   }
 
   *#readBucket(key: CheckpointKey): Task<void> {
-    const stored = yield* attempt("getCheckpoint", { key });
+    const stored = yield* tryCall("getCheckpoint", { key });
     if (stored instanceof MissingFailure || stored === null) return;
     if (stored instanceof StreamFailure) throw stored;
     this.#bucket.set(key, stored.checkpoint);
@@ -185,7 +185,7 @@ export class StoreReader {
   *#startFromCheckpoint(checkpoint: Checkpoint): Task<void> {
     const { limits, seed, onEntry } = this.#options;
     if (checkpoint.index > this.#bounds.last) return;
-    const entry = yield* this.stream.next(checkpoint.index, this.#bounds.last);
+    const entry = yield* this.stream.readNext(checkpoint.index, this.#bounds.last);
     const isCheckpointEntry = entry?.index === checkpoint.index;
     if (
       isCheckpointEntry ? entry.term !== checkpoint.term : entry && entry.time < checkpoint.time
@@ -208,14 +208,14 @@ export class StoreReader {
       ledger.adopt({ ...UNKNOWN_STATE, store: entry.leader.name });
     }
     if (entry.index > index + 1) {
-      if (!ledger.isNext(entry)) this.#skipTo(entry);
+      if (!ledger.isContinuedBy(entry)) this.#skipTo(entry);
       // The checkpoint that fills an earlier gap may belong to a padding entry that has been
       // deleted.
       else if (!ledger.isComplete) this.#adoptWitnessBefore(entry);
     }
     // After a restore, a deposed leader's append may have succeeded because the stream happened to
     // end at the expected index. Such an entry is skipped.
-    const isStray = entry.index === index + 1 && ledger.isComplete && !ledger.isNext(entry);
+    const isStray = entry.index === index + 1 && ledger.isComplete && !ledger.isContinuedBy(entry);
     if (isStray && !entry.isSnapshot) return;
     this.#recordGap(this.#lastSeqAtOpen, entry);
     this.#lastSeqAtOpen = entry.lastSeq;
@@ -278,7 +278,7 @@ export class StoreReader {
       const entries = yield* this.stream.readBatch(from, last);
       if (entries.length === 0) break;
       for (const entry of entries) {
-        if (!ledger.isNext(entry)) return false;
+        if (!ledger.isContinuedBy(entry)) return false;
         ledger.apply(entry);
         this.#problems = [];
       }
@@ -292,8 +292,8 @@ export class StoreReader {
    * usually lagging, so this retries for a while, unless the stream has been deleted and recreated.
    */
   *readToEnd(): Task<boolean> {
-    const { silenceMs, retryMs } = this.#options.limits;
-    for (let waitedMs = 0; waitedMs < silenceMs; waitedMs += retryMs) {
+    const { leaderTimeoutMs, retryMs } = this.#options.limits;
+    for (let waitedMs = 0; waitedMs < leaderTimeoutMs; waitedMs += retryMs) {
       const { last } = this.#bounds = yield* this.stream.bounds();
       if (last >= Math.max(this.#ledger.position.index, this.#lastIndexAtOpen)) {
         return yield* this.readTo(last);
@@ -330,7 +330,7 @@ export class StoreReader {
    *
    * @param ownTerm This coordinator's latest term as leader, all of whose entries it knows.
    */
-  salvage(ownTerm: string | null = null): Salvage {
+  planRecovery(ownTerm: string | null = null): RecoveryPlan {
     const { first, last, isRestored } = this.#bounds;
     const ledger = this.#ledger;
     const streamState = ledger.state;
@@ -384,7 +384,10 @@ export class StoreReader {
    * messages and answers that the stream's tail has lost but this coordinator still has in memory.
    * Returns false if the append is refused.
    */
-  *beginTerm({ state, loss }: Salvage, { term, leader, time, name }: TermStart): Task<boolean> {
+  *startTerm(
+    { state, loss }: RecoveryPlan,
+    { term, leader, time, name }: TermStart,
+  ): Task<boolean> {
     let { store, history = EMPTY_HISTORY } = state;
     const log: HistoryLog = {
       store,
@@ -408,7 +411,7 @@ export class StoreReader {
       this.#isEmpty ? 0 : index > this.#lastIndexAtOpen ? lastSeq : this.#lastSeqAtOpen,
       entry,
     );
-    ledger.apply(this.stream.track(entry));
+    ledger.apply(this.stream.recordPosition(entry));
     if (this.#isEmpty) ledger.checkpointNow();
     this.#ledger = ledger;
     this.#previousLedger = undefined;
@@ -422,9 +425,9 @@ export class StoreReader {
    * recovered state to the stream and the bucket. Returns false if a coordinator has written in the
    * meantime.
    */
-  *repair(plan: Salvage, start: TermStart): Task<boolean> {
-    if (!(yield* this.beginTerm(plan, start))) return false;
-    const checkpoint = this.#ledger.checkpoint(0);
+  *repair(plan: RecoveryPlan, start: TermStart): Task<boolean> {
+    if (!(yield* this.startTerm(plan, start))) return false;
+    const checkpoint = this.#ledger.selectCheckpoint(0);
     if (checkpoint !== undefined && !(yield* saveCheckpoint("checkpoint", checkpoint))) {
       return false;
     }
@@ -433,16 +436,16 @@ export class StoreReader {
 
   /** Returns the ledger's recent entries that the stream no longer has. */
   *#findLostEntries(ledger: Ledger): Task<readonly Entry[]> {
-    const { recent } = ledger;
+    const { recentEntries } = ledger;
     const { first, last, holes } = this.#bounds;
-    if (this.#isEmpty) return recent;
-    if (ledger !== this.#ledger) return recent.filter(({ index }) => index > last);
+    if (this.#isEmpty) return recentEntries;
+    if (ledger !== this.#ledger) return recentEntries.filter(({ index }) => index > last);
     // Messages must stay in order, so only those after the last remaining entry can be rewritten.
     let { index } = ledger.position;
     if (holes > 0) {
       while (index >= first && (yield* this.stream.get(index)) === null) index--;
     }
-    return recent.filter((entry) => entry.index > index);
+    return recentEntries.filter((entry) => entry.index > index);
   }
 }
 

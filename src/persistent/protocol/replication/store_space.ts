@@ -37,7 +37,7 @@ const GROWTH_FACTOR = 1.25;
 const MAX_DELETIONS_PER_COMPACTION = 256;
 
 /** Returns the space needed for a message and its answer. */
-export function spaceFor(payloadBytes: number): number {
+export function messageSpaceBytes(payloadBytes: number): number {
   return payloadBytes + ITEM_OVERHEAD_BYTES;
 }
 
@@ -65,13 +65,13 @@ function* readPaddingSizes(
 }
 
 /** When and why the servers last refused a write because they were full. Kept across terms. */
-export interface LastFull {
+export interface LastFullFailure {
   at: Millis;
   reason: string;
 }
 
 /** Another coordinator has taken over, or the stream has lost its tail. */
-export class Superseded extends StreamFailure {}
+export class SupersededFailure extends StreamFailure {}
 
 /**
  * Appends the entries of one term, and accounts for their space. Its tasks run during turns, and throw
@@ -81,7 +81,7 @@ export class StoreSpace {
   readonly #context: StreamContext;
   readonly #ledger: Ledger;
   readonly #stream: EntryStream;
-  readonly #lastFullFailure: LastFull;
+  readonly #lastFullFailure: LastFullFailure;
   #snapshotIndex: number;
   /**
    * The sizes of the padding entries by index. Null until those of earlier terms have been looked
@@ -102,7 +102,12 @@ export class StoreSpace {
   #writtenBytes = 0;
 
   /** Creates the accounting for the term that the ledger's latest entry started. */
-  constructor(context: StreamContext, ledger: Ledger, stream: EntryStream, lastFull: LastFull) {
+  constructor(
+    context: StreamContext,
+    ledger: Ledger,
+    stream: EntryStream,
+    lastFull: LastFullFailure,
+  ) {
     this.#context = context;
     this.#ledger = ledger;
     this.#stream = stream;
@@ -123,7 +128,7 @@ export class StoreSpace {
   /** Whether the servers have refused a write recently. */
   get isNearlyFull(): boolean {
     return this.#isFull ||
-      this.#context.now() - this.#lastFullFailure.at < this.#context.limits.patienceMs;
+      this.#context.now() - this.#lastFullFailure.at < this.#context.limits.stepDownTimeoutMs;
   }
 
   /** Whether a turn should start even without input. */
@@ -135,17 +140,17 @@ export class StoreSpace {
    * The space needed when the store is full: enough for two snapshots and the entries between them.
    */
   get #baseBytes(): number {
-    const { size, history: { epochs, restores, deletions, changed } } = this.#ledger;
+    const { memberCount, history: { epochs, restores, deletions, changed } } = this.#ledger;
     const items = epochs.length + 2 * restores.length + deletions.length + changed.length;
     return this.#context.limits.reserveBytes +
-      4 * (ITEM_OVERHEAD_BYTES * size + HISTORY_ITEM_BYTES * items);
+      4 * (ITEM_OVERHEAD_BYTES * memberCount + HISTORY_ITEM_BYTES * items);
   }
 
   /**
    * Records that the entries before `first` are gone. Called periodically, so that the next turn
    * renews the reserve or checks whether a full store has space again.
    */
-  check(first: number): void {
+  recordFirstIndex(first: number): void {
     for (const [index, bytes] of this.#reserve ?? []) {
       if (index >= first) continue;
       this.#reserve!.delete(index);
@@ -183,8 +188,8 @@ export class StoreSpace {
 
   *#append(contents: Entry): Task<void> {
     const entry = { ...contents, rosterIndex: this.#ledger.rosterIndex };
-    if (!(yield* this.#stream.append(entry))) throw new Superseded("an entry was refused");
-    this.#ledger.apply(this.#stream.track(entry));
+    if (!(yield* this.#stream.append(entry))) throw new SupersededFailure("an entry was refused");
+    this.#ledger.apply(this.#stream.recordPosition(entry));
     if (entry.isSnapshot) this.#snapshotIndex = entry.index;
     const { members, answers, history } = entry;
     this.#writtenBytes += ENTRY_OVERHEAD_BYTES +
@@ -209,7 +214,7 @@ export class StoreSpace {
     if (this.#isFull && this.#writtenBytes > this.#baseBytes / 4) yield* this.#compact();
     if (totalBytes === 0) {
       if (!this.#isCheckDue) return;
-      totalBytes = minBytes = spaceFor(0);
+      totalBytes = minBytes = messageSpaceBytes(0);
     }
     this.#isCheckDue = false;
     this.#allowedBytes = Infinity;
@@ -238,8 +243,8 @@ export class StoreSpace {
    * fit, otherwise null.
    */
   allocate(payloadBytes: number): string | null {
-    if (spaceFor(payloadBytes) > this.#allowedBytes) return this.#lastFullFailure.reason;
-    this.#allowedBytes -= spaceFor(payloadBytes);
+    if (messageSpaceBytes(payloadBytes) > this.#allowedBytes) return this.#lastFullFailure.reason;
+    this.#allowedBytes -= messageSpaceBytes(payloadBytes);
     return null;
   }
 
@@ -322,12 +327,12 @@ export class StoreSpace {
     REPLICATION_COVERAGE_POINTS.compacted.hit();
     const ledger = this.#ledger;
     const { index, lastSeq, prunedUpTo } = ledger.position;
-    const firstNeededIndex = yield* this.#stream.find(
+    const firstNeededIndex = yield* this.#stream.bisect(
       (position) => position.lastSeq > prunedUpTo,
       index,
     );
     const unneededIndexes: number[] = [];
-    let from = yield* this.#stream.find((position) => position.lastSeq >= lastSeq, index);
+    let from = yield* this.#stream.bisect((position) => position.lastSeq >= lastSeq, index);
     while (from <= index && unneededIndexes.length < MAX_DELETIONS_PER_COMPACTION) {
       const entries = yield* this.#stream.readBatch(from, index);
       for (const { index, term, leader, messages, padding } of entries) {
@@ -339,13 +344,13 @@ export class StoreSpace {
       }
       from = (entries.at(-1)?.index ?? index) + 1;
     }
-    const sources = ledger.recent.filter((other) =>
+    const sources = ledger.recentEntries.filter((other) =>
       other.index < firstNeededIndex || other.messages.length === 0
     );
     yield* this.appendSnapshot(sources, this.#context.limits.reserveBytes / 4);
     yield* call("purge", { before: firstNeededIndex });
     yield* this.#stream.delete(unneededIndexes);
-    this.check(firstNeededIndex);
+    this.recordFirstIndex(firstNeededIndex);
     this.#isCheckDue = false;
     this.#compactedUpTo = prunedUpTo;
     this.#writtenBytes = 0;

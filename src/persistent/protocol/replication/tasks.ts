@@ -21,11 +21,14 @@ export interface Calls {
     readonly outcome: boolean;
   };
   /** Reads an entry. Returns null if the responding server doesn't have it. */
-  get: { readonly args: { readonly index: number }; readonly outcome: Entry | Unreadable | null };
+  get: {
+    readonly args: { readonly index: number };
+    readonly outcome: Entry | UnreadableReason | null;
+  };
   /** Returns the lowest index at or after this one that the stream's leader can read, or null. */
   locate: { readonly args: { readonly index: number }; readonly outcome: number | null };
   /** Returns the stream's first and last index. */
-  bounds: { readonly args: unknown; readonly outcome: Bounds };
+  bounds: { readonly args: unknown; readonly outcome: StreamBounds };
   /** Deletes the entries before an index. */
   purge: { readonly args: { readonly before: number }; readonly outcome: null };
   /** Deletes one entry, if it exists. */
@@ -42,7 +45,7 @@ export interface Calls {
 }
 
 /** The first and last index. In an empty stream, `first` isn't above `last + 1`. */
-export interface Bounds {
+export interface StreamBounds {
   readonly first: number;
   readonly last: number;
   /** How many entries between them have been deleted. */
@@ -52,7 +55,7 @@ export interface Bounds {
 }
 
 /** A stream message that isn't a valid entry: a damaged one, or one from another program. */
-export type Unreadable = "damaged" | "foreign";
+export type UnreadableReason = "damaged" | "foreign";
 
 /**
  * The keys of the bucket. The entries after `checkpoint` hold all answers that are still needed.
@@ -88,7 +91,7 @@ export class MissingFailure extends StreamFailure {}
 export type Task<T> = Generator<readonly Call[], T, readonly unknown[]>;
 
 /** Makes a call, and returns its outcome or failure. */
-export function* attempt<Type extends keyof Calls>(
+export function* tryCall<Type extends keyof Calls>(
   type: Type,
   args: Calls[Type]["args"] & object,
 ): Task<Calls[Type]["outcome"] | StreamFailure> {
@@ -105,7 +108,7 @@ export function* call<Type extends keyof Calls>(
   type: Type,
   args: Calls[Type]["args"] & object,
 ): Task<Calls[Type]["outcome"]> {
-  const outcome = yield* attempt(type, args);
+  const outcome = yield* tryCall(type, args);
   if (outcome instanceof StreamFailure) throw outcome;
   return outcome;
 }
@@ -125,7 +128,7 @@ export function* catchFailure(task: Task<unknown>): Task<StreamFailure | null> {
 interface SuspendedTask {
   readonly task: Task<void>;
   readonly outcomes: unknown[];
-  missing: number;
+  pendingCount: number;
 }
 
 export class TaskRunner {
@@ -143,7 +146,7 @@ export class TaskRunner {
     const { done, value: calls } = task.next(outcomes);
     if (done) return;
     assert(calls.length > 0, "a suspended task has made a call");
-    const suspended = { task, outcomes: new Array(calls.length), missing: calls.length };
+    const suspended = { task, outcomes: new Array(calls.length), pendingCount: calls.length };
     for (const [slot, call] of calls.entries()) {
       this.#pendingCalls.set(++this.#callCount, [suspended, slot]);
       this.#send(this.#callCount, call);
@@ -151,10 +154,10 @@ export class TaskRunner {
   }
 
   /** Records the outcome of a call, and resumes its task once all outcomes are in. */
-  answered(callId: number, outcome: unknown): void {
+  callCompleted(callId: number, outcome: unknown): void {
     const [suspended, slot] = this.#pendingCalls.get(callId)!;
     this.#pendingCalls.delete(callId);
     suspended.outcomes[slot] = outcome;
-    if (--suspended.missing === 0) this.run(suspended.task, suspended.outcomes);
+    if (--suspended.pendingCount === 0) this.run(suspended.task, suspended.outcomes);
   }
 }

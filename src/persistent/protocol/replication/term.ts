@@ -14,13 +14,13 @@ import { describeRange, type MemberId, type Request, startsSession } from "../me
 import type { Deletion, LogPosition } from "../store_history.ts";
 import type { ReplicatedLog } from "./replicated_log.ts";
 import type { MaintenanceContext, StoreMaintenance } from "./store_maintenance.ts";
-import { spaceFor, Superseded } from "./store_space.ts";
+import { messageSpaceBytes, SupersededFailure } from "./store_space.ts";
 import { call, catchFailure, type Task } from "./tasks.ts";
 
 export interface TermContext extends MaintenanceContext {
   readonly tdMs: Millis;
   /** Returns the group time, optionally after a new reading of the host's clock. */
-  time(now?: Millis): Millis;
+  groupTime(now?: Millis): Millis;
   /** Whether the store has been reported to the host as unavailable. */
   isStoreFailing(): boolean;
   /** Whether this coordinator's address has changed since the term started. */
@@ -82,12 +82,12 @@ export class Term implements CoordinatorCore {
   get deadline(): Millis {
     if (this.#isInTurn || this.#hasEnded) return Infinity;
     const now = this.#context.now();
-    if (this.#inputs.length > 0 || this.#isWriteForced || this.#context.log.isDue) return now;
-    return now + this.#coordinator.deadline - this.#context.time();
+    if (this.#inputs.length > 0 || this.#isWriteForced || this.#context.log.isWriteDue) return now;
+    return now + this.#coordinator.deadline - this.#context.groupTime();
   }
 
-  get delivered(): number {
-    return this.#coordinator.delivered;
+  get deliveredCount(): number {
+    return this.#coordinator.deliveredCount;
   }
 
   /**
@@ -95,7 +95,7 @@ export class Term implements CoordinatorCore {
    * the td rule to a different moment than the one being looked up.
    */
   members(now: Millis): MemberView[] {
-    const time = this.#context.time(now);
+    const time = this.#context.groupTime(now);
     return this.#coordinator.members(this.#isInTurn ? this.#turnTime : time);
   }
 
@@ -114,7 +114,7 @@ export class Term implements CoordinatorCore {
       this.#coordinator.request(connection, request, time);
     };
     if (request.type === "msend") {
-      const bytes = spaceFor(request.payload.length);
+      const bytes = messageSpaceBytes(request.payload.length);
       this.#totalBytes += bytes;
       this.#minBytes = Math.min(this.#minBytes, bytes);
     }
@@ -143,7 +143,7 @@ export class Term implements CoordinatorCore {
    * Calls `onConfirmed` between two turns, once an append has proved that this coordinator's state
    * is current. Never calls it if the coordinator has been deposed.
    */
-  confirm(onConfirmed: () => void): void {
+  confirmLeadership(onConfirmed: () => void): void {
     this.#inputs.push({
       prepare: this.#lookUpTdCutoff,
       handle: () => {
@@ -184,7 +184,7 @@ export class Term implements CoordinatorCore {
   }
 
   readonly #lookUpTdCutoff = (time: Millis): Task<void> => {
-    return this.#context.log.lookUp(Math.floor(time) - Math.floor(this.#context.tdMs));
+    return this.#context.log.lookUpTime(Math.floor(time) - Math.floor(this.#context.tdMs));
   };
 
   // --- turns
@@ -195,7 +195,7 @@ export class Term implements CoordinatorCore {
 
   /** Starts a turn, unless one is in progress. */
   endTurn(now: Millis): void {
-    this.#context.time(now);
+    this.#context.groupTime(now);
     if (this.#isInTurn || this.#hasEnded) return;
     this.#isInTurn = true;
     this.#context.run(this.#runTurnOrEndTerm());
@@ -204,7 +204,7 @@ export class Term implements CoordinatorCore {
   *#runTurnOrEndTerm(): Task<void> {
     const failure = yield* catchFailure(this.#runTurn());
     this.#isInTurn = false;
-    if (failure instanceof Superseded) REPLICATION_COVERAGE_POINTS.leaderReplaced.hit();
+    if (failure instanceof SupersededFailure) REPLICATION_COVERAGE_POINTS.leaderReplaced.hit();
     else if (failure !== null) {
       REPLICATION_COVERAGE_POINTS.leaderSteppedDown.hit();
       this.#context.reportFailure(failure.message);
@@ -220,7 +220,7 @@ export class Term implements CoordinatorCore {
     const { log, ledger, space } = this.#context;
     // Input that arrives from now on goes to the next turn; otherwise this turn might never end.
     // Queued heartbeats aren't mistaken for silence, since they arrived after this time.
-    const time = this.#turnTime = this.#context.time();
+    const time = this.#turnTime = this.#context.groupTime();
     const inputs = this.#inputs;
     this.#inputs = [];
     const prepareSpace = space.prepare(this.#totalBytes, this.#minBytes);
@@ -236,11 +236,11 @@ export class Term implements CoordinatorCore {
     const deletions = log.recordMissing();
     const isWriteForced = this.#isWriteForced;
     this.#isWriteForced = false;
-    yield* log.write(Math.floor(this.#context.time()), isWriteForced);
+    yield* log.write(Math.floor(this.#context.groupTime()), isWriteForced);
     if (ledger.position.index > index) this.#context.reportFailure(space.fullReason);
     for (const deletion of deletions) this.#context.warn(describeDeletion(deletion));
     yield* this.#maintenance.saveRoster();
-    this.#coordinator.endTurn(this.#context.time());
+    this.#coordinator.endTurn(this.#context.groupTime());
     for (const onConfirmed of this.#confirmations.splice(0)) onConfirmed();
     if (log.cacheMisses.size > 0 && !this.#isLoading) this.#context.run(this.#load());
   }
@@ -255,7 +255,7 @@ export class Term implements CoordinatorCore {
     const failure = yield* catchFailure(log.load(after!));
     if (failure !== null && !this.#hasEnded) {
       this.#context.reportFailure(failure.message);
-      yield* call("pause", { ms: limits.silenceMs });
+      yield* call("pause", { ms: limits.leaderTimeoutMs });
     }
     log.cacheMisses.delete(after!);
     this.#isLoading = false;
@@ -264,7 +264,7 @@ export class Term implements CoordinatorCore {
 
   *#runMaintenance(): Task<void> {
     for (;;) {
-      yield* call("pause", { ms: this.#context.limits.upkeepMs });
+      yield* call("pause", { ms: this.#context.limits.maintenanceIntervalMs });
       if (this.#hasEnded) return;
       // After a current or earlier failure, force a write in the next turn to probe the servers.
       const failure = yield* catchFailure(this.#maintainStream());

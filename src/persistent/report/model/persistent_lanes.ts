@@ -3,25 +3,29 @@
  * participants. Doesn't use the DOM.
  */
 
-import { formatAt, formatSpan, processColor } from "../../../report/model/formats.ts";
-import { otherFaults, phaseRules, processFaults } from "../../../report/model/lanes/fault_bars.ts";
+import { formatSpan, formatTimestamp, processColor } from "../../../report/model/formats.ts";
 import {
-  bar,
+  buildPhaseRules,
+  buildProcessFaultBars,
+  buildServerFaultBars,
+} from "../../../report/model/lanes/fault_bars.ts";
+import {
+  createBar,
   type LaneBar,
   type LaneItems,
   type LaneLine,
   type LaneMark,
 } from "../../../report/model/lanes/lane_items.ts";
 import {
+  buildViolationMarks,
+  buildViolationRules,
   type LocatedViolation,
   locateViolations,
-  violationMarks,
-  violationRules,
 } from "../../../report/model/lanes/violation_marks.ts";
 import type { MemberPeriod, MulticastMessage, PersistentReport } from "../persistent_report.ts";
 
 /** The name of the top lane. */
-export const COORDINATOR = "coordinator";
+export const COORDINATOR_LANE_NAME = "coordinator";
 
 /**
  * Returns everything that the timeline draws.
@@ -43,10 +47,10 @@ export function persistentLanes(
   const isHighlighted = (message: number) =>
     selected === null || selected === message || relatedSeqs.has(messages[message]!.seq);
   return {
-    lanes: [COORDINATOR, ...members],
+    lanes: [COORDINATOR_LANE_NAME, ...members],
     bars: [
-      ...otherFaults(faults, COORDINATOR, 0, durationMs),
-      ...processFaults(faults, members, (member) => member + 1, durationMs),
+      ...buildServerFaultBars(faults, COORDINATOR_LANE_NAME, 0, durationMs),
+      ...buildProcessFaultBars(faults, members, (member) => member + 1, durationMs),
       ...periods.flatMap((period) => periodBars(period, report)),
     ],
     marks: [
@@ -57,14 +61,14 @@ export function persistentLanes(
           rank: paintOrder(mark, selected === i),
         }))
       ).sort((a, b) => a.rank - b.rank),
-      ...violationMarks(violations, (member) => member + 1),
+      ...buildViolationMarks(violations, (member) => member + 1),
     ],
     lines: deliveryLines(messages[selected ?? -1]),
     rules: [
-      ...phaseRules(healedAt),
+      ...buildPhaseRules(healedAt),
       ...faults.filter(({ kind }) => kind === "restore" || kind === "deletion")
         .map(({ at, kind }) => ({ at, label: kind })),
-      ...violationRules(violations),
+      ...buildViolationRules(violations),
     ],
   };
 }
@@ -96,15 +100,17 @@ function paintOrder({ symbol }: LaneMark, isSelected: boolean): number {
 function periodBars(period: MemberPeriod, { members }: PersistentReport): LaneBar[] {
   const { member, state, from, to, missesUntil } = period;
   const lane = member + 1;
-  const tip = `${members[member]} was ${state} for ${formatSpan(to - from)}\n` +
-    `${formatAt(from)} to ${formatAt(to)}`;
+  const tooltip = `${members[member]} was ${state} for ${formatSpan(to - from)}\n` +
+    `${formatTimestamp(from)} to ${formatTimestamp(to)}`;
   const color = processColor(member);
   if (state === "online") {
     const extent = { top: 0.26, bottom: 0.74 };
-    return [bar({ kind: state, lane, from, to, ...extent, fill: color, opacity: 0.42, tip })];
+    return [
+      createBar({ kind: state, lane, from, to, ...extent, fill: color, opacity: 0.42, tooltip }),
+    ];
   }
   const until = missesUntil ?? from;
-  const missedBar = bar({
+  const missedBar = createBar({
     kind: "missed",
     lane,
     from,
@@ -112,10 +118,10 @@ function periodBars(period: MemberPeriod, { members }: PersistentReport): LaneBa
     top: 0.475,
     bottom: 0.525,
     fill: "var(--muted)",
-    tip: `${tip}\nnever gets the messages sent ` +
-      `${until < to ? `before ${formatAt(until)}` : "meanwhile"}`,
+    tooltip: `${tooltip}\nnever gets the messages sent ` +
+      `${until < to ? `before ${formatTimestamp(until)}` : "meanwhile"}`,
   });
-  const retainedBar = bar({
+  const retainedBar = createBar({
     kind: "kept",
     lane,
     from: until,
@@ -124,8 +130,8 @@ function periodBars(period: MemberPeriod, { members }: PersistentReport): LaneBa
     bottom: 0.58,
     fill: "var(--bg)",
     stroke: "var(--fg)",
-    tip: `${tip}\ngets the messages sent ` +
-      `${until > from ? `from ${formatAt(until)} on` : "meanwhile"}`,
+    tooltip: `${tooltip}\ngets the messages sent ` +
+      `${until > from ? `from ${formatTimestamp(until)} on` : "meanwhile"}`,
   });
   return [...(from < until ? [missedBar] : []), ...(until < to ? [retainedBar] : [])];
 }
@@ -149,7 +155,7 @@ function messageMarks(
       symbol: "tick",
       isFilled: true,
       color: color(sender),
-      tip: `${label}\nstored at ${formatAt(storedAt)}`,
+      tooltip: `${label}\nstored at ${formatTimestamp(storedAt)}`,
     },
     ...deliveries.map(([member, at]): LaneMark => {
       const isImmediate = at - storedAt <= immediateMs;
@@ -160,7 +166,9 @@ function messageMarks(
         symbol: isImmediate ? "circle" : "diamond",
         isFilled: isImmediate,
         color: isHighlighted ? "var(--fg)" : "var(--line)",
-        tip: `${members[member]} got ${label}\n${formatAt(at)}, after ${formatSpan(at - storedAt)}`,
+        tooltip: `${members[member]} got ${label}\n${formatTimestamp(at)}, after ${
+          formatSpan(at - storedAt)
+        }`,
       };
     }),
   ];

@@ -4,10 +4,10 @@
  */
 
 import { formatSpan } from "../../../report/model/formats.ts";
-import { simulationSteps } from "../../../report/model/steps/fault_steps.ts";
+import { buildSimulationSteps } from "../../../report/model/steps/fault_steps.ts";
 import type { Step } from "../../../report/model/steps/step.ts";
 import type { MemberPeriod, MulticastMessage, PersistentReport } from "../persistent_report.ts";
-import { COORDINATOR, persistentViolations } from "./persistent_lanes.ts";
+import { COORDINATOR_LANE_NAME, persistentViolations } from "./persistent_lanes.ts";
 
 /** The maximum number of message characters to show. */
 const MAX_TEXT_LENGTH = 40;
@@ -44,8 +44,14 @@ export function persistentSteps(report: PersistentReport, selected: number | nul
         text: `${members[member]} received the acknowledgement that its message ${seq} is stored`,
       })),
   ];
-  const names = [`the ${COORDINATOR}`, ...members];
-  return simulationSteps(report, protocolSteps, persistentViolations(report), names, laneIndex);
+  const names = [`the ${COORDINATOR_LANE_NAME}`, ...members];
+  return buildSimulationSteps(
+    report,
+    protocolSteps,
+    persistentViolations(report),
+    names,
+    laneIndex,
+  );
 }
 
 /** Finds the acknowledged message. After a restore, several messages can have the same number. */
@@ -68,7 +74,7 @@ function messageSteps(
       at: storedAt,
       processes: [0, laneIndex(sender)],
       kind: "normal",
-      text: `the ${COORDINATOR} stored ${name}${
+      text: `the ${COORDINATOR_LANE_NAME} stored ${name}${
         text === "" ? "" : `: ${text.slice(0, MAX_TEXT_LENGTH)}`
       }`,
     },

@@ -4,22 +4,29 @@
  */
 
 import { plural } from "../../../base/plural.ts";
-import { formatAt, formatCount, formatSpan } from "../../../report/model/formats.ts";
+import { formatCount, formatSpan, formatTimestamp } from "../../../report/model/formats.ts";
 import { type Chart, dataTable } from "../../../report/page/chart.ts";
 import { h, sectionElement } from "../../../report/page/elements.ts";
 import type { Section } from "../../../report/page/section.ts";
 import { createDropdown, type Dropdown } from "../../../report/page/simulated/dropdown.ts";
-import { type Duration, durationsChart } from "../../../report/page/simulated/durations_chart.ts";
+import {
+  createDurationsChart,
+  type DurationPoint,
+} from "../../../report/page/simulated/durations_chart.ts";
 import { ICONS } from "../../../report/page/simulated/icons.ts";
 import {
   createLegend,
+  createViolationLinks,
   violationLegend,
-  violationLinks,
 } from "../../../report/page/simulated/legend.ts";
-import { processLegend } from "../../../report/page/simulated/process_shapes.ts";
-import { omittedNote, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
-import { createTimeline, faultTable } from "../../../report/page/simulated/timeline.ts";
-import { COORDINATOR, persistentLanes, persistentViolations } from "../model/persistent_lanes.ts";
+import { createProcessLegend } from "../../../report/page/simulated/process_shapes.ts";
+import { createOmittedNote, createRunVerdict } from "../../../report/page/simulated/run_verdict.ts";
+import { createFaultTable, createTimeline } from "../../../report/page/simulated/timeline.ts";
+import {
+  COORDINATOR_LANE_NAME,
+  persistentLanes,
+  persistentViolations,
+} from "../model/persistent_lanes.ts";
 import { persistentSteps } from "../model/persistent_steps.ts";
 import type { MemberPeriod, MulticastMessage, PersistentReport } from "../persistent_report.ts";
 
@@ -49,13 +56,13 @@ export const persistentSection: Section = ({ report }) => {
   return sectionElement(
     "persistent",
     "Persistent multicast",
-    ...runVerdict(
+    ...createRunVerdict(
       persistent.run,
       summary,
-      violationLinks(persistentViolations(persistent), selector, lanes),
+      createViolationLinks(persistentViolations(persistent), selector, lanes),
     ),
     h("p", { class: "prose" }, summarizeDeliveries(persistent)),
-    omittedNote(persistent.messagesOmitted, "messages"),
+    createOmittedNote(persistent.messagesOmitted, "messages"),
     messages.length === 0 ? null : h("p", {}, selector.element),
     details,
     lanes.element,
@@ -90,7 +97,7 @@ function deliveryTable(message: MulticastMessage, report: PersistentReport): HTM
       return memberDeliveries.map(([, at]) => {
         const delayMs = at - storedAt;
         const timing = delayMs <= immediateMs ? "immediate" : "later";
-        return [name, state, formatAt(at), formatSpan(delayMs), timing];
+        return [name, state, formatTimestamp(at), formatSpan(delayMs), timing];
       });
     }),
   );
@@ -105,7 +112,7 @@ function stateAt({ periods }: PersistentReport, member: number, at: number): str
 
 function describeCatchUp({ to, missesUntil }: MemberPeriod): string {
   if (missesUntil === null) return "yes";
-  return missesUntil < to ? `from ${formatAt(missesUntil)} on` : "no";
+  return missesUntil < to ? `from ${formatTimestamp(missesUntil)} on` : "no";
 }
 
 function lanesChart(report: PersistentReport, selector: Dropdown, linkedCharts: readonly Chart[]) {
@@ -116,7 +123,7 @@ function lanesChart(report: PersistentReport, selector: Dropdown, linkedCharts: 
     initialWindow: null,
     items: () => persistentLanes(report, selector.value, (message) => selector.select(message)),
     steps: () => persistentSteps(report, selector.value),
-    names: [COORDINATOR, ...members],
+    names: [COORDINATOR_LANE_NAME, ...members],
     linkedCharts,
     description:
       `The coordinator and ${plural(members.length, "participant")}, one lane each: online ` +
@@ -142,12 +149,12 @@ function lanesChart(report: PersistentReport, selector: Dropdown, linkedCharts: 
           periods.map((period) => [
             members[period.member]!,
             period.state,
-            formatAt(period.from),
-            formatAt(period.to),
+            formatTimestamp(period.from),
+            formatTimestamp(period.to),
             describeCatchUp(period),
           ]),
         ),
-        faultTable(faults, members, COORDINATOR),
+        createFaultTable(faults, members, COORDINATOR_LANE_NAME),
       ),
   });
 }
@@ -156,7 +163,7 @@ function lanesChart(report: PersistentReport, selector: Dropdown, linkedCharts: 
 function delayChart(report: PersistentReport): Chart {
   const { immediateMs, durationMs } = report;
   const durations = deliveryDurations(report);
-  return durationsChart({
+  return createDurationsChart({
     title: "How long deliveries took",
     durations,
     durationMs,
@@ -168,7 +175,7 @@ function delayChart(report: PersistentReport): Chart {
     legend: h(
       "div",
       {},
-      processLegend(report.members),
+      createProcessLegend(report.members),
       createLegend([
         { icon: ICONS.dot, text: `filled: immediate, within ${formatSpan(immediateMs)}` },
         { icon: ICONS.circle, text: "hollow: later" },
@@ -180,16 +187,16 @@ function delayChart(report: PersistentReport): Chart {
 
 function deliveryDurations(
   { members, messages, immediateMs }: PersistentReport,
-): Duration[] {
+): DurationPoint[] {
   return messages.flatMap(({ seq, storedAt, deliveries }) =>
-    deliveries.map(([member, at]): Duration => {
-      const tookMs = at - storedAt;
+    deliveries.map(([member, at]): DurationPoint => {
+      const elapsedMs = at - storedAt;
       return {
         at: storedAt,
-        tookMs,
+        elapsedMs,
         shape: member,
-        isFilled: tookMs <= immediateMs,
-        tip: `message ${seq} to ${members[member]}: ${formatSpan(tookMs)}`,
+        isFilled: elapsedMs <= immediateMs,
+        tooltip: `message ${seq} to ${members[member]}: ${formatSpan(elapsedMs)}`,
       };
     })
   );
@@ -204,7 +211,7 @@ function delayTable({ members, messages }: PersistentReport): HTMLElement {
       const delays = members.map((_, member) =>
         deliveredAt.has(member) ? formatSpan(deliveredAt.get(member)! - storedAt) : "–"
       );
-      return [String(seq), members[sender]!, formatAt(storedAt), ...delays];
+      return [String(seq), members[sender]!, formatTimestamp(storedAt), ...delays];
     }),
   );
 }

@@ -26,7 +26,7 @@ export interface ObserverContext {
   readonly termTracker: TermTracker;
   readonly term: TrackedTerm;
   /** Returns when the request on a connection arrived, by the observer's clock. */
-  arrivalOf(connection: number): Millis;
+  arrivalTime(connection: number): Millis;
 }
 
 export class ObservedCoordinator {
@@ -73,7 +73,7 @@ export class ObservedCoordinator {
     return withOverrides(core, {
       request: (connection, request, time) => {
         const { lastSeq } = log;
-        const at = this.#clamp(time, this.#context.arrivalOf(connection));
+        const at = this.#clamp(time, this.#context.arrivalTime(connection));
         this.#request = request;
         core.request(connection, request, this.#advanceTo(time));
         this.#request = null;
@@ -118,8 +118,8 @@ export class ObservedCoordinator {
         log.append(message, key);
         this.#addedByRequest = { message, key };
       },
-      remember: (key, seq, at) => {
-        log.remember(key, seq, at);
+      recordAnswer: (key, seq, at) => {
+        log.recordAnswer(key, seq, at);
         this.#addedByRequest = { message: null, key };
       },
       saveMember: (record) => {
@@ -197,7 +197,7 @@ export class ObservedCoordinator {
     const { world, termTracker, term } = this.#context;
     termTracker.grant(
       term,
-      { event: "markedOffline", member: world.numberOf(id), at: this.#clamp(this.#time) },
+      { event: "markedOffline", member: world.memberNumber(id), at: this.#clamp(this.#time) },
       ({ members }) => members.some((record) => record.id === id && record.state === "offline"),
     );
   }
@@ -206,7 +206,7 @@ export class ObservedCoordinator {
     const linkInfo = this.#links.get(link);
     if (linkInfo === undefined || !this.#isCurrentLeader) return;
     const { world } = this.#context;
-    const member = world.numberOf(linkInfo.id);
+    const member = world.memberNumber(linkInfo.id);
     const at = this.#clamp(time);
     const heartbeat = {
       event: "alive" as const,
@@ -222,7 +222,7 @@ export class ObservedCoordinator {
   #onLinkLost(id: MemberId, session: string): void {
     const { world } = this.#context;
     if (this.#isCurrentLeader) {
-      world.observe({ event: "lost", member: world.numberOf(id), session });
+      world.observe({ event: "lost", member: world.memberNumber(id), session });
     }
   }
 }

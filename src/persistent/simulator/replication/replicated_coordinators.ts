@@ -9,7 +9,7 @@ import type { Reply, Request } from "../../protocol/messages.ts";
 import type { CoordinatorGroup } from "../coordinator_group.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import type { ConnectionEnd, RequestConnection } from "../simulated_connection.ts";
-import { CRASH_STEPS } from "../single_coordinator.ts";
+import { MAX_STEPS_BEFORE_CRASH } from "../single_coordinator.ts";
 import type { Cluster } from "./server_connection.ts";
 import { SimulatedReplica } from "./simulated_replica.ts";
 import { type Outage, SimulatedServers } from "./simulated_servers.ts";
@@ -55,11 +55,11 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     return this.#leader?.term?.members ?? null;
   }
 
-  get openLinks(): number {
+  get openLinkCount(): number {
     return this.#leader?.term?.openLinks ?? 0;
   }
 
-  get unsettled(): string | null {
+  get unsettledReason(): string | null {
     const leader = this.#leader;
     if (leader === undefined) return "no coordinator is the leader";
     if (leader.term!.isInTurn) return "the leader is waiting for the servers";
@@ -90,20 +90,20 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   get #leader(): SimulatedReplica | undefined {
     const { current } = this.#termTracker;
     const process = this.#processes[current?.leader ?? 0];
-    return current?.isActing && process?.term?.record === current ? process : undefined;
+    return current?.isActingLeader && process?.term?.record === current ? process : undefined;
   }
 
   start(): void {
     for (const coordinator of this.#clockOffsetsMs.keys()) this.#start(coordinator);
     const world = this.#world;
     const { faults, adminRequests = 0 } = world.options;
-    world.schedule(adminRequests, () => this.#sendOperatorRequest());
-    world.schedule(faults.isolations, () => this.#isolate());
-    world.schedule(faults.serverCrashes, () => this.#failServer("crashed"));
-    world.schedule(faults.serverCuts, () => {
+    world.scheduleFaults(adminRequests, () => this.#sendOperatorRequest());
+    world.scheduleFaults(faults.isolations, () => this.#isolate());
+    world.scheduleFaults(faults.serverCrashes, () => this.#failServer("crashed"));
+    world.scheduleFaults(faults.serverCuts, () => {
       this.#failServer(this.#random.chance(0.5) ? "cut" : "stopped");
     });
-    world.schedule(faults.powerCuts, () => this.#cutPower());
+    world.scheduleFaults(faults.powerCuts, () => this.#cutPower());
     const { purges, trims, bucketLosses, snapshotRestores, sizeLimits } = faults;
     if (purges + trims + bucketLosses + snapshotRestores + sizeLimits === 0) return;
     const operator = new StreamOperator(world, this.#random, this.#cluster.servers.states, {
@@ -112,7 +112,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
       killAll: () => this.#processes.forEach((process) => process?.crashAfter(0)),
     });
     this.#termTracker.operator = operator;
-    operator.plan();
+    operator.scheduleActions();
   }
 
   accept(coordinator: number, connection: RequestConnection): ConnectionEnd<Request> | null {
@@ -150,7 +150,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     const process = new SimulatedReplica(this.#cluster, this.#termTracker, {
       coordinator,
       name,
-      aheadMs: this.#clockOffsetsMs[coordinator]!,
+      clockOffsetMs: this.#clockOffsetsMs[coordinator]!,
       address: () => this.#coordinatorAddress(coordinator),
       processAt: (address) => this.#processAt(address),
       onCrash: (isClean) => this.#onCrash(coordinator, name, isClean),
@@ -174,21 +174,21 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
 
   // --- faults
 
-  pick(): number {
+  pickCoordinator(): number {
     return this.#pickProcess()?.coordinator ?? 0;
   }
 
-  rejected(coordinator: number, until: Millis): void {
+  onRejected(coordinator: number, until: Millis): void {
     if (this.#random.chance(0.5)) this.#processes[coordinator]?.connection.reject(until);
   }
 
-  moved(coordinator: number): void {
+  onAddressChanged(coordinator: number): void {
     this.#addressChangeCounts[coordinator] = (this.#addressChangeCounts[coordinator] ?? 0) + 1;
-    this.#processes[coordinator]?.moved();
+    this.#processes[coordinator]?.onAddressChanged();
   }
 
   crash(): void {
-    this.#pickProcess()?.crashAfter(this.#random.below(CRASH_STEPS));
+    this.#pickProcess()?.crashAfter(this.#random.below(MAX_STEPS_BEFORE_CRASH));
   }
 
   sleep(): void {
@@ -197,7 +197,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     const { counts, spans, time, options } = this.#world;
     const isLeader = process === this.#leader;
     counts.coordinatorSleeps++;
-    if (isLeader) spans.begin("pause", null);
+    if (isLeader) spans.start("pause", null);
     time.at(this.#world.drawFaultEnd(options.faults.sleepMaxMs), () => {
       if (isLeader) spans.end("pause", null);
       process.wake();
@@ -226,7 +226,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     counts.coordinatorCrashes++;
     this.#processes[coordinator] = undefined;
     if (isClean) this.#cluster.clients.delete(name);
-    if (isLeader) spans.begin("crash", null);
+    if (isLeader) spans.start("crash", null);
     this.#world.restartCoordinator((stepMs) => {
       if (isLeader) spans.end("crash", null);
       if (stepMs !== 0) counts.clockSteps++;
@@ -243,7 +243,9 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     const until = this.#world.drawFaultEnd(faults.outageMaxMs);
     const isFromServers = this.#random.chance(0.7);
     if (isFromServers) process.connection.cutUntil = until;
-    if (!isFromServers || this.#random.chance(0.3)) net.cutOff(process.coordinator, until);
+    if (!isFromServers || this.#random.chance(0.3)) {
+      net.isolateCoordinator(process.coordinator, until);
+    }
   }
 
   #failServer(outage: Outage): void {
@@ -263,6 +265,6 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   }
 
   #checkConnections(): void {
-    for (const process of this.#processes) process?.connection.check();
+    for (const process of this.#processes) process?.connection.reconnectIfDown();
   }
 }

@@ -57,7 +57,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "a coordinator that believes it is the leader reports the status without confirming that, " +
       "so participants get stale state",
     caughtBy: "leader",
-    ...onServers({ confirm: (_, onConfirmed) => onConfirmed() }),
+    ...onServers({ confirmLeadership: (_, onConfirmed) => onConfirmed() }),
   },
   {
     // correct: a missing entry counts as deleted only if the stream starts after it
@@ -87,7 +87,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "a leader whose machine gets a new address keeps advertising the old one, so the other " +
       "coordinators can't relay requests to it any more",
     caughtBy: "liveness",
-    ...onServers({ moved: () => {} }),
+    ...onServers({ onAddressChanged: () => {} }),
   },
   {
     // correct: append the entry only if the stream still has the previous one
@@ -131,7 +131,9 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "bucket is ahead, so members that were behind aren't notified",
     caughtBy: "loss",
     ...onServers({
-      replicaParts: { salvage: (reader, term) => ({ ...reader.salvage(term), loss: null }) },
+      replicaParts: {
+        planRecovery: (reader, term) => ({ ...reader.planRecovery(term), loss: null }),
+      },
     }),
   },
   {

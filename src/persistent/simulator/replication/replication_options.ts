@@ -7,6 +7,7 @@ import {
   DURATION,
   duration,
   fault,
+  FAULT_COUNT,
   faultDefaults,
   type FaultValues,
   HOUR_MS,
@@ -17,7 +18,6 @@ import {
   type SettingValues,
   SHARE,
   SWITCH,
-  TIMES,
 } from "../../../simulation/simulator/knob.ts";
 import type { ReplicationLimits } from "../../protocol/replication/limits.ts";
 import type { Replica, ReplicaParts } from "../../protocol/replication/replica.ts";
@@ -28,7 +28,7 @@ import type { Term } from "../../protocol/replication/term.ts";
 export type SimulatedLimits = Partial<
   Omit<
     ReplicationLimits,
-    "answersKept" | "pauseCheckMs" | "quarantineMs" | "reserveBytes" | "recreateMs"
+    "maxAnswers" | "pauseCheckMs" | "quarantineMs" | "reserveBytes" | "recreateDelayMs"
   >
 >;
 
@@ -47,18 +47,18 @@ export interface ReplicationFactories {
   /** Intercepts a coordinator's calls to the servers. */
   readonly interceptCalls?: (send: SendCall) => SendCall;
   /** Replaces the leadership check that a host makes before it reports the status. */
-  readonly confirm?: (term: Term, onConfirmed: () => void) => void;
+  readonly confirmLeadership?: (term: Term, onConfirmed: () => void) => void;
   /** Replaces the host's reaction to a new address of its machine. */
-  readonly moved?: (replica: Replica, address: Address) => void;
+  readonly onAddressChanged?: (replica: Replica, address: Address) => void;
 }
 
 const LIMIT_KNOBS = {
-  pingMs: optional(
+  pingIntervalMs: optional(
     "--ping",
     POSITIVE_DURATION,
     "How often coordinators ping their leader (default: 200ms)",
   ),
-  silenceMs: optional(
+  leaderTimeoutMs: optional(
     ["--leader-timeout", "--leader-silence"],
     POSITIVE_DURATION,
     "A leader that is silent for this long is replaced (default: 2.5s)",
@@ -68,12 +68,12 @@ const LIMIT_KNOBS = {
     POSITIVE_DURATION,
     "Delay before a failed call is retried (default: 100ms)",
   ),
-  patienceMs: optional(
+  stepDownTimeoutMs: optional(
     ["--step-down-timeout", "--leader-patience"],
     POSITIVE_DURATION,
     "A leader that can't reach the servers for this long steps down (default: 12s)",
   ),
-  upkeepMs: optional(
+  maintenanceIntervalMs: optional(
     ["--cleanup-interval", "--upkeep"],
     POSITIVE_DURATION,
     "How often the leader looks for entries to delete (default: 5s)",
@@ -83,7 +83,7 @@ const LIMIT_KNOBS = {
     bytes(1, MIB_BYTES / 2),
     "A batch is split into entries of about this size (default: 256KiB)",
   ),
-  marksKept: optional(
+  maxCachedPositions: optional(
     "--marks",
     count(2, 1_000_000),
     "Number of entry positions that a coordinator caches (default: 16384)",
@@ -105,7 +105,7 @@ export const REPLICATION_KNOBS = {
   ),
   adminRequests: optional(
     ["--admin-requests", "--inquiries"],
-    TIMES,
+    FAULT_COUNT,
     "How often an operator asks a coordinator for the status, or makes a request that is refused " +
       "(default: 0)",
   ),
@@ -124,19 +124,19 @@ export const REPLICATION_KNOBS = {
   ),
   isolations: fault(
     "--isolations",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often a coordinator is cut off from the servers, from all participants, or from both",
   ),
-  serverCrashes: fault("--server-crashes", TIMES, 0, "How often a server crashes"),
+  serverCrashes: fault("--server-crashes", FAULT_COUNT, 0, "How often a server crashes"),
   /** A server that is cut off still answers reads. */
   serverCuts: fault(
     "--server-cuts",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often a server is stopped, or cut off from the other servers",
   ),
-  powerCuts: fault("--power-cuts", TIMES, 0, "How often all servers lose power together"),
+  powerCuts: fault("--power-cuts", FAULT_COUNT, 0, "How often all servers lose power together"),
   outageMaxMs: fault(
     "--outage-max",
     DURATION,
@@ -169,28 +169,28 @@ export const REPLICATION_KNOBS = {
     2000,
     "Longest lag of a server, and longest delay of a call",
   ),
-  purges: fault("--purges", TIMES, 0, "How often an operator purges or deletes the stream"),
+  purges: fault("--purges", FAULT_COUNT, 0, "How often an operator purges or deletes the stream"),
   trims: fault(
     "--trims",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often old entries are deleted, a single one is deleted or damaged, or a foreign message is " +
       "added",
   ),
   bucketLosses: fault(
     "--bucket-losses",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often the bucket is deleted, emptied, or replaced by an older one",
   ),
   snapshotRestores: fault(
     "--snapshot-restores",
-    TIMES,
+    FAULT_COUNT,
     0,
     "How often the stream, and usually the bucket, are restored from snapshots of arbitrary earlier " +
       "times",
   ),
-  sizeLimits: fault("--size-limits", TIMES, 0, "How often the stream gets a size limit"),
+  sizeLimits: fault("--size-limits", FAULT_COUNT, 0, "How often the stream gets a size limit"),
   ...LIMIT_KNOBS,
 };
 

@@ -27,13 +27,13 @@ const OPERATOR_SHARE = 0.4;
 type OperatorFault = "purges" | "trims" | "bucketLosses" | "snapshotRestores" | "sizeLimits";
 
 /** Returns whether the run of a seed has servers, unless options decide that. */
-export function isDrawnReplicated(seed: number): boolean {
+export function drawIsReplicated(seed: number): boolean {
   return new Random([seed, STREAM.kind]).chance(REPLICATED_SHARE);
 }
 
 /** Draws a run with servers from its seed. */
 export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
-  const { rememberMs: _, ...run } = drawPersistentRun(seed);
+  const { answerRetentionMs: _, ...run } = drawPersistentRun(seed);
   const random = new Random([seed, STREAM.run]);
   // Entries are deleted only after a term has lasted for the whole deduplication window.
   const isLong = random.chance(0.25);
@@ -55,7 +55,7 @@ export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
     servers: random.chance(0.8) ? 3 : random.chance(0.5) ? 1 : 5,
     ...(random.chance(0.4) ? { adminRequests: 1 + random.below(200) } : {}),
     intervalMaxMs: isSpread ? Math.ceil(faultPeriodMs / run.messages) : run.intervalMaxMs,
-    ...(isLong ? { heartbeatMs, rememberMs: maxRetryAgeMs(faults, heartbeatMs) } : {}),
+    ...(isLong ? { heartbeatMs, answerRetentionMs: maxRetryAgeMs(faults, heartbeatMs) } : {}),
     ...drawLimits(random),
     faults,
     faultPeriodMs,
@@ -115,13 +115,13 @@ function maxRetryAgeMs(faults: PersistentFaults, heartbeatMs: number): number {
 function drawLimits(random: Random): SimulatedLimits {
   const limits: { -readonly [Name in keyof SimulatedLimits]?: number } = {};
   if (random.chance(0.5)) {
-    limits.pingMs = 50 + random.below(200);
-    limits.silenceMs = 2 * limits.pingMs + random.below(1000);
+    limits.pingIntervalMs = 50 + random.below(200);
+    limits.leaderTimeoutMs = 2 * limits.pingIntervalMs + random.below(1000);
   }
   if (random.chance(0.3)) limits.retryMs = 10 + random.below(100);
-  if (random.chance(0.4)) limits.patienceMs = 200 + random.below(3000);
-  if (random.chance(0.7)) limits.upkeepMs = 100 + random.below(1000);
+  if (random.chance(0.4)) limits.stepDownTimeoutMs = 200 + random.below(3000);
+  if (random.chance(0.7)) limits.maintenanceIntervalMs = 100 + random.below(1000);
   if (random.chance(0.5)) limits.entryBytes = 1 + random.below(600);
-  if (random.chance(0.6)) limits.marksKept = 2 + random.below(8);
+  if (random.chance(0.6)) limits.maxCachedPositions = 2 + random.below(8);
   return limits;
 }

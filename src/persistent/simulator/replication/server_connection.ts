@@ -7,7 +7,7 @@ import type { Millis } from "../../../base/process.ts";
 import type { Random } from "../../../base/random.ts";
 import type { Pong } from "../../protocol/replication/entries.ts";
 import { StreamFailure } from "../../protocol/replication/tasks.ts";
-import { decodePong, encodePlain } from "../../wire/stored_data.ts";
+import { decodePong, encodeMetadata } from "../../wire/stored_data.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import type { ServerCall } from "./replication_options.ts";
 import type { Server, SimulatedServers } from "./simulated_servers.ts";
@@ -34,7 +34,7 @@ export interface Cluster {
 export interface ServerClient {
   /** Runs `action` as soon as the process isn't paused; never, if it has crashed. */
   whenRunning(action: () => void): void;
-  pinged(): Pong;
+  handlePing(): Pong;
 }
 
 /** A connection that fails over to another server when its server crashes. */
@@ -54,7 +54,7 @@ export class ServerConnection {
     this.#cluster = cluster;
     this.#client = client;
     this.#server = this.#pickServer();
-    this.#serverCrashCount = this.#server.crashes;
+    this.#serverCrashCount = this.#server.crashCount;
   }
 
   /** Sends a call. The process gets the result once it isn't paused. */
@@ -106,7 +106,7 @@ export class ServerConnection {
     if (peer.#server.outage === "stopped") return;
     peer.#transmit(() =>
       peer.#client.whenRunning(() => {
-        const bytes = encodePlain(peer.#client.pinged());
+        const bytes = encodeMetadata(peer.#client.handlePing());
         peer.#transmit(() => answer(decodePong(bytes)));
       })
     );
@@ -118,8 +118,8 @@ export class ServerConnection {
     if (!this.#isUp) return this.#reconnect();
     const server = this.#server;
     const crashes = this.#serverCrashCount;
-    time.at(Math.max(time.nowMs, this.cutUntil) + servers.delayMs(), () => {
-      if (server.crashes === crashes) onArrival(server);
+    time.at(Math.max(time.nowMs, this.cutUntil) + servers.drawDelayMs(), () => {
+      if (server.crashCount === crashes) onArrival(server);
     });
   }
 
@@ -129,17 +129,17 @@ export class ServerConnection {
    */
   reject(until: Millis): void {
     this.#rejectedUntil = Math.max(this.#rejectedUntil, until);
-    this.check();
+    this.reconnectIfDown();
   }
 
   /** Reconnects if the server has crashed. */
-  check(): void {
+  reconnectIfDown(): void {
     if (!this.#isUp) this.#reconnect();
   }
 
   get #isUp(): boolean {
     if (this.#cluster.world.time.nowMs < this.#rejectedUntil) return false;
-    return this.#server.crashes === this.#serverCrashCount && this.#server.outage !== "crashed";
+    return this.#server.crashCount === this.#serverCrashCount && this.#server.outage !== "crashed";
   }
 
   #reconnect(): void {
@@ -150,8 +150,8 @@ export class ServerConnection {
       this.#client.whenRunning(() => {
         this.#isReconnecting = false;
         this.#server = this.#pickServer();
-        this.#serverCrashCount = this.#server.crashes;
-        this.check();
+        this.#serverCrashCount = this.#server.crashCount;
+        this.reconnectIfDown();
       }));
   }
 

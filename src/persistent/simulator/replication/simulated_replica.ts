@@ -13,7 +13,7 @@ import type { Leader, Pong } from "../../protocol/replication/entries.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
 import { REPLICATION_LIMITS, type ReplicationLimits } from "../../protocol/replication/limits.ts";
 import { Replica, REPLICA_PARTS, type ReplicaParts } from "../../protocol/replication/replica.ts";
-import type { Salvage } from "../../protocol/replication/store_reader.ts";
+import type { RecoveryPlan } from "../../protocol/replication/store_reader.ts";
 import type { Call } from "../../protocol/replication/tasks.ts";
 import { DEFAULT_HEARTBEAT_MS } from "../persistent_bounds.ts";
 import {
@@ -24,7 +24,7 @@ import { ObservedCoordinator } from "./observed_coordinator.ts";
 import type { SendCall, SimulatedLimits } from "./replication_options.ts";
 import { type Cluster, ServerConnection } from "./server_connection.ts";
 import { type Requester, SimulatedTerm, type TermProcess } from "./simulated_term.ts";
-import type { HeardTerm, TermTracker, TrackedTerm } from "./term_tracker.ts";
+import type { ClockSync, TermTracker, TrackedTerm } from "./term_tracker.ts";
 
 /**
  * How long a request waits for a leader, in heartbeat intervals. As on real hosts, this is less
@@ -44,7 +44,7 @@ export interface ReplicaMachine {
   /** Unique among all processes of a run. */
   readonly name: string;
   /** The offset of the machine's clock. */
-  readonly aheadMs: Millis;
+  readonly clockOffsetMs: Millis;
   /** Returns the machine's current address. */
   address(): Address;
   /** Returns the process that is reachable at `address`, if any. */
@@ -73,9 +73,9 @@ export class SimulatedReplica implements TermProcess {
    * with.
    */
   #proposedTerm: TrackedTerm | null = null;
-  #lastClockSync: HeardTerm | null = null;
+  #lastClockSync: ClockSync | null = null;
   /** The state that the process last recovered from the store. */
-  #recoveryPlan: Salvage | null = null;
+  #recoveryPlan: RecoveryPlan | null = null;
   /** The requests that were relayed to the leader, and those that wait for a leader. */
   readonly #relayedRequests = new Set<Requester>();
   readonly #waitingRequests = new Set<Requester>();
@@ -92,7 +92,7 @@ export class SimulatedReplica implements TermProcess {
     this.#machine = machine;
     this.connection = new ServerConnection(cluster, {
       whenRunning: (action) => this.whenRunning(action),
-      pinged: () => this.#replica.pinged(this.now()),
+      handlePing: () => this.#replica.handlePing(this.now()),
     });
     const send: SendCall = (call, onOutcome) => this.connection.send(call, onOutcome);
     this.#send = options.makers!.interceptCalls?.(send) ?? send;
@@ -114,7 +114,7 @@ export class SimulatedReplica implements TermProcess {
           this.#follow(null);
           this.term = new SimulatedTerm(cluster, this.#proposedTerm!, this);
           this.#lastClockSync = { name: this.#proposedTerm!.name, roundTripMs: 0 };
-          this.term.begin(createTerm);
+          this.term.start(createTerm);
           this.#serveWaiting();
         },
         follow: (leader) => this.#follow(leader),
@@ -131,12 +131,12 @@ export class SimulatedReplica implements TermProcess {
     const parts = { ...REPLICA_PARTS, ...world.options.makers!.replicaParts };
     return {
       ...parts,
-      salvage: (...args) => this.#recoveryPlan = parts.salvage(...args),
+      planRecovery: (...args) => this.#recoveryPlan = parts.planRecovery(...args),
       makeClock: () => this.#clock = parts.makeClock(),
       makeCoordinator: (...args) => {
         const host = this.term!;
-        const arrivalOf = (connection: number) => host.arrivalOf(connection);
-        const context = { world, termTracker: this.#termTracker, term: host.record, arrivalOf };
+        const arrivalTime = (connection: number) => host.arrivalTime(connection);
+        const context = { world, termTracker: this.#termTracker, term: host.record, arrivalTime };
         return new ObservedCoordinator(context, ...args).coordinator;
       },
     };
@@ -145,7 +145,7 @@ export class SimulatedReplica implements TermProcess {
   // --- the process
 
   now(): Millis {
-    return this.#cluster.world.time.nowMs + this.#machine.aheadMs;
+    return this.#cluster.world.time.nowMs + this.#machine.clockOffsetMs;
   }
 
   whenRunning(action: () => void): void {
@@ -169,8 +169,8 @@ export class SimulatedReplica implements TermProcess {
   }
 
   /** Called when the machine gets a new address. */
-  moved(): void {
-    const { moved: onAddressChanged = (replica, address) => replica.moved(address) } = this.#cluster
+  onAddressChanged(): void {
+    const { onAddressChanged = (replica, address) => replica.setAddress(address) } = this.#cluster
       .world.options
       .makers!;
     this.whenRunning(() => onAddressChanged(this.#replica, this.#machine.address()));
@@ -216,7 +216,7 @@ export class SimulatedReplica implements TermProcess {
     if (call.type !== "pause" && !this.step()) return;
     if (call.type === "append" && call.entry.leader !== null) {
       const time = this.#clock.read(this.now());
-      this.#proposedTerm = this.#termTracker.proposed(
+      this.#proposedTerm = this.#termTracker.recordProposal(
         call.entry.term,
         this.coordinator,
         time,
@@ -228,7 +228,7 @@ export class SimulatedReplica implements TermProcess {
     this.#send(call, (outcome) => {
       if (this.#gate.isCrashed) return;
       const { leader } = this;
-      this.#replica.answered(callId, outcome, this.now());
+      this.#replica.callCompleted(callId, outcome, this.now());
       if (call.type === "ping") this.#onPong(outcome, leader, this.now() - sentAt);
       this.term?.scheduleDeadline();
     });
@@ -262,12 +262,12 @@ export class SimulatedReplica implements TermProcess {
     if (!this.step()) return;
     const { world: { time }, servers } = this.#cluster;
     const answer: Requester["answer"] = (answer) =>
-      time.after(servers.delayMs(), () =>
+      time.after(servers.drawDelayMs(), () =>
         this.whenRunning(() => {
           if (this.#relayedRequests.delete(requester) && this.step()) requester.answer(answer);
         }));
     this.#relayedRequests.add(requester);
-    time.after(servers.delayMs(), () => {
+    time.after(servers.drawDelayMs(), () => {
       if (!this.#relayedRequests.has(requester)) return; // The connection was closed while connecting.
       const leader = this.#machine.processAt(address);
       if (leader === undefined) return answer(null);
@@ -306,11 +306,11 @@ function replicationLimits(options: PersistentSimulationOptions): ReplicationLim
     ...REPLICATION_LIMITS,
     pauseCheckMs: heartbeatMs / 2,
     quarantineMs: heartbeatMs,
-    recreateMs: 5 * heartbeatMs,
+    recreateDelayMs: 5 * heartbeatMs,
     reserveBytes: RESERVE_BYTES,
   };
   for (const name of Object.keys(limits) as (keyof SimulatedLimits)[]) {
     limits[name] = options[name] ?? limits[name];
   }
-  return { ...limits, answersKept: Math.min(limits.answersKept, 2 ** (32 - Math.clz32(answers))) };
+  return { ...limits, maxAnswers: Math.min(limits.maxAnswers, 2 ** (32 - Math.clz32(answers))) };
 }

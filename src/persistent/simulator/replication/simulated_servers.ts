@@ -11,7 +11,13 @@ import type { Random } from "../../../base/random.ts";
 import type { Entry } from "../../protocol/replication/entries.ts";
 import { StreamFailure } from "../../protocol/replication/tasks.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
-import { type Read, read, type StoreState, StreamStates, type Write } from "./stream_states.ts";
+import {
+  type ReadCall,
+  readFromState,
+  type StoreState,
+  StreamStates,
+  type WriteCall,
+} from "./stream_states.ts";
 
 /** The sync interval of servers that don't sync each write. */
 const SYNC_INTERVAL_MS: Millis = 120_000;
@@ -22,14 +28,14 @@ export type Outage = "crashed" | "stopped" | "cut";
 export interface Server {
   outage: Outage | null;
   /** The number of crashes so far. Each one breaks all connections to the server. */
-  crashes: number;
+  crashCount: number;
   /** The period in which the server lags behind the others. */
   behindSince: Millis;
   behindUntil: Millis;
 }
 
 /** A call that has reached a server. */
-export interface IncomingCall<Type = Write | Read> {
+export interface IncomingCall<Type = WriteCall | ReadCall> {
   readonly call: Type;
   /** Whether the call has already failed at the caller. */
   readonly hasFailed: boolean;
@@ -38,9 +44,9 @@ export interface IncomingCall<Type = Write | Read> {
 
 /** Observes what the servers store. */
 export interface StreamObserver {
-  stored(entry: Entry): void;
+  onStored(entry: Entry): void;
   /** The entries after `index` were lost, although they had been acknowledged. */
-  lostAfter(index: number): void;
+  onLostAfter(index: number): void;
 }
 
 export class SimulatedServers {
@@ -65,13 +71,13 @@ export class SimulatedServers {
     this.#world = world;
     this.#random = random;
     this.#observer = observer;
-    const server = { outage: null, crashes: 0, behindSince: 0, behindUntil: 0 };
+    const server = { outage: null, crashCount: 0, behindSince: 0, behindUntil: 0 };
     this.all = Array.from({ length: world.options.servers! }, () => ({ ...server }));
     this.#leader = this.all[0]!;
   }
 
   /** Draws the delay of a message between two servers or coordinators. */
-  delayMs(): Millis {
+  drawDelayMs(): Millis {
     const halfMs = this.#world.options.faults.serverDelayMs / 2;
     return halfMs + this.#random.exponential(halfMs);
   }
@@ -89,25 +95,25 @@ export class SimulatedServers {
     if (server.outage === "stopped" || this.drawLoss()) this.#dropOrDelay(server, incoming);
     else if (type === "locate") {
       const hasLeader = this.#leader !== null && server.outage !== "cut";
-      if (hasLeader) incoming.answer(read(this.states.latest, incoming.call as Read));
+      if (hasLeader) incoming.answer(readFromState(this.states.latest, incoming.call as ReadCall));
     } else if (type === "get" || type === "bounds" || type === "getCheckpoint") {
-      incoming.answer(this.#read(this.#stateFor(server), incoming.call as Read));
-    } else this.#write(server, incoming as IncomingCall<Write>);
+      incoming.answer(this.#read(this.#stateFor(server), incoming.call as ReadCall));
+    } else this.#write(server, incoming as IncomingCall<WriteCall>);
   }
 
   /** Drops the call, or replays it later, when the caller may have timed out. */
   #dropOrDelay(server: Server, incoming: IncomingCall): void {
     if (this.#random.chance(0.5)) return;
     const { time, options } = this.#world;
-    const delayMs = this.delayMs() + this.#random.between(0, options.faults.lagMaxMs);
+    const delayMs = this.drawDelayMs() + this.#random.between(0, options.faults.lagMaxMs);
     time.after(delayMs, () => this.receive(server, incoming));
   }
 
   // --- reads
 
-  #read(state: StoreState, call: Read): unknown {
+  #read(state: StoreState, call: ReadCall): unknown {
     if (state !== this.states.latest) this.#world.counts.staleReads++;
-    return read(state, call);
+    return readFromState(state, call);
   }
 
   /**
@@ -126,7 +132,7 @@ export class SimulatedServers {
 
   // --- writes
 
-  #write(server: Server, incoming: IncomingCall<Write>): void {
+  #write(server: Server, incoming: IncomingCall<WriteCall>): void {
     const { time, counts, options } = this.#world;
     const { call } = incoming;
     if (this.#leader === null || server.outage === "cut") {
@@ -149,7 +155,7 @@ export class SimulatedServers {
     const epoch = this.#epoch;
     const isStuck = this.drawLoss();
     const stuckMs = isStuck ? this.#random.between(0, options.faults.lagMaxMs) : 0;
-    time.after(2 * this.delayMs() + stuckMs, () => {
+    time.after(2 * this.drawDelayMs() + stuckMs, () => {
       if (this.#pendingAppend === proposal) this.#pendingAppend = null;
       if (epoch === this.#epoch && !isStuck) return incoming.answer(this.#apply(incoming));
       counts.vainRefusals += proposal.refused;
@@ -158,12 +164,12 @@ export class SimulatedServers {
     });
   }
 
-  #apply({ call, hasFailed }: IncomingCall<Write>): unknown {
+  #apply({ call, hasFailed }: IncomingCall<WriteCall>): unknown {
     const { time, counts } = this.#world;
     const outcome = this.states.write(call, time.nowMs);
     if (call.type === "append" && outcome === true) {
       if (hasFailed) counts.lateAppends++;
-      this.#observer.stored({ ...call.entry, index: this.states.latest.stream!.last });
+      this.#observer.onStored({ ...call.entry, index: this.states.latest.stream!.last });
     }
     return outcome;
   }
@@ -185,8 +191,8 @@ export class SimulatedServers {
       this.#fail(server, "crashed", this.#random.between((nowMs + until) / 2, until));
     }
     if (options.faults.isSynced) return;
-    this.states.loseAfter(this.#random.between(Math.max(0, nowMs - SYNC_INTERVAL_MS), nowMs));
-    this.#observer.lostAfter(this.states.latest.stream?.last ?? 0);
+    this.states.rollBackTo(this.#random.between(Math.max(0, nowMs - SYNC_INTERVAL_MS), nowMs));
+    this.#observer.onLostAfter(this.states.latest.stream?.last ?? 0);
   }
 
   /** Makes writes fail until `until`. */
@@ -204,11 +210,11 @@ export class SimulatedServers {
     if (time.nowMs >= server.behindUntil) server.behindSince = time.nowMs;
     server.behindUntil = Infinity;
     server.outage = outage;
-    if (outage === "crashed") server.crashes++;
-    const { crashes } = server;
+    if (outage === "crashed") server.crashCount++;
+    const { crashCount } = server;
     this.#elect();
     time.at(until, () => {
-      if (server.crashes !== crashes) return; // A power cut has superseded this outage.
+      if (server.crashCount !== crashCount) return; // A power cut has superseded this outage.
       server.outage = null;
       server.behindUntil = time.nowMs + this.#random.between(0, options.faults.lagMaxMs);
       this.#elect();
@@ -221,7 +227,7 @@ export class SimulatedServers {
     const hasMajority = 2 * this.#connectedServers.length > this.all.length;
     if (hasMajority && this.#leader?.outage === null) return;
     this.#leader = this.#pendingAppend = null;
-    spans.begin("store", null);
+    spans.start("store", null);
     const epoch = ++this.#epoch;
     if (!hasMajority) return;
     time.after(this.#random.between(0, options.faults.electionMaxMs), () => {

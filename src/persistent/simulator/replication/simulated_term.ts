@@ -65,16 +65,16 @@ export class SimulatedTerm {
   }
 
   get openLinks(): number {
-    return this.#links.open;
+    return this.#links.openCount;
   }
 
   /** Returns when the request on a connection arrived. */
-  arrivalOf(connection: number): Millis {
+  arrivalTime(connection: number): Millis {
     return this.#requesters.get(connection)!.arrivedAt;
   }
 
-  begin(createTerm: (outbox: CoordinatorOutbox) => Term): void {
-    this.record.isActing = true;
+  start(createTerm: (outbox: CoordinatorOutbox) => Term): void {
+    this.record.isActingLeader = true;
     this.#term = createTerm(this.#makeOutbox());
     for (const dial of this.#pendingDials) dial();
     this.scheduleDeadline();
@@ -82,7 +82,7 @@ export class SimulatedTerm {
 
   /** Closes all connections without replying. Unless `isClean`, messages in flight are lost. */
   end(isClean: boolean): void {
-    this.record.isActing = false;
+    this.record.isActingLeader = false;
     this.#links.end(isClean);
     if (isClean) {
       for (const { requester } of this.#requesters.values()) requester.answer(null);
@@ -90,7 +90,8 @@ export class SimulatedTerm {
   }
 
   handleRequest(requester: Requester): void {
-    const { confirm = (term, onConfirmed) => term.confirm(onConfirmed) } = this.#cluster.world
+    const { confirmLeadership = (term, onConfirmed) => term.confirmLeadership(onConfirmed) } = this
+      .#cluster.world
       .options.makers!;
     const connection = ++this.#lastConnection;
     this.#requesters.set(connection, {
@@ -99,7 +100,7 @@ export class SimulatedTerm {
     });
     this.#handleInput((term) => {
       if (requester.request !== null) term.request(connection, requester.request);
-      else confirm(term, () => this.#answer(connection, this.members));
+      else confirmLeadership(term, () => this.#answer(connection, this.members));
     });
   }
 
@@ -107,9 +108,9 @@ export class SimulatedTerm {
     if (!this.#process.step()) return;
     const { requester, arrivedAt } = this.#requesters.get(connection)!;
     this.#requesters.delete(connection);
-    if (arrivedAt >= (this.record.answered?.arrivedAt ?? 0)) {
-      this.record.answered = {
-        what: requester.request === null ? "status" : "request",
+    if (arrivedAt >= (this.record.lastAnswered?.arrivedAt ?? 0)) {
+      this.record.lastAnswered = {
+        kind: requester.request === null ? "status" : "request",
         arrivedAt,
       };
     }
@@ -119,7 +120,7 @@ export class SimulatedTerm {
   // --- turns
 
   #handleInput(handle: (term: Term, now: Millis) => void): void {
-    if (!this.record.isActing) return;
+    if (!this.record.isActingLeader) return;
     handle(this.#term!, this.#process.now());
     const { random } = this.#cluster;
     this.#endTurnAfter(random.chance(0.5) ? 0 : random.between(0, TURN_MAX_MS));
@@ -127,7 +128,7 @@ export class SimulatedTerm {
 
   /** Schedules a turn at the term's deadline. */
   scheduleDeadline(): void {
-    if (!this.record.isActing) return;
+    if (!this.record.isActingLeader) return;
     this.#endTurnAfter(Math.max(this.#term!.deadline - this.#process.now(), 0.001));
   }
 
@@ -139,7 +140,7 @@ export class SimulatedTerm {
     time.at(at, () =>
       this.#process.whenRunning(() => {
         // An earlier timer may have replaced this one.
-        if (this.#turnAt !== at || !this.record.isActing) return;
+        if (this.#turnAt !== at || !this.record.isActingLeader) return;
         this.#turnAt = Infinity;
         this.#term!.endTurn(this.#process.now());
         this.scheduleDeadline();
@@ -152,14 +153,14 @@ export class SimulatedTerm {
     return {
       coordinator: this.#process.coordinator,
       whenRunning: (action) => this.#process.whenRunning(action),
-      received: ({ link, id, session }, answer) =>
+      onReply: ({ link, id, session }, answer) =>
         this.#handleInput((term, now) => {
           if (answer.type === "logged") return term.acknowledged(link, answer.seq);
           term.linkOpened(link, id, session, answer.logged, now, answer.at, answer.diverged);
         }),
-      failed: ({ id, session }, hasExited) =>
+      onFailed: ({ id, session }, hasExited) =>
         this.#handleInput((term, now) => term.linkFailed(id, session, now, hasExited)),
-      closed: ({ link }) => this.#handleInput((term) => term.linkClosed(link)),
+      onClosed: ({ link }) => this.#handleInput((term) => term.linkClosed(link)),
     };
   }
 
@@ -182,7 +183,7 @@ export class SimulatedTerm {
         const linkInfo = this.#process.step() ? this.#links.close(link, reason) : undefined;
         if (linkInfo === undefined || reason === "silent" || reason === "invalid") return;
         const { id, session } = linkInfo;
-        world.observe({ event: "dismissed", member: world.numberOf(id), session });
+        world.observe({ event: "dismissed", member: world.memberNumber(id), session });
       },
     };
     return outbox;

@@ -21,7 +21,7 @@ import type { StoredCheckpoint } from "../../protocol/replication/tasks.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import {
   entryAt,
-  read,
+  readFromState,
   type StoreState,
   type StreamState,
   type StreamStates,
@@ -88,16 +88,16 @@ export class StreamOperator implements OperatorObserver {
   }
 
   /** Schedules the operator's actions. */
-  plan(): void {
+  scheduleActions(): void {
     const world = this.#world;
     const { time, options: { faults, faultPeriodMs } } = world;
-    world.schedule(faults.purges, () => this.#purge());
-    world.schedule(faults.trims, () => {
+    world.scheduleFaults(faults.purges, () => this.#purge());
+    world.scheduleFaults(faults.trims, () => {
       if (this.#random.chance(0.3)) this.#waitingTrims++;
       else this.#trim();
     });
-    world.schedule(faults.bucketLosses, () => this.#loseBucket());
-    world.schedule(faults.sizeLimits, () => this.#limitSize());
+    world.scheduleFaults(faults.bucketLosses, () => this.#loseBucket());
+    world.scheduleFaults(faults.sizeLimits, () => this.#limitSize());
     for (let i = 0; i < faults.snapshotRestores; i++) {
       const at = this.#random.between(0, faultPeriodMs);
       const snapshots: Partial<Record<"stream" | "bucket", StoreState>> = {};
@@ -121,7 +121,7 @@ export class StreamOperator implements OperatorObserver {
       counts.sizeLimits > 0 && entryAt(stream, index) === null;
   }
 
-  stored(entry: Entry): void {
+  onStored(entry: Entry): void {
     this.#hasLostTail = false;
     this.#hasPadded ||= entry.padding !== undefined;
     const { members, removed, answers, messages, store } = entry;
@@ -146,7 +146,7 @@ export class StreamOperator implements OperatorObserver {
     return isBucketRead && latest !== null && latest.time > position.time;
   }
 
-  restored(lastSeq: number): void {
+  onRestored(lastSeq: number): void {
     let first = 1;
     for (const { messages } of readAllEntries(this.#states.latest.stream!)) {
       if (messages.length === 0) continue;
@@ -165,7 +165,7 @@ export class StreamOperator implements OperatorObserver {
     this.#reportRemoval(stream, stream.first, stream.last);
     if (this.#random.chance(0.5)) this.#states.purge(Infinity, this.#now);
     else this.#replaceStream(null);
-    this.#states.forgetPast();
+    this.#states.dropEarlierStates();
     // An append can't detect a purge if it follows padding that the leader has deleted itself.
     if (this.#random.chance(0.5) || this.#world.counts.sizeLimits > 0) return this.#maybeKillAll();
     // The next acknowledgement must depend on nothing but the stream.
@@ -257,7 +257,9 @@ export class StreamOperator implements OperatorObserver {
   get #latestInBucket(): StreamPosition | null {
     const state = this.#states.latest;
     if (state.bucket === null) return null;
-    const stored = read(state, { type: "getCheckpoint", key: "latest" }) as StoredCheckpoint | null;
+    const stored = readFromState(state, { type: "getCheckpoint", key: "latest" }) as
+      | StoredCheckpoint
+      | null;
     return stored?.checkpoint ?? null;
   }
 
@@ -284,19 +286,21 @@ export class StreamOperator implements OperatorObserver {
       this.#reportDeleted(messages[0]!.seq, messages.at(-1)!.seq);
     }
     this.#hasLostTail ||= readAllEntries(stream).every(({ index }) => index <= last);
-    this.#world.spans.note("deletion", null);
+    this.#world.spans.addInstantFault("deletion", null);
     // The bucket is read through its leader, which has everything from before this action.
-    this.#states.forgetPast();
+    this.#states.dropEarlierStates();
   }
 
-  #reportDeleted(first: number, last: number): void {
-    if (first <= last) this.#world.observe({ event: "deleted", first, last, hasLostAnswers: true });
+  #reportDeleted(first: number, lastIncluded: number): void {
+    if (first <= lastIncluded) {
+      this.#world.observe({ event: "deleted", first, lastIncluded, hasLostAnswers: true });
+    }
   }
 
   /** A deletion or restore applies to all servers, so no server answers from an earlier state. */
   #replace(parts: Partial<StoreState>): void {
     this.#states.change(parts, this.#now);
-    this.#states.forgetPast();
+    this.#states.dropEarlierStates();
   }
 
   #replaceStream(stream: StreamState | null): void {

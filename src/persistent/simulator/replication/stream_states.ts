@@ -11,21 +11,26 @@ import {
   FullFailure,
   MissingFailure,
   StreamFailure,
-  type Unreadable,
+  type UnreadableReason,
 } from "../../protocol/replication/tasks.ts";
-import { decodeCheckpoint, decodeEntry, encodeEntry, encodePlain } from "../../wire/stored_data.ts";
+import {
+  decodeCheckpoint,
+  decodeEntry,
+  encodeEntry,
+  encodeMetadata,
+} from "../../wire/stored_data.ts";
 
 /** The calls that change the store, and those that don't. */
-export type Write =
+export type WriteCall =
   & Extract<Call, { type: "append" | "putCheckpoint" | "purge" | "delete" | "create" }>
   & {
     readonly isUnconditional?: true;
   };
-export type Read = Extract<Call, { type: "get" | "locate" | "bounds" | "getCheckpoint" }>;
+export type ReadCall = Extract<Call, { type: "get" | "locate" | "bounds" | "getCheckpoint" }>;
 
 export interface StreamState {
   /** The entry at each index, from 1. States share the array, so it may extend beyond `last`. */
-  readonly slots: (Uint8Array | Unreadable)[];
+  readonly slots: (Uint8Array | UnreadableReason)[];
   readonly first: number;
   readonly last: number;
   /** The deleted indexes from `first` to `last`. */
@@ -74,7 +79,7 @@ export class StreamStates {
   }
 
   /** Returns whether the latest state accepts a write: false if the write's condition fails. */
-  check(call: Write): boolean | StreamFailure {
+  check(call: WriteCall): boolean | StreamFailure {
     const { stream, bucket } = this.latest;
     if (call.type === "create") return true;
     if (call.type === "putCheckpoint") {
@@ -94,7 +99,7 @@ export class StreamStates {
   }
 
   /** Performs a write, and returns its outcome. */
-  write(call: Write, now: Millis): boolean | null | StreamFailure {
+  write(call: WriteCall, now: Millis): boolean | null | StreamFailure {
     const checkResult = this.check(call);
     if (checkResult !== true) return checkResult;
     const { stream, bucket } = this.latest;
@@ -103,7 +108,7 @@ export class StreamStates {
         this.publish(encodeEntry({ ...call.entry, index: stream!.last + 1 }), now);
         return true;
       case "putCheckpoint": {
-        const value = { bytes: encodePlain(call.checkpoint), revision: ++this.#lastRevision };
+        const value = { bytes: encodeMetadata(call.checkpoint), revision: ++this.#lastRevision };
         this.change({ bucket: { ...bucket, [call.key ?? "checkpoint"]: value } }, now);
         return true;
       }
@@ -120,7 +125,7 @@ export class StreamStates {
   }
 
   /** Appends a message to the stream, which must exist. */
-  publish(message: Uint8Array | Unreadable, now: Millis): void {
+  publish(message: Uint8Array | UnreadableReason, now: Millis): void {
     const stream = this.latest.stream!;
     const isShared = stream.slots.length > stream.last;
     const slots = isShared ? stream.slots.slice(0, stream.last) : stream.slots;
@@ -150,18 +155,18 @@ export class StreamStates {
   }
 
   /** Drops the earlier states, so that no server answers from the past. */
-  forgetPast(): void {
+  dropEarlierStates(): void {
     this.#states.splice(0, Infinity, { ...this.latest, since: -Infinity });
   }
 
   /** Discards all changes after `time`. */
-  loseAfter(time: Millis): void {
+  rollBackTo(time: Millis): void {
     this.#states.length = this.#states.indexOf(this.at(time)) + 1;
   }
 }
 
 /** Answers a read from this state. */
-export function read({ stream, bucket }: StoreState, call: Read): unknown {
+export function readFromState({ stream, bucket }: StoreState, call: ReadCall): unknown {
   if (call.type === "getCheckpoint") {
     if (bucket === null) return NO_BUCKET;
     const value = bucket[call.key ?? "checkpoint"];
@@ -177,7 +182,7 @@ export function read({ stream, bucket }: StoreState, call: Read): unknown {
 }
 
 /** Reads an entry; null if the stream doesn't have it. */
-export function entryAt(stream: StreamState, index: number): Entry | Unreadable | null {
+export function entryAt(stream: StreamState, index: number): Entry | UnreadableReason | null {
   if (!hasEntry(stream, index)) return null;
   const slot = stream.slots[index - 1]!;
   return typeof slot === "string" ? slot : decodeEntry(slot);

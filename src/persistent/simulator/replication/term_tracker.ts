@@ -10,7 +10,7 @@ import {
   type Entry,
   type StreamPosition,
 } from "../../protocol/replication/entries.ts";
-import type { Salvage } from "../../protocol/replication/store_reader.ts";
+import type { RecoveryPlan } from "../../protocol/replication/store_reader.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import type { StreamObserver } from "./simulated_servers.ts";
 
@@ -19,25 +19,25 @@ export interface TrackedTerm {
   readonly name: string;
   readonly leader: number;
   aheadMs: Millis;
-  readonly heard: HeardTerm | null;
-  answered: TermRecord["answered"];
+  readonly lastClockSync: ClockSync | null;
+  lastAnswered: TermRecord["lastAnswered"];
   /** Whether the term's coordinator believes that it is the leader. */
-  isActing: boolean;
+  isActingLeader: boolean;
   /** The events that take effect once an entry contains them. */
-  granted: PendingGrant[];
+  pendingGrants: PendingGrant[];
   /** The recovered state that the term starts from. */
-  readonly salvage: Salvage;
+  readonly recoveryPlan: RecoveryPlan;
 }
 
 /** A stored entry, and the latest change that the store contained as of that entry. */
 interface StoredEntry {
-  readonly mark: StreamPosition;
+  readonly position: StreamPosition;
   readonly term: string;
-  readonly last: PersistentEvent | null;
+  readonly lastChange: PersistentEvent | null;
 }
 
 /** The term that a coordinator synchronized its clock with, and the round trip of that exchange. */
-export interface HeardTerm {
+export interface ClockSync {
   readonly name: string;
   readonly roundTripMs: Millis;
 }
@@ -59,8 +59,8 @@ export interface OperatorObserver {
   /**
    * Called when the store has been rolled back to a state that may be missing some of its messages.
    */
-  restored(lastSeq: number): void;
-  stored(entry: Entry): void;
+  onRestored(lastSeq: number): void;
+  onStored(entry: Entry): void;
 }
 
 export class TermTracker implements StreamObserver {
@@ -93,34 +93,34 @@ export class TermTracker implements StreamObserver {
   /** The terms that started, for the checkers. */
   get records(): TermRecord[] {
     return this.#startedTerms.map(
-      ({ term: { leader, aheadMs, heard: lastClockSync, answered }, storedAt }) => {
+      ({ term: { leader, aheadMs, lastClockSync, lastAnswered }, storedAt }) => {
         const term = this.#startedTerms.findIndex(({ term }) => term.name === lastClockSync?.name);
         const clockSync = lastClockSync === null
           ? null
           : { term, roundTripMs: lastClockSync.roundTripMs };
-        return { leader: leader + 1, storedAt, aheadMs, heard: clockSync, answered };
+        return { leader: leader + 1, storedAt, aheadMs, lastClockSync: clockSync, lastAnswered };
       },
     );
   }
 
   /** Records that a coordinator proposes a term, at group time `time`. */
-  proposed(
+  recordProposal(
     name: string,
     leader: number,
     time: Millis,
-    lastClockSync: HeardTerm | null,
-    salvage: Salvage,
+    lastClockSync: ClockSync | null,
+    recoveryPlan: RecoveryPlan,
   ): TrackedTerm {
     const aheadMs = time - this.#world.time.nowMs;
     const term = {
       name,
       leader,
       aheadMs,
-      heard: lastClockSync,
-      answered: null,
-      isActing: false,
-      granted: [],
-      salvage,
+      lastClockSync,
+      lastAnswered: null,
+      isActingLeader: false,
+      pendingGrants: [],
+      recoveryPlan,
     };
     return this.#proposedTerms.getOrInsert(name, term);
   }
@@ -133,30 +133,34 @@ export class TermTracker implements StreamObserver {
   ): void {
     this.#world.observe(event);
     this.#world.undo([event]);
-    term.granted.push({ event, isCommittedBy });
+    term.pendingGrants.push({ event, isCommittedBy });
   }
 
-  stored(entry: Entry): void {
+  onStored(entry: Entry): void {
     const { time, counts } = this.#world;
     const term = this.#proposedTerms.get(entry.term)!;
     if (entry.leader !== null) {
       if (this.current !== undefined) counts.takeOvers++;
-      if (this.current?.isActing) counts.deposed++;
+      if (this.current?.isActingLeader) counts.deposed++;
       this.#startedTerms.push({ term, storedAt: time.nowMs });
-      if (this.operator?.excusesLoss(entry, term.salvage.loss !== null)) {
-        this.#recordRollback(term.salvage, this.operator);
+      if (this.operator?.excusesLoss(entry, term.recoveryPlan.loss !== null)) {
+        this.#recordRollback(term.recoveryPlan, this.operator);
       }
     }
-    const events = term.granted.filter(({ isCommittedBy }) => isCommittedBy(entry)).map((
+    const events = term.pendingGrants.filter(({ isCommittedBy }) => isCommittedBy(entry)).map((
       { event },
     ) => event);
-    term.granted = term.granted.filter(({ event }) => !events.includes(event));
+    term.pendingGrants = term.pendingGrants.filter(({ event }) => !events.includes(event));
     for (const event of events) this.#world.redo(event);
     this.#events.push(events);
     if (this.operator === null) return;
     this.#lastChange = events.at(-1) ?? this.#lastChange;
-    this.#entries.push({ mark: copyPosition(entry), term: entry.term, last: this.#lastChange });
-    this.operator.stored(entry);
+    this.#entries.push({
+      position: copyPosition(entry),
+      term: entry.term,
+      lastChange: this.#lastChange,
+    });
+    this.operator.onStored(entry);
   }
 
   /**
@@ -164,20 +168,21 @@ export class TermTracker implements StreamObserver {
    * because a coordinator may still remember entries that the stream has lost. Without an operator
    * action, the checkers excuse no loss.
    */
-  #recordRollback({ state, loss }: Salvage, operator: OperatorObserver): void {
-    const stored = this.#entries.findLast(({ mark: position, term }) =>
+  #recordRollback({ state, loss }: RecoveryPlan, operator: OperatorObserver): void {
+    const stored = this.#entries.findLast(({ position, term }) =>
       term === state.term && position.answered === state.answered && position.time <= state.time
     );
-    const last = stored?.last ?? null;
-    if (last === this.#lastChange && loss === null) return;
-    const isRecorded = loss !== null || stored !== undefined && operator.isBucketAhead(stored.mark);
-    this.#lastChange = { event: "restored", last, isRecorded };
+    const lastIncluded = stored?.lastChange ?? null;
+    if (lastIncluded === this.#lastChange && loss === null) return;
+    const isRecorded = loss !== null ||
+      stored !== undefined && operator.isBucketAhead(stored.position);
+    this.#lastChange = { event: "restored", lastIncluded, isRecorded };
     this.#world.observe(this.#lastChange);
-    this.#world.spans.note("restore", null);
-    operator.restored(state.lastSeq);
+    this.#world.spans.addInstantFault("restore", null);
+    operator.onRestored(state.lastSeq);
   }
 
-  lostAfter(index: number): void {
+  onLostAfter(index: number): void {
     this.#world.undo(this.#events.splice(index).flat());
   }
 }

@@ -1,8 +1,8 @@
 /** Converts faults to bars in timeline lanes. */
 
 import type { FaultSpan } from "../../../history/network_trace.ts";
-import { formatAt } from "../formats.ts";
-import { assignRows, bar, type LaneBar, type LaneRule } from "./lane_items.ts";
+import { formatTimestamp } from "../formats.ts";
+import { assignRows, createBar, type LaneBar, type LaneRule } from "./lane_items.ts";
 
 /** The label and style of a kind of fault. */
 interface FaultStyle {
@@ -43,14 +43,14 @@ const MAX_LINK_LANES = 4;
 const LAST_ROW = LINK_ROWS * MAX_LINK_LANES - 1;
 
 /** Returns a full-height bar in the affected process's lane for each process fault. */
-export function processFaults(
+export function buildProcessFaultBars(
   faults: readonly FaultSpan[],
   names: readonly string[],
   laneOf: (process: number) => number,
   durationMs: number,
 ): LaneBar[] {
   return faults.flatMap(({ kind, process, at, end }) =>
-    process === null ? [] : [bar({
+    process === null ? [] : [createBar({
       kind,
       lane: laneOf(process),
       from: at,
@@ -58,13 +58,13 @@ export function processFaults(
       top: 0.02,
       bottom: 0.98,
       ...STYLES[kind],
-      tip: `${names[process] ?? process}: ${STYLES[kind].label}\n${formatInterval(at, end)}`,
+      tooltip: `${names[process] ?? process}: ${STYLES[kind].label}\n${formatInterval(at, end)}`,
     })]
   );
 }
 
 /** Like `buildProcessFaultBars`, for a server without a process number, such as the coordinator. */
-export function otherFaults(
+export function buildServerFaultBars(
   faults: readonly FaultSpan[],
   name: string,
   lane: number,
@@ -74,7 +74,7 @@ export function otherFaults(
     process === null && links.length === 0
   );
   return serverFaults.map(({ kind, at, end }) =>
-    bar({
+    createBar({
       kind,
       lane,
       from: at,
@@ -82,15 +82,15 @@ export function otherFaults(
       top: 0.02,
       bottom: 0.98,
       ...STYLES[kind],
-      tip: kind in INSTANT_NAMES
-        ? `${name}: ${INSTANT_NAMES[kind]}\n${formatAt(at)}`
+      tooltip: kind in INSTANT_NAMES
+        ? `${name}: ${INSTANT_NAMES[kind]}\n${formatTimestamp(at)}`
         : `${name}: ${STYLES[kind].label}\n${formatInterval(at, end)}`,
     })
   );
 }
 
 /** Lays out link faults in separate lanes at the top. */
-export function linkFaults(
+export function layOutLinkFaults(
   faults: readonly FaultSpan[],
   names: readonly string[],
   durationMs: number,
@@ -103,14 +103,14 @@ export function linkFaults(
     const { label, ...style } = STYLES[kind];
     const text = `${label}: ${describeLinks(links, names)}`;
     const row = rows[i]!;
-    return bar({
+    return createBar({
       kind: `link ${i}`,
       lane: Math.floor(row / LINK_ROWS),
       from,
       to,
       ...style,
       label: row < LAST_ROW ? text : "",
-      tip: `${text}\n${formatInterval(at, end)}`,
+      tooltip: `${text}\n${formatInterval(at, end)}`,
       top: 0.04 + 0.94 * (row % LINK_ROWS) / LINK_ROWS,
       bottom: 0.04 + 0.94 * (row % LINK_ROWS + 0.9) / LINK_ROWS,
     });
@@ -119,13 +119,13 @@ export function linkFaults(
 }
 
 /** Returns the vertical rules that mark when the faults ended and when the system had settled. */
-export function phaseRules(healedAt: number, settledAt: number | null = null): LaneRule[] {
+export function buildPhaseRules(healedAt: number, settledAt: number | null = null): LaneRule[] {
   const healed = { at: healedAt, label: "faults end" };
   return settledAt === null ? [healed] : [healed, { at: settledAt, label: "settled" }];
 }
 
 /** Returns the rows of the fault table. */
-export function faultRows(
+export function buildFaultTableRows(
   faults: readonly FaultSpan[],
   names: readonly string[],
   serverName: string,
@@ -137,8 +137,8 @@ export function faultRows(
       : process === null
       ? serverName
       : names[process] ?? "",
-    formatAt(at),
-    end === null ? "the end" : formatAt(end),
+    formatTimestamp(at),
+    end === null ? "the end" : formatTimestamp(end),
   ]);
 }
 
@@ -172,5 +172,5 @@ function findIsolated(links: FaultSpan["links"], processCount: number): number |
 }
 
 function formatInterval(at: number, end: number | null): string {
-  return `${formatAt(at)} to ${end === null ? "the end" : formatAt(end)}`;
+  return `${formatTimestamp(at)} to ${end === null ? "the end" : formatTimestamp(end)}`;
 }

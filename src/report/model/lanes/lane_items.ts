@@ -18,7 +18,7 @@ export interface LaneBar {
   /** Shown if there is room. */
   readonly label: string;
   readonly labelColor: string;
-  readonly tip: string;
+  readonly tooltip: string;
 }
 
 /** An item at a single point in time. */
@@ -30,7 +30,7 @@ export interface LaneMark {
   readonly symbol: "circle" | "diamond" | "times" | "tick";
   readonly isFilled: boolean;
   readonly color: string;
-  readonly tip: string;
+  readonly tooltip: string;
   /** Called on a click. */
   readonly onSelect?: () => void;
 }
@@ -48,7 +48,7 @@ export interface LaneRule {
   readonly at: number;
   readonly label: string;
   /** Whether it marks a violation. */
-  readonly isAlarm?: boolean;
+  readonly isViolation?: boolean;
 }
 
 export interface LaneItems {
@@ -62,7 +62,7 @@ export interface LaneItems {
 const BAR_DEFAULTS = { opacity: 1, stroke: "none", label: "", labelColor: "var(--fg)" } as const;
 
 /** Creates a bar with default values. */
-export function bar(
+export function createBar(
   fields:
     & Omit<LaneBar, keyof typeof BAR_DEFAULTS>
     & Partial<Pick<LaneBar, keyof typeof BAR_DEFAULTS>>,
@@ -74,7 +74,7 @@ export function bar(
  * Returns the bars in the window, clipped to it. Of overlapping bars shorter than `pixelMs`, only
  * one is kept for each kind and lane.
  */
-export function visibleBars(
+export function clipBars(
   bars: readonly LaneBar[],
   { from, to }: TimeSpan,
   pixelMs: number,

@@ -3,7 +3,7 @@
 import { assignRows, type LaneBar, type LaneMark, type LaneRule } from "./lane_items.ts";
 import type { TimeSpan } from "./window_bounds.ts";
 
-export const LETTER_PX = 7;
+export const CHAR_WIDTH_PX = 7;
 const LINE_HEIGHT_PX = 13;
 /** The gap around a label, and half the size of a mark, in pixels. */
 const GAP_PX = 4;
@@ -33,7 +33,7 @@ interface Box {
  * Places each label in its bar, as far left as possible, or omits it if it doesn't fit. Labels with
  * the least slack are placed first.
  */
-export function barLabels(
+export function placeBarLabels(
   bars: readonly LaneBar[],
   marks: readonly LaneMark[],
   { msPerPixel, laneHeight }: LaneScale,
@@ -85,7 +85,7 @@ export interface RuleLabel {
 }
 
 /** Lays out the labels of the rules in the window, stacking those that would overlap. */
-export function ruleLabels(
+export function placeRuleLabels(
   rules: readonly LaneRule[],
   { from, to }: TimeSpan,
   msPerPixel: number,
@@ -101,5 +101,5 @@ export function ruleLabels(
 }
 
 function labelWidth(label: string): number {
-  return label.length * LETTER_PX;
+  return label.length * CHAR_WIDTH_PX;
 }

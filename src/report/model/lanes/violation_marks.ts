@@ -1,8 +1,8 @@
 /** Marks violations in the lanes of the processes involved. Doesn't use the DOM. */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";
-import type { ShownRun } from "../../simulated_run.ts";
-import { formatAt } from "../formats.ts";
+import type { ReportedRun } from "../../simulated_run.ts";
+import { formatTimestamp } from "../formats.ts";
 import type { LaneMark, LaneRule } from "./lane_items.ts";
 
 /** The fields of a message or rumor that are needed to locate a violation. */
@@ -27,19 +27,19 @@ export interface LocatedViolation {
 
 /** Locates the violations on the timeline, skipping those without a known location. */
 export function locateViolations(
-  { properties }: ShownRun,
+  { properties }: ReportedRun,
   messages: readonly SentMessage[],
 ): LocatedViolation[] {
-  return properties.flatMap(({ property, sentence, isPromised, place }) => {
-    if (sentence === null || place === null) return [];
-    const index = messages.findIndex(({ key }) => key === place.message);
+  return properties.flatMap(({ property, sentence, isPromised, location }) => {
+    if (sentence === null || location === null) return [];
+    const index = messages.findIndex(({ key }) => key === location.message);
     const message = messages[index];
-    const sentAt = place.at ?? message?.sentAt;
+    const sentAt = location.at ?? message?.sentAt;
     if (sentAt === undefined) return [];
-    const points = place.processes.map((process) => {
+    const points = location.processes.map((process) => {
       // If a process received the message more than once, use the last time.
       const arrival = message?.arrivals.findLast(([receiver]) => receiver === process);
-      return [process, place.at ?? arrival?.[1] ?? sentAt] as const;
+      return [process, location.at ?? arrival?.[1] ?? sentAt] as const;
     });
     return [{
       property,
@@ -53,7 +53,7 @@ export function locateViolations(
 }
 
 /** Returns a cross at the top of the lane of each process involved. */
-export function violationMarks(
+export function buildViolationMarks(
   violations: readonly LocatedViolation[],
   laneOf: (process: ProcessId) => number,
 ): LaneMark[] {
@@ -65,16 +65,16 @@ export function violationMarks(
       symbol: "times",
       isFilled: false,
       color: isPromised ? "var(--bad)" : "var(--muted)",
-      tip: `${property}: ${sentence}\n${formatAt(at)}`,
+      tooltip: `${property}: ${sentence}\n${formatTimestamp(at)}`,
     }))
   );
 }
 
 /** Returns a vertical line through all lanes for each violation. */
-export function violationRules(violations: readonly LocatedViolation[]): LaneRule[] {
+export function buildViolationRules(violations: readonly LocatedViolation[]): LaneRule[] {
   return violations.map(({ property, isPromised, at }) => ({
     at,
     label: `✗ ${property}`,
-    isAlarm: isPromised,
+    isViolation: isPromised,
   }));
 }

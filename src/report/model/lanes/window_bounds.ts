@@ -19,19 +19,19 @@ export class WindowBounds {
     this.durationMs = Math.max(durationMs, MIN_SPAN_MS);
   }
 
-  get whole(): TimeSpan {
+  get fullRange(): TimeSpan {
     return { from: 0, to: this.durationMs };
   }
 
   /** Whether a window shows the whole run. */
-  isWhole({ from, to }: TimeSpan): boolean {
+  isFullRange({ from, to }: TimeSpan): boolean {
     return from <= 0 && to >= this.durationMs;
   }
 
   /** Moves the window by a fraction of its duration. */
   move({ from, to }: TimeSpan, fraction: number): TimeSpan {
     const offset = fraction * (to - from);
-    return this.fit({ from: from + offset, to: to + offset });
+    return this.clamp({ from: from + offset, to: to + offset });
   }
 
   /** Moves the window one step earlier (-1) or later (1); half of it stays visible. */
@@ -41,16 +41,16 @@ export class WindowBounds {
 
   /** Zooms by a factor, keeping `at` in place. */
   scale({ from, to }: TimeSpan, factor: number, at = (from + to) / 2): TimeSpan {
-    return this.fit({ from: at - (at - from) * factor, to: at + (to - at) * factor });
+    return this.clamp({ from: at - (at - from) * factor, to: at + (to - at) * factor });
   }
 
   /** Returns a window that has `at` one third of the way in. */
   around(at: number, spanMs: number): TimeSpan {
-    return this.fit({ from: at - spanMs / 3, to: at + 2 * spanMs / 3 });
+    return this.clamp({ from: at - spanMs / 3, to: at + 2 * spanMs / 3 });
   }
 
   /** Returns the nearest window of the same duration within the run, or else the whole run. */
-  fit({ from, to }: TimeSpan): TimeSpan {
+  clamp({ from, to }: TimeSpan): TimeSpan {
     const span = Math.min(Math.max(to - from, MIN_SPAN_MS), this.durationMs);
     const first = Math.min(Math.max(from, 0), this.durationMs - span);
     return { from: first, to: first + span };

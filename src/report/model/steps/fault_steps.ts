@@ -44,7 +44,7 @@ export interface FaultSteps {
  * @param nameOf Names the affected process or links.
  * @param numberOf Converts a fault's process to the number that steps use.
  */
-export function faultSteps<F extends Fault>(
+export function buildFaultSteps<F extends Fault>(
   faults: readonly F[],
   nameOf: (fault: F) => string,
   toStepProcess: (process: number | null) => number = Number,
@@ -73,7 +73,7 @@ export function faultSteps<F extends Fault>(
  * @param names The process names, indexed by the numbers that steps use.
  * @param numberOf Converts the process of a fault or violation to the number that steps use.
  */
-export function simulationSteps(
+export function buildSimulationSteps(
   { run, durationMs, healedAt, faults }: SimulatedRunReport,
   protocolSteps: readonly Step[],
   violations: readonly LocatedViolation[],
@@ -82,7 +82,7 @@ export function simulationSteps(
 ): Step[] {
   const nameOf = ({ links, process }: FaultSpan) =>
     links.length > 0 ? describeLinks(links, names) : names[toStepProcess(process)]!;
-  const { started, ended } = faultSteps(faults, nameOf, toStepProcess);
+  const { started, ended } = buildFaultSteps(faults, nameOf, toStepProcess);
   const healed: Step = { at: healedAt, processes: [], kind: "fault", text: "the faults ended" };
   const violationSteps = run.properties.flatMap(({ property, sentence, isPromised }): Step[] => {
     if (sentence === null) return [];

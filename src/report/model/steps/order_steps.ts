@@ -3,20 +3,20 @@
  * faults. Doesn't use the DOM.
  */
 
-import { isDemanded } from "../../checked_properties.ts";
+import { isPropertyRequired } from "../../checked_properties.ts";
 import { MULTICAST, RECEIVE } from "../../event_columns.ts";
 import type { ReportedVerdict, ReportedView } from "../../report_data.ts";
 import type { Axis } from "../axis.ts";
 import { NONE } from "../event_index.ts";
-import { eventHeadline, formatMillis } from "../event_text.ts";
+import { formatEventHeadline, formatMillis } from "../event_text.ts";
 import { describeAffected } from "../fault_bands.ts";
 import { type FlightLine, type FlightStyle, lineStart } from "../flight_lines.ts";
 import type { LinkedView } from "../group_history.ts";
 import type { LaneLayout } from "../lane_layout.ts";
 import type { Scene } from "../scene.ts";
-import { describeStart, describeView } from "../view_change_text.ts";
-import { eventOfVerdict } from "../violation_events.ts";
-import { describeViolationStep, faultSteps } from "./fault_steps.ts";
+import { describeInstallation, describeView } from "../view_change_text.ts";
+import { findVerdictEvent } from "../violation_events.ts";
+import { buildFaultSteps, describeViolationStep } from "./fault_steps.ts";
 import { sortByTime, type Step } from "./step.ts";
 
 /** A step, with the parts of the diagram that it refers to. */
@@ -38,19 +38,19 @@ export function stepPosition({ at, events, flight }: OrderStep, axis: Axis): num
 export interface ShownPart {
   readonly scene: Scene;
   readonly isShown: Uint8Array;
-  readonly layout: Pick<LaneLayout, "shown">;
+  readonly layout: Pick<LaneLayout, "shownProcesses">;
 }
 
 /** Returns the steps in time order. */
-export function orderSteps({ scene, isShown, layout }: ShownPart): OrderStep[] {
+export function buildOrderSteps({ scene, isShown, layout }: ShownPart): OrderStep[] {
   const { report, flights, healedAt, names } = scene;
   const startAt = report.log?.startAt ?? 0;
   const isVisible = ({ message, flight }: FlightLine) =>
-    isShown[message] === 1 && layout.shown.includes(flight.from) &&
-    layout.shown.includes(flight.to);
+    isShown[message] === 1 && layout.shownProcesses.includes(flight.from) &&
+    layout.shownProcesses.includes(flight.to);
   const toOrderSteps = (steps: readonly Step[]) =>
     steps.map((step) => ({ ...step, at: step.at - startAt, events: [], flight: null }));
-  const { started, ended } = faultSteps(
+  const { started, ended } = buildFaultSteps(
     report.trace?.faults ?? [],
     (fault) => describeAffected(fault, names),
   );
@@ -73,12 +73,18 @@ export function orderSteps({ scene, isShown, layout }: ShownPart): OrderStep[] {
 function buildUnlocatedViolationSteps({ index, report }: Scene): Step[] {
   const at = index.columns.at.reduce((latest, time) => time > latest ? time : latest, 0);
   return report.verdicts
-    .filter((verdict) => verdict.outcome === "violated" && eventOfVerdict(index, verdict) === NONE)
+    .filter((verdict) =>
+      verdict.outcome === "violated" && findVerdictEvent(index, verdict) === NONE
+    )
     .map((verdict) => ({ at, processes: [], ...describeVerdict(verdict) }));
 }
 
 function describeVerdict(verdict: ReportedVerdict): Pick<Step, "kind" | "text"> {
-  return describeViolationStep(verdict.property, verdict.sentence ?? "", isDemanded(verdict));
+  return describeViolationStep(
+    verdict.property,
+    verdict.sentence ?? "",
+    isPropertyRequired(verdict),
+  );
 }
 
 /** Inserts each view installation between the events that precede and follow it. */
@@ -96,8 +102,8 @@ function insertViewSteps(
   };
   for (const step of steps) {
     const event = step.events[0]!;
-    const isDue = ({ at, after, before }: ViewStep) =>
-      after < event && (before <= event || at < step.at);
+    const isDue = ({ at, previousEvent, nextEvent }: ViewStep) =>
+      previousEvent < event && (nextEvent <= event || at < step.at);
     if (pending.some(isDue)) {
       pending.filter(isDue).forEach(addViewStep);
       pending = pending.filter((pendingStep) => !isDue(pendingStep));
@@ -111,15 +117,15 @@ function insertViewSteps(
 
 /** Returns a step for each event, followed by steps for the violations at that event. */
 function buildEventSteps(scene: Scene): OrderStep[] {
-  const { index, shown, report } = scene;
+  const { index, shownEvents, report } = scene;
   const { at, process } = index.columns;
   const violationsByEvent = Map.groupBy(
     report.verdicts.filter(({ outcome }) => outcome === "violated"),
-    (verdict) => eventOfVerdict(index, verdict),
+    (verdict) => findVerdictEvent(index, verdict),
   );
   // Clocks may disagree or be missing, but the event order is known, so times are made monotonic.
   let latest = 0;
-  return [...shown].flatMap((event) => {
+  return [...shownEvents].flatMap((event) => {
     if (at[event]! > latest) latest = at[event]!;
     const commonFields = { at: latest, processes: [process[event]!], flight: null };
     const violations = (violationsByEvent.get(event) ?? []).map((verdict): OrderStep => ({
@@ -153,7 +159,7 @@ function isImmediateDelivery({ index }: Scene, event: number): boolean {
 function describeEventStep(scene: Scene, event: number, isDelivered: boolean): string {
   const { index } = scene;
   const { kind, at } = index.columns;
-  const headline = eventHeadline(scene, event);
+  const headline = formatEventHeadline(scene, event);
   if (kind[event] === MULTICAST) {
     return isDelivered ? `${headline}, and delivered it to itself` : headline;
   }
@@ -197,9 +203,9 @@ function buildFlightSteps(line: FlightLine, { index, names }: Scene): OrderStep[
 /** A step that comes between two events of a process. */
 interface ViewStep extends Step {
   /** -1 if no event precedes the step. */
-  readonly after: number;
+  readonly previousEvent: number;
   /** Infinity if no event follows. */
-  readonly before: number;
+  readonly nextEvent: number;
 }
 
 /**
@@ -211,14 +217,14 @@ function buildViewSteps(
   names: readonly string[],
   views: readonly ReportedView[],
 ): ViewStep[] {
-  return linkedViews.slice(1).flatMap(({ view, starts }) => {
-    const installs = starts.map((start): ViewStep => ({
+  return linkedViews.slice(1).flatMap(({ view, installations }) => {
+    const installs = installations.map((start): ViewStep => ({
       at: start.at,
-      after: start.before,
-      before: start.after === NONE ? Infinity : start.after,
+      previousEvent: start.eventBefore,
+      nextEvent: start.eventAfter === NONE ? Infinity : start.eventAfter,
       processes: [start.process],
       kind: "routine",
-      text: describeStart(start, view, views, names),
+      text: describeInstallation(start, view, views, names),
     })).sort((a, b) => a.at - b.at);
     const [first] = installs;
     if (first === undefined) return [];

@@ -100,7 +100,7 @@ export class StepCursor<S extends Step> {
   }
 
   /** Changes the filter, keeping the cursor at the same time. */
-  filter(setFilter: StepFilter): void {
+  setFilter(setFilter: StepFilter): void {
     const { current } = this;
     this.#filteredSteps = filterSteps(this.#allSteps, setFilter);
     if (current === null) return this.seek(0);

@@ -1,14 +1,14 @@
 /** The section with the space-time diagram of the selected run. */
 
 import { h, sectionElement } from "../elements.ts";
-import { orderNames } from "../labels.ts";
-import type { LoadedOrder, PageContext, Section } from "../section.ts";
+import { nameRuns } from "../labels.ts";
+import type { LoadedRun, PageContext, Section } from "../section.ts";
 import { SpaceTimeDiagram } from "./space_time_diagram.ts";
 
 /** Creates the section; null if no run has events. */
-export const diagramSection: Section = ({ orders, selection }: PageContext) => {
-  if (!orders.some(hasEvents)) return null;
-  const names = orderNames(orders.map(({ report }) => report));
+export const diagramSection: Section = ({ runs, selection }: PageContext) => {
+  if (!runs.some(hasEvents)) return null;
+  const names = nameRuns(runs.map(({ report }) => report));
   const title = h("h3", { class: "diagram-title" });
   const emptyNote = h("p");
   const diagram = new SpaceTimeDiagram((event) => selection.select({ event }));
@@ -21,12 +21,12 @@ export const diagramSection: Section = ({ orders, selection }: PageContext) => {
   );
   let shownRunIndex = -1;
   const update = () => {
-    const { order, event, reveal } = selection.current;
-    const run = orders[order];
+    const { runIndex, event, reveal } = selection.current;
+    const run = runs[runIndex];
     if (run === undefined) return;
-    if (order !== shownRunIndex) {
-      shownRunIndex = order;
-      title.textContent = names[order] ?? "";
+    if (runIndex !== shownRunIndex) {
+      shownRunIndex = runIndex;
+      title.textContent = names[runIndex] ?? "";
       emptyNote.textContent = run.events === null
         ? "There are no logs of this run, so there is no diagram."
         : "This run has no events.";
@@ -42,6 +42,6 @@ export const diagramSection: Section = ({ orders, selection }: PageContext) => {
   return section;
 };
 
-function hasEvents({ events }: LoadedOrder): boolean {
+function hasEvents({ events }: LoadedRun): boolean {
   return events !== null && events.kind.length > 0;
 }

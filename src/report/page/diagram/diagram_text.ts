@@ -5,7 +5,7 @@
 
 import { formatInteger } from "../../../base/plural.ts";
 import { sumBy } from "../../../base/sum.ts";
-import { isDemanded } from "../../checked_properties.ts";
+import { isPropertyRequired } from "../../checked_properties.ts";
 import { DELIVER, MULTICAST } from "../../event_columns.ts";
 import type { CausalCones } from "../../model/causal_cones.ts";
 import {
@@ -35,7 +35,7 @@ export function describeSelection(scene: Scene, cones: CausalCones | null): stri
 }
 
 /** Returns the diagram's label for screen readers. */
-export function diagramLabel(
+export function formatDiagramLabel(
   { index, report, names, extent }: Scene,
   shownProcesses: readonly number[],
 ): string {
@@ -44,15 +44,19 @@ export function diagramLabel(
     formatInteger(sumBy(kind, (eventKind) => eventKind === wantedKind ? 1 : 0));
   const lanes = shownProcesses.map((process) => names[process]).join(", ");
   const deliveries = `${countEvents(DELIVER)} deliveries${EXTENT_SUFFIX[extent]}`;
-  return `Space-time diagram of the run with ${report.event.order}: ${shownProcesses.length} lanes (${lanes}), ` +
+  return `Space-time diagram of the run with ${report.summary.order}: ${shownProcesses.length} lanes (${lanes}), ` +
     `${countEvents(MULTICAST)} multicasts, ${deliveries}. Time runs to the right. ${KEY_HELP}`;
 }
 
-function describeInitialViolation({ opening }: Scene): string[] {
-  if (opening === null) return [];
-  const { verdict } = opening;
+function describeInitialViolation({ initialViolation }: Scene): string[] {
+  if (initialViolation === null) return [];
+  const { verdict } = initialViolation;
   const { property, isPromised, sentence } = verdict;
-  const status = !isDemanded(verdict) ? "not promised" : isPromised ? "promised" : "checked";
+  const status = !isPropertyRequired(verdict)
+    ? "not promised"
+    : isPromised
+    ? "promised"
+    : "checked";
   return [`The diagram opens where ${property} was violated (${status}): ${sentence ?? ""}.`];
 }
 
@@ -60,7 +64,10 @@ function describeInitialViolation({ opening }: Scene): string[] {
  * Creates the list of faults, if there were any. `goTo` moves the diagram to a time, in
  * milliseconds since the run's first event.
  */
-export function faultList({ faults, healedAt }: Scene, goTo: (ms: number) => void): HTMLElement[] {
+export function createFaultList(
+  { faults, healedAt }: Scene,
+  goTo: (ms: number) => void,
+): HTMLElement[] {
   if (faults.length === 0) return [];
   const items = [
     ...faults.map((band) => ({ text: describeFault(band), at: band.from })),

@@ -4,11 +4,11 @@ import { MessageFilter } from "../../model/message_filter.ts";
 import { h } from "../elements.ts";
 
 export interface Filter {
-  readonly hidden: ReadonlySet<number>;
+  readonly hiddenProcesses: ReadonlySet<number>;
   readonly messages: MessageFilter;
 }
 
-export const NO_FILTER: Filter = { hidden: new Set(), messages: MessageFilter.ALL };
+export const NO_FILTER: Filter = { hiddenProcesses: new Set(), messages: MessageFilter.ALL };
 
 /** The processes and messages to choose from. */
 export interface FilterChoices {
@@ -94,9 +94,9 @@ export class FilterForm {
   #createCheckbox(label: string, process: number): HTMLElement {
     const checkbox = h("input", {
       type: "checkbox",
-      checked: !this.#filter.hidden.has(process),
+      checked: !this.#filter.hiddenProcesses.has(process),
       onchange: () => {
-        const hidden = new Set(this.#filter.hidden);
+        const hidden = new Set(this.#filter.hiddenProcesses);
         if (checkbox.checked) hidden.delete(process);
         else hidden.add(process);
         this.#setHidden(hidden);
@@ -120,10 +120,10 @@ export class FilterForm {
     );
   }
 
-  #setHidden(hidden: ReadonlySet<number>): void {
-    this.#filter = { ...this.#filter, hidden };
+  #setHidden(hiddenProcesses: ReadonlySet<number>): void {
+    this.#filter = { ...this.#filter, hiddenProcesses };
     this.#processCheckboxes.querySelectorAll("input").forEach((checkbox, process) => {
-      checkbox.checked = !hidden.has(process);
+      checkbox.checked = !hiddenProcesses.has(process);
     });
     this.#onChange(this.#filter);
   }

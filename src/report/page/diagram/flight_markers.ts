@@ -3,7 +3,7 @@
 import type { FlightStyle } from "../../model/flight_lines.ts";
 
 /** The dash patterns of the lines. */
-export const DASHES: Readonly<Record<FlightStyle, number[]>> = {
+export const FLIGHT_DASHES: Readonly<Record<FlightStyle, number[]>> = {
   message: [],
   retransmission: [9, 3, 2, 3],
   duplicate: [4, 4],

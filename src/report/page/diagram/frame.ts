@@ -31,19 +31,19 @@ export interface Frame {
   /** The views of the group; null if its membership never changed. */
   readonly group: GroupLayout | null;
   /** By process: its held-back messages that pass the filter. */
-  readonly held: readonly HoldBackLane[];
+  readonly holdBackLanes: readonly HoldBackLane[];
   /** The layout of the bars of held-back messages. */
   readonly bars: BarLayout;
   /** The causal past and future of the selected event; null if there is none. */
   readonly cones: CausalCones | null;
   /** If the selected event is part of a violation, all events that the description refers to. */
-  readonly related: ReadonlySet<number>;
+  readonly relatedEvents: ReadonlySet<number>;
   /** The stepper's current step; null if there is no stepper. */
   readonly currentStep: OrderStep | null;
   /** Whether the window is moving, so that frames must be cheap. */
   readonly isMoving: boolean;
   /** The event under the pointer; -1 if there is none. */
-  readonly hovered: number;
+  readonly hoveredEvent: number;
 }
 
 /** Returns a function that converts axis positions to pixels from the plot's left edge. */
@@ -63,11 +63,11 @@ export function isEventShown(
 ): boolean {
   const { index } = scene;
   return isShown[index.messageOf[event]!] === 1 && (scene.group?.isRestored[event] ?? 0) === 0 &&
-    !Number.isNaN(layout.yOf[index.columns.process[event]!]!);
+    !Number.isNaN(layout.yByProcess[index.columns.process[event]!]!);
 }
 
 /** Whether an event is dimmed because it is unrelated to the selected one. */
-export function isDimmed({ cones, related: relatedEvents }: Frame, event: number): boolean {
+export function isDimmed({ cones, relatedEvents }: Frame, event: number): boolean {
   return cones !== null && cones.relations[event] === CONCURRENT && !relatedEvents.has(event);
 }
 

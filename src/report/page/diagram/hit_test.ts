@@ -1,7 +1,7 @@
 /** Hit testing for the diagram. */
 
 import { NONE } from "../../model/event_index.ts";
-import { stackingOrder } from "../../model/event_navigation.ts";
+import { sortByStackingOrder } from "../../model/event_navigation.ts";
 import { type Frame, isEventShown, xScale } from "./frame.ts";
 import type { MessageLine } from "./message_lines.ts";
 import { describeGroupAt } from "./paint_group.ts";
@@ -31,7 +31,7 @@ export function eventsAt(
 }
 
 function marksAt(frame: Frame, px: number, py: number): number[] {
-  const { scene: { index }, axis: { positions }, layout: { yOf }, viewport } = frame;
+  const { scene: { index }, axis: { positions }, layout: { yByProcess }, viewport } = frame;
   const x = xScale(frame);
   const candidates: { readonly event: number; readonly distance: number }[] = [];
   let minDistance = MARK_HIT_RADIUS_PX;
@@ -39,13 +39,13 @@ function marksAt(frame: Frame, px: number, py: number): number[] {
     if (positions[event]! < viewport.start || positions[event]! > viewport.end) continue;
     const distance = Math.hypot(
       x(positions[event]!) - px,
-      yOf[index.columns.process[event]!]! - py,
+      yByProcess[index.columns.process[event]!]! - py,
     );
     if (distance >= minDistance + OVERLAP_PX || !isEventShown(frame, event)) continue;
     minDistance = Math.min(minDistance, distance);
     candidates.push({ event, distance });
   }
-  return stackingOrder(
+  return sortByStackingOrder(
     frame.scene,
     candidates.filter(({ distance }) =>
       distance < MARK_HIT_RADIUS_PX && distance <= minDistance + OVERLAP_PX
@@ -55,16 +55,16 @@ function marksAt(frame: Frame, px: number, py: number): number[] {
 }
 
 function barAt(frame: Frame, px: number, py: number): number {
-  const { layout, held } = frame;
+  const { layout, holdBackLanes } = frame;
   const { stride } = frame.bars;
-  for (const process of layout.shown) {
-    const offsetY = py - layout.yOf[process]!;
+  for (const process of layout.shownProcesses) {
+    const offsetY = py - layout.yByProcess[process]!;
     if (offsetY < 0 || offsetY > layout.barSpace) continue;
-    for (const holdBack of held[process]!.holdBacks) {
+    for (const holdBack of holdBackLanes[process]!.holdBacks) {
       if (holdBack.row % stride !== 0) continue;
       const { left, right, top, thickness } = barGeometry(frame, process, holdBack);
       if (px < left || px > right || py < top - 1 || py > top + thickness + 1) continue;
-      return holdBack.to === NONE ? holdBack.from : holdBack.to;
+      return holdBack.deliveryEvent === NONE ? holdBack.arrivalEvent : holdBack.deliveryEvent;
     }
   }
   return NONE;
@@ -73,9 +73,9 @@ function barAt(frame: Frame, px: number, py: number): number {
 function lineAt(lines: readonly MessageLine[], px: number, py: number): number {
   let nearestEvent = NONE;
   let minDistance = LINE_HIT_RADIUS_PX;
-  for (const { x1, y1, x2, y2, to } of lines) {
+  for (const { x1, y1, x2, y2, targetEvent } of lines) {
     if (
-      to === NONE || py < Math.min(y1, y2) - LINE_HIT_RADIUS_PX ||
+      targetEvent === NONE || py < Math.min(y1, y2) - LINE_HIT_RADIUS_PX ||
       py > Math.max(y1, y2) + LINE_HIT_RADIUS_PX
     ) continue;
     const length = Math.hypot(x2 - x1, y2 - y1);
@@ -84,7 +84,7 @@ function lineAt(lines: readonly MessageLine[], px: number, py: number): number {
     const distance = Math.abs((px - x1) * (y2 - y1) - (py - y1) * (x2 - x1)) / length;
     if (distance >= minDistance) continue;
     minDistance = distance;
-    nearestEvent = to;
+    nearestEvent = targetEvent;
   }
   return nearestEvent;
 }

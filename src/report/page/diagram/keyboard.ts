@@ -7,8 +7,8 @@ export type KeyCommand =
   | { readonly action: "pan"; readonly fraction: number }
   | { readonly action: "zoom"; readonly factor: number }
   | { readonly action: "goto"; readonly end: "first" | "last" }
-  | { readonly action: "step"; readonly by: 1 | -1 }
-  | { readonly action: "cross"; readonly by: 1 | -1 }
+  | { readonly action: "step"; readonly direction: 1 | -1 }
+  | { readonly action: "cross"; readonly direction: 1 | -1 }
   | { readonly action: "pick" | "clear" };
 
 /** The keyboard help for screen readers. */
@@ -19,12 +19,12 @@ export const KEY_HELP =
   "Home and End go to the ends. Comma and full stop step through the run.";
 
 /** A short hint on pointer and keys. */
-export const HINT =
+export const CONTROLS_HINT =
   "Drag or arrow keys: move. Wheel, pinch, + or -: zoom. Click or Enter: select an event; click again " +
   "for the one underneath. Then the arrow keys go from event to event, and Escape clears the selection.";
 
 /** Returns the command for a key, or null if the key has none. */
-export function readKey(
+export function keyToCommand(
   { key, shiftKey, ctrlKey, altKey, metaKey }: KeyboardEvent,
   hasSelection: boolean,
 ): KeyCommand | null {
@@ -32,13 +32,15 @@ export function readKey(
   const movesSelection = hasSelection && !shiftKey;
   switch (key) {
     case "ArrowLeft":
-      return movesSelection ? { action: "step", by: -1 } : { action: "pan", fraction: -0.15 };
+      return movesSelection
+        ? { action: "step", direction: -1 }
+        : { action: "pan", fraction: -0.15 };
     case "ArrowRight":
-      return movesSelection ? { action: "step", by: 1 } : { action: "pan", fraction: 0.15 };
+      return movesSelection ? { action: "step", direction: 1 } : { action: "pan", fraction: 0.15 };
     case "ArrowUp":
-      return movesSelection ? { action: "cross", by: -1 } : null;
+      return movesSelection ? { action: "cross", direction: -1 } : null;
     case "ArrowDown":
-      return movesSelection ? { action: "cross", by: 1 } : null;
+      return movesSelection ? { action: "cross", direction: 1 } : null;
     case "PageUp":
       return { action: "pan", fraction: -0.9 };
     case "PageDown":

@@ -140,7 +140,10 @@ const HEALED: LegendEntry = {
   text: "network healed",
 };
 
-export function diagramLegend(scene: Scene, holdBackLanes: readonly HoldBackLane[]): HTMLElement {
+export function createDiagramLegend(
+  scene: Scene,
+  holdBackLanes: readonly HoldBackLane[],
+): HTMLElement {
   return h(
     "ul",
     { class: "diagram-legend", "aria-label": "Legend" },
@@ -151,7 +154,7 @@ export function diagramLegend(scene: Scene, holdBackLanes: readonly HoldBackLane
 }
 
 function listEntries(scene: Scene, holdBackLanes: readonly HoldBackLane[]): LegendEntry[] {
-  const { flights, faults, healedAt, violations, unlogged, extent, index, group } = scene;
+  const { flights, faults, healedAt, violations, unloggedCauses, extent, index, group } = scene;
   const { columns, causeOf } = index;
   const bars = holdBackLanes.flatMap(({ holdBacks }) => holdBacks);
   const styles = new Set(flights.map(({ style }) => style));
@@ -163,8 +166,8 @@ function listEntries(scene: Scene, holdBackLanes: readonly HoldBackLane[]): Lege
     ...(hasImmediateDelivery(scene) ? [IMMEDIATE] : []),
     ...(causeOf.some((cause) => cause !== NONE) || flights.length > 0 ? [MESSAGE] : []),
     ...(extent === "growing" ? [IN_TRANSIT] : []),
-    ...(bars.some(({ to }) => to !== NONE) ? [HELD_BACK] : []),
-    ...(bars.some(({ to }) => to === NONE) ? [undeliveredEntry(scene)] : []),
+    ...(bars.some(({ deliveryEvent }) => deliveryEvent !== NONE) ? [HELD_BACK] : []),
+    ...(bars.some(({ deliveryEvent }) => deliveryEvent === NONE) ? [undeliveredEntry(scene)] : []),
     ...(violations.length > 0 ? [VIOLATION] : []),
     ...Object.entries(FLIGHT_ENTRIES).flatMap(([style, entry]) =>
       entry !== null && styles.has(style as FlightStyle) ? [entry] : []
@@ -175,7 +178,7 @@ function listEntries(scene: Scene, holdBackLanes: readonly HoldBackLane[]): Lege
     ),
     ...(healedAt === null ? [] : [HEALED]),
     ...(group === null ? [] : viewChangeEntries(scene, group, kinds.has("crash"))),
-    unlogged === null ? PAST : PAST_BY_MESSAGES,
+    unloggedCauses === null ? PAST : PAST_BY_MESSAGES,
     FUTURE,
   ];
 }
@@ -185,7 +188,7 @@ function viewChangeEntries(
   group: GroupHistory,
   hasCrash: boolean,
 ): LegendEntry[] {
-  const installations = group.views.slice(1).flatMap((view) => view.starts);
+  const installations = group.views.slice(1).flatMap((view) => view.installations);
   return [
     ...(hasCrash || report.processes.some((_, process) => group.exitReason(process) === "crashed")
       ? [CRASHED]

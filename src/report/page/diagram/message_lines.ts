@@ -9,7 +9,7 @@ import {
   lineEnd,
   lineStart,
 } from "../../model/flight_lines.ts";
-import { DASHES } from "./flight_markers.ts";
+import { FLIGHT_DASHES } from "./flight_markers.ts";
 import { type Frame, MARGIN_PX, xScale } from "./frame.ts";
 
 /**
@@ -35,7 +35,7 @@ export interface MessageLine {
   readonly message: number;
   readonly sender: number;
   /** The event that the line leads to, or -1. */
-  readonly to: number;
+  readonly targetEvent: number;
   readonly style: FlightStyle;
   /** Whether the copy arrived without causing an event. */
   readonly isIgnored: boolean;
@@ -48,7 +48,7 @@ export interface PaintedLines {
 }
 
 /** Returns the lines in the window or, if there are too many, those of a sample of the messages. */
-export function visibleLines(frame: Frame): PaintedLines {
+export function computeVisibleLines(frame: Frame): PaintedLines {
   const lines = [
     ...untracedLines(frame),
     ...flightsInWindow(frame),
@@ -60,23 +60,24 @@ export function visibleLines(frame: Frame): PaintedLines {
   );
   if (stride <= 1) return { lines, stride: 1 };
   const isKept = (line: MessageLine) =>
-    line.message % stride === 0 || frame.related.has(line.to) || isHighlighted(frame, line);
+    line.message % stride === 0 || frame.relatedEvents.has(line.targetEvent) ||
+    isHighlighted(frame, line);
   return { lines: lines.filter(isKept), stride };
 }
 
 /** Returns the cost of painting a line, as the equivalent length of a solid one in pixels. */
 function paintCost({ x1, y1, x2, y2, style }: MessageLine): number {
-  return Math.hypot(x2 - x1, y2 - y1) * (DASHES[style].length === 0 ? 1 : DASHED_COST);
+  return Math.hypot(x2 - x1, y2 - y1) * (FLIGHT_DASHES[style].length === 0 ? 1 : DASHED_COST);
 }
 
 /** Whether a line belongs to the message that is selected or under the pointer. */
 export function isHighlighted(
-  { scene: { index }, cones, hovered }: Frame,
+  { scene: { index }, cones, hoveredEvent }: Frame,
   { message }: MessageLine,
 ): boolean {
   if (message < 0) return false;
   return (cones !== null && index.messageOf[cones.event] === message) ||
-    (hovered !== NONE && index.messageOf[hovered] === message);
+    (hoveredEvent !== NONE && index.messageOf[hoveredEvent] === message);
 }
 
 /** Returns the lines of messages that the network trace doesn't cover. */
@@ -84,30 +85,42 @@ function untracedLines(frame: Frame): MessageLine[] {
   const {
     scene: { index, isTraced, group },
     axis: { positions },
-    layout: { yOf },
+    layout: { yByProcess },
     isShown,
   } = frame;
   const x = xScale(frame);
   const lines: MessageLine[] = [];
-  for (let to = 0; to < index.length; to++) {
-    const from = index.causeOf[to]!;
-    if (from === NONE || isTraced[to] === 1 || group?.isRestored[to] === 1) continue;
+  for (let targetEvent = 0; targetEvent < index.length; targetEvent++) {
+    const from = index.causeOf[targetEvent]!;
+    if (from === NONE || isTraced[targetEvent] === 1 || group?.isRestored[targetEvent] === 1) {
+      continue;
+    }
     const x1 = x(positions[from]!);
-    const x2 = x(positions[to]!);
-    const message = index.messageOf[to]!;
+    const x2 = x(positions[targetEvent]!);
+    const message = index.messageOf[targetEvent]!;
     if (!isInWindow(frame, x1, x2) || isShown[message] === 0) continue;
-    const process = index.columns.process[to]!;
-    const y1 = yOf[index.columns.process[from]!]!;
-    const y2 = yOf[process]!;
+    const process = index.columns.process[targetEvent]!;
+    const y1 = yByProcess[index.columns.process[from]!]!;
+    const y2 = yByProcess[process]!;
     if (Number.isNaN(y1 + y2)) continue;
     const sender = index.senderOf(message);
-    lines.push({ x1, y1, x2, y2, message, sender, to, style: "message", isIgnored: false });
+    lines.push({
+      x1,
+      y1,
+      x2,
+      y2,
+      message,
+      sender,
+      targetEvent,
+      style: "message",
+      isIgnored: false,
+    });
   }
   return lines;
 }
 
 function flightsInWindow(frame: Frame): MessageLine[] {
-  const { scene: { flights }, axis, layout: { yOf }, isShown } = frame;
+  const { scene: { flights }, axis, layout: { yByProcess }, isShown } = frame;
   const x = xScale(frame);
   const isAllShown = !isShown.includes(0);
   const lines: MessageLine[] = [];
@@ -116,10 +129,10 @@ function flightsInWindow(frame: Frame): MessageLine[] {
     const dueX = x(lineEnd(flight, axis));
     if (!isInWindow(frame, x1, dueX)) continue;
     if (flight.message >= 0 ? isShown[flight.message] === 0 : !isAllShown) continue;
-    const y1 = yOf[flight.flight.from]!;
-    const y2 = yOf[flight.flight.to]!;
+    const y1 = yByProcess[flight.flight.from]!;
+    const y2 = yByProcess[flight.flight.to]!;
     if (Number.isNaN(y1 + y2)) continue;
-    lines.push(flightLine(flight, x1, y1, Math.max(x1, dueX), y2));
+    lines.push(toMessageLine(flight, x1, y1, Math.max(x1, dueX), y2));
   }
   return lines;
 }
@@ -129,27 +142,36 @@ function inTransitLines(frame: Frame): MessageLine[] {
   const {
     scene: { index, inTransit },
     axis: { positions },
-    layout: { yOf, gap },
+    layout: { yByProcess, gap },
     isShown,
   } = frame;
   const x = xScale(frame);
   const lines: MessageLine[] = [];
-  for (const { from, to } of inTransit) {
-    const message = index.messageOf[from]!;
-    const x1 = x(positions[from]!);
-    const y1 = yOf[index.columns.process[from]!]!;
-    const dy = yOf[to]! - y1;
+  for (const { multicastEvent, receiver } of inTransit) {
+    const message = index.messageOf[multicastEvent]!;
+    const x1 = x(positions[multicastEvent]!);
+    const y1 = yByProcess[index.columns.process[multicastEvent]!]!;
+    const dy = yByProcess[receiver]! - y1;
     if (!isInWindow(frame, x1, x1) || isShown[message] === 0 || Number.isNaN(dy)) continue;
     const fraction = STUB_FRACTION * gap / Math.abs(dy);
     const end = { x2: x1 + IN_TRANSIT_WIDTH_PX * fraction, y2: y1 + dy * fraction };
     const sender = index.senderOf(message);
-    lines.push({ x1, y1, ...end, message, sender, to: NONE, style: "underway", isIgnored: false });
+    lines.push({
+      x1,
+      y1,
+      ...end,
+      message,
+      sender,
+      targetEvent: NONE,
+      style: "underway",
+      isIgnored: false,
+    });
   }
   return lines;
 }
 
 /** Returns the line of a copy, or a stub if it never arrived. */
-export function flightLine(
+export function toMessageLine(
   flight: FlightLine,
   x1: number,
   y1: number,
@@ -164,7 +186,7 @@ export function flightLine(
     y2: y1 + (y2 - y1) * fraction,
     message: flight.message,
     sender: flight.flight.sender,
-    to: flight.to,
+    targetEvent: flight.arrivalEvent,
     style: flight.style,
     isIgnored: flight.isIgnored,
   };

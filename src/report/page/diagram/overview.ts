@@ -4,7 +4,7 @@
  */
 
 import type { Viewport } from "../../model/viewport.ts";
-import { context2d, h } from "../elements.ts";
+import { h, resetCanvas } from "../elements.ts";
 import { type Frame, isEventShown } from "./frame.ts";
 
 const HEIGHT_PX = 40;
@@ -53,7 +53,7 @@ export class Overview {
   paint(frame: Frame, fullRange: Viewport): void {
     this.#fullRange = fullRange;
     const width = Math.max(1, this.element.clientWidth);
-    const context = context2d(this.#canvas, width, HEIGHT_PX);
+    const context = resetCanvas(this.#canvas, width, HEIGHT_PX);
     if (context === null) return;
     const x = (position: number) => this.#toPixel(position, width);
     paintFaultBands(context, frame, x, width);

@@ -42,8 +42,8 @@ export function paintLanes(context: CanvasRenderingContext2D, frame: Frame): voi
   context.globalAlpha = 0.7;
   context.lineWidth = 1;
   context.beginPath();
-  for (const process of layout.shown) {
-    const y = Math.round(layout.yOf[process]!) + 0.5;
+  for (const process of layout.shownProcesses) {
+    const y = Math.round(layout.yByProcess[process]!) + 0.5;
     context.moveTo(0, y);
     context.lineTo(width, y);
   }

@@ -6,7 +6,7 @@
 import { lineEnd, lineStart } from "../../model/flight_lines.ts";
 import { stepPosition } from "../../model/steps/order_steps.ts";
 import { type Frame, xScale } from "./frame.ts";
-import { flightLine } from "./message_lines.ts";
+import { toMessageLine } from "./message_lines.ts";
 import { isOnScreen } from "./paint_marks.ts";
 
 /** The top of the line, below the axis labels. */
@@ -32,7 +32,7 @@ export function paintCurrentStep(context: CanvasRenderingContext2D, frame: Frame
   context.lineTo(x + 6, TOP_PX - 9);
   context.fill();
   paintCurrentFlight(context, frame);
-  const y = layout.yOf[currentStep.processes[0] ?? -1] ?? NaN;
+  const y = layout.yByProcess[currentStep.processes[0] ?? -1] ?? NaN;
   if (Number.isNaN(y)) return;
   context.beginPath();
   context.strokeStyle = palette.fg;
@@ -42,17 +42,17 @@ export function paintCurrentStep(context: CanvasRenderingContext2D, frame: Frame
 
 /** Highlights the current step's message copy with a thicker line. */
 function paintCurrentFlight(context: CanvasRenderingContext2D, frame: Frame): void {
-  const { currentStep, axis, layout: { yOf } } = frame;
+  const { currentStep, axis, layout: { yByProcess } } = frame;
   const currentFlight = currentStep?.flight ?? null;
   if (currentFlight === null) return;
   const x = xScale(frame);
   const { from, to } = currentFlight.flight;
-  const line = flightLine(
+  const line = toMessageLine(
     currentFlight,
     x(lineStart(currentFlight, axis)),
-    yOf[from]!,
+    yByProcess[from]!,
     x(lineEnd(currentFlight, axis)),
-    yOf[to]!,
+    yByProcess[to]!,
   );
   context.lineWidth = 4;
   context.globalAlpha = 0.5;

@@ -82,7 +82,7 @@ function paintProcessFault(
   labelEnds: Map<number, number>,
 ): void {
   const { palette, layout } = frame;
-  const y = layout.yOf[process!]!;
+  const y = layout.yByProcess[process!]!;
   if (Number.isNaN(y)) return;
   const isCrash = kind === "crash";
   const colour = isCrash ? palette.bad : palette.warn;

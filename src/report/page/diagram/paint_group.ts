@@ -4,9 +4,9 @@
  */
 
 import { countFaultRows } from "../../model/fault_bands.ts";
-import type { LaneEnd, ShownStart, ViewBand } from "../../model/group_layout.ts";
+import type { InstallationSpan, LaneExit, ViewBand } from "../../model/group_layout.ts";
 import { FAULT_ROW_PX } from "../../model/lane_layout.ts";
-import { describeStart, describeView, memberNames } from "../../model/view_change_text.ts";
+import { describeInstallation, describeView, memberNames } from "../../model/view_change_text.ts";
 import { drawCross } from "./flight_markers.ts";
 import { FONT_SIZE_PX, type Frame, MARGIN_PX, xScale } from "./frame.ts";
 
@@ -61,12 +61,12 @@ function viewLabels({ view }: ViewBand, { scene: { names } }: Frame): string[] {
  * its exit.
  */
 export function paintLaneSegments(context: CanvasRenderingContext2D, frame: Frame): void {
-  const { group, layout: { shown: shownProcesses, yOf }, palette } = frame;
+  const { group, layout: { shownProcesses, yByProcess }, palette } = frame;
   if (group === null) return;
   context.strokeStyle = palette.muted;
   context.lineWidth = 1;
   for (const process of shownProcesses) {
-    const y = Math.round(yOf[process]!) + 0.5;
+    const y = Math.round(yByProcess[process]!) + 0.5;
     for (const segment of group.lanes[process]!.segments) {
       const [left, right] = toPixels(frame, segment);
       if (right <= left) continue;
@@ -85,7 +85,7 @@ export function paintLaneSegments(context: CanvasRenderingContext2D, frame: Fram
 function paintExit(
   context: CanvasRenderingContext2D,
   frame: Frame,
-  { at, why }: LaneEnd,
+  { at, reason }: LaneExit,
   y: number,
 ): void {
   const { palette, width } = frame;
@@ -93,10 +93,10 @@ function paintExit(
   const x = xScale(frame)(at) + 10;
   if (x < -MARGIN_PX || x > width + MARGIN_PX) return;
   context.globalAlpha = 1;
-  context.strokeStyle = why === "crashed" ? palette.bad : palette.muted;
+  context.strokeStyle = reason === "crashed" ? palette.bad : palette.muted;
   context.lineWidth = 3;
   context.beginPath();
-  if (why === "crashed") drawCross(context, x, y);
+  if (reason === "crashed") drawCross(context, x, y);
   else {
     context.moveTo(x, y - 6);
     context.lineTo(x, y + 6);
@@ -108,28 +108,28 @@ function paintExit(
   context.lineJoin = "round";
   context.strokeStyle = palette.bg;
   context.fillStyle = palette.fg;
-  context.strokeText(why, x + 8, y);
-  context.fillText(why, x + 8, y);
+  context.strokeText(reason, x + 8, y);
+  context.fillText(reason, x + 8, y);
 }
 
 /**
  * Paints view installations and exits: a hatched box for a stall, and a document icon for a state
  * transfer.
  */
-export function paintViewStarts(context: CanvasRenderingContext2D, frame: Frame): void {
+export function paintViewInstallations(context: CanvasRenderingContext2D, frame: Frame): void {
   const { group, layout, palette, width } = frame;
   if (group === null) return;
-  for (const process of layout.shown) {
+  for (const process of layout.shownProcesses) {
     const { end } = group.lanes[process]!;
-    if (end !== null) paintExit(context, frame, end, layout.yOf[process]!);
+    if (end !== null) paintExit(context, frame, end, layout.yByProcess[process]!);
   }
   const halfHeightPx = halfHeight(frame);
-  for (const span of group.starts) {
-    const y = layout.yOf[span.start.process]!;
+  for (const span of group.installations) {
+    const y = layout.yByProcess[span.installation.process]!;
     const [left, right] = stallBox(frame, span);
     if (Number.isNaN(y) || right < -MARGIN_PX || left > width + MARGIN_PX) continue;
-    if (span.start.isJoiner) {
-      if (span.start.restored > 0) paintStateTransfer(context, frame, right, y);
+    if (span.installation.isJoiner) {
+      if (span.installation.restored > 0) paintStateTransfer(context, frame, right, y);
       continue;
     }
     context.globalAlpha = 0.85;
@@ -185,13 +185,13 @@ export function describeGroupAt(frame: Frame, x: number, y: number): string | nu
   const { group, layout, scene: { names, report: { views = [] } } } = frame;
   if (group === null) return null;
   const halfHeightPx = halfHeight(frame);
-  for (const span of group.starts) {
-    const { start } = span;
+  for (const span of group.installations) {
+    const { installation } = span;
     const [left, right] = stallBox(frame, span);
-    const tolerancePx = start.isJoiner ? TRANSFER_ICON_PX + 2 : 2;
+    const tolerancePx = installation.isJoiner ? TRANSFER_ICON_PX + 2 : 2;
     const isHit = x >= left - tolerancePx && x <= right + tolerancePx &&
-      Math.abs(y - layout.yOf[start.process]!) <= halfHeightPx;
-    if (isHit) return describeStart(start, start.view, views, names);
+      Math.abs(y - layout.yByProcess[installation.process]!) <= halfHeightPx;
+    if (isHit) return describeInstallation(installation, installation.view, views, names);
   }
   const top = bandsTop(frame);
   if (y < top || y > top + FAULT_ROW_PX) return null;
@@ -211,9 +211,9 @@ function halfHeight({ layout }: Frame): number {
   return Math.min(14, layout.gap * 0.3);
 }
 
-function stallBox(frame: Frame, span: ShownStart): [left: number, right: number] {
+function stallBox(frame: Frame, span: InstallationSpan): [left: number, right: number] {
   const [left, right] = toPixels(frame, span);
-  return [span.start.isJoiner ? right : Math.min(left, right - MIN_STALL_PX), right];
+  return [span.installation.isJoiner ? right : Math.min(left, right - MIN_STALL_PX), right];
 }
 
 /** Converts a span to pixels, clamped to just beyond the window's edges. */

@@ -6,7 +6,7 @@
 
 import { CONCURRENT } from "../../model/causal_cones.ts";
 import { NONE } from "../../model/event_index.ts";
-import { endOfWait, queueLengths } from "../../model/hold_backs.ts";
+import { computeQueueLengths, findEndOfWait } from "../../model/hold_backs.ts";
 import type { HoldBack } from "../../model/hold_backs.ts";
 import type { LaneLayout } from "../../model/lane_layout.ts";
 import { type BarLayout, DIM_OPACITY, type Frame, MARGIN_PX, xScale } from "./frame.ts";
@@ -31,12 +31,15 @@ const MAX_RESTING_BARS = 6000;
 
 /** Lays out the bars in a window. */
 export function layOutBars(frame: Omit<Frame, "bars">): BarLayout {
-  const { axis: { positions }, viewport: { start, end }, layout, held, isMoving } = frame;
+  const { axis: { positions }, viewport: { start, end }, layout, holdBackLanes, isMoving } = frame;
   let rowsUsed = 0;
   let count = 0;
-  for (const process of layout.shown) {
-    for (const { from, to, row } of held[process]!.holdBacks) {
-      if (positions[from]! > end || (to !== NONE && positions[to]! < start)) continue;
+  for (const process of layout.shownProcesses) {
+    for (const { arrivalEvent, deliveryEvent, row } of holdBackLanes[process]!.holdBacks) {
+      if (
+        positions[arrivalEvent]! > end ||
+        (deliveryEvent !== NONE && positions[deliveryEvent]! < start)
+      ) continue;
       count++;
       if (row >= rowsUsed) rowsUsed = row + 1;
     }
@@ -59,8 +62,8 @@ function rowPitch({ layout, bars: { rows } }: Frame): number {
 
 export function paintHoldBacks(context: CanvasRenderingContext2D, frame: Frame): void {
   const isSampled = frame.bars.stride > 1;
-  for (const process of frame.layout.shown) {
-    if (frame.held[process]!.rows === 0) continue;
+  for (const process of frame.layout.shownProcesses) {
+    if (frame.holdBackLanes[process]!.rows === 0) continue;
     if (isSampled) paintQueue(context, frame, process);
     paintBars(context, frame, process);
   }
@@ -69,15 +72,15 @@ export function paintHoldBacks(context: CanvasRenderingContext2D, frame: Frame):
 
 /** Returns a bar's geometry, for painting and hit testing. */
 export function barGeometry(frame: Frame, process: number, holdBack: HoldBack): Bar {
-  const { from, row } = holdBack;
+  const { arrivalEvent, row } = holdBack;
   const { axis, layout } = frame;
   const x = xScale(frame);
   const pitch = rowPitch(frame);
   const end = endOfBar(frame, process, holdBack);
   return {
-    left: x(axis.positions[from]!),
-    right: x(Math.max(end, axis.positions[from]!)),
-    top: layout.yOf[process]! + OFFSET_PX + row * pitch,
+    left: x(axis.positions[arrivalEvent]!),
+    right: x(Math.max(end, axis.positions[arrivalEvent]!)),
+    top: layout.yByProcess[process]! + OFFSET_PX + row * pitch,
     thickness: Math.max(1.4, pitch * 0.78),
   };
 }
@@ -85,11 +88,11 @@ export function barGeometry(frame: Frame, process: number, holdBack: HoldBack): 
 function endOfBar(
   { axis, group, scene: { faults } }: Frame,
   process: number,
-  { to, droppedAt }: HoldBack,
+  { deliveryEvent, droppedAt }: HoldBack,
 ): number {
-  const event = to === NONE ? droppedAt : to;
+  const event = deliveryEvent === NONE ? droppedAt : deliveryEvent;
   if (event !== NONE) return axis.positions[event]!;
-  return group?.lanes[process]?.end?.at ?? endOfWait(axis, faults, process);
+  return group?.lanes[process]?.end?.at ?? findEndOfWait(axis, faults, process);
 }
 
 /** A bar, in pixels. */
@@ -101,17 +104,19 @@ export interface Bar {
 }
 
 function paintBars(context: CanvasRenderingContext2D, frame: Frame, process: number): void {
-  const { width, held, scene: { index }, palette } = frame;
+  const { width, holdBackLanes, scene: { index }, palette } = frame;
   const { stride } = frame.bars;
   const shift = xScale(frame)(frame.axis.start) % (DASH_PX + DASH_GAP_PX);
-  for (const holdBack of held[process]!.holdBacks) {
+  for (const holdBack of holdBackLanes[process]!.holdBacks) {
     if (holdBack.row % stride !== 0) continue;
     const bar = barGeometry(frame, process, holdBack);
     if (bar.right < -MARGIN_PX || bar.left > width + MARGIN_PX) continue;
     const sender = index.senderOf(holdBack.message);
     context.globalAlpha = isRelated(frame, process, holdBack) ? 0.85 : DIM_OPACITY * 1.5;
     const colour = palette.processes[sender % 8]!;
-    context.fillStyle = holdBack.to === NONE ? dashedFill(context, colour, shift) : colour;
+    context.fillStyle = holdBack.deliveryEvent === NONE
+      ? dashedFill(context, colour, shift)
+      : colour;
     context.fillRect(bar.left, bar.top, Math.max(1, bar.right - bar.left), bar.thickness);
   }
 }
@@ -147,22 +152,23 @@ const patternCache = new Map<string, CanvasPattern | null>();
  * violation.
  */
 function isRelated(
-  { cones, related, scene: { index } }: Frame,
+  { cones, relatedEvents, scene: { index } }: Frame,
   process: number,
   bar: HoldBack,
 ): boolean {
   if (cones === null || index.columns.process[cones.event] === process) return true;
-  if (related.has(bar.from) || related.has(bar.to)) return true;
-  const relation = cones.relations[bar.from]!;
-  return relation !== CONCURRENT && (bar.to === NONE || cones.relations[bar.to] === relation);
+  if (relatedEvents.has(bar.arrivalEvent) || relatedEvents.has(bar.deliveryEvent)) return true;
+  const relation = cones.relations[bar.arrivalEvent]!;
+  return relation !== CONCURRENT &&
+    (bar.deliveryEvent === NONE || cones.relations[bar.deliveryEvent] === relation);
 }
 
 function paintQueue(context: CanvasRenderingContext2D, frame: Frame, process: number): void {
-  const { width, held, layout, scene: { index }, palette, axis } = frame;
+  const { width, holdBackLanes, layout, scene: { index }, palette, axis } = frame;
   const x = xScale(frame);
   const lane = index.lane(process);
-  const lengths = queueLengths(index, process, held[process]!);
-  const top = layout.yOf[process]! + OFFSET_PX;
+  const lengths = computeQueueLengths(index, process, holdBackLanes[process]!);
+  const top = layout.yByProcess[process]! + OFFSET_PX;
   const scale = rowPitch(frame);
   context.beginPath();
   context.moveTo(-MARGIN_PX, top);

@@ -1,7 +1,7 @@
 /** Paints the names of messages above their events, where there is room. */
 
 import { DELIVER, MULTICAST } from "../../event_columns.ts";
-import { findLabelPosition, type Span } from "../../model/lane_layout.ts";
+import { findLabelPosition, type PixelRange } from "../../model/lane_layout.ts";
 import { FONT_SIZE_PX, type Frame, isDimmed, xScale } from "./frame.ts";
 import { isDense, type VisibleEvents } from "./paint_marks.ts";
 import type { Palette } from "./palette.ts";
@@ -35,7 +35,7 @@ export function placeLabels(
   const { scene, cones, layout: { gap } } = frame;
   if (gap < 28) return [];
   const { kind } = scene.index.columns;
-  const isFocused = (e: number) => e === cones?.event || e === frame.hovered;
+  const isFocused = (e: number) => e === cones?.event || e === frame.hoveredEvent;
   const isUndimmed = (e: number) => !isDimmed(frame, e);
   const visibleEvents = visible.events;
   const violatingEvents = new Set(scene.violations.map(({ event }) => event));
@@ -45,13 +45,13 @@ export function placeLabels(
     ...visibleEvents.filter((e) => kind[e] === MULTICAST && isUndimmed(e)),
     ...visibleEvents.filter((e) => kind[e] === DELIVER && isUndimmed(e)),
   ];
-  const occupiedByProcess = new Map<number, Span[]>();
+  const occupiedByProcess = new Map<number, PixelRange[]>();
   return [...new Set(candidates)].flatMap((e) => {
     const maxShift = violatingEvents.has(e) ? MAX_SHIFT_PX : 0;
     return placeLabel(
       context,
       frame,
-      { event: e, isFocused: isFocused(e), reach: maxShift },
+      { event: e, isFocused: isFocused(e), maxShift },
       occupiedByProcess,
     ) ?? [];
   });
@@ -59,7 +59,7 @@ export function placeLabels(
 
 export function paintLabels(
   context: CanvasRenderingContext2D,
-  { scene: { index }, palette, layout: { yOf } }: Frame,
+  { scene: { index }, palette, layout: { yByProcess } }: Frame,
   labels: readonly Label[],
 ): void {
   context.textAlign = "center";
@@ -69,7 +69,7 @@ export function paintLabels(
   context.strokeStyle = palette.bg;
   for (const { event, name, x, isFocused } of labels) {
     const isMuted = index.columns.kind[event] !== MULTICAST && !isFocused;
-    const y = yOf[index.columns.process[event]!]! - LABEL_OFFSET_PX;
+    const y = yByProcess[index.columns.process[event]!]! - LABEL_OFFSET_PX;
     context.font = labelFont(palette, isFocused);
     context.fillStyle = isMuted ? palette.muted : palette.fg;
     context.strokeText(name, x, y);
@@ -81,8 +81,8 @@ export function paintLabels(
 function placeLabel(
   context: CanvasRenderingContext2D,
   frame: Frame,
-  { event, isFocused, reach: maxShift }: { event: number; isFocused: boolean; reach: number },
-  occupiedByProcess: Map<number, Span[]>,
+  { event, isFocused, maxShift }: { event: number; isFocused: boolean; maxShift: number },
+  occupiedByProcess: Map<number, PixelRange[]>,
 ): Label | null {
   const { scene: { index }, axis, palette, width } = frame;
   const process = index.columns.process[event]!;
@@ -94,8 +94,8 @@ function placeLabel(
   const spans = occupiedByProcess.get(process) ??
     [[-Infinity, -MIN_LABEL_GAP_PX], [width + MIN_LABEL_GAP_PX, Infinity]];
   const x = findLabelPosition(preferredX, halfWidth, spans, {
-    apart: MIN_LABEL_GAP_PX,
-    reach: maxShift,
+    minGap: MIN_LABEL_GAP_PX,
+    maxShift,
   });
   if (x === null) return null;
   spans.push([x - halfWidth, x + halfWidth]);

@@ -29,13 +29,13 @@ export interface VisibleEvents {
    * The number of events in the window, including hidden ones, and the first and last of them; -1
    * if there are none.
    */
-  readonly inWindow: number;
+  readonly countInWindow: number;
   readonly first: number;
   readonly last: number;
 }
 
 /** Finds the events in the window. */
-export function visibleEvents(frame: Frame): VisibleEvents {
+export function findVisibleEvents(frame: Frame): VisibleEvents {
   const { axis: { kind, positions }, viewport: { start, end }, scene: { index } } = frame;
   const events: number[] = [];
   let countInWindow = 0;
@@ -50,7 +50,7 @@ export function visibleEvents(frame: Frame): VisibleEvents {
     last = e;
     if (isEventShown(frame, e)) events.push(e);
   }
-  return { events, inWindow: countInWindow, first, last };
+  return { events, countInWindow, first, last };
 }
 
 /**
@@ -58,17 +58,17 @@ export function visibleEvents(frame: Frame): VisibleEvents {
  * NONE}.
  */
 export function firstOffscreenEvent(frame: Frame): number {
-  if (visibleEvents(frame).events.length > 0) return NONE;
+  if (findVisibleEvents(frame).events.length > 0) return NONE;
   return frame.axis.positions.findIndex((_, event) => isEventShown(frame, event));
 }
 
 /** Whether there are too many events for individual marks. */
 export function isDense({ width, layout }: Frame, { events }: VisibleEvents): boolean {
-  return events.length > MAX_EVENTS_PER_PX * width * layout.shown.length;
+  return events.length > MAX_EVENTS_PER_PX * width * layout.shownProcesses.length;
 }
 
 function markRadius({ width, layout }: Frame, { events }: VisibleEvents): number {
-  const spacing = width * layout.shown.length / Math.max(1, events.length);
+  const spacing = width * layout.shownProcesses.length / Math.max(1, events.length);
   return Math.min(MAX_RADIUS_PX, Math.max(MIN_RADIUS_PX, spacing / 2.4));
 }
 
@@ -112,7 +112,7 @@ function paintShapes(
   visible: VisibleEvents,
   labelledEvents: ReadonlySet<number>,
 ): void {
-  const { scene: { index }, axis, layout: { yOf }, palette } = frame;
+  const { scene: { index }, axis, layout: { yByProcess }, palette } = frame;
   const { kind, process } = index.columns;
   const x = xScale(frame);
   const radius = markRadius(frame, visible);
@@ -144,7 +144,7 @@ function paintShapes(
     context.beginPath();
     for (const e of events) {
       const at = axis.positions[shape < NESTED_IN_DISC ? e : index.arrivalOf[e]!]!;
-      drawMark(context, shape, x(at), yOf[process[e]!]!, radius);
+      drawMark(context, shape, x(at), yByProcess[process[e]!]!, radius);
     }
     fillMarks(context, shape, colour, palette.bg);
   }
@@ -176,8 +176,8 @@ function paintDensity(
   const { kind, process } = index.columns;
   const x = xScale(frame);
   const columns = Math.ceil(width) + 1;
-  const rowByProcess = new Map(layout.shown.map((p, i) => [p, i]));
-  const counts = [0, 1].map(() => new Uint32Array(columns * layout.shown.length));
+  const rowByProcess = new Map(layout.shownProcesses.map((p, i) => [p, i]));
+  const counts = [0, 1].map(() => new Uint32Array(columns * layout.shownProcesses.length));
   for (const e of events) {
     const column = Math.min(columns - 1, Math.max(0, Math.floor(x(axis.positions[e]!))));
     counts[kind[e] === DELIVER ? 1 : 0]![rowByProcess.get(process[e]!)! * columns + column]!++;
@@ -187,8 +187,8 @@ function paintDensity(
     ...counts.map((laneCounts) => laneCounts.reduce((a, b) => Math.max(a, b), 0)),
   );
   const heightOf = (count: number) => Math.sqrt(count / maxCount) * layout.gap * 0.24;
-  for (const process of layout.shown) {
-    const y = layout.yOf[process]!;
+  for (const process of layout.shownProcesses) {
+    const y = layout.yByProcess[process]!;
     const base = rowByProcess.get(process)! * columns;
     context.fillStyle = palette.processes[process % 8]!;
     context.beginPath();

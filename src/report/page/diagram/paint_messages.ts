@@ -6,7 +6,7 @@
 import { CONCURRENT, FUTURE, PAST, SELECTED } from "../../model/causal_cones.ts";
 import { NONE } from "../../model/event_index.ts";
 import type { FlightStyle } from "../../model/flight_lines.ts";
-import { DASHES, drawRetransmission, drawSquare, MARKERS } from "./flight_markers.ts";
+import { drawRetransmission, drawSquare, FLIGHT_DASHES, MARKERS } from "./flight_markers.ts";
 import { DIM_OPACITY, type Frame } from "./frame.ts";
 import { isHighlighted, type MessageLine, type PaintedLines } from "./message_lines.ts";
 
@@ -52,7 +52,7 @@ function paintLineGroup(
   const densityAlpha = (MAX_OPAQUE_LINES / Math.max(MAX_OPAQUE_LINES, lines.length)) ** 0.5 * 0.8;
   context.globalAlpha = ALPHAS.get(state!) ?? densityAlpha;
   context.lineWidth = state === "highlighted" ? 2.6 : style === "retransmission" ? 2 : 1.2;
-  context.setLineDash(DASHES[style as FlightStyle]);
+  context.setLineDash(FLIGHT_DASHES[style as FlightStyle]);
   context.beginPath();
   for (const { x1, y1, x2, y2 } of lines) {
     context.moveTo(x1, y1);
@@ -71,14 +71,14 @@ const ALPHAS: ReadonlyMap<string, number> = new Map([
   ["highlighted", 1],
 ]);
 
-function highlightedStyleKey(frame: Frame, { sender, style, to }: MessageLine): string {
-  const isUnrelated = relationToSelection(frame, to) === CONCURRENT;
+function highlightedStyleKey(frame: Frame, { sender, style, targetEvent }: MessageLine): string {
+  const isUnrelated = relationToSelection(frame, targetEvent) === CONCURRENT;
   return `${sender % 8} ${isUnrelated ? "unrelated" : "highlighted"} ${style}`;
 }
 
-function styleKey(frame: Frame, { sender, style, to }: MessageLine): string {
+function styleKey(frame: Frame, { sender, style, targetEvent }: MessageLine): string {
   return `${sender % 8} ${
-    relationToSelection(frame, to) === CONCURRENT ? "dim" : "normal"
+    relationToSelection(frame, targetEvent) === CONCURRENT ? "dim" : "normal"
   } ${style}`;
 }
 
@@ -86,7 +86,7 @@ function styleKey(frame: Frame, { sender, style, to }: MessageLine): string {
  * Returns the relation of a line's target to the selected event. Returns `SELECTED` if nothing is
  * selected, and for lines that are related only through a violation.
  */
-function relationToSelection({ cones, related, scene }: Frame, to: number): number {
+function relationToSelection({ cones, relatedEvents, scene }: Frame, to: number): number {
   if (cones === null) return SELECTED;
   if (to === NONE) return CONCURRENT;
   const relation = cones.relations[to]!;
@@ -97,7 +97,7 @@ function relationToSelection({ cones, related, scene }: Frame, to: number): numb
     ? PAST
     : isRelated
     ? relation
-    : related.has(to)
+    : relatedEvents.has(to)
     ? SELECTED
     : CONCURRENT;
 }
@@ -118,7 +118,9 @@ function paintOutlines(
     context.strokeStyle = colour;
     context.globalAlpha = 0.38;
     context.lineWidth = 5;
-    const outlined = lines.filter(({ to }) => relationToSelection(frame, to) === relation);
+    const outlined = lines.filter(({ targetEvent }) =>
+      relationToSelection(frame, targetEvent) === relation
+    );
     if (frame.isMoving && outlined.length > MAX_DASHED_OUTLINES) continue;
     context.setLineDash(outlined.length > MAX_DASHED_OUTLINES ? [] : [...dash]);
     context.beginPath();
@@ -152,10 +154,12 @@ function paintMarker(
   frame: Frame,
   line: MessageLine,
 ): void {
-  const { style, x1, y1, x2, y2, sender, to } = line;
+  const { style, x1, y1, x2, y2, sender, targetEvent } = line;
   if (style === "message" || style === "duplicate") return;
   const { palette } = frame;
-  context.globalAlpha = relationToSelection(frame, to) === CONCURRENT ? DIM_OPACITY * 2 : 1;
+  context.globalAlpha = relationToSelection(frame, targetEvent) === CONCURRENT
+    ? DIM_OPACITY * 2
+    : 1;
   context.lineWidth = 2;
   context.strokeStyle = style === "retransmission"
     ? palette.processes[sender % 8]!

@@ -18,11 +18,11 @@ export function paintCones(context: CanvasRenderingContext2D, frame: Frame): voi
   if (cones === null) return;
   const x = xScale(frame);
   const selectedProcess = index.columns.process[cones.event]!;
-  for (const process of layout.shown) {
+  for (const process of layout.shownProcesses) {
     const lane = index.lane(process);
     const lastPast = lane.findLast((e) => cones.relations[e] === PAST);
     const firstFuture = lane.find((e) => cones.relations[e] === FUTURE);
-    const y = layout.yOf[process]!;
+    const y = layout.yByProcess[process]!;
     const selectedX = x(axis.positions[cones.event]!);
     if (lastPast !== undefined || process === selectedProcess) {
       const right = process === selectedProcess ? selectedX : x(axis.positions[lastPast!]!);
@@ -41,14 +41,14 @@ export function paintCones(context: CanvasRenderingContext2D, frame: Frame): voi
  * everything else.
  */
 export function paintRings(context: CanvasRenderingContext2D, frame: Frame): void {
-  const { cones, related, hovered, scene, palette } = frame;
+  const { cones, relatedEvents, hoveredEvent, scene, palette } = frame;
   context.setLineDash([]);
   const { kind } = scene.index.columns;
-  for (const event of related) {
+  for (const event of relatedEvents) {
     if (kind[event] !== RECEIVE) paintRing(context, frame, event, 7.5, palette.bad);
   }
   for (const { event } of scene.violations) paintViolation(context, frame, event);
-  if (hovered >= 0) paintRing(context, frame, hovered, 8, palette.muted);
+  if (hoveredEvent >= 0) paintRing(context, frame, hoveredEvent, 8, palette.muted);
   if (cones === null) return;
   paintSelectedBar(context, frame, cones.event);
   paintRing(context, frame, cones.event, 9.5, palette.fg);
@@ -108,13 +108,14 @@ function paintRing(
 
 /** Paints the bar of the selected message, even if sampling omitted it. */
 function paintSelectedBar(context: CanvasRenderingContext2D, frame: Frame, event: number): void {
-  const { scene: { index }, held, palette } = frame;
+  const { scene: { index }, holdBackLanes, palette } = frame;
   const process = index.columns.process[event]!;
   const message = index.messageOf[event]!;
-  const holdBack = held[process]!.holdBacks.find((candidate) =>
-    candidate.message === message && (candidate.from === event || candidate.to === event)
+  const holdBack = holdBackLanes[process]!.holdBacks.find((candidate) =>
+    candidate.message === message &&
+    (candidate.arrivalEvent === event || candidate.deliveryEvent === event)
   );
-  if (holdBack === undefined || Number.isNaN(frame.layout.yOf[process]!)) return;
+  if (holdBack === undefined || Number.isNaN(frame.layout.yByProcess[process]!)) return;
   const bar = barGeometry(frame, process, holdBack);
   const { top } = bar;
   const thickness = Math.max(4, bar.thickness);
@@ -128,7 +129,7 @@ function paintSelectedBar(context: CanvasRenderingContext2D, frame: Frame, event
 /** Returns the screen position of an event, or null if it isn't visible. */
 export function eventPoint(frame: Frame, event: number): { x: number; y: number } | null {
   const { scene: { index }, axis, layout, isShown } = frame;
-  const y = layout.yOf[index.columns.process[event]!]!;
+  const y = layout.yByProcess[index.columns.process[event]!]!;
   const x = xScale(frame)(axis.positions[event]!);
   if (Number.isNaN(y) || !isOnScreen(frame, x)) return null;
   return isShown[index.messageOf[event]!] === 1 ? { x, y } : null;

@@ -7,7 +7,7 @@ import { formatInteger } from "../../../base/plural.ts";
 import { sumBy } from "../../../base/sum.ts";
 import { MULTICAST } from "../../event_columns.ts";
 import { NONE } from "../../model/event_index.ts";
-import { type Excerpt, excerptAround } from "../../model/excerpt.ts";
+import { chooseExcerpt, type Excerpt } from "../../model/excerpt.ts";
 import { countFaultRows } from "../../model/fault_bands.ts";
 import { laneOrder } from "../../model/formats.ts";
 import { type HoldBackLane, holdBacks } from "../../model/hold_backs.ts";
@@ -43,13 +43,15 @@ class ExcerptNote {
 
 function describeExcerpt(
   { index, report }: Scene,
-  { hidden, messages, description }: Excerpt,
+  { hiddenProcesses, messages, description }: Excerpt,
 ): string {
   const processCount = index.processes;
-  const messageCount = report.event.messages ??
+  const messageCount = report.summary.messages ??
     sumBy(index.columns.kind, (kind) => kind === MULTICAST ? 1 : 0);
   const parts = [
-    ...(hidden.size === 0 ? [] : [`${processCount - hidden.size} of ${processCount} processes`]),
+    ...(hiddenProcesses.size === 0
+      ? []
+      : [`${processCount - hiddenProcesses.size} of ${processCount} processes`]),
     `${messages.length} of ${formatInteger(messageCount)} messages`,
   ];
   return `This is an excerpt: ${parts.join(" and ")}, ${description}.`;
@@ -61,7 +63,7 @@ export interface FilteredRun {
   readonly layout: LaneLayout;
   /** By message: 1 if it is shown. */
   readonly isShown: Uint8Array;
-  readonly held: readonly HoldBackLane[];
+  readonly holdBackLanes: readonly HoldBackLane[];
 }
 
 export class RunFilter {
@@ -98,7 +100,7 @@ export class RunFilter {
   /** Resets the filter for a new run. */
   reset(scene: Scene, hasMessages: FilterChoices["hasMessages"]): FilteredRun {
     this.#form.setChoices(filterChoices(scene, hasMessages));
-    this.#chooseExcerpt(scene, scene.opening?.event ?? NONE);
+    this.#chooseExcerpt(scene, scene.initialViolation?.event ?? NONE);
     return this.apply(scene);
   }
 
@@ -110,8 +112,10 @@ export class RunFilter {
   /** Applies the filter to a scene. */
   apply(scene: Scene): FilteredRun {
     const { index, faults } = scene;
-    const { hidden, messages } = this.#form.filter;
-    const lanes = laneOrder(scene.report.processes).filter((process) => !hidden.has(process));
+    const { hiddenProcesses, messages } = this.#form.filter;
+    const lanes = laneOrder(scene.report.processes).filter((process) =>
+      !hiddenProcesses.has(process)
+    );
     const isShown = Uint8Array.from(
       { length: index.messages },
       (_, m) => messages.has(index.senderOf(m), index.seqOf(m)) ? 1 : 0,
@@ -125,7 +129,7 @@ export class RunFilter {
     return {
       scene: filterScene(
         scene,
-        (event) => isShown[index.messageOf[event]!] === 1 && !hidden.has(process[event]!),
+        (event) => isShown[index.messageOf[event]!] === 1 && !hiddenProcesses.has(process[event]!),
       ),
       layout: layOutLanes(index.processes, lanes, {
         faultRows: countFaultRows(faults) + (scene.group === null ? 0 : 1),
@@ -133,21 +137,25 @@ export class RunFilter {
         height: this.#lanesHeight?.(),
       }),
       isShown,
-      held: holdBackLanes,
+      holdBackLanes,
     };
   }
 
   /** Makes events visible, by moving the excerpt to the first of them or by relaxing the filter. */
   ensureVisible({ scene, isShown }: FilteredRun, events: readonly number[]): void {
     const { index: { columns: { process }, messageOf } } = scene;
-    const { hidden, messages } = this.#form.filter;
+    const { hiddenProcesses, messages } = this.#form.filter;
     const isFilteredOut = (event: number) => isShown[messageOf[event]!] === 0;
-    if (!events.some((event) => isFilteredOut(event) || hidden.has(process[event]!))) return;
+    if (!events.some((event) => isFilteredOut(event) || hiddenProcesses.has(process[event]!))) {
+      return;
+    }
     if (this.#note.isShown) this.#chooseExcerpt(scene, events[0]!);
     else {
       const neededProcesses = new Set(events.map((event) => process[event]!));
       this.#form.set({
-        hidden: new Set([...hidden].filter((hiddenProcess) => !neededProcesses.has(hiddenProcess))),
+        hiddenProcesses: new Set(
+          [...hiddenProcesses].filter((hiddenProcess) => !neededProcesses.has(hiddenProcess)),
+        ),
         messages: events.some(isFilteredOut) ? MessageFilter.ALL : messages,
       });
     }
@@ -166,14 +174,14 @@ export class RunFilter {
     // An excerpt from the start of the run might miss all view changes.
     const showsWholeRun = this.#lanesHeight !== undefined ||
       (scene.opensAtViewChange && event === NONE);
-    const excerpt = showsWholeRun ? null : excerptAround(scene, event);
+    const excerpt = showsWholeRun ? null : chooseExcerpt(scene, event);
     this.#note.hide();
     if (excerpt === null) return this.#form.set(NO_FILTER);
     const { index } = scene;
-    const { hidden, messages } = excerpt;
+    const { hiddenProcesses, messages } = excerpt;
     const messageIds = messages.map((m) => ({ sender: index.senderOf(m), seq: index.seqOf(m) }));
     const nameOf = (sender: number) => index.senderNames[sender] ?? String(sender);
-    this.#form.set({ hidden, messages: MessageFilter.of(messageIds, nameOf) });
+    this.#form.set({ hiddenProcesses, messages: MessageFilter.of(messageIds, nameOf) });
     this.#note.show(scene, excerpt);
   }
 }

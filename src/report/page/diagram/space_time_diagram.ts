@@ -8,33 +8,33 @@
  * ```
  */
 
-import { type CausalCones, causalCones } from "../../model/causal_cones.ts";
+import { type CausalCones, findCausalCones } from "../../model/causal_cones.ts";
 import { NONE } from "../../model/event_index.ts";
-import { nextAmong, nextInLane, nextOfMessage } from "../../model/event_navigation.ts";
+import { nextEventCyclic, nextEventOfMessage, nextInLane } from "../../model/event_navigation.ts";
 import { describeEvent } from "../../model/event_text.ts";
 import { layOutGroup } from "../../model/group_layout.ts";
 import { createScene, type Scene } from "../../model/scene.ts";
-import { type OrderStep, orderSteps, stepPosition } from "../../model/steps/order_steps.ts";
+import { buildOrderSteps, type OrderStep, stepPosition } from "../../model/steps/order_steps.ts";
 import { TimeWindow } from "../../model/time_window.ts";
 import type { Viewport } from "../../model/viewport.ts";
-import { relatedEvents, violationsAt } from "../../model/violation_events.ts";
+import { findRelatedEvents, violationsAt } from "../../model/violation_events.ts";
 import { h } from "../elements.ts";
-import type { LoadedOrder } from "../section.ts";
+import type { LoadedRun } from "../section.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { onThemeChange } from "../theme.ts";
-import { describeSelection, diagramLabel, faultList } from "./diagram_text.ts";
+import { createFaultList, describeSelection, formatDiagramLabel } from "./diagram_text.ts";
 import { type Frame, isEventShown } from "./frame.ts";
-import { HINT, type KeyCommand, readKey } from "./keyboard.ts";
-import { diagramLegend } from "./legend.ts";
+import { CONTROLS_HINT, type KeyCommand, keyToCommand } from "./keyboard.ts";
+import { createDiagramLegend } from "./legend.ts";
 import { Overview } from "./overview.ts";
 import { layOutBars } from "./paint_hold_backs.ts";
 import { firstOffscreenEvent } from "./paint_marks.ts";
 import { readPalette } from "./palette.ts";
 import { type FilteredRun, RunFilter } from "./run_filter.ts";
 import { Stage } from "./stage.ts";
-import { statusText } from "./status_text.ts";
+import { formatStatus } from "./status_text.ts";
 import { Toolbar } from "./toolbar.ts";
-import { viewsTable } from "./views_table.ts";
+import { createViewsTable } from "./views_table.ts";
 
 /** A movement has ended once the window hasn't moved for this long. */
 const IDLE_MS = 150;
@@ -85,7 +85,7 @@ export interface ShowOptions {
    * Whether this is the same run as before, with more events. The window and selection are kept,
    * and a window at the end follows the newest events.
    */
-  readonly grown?: boolean;
+  readonly isUpdate?: boolean;
 }
 
 /** The run that is on the screen. */
@@ -111,7 +111,7 @@ export class SpaceTimeDiagram {
   readonly #onSelect: (event: number | null) => void;
   /** Reads the current scene on each call, because a run in progress grows. */
   readonly #hasMessages = (sender: number, first: number, last: number) =>
-    this.#shownRun?.scene.index.hasAny(sender, first, last) ?? true;
+    this.#shownRun?.scene.index.hasMessagesInRange(sender, first, last) ?? true;
   #palette = readPalette();
   #shownRun: ShownRun | null = null;
   #cones: CausalCones | null = null;
@@ -133,7 +133,7 @@ export class SpaceTimeDiagram {
         this.#moveWindow((window) => window.zoom(factor, fraction)) ?? false,
       tap: (event, text) => this.#handleTap(event, text),
       hover: (event) => this.#hover(event),
-      press: (event) => this.#handleKey(event),
+      keyDown: (event) => this.#handleKey(event),
       describe: (event) => describeEvent(this.#shownRun!.scene, event),
       resize: () => this.#repaintAll(),
     });
@@ -169,13 +169,13 @@ export class SpaceTimeDiagram {
       this.#status,
       this.#details,
       this.#footer,
-      h("p", { class: "diagram-hint muted" }, HINT),
+      h("p", { class: "diagram-hint muted" }, CONTROLS_HINT),
     );
     this.#stepper?.listenTo(this.element);
     onThemeChange(() => this.#repaintAll());
   }
 
-  show(order: LoadedOrder, { grown: isUpdate = false }: ShowOptions = {}): void {
+  show(order: LoadedRun, { isUpdate = false }: ShowOptions = {}): void {
     if (order.events === null) return;
     const scene = createScene(order.report, order.events);
     const previous = this.#shownRun;
@@ -203,8 +203,8 @@ export class SpaceTimeDiagram {
 
   /** Highlights the events that are related to an event. */
   #highlight({ index, violations }: Scene, event: number): void {
-    this.#cones = event === NONE ? null : causalCones(index, event);
-    this.#relatedEvents = event === NONE ? NO_EVENTS : relatedEvents(index, violations, event);
+    this.#cones = event === NONE ? null : findCausalCones(index, event);
+    this.#relatedEvents = event === NONE ? NO_EVENTS : findRelatedEvents(index, violations, event);
   }
 
   #updateDetails(scene: Scene): void {
@@ -219,9 +219,10 @@ export class SpaceTimeDiagram {
     this.#hoveredEvent = NONE;
     const run = this.#filter.reset(scene, this.#hasMessages);
     this.#stage.setLanes(run.scene, run.layout);
-    const { opening } = scene;
+    const { initialViolation } = scene;
     // Membership changes are best seen over the whole run, and their durations on the time axis.
-    const showsViewChanges = scene.opensAtViewChange && opening === null && this.#stepper !== null;
+    const showsViewChanges = scene.opensAtViewChange && initialViolation === null &&
+      this.#stepper !== null;
     // Keep the user's choice of axis, so that runs can be compared.
     const kind = this.#shownRun?.window.axis.kind ??
       (showsViewChanges && scene.sharesClock ? "time" : undefined);
@@ -229,9 +230,9 @@ export class SpaceTimeDiagram {
     if (showsViewChanges) window.showAll();
     this.#shownRun = { ...run, window };
     this.#stepper?.show(
-      orderSteps(run),
-      opening !== null
-        ? ({ events }) => events.includes(opening.event)
+      buildOrderSteps(run),
+      initialViolation !== null
+        ? ({ events }) => events.includes(initialViolation.event)
         : showsViewChanges
         ? ({ kind, flight, events }) => kind === "fault" && flight === null && events.length === 0
         : undefined,
@@ -261,7 +262,7 @@ export class SpaceTimeDiagram {
     window.refilter(this.#shownRun.scene);
     const first = firstOffscreenEvent(this.#buildFrame(this.#shownRun));
     if (first !== NONE) this.#moveWindow((window) => window.reveal(first));
-    this.#stepper?.replace(orderSteps(this.#shownRun));
+    this.#stepper?.replace(buildOrderSteps(this.#shownRun));
     this.#repaintAll();
   }
 
@@ -273,14 +274,14 @@ export class SpaceTimeDiagram {
 
   #updateControls(): void {
     if (this.#shownRun === null) return;
-    const { scene, window, held } = this.#shownRun;
+    const { scene, window, holdBackLanes } = this.#shownRun;
     this.#toolbar.show(window.axis.kind, scene);
     const goTo = (ms: number) =>
       this.#moveWindow((window) => window.centre(window.axis.positionAt(ms)));
     this.#footer.replaceChildren(
-      ...viewsTable(scene, goTo),
-      diagramLegend(scene, held),
-      ...faultList(scene, goTo),
+      ...createViewsTable(scene, goTo),
+      createDiagramLegend(scene, holdBackLanes),
+      ...createFaultList(scene, goTo),
     );
   }
 
@@ -319,7 +320,9 @@ export class SpaceTimeDiagram {
       : [event, ...violationsAt(violations, event).flat()];
     this.#filter.ensureVisible(this.#shownRun!, neededEvents);
     this.#moveWindow((window) => window[action](event));
-    this.#stage.scrollToLane(this.#shownRun!.layout.shown.indexOf(index.columns.process[event]!));
+    this.#stage.scrollToLane(
+      this.#shownRun!.layout.shownProcesses.indexOf(index.columns.process[event]!),
+    );
   }
 
   /**
@@ -328,14 +331,15 @@ export class SpaceTimeDiagram {
    */
   #showViolation(step: 1 | -1): void {
     if (this.#shownRun === null) return;
-    const { scene: { violations, opening }, window } = this.#shownRun;
-    const fraction = opening === null ? NaN : window.fractionOf(opening.event);
+    const { scene: { violations, initialViolation }, window } = this.#shownRun;
+    const fraction = initialViolation === null ? NaN : window.fractionOf(initialViolation.event);
     if (this.#cones === null && fraction > 0 && fraction < 1) {
-      return this.#moveSelection(opening!.event, "revealViolation");
+      return this.#moveSelection(initialViolation!.event, "revealViolation");
     }
-    const current = this.#cones?.event ?? window.edge(step === 1 ? "first" : "last") - step / 2;
+    const current = this.#cones?.event ??
+      window.edgeEvent(step === 1 ? "first" : "last") - step / 2;
     this.#moveSelection(
-      nextAmong(violations.map(({ event }) => event), current, step),
+      nextEventCyclic(violations.map(({ event }) => event), current, step),
       "revealViolation",
     );
   }
@@ -373,7 +377,10 @@ export class SpaceTimeDiagram {
       return;
     }
     const { layout, scene: { index } } = this.#shownRun;
-    this.#stage.uncoverLane(layout.shown.indexOf(index.columns.process[event]!), this.#details);
+    this.#stage.uncoverLane(
+      layout.shownProcesses.indexOf(index.columns.process[event]!),
+      this.#details,
+    );
   }
 
   #hover(event: number): void {
@@ -384,7 +391,7 @@ export class SpaceTimeDiagram {
 
   #handleKey(event: KeyboardEvent): void {
     if (this.#shownRun === null) return;
-    const command = readKey(event, this.#cones !== null);
+    const command = keyToCommand(event, this.#cones !== null);
     if (command === null) return;
     event.preventDefault();
     this.#execute(command, this.#shownRun);
@@ -402,10 +409,12 @@ export class SpaceTimeDiagram {
         return this.#moveWindow((window) => window.goTo(command.end));
       case "step":
         return this.#moveSelection(
-          nextInLane(index, current, command.by, (event) => isEventShown(shownRun, event)),
+          nextInLane(index, current, command.direction, (event) => isEventShown(shownRun, event)),
         );
       case "cross":
-        return this.#moveSelection(nextOfMessage(index, current, command.by, layout.shown));
+        return this.#moveSelection(
+          nextEventOfMessage(index, current, command.direction, layout.shownProcesses),
+        );
       case "pick":
         return this.#moveSelection(this.#stage.nearestToMiddle(this.#buildFrame(this.#shownRun!)));
       case "clear":
@@ -428,23 +437,23 @@ export class SpaceTimeDiagram {
     this.#frameLoop.request();
   }
 
-  #buildFrame({ scene, window, layout, isShown, held }: ShownRun): Frame {
+  #buildFrame({ scene, window, layout, isShown, holdBackLanes }: ShownRun): Frame {
     const viewport: Viewport = window.viewport;
     const frame = {
       scene,
       viewport,
       layout,
       isShown,
-      held,
+      holdBackLanes,
       axis: window.axis,
       group: layOutGroup(scene, window.axis),
       palette: this.#palette,
       width: this.#stage.width,
       cones: this.#cones,
-      related: this.#relatedEvents,
+      relatedEvents: this.#relatedEvents,
       currentStep: this.#currentStep,
       isMoving: this.#frameLoop.isMoving,
-      hovered: this.#hoveredEvent,
+      hoveredEvent: this.#hoveredEvent,
     };
     return { ...frame, bars: layOutBars(frame) };
   }
@@ -454,10 +463,10 @@ export class SpaceTimeDiagram {
     const { scene, layout, window } = this.#shownRun;
     const frame = this.#buildFrame(this.#shownRun);
     const contents = this.#stage.paint(frame);
-    this.#stage.label = diagramLabel(scene, layout.shown);
-    const text = statusText(frame, { ...contents, ...this.#filter.current });
+    this.#stage.label = formatDiagramLabel(scene, layout.shownProcesses);
+    const text = formatStatus(frame, { ...contents, ...this.#filter.current });
     if (this.#status.textContent !== text) this.#status.textContent = text;
-    if (this.#isOverviewStale) this.#overview.paint(frame, window.whole);
+    if (this.#isOverviewStale) this.#overview.paint(frame, window.fullRange);
     this.#isOverviewStale = false;
     this.#overview.setWindow(window.viewport);
   }

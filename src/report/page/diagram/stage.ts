@@ -4,18 +4,23 @@ import { NONE } from "../../model/event_index.ts";
 import { nextInStack } from "../../model/event_navigation.ts";
 import type { LaneLayout } from "../../model/lane_layout.ts";
 import type { Scene } from "../../model/scene.ts";
-import { context2d, h } from "../elements.ts";
+import { h, resetCanvas } from "../elements.ts";
 import { type Frame, isEventShown } from "./frame.ts";
 import { listenToGestures } from "./gestures.ts";
 import { eventsAt } from "./hit_test.ts";
-import { type PaintedLines, visibleLines } from "./message_lines.ts";
+import { computeVisibleLines, type PaintedLines } from "./message_lines.ts";
 import { paintAxis, paintLanes } from "./paint_axis.ts";
 import { paintCurrentStep } from "./paint_current_step.ts";
 import { paintFaults } from "./paint_faults.ts";
-import { describeGroupAt, paintLaneSegments, paintViews, paintViewStarts } from "./paint_group.ts";
+import {
+  describeGroupAt,
+  paintLaneSegments,
+  paintViewInstallations,
+  paintViews,
+} from "./paint_group.ts";
 import { paintHoldBacks } from "./paint_hold_backs.ts";
 import { paintLabels, placeLabels } from "./paint_labels.ts";
-import { paintMarks, type VisibleEvents, visibleEvents } from "./paint_marks.ts";
+import { findVisibleEvents, paintMarks, type VisibleEvents } from "./paint_marks.ts";
 import { paintMessages } from "./paint_messages.ts";
 import { eventPoint, paintCones, paintRings } from "./paint_selection.ts";
 
@@ -27,13 +32,19 @@ const NUMBER_SUFFIX = / \(\d+\)$/;
 
 /** Fills a list with the names of the visible lanes. */
 function showLaneNames(list: HTMLElement, scene: Scene, layout: LaneLayout): void {
-  list.replaceChildren(...layout.shown.map((process) => laneNameElement(scene, layout, process)));
+  list.replaceChildren(
+    ...layout.shownProcesses.map((process) => laneNameElement(scene, layout, process)),
+  );
   list.classList.toggle("two-lines", layout.gap >= TWO_LINES_PX);
   list.style.height = `${layout.height}px`;
 }
 
-function laneNameElement(scene: Scene, { yOf, gap }: LaneLayout, process: number): HTMLElement {
-  const { region, hasLog, hasHoles, isComplete } = scene.report.processes[process]!;
+function laneNameElement(
+  scene: Scene,
+  { yByProcess, gap }: LaneLayout,
+  process: number,
+): HTMLElement {
+  const { region, hasLog, isLogDamaged, isComplete } = scene.report.processes[process]!;
   const name = scene.names[process]!;
   const faults = scene.report.trace?.faults ?? [];
   const hasCrashed = faults.some((fault) => fault.kind === "crash" && fault.process === process);
@@ -41,7 +52,7 @@ function laneNameElement(scene: Scene, { yOf, gap }: LaneLayout, process: number
   const number = NUMBER_SUFFIX.exec(name)?.[0].trim();
   const subtitle = !hasLog
     ? "no log"
-    : hasHoles
+    : isLogDamaged
     ? "log damaged"
     : exitReason !== null
     ? exitReason
@@ -63,7 +74,7 @@ function laneNameElement(scene: Scene, { yOf, gap }: LaneLayout, process: number
     ),
     subtitle !== null && gap >= TWO_LINES_PX ? h("small", {}, subtitle) : null,
   );
-  item.style.top = `${yOf[process]}px`;
+  item.style.top = `${yByProcess[process]}px`;
   item.style.setProperty("--chip", `var(--s${process % 8})`);
   return item;
 }
@@ -79,7 +90,7 @@ export interface StageListener {
   /** `event` is -1 if the tap hit no event; `text` then describes the view marker hit, if any. */
   tap(event: number, text: string | null): void;
   hover(event: number): void;
-  press(event: KeyboardEvent): void;
+  keyDown(event: KeyboardEvent): void;
   describe(event: number): string;
   resize(): void;
 }
@@ -107,7 +118,7 @@ export class Stage {
         role: "application",
         "aria-roledescription": "diagram",
         tabindex: 0,
-        onkeydown: (event) => listener.press(event as KeyboardEvent),
+        onkeydown: (event) => listener.keyDown(event as KeyboardEvent),
       },
       this.#canvas,
       this.#tooltip,
@@ -155,11 +166,11 @@ export class Stage {
   }
 
   /** Paints a frame, and returns the events and lines that it contained. */
-  paint(frame: Frame): { visible: VisibleEvents; painted: PaintedLines } {
-    const visible = visibleEvents(frame);
-    const paintedLines = visibleLines(frame);
+  paint(frame: Frame): { visible: VisibleEvents; paintedLines: PaintedLines } {
+    const visible = findVisibleEvents(frame);
+    const paintedLines = computeVisibleLines(frame);
     this.#lastPainted = { frame, lines: paintedLines };
-    const context = context2d(this.#canvas, frame.width, frame.layout.height);
+    const context = resetCanvas(this.#canvas, frame.width, frame.layout.height);
     if (context !== null) {
       paintAxis(context, frame);
       paintViews(context, frame);
@@ -171,14 +182,14 @@ export class Stage {
       paintMessages(context, frame, paintedLines);
       const labels = placeLabels(context, frame, visible);
       const labelledEvents = labels.filter(({ isShifted }) => !isShifted).map(({ event }) => event);
-      paintViewStarts(context, frame);
+      paintViewInstallations(context, frame);
       paintMarks(context, frame, visible, new Set(labelledEvents));
       paintLabels(context, frame, labels);
       paintRings(context, frame);
       paintCurrentStep(context, frame);
     }
     this.#positionTooltip(frame);
-    return { visible, painted: paintedLines };
+    return { visible, paintedLines };
   }
 
   /** Returns the visible event nearest to the middle of the plot, or -1. */
@@ -186,7 +197,7 @@ export class Stage {
     const { axis: { positions }, viewport: { start, end } } = frame;
     const middle = (start + end) / 2;
     let nearestEvent = NONE;
-    for (const e of visibleEvents(frame).events) {
+    for (const e of findVisibleEvents(frame).events) {
       const isNearer = nearestEvent === NONE ||
         Math.abs(positions[e]! - middle) < Math.abs(positions[nearestEvent]! - middle);
       if (isNearer) nearestEvent = e;
@@ -231,12 +242,14 @@ export class Stage {
   }
 
   #positionTooltip(frame: Frame): void {
-    const { hovered, width } = frame;
+    const { hoveredEvent, width } = frame;
     const point = this.#markerTooltip ??
-      (hovered === NONE || !isEventShown(frame, hovered) ? null : eventPoint(frame, hovered));
+      (hoveredEvent === NONE || !isEventShown(frame, hoveredEvent)
+        ? null
+        : eventPoint(frame, hoveredEvent));
     this.#tooltip.hidden = point === null;
     if (point === null) return;
-    this.#tooltip.textContent = this.#markerTooltip?.text ?? this.#listener.describe(hovered);
+    this.#tooltip.textContent = this.#markerTooltip?.text ?? this.#listener.describe(hoveredEvent);
     const isLeft = point.x > width / 2;
     this.#tooltip.style.left = isLeft ? "auto" : `${point.x + 14}px`;
     this.#tooltip.style.right = isLeft ? `${width - point.x + 14}px` : "auto";

@@ -10,16 +10,16 @@ import { isDense, type VisibleEvents } from "./paint_marks.ts";
 /** The content of a frame. */
 export interface FrameContents {
   readonly visible: VisibleEvents;
-  readonly painted: PaintedLines;
+  readonly paintedLines: PaintedLines;
   readonly filter: MessageFilter;
   /** Whether the excerpt note already says which processes and messages are shown. */
   readonly isExcerpt: boolean;
 }
 
 /** Describes a frame, in sentences. */
-export function statusText(
+export function formatStatus(
   frame: Frame,
-  { visible, painted: paintedLines, filter, isExcerpt }: FrameContents,
+  { visible, paintedLines, filter, isExcerpt }: FrameContents,
 ): string {
   return [
     describeClocks(frame),
@@ -50,13 +50,13 @@ function describeEvents(
 ): string {
   const total = report.log?.total ?? index.length;
   const firstIndex = report.log?.first ?? 0;
-  const { inWindow, first, last } = visible;
+  const { countInWindow, first, last } = visible;
   if (isExcerpt) {
     return `${formatInteger(visible.events.length)} of ${formatInteger(total)} events shown.`;
   }
-  if (inWindow === 0) return `None of the ${formatInteger(total)} events is in this window.`;
-  if (inWindow !== last - first + 1) {
-    return `${formatInteger(inWindow)} of ${formatInteger(total)} events shown.`;
+  if (countInWindow === 0) return `None of the ${formatInteger(total)} events is in this window.`;
+  if (countInWindow !== last - first + 1) {
+    return `${formatInteger(countInWindow)} of ${formatInteger(total)} events shown.`;
   }
   return `Events ${formatInteger(firstIndex + first + 1)} to ${
     formatInteger(firstIndex + last + 1)
@@ -72,22 +72,25 @@ function describeLog({ scene: { index, report: { log } } }: Frame): string {
 
 function describeFilter(
   { layout, scene: { index } }: Frame,
-  { events, inWindow }: VisibleEvents,
+  { events, countInWindow }: VisibleEvents,
   filter: MessageFilter,
 ): string {
-  const lanes = layout.shown.length;
+  const lanes = layout.shownProcesses.length;
   const reasons = [
     ...(lanes === index.processes ? [] : [`only ${lanes} of ${index.processes} processes`]),
-    ...(filter.isAll ? [] : [`only the messages ${filter.text}`]),
+    ...(filter.matchesAll ? [] : [`only the messages ${filter.text}`]),
   ];
   if (reasons.length === 0) return "";
   return `The filter shows ${reasons.join(" and ")}, and hides ` +
-    `${formatInteger(inWindow - events.length)} of these events.`;
+    `${formatInteger(countInWindow - events.length)} of these events.`;
 }
 
 function describeQueues(frame: Frame): string {
-  const { layout, held, scene: { extent } } = frame;
-  const maxRows = layout.shown.reduce((rows, process) => Math.max(rows, held[process]!.rows), 0);
+  const { layout, holdBackLanes, scene: { extent } } = frame;
+  const maxRows = layout.shownProcesses.reduce(
+    (rows, process) => Math.max(rows, holdBackLanes[process]!.rows),
+    0,
+  );
   const { stride } = frame.bars;
   if (maxRows === 0 || stride === 1) return "";
   return `Only one in ${stride} held-back messages has a bar. The shading shows the queue length: up ` +

@@ -3,7 +3,11 @@
 import { plural } from "../../../base/plural.ts";
 import { formatMillis } from "../../model/event_text.ts";
 import type { Scene } from "../../model/scene.ts";
-import { describeChanges, memberNames, viewCost } from "../../model/view_change_text.ts";
+import {
+  computeViewChangeCost,
+  describeMembershipChanges,
+  memberNames,
+} from "../../model/view_change_text.ts";
 import type { ReportedView } from "../../report_data.ts";
 import { h } from "../elements.ts";
 
@@ -13,13 +17,16 @@ const HEADER = ["view", "installed at", "members", "change", "longest stall", "d
  * Creates the table if the membership changed. `goTo` moves the diagram to a time, in milliseconds
  * since the run's first event.
  */
-export function viewsTable({ report, names }: Scene, goTo: (ms: number) => void): HTMLElement[] {
+export function createViewsTable(
+  { report, names }: Scene,
+  goTo: (ms: number) => void,
+): HTMLElement[] {
   const { views } = report;
   if (views === undefined) return [];
   const createRow = (view: ReportedView, i: number) => {
-    const at = Math.min(...view.starts.map((start) => start.at));
-    const changes = describeChanges(view, views, names);
-    const cost = i === 0 ? null : viewCost(view);
+    const at = Math.min(...view.installations.map((start) => start.at));
+    const changes = describeMembershipChanges(view, views, names);
+    const cost = i === 0 ? null : computeViewChangeCost(view);
     const startCell = i === 0
       ? "start"
       : h("button", { type: "button", class: "link", onclick: () => goTo(at) }, formatMillis(at));
@@ -34,9 +41,9 @@ export function viewsTable({ report, names }: Scene, goTo: (ms: number) => void)
       h(
         "td",
         {},
-        cost === null || cost.waiting === 0
+        cost === null || cost.waitingMessages === 0
           ? "–"
-          : `${plural(cost.waiting, "message")}, up to ${formatMillis(cost.longestMs)}`,
+          : `${plural(cost.waitingMessages, "message")}, up to ${formatMillis(cost.longestWaitMs)}`,
       ),
     );
   };

@@ -4,7 +4,7 @@ import * as Plot from "@observablehq/plot";
 import { formatCount, formatMs } from "../../model/formats.ts";
 import { type Chart, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
 import { h } from "../elements.ts";
-import { findCoinciding, type NamedOrder } from "../labels.ts";
+import { findCoinciding, type StyledRun } from "../labels.ts";
 
 /** Whether latency is measured to the last delivery or to the sender's own. */
 export type LatencyKind = "last" | "own";
@@ -37,16 +37,16 @@ const EXTRA_WIDTH_PX = 2.6;
 const MIN_LOG_MS = 0.01;
 
 /** Creates the chart; null if this latency wasn't measured. */
-export function distributionChart(
-  runs: readonly NamedOrder[],
+export function createDistributionChart(
+  runs: readonly StyledRun[],
   kind: LatencyKind,
 ): Chart | null {
   const lines = runs.flatMap((order) => {
-    const { latency, event } = order.report;
-    const quantiles = latency?.[kind] ?? null;
+    const { latency, summary } = order.report;
+    const quantiles = latency?.[kind === "last" ? "lastDeliveryMs" : "ownDeliveryMs"] ?? null;
     if (quantiles === null) return [];
     const count = kind === "last" ? latency!.lastCount : latency!.ownCount;
-    return [{ ...order, quantiles, count, all: event.messages ?? count }];
+    return [{ ...order, quantiles, count, total: summary.messages ?? count }];
   });
   if (lines.length === 0) return null;
   const floors = kind === "own" ? [] : latencyFloors(lines);
@@ -57,7 +57,7 @@ export function distributionChart(
       floors.map((floor) => ` Dotted line: ${floorLabel(floor)}.`).join("")
     }${describeUncounted(lines, kind).map((text) => ` ${text}`).join("")}`,
     draw: (width) => draw(lines, floors, width, kind),
-    above: h(
+    header: h(
       "div",
       {},
       createLegend(lines),
@@ -74,7 +74,7 @@ function createTable(
   title: string,
 ): HTMLElement {
   return dataTable(title, ["", "messages", ...TABLE_PERCENTILES.map((percent) => `${percent} %`)], [
-    ...lines.map(({ name, quantiles, count, all: total }) => [
+    ...lines.map(({ name, quantiles, count, total }) => [
       name,
       count < total ? `${formatCount(count)} of ${formatCount(total)}` : formatCount(count),
       ...TABLE_PERCENTILES.map((percent) => formatMs(quantiles[percent])),
@@ -84,11 +84,11 @@ function createTable(
 }
 
 /** The curve of a run. */
-interface Curve extends NamedOrder {
+interface Curve extends StyledRun {
   readonly quantiles: readonly number[];
   /** The number of messages with a latency, and the number that were multicast. */
   readonly count: number;
-  readonly all: number;
+  readonly total: number;
 }
 
 function draw(
@@ -97,7 +97,7 @@ function draw(
   width: number,
   kind: LatencyKind,
 ): Element {
-  const isPartial = lines.some(({ count, all: total }) => count < total);
+  const isPartial = lines.some(({ count, total }) => count < total);
   const isLog = needsLogScale(lines);
   const groups = coincidingLines(lines);
   return Plot.plot({
@@ -185,10 +185,8 @@ function createNotes(lines: readonly Curve[], kind: LatencyKind): HTMLElement | 
  * fast.
  */
 function describeUncounted(lines: readonly Curve[], kind: LatencyKind): string[] {
-  const counts = lines.filter(({ count, all: total }) => count < total)
-    .map(({ name, count, all: total }) =>
-      `${formatCount(count)} of ${formatCount(total)} with ${name}`
-    );
+  const counts = lines.filter(({ count, total }) => count < total)
+    .map(({ name, count, total }) => `${formatCount(count)} of ${formatCount(total)} with ${name}`);
   if (counts.length === 0) return [];
   return [
     `Only messages delivered by ${describeRequiredReceivers(lines, kind)} are counted: ${
@@ -244,7 +242,7 @@ function maxLatencyMs(lines: readonly Curve[]): number {
  * where it is known.
  */
 function latencyFloors(lines: readonly Curve[]): number[] {
-  return [...new Set(lines.flatMap(({ report }) => report.latency?.floorMs ?? []))];
+  return [...new Set(lines.flatMap(({ report }) => report.latency?.lowerBoundMs ?? []))];
 }
 
 function floorLabel(floor: number): string {

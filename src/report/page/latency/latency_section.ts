@@ -2,14 +2,14 @@
 
 import * as Plot from "@observablehq/plot";
 import { formatAverage, processLabels } from "../../model/formats.ts";
-import { PATH_COLUMNS, pathCells } from "../../path_text.ts";
-import type { RunEvent } from "../../run_event.ts";
+import { formatPathCells, PATH_COLUMNS } from "../../path_text.ts";
+import type { RunSummary } from "../../run_event.ts";
 import { type Chart, collapsibleTable, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
 import { h, sectionElement } from "../elements.ts";
-import { type NamedOrder, namedOrders } from "../labels.ts";
+import { type StyledRun, styleRuns } from "../labels.ts";
 import type { PageContext } from "../section.ts";
-import { distributionChart } from "./distribution_chart.ts";
-import { pairsChart } from "./pairs_chart.ts";
+import { createDistributionChart } from "./distribution_chart.ts";
+import { createPairsChart } from "./pairs_chart.ts";
 
 const PATHS_TITLE = "Paths";
 
@@ -21,19 +21,19 @@ const PATHS_LEGEND =
  * Creates the table of paths between processes; null if none is known. It starts expanded if the
  * processes multicast at full speed.
  */
-function createPathsTable(runs: readonly NamedOrder[]): HTMLElement | null {
-  const runsWithPaths = runs.filter(({ report: { event } }) => event.paths !== undefined);
+function createPathsTable(runs: readonly StyledRun[]): HTMLElement | null {
+  const runsWithPaths = runs.filter(({ report: { summary } }) => summary.paths !== undefined);
   if (runsWithPaths.length === 0) return null;
-  const hasThroughput = runsWithPaths.some(({ report: { event } }) =>
-    event.deliveredPerSecond !== undefined
+  const hasThroughput = runsWithPaths.some(({ report: { summary } }) =>
+    summary.deliveredPerSecond !== undefined
   );
   const rows = () =>
-    runsWithPaths.flatMap(({ name, report: { event, processes } }) => {
+    runsWithPaths.flatMap(({ name, report: { summary, processes } }) => {
       const labels = processLabels(processes);
-      return event.paths!.map((path) => [
+      return summary.paths!.map((path) => [
         `${labels[path.from]} → ${labels[path.to]}`,
         ...(runsWithPaths.length === 1 ? [] : [name]),
-        ...pathCells(path),
+        ...formatPathCells(path),
       ]);
     });
   const header = ["from → to", ...(runsWithPaths.length === 1 ? [] : ["order"]), ...PATH_COLUMNS];
@@ -52,12 +52,12 @@ function createPathsTable(runs: readonly NamedOrder[]): HTMLElement | null {
 
 /** Creates the section; null if nothing was measured. */
 export function latencySection({ report }: PageContext): HTMLElement | null {
-  const runs = namedOrders(report.orders);
+  const runs = styleRuns(report.runs);
   const charts = [
-    distributionChart(runs, "last"),
-    distributionChart(runs, "own"),
-    ...costCharts(runs),
-    pairsChart(runs),
+    createDistributionChart(runs, "last"),
+    createDistributionChart(runs, "own"),
+    ...createCostCharts(runs),
+    createPairsChart(runs),
   ].flatMap((chart) => chart?.element ?? []);
   const paths = createPathsTable(runs);
   if (paths !== null) charts.push(paths);
@@ -73,7 +73,7 @@ const BAR_HEIGHT_PX = 30;
 const CHARACTER_PX = 7.5;
 
 /** Returns charts of datagrams and bytes per message, if they were counted. */
-export function costCharts(runs: readonly NamedOrder[]): Chart[] {
+export function createCostCharts(runs: readonly StyledRun[]): Chart[] {
   return [
     createCostChart(runs, "Datagrams per message", ({ datagrams }) => datagrams),
     createCostChart(runs, "Bytes per message", ({ bytes }) => bytes),
@@ -81,15 +81,15 @@ export function costCharts(runs: readonly NamedOrder[]): Chart[] {
 }
 
 function createCostChart(
-  runs: readonly NamedOrder[],
+  runs: readonly StyledRun[],
   title: string,
-  total: (run: RunEvent) => number | null,
+  total: (run: RunSummary) => number | null,
 ): Chart | null {
-  const bars = runs.flatMap(({ name, color, report: { event } }) => {
-    const count = total(event);
-    if (count === null || !event.messages) return [];
-    const text = formatAverage(count, event.messages);
-    return [{ name, color, perMessage: count / event.messages, text }];
+  const bars = runs.flatMap(({ name, color, report: { summary } }) => {
+    const count = total(summary);
+    if (count === null || !summary.messages) return [];
+    const text = formatAverage(count, summary.messages);
+    return [{ name, color, perMessage: count / summary.messages, text }];
   });
   if (bars.every(({ perMessage }) => perMessage === 0)) return null;
   const maxNameLength = Math.max(...bars.map(({ name }) => name.length));

@@ -5,7 +5,7 @@ import { formatCount, formatMs } from "../../model/formats.ts";
 import type { PairLatency } from "../../report_data.ts";
 import { type Chart, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
 import { h } from "../elements.ts";
-import { codePointCount, type NamedOrder, shortPair } from "../labels.ts";
+import { codePointCount, formatShortPair, type StyledRun } from "../labels.ts";
 
 /**
  * The maximum number of pairs to draw in side-by-side panels, and in stacked panels. The rest are
@@ -56,7 +56,7 @@ interface Panels {
 }
 
 /** Creates the chart; null if the clocks differ. */
-export function pairsChart(runs: readonly NamedOrder[]): Chart | null {
+export function createPairsChart(runs: readonly StyledRun[]): Chart | null {
   const rows = runs.flatMap(({ name, color, report }) =>
     (report.latency?.pairs ?? []).map((pair) => toRow(name, color, pair))
   );
@@ -78,7 +78,7 @@ export function pairsChart(runs: readonly NamedOrder[]): Chart | null {
         : ` Only the ${drawnPairs.length} longest of ${pairs.length} routes are drawn; the table has all.`;
       return draw({ rows, orders, pairs: drawnPairs, width, marginLeft, isSideBySide });
     },
-    above: h("p", { class: "muted legend" }, LEGEND, omittedNote),
+    header: h("p", { class: "muted legend" }, LEGEND, omittedNote),
     table: () => dataTable(TITLE, HEADER, rows.map(formatCells)),
   });
   chart.element.classList.add("wide");
@@ -137,7 +137,7 @@ function draw({ rows, orders, pairs, width, marginLeft, isSideBySide }: Panels):
   const panels = isSideBySide ? 1 : orders.length;
   const maxNameLength = Math.round((marginLeft - NAMES_GAP_PX) / CHARACTER_PX);
   const shortNames = new Map(
-    data.map(({ pair, from, to }) => [pair, shortPair(from, to, maxNameLength)]),
+    data.map(({ pair, from, to }) => [pair, formatShortPair(from, to, maxNameLength)]),
   );
   const facetPadding = Math.min(0.4, PANEL_GAP_PX * orders.length / (width - marginLeft));
   return Plot.plot({

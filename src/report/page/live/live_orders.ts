@@ -1,25 +1,25 @@
 /** The orders of a running experiment, with their progress and verdicts. */
 
 import { sum } from "../../../base/sum.ts";
-import type { LiveOrder, LiveProgress, LiveVerdict } from "../../live_message.ts";
+import type { LiveProgress, LiveRunStart, LiveVerdict } from "../../live_message.ts";
 import { formatCount } from "../../model/formats.ts";
-import { promisedProperties, REPORTED_PROPERTIES, type RunEvent } from "../../run_event.ts";
+import { promisedProperties, REPORTED_PROPERTIES, type RunSummary } from "../../run_event.ts";
 import { h } from "../elements.ts";
-import { outcomeMark } from "../verdict/outcome_mark.ts";
+import { createOutcomeMark } from "../verdict/outcome_mark.ts";
 
 interface OrderRow {
   readonly order: string;
   readonly state: HTMLElement;
   readonly outOfOrder: HTMLElement;
-  readonly promise: HTMLElement;
+  readonly promiseCell: HTMLElement;
   /** A second line that spans the full width. */
-  readonly remarks: HTMLElement;
+  readonly notes: HTMLElement;
   readonly element: HTMLElement;
-  deliveries: number;
+  expectedDeliveries: number;
 }
 
 /** A table with a row for each order. */
-export class LiveOrders {
+export class LiveOrdersTable {
   readonly element: HTMLElement;
   readonly #table = h("table", { class: "live-orders" });
   readonly #head: HTMLElement;
@@ -38,18 +38,18 @@ export class LiveOrders {
   }
 
   /** Lists the orders of a new experiment. */
-  begin(orders: readonly string[]): void {
+  reset(orders: readonly string[]): void {
     this.#rows = orders.map(createRow);
     this.#currentIndex = -1;
     this.#table.replaceChildren(this.#head, ...this.#rows.map(({ element }) => element));
   }
 
   /** Marks the next order as running. */
-  start({ order, messages, processes }: LiveOrder): void {
+  startRun({ order, messages, processes }: LiveRunStart): void {
     const next = this.#rows.findIndex((row, i) => i > this.#currentIndex && row.order === order);
     if (next < 0) return;
     this.#currentIndex = next;
-    this.#rows[next]!.deliveries = messages * processes.length;
+    this.#rows[next]!.expectedDeliveries = messages * processes.length;
     this.progress({ delivered: [] });
   }
 
@@ -57,7 +57,7 @@ export class LiveOrders {
   progress({ delivered }: Pick<LiveProgress, "delivered">): void {
     const row = this.#rows[this.#currentIndex];
     if (row === undefined) return;
-    const { state, deliveries: expectedDeliveries } = row;
+    const { state, expectedDeliveries } = row;
     const count = sum(delivered);
     const text = `${formatCount(count)} of ${formatCount(expectedDeliveries)} delivered`;
     const bar = h("progress", { max: Math.max(1, expectedDeliveries), value: count });
@@ -72,12 +72,12 @@ export class LiveOrders {
     row.outOfOrder.textContent = `${formatCount(run.roundsOutOfOrder)} of ${
       formatCount(run.rounds)
     }`;
-    row.promise.replaceChildren(...promiseMarks(run));
-    row.remarks.replaceChildren(
+    row.promiseCell.replaceChildren(...promiseMarks(run));
+    row.notes.replaceChildren(
       ...unpromisedViolations(run),
       ...problems.map((problem) => h("div", { class: "alarm" }, problem)),
     );
-    row.remarks.parentElement!.hidden = row.remarks.childElementCount === 0;
+    row.notes.parentElement!.hidden = row.notes.childElementCount === 0;
   }
 }
 
@@ -92,22 +92,22 @@ function createRow(order: string): OrderRow {
     h("tr", {}, h("th", { scope: "row" }, order), state, outOfOrder, promiseCell),
     h("tr", { hidden: true }, h("td"), notes),
   );
-  return { order, state, outOfOrder, promise: promiseCell, remarks: notes, element, deliveries: 0 };
+  return { order, state, outOfOrder, promiseCell, notes, element, expectedDeliveries: 0 };
 }
 
 /** Returns a single mark if all promised properties hold, otherwise one for each that doesn't. */
-function promiseMarks(run: RunEvent): HTMLElement[] {
+function promiseMarks(run: RunSummary): HTMLElement[] {
   const { properties } = run;
   const failingProperties = promisedProperties(run).filter((property) =>
     properties[property] !== "holds"
   );
-  if (failingProperties.length === 0) return [outcomeMark("holds", true)];
+  if (failingProperties.length === 0) return [createOutcomeMark("holds", true)];
   return failingProperties.map((property) =>
-    h("div", {}, `${property} `, outcomeMark(properties[property]!, true))
+    h("div", {}, `${property} `, createOutcomeMark(properties[property]!, true))
   );
 }
 
-function unpromisedViolations({ properties, promised }: RunEvent): HTMLElement[] {
+function unpromisedViolations({ properties, promised }: RunSummary): HTMLElement[] {
   const violated = REPORTED_PROPERTIES.filter((property) =>
     !promised.includes(property) && properties[property] === "violated"
   );

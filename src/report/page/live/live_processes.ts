@@ -13,7 +13,7 @@ interface ProcessRow {
   readonly delivered: HTMLElement;
 }
 
-export class LiveProcesses {
+export class LiveProcessesTable {
   readonly element: HTMLElement;
   readonly #body = h("tbody");
   #run: LiveRun | null = null;
@@ -30,7 +30,7 @@ export class LiveProcesses {
   }
 
   /** Shows the processes registered so far. They are numbered only when the run starts. */
-  register(members: readonly LiveMember[]): void {
+  showRegistered(members: readonly LiveMember[]): void {
     this.#run = null;
     this.#body.replaceChildren(...members.map(({ name, region }) =>
       h(
@@ -44,7 +44,7 @@ export class LiveProcesses {
   }
 
   /** Shows the processes of a new run. */
-  start(run: LiveRun): void {
+  startRun(run: LiveRun): void {
     this.#run = run;
     this.#rows = [];
     this.#body.replaceChildren();

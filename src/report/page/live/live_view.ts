@@ -4,15 +4,15 @@
 
 import { plural } from "../../../base/plural.ts";
 import type { EventColumns } from "../../event_columns.ts";
-import type { LiveMessage, LiveProgress, LiveStart } from "../../live_message.ts";
+import type { LiveExperimentStart, LiveMessage, LiveProgress } from "../../live_message.ts";
 import { LiveRun, type LiveSnapshot } from "../../live_run.ts";
-import { describeSize } from "../../model/formats.ts";
-import type { OrderReport } from "../../report_data.ts";
+import { describeRunSize } from "../../model/formats.ts";
+import type { MulticastRunReport } from "../../report_data.ts";
 import { SpaceTimeDiagram } from "../diagram/space_time_diagram.ts";
 import { h, sectionElement } from "../elements.ts";
-import { themeButton } from "../theme.ts";
-import { LiveOrders } from "./live_orders.ts";
-import { LiveProcesses } from "./live_processes.ts";
+import { createThemeButton } from "../theme.ts";
+import { LiveOrdersTable } from "./live_orders.ts";
+import { LiveProcessesTable } from "./live_processes.ts";
 
 /** The approximate height of the toolbar, the axis and the overview, in pixels. */
 const CONTROLS_PX = 180;
@@ -33,14 +33,14 @@ class LiveDiagram {
   show({ report, events }: LiveSnapshot): void {
     if (events.kind.length === 0) return;
     this.#diagram ??= this.#createDiagram(report, events);
-    this.#diagram.show({ report, events, rounds: null }, { grown: true });
+    this.#diagram.show({ report, events, rounds: null }, { isUpdate: true });
   }
 
   /**
    * Starts with only the first event. The window then covers the whole run, so it follows the
    * newest events however many have already arrived.
    */
-  #createDiagram(report: OrderReport, events: EventColumns): SpaceTimeDiagram {
+  #createDiagram(report: MulticastRunReport, events: EventColumns): SpaceTimeDiagram {
     const diagram = new SpaceTimeDiagram(() => {
       // Nothing else on this page follows the selection.
     }, () => Math.max(MIN_LANES_PX, innerHeight - CONTROLS_PX - this.#top));
@@ -85,15 +85,15 @@ export class LiveView {
   readonly #status = h("p", { role: "status", class: "live-status" }, "Connecting ...");
   readonly #connectionProblem = h("p", { role: "alert", class: "failure", hidden: true });
   readonly #note = h("p", { class: "muted" });
-  readonly #orders = new LiveOrders();
-  readonly #processes = new LiveProcesses();
+  readonly #orders = new LiveOrdersTable();
+  readonly #processes = new LiveProcessesTable();
   readonly #diagram = new LiveDiagram();
   #timer = setTimeout(() => this.#tick(), REFRESH_MS);
   #expectedProcesses: number | null = null;
   #run: LiveRun | null = null;
   #lastMessageAt = 0;
   /** What is on the screen: the number of events, and whether the newest were included. */
-  #displayed = { length: 0, isSettled: false };
+  #displayed = { length: 0, isFinal: false };
 
   constructor() {
     const head = h(
@@ -106,7 +106,7 @@ export class LiveView {
     this.element = h(
       "div",
       { class: "live" },
-      h("header", {}, head, themeButton()),
+      h("header", {}, head, createThemeButton()),
       h(
         "main",
         {},
@@ -129,11 +129,11 @@ export class LiveView {
   }
 
   /** Resets the view for a new experiment. */
-  begin({ orders, wanted, messagesPerPeer, senders }: LiveStart): void {
-    this.#title.textContent = describeSize(wanted, messagesPerPeer, senders);
+  reset({ orders, expectedProcesses, messagesPerPeer, senders }: LiveExperimentStart): void {
+    this.#title.textContent = describeRunSize(expectedProcesses, messagesPerPeer, senders);
     document.title = `${this.#title.textContent} - mpcomm live`;
-    this.#expectedProcesses = wanted;
-    this.#orders.begin(orders);
+    this.#expectedProcesses = expectedProcesses;
+    this.#orders.reset(orders);
     this.#showStatus("Waiting for processes");
     this.#note.textContent = "Messages appear here as soon as all processes have registered.";
   }
@@ -142,13 +142,13 @@ export class LiveView {
     this.#lastMessageAt = performance.now();
     switch (message.type) {
       case "members":
-        this.#processes.register(message.members);
+        this.#processes.showRegistered(message.members);
         return this.#showRegistered(message.members.length);
       case "order":
         this.#run = new LiveRun(message);
-        this.#displayed = { length: 0, isSettled: false };
-        this.#orders.start(message);
-        this.#processes.start(this.#run);
+        this.#displayed = { length: 0, isFinal: false };
+        this.#orders.startRun(message);
+        this.#processes.startRun(this.#run);
         this.#diagram.clear();
         this.#note.textContent = describeLimitations(this.#run);
         return this.#showStatus(`Running ${message.order}`);
@@ -220,15 +220,15 @@ export class LiveView {
     const isFinal = isFinished || performance.now() - this.#lastMessageAt > QUIET_PERIOD_MS;
     this.#processes.refresh();
     const { length } = run;
-    if (length === this.#displayed.length && (this.#displayed.isSettled || !isFinal)) return;
-    this.#displayed = { length, isSettled: isFinal };
+    if (length === this.#displayed.length && (this.#displayed.isFinal || !isFinal)) return;
+    this.#displayed = { length, isFinal };
     this.#diagram.show(run.snapshot(isFinal));
   }
 }
 
 /** Returns notes on the limitations of the live view. */
 function describeLimitations(run: LiveRun): string {
-  return [describeLimit(run), ...(run.clocks > 1 ? [CLOCKS_NOTE] : [])].join(" ").trim();
+  return [describeLimit(run), ...(run.clockCount > 1 ? [CLOCKS_NOTE] : [])].join(" ").trim();
 }
 
 /** Explains distortions caused by different clocks. */
@@ -237,7 +237,7 @@ const CLOCKS_NOTE =
   "disagree, lines between machines are too long or too short, or even point back in time.";
 
 /** Describes which events the live view omits. */
-function describeLimit({ order, maxEventsEach }: LiveRun): string {
+function describeLimit({ order, maxEventsPerProcess }: LiveRun): string {
   const { maxEvents, processes, messages } = order;
   if (maxEvents === 0) {
     return "This run keeps no logs, so its events aren't shown and received messages aren't counted.";
@@ -245,5 +245,7 @@ function describeLimit({ order, maxEventsEach }: LiveRun): string {
   // Each process multicasts or receives each message once, and delivers it once.
   if (2 * messages * processes.length <= maxEvents) return "";
   return "This run has too many events to show them all live. Events are shown, and received " +
-    `messages counted, only up to the first ${plural(maxEventsEach, "event")} of each process.`;
+    `messages counted, only up to the first ${
+      plural(maxEventsPerProcess, "event")
+    } of each process.`;
 }

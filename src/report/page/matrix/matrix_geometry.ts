@@ -6,14 +6,14 @@ export interface Cell {
 }
 
 /** The space above the cells for marking rounds that are out of order. */
-export const MARKS_HEIGHT = 12;
+export const MARKS_HEIGHT_PX = 12;
 /** The space below the cells for the round numbers. */
 const AXIS_HEIGHT_PX = 22;
 
 /** The target height of all rows together, and limits for one row. */
 const TARGET_HEIGHT_PX = 480;
 const MIN_ROW_HEIGHT_PX = 2;
-export const ROW_MAX = 22;
+export const MAX_ROW_HEIGHT_PX = 22;
 
 /** The maximum width of a column, before and after zooming. A message's name fits in either. */
 const MAX_UNZOOMED_COLUMN_PX = 44;
@@ -41,7 +41,7 @@ export class MatrixGeometry {
   constructor(dimensions: MatrixDimensions) {
     this.dimensions = dimensions;
     this.rowHeight = Math.min(
-      ROW_MAX,
+      MAX_ROW_HEIGHT_PX,
       Math.max(MIN_ROW_HEIGHT_PX, Math.floor(TARGET_HEIGHT_PX / dimensions.processes)),
     );
     const unzoomedWidth = unzoomedColumnWidth(dimensions);
@@ -52,7 +52,7 @@ export class MatrixGeometry {
   }
 
   get height(): number {
-    return MARKS_HEIGHT + this.rowsHeight + AXIS_HEIGHT_PX;
+    return MARKS_HEIGHT_PX + this.rowsHeight + AXIS_HEIGHT_PX;
   }
 
   get rowsHeight(): number {
@@ -82,14 +82,14 @@ export class MatrixGeometry {
   }
 
   top(process: number): number {
-    return MARKS_HEIGHT + process * this.rowHeight;
+    return MARKS_HEIGHT_PX + process * this.rowHeight;
   }
 
   /** Returns the cell at a point, or null. */
   cellAt(x: number, y: number): Cell | null {
     const { gutter, scrollLeft, columns, processes } = this.dimensions;
     const column = Math.floor((x - gutter + scrollLeft) / this.columnWidth);
-    const process = Math.floor((y - MARKS_HEIGHT) / this.rowHeight);
+    const process = Math.floor((y - MARKS_HEIGHT_PX) / this.rowHeight);
     const isInside = x >= gutter && column >= 0 && column < columns && process >= 0 &&
       process < processes;
     return isInside ? { process, column } : null;
@@ -114,7 +114,7 @@ const DASH_PX = 1.57;
 /**
  * Returns how many dashes would fill a cell from top to bottom; 1 if there is no room for dashes.
  */
-export function dashSteps(rowHeight: number): number {
+export function countDashSlots(rowHeight: number): number {
   const slots = Math.floor(rowHeight / DASH_PX);
   return slots < 4 ? 1 : slots;
 }

@@ -5,12 +5,12 @@ import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { formatCount, processLabels } from "../../model/formats.ts";
 import type { ReportedProcess } from "../../report_data.ts";
 import { h } from "../elements.ts";
-import { type Cell, dashSlot, dashSteps, ROW_MAX } from "./matrix_geometry.ts";
+import { type Cell, countDashSlots, dashSlot, MAX_ROW_HEIGHT_PX } from "./matrix_geometry.ts";
 
 const MAX_LEGEND_PROCESSES = 24;
 
 /** The legend's cells are as high as those of a small group. */
-const SWATCH_DASH_SLOTS = dashSteps(ROW_MAX);
+const SWATCH_DASH_SLOTS = countDashSlots(MAX_ROW_HEIGHT_PX);
 
 /** The legend of all matrices on the page. */
 export class MatrixLegend {

@@ -4,9 +4,9 @@ import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { processCanvasColor, themeColor } from "../theme.ts";
 import {
   type Cell,
+  countDashSlots,
   dashSlot,
-  dashSteps,
-  MARKS_HEIGHT,
+  MARKS_HEIGHT_PX,
   type MatrixGeometry,
   tickStep,
 } from "./matrix_geometry.ts";
@@ -24,10 +24,10 @@ const RECOVERED_ALPHA = 120;
 class SenderImage {
   readonly canvas = document.createElement("canvas");
   /** 1 if cells have no dash. */
-  readonly steps: number;
+  readonly dashSlots: number;
 
   constructor(matrix: DeliveryMatrix, dashSlots: number) {
-    this.steps = dashSlots;
+    this.dashSlots = dashSlots;
     const { processes, columns } = matrix;
     this.canvas.width = Math.max(1, columns);
     this.canvas.height = Math.max(1, processes * dashSlots);
@@ -88,7 +88,7 @@ export interface Highlights {
   /** The cell under the pointer or with the focus. */
   readonly cursor: Cell | null;
   /** The same message at all processes. */
-  readonly same: readonly Cell[];
+  readonly sameMessageCells: readonly Cell[];
   /** The cell of the selected event, and the other cells of its violation. */
   readonly selected: Cell | null;
   readonly violation: readonly Cell[];
@@ -111,7 +111,7 @@ export class MatrixPainter {
   }
 
   /** Returns the width needed for the process names, up to a limit. */
-  gutter(context: CanvasRenderingContext2D): number {
+  measureGutter(context: CanvasRenderingContext2D): number {
     context.font = FONT;
     const widest = Math.max(...this.#names.map((name) => context.measureText(name).width));
     return Math.ceil(Math.min(130, Math.max(44, widest + 12)));
@@ -145,8 +145,10 @@ export class MatrixPainter {
     context.fillStyle = createHatchPattern(context);
     context.fillRect(x, geometry.top(0), width, geometry.rowsHeight);
     context.imageSmoothingEnabled = false;
-    const dashSlots = this.#hasNames(context, geometry) ? 1 : dashSteps(geometry.rowHeight);
-    if (this.#image?.steps !== dashSlots) this.#image = new SenderImage(this.#matrix, dashSlots);
+    const dashSlots = this.#hasNames(context, geometry) ? 1 : countDashSlots(geometry.rowHeight);
+    if (this.#image?.dashSlots !== dashSlots) {
+      this.#image = new SenderImage(this.#matrix, dashSlots);
+    }
     const { canvas } = this.#image;
     context.drawImage(
       canvas,
@@ -211,7 +213,7 @@ export class MatrixPainter {
       if (!this.#matrix.isOutOfOrder(column)) continue;
       const x = geometry.left(column);
       if (columnWidth < 7) {
-        context.fillRect(x, 2, Math.max(1, columnWidth * 0.7), MARKS_HEIGHT - 4);
+        context.fillRect(x, 2, Math.max(1, columnWidth * 0.7), MARKS_HEIGHT_PX - 4);
         continue;
       }
       const halfWidth = Math.min(5, columnWidth / 2 - 1);
@@ -219,7 +221,7 @@ export class MatrixPainter {
       context.beginPath();
       context.moveTo(middle - halfWidth, 2);
       context.lineTo(middle + halfWidth, 2);
-      context.lineTo(middle, MARKS_HEIGHT - 2);
+      context.lineTo(middle, MARKS_HEIGHT_PX - 2);
       context.fill();
     }
   }
@@ -227,7 +229,7 @@ export class MatrixPainter {
   #paintHighlights(
     context: CanvasRenderingContext2D,
     geometry: MatrixGeometry,
-    { cursor, same: sameMessageCells, selected, violation }: Highlights,
+    { cursor, sameMessageCells, selected, violation }: Highlights,
   ): void {
     const color = themeColor("--fg");
     const halo = themeColor("--bg");

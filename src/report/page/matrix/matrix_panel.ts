@@ -3,23 +3,23 @@
 import { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { type EventIndex, NONE } from "../../model/event_index.ts";
 import { processLabels } from "../../model/formats.ts";
-import { violationEvents, violationsAt } from "../../model/violation_events.ts";
+import { findViolationEvents, violationsAt } from "../../model/violation_events.ts";
 import type { ReportedVerdict } from "../../report_data.ts";
 import { h } from "../elements.ts";
 import { getEventIndex } from "../page_data.ts";
-import type { LoadedOrder } from "../section.ts";
+import type { LoadedRun } from "../section.ts";
 import type { Cell } from "./matrix_geometry.ts";
 import { describeCell, describeMatrix, describeMissingRounds } from "./matrix_legend.ts";
 import { type MatrixListener, MatrixView } from "./matrix_view.ts";
 
-export function hasMatrix({ rounds, report: { matrix } }: LoadedOrder): boolean {
+export function hasMatrix({ rounds, report: { matrix } }: LoadedRun): boolean {
   return rounds !== null && matrix !== null && matrix.count > 0;
 }
 
 export class MatrixPanel {
   readonly element: HTMLElement;
   readonly view: MatrixView;
-  readonly number: number;
+  readonly runIndex: number;
   readonly #name: string;
   readonly #processNames: readonly string[];
   readonly #matrix: DeliveryMatrix;
@@ -30,10 +30,10 @@ export class MatrixPanel {
    * @param name The name of the run.
    * @throws {RangeError} If the run has no matrix.
    */
-  constructor(run: LoadedOrder, runIndex: number, name: string, listener: MatrixListener) {
+  constructor(run: LoadedRun, runIndex: number, name: string, listener: MatrixListener) {
     const { rounds, report: { matrix, processes, verdicts, views } } = run;
     if (rounds === null || matrix === null) throw new RangeError("No logs of this run were kept");
-    this.number = runIndex;
+    this.runIndex = runIndex;
     this.#name = name;
     this.#processNames = processLabels(processes);
     this.#matrix = new DeliveryMatrix(rounds, matrix, processes, views);
@@ -63,7 +63,7 @@ export class MatrixPanel {
   /** Returns the cells of all violations that include an event. */
   violationCells(event: number): Cell[] {
     if (this.#index === null) return [];
-    const violations = violationEvents(this.#index, this.#verdicts);
+    const violations = findViolationEvents(this.#index, this.#verdicts);
     return violationsAt(violations, event).flat().flatMap((violationEvent) =>
       this.cellOf(violationEvent) ?? []
     );

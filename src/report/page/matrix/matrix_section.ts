@@ -5,8 +5,8 @@
 
 import { NONE } from "../../model/event_index.ts";
 import { h, sectionElement } from "../elements.ts";
-import { orderNames } from "../labels.ts";
-import type { LoadedOrder, PageContext, Selected } from "../section.ts";
+import { nameRuns } from "../labels.ts";
+import type { LoadedRun, PageContext, SelectionState } from "../section.ts";
 import { onThemeChange } from "../theme.ts";
 import type { Cell } from "./matrix_geometry.ts";
 import { MatrixLegend } from "./matrix_legend.ts";
@@ -27,7 +27,7 @@ const TOO_MANY_ROUNDS = "There are more rounds than pixels; widen the columns to
 
 /** Creates the section; null if no run has logs. */
 export function matrixSection(context: PageContext): HTMLElement | null {
-  return context.orders.some(hasMatrix) ? new MatrixSection(context).element : null;
+  return context.runs.some(hasMatrix) ? new MatrixSection(context).element : null;
 }
 
 class MatrixSection {
@@ -60,9 +60,9 @@ class MatrixSection {
 
   constructor(context: PageContext) {
     this.#context = context;
-    this.#names = orderNames(context.report.orders);
-    const { order } = context.selection.current;
-    this.#runPair = [order, chooseComparisonRun(context.orders, order)];
+    this.#names = nameRuns(context.report.runs);
+    const { runIndex } = context.selection.current;
+    this.#runPair = [runIndex, chooseComparisonRun(context.runs, runIndex)];
     this.#compareSelect = this.#createCompareSelect();
     this.element = sectionElement(
       "matrix",
@@ -102,19 +102,19 @@ class MatrixSection {
       this.#show();
     };
     const options = this.#names.flatMap((name, runIndex) =>
-      hasMatrix(this.#context.orders[runIndex]!) ? [h("option", { value: runIndex }, name)] : []
+      hasMatrix(this.#context.runs[runIndex]!) ? [h("option", { value: runIndex }, name)] : []
     );
     return h("select", { onchange: choose }, h("option", { value: "" }, "nothing"), ...options);
   }
 
   /** Shows both runs. */
   #show(): void {
-    const { orders } = this.#context;
+    const { runs } = this.#context;
     const [selectedRun, other] = this.#runPair;
     const runIndices = other === null || other === selectedRun
       ? [selectedRun]
       : [selectedRun, other];
-    const isAvailable = (runIndex: number) => hasMatrix(orders[runIndex]!);
+    const isAvailable = (runIndex: number) => hasMatrix(runs[runIndex]!);
     this.#panels = runIndices.filter(isAvailable).map((runIndex) => this.#createPanel(runIndex));
     const missing = runIndices.filter((runIndex) => !isAvailable(runIndex));
     this.#container.replaceChildren(
@@ -122,8 +122,10 @@ class MatrixSection {
       ...this.#panels.map(({ element }) => element),
     );
     this.#compareSelect.value = String(runIndices[1] ?? "");
-    const reports = runIndices.map((runIndex) => orders[runIndex]!.report);
-    const installations = reports.flatMap(({ views = [] }) => views.flatMap((view) => view.starts));
+    const reports = runIndices.map((runIndex) => runs[runIndex]!.report);
+    const installations = reports.flatMap(({ views = [] }) =>
+      views.flatMap((view) => view.installations)
+    );
     this.#legend.show(
       reports.map(({ processes }) => processes),
       installations.some(({ restored }) => restored > 0),
@@ -134,13 +136,13 @@ class MatrixSection {
 
   #createPanel(runIndex: number): MatrixPanel {
     const panel: MatrixPanel = new MatrixPanel(
-      this.#context.orders[runIndex]!,
+      this.#context.runs[runIndex]!,
       runIndex,
       this.#names[runIndex]!,
       {
-        point: (cell) =>
+        hover: (cell) =>
           this.#status.textContent = cell === null ? this.#idleStatus : panel.describe(cell),
-        pick: (cell) => this.#pick(panel, cell),
+        activate: (cell) => this.#pick(panel, cell),
         scroll: (left) => {
           for (const sibling of this.#panels) if (sibling !== panel) sibling.view.scrollTo(left);
         },
@@ -154,23 +156,26 @@ class MatrixSection {
     const event = panel.eventAt(cell);
     if (event === NONE) {
       this.#status.textContent = `${panel.describe(cell)}; the report doesn't contain this event`;
-    } else this.#context.selection.select({ order: panel.number, event, reveal: true });
+    } else this.#context.selection.select({ runIndex: panel.runIndex, event, reveal: true });
   }
 
-  #select(selected: Selected): void {
-    if (this.#panels.some(({ number: runIndex }) => runIndex === selected.order)) {
+  #select(selected: SelectionState): void {
+    if (this.#panels.some(({ runIndex }) => runIndex === selected.runIndex)) {
       this.#outline(selected);
     } else {
-      this.#runPair = [selected.order, chooseComparisonRun(this.#context.orders, selected.order)];
+      this.#runPair = [
+        selected.runIndex,
+        chooseComparisonRun(this.#context.runs, selected.runIndex),
+      ];
       this.#show();
     }
   }
 
   /** Outlines and describes the selected event. */
-  #outline({ order, event }: Selected): void {
+  #outline({ runIndex, event }: SelectionState): void {
     this.#idleStatus = HINT;
     for (const panel of this.#panels) {
-      const isInPanel = event !== null && panel.number === order;
+      const isInPanel = event !== null && panel.runIndex === runIndex;
       const cell = isInPanel ? panel.cellOf(event) : null;
       panel.view.select(cell, isInPanel ? panel.violationCells(event) : []);
       if (cell !== null) this.#idleStatus = panel.describe(cell);
@@ -195,8 +200,8 @@ class MatrixSection {
 }
 
 /** Chooses the run to compare with, preferring one that differs in whether total order holds. */
-function chooseComparisonRun(orders: readonly LoadedOrder[], runIndex: number): number | null {
-  const isOrdered = orders.map(({ report }) => report.event.properties.total === "holds");
+function chooseComparisonRun(orders: readonly LoadedRun[], runIndex: number): number | null {
+  const isOrdered = orders.map(({ report }) => report.summary.properties.total === "holds");
   const candidates = orders.map((_, i) => i).filter((i) => i !== runIndex && hasMatrix(orders[i]!));
   return candidates.find((i) => isOrdered[i] !== isOrdered[runIndex]) ?? candidates[0] ?? null;
 }

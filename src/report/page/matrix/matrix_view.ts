@@ -9,9 +9,9 @@ import { MatrixPainter } from "./matrix_painter.ts";
 /** Receives user input from a `MatrixView`. */
 export interface MatrixListener {
   /** The pointer or the focus moved to a cell, or left the matrix. */
-  point(cell: Cell | null): void;
+  hover(cell: Cell | null): void;
   /** The user clicked a cell or pressed Enter on it. */
-  pick(cell: Cell): void;
+  activate(cell: Cell): void;
   scroll(left: number): void;
   resize(): void;
 }
@@ -54,7 +54,7 @@ export class MatrixView {
       onblur: () => this.#setCursor(null),
     });
     this.#context = this.#canvas.getContext("2d")!;
-    this.#gutter = this.#painter.gutter(this.#context);
+    this.#gutter = this.#painter.measureGutter(this.#context);
     this.#track = h("div", { class: "matrix-track" }, this.#canvas);
     this.element = h(
       "div",
@@ -131,12 +131,12 @@ export class MatrixView {
     const isSame = cell?.process === this.#cursor?.process && cell?.column === this.#cursor?.column;
     this.#cursor = cell;
     if (isSame) return;
-    this.#listener.point(cell);
+    this.#listener.hover(cell);
     this.#scheduleDraw();
   }
 
   #activate(cell: Cell | null): void {
-    if (cell !== null) this.#listener.pick(cell);
+    if (cell !== null) this.#listener.activate(cell);
   }
 
   #handleKey(event: KeyboardEvent): void {
@@ -199,7 +199,7 @@ export class MatrixView {
     this.#context.setTransform(ratio, 0, 0, ratio, 0, 0);
     this.#painter.paint(this.#context, geometry, {
       cursor: this.#cursor,
-      same: this.#findSameMessageCells(),
+      sameMessageCells: this.#findSameMessageCells(),
       selected: this.#selected,
       violation: this.#violationCells,
     });

@@ -8,19 +8,19 @@ import { h } from "../elements.ts";
 import { processSymbol } from "./process_shapes.ts";
 
 /** One point of the plot. Times are in milliseconds. */
-export interface Duration {
+export interface DurationPoint {
   /** The start time. */
   readonly at: number;
-  readonly tookMs: number;
+  readonly elapsedMs: number;
   /** Identifies the process or the measured quantity. */
   readonly shape: number;
   /** Marks are filled or hollow, depending on the outcome. */
   readonly isFilled: boolean;
-  readonly tip: string;
+  readonly tooltip: string;
 }
 
 export interface DurationsChartOptions extends Omit<ChartOptions, "draw"> {
-  readonly durations: readonly Duration[];
+  readonly durations: readonly DurationPoint[];
   /** The duration of the run. */
   readonly durationMs: number;
   readonly xLabel: string;
@@ -38,15 +38,15 @@ const MIN_MS = 0.01;
 /** The label of the lowest tick if any durations were clamped. */
 const MIN_LABEL = `≤ ${MIN_MS}`;
 
-export function durationsChart(options: DurationsChartOptions): Chart {
+export function createDurationsChart(options: DurationsChartOptions): Chart {
   const { durations, durationMs, xLabel, yLabel, markedAt, markedMs, ...rest } = options;
-  const clamped = durations.map((duration): Duration => ({
+  const clamped = durations.map((duration): DurationPoint => ({
     ...duration,
-    tookMs: Math.max(MIN_MS, duration.tookMs),
+    elapsedMs: Math.max(MIN_MS, duration.elapsedMs),
   }));
-  const clampedCount = durations.filter(({ tookMs: elapsedMs }) => elapsedMs < MIN_MS).length;
+  const clampedCount = durations.filter(({ elapsedMs }) => elapsedMs < MIN_MS).length;
   const domain = logDomain(
-    [...clamped.map(({ tookMs: elapsedMs }) => elapsedMs), markedMs ?? []].flat(),
+    [...clamped.map(({ elapsedMs }) => elapsedMs), markedMs ?? []].flat(),
   );
   const line = { stroke: "var(--muted)", strokeDasharray: "4 3" };
   const draw = (width: number) =>
@@ -73,18 +73,19 @@ export function durationsChart(options: DurationsChartOptions): Chart {
         markedAt === undefined ? null : Plot.ruleX([markedAt / 1000], line),
         markedMs === undefined ? null : Plot.ruleY([markedMs], line),
         Plot.dot(
-          dropOverlapping(clamped, ({ at, tookMs: elapsedMs, shape, isFilled }) => ({
+          dropOverlapping(clamped, ({ at, elapsedMs, shape, isFilled }) => ({
             x: at * width / durationMs,
             y: logPosition(elapsedMs, domain, HEIGHT_PX),
             styleKey: `${shape} ${isFilled}`,
           })),
           {
-            x: ({ at }: Duration) => at / 1000,
-            y: ({ tookMs: elapsedMs }: Duration) => elapsedMs,
-            symbol: ({ shape }: Duration) => processSymbol(shape),
-            stroke: ({ shape }: Duration) => processColor(shape),
-            fill: ({ shape, isFilled }: Duration) => isFilled ? processColor(shape) : "var(--bg)",
-            title: ({ tip }: Duration) => tip,
+            x: ({ at }: DurationPoint) => at / 1000,
+            y: ({ elapsedMs }: DurationPoint) => elapsedMs,
+            symbol: ({ shape }: DurationPoint) => processSymbol(shape),
+            stroke: ({ shape }: DurationPoint) => processColor(shape),
+            fill: ({ shape, isFilled }: DurationPoint) =>
+              isFilled ? processColor(shape) : "var(--bg)",
+            title: ({ tooltip }: DurationPoint) => tooltip,
             r: 3.5,
             strokeWidth: 1.5,
             tip: true,

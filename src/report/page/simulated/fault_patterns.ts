@@ -6,7 +6,7 @@
 import { svgElement } from "../elements.ts";
 
 /** Creates an invisible element that defines the patterns for the whole page. */
-export function faultPatterns(): Element {
+export function createFaultPatterns(): Element {
   const svg = svgElement("svg", {
     width: 0,
     height: 0,

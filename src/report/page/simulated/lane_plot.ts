@@ -2,14 +2,19 @@
 
 import * as Plot from "@observablehq/plot";
 import {
+  clipBars,
   dropOverlapping,
   type LaneBar,
   type LaneItems,
   type LaneMark,
   type LaneRule,
-  visibleBars,
 } from "../../model/lanes/lane_items.ts";
-import { type BarLabel, barLabels, LETTER_PX, ruleLabels } from "../../model/lanes/lane_labels.ts";
+import {
+  type BarLabel,
+  CHAR_WIDTH_PX,
+  placeBarLabels,
+  placeRuleLabels,
+} from "../../model/lanes/lane_labels.ts";
 import type { TimeSpan } from "../../model/lanes/window_bounds.ts";
 import { PLOT_STYLE } from "../chart.ts";
 
@@ -28,22 +33,22 @@ export interface LaneSizes {
  * Returns the left margin: as wide as the longest name, but limited on phones, where long names are
  * truncated.
  */
-export function marginFor(names: readonly string[], width: number): number {
+export function leftMargin(names: readonly string[], width: number): number {
   const maxLength = Math.max(...names.map((name) => name.length), 1);
-  return Math.min(maxLength * LETTER_PX + 14, Math.max(60, width / 4));
+  return Math.min(maxLength * CHAR_WIDTH_PX + 14, Math.max(60, width / 4));
 }
 
 /** Returns the duration of one pixel, in milliseconds. */
 export function pixelMs(names: readonly string[], { from, to }: TimeSpan, width: number): number {
-  return (to - from) / (width - marginFor(names, width) - MARGIN.right);
+  return (to - from) / (width - leftMargin(names, width) - MARGIN.right);
 }
 
-export function lanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSizes): Element {
+export function drawLanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSizes): Element {
   const { lanes, lines } = items;
   const { from, to } = window;
   const { width, laneHeight } = sizes;
   const msPerPixel = pixelMs(lanes, window, width);
-  const bars = visibleBars(items.bars, window, msPerPixel);
+  const bars = clipBars(items.bars, window, msPerPixel);
   const marks = dropOverlapping(
     items.marks.filter(({ at }) => at >= from && at <= to),
     ({ at, lane, y, symbol, color }) => ({
@@ -52,12 +57,12 @@ export function lanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSizes): 
       styleKey: `${symbol} ${color}`,
     }),
   );
-  const labels = barLabels(bars, marks, { msPerPixel, laneHeight });
+  const labels = placeBarLabels(bars, marks, { msPerPixel, laneHeight });
   const marginTop = 8 + LABEL_LINE_PX * Math.max(1, items.rules.length);
   return Plot.plot({
     width,
     height: marginTop + MARGIN.bottom + lanes.length * laneHeight,
-    marginLeft: marginFor(lanes, width),
+    marginLeft: leftMargin(lanes, width),
     marginTop,
     marginBottom: MARGIN.bottom,
     marginRight: MARGIN.right,
@@ -90,7 +95,7 @@ export function lanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSizes): 
 }
 
 function laneNames(lanes: readonly string[], width: number): Plot.Markish {
-  const maxLength = Math.floor((marginFor(lanes, width) - 10) / LETTER_PX);
+  const maxLength = Math.floor((leftMargin(lanes, width) - 10) / CHAR_WIDTH_PX);
   return Plot.axisY(lanes.map((_, lane) => lane + 0.5), {
     tickFormat: (_: unknown, lane: number) => shorten(lanes[lane] ?? "", maxLength),
     tickSize: 0,
@@ -138,8 +143,8 @@ function ruleMarks(
   window: TimeSpan,
   msPerPixel: number,
 ): Plot.Markish[] {
-  const labels = ruleLabels(rules, window, msPerPixel);
-  const color = ({ isAlarm }: LaneRule) => isAlarm ? "var(--bad)" : "var(--muted)";
+  const labels = placeRuleLabels(rules, window, msPerPixel);
+  const color = ({ isViolation }: LaneRule) => isViolation ? "var(--bad)" : "var(--muted)";
   return [
     Plot.ruleX(labels, {
       x: ({ rule }) => rule.at,
@@ -206,8 +211,12 @@ function makeClickable(marks: readonly LaneMark[]): Plot.RenderFunction {
 /** Shows a tooltip for the item nearest to the pointer. */
 function tooltipMarks(bars: readonly LaneBar[], marks: readonly LaneMark[]): Plot.Markish {
   const points = [
-    ...bars.map((item) => ({ x: (item.from + item.to) / 2, y: barMiddle(item), title: item.tip })),
-    ...marks.map(({ lane, y, at, tip }) => ({ x: at, y: lane + y, title: tip })),
+    ...bars.map((item) => ({
+      x: (item.from + item.to) / 2,
+      y: barMiddle(item),
+      title: item.tooltip,
+    })),
+    ...marks.map(({ lane, y, at, tooltip }) => ({ x: at, y: lane + y, title: tooltip })),
   ];
   return Plot.tip(
     points,

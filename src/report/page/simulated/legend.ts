@@ -11,7 +11,7 @@ import type { Timeline } from "./timeline.ts";
  * For each violated property, returns a callback that selects the offending message and scrolls to
  * the timeline.
  */
-export function violationLinks(
+export function createViolationLinks(
   violations: readonly LocatedViolation[],
   messageSelector: Dropdown | null,
   timeline: Timeline,

@@ -27,7 +27,7 @@ export function processSymbol(process: number): PlotSymbol {
 }
 
 /** Lists the processes with their shapes and colours. */
-export function processLegend(names: readonly string[]): HTMLElement {
+export function createProcessLegend(names: readonly string[]): HTMLElement {
   const items = names.slice(0, MAX_LEGEND_PROCESSES).map((name, process) => {
     const corners = processShape(process).map(([x, y]) => `${11 + 4 * x} ${7 + 4 * y}`);
     const attributes = { d: `M${corners.join("L")}Z`, fill: processColor(process) };

@@ -5,16 +5,16 @@
 
 import { plural } from "../../../base/plural.ts";
 import { capitalize, formatCount } from "../../model/formats.ts";
-import type { Excerpt, PropertyVerdict, ShownRun } from "../../simulated_run.ts";
+import type { Excerpt, PropertyVerdict, ReportedRun } from "../../simulated_run.ts";
 import { h } from "../elements.ts";
-import { outcomeMark } from "../verdict/outcome_mark.ts";
+import { createOutcomeMark } from "../verdict/outcome_mark.ts";
 
 /** For each property, a function that shows its violation. */
 export type ViolationLinks = ReadonlyMap<string, () => void>;
 
 /** Creates the elements that precede the charts. */
-export function runVerdict(
-  run: ShownRun,
+export function createRunVerdict(
+  run: ReportedRun,
   summary: readonly string[],
   links: ViolationLinks = new Map(),
 ): HTMLElement[] {
@@ -86,7 +86,7 @@ function propertyRow(
     h(
       "td",
       {},
-      outcomeMark(sentence === null ? "holds" : "violated", isPromised),
+      createOutcomeMark(sentence === null ? "holds" : "violated", isPromised),
       isPromised ? null : h("span", { class: "promise" }, " (not promised)"),
     ),
     h(
@@ -106,7 +106,7 @@ function createWitnessLink(text: string, show: (() => void) | undefined): HTMLEl
 }
 
 /** Lists the non-zero counts. */
-function countList(counts: ShownRun["counts"]): HTMLElement {
+function countList(counts: ReportedRun["counts"]): HTMLElement {
   const nonZero = counts.filter((_, i) => hasCounts(counts, i));
   return h(
     "details",
@@ -128,7 +128,7 @@ function countList(counts: ShownRun["counts"]): HTMLElement {
 }
 
 /** Whether a row or any of its sub-rows has a count. */
-function hasCounts(counts: ShownRun["counts"], row: number): boolean {
+function hasCounts(counts: ReportedRun["counts"], row: number): boolean {
   const [name, count] = counts[row]!;
   if (count > 0) return true;
   for (const [subRowName, subRowCount] of counts.slice(row + 1)) {
@@ -144,7 +144,7 @@ function indentLevel(name: string): number {
 }
 
 /** Returns a note for each list that is only partly shown. */
-export function excerptNotes(
+export function createExcerptNotes(
   excerpts: readonly (readonly [excerpt: Excerpt<unknown>, noun: string])[],
 ): HTMLElement[] {
   return excerpts.filter(([{ items, total }]) => items.length < total)
@@ -160,7 +160,7 @@ export function excerptNotes(
 }
 
 /** Returns a note on items omitted from the end of a list, or null if there are none. */
-export function omittedNote(omitted: number, noun: string): HTMLElement | null {
+export function createOmittedNote(omitted: number, noun: string): HTMLElement | null {
   return omitted === 0
     ? null
     : h("p", { class: "legend muted" }, `${formatCount(omitted)} more ${noun} are not shown.`);

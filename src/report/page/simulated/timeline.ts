@@ -4,16 +4,16 @@
  */
 
 import type { FaultSpan } from "../../../history/network_trace.ts";
-import { formatAt } from "../../model/formats.ts";
-import { faultRows } from "../../model/lanes/fault_bars.ts";
+import { formatTimestamp } from "../../model/formats.ts";
+import { buildFaultTableRows } from "../../model/lanes/fault_bars.ts";
 import type { LaneItems } from "../../model/lanes/lane_items.ts";
 import { type TimeSpan, WindowBounds } from "../../model/lanes/window_bounds.ts";
 import type { Step } from "../../model/steps/step.ts";
 import { type Chart, type ChartOptions, createChart, dataTable } from "../chart.ts";
 import { h } from "../elements.ts";
 import { Stepper } from "../steps/stepper.ts";
-import { faultPatterns } from "./fault_patterns.ts";
-import { lanePlot, marginFor, pixelMs } from "./lane_plot.ts";
+import { createFaultPatterns } from "./fault_patterns.ts";
+import { drawLanePlot, leftMargin, pixelMs } from "./lane_plot.ts";
 
 export interface TimelineOptions extends Omit<ChartOptions, "draw"> {
   /** Returns what to draw, which may depend on a selection. */
@@ -50,7 +50,7 @@ export function createTimeline(
   const bounds = new WindowBounds(durationMs);
   const lanes = items().lanes;
   const laneHeight = Math.min(MAX_LANE_PX, Math.max(MIN_LANE_PX, HEIGHT_PX / lanes.length));
-  let window = initialWindow === null ? bounds.whole : bounds.fit(initialWindow);
+  let window = initialWindow === null ? bounds.fullRange : bounds.clamp(initialWindow);
   let width = 0;
   let cursorAt = NaN;
   const windowLabel = h("output", { class: "muted" });
@@ -62,7 +62,7 @@ export function createTimeline(
       "comma and full stop step through it",
     draw: (newWidth) => {
       width = newWidth;
-      return lanePlot(items(), window, { width, laneHeight });
+      return drawLanePlot(items(), window, { width, laneHeight });
     },
   });
   const setWindow = (next: TimeSpan) => {
@@ -72,22 +72,22 @@ export function createTimeline(
   };
   /** Zooming keeps the cursor fixed if it is in view. */
   const zoomAnchor = () => cursorAt >= window.from && cursorAt <= window.to ? cursorAt : undefined;
-  const timeAt = (px: number) => window.from + (px - marginFor(lanes, width)) * msPerPixel();
+  const timeAt = (px: number) => window.from + (px - leftMargin(lanes, width)) * msPerPixel();
   const msPerPixel = () => pixelMs(lanes, window, width);
   const actions: WindowActions = {
     earlier: () => setWindow(bounds.step(window, -1)),
     later: () => setWindow(bounds.step(window, 1)),
     zoomIn: () => setWindow(bounds.scale(window, ZOOM_FACTOR, zoomAnchor())),
     zoomOut: () => setWindow(bounds.scale(window, 1 / ZOOM_FACTOR, zoomAnchor())),
-    all: () => setWindow(bounds.whole),
+    showAll: () => setWindow(bounds.fullRange),
   };
   const plot = chart.element.querySelector<HTMLElement>(".plot")!;
-  plot.before(faultPatterns(), createWindowBar(actions, windowLabel));
+  plot.before(createFaultPatterns(), createWindowBar(actions, windowLabel));
   listenToKeys(plot, actions);
   listenToPointer(plot, {
     drag: (px) =>
       setWindow(
-        bounds.fit({ from: window.from - px * msPerPixel(), to: window.to - px * msPerPixel() }),
+        bounds.clamp({ from: window.from - px * msPerPixel(), to: window.to - px * msPerPixel() }),
       ),
     wheel: (px, factor) => setWindow(bounds.scale(window, factor, timeAt(px))),
   });
@@ -129,7 +129,7 @@ export function createTimeline(
  *
  * @param serverName The name to show for a fault that concerns neither a process nor links.
  */
-export function faultTable(
+export function createFaultTable(
   faults: readonly FaultSpan[],
   names: readonly string[],
   serverName = "",
@@ -137,13 +137,15 @@ export function faultTable(
   return dataTable(
     "Faults",
     ["what", "who", "from", "to"],
-    faultRows(faults, names, serverName),
+    buildFaultTableRows(faults, names, serverName),
   );
 }
 
 function describeWindow(window: TimeSpan, bounds: WindowBounds): string {
-  if (bounds.isWhole(window)) return `the whole run, ${formatAt(bounds.durationMs)}`;
-  return `${formatAt(window.from)} to ${formatAt(window.to)} of ${formatAt(bounds.durationMs)}`;
+  if (bounds.isFullRange(window)) return `the whole run, ${formatTimestamp(bounds.durationMs)}`;
+  return `${formatTimestamp(window.from)} to ${formatTimestamp(window.to)} of ${
+    formatTimestamp(bounds.durationMs)
+  }`;
 }
 
 interface WindowActions {
@@ -151,7 +153,7 @@ interface WindowActions {
   readonly later: () => void;
   readonly zoomIn: () => void;
   readonly zoomOut: () => void;
-  readonly all: () => void;
+  readonly showAll: () => void;
 }
 
 /** Creates the bar with the buttons and a label for the current window. */
@@ -173,7 +175,7 @@ function createButtons(actions: WindowActions): HTMLElement[] {
     button("→", "Later", actions.later),
     button("+", "Zoom in", actions.zoomIn),
     button("−", "Zoom out", actions.zoomOut),
-    button("All", "Show the whole run", actions.all),
+    button("All", "Show the whole run", actions.showAll),
   ];
 }
 
@@ -185,7 +187,7 @@ function listenToKeys(plot: HTMLElement, actions: WindowActions): void {
     "+": actions.zoomIn,
     "=": actions.zoomIn,
     "-": actions.zoomOut,
-    "0": actions.all,
+    "0": actions.showAll,
   };
   plot.tabIndex = 0;
   plot.addEventListener("keydown", (event) => {

@@ -3,7 +3,7 @@
  * and its neighbours.
  */
 
-import { formatAt, formatCount } from "../../model/formats.ts";
+import { formatCount, formatTimestamp } from "../../model/formats.ts";
 import { type Step, STEP_KINDS, StepCursor } from "../../model/steps/step.ts";
 import { h } from "../elements.ts";
 import { createDropdown, type Dropdown } from "../simulated/dropdown.ts";
@@ -58,7 +58,7 @@ export class Stepper<S extends Step> {
       "input",
       () => this.#move((cursor) => cursor.seek(this.#slider.valueAsNumber)),
     );
-    const filter = () => this.#move((cursor) => cursor.filter(this.#filter));
+    const filter = () => this.#move((cursor) => cursor.setFilter(this.#filter));
     this.#processFilter = names === null || names.length < 2
       ? null
       : createDropdown("Process", "all", names, filter);
@@ -92,7 +92,7 @@ export class Stepper<S extends Step> {
 
   /**
    * Loads the steps of a run. The cursor starts shortly before the first step that matches
-   * `isTarget` or, by default, before the first violation.
+   * `isTargetedFrame` or, by default, before the first violation.
    */
   show(steps: readonly S[], isTarget?: (step: S) => boolean): void {
     this.#pause();
@@ -166,7 +166,7 @@ export class Stepper<S extends Step> {
     const count = length === 0
       ? "no matching steps"
       : `${formatCount(index + 1)} of ${formatCount(length)}`;
-    const text = current === null ? count : `${formatAt(current.at)}: ${current.text}`;
+    const text = current === null ? count : `${formatTimestamp(current.at)}: ${current.text}`;
     this.#slider.max = String(Math.max(0, length - 1));
     this.#slider.value = String(index);
     this.#slider.setAttribute("aria-valuetext", `${count}, ${text}`);
@@ -207,7 +207,7 @@ function stepRow(
   return h(
     "li",
     { "aria-current": isCurrent ? "step" : null, class: isOnScreen ? kind : `${kind} far` },
-    h("span", { class: "muted" }, formatAt(at)),
+    h("span", { class: "muted" }, formatTimestamp(at)),
     h("span", {}, text),
   );
 }

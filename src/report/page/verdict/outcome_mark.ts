@@ -10,7 +10,7 @@ const MARKS: Readonly<Record<ReportedOutcome, string>> = {
 };
 
 /** Shows an outcome with its mark. `isPromised` emphasises it. */
-export function outcomeMark(outcome: ReportedOutcome, isPromised: boolean): HTMLElement {
+export function createOutcomeMark(outcome: ReportedOutcome, isPromised: boolean): HTMLElement {
   const className = `outcome ${outcome}${isPromised ? " promised" : ""}`;
   return h(
     "span",

@@ -1,22 +1,22 @@
 /** The section with the verdicts, with a column for each run. */
 
-import { describePropertyStatus, isDemanded } from "../../checked_properties.ts";
+import { describePropertyStatus, isPropertyRequired } from "../../checked_properties.ts";
 import { NONE } from "../../model/event_index.ts";
 import { formatAverage, formatCount, formatMs } from "../../model/formats.ts";
-import { eventOfVerdict } from "../../model/violation_events.ts";
-import type { OrderReport, ReportedVerdict } from "../../report_data.ts";
+import { findVerdictEvent } from "../../model/violation_events.ts";
+import type { MulticastRunReport, ReportedVerdict } from "../../report_data.ts";
 import {
   mayBePending,
   mayStillAgree,
   permanentlyLost,
   REPORTED_PROPERTIES,
-  type RunEvent,
+  type RunSummary,
 } from "../../run_event.ts";
 import { type Child, h, sectionElement } from "../elements.ts";
-import { orderNames } from "../labels.ts";
+import { nameRuns } from "../labels.ts";
 import { getEventIndex } from "../page_data.ts";
-import type { LoadedOrder, PageContext } from "../section.ts";
-import { outcomeMark } from "./outcome_mark.ts";
+import type { LoadedRun, PageContext } from "../section.ts";
+import { createOutcomeMark } from "./outcome_mark.ts";
 
 /** The meaning of each property, shown as a tooltip. */
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -35,17 +35,17 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
 };
 
 /** Explains the marks on narrow screens, where they have no text beside them. */
-function describeMarks(runReports: readonly OrderReport[]): string {
+function describeMarks(runReports: readonly MulticastRunReport[]): string {
   const isAnyChecked = runReports.some(({ verdicts }) =>
-    verdicts.some((verdict) => isDemanded(verdict) !== verdict.isPromised)
+    verdicts.some((verdict) => isPropertyRequired(verdict) !== verdict.isPromised)
   );
   return `✓ holds, ✗ violated, ? inconclusive; * ${isAnyChecked ? "checked" : "promised"}.`;
 }
 
 /** Creates the table, in a box that scrolls on narrow screens. */
-export function verdictTable(runReports: readonly OrderReport[]): HTMLElement {
-  const runs = runReports.map(({ event }) => event);
-  const names = orderNames(runReports);
+export function createVerdictTable(runReports: readonly MulticastRunReport[]): HTMLElement {
+  const runs = runReports.map(({ summary }) => summary);
+  const names = nameRuns(runReports);
   const table = h(
     "table",
     { class: "verdicts" },
@@ -70,7 +70,7 @@ export function verdictTable(runReports: readonly OrderReport[]): HTMLElement {
   );
 }
 
-function countRows(runs: readonly RunEvent[]): HTMLElement[] {
+function countRows(runs: readonly RunSummary[]): HTMLElement[] {
   return [
     metricRow("messages", runs, ({ messages }) => formatCount(messages)),
     metricRow("rounds", runs, ({ rounds }) => formatCount(rounds)),
@@ -91,7 +91,7 @@ function countRows(runs: readonly RunEvent[]): HTMLElement[] {
  * Returns a row for each standard property, and for any other that at least one run was checked
  * against.
  */
-function propertyRows(runReports: readonly OrderReport[]): HTMLElement[] {
+function propertyRows(runReports: readonly MulticastRunReport[]): HTMLElement[] {
   const checkedProperties = runReports.flatMap(({ verdicts }) =>
     verdicts.map(({ property }) => property)
   );
@@ -112,8 +112,8 @@ function propertyRows(runReports: readonly OrderReport[]): HTMLElement[] {
  */
 function verdictCell(verdict: ReportedVerdict | undefined): Child {
   if (verdict === undefined) return formatCount(null);
-  const isChecked = isDemanded(verdict);
-  const mark = outcomeMark(verdict.outcome, isChecked);
+  const isChecked = isPropertyRequired(verdict);
+  const mark = createOutcomeMark(verdict.outcome, isChecked);
   if (isChecked || verdict.isPromised) {
     mark.append(h("span", { class: "promise" }, ` ${describePropertyStatus(verdict)}`));
   }
@@ -121,14 +121,14 @@ function verdictCell(verdict: ReportedVerdict | undefined): Child {
 }
 
 /** Returns the cost rows that are known for at least one run. */
-function costRows(runs: readonly RunEvent[]): HTMLElement[] {
+function costRows(runs: readonly RunSummary[]): HTMLElement[] {
   const row = (
     name: string,
-    isKnown: (run: RunEvent) => boolean,
-    cell: (run: RunEvent) => string,
+    isKnown: (run: RunSummary) => boolean,
+    cell: (run: RunSummary) => string,
   ): HTMLElement[] => runs.some(isKnown) ? [metricRow(name, runs, cell)] : [];
-  const isTimed = ({ latencyMs }: RunEvent) => latencyMs !== null;
-  const isCounted = ({ datagrams, messages }: RunEvent) => datagrams !== null && messages !== 0;
+  const isTimed = ({ latencyMs }: RunSummary) => latencyMs !== null;
+  const isCounted = ({ datagrams, messages }: RunSummary) => datagrams !== null && messages !== 0;
   return [
     ...row("latency p50", isTimed, ({ latencyMs }) => formatMs(latencyMs?.p50)),
     ...row("latency p99", isTimed, ({ latencyMs }) => formatMs(latencyMs?.p99)),
@@ -163,7 +163,7 @@ function costRows(runs: readonly RunEvent[]): HTMLElement[] {
 }
 
 /** Explains the terms in the table. */
-function describeTerms(runs: readonly RunEvent[]): string {
+function describeTerms(runs: readonly RunSummary[]): string {
   const sentences = [
     "A round is a position in the delivery logs. It is out of order if at least one process delivered a " +
     "different message there.",
@@ -188,8 +188,8 @@ function describeTerms(runs: readonly RunEvent[]): string {
 
 function metricRow(
   name: Child,
-  runs: readonly RunEvent[],
-  cell: (run: RunEvent) => Child,
+  runs: readonly RunSummary[],
+  cell: (run: RunSummary) => Child,
 ): HTMLElement {
   return row("th", name, runs.map((run) => h("td", {}, cell(run))));
 }
@@ -198,7 +198,7 @@ function row(kind: "th" | "td", name: Child, valueCells: readonly HTMLElement[])
   return h("tr", {}, h(kind, kind === "th" ? { scope: "row" } : {}, name), ...valueCells);
 }
 
-/** Highlights a non-zero count, unless `isAllowed`. */
+/** Highlights a non-zero count, unless `areOptionsValid`. */
 function highlightCount(count: number | null, isAllowed = false): Child {
   const text = formatCount(count);
   return count === null || count === 0 || isAllowed ? text : h("strong", { class: "alarm" }, text);
@@ -208,14 +208,14 @@ function highlightCount(count: number | null, isAllowed = false): Child {
 export function verdictSection(context: PageContext): HTMLElement | null {
   const { report } = context;
   // `mpcomm test` has its own verdict section.
-  if (report.orders.length === 0 || report.testRun !== undefined) return null;
+  if (report.runs.length === 0 || report.testRun !== undefined) return null;
   return sectionElement(
     "verdict",
     "Verdict",
     h(
       "div",
       { class: "beside" },
-      verdictTable(report.orders),
+      createVerdictTable(report.runs),
       h(
         "div",
         {},
@@ -231,8 +231,8 @@ export function verdictSection(context: PageContext): HTMLElement | null {
  * checked.
  */
 function createFindings(context: PageContext): HTMLElement[] {
-  const names = orderNames(context.report.orders);
-  return context.orders.flatMap((run, i) => {
+  const names = nameRuns(context.report.runs);
+  return context.runs.flatMap((run, i) => {
     const items = run.report.verdicts.filter(isFinding)
       .map((verdict) => createFindingItem(context, run, i, verdict));
     if (items.length === 0) return [];
@@ -245,12 +245,13 @@ function isFinding(verdict: ReportedVerdict): boolean {
   const { outcome, property } = verdict;
   const tableProperties: readonly string[] = REPORTED_PROPERTIES;
   return outcome === "violated" ||
-    (outcome === "inconclusive" && (isDemanded(verdict) || tableProperties.includes(property)));
+    (outcome === "inconclusive" &&
+      (isPropertyRequired(verdict) || tableProperties.includes(property)));
 }
 
 function createFindingItem(
   context: PageContext,
-  run: LoadedOrder,
+  run: LoadedRun,
   runIndex: number,
   verdict: ReportedVerdict,
 ): HTMLElement {
@@ -260,7 +261,7 @@ function createFindingItem(
     { "data-property": property },
     h("strong", {}, property),
     " ",
-    outcomeMark(outcome, isDemanded(verdict)),
+    createOutcomeMark(outcome, isPropertyRequired(verdict)),
     h("span", { class: "muted" }, ` (${describePropertyStatus(verdict)}): `),
     outcome === "violated"
       ? createWitnessLink(context, run, runIndex, verdict)
@@ -271,15 +272,15 @@ function createFindingItem(
 /** Shows the description of a violation, as a button if the report contains the event. */
 function createWitnessLink(
   { selection }: PageContext,
-  run: LoadedOrder,
+  run: LoadedRun,
   runIndex: number,
   verdict: ReportedVerdict,
 ): HTMLElement {
   const text = sentence(verdict.sentence ?? "Violated");
   const index = getEventIndex(run);
-  const event = index === null ? NONE : eventOfVerdict(index, verdict);
+  const event = index === null ? NONE : findVerdictEvent(index, verdict);
   if (event === NONE) return h("span", { class: "witness" }, text);
-  const show = () => selection.select({ order: runIndex, event, reveal: true });
+  const show = () => selection.select({ runIndex, event, reveal: true });
   return h("button", { type: "button", class: "witness link", onclick: show }, text);
 }
 

@@ -7,7 +7,7 @@
  * (Papadimitriou 1979).
  */
 
-import { at } from "../finding.ts";
+import { formatAt } from "../finding.ts";
 import type { Dependency } from "./dependencies.ts";
 import type { Transactions, Write } from "./transactions.ts";
 
@@ -27,14 +27,22 @@ const MAX_ROUNDS = 20;
 const windowOf = (transaction: number) => Math.floor(transaction / WINDOW_SIZE);
 
 /** Adds the dependencies that follow from the known ones, ignoring real time. */
-export function forceOrders(history: Transactions, versions: readonly WriteWithReaders[]): void {
+export function inferForcedOrders(
+  history: Transactions,
+  versions: readonly WriteWithReaders[],
+): void {
   const dependenciesByWindow = Map.groupBy(
     history.dependencies.filter(({ from, to, kind }) =>
       kind !== "time" && kind !== "survival" && windowOf(from) === windowOf(to)
     ),
     ({ from }) => windowOf(from),
   );
-  for (const [window, windowVersions] of Map.groupBy(versions, ({ write }) => windowOf(write.by))) {
+  for (
+    const [window, windowVersions] of Map.groupBy(
+      versions,
+      ({ write }) => windowOf(write.transaction),
+    )
+  ) {
     const dependencies = dependenciesByWindow.get(window) ?? [];
     let undecided = [...Map.groupBy(windowVersions, ({ write }) => write.key).values()]
       .flatMap((keyVersions) =>
@@ -46,8 +54,8 @@ export function forceOrders(history: Transactions, versions: readonly WriteWithR
       const previousLength = history.dependencies.length;
       const count = undecided.length;
       undecided = undecided.filter(([earlier, { write, readers }]) => {
-        const follower = [write.by, ...readers].find((transaction) =>
-          precedes(earlier.write.by, transaction)
+        const follower = [write.transaction, ...readers].find((transaction) =>
+          precedes(earlier.write.transaction, transaction)
         );
         if (follower !== undefined) addForcedOrder(history, earlier, write, follower);
         return follower === undefined;
@@ -72,17 +80,19 @@ function addForcedOrder(
   later: Write,
   follower: number,
 ): void {
-  const { write: { by, key, value }, readers } = earlier;
+  const { write: { transaction, key, value }, readers } = earlier;
   const { node, requestedAt } = history.requests[follower]!;
   const reason = `(other reads put the write of ${value} before the ${
-    follower === later.by ? "write" : "read"
-  } of ${later.value} that n${node} was asked for ${at(requestedAt)})`;
+    follower === later.transaction ? "write" : "read"
+  } of ${later.value} that n${node} was asked for ${formatAt(requestedAt)})`;
   const explainOverwrite = (a: string, b: string) =>
     `${b} replaced the ${value} of ${a} in key ${key} with ${later.value} ${reason}`;
   const explainRead = (a: string, b: string) =>
     `${a} read ${value} from key ${key}, which ${b} replaced with ${later.value} ${reason}`;
-  history.addDependency(by, later.by, "forced", explainOverwrite);
-  for (const reader of readers) history.addDependency(reader, later.by, "forced", explainRead);
+  history.addDependency(transaction, later.transaction, "forced", explainOverwrite);
+  for (const reader of readers) {
+    history.addDependency(reader, later.transaction, "forced", explainRead);
+  }
 }
 
 /**

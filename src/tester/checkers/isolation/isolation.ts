@@ -7,7 +7,7 @@
  */
 
 import type { Finding, RunRecord } from "../../history/run_history.ts";
-import { finding, type Violation } from "../finding.ts";
+import { createFinding, type Violation } from "../finding.ts";
 import { type Dependency, type DependencyKind, findCycle } from "./dependencies.ts";
 import { inferFromLists } from "./list_versions.ts";
 import { inferFromRegisters } from "./register_versions.ts";
@@ -20,7 +20,7 @@ import { ISOLATION_LEVELS, type IsolationLevel, Transactions } from "./transacti
 interface Level {
   readonly description: string;
   readonly kinds: readonly DependencyKind[];
-  readonly cycle: string;
+  readonly cycleName: string;
 }
 
 const LEVELS: Readonly<Record<IsolationLevel, Level>> = {
@@ -28,28 +28,28 @@ const LEVELS: Readonly<Record<IsolationLevel, Level>> = {
     description:
       "Reads return only values that were written, and writes have one order across all keys",
     kinds: ["ww"],
-    cycle: "A cycle of writes (G0)",
+    cycleName: "A cycle of writes (G0)",
   },
   "read-committed": {
     description: "Reads return only committed values",
     kinds: ["ww", "wr"],
-    cycle: "A circular flow of information (G1c)",
+    cycleName: "A circular flow of information (G1c)",
   },
   "snapshot-isolation": {
     description: "A transaction reads from one state, and no update is lost",
     kinds: ["ww", "wr", "rw"],
-    cycle: "A read skew (G-single, G-nonadjacent)",
+    cycleName: "A read skew (G-single, G-nonadjacent)",
   },
   "serializable": {
     description: "Transactions appear to run one after the other",
     kinds: ["ww", "wr", "rw", "forced"],
-    cycle: "A cycle with anti-dependencies (G2), such as a write skew",
+    cycleName: "A cycle with anti-dependencies (G2), such as a write skew",
   },
   "strict-serializable": {
     description:
       "Transactions appear to run one after the other, each between its request and its answer",
     kinds: ["ww", "wr", "rw", "time", "survival", "forced"],
-    cycle: "A stale read or write",
+    cycleName: "A stale read or write",
   },
 };
 
@@ -67,7 +67,10 @@ export function checkIsolation(
   return ISOLATION_LEVELS.map((property, index) => {
     violation ??= history.anomalies.get(property) ?? findCycleAt(property, history);
     const isPromised = index <= ISOLATION_LEVELS.indexOf(claimed);
-    return finding({ property, description: LEVELS[property].description, isPromised }, violation);
+    return createFinding(
+      { property, description: LEVELS[property].description, isPromised },
+      violation,
+    );
   });
 }
 
@@ -93,12 +96,14 @@ function addRealTimeDependencies(history: Transactions): void {
     while (endedCount < byEndTime.length && history.endTime(byEndTime[endedCount]!) < requestedAt) {
       endedCount++;
     }
-    if (endedCount > 0) history.addDependency(chainStart + endedCount - 1, transaction, "time", null);
+    if (endedCount > 0) {
+      history.addDependency(chainStart + endedCount - 1, transaction, "time", null);
+    }
   }
 }
 
 function findCycleAt(level: IsolationLevel, history: Transactions): Violation | null {
-  const { kinds, cycle: name } = LEVELS[level];
+  const { kinds, cycleName: name } = LEVELS[level];
   const dependencies = history.dependencies.filter(({ kind }) => kinds.includes(kind));
   const anyCycle = findCycle(dependencies, level === "snapshot-isolation");
   if (anyCycle === null) return null;
@@ -113,5 +118,5 @@ function findCycleAt(level: IsolationLevel, history: Transactions): Violation | 
       cycle.map(({ explain }: Dependency, i) => explain!(names[i]!, names[(i + 1) % names.length]!))
         .join("; ")
     }`;
-  return history.violation(cycle.map(({ from }) => from), describe, name);
+  return history.createViolation(cycle.map(({ from }) => from), describe, name);
 }

@@ -8,7 +8,7 @@
  */
 
 import { briefJson } from "../../../base/json_text.ts";
-import { forceOrders } from "./forced_orders.ts";
+import { inferForcedOrders } from "./forced_orders.ts";
 import type { MicroOp, Transactions, Write } from "./transactions.ts";
 
 /** A value of a key, and the transactions that read it. */
@@ -30,10 +30,10 @@ export function inferFromRegisters(history: Transactions): void {
     for (const [index, [kind, key, value]] of steps.entries()) {
       getOrCreateVersion(key, null);
       if (kind !== "r" || readsOwnWrite(history, transaction, steps, index)) continue;
-      const write = value === null ? null : history.writerOf(transaction, key, value);
+      const write = value === null ? null : history.resolveWrite(transaction, key, value);
       if (value !== null && write === null) continue;
-      if (write !== null) history.readFrom(transaction, write);
-      if (write?.isLast === false || write?.by === transaction) continue;
+      if (write !== null) history.recordRead(transaction, write);
+      if (write?.isLast === false || write?.transaction === transaction) continue;
       const { readers, overwriters } = getOrCreateVersion(key, write);
       readers.push(transaction);
       const writesLater = steps.some((step, i) => i > index && step[0] === "w" && step[1] === key);
@@ -41,12 +41,15 @@ export function inferFromRegisters(history: Transactions): void {
     }
   }
   for (const [key, versions] of versionsByKey) {
-    const writes = history.committedTo(key).filter(({ isLast }) => isLast);
+    const writes = history.committedWrites(key).filter(({ isLast }) => isLast);
     for (const write of writes) getOrCreateVersion(key, write);
     for (const version of versions.values()) orderVersion(history, key, version, writes);
   }
   const versions = [...versionsByKey.values()].flatMap((keyVersions) => [...keyVersions.values()]);
-  forceOrders(history, versions.flatMap(({ write, readers }) => write ? [{ write, readers }] : []));
+  inferForcedOrders(
+    history,
+    versions.flatMap(({ write, readers }) => write ? [{ write, readers }] : []),
+  );
 }
 
 /**
@@ -106,35 +109,35 @@ function orderVersion(
   }
   const seenAt = write === null ? -Infinity : readers.reduce(
     (min, reader) => Math.min(min, history.endTime(reader)),
-    history.endTime(write.by),
+    history.endTime(write.transaction),
   );
   const lastReadAt = readers.reduce(
     (max, reader) => Math.max(max, history.requests[reader]!.requestedAt),
     -1,
   );
-  for (const { by, value } of writes) {
-    if (by === write?.by) continue;
-    const isKnownSuccessor = write === null || overwriters.has(by);
-    if (isKnownSuccessor || seenAt < history.requests[by]!.requestedAt) {
+  for (const { transaction, value } of writes) {
+    if (transaction === write?.transaction) continue;
+    const isKnownSuccessor = write === null || overwriters.has(transaction);
+    if (isKnownSuccessor || seenAt < history.requests[transaction]!.requestedAt) {
       const explain = (a: string, b: string) =>
         `${a} ${readText}, which ${b} replaced with ${value}`;
       for (const reader of readers) {
-        history.addDependency(reader, by, isKnownSuccessor ? "rw" : "time", explain);
+        history.addDependency(reader, transaction, isKnownSuccessor ? "rw" : "time", explain);
       }
     }
     if (write === null) continue;
     if (isKnownSuccessor) {
       history.addDependency(
-        write.by,
-        by,
+        write.transaction,
+        transaction,
         "ww",
         (a, b) => `${b} ${readText}, which ${a} wrote, and replaced it`,
       );
-    } else if (history.endTime(by) < lastReadAt) {
+    } else if (history.endTime(transaction) < lastReadAt) {
       const explain = (a: string, b: string) =>
         `after ${a} had written ${value} and ended, another transaction ${readText}, which ${b} ` +
         "wrote";
-      history.addDependency(by, write.by, "survival", explain);
+      history.addDependency(transaction, write.transaction, "survival", explain);
     }
   }
 }

@@ -6,7 +6,7 @@
 
 import { briefJson } from "../../../base/json_text.ts";
 import type { Request } from "../../history/run_history.ts";
-import { at, type Violation } from "../finding.ts";
+import { formatAt, type Violation } from "../finding.ts";
 import type { Dependency, DependencyKind } from "./dependencies.ts";
 
 /** From weakest to strongest. Each level forbids everything that the earlier ones do. */
@@ -25,7 +25,7 @@ export type MicroOp = readonly [kind: string, key: number, value: unknown];
 
 /** The write that produced a value. */
 export interface Write {
-  readonly by: number;
+  readonly transaction: number;
   readonly key: number;
   readonly value: unknown;
   /** The same transaction's previous write to the key. */
@@ -46,11 +46,17 @@ export class Transactions {
 
   constructor(requests: readonly Request[]) {
     this.requests = requests;
-    for (const [by, { body }] of requests.entries()) {
+    for (const [transaction, { body }] of requests.entries()) {
       const latest = new Map<number, Write>();
       for (const [kind, key, value] of body.txn as readonly MicroOp[]) {
         if (kind === "r") continue;
-        const write: Write = { by, key, value, previous: latest.get(key) ?? null, isLast: true };
+        const write: Write = {
+          transaction,
+          key,
+          value,
+          previous: latest.get(key) ?? null,
+          isLast: true,
+        };
         if (write.previous !== null) write.previous.isLast = false;
         latest.set(key, write);
         this.#writes.getOrInsertComputed(key, () => new Map()).set(value, write);
@@ -69,9 +75,9 @@ export class Transactions {
    * Returns the writes to a key that are known to have committed. Call this only after all reads
    * have been processed.
    */
-  committedTo(key: number): Write[] {
-    return [...this.#writes.get(key)?.values() ?? []].filter(({ by }) =>
-      this.requests[by]!.outcome === "ok" || this.#observed.has(by)
+  committedWrites(key: number): Write[] {
+    return [...this.#writes.get(key)?.values() ?? []].filter(({ transaction }) =>
+      this.requests[transaction]!.outcome === "ok" || this.#observed.has(transaction)
     );
   }
 
@@ -79,34 +85,46 @@ export class Transactions {
    * Returns the write that produced a value that was read. If no write can have done so, records an
    * anomaly and returns null.
    */
-  writerOf(reader: number, key: number, value: unknown): Write | null {
+  resolveWrite(reader: number, key: number, value: unknown): Write | null {
     const write = this.#writes.get(key)?.get(value);
     const read = `read ${briefJson(value)} from key ${key}`;
-    if (write === undefined || this.requests[write.by]!.requestedAt > this.endTime(reader)) {
+    if (
+      write === undefined || this.requests[write.transaction]!.requestedAt > this.endTime(reader)
+    ) {
       const describe = (a: string) => `${a} ${read}, which no transaction had written`;
       // Values start at 1, so this is some language's default value.
       const advice = value === 0 ? "A key without a value must be read as null" : undefined;
       this.addAnomaly("read-uncommitted", [reader], describe, advice);
       return null;
     }
-    if (this.requests[write.by]!.outcome === "failed") {
+    if (this.requests[write.transaction]!.outcome === "failed") {
       const describe = (a: string, b: string) =>
         `${b} ${read}, although ${a}, which wrote it, aborted`;
-      this.addAnomaly("read-committed", [write.by, reader], describe, "An aborted read (G1a)");
+      this.addAnomaly(
+        "read-committed",
+        [write.transaction, reader],
+        describe,
+        "An aborted read (G1a)",
+      );
       return null;
     }
-    this.#observed.add(write.by);
+    this.#observed.add(write.transaction);
     return write;
   }
 
   /** Records that a transaction observed a write as the latest one to its key. */
-  readFrom(reader: number, { by, key, value, isLast }: Write): void {
+  recordRead(reader: number, { transaction, key, value, isLast }: Write): void {
     const read = `read ${value} from key ${key}`;
-    this.addDependency(by, reader, "wr", (a, b) => `${b} ${read}, which ${a} wrote`);
-    if (isLast || by === reader) return;
+    this.addDependency(transaction, reader, "wr", (a, b) => `${b} ${read}, which ${a} wrote`);
+    if (isLast || transaction === reader) return;
     const describe = (a: string, b: string) =>
       `${b} ${read}, which ${a} wrote before it wrote again`;
-    this.addAnomaly("read-committed", [by, reader], describe, "An intermediate read (G1b)");
+    this.addAnomaly(
+      "read-committed",
+      [transaction, reader],
+      describe,
+      "An intermediate read (G1b)",
+    );
   }
 
   /** Returns the time by which a transaction is known to have ended. */
@@ -136,12 +154,12 @@ export class Transactions {
     anomalyName?: string,
   ): void {
     if (!this.anomalies.has(level)) {
-      this.anomalies.set(level, this.violation(involved, describe, anomalyName));
+      this.anomalies.set(level, this.createViolation(involved, describe, anomalyName));
     }
   }
 
   /** Creates a violation that names the transactions T1, T2, and so on. */
-  violation(
+  createViolation(
     involved: readonly number[],
     describe: (...names: string[]) => string,
     anomalyName?: string,
@@ -149,7 +167,7 @@ export class Transactions {
     const requests = involved.map((transaction) => this.requests[transaction]!);
     const legend = requests.map(({ node, body, answer, outcome, requestedAt }, i) => {
       const steps = briefJson((outcome === "ok" ? answer! : body).txn, 120);
-      return `T${i + 1} is ${steps}, sent to n${node} ${at(requestedAt)}`;
+      return `T${i + 1} is ${steps}, sent to n${node} ${formatAt(requestedAt)}`;
     });
     return {
       sentence: describe(...involved.map((_, i) => `T${i + 1}`)),

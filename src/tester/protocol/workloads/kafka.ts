@@ -1,4 +1,4 @@
-/** The `kafka` workload: clients append to logs, and consume them like a consumer group. */
+/** The `createKafkaWorkload` workload: clients append to logs, and consume them like a consumer group. */
 
 import type { Random } from "../../../base/random.ts";
 import type { Body } from "../messages.ts";
@@ -21,7 +21,7 @@ const KEYS_PER_FINAL_POLL = 8;
 /** The next offset that a client polls, by key. */
 type Offsets = Map<string, number>;
 
-export function kafka(random: Random): Workload {
+export function createKafkaWorkload(random: Random): Workload {
   const keys = new RotatingKeys(random, ACTIVE_KEYS, SENDS_PER_KEY);
   const consumers = new Map<string, Offsets>();
   const finalOffsets = new Map<number, Offsets>();
@@ -31,7 +31,7 @@ export function kafka(random: Random): Workload {
 
   function send(): ClientOperation {
     const activeKey = keys.draw();
-    activeKey.written++;
+    activeKey.writeCount++;
     const key = String(activeKey.key);
     const msg = nextMessage++;
     return function* () {
@@ -79,17 +79,17 @@ export function kafka(random: Random): Workload {
       send: integerField("offset"),
       poll: {
         name: "msgs",
-        kind: 'an object with lists of offsets and messages, such as {"0": [[4, 17], [5, 20]]}',
+        expected: 'an object with lists of offsets and messages, such as {"0": [[4, 17], [5, 20]]}',
         isValid: (msgs) => isMapOf(msgs, (log) => isListOf(log, isEntry)),
       },
       list_committed_offsets: {
         name: "offsets",
-        kind: 'an object with whole numbers, such as {"0": 5}',
+        expected: 'an object with whole numbers, such as {"0": 5}',
         isValid: (offsets) => isMapOf(offsets, Number.isSafeInteger),
       },
     },
     draw: () => random.chance(1 / 2) ? send() : consume(),
-    final,
+    finalOperation: final,
   };
 }
 

@@ -3,16 +3,16 @@
  * follows the suggestion.
  *
  * ```ts
- * import { neighboursIn } from "./neighbours.ts";
+ * import { computeNeighbours } from "./neighbours.ts";
  *
- * console.assert(neighboursIn("line", 3).n1?.join() === "n0,n2");
+ * console.assert(computeNeighbours("line", 3).n1?.join() === "n0,n2");
  * ```
  */
 
 import { type Neighbourhood, nodeName } from "../messages.ts";
 
 /** Returns the neighbours of each node, by name. */
-export function neighboursIn(shape: Neighbourhood, nodes: number): Record<string, string[]> {
+export function computeNeighbours(shape: Neighbourhood, nodes: number): Record<string, string[]> {
   const allNodes = Array.from({ length: nodes }, (_, node) => node);
   return Object.fromEntries(allNodes.map((node) => [
     nodeName(node),

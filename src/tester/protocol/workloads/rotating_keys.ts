@@ -10,7 +10,7 @@ export interface ActiveKey {
   /**
    * How many values were drawn for the key. Values count up from 1, so each is written only once.
    */
-  written: number;
+  writeCount: number;
 }
 
 export class RotatingKeys {
@@ -22,15 +22,15 @@ export class RotatingKeys {
   constructor(random: Random, active: number, maxWrites: number) {
     this.#random = random;
     this.#maxWrites = maxWrites;
-    this.#activeKeys = Array.from({ length: active }, (_, key) => ({ key, written: 0 }));
+    this.#activeKeys = Array.from({ length: active }, (_, key) => ({ key, writeCount: 0 }));
     this.#nextKey = active;
   }
 
   /** Returns a random active key. */
   draw(): ActiveKey {
     const index = this.#random.below(this.#activeKeys.length);
-    if (this.#activeKeys[index]!.written >= this.#maxWrites) {
-      this.#activeKeys[index] = { key: this.#nextKey++, written: 0 };
+    if (this.#activeKeys[index]!.writeCount >= this.#maxWrites) {
+      this.#activeKeys[index] = { key: this.#nextKey++, writeCount: 0 };
     }
     return this.#activeKeys[index]!;
   }

@@ -19,16 +19,16 @@ export type OperationSteps = Generator<RequestBody, void, Body | null>;
 export type ClientOperation = (client: string, node: number) => OperationSteps;
 
 /** A field that an answer must have. */
-export interface Field {
+export interface AnswerField {
   readonly name: string;
   /** Describes the expected value, such as "a whole number". */
-  readonly kind: string;
+  readonly expected: string;
   isValid(value: unknown, request: RequestBody): boolean;
 }
 
 export interface Workload {
   /** The required field of the answer, by request type. Some answers have none. */
-  readonly fields: Readonly<Record<string, Field>>;
+  readonly fields: Readonly<Record<string, AnswerField>>;
   /** Draws the next operation. The draw doesn't depend on any answer. */
   draw(): ClientOperation;
   /** The request that each node receives after `init`. */
@@ -37,9 +37,9 @@ export interface Workload {
    * The operation that polls each node's state until it converges. Only eventually consistent
    * workloads have one.
    */
-  readonly final?: ClientOperation;
+  readonly finalOperation?: ClientOperation;
   /** The error codes that are valid results, by request type. */
-  readonly results?: Readonly<Record<string, readonly number[]>>;
+  readonly validErrorCodes?: Readonly<Record<string, readonly number[]>>;
   /** Whether a node gets its next request only after it has answered the previous one. */
   readonly isSequential?: boolean;
 }
@@ -51,16 +51,16 @@ export function singleRequest(request: RequestBody): ClientOperation {
   };
 }
 
-export function anyField(name: string): Field {
-  return { name, kind: "any value", isValid: () => true };
+export function anyField(name: string): AnswerField {
+  return { name, expected: "any value", isValid: () => true };
 }
 
-export function integerField(name: string): Field {
-  return { name, kind: "a whole number", isValid: Number.isSafeInteger };
+export function integerField(name: string): AnswerField {
+  return { name, expected: "a whole number", isValid: Number.isSafeInteger };
 }
 
-export function listField(name: string): Field {
-  return { name, kind: "a list", isValid: (value) => isListOf(value, () => true) };
+export function listField(name: string): AnswerField {
+  return { name, expected: "a list", isValid: (value) => isListOf(value, () => true) };
 }
 
 /**

@@ -3,8 +3,8 @@
 import { canonicalJson } from "../../../base/json_text.ts";
 import type { Random } from "../../../base/random.ts";
 import { ErrorCode, type Neighbourhood, nodeName, type WorkloadName } from "../messages.ts";
-import { kafka } from "./kafka.ts";
-import { neighboursIn } from "./neighbours.ts";
+import { createKafkaWorkload } from "./kafka.ts";
+import { computeNeighbours } from "./neighbours.ts";
 import { RotatingKeys } from "./rotating_keys.ts";
 import {
   anyField,
@@ -35,7 +35,7 @@ export function createWorkload(settings: WorkloadSettings, random: Random): Work
   const delta = () => 1 + random.below(MAX_DELTA);
   const mixWithReads = (write: () => RequestBody) => ({
     draw: () => random.chance(1 / 2) ? singleRequest(write()) : READ,
-    final: READ,
+    finalOperation: READ,
   });
   switch (settings.workload) {
     case "echo":
@@ -51,7 +51,10 @@ export function createWorkload(settings: WorkloadSettings, random: Random): Work
     case "broadcast":
       return {
         fields: { read: listField("messages") },
-        setUp: { type: "topology", topology: neighboursIn(settings.neighbours, settings.nodes) },
+        setUp: {
+          type: "topology",
+          topology: computeNeighbours(settings.neighbours, settings.nodes),
+        },
         ...mixWithReads(() => ({ type: "broadcast", message: nextValue++ })),
       };
     case "multicast":
@@ -72,7 +75,7 @@ export function createWorkload(settings: WorkloadSettings, random: Random): Work
         ...mixWithReads(() => ({ type: "add", delta: random.chance(1 / 2) ? delta() : -delta() })),
       };
     case "kafka":
-      return kafka(random);
+      return createKafkaWorkload(random);
     case "lin-kv":
       return createRegisterWorkload(random);
     case "txn-rw-register":
@@ -94,7 +97,7 @@ function createMulticastWorkload(): Workload {
     yield { type: "multicast", message: `${nodeName(node)}:${seq}` };
   }
   // The final operation is empty, because the tester only has to wait for deliveries.
-  return { fields: {}, draw: () => operation, final: function* () {}, isSequential: true };
+  return { fields: {}, draw: () => operation, finalOperation: function* () {}, isSequential: true };
 }
 
 function createRegisterWorkload(random: Random): Workload {
@@ -102,19 +105,19 @@ function createRegisterWorkload(random: Random): Workload {
   const { keyDoesNotExist, preconditionFailed } = ErrorCode;
   return {
     fields: { read: anyField("value") },
-    results: { read: [keyDoesNotExist], cas: [keyDoesNotExist, preconditionFailed] },
+    validErrorCodes: { read: [keyDoesNotExist], cas: [keyDoesNotExist, preconditionFailed] },
     draw() {
       const activeKey = keys.draw();
-      const { key, written } = activeKey;
+      const { key, writeCount } = activeKey;
       if (random.chance(1 / 2)) return singleRequest({ type: "read", key });
-      const value = ++activeKey.written;
+      const value = ++activeKey.writeCount;
       if (random.chance(1 / 2)) return singleRequest({ type: "write", key, value });
       // Expect one of the latest two values, so that some compare-and-set requests succeed and some
       // fail.
       return singleRequest({
         type: "cas",
         key,
-        from: Math.max(0, written - random.below(2)),
+        from: Math.max(0, writeCount - random.below(2)),
         to: value,
       });
     },
@@ -127,7 +130,7 @@ function createTransactionWorkload(random: Random, write: "w" | "append"): Workl
     const activeKey = keys.draw();
     return random.chance(1 / 2)
       ? ["r", activeKey.key, null]
-      : [write, activeKey.key, ++activeKey.written];
+      : [write, activeKey.key, ++activeKey.writeCount];
   };
   const isAnswerTo = (requested: readonly unknown[], step: unknown) => {
     if (!Array.isArray(step) || step.length !== 3) return false;
@@ -139,7 +142,7 @@ function createTransactionWorkload(random: Random, write: "w" | "append"): Workl
     fields: {
       txn: {
         name: "txn",
-        kind: `the same steps, in which each read has its ${write === "w" ? "value" : "list"}`,
+        expected: `the same steps, in which each read has its ${write === "w" ? "value" : "list"}`,
         isValid(steps, request) {
           const requested = request.txn as readonly (readonly unknown[])[];
           return Array.isArray(steps) && steps.length === requested.length &&

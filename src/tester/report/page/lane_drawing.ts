@@ -41,7 +41,7 @@ export class LaneDrawing {
   }
 
   /** Returns the names of the lanes, side by side. */
-  names(): HTMLElement {
+  createLaneNames(): HTMLElement {
     return h(
       "span",
       { class: "tester-names" },
@@ -58,8 +58,8 @@ export class LaneDrawing {
     const times = visibleEvents.map((index) => events[index]!.at);
     // Draw each message once, if either of its ends is in range.
     const messages = new Set(visibleEvents.flatMap((index) => {
-      const { kind, twin } = events[index]!;
-      return kind === "send" ? index : kind === "arrival" ? twin ?? [] : [];
+      const { kind, pairedEvent } = events[index]!;
+      return kind === "send" ? index : kind === "arrival" ? pairedEvent ?? [] : [];
     }));
     const svg = svgElement("svg", { width: this.width, height, "aria-hidden": true });
     svg.append(
@@ -112,11 +112,11 @@ export class LaneDrawing {
     yOf: (index: number) => number,
     selected: number | null,
   ): SVGElement[] {
-    const { lane, other, twin, fate, isDuplicate } = this.#report.events[index]!;
+    const { lane, peer, pairedEvent, outcome, isDuplicate } = this.#report.events[index]!;
     const x1 = this.#laneX(lane);
     const y1 = yOf(index);
-    const target = this.#laneX(other as number);
-    const isSelected = selected === index || selected === twin;
+    const target = this.#laneX(peer as number);
+    const isSelected = selected === index || selected === pairedEvent;
     const color = processColor(lane);
     const style = {
       stroke: color,
@@ -125,17 +125,17 @@ export class LaneDrawing {
       opacity: isSelected ? 1 : 0.7,
       "stroke-dasharray": isDuplicate ? "5 3" : "none",
     };
-    if (twin === undefined) {
+    if (pairedEvent === undefined) {
       const x = x1 + 0.8 * (target - x1);
       const y = y1 + ROW_PX / 3;
       const cross = path(`M${x - 4} ${y - 4}l8 8m0 -8l-8 8`, {
         stroke: "var(--bad)",
         "stroke-width": 2,
       });
-      const hasFailed = fate !== "arrived" && fate !== "underway";
+      const hasFailed = outcome !== "arrived" && outcome !== "underway";
       return [path(`M${x1} ${y1}L${x} ${y}`, style), ...hasFailed ? [cross] : []];
     }
-    const y2 = yOf(twin);
+    const y2 = yOf(pairedEvent);
     // A straight line over hundreds of rows would hide behind the lanes, so a long one runs beside them.
     const isLong = y2 - y1 > 2 * BEND_PX || x1 === target;
     const x = target + (x1 < target ? -1 : 1) * this.#lanePx * (0.2 + index % 5 * 0.06);

@@ -3,14 +3,14 @@
  * message bodies and stderr fit beside the lanes. Only the visible rows are in the DOM.
  */
 
-import { formatAt, formatCount } from "../../../report/model/formats.ts";
+import { formatCount, formatTimestamp } from "../../../report/model/formats.ts";
 import { h } from "../../../report/page/elements.ts";
 import { createDropdown } from "../../../report/page/simulated/dropdown.ts";
-import { faultPatterns } from "../../../report/page/simulated/fault_patterns.ts";
+import { createFaultPatterns } from "../../../report/page/simulated/fault_patterns.ts";
 import { ICONS, lineIcon } from "../../../report/page/simulated/icons.ts";
 import { createLegend } from "../../../report/page/simulated/legend.ts";
 import type { EventKind } from "../diagram_events.ts";
-import { EVENT_GROUPS, eventHeading, eventText, filterRows } from "../event_rows.ts";
+import { EVENT_GROUPS, eventText, filterRows, formatEventHeading } from "../event_rows.ts";
 import type { TestRunReport } from "../test_run_report.ts";
 import { LaneDrawing, ROW_PX } from "./lane_drawing.ts";
 
@@ -20,7 +20,7 @@ const OVERSCAN_ROWS = 10;
 const HINT = "Click a row, or use the arrow keys, to see its full text.";
 
 /** Creates the diagram with its controls. It opens at the violation. */
-export function messageDiagram(report: TestRunReport): HTMLElement {
+export function createMessageDiagram(report: TestRunReport): HTMLElement {
   return new MessageDiagram(report).element;
 }
 
@@ -64,7 +64,7 @@ class MessageDiagram {
         "div",
         { class: "tester-row tester-head" },
         h("span", {}, "time"),
-        this.#drawing.names(),
+        this.#drawing.createLaneNames(),
         h("span", {}, "what happened"),
         hasStderr ? h("span", {}, "stderr") : null,
       ),
@@ -74,7 +74,7 @@ class MessageDiagram {
     this.element = h(
       "div",
       {},
-      faultPatterns(),
+      createFaultPatterns(),
       this.#createControls(),
       this.#scrollBox,
       this.#detail,
@@ -119,7 +119,7 @@ class MessageDiagram {
     );
     const anchor = this.#selected ?? this.#rows[Math.min(middle, this.#rows.length - 1)] ?? 0;
     const filter = {
-      hidden: this.#hiddenKinds,
+      hiddenKinds: this.#hiddenKinds,
       lane: this.#laneFilter.value,
       search: this.#searchInput.value,
     };
@@ -154,12 +154,12 @@ class MessageDiagram {
   #select(index: number): void {
     const { lanes, events } = this.#report;
     const event = events[index]!;
-    const twin = events[event.twin ?? -1];
+    const twin = events[event.pairedEvent ?? -1];
     const durationText = twin && ` after ${Math.abs(twin.at - event.at).toFixed(1)} ms`;
     const suffix = event.kind === "send" ? `; it arrives${durationText}` : durationText;
     this.#selected = index;
     this.#detail.textContent =
-      `${formatAt(event.at)}: ${eventHeading(lanes, event)}${twin ? suffix : ""}\n` +
+      `${formatTimestamp(event.at)}: ${formatEventHeading(lanes, event)}${twin ? suffix : ""}\n` +
       eventText(events, event);
     this.#draw();
   }
@@ -192,7 +192,7 @@ class MessageDiagram {
   #createRow(index: number): HTMLElement {
     const { lanes, events } = this.#report;
     const event = events[index]!;
-    const isSelected = index === this.#selected || event.twin === this.#selected;
+    const isSelected = index === this.#selected || event.pairedEvent === this.#selected;
     const classes = [event.kind, event.isWitness && "witness-row", isSelected && "chosen"];
     return h(
       "div",
@@ -207,7 +207,7 @@ class MessageDiagram {
         h(
           "b",
           {},
-          `${event.isWitness && event.lane >= 0 ? "✗ " : ""}${eventHeading(lanes, event)} `,
+          `${event.isWitness && event.lane >= 0 ? "✗ " : ""}${formatEventHeading(lanes, event)} `,
         ),
         eventText(events, event),
       ),

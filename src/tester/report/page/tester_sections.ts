@@ -15,10 +15,10 @@ import { h, sectionElement } from "../../../report/page/elements.ts";
 import type { PageContext, Section } from "../../../report/page/section.ts";
 import { ICONS } from "../../../report/page/simulated/icons.ts";
 import { createLegend } from "../../../report/page/simulated/legend.ts";
-import { outcomeMark } from "../../../report/page/verdict/outcome_mark.ts";
+import { createOutcomeMark } from "../../../report/page/verdict/outcome_mark.ts";
 import { requestTable } from "../run_summary.ts";
 import type { TestRunReport } from "../test_run_report.ts";
-import { messageDiagram } from "./message_diagram.ts";
+import { createMessageDiagram } from "./message_diagram.ts";
 
 const FACET_HEIGHT_PX = 130;
 
@@ -112,7 +112,7 @@ function verdictSection(testRun: TestRunReport, { report }: PageContext): HTMLEl
       h(
         "td",
         {},
-        outcomeMark(outcome, isPromised),
+        createOutcomeMark(outcome, isPromised),
         isPromised ? null : h("span", { class: "promise" }, " (not claimed)"),
       ),
       h(
@@ -159,7 +159,7 @@ function messageSection(testRun: TestRunReport): HTMLElement {
       { class: "legend muted" },
       "There was too much output to keep, so later messages or lines of stderr are missing.",
     ),
-    messageDiagram(testRun),
+    createMessageDiagram(testRun),
   );
 }
 

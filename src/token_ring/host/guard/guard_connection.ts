@@ -6,7 +6,7 @@ import { CommandError } from "../../../os/find_command.ts";
 import { spawnSelf } from "../../../os/self_command.ts";
 import { guardArgs } from "./guard_entry.ts";
 import {
-  type EndedMessage,
+  type ExitMessage,
   GuardChannel,
   type GuardReport,
   type GuardRequest,
@@ -28,7 +28,7 @@ const TERMINAL_LAUNCHER_SCRIPT = `exec 3>&2 2>/dev/tty; exec /bin/sh -mc '
 ' sh "$@"`;
 
 /** How a guard and its command are attached to the terminal. */
-export interface GuardPlacement {
+export interface TerminalAttachment {
   /**
    * Whether their process group gets this process's terminal. Otherwise they get their own session,
    * which the terminal's signals don't reach.
@@ -47,17 +47,17 @@ export class GuardConnection {
   /** Whether the guard and its command have the terminal. */
   readonly hasTerminal: boolean;
   /** The process group of the guard and the command. */
-  group = 0;
+  processGroup = 0;
   /** A lower bound on the guard's clock minus this process's clock. */
-  clockOffset: Millis = -Infinity;
+  clockOffsetMs: Millis = -Infinity;
   /** The command's process ID, once started. */
   pid: number | null = null;
   /** Why the command could not be started, if it couldn't. */
   failure: CommandError | null = null;
   /** How the command exited; null while it is running, or if the guard never reported it. */
-  end: EndedMessage | null = null;
+  exitReport: ExitMessage | null = null;
   /** Whether the guard is terminating the command because of its lease. */
-  isEnding = false;
+  isTerminating = false;
   /** Whether the connection has closed. */
   isDisconnected = false;
   /** Called when the command has started. */
@@ -69,7 +69,7 @@ export class GuardConnection {
    * @returns Null if the guard should have taken the terminal but couldn't.
    * @throws {Error} if the guard doesn't start.
    */
-  static async open(attachment: GuardPlacement): Promise<GuardConnection | null> {
+  static async open(attachment: TerminalAttachment): Promise<GuardConnection | null> {
     const folder = makeSocketFolder(SOCKET_NAME.length);
     try {
       const path = `${folder}/${SOCKET_NAME}`;
@@ -88,7 +88,11 @@ export class GuardConnection {
     }
   }
 
-  private constructor(child: Deno.ChildProcess, connection: Deno.Conn, attachment: GuardPlacement) {
+  private constructor(
+    child: Deno.ChildProcess,
+    connection: Deno.Conn,
+    attachment: TerminalAttachment,
+  ) {
     this.#process = child;
     this.#channel = new GuardChannel(connection);
     this.#messages = this.#channel.messages();
@@ -139,7 +143,7 @@ export class GuardConnection {
     if (firstMessage.done) throw new Error("The command's guard exited immediately");
     const { group: processGroup, clock } = firstMessage.value as ReadyMessage;
     this.#updateClockOffset(clock);
-    this.group = processGroup ?? 0;
+    this.processGroup = processGroup ?? 0;
     this.#disconnected = this.#listen();
     return processGroup !== null;
   }
@@ -162,10 +166,10 @@ export class GuardConnection {
         this.failure = new CommandError(message.reason, message.exitCode);
         return;
       case "ending":
-        this.isEnding = true;
+        this.isTerminating = true;
         return;
       case "ended":
-        this.end = message;
+        this.exitReport = message;
         return;
     }
   }
@@ -175,12 +179,15 @@ export class GuardConnection {
    * lower bound.
    */
   #updateClockOffset(clock: Millis): void {
-    this.clockOffset = Math.max(this.clockOffset, clock - performance.now());
+    this.clockOffsetMs = Math.max(this.clockOffsetMs, clock - performance.now());
     for (const resolve of this.#clockWaiters.splice(0)) resolve();
   }
 }
 
-function startProcess(socket: string, { takesTerminal, stdin }: GuardPlacement): Deno.ChildProcess {
+function startProcess(
+  socket: string,
+  { takesTerminal, stdin }: TerminalAttachment,
+): Deno.ChildProcess {
   const streams = { stdin, stdout: "inherit", stderr: "inherit" } as const;
   const attachment = takesTerminal
     ? { wrapper: ["/bin/sh", "-c", TERMINAL_LAUNCHER_SCRIPT, "sh"] }

@@ -37,11 +37,11 @@ export interface GuardDeadline {
   /** When the command gets SIGKILL. */
   readonly killAt: Millis;
   /** When mpcomm kills the command if the guard hasn't. */
-  readonly backupAt: Millis;
+  readonly backupKillAt: Millis;
 }
 
 /** Returns the deadlines for a lease of `leaseMs` that expires at `until`. */
-export function guardDeadline(until: Millis, leaseMs: Millis): GuardDeadline {
+export function computeGuardDeadline(until: Millis, leaseMs: Millis): GuardDeadline {
   const killMarginMs = Math.min(SIGKILL_MARGIN_MS, SIGKILL_MAX_LEASE_FRACTION * leaseMs);
   const termAt = until - Math.min(SIGTERM_MARGIN_MS, SIGTERM_MAX_LEASE_FRACTION * leaseMs);
   return {
@@ -49,6 +49,6 @@ export function guardDeadline(until: Millis, leaseMs: Millis): GuardDeadline {
     startBy: termAt - Math.min(START_MARGIN_MS, START_MAX_LEASE_FRACTION * leaseMs),
     termAt,
     killAt: until - killMarginMs,
-    backupAt: until - BACKUP_KILL_FRACTION * killMarginMs,
+    backupKillAt: until - BACKUP_KILL_FRACTION * killMarginMs,
   };
 }

@@ -14,7 +14,7 @@ export function guardArgs(socketPath: string): string[] {
   return [GUARD_FLAG, socketPath];
 }
 
-export function isGuard(args: readonly string[]): boolean {
+export function isGuardInvocation(args: readonly string[]): boolean {
   return args.length === 2 && args[0] === GUARD_FLAG;
 }
 

@@ -33,7 +33,7 @@ import {
 } from "../../../os/process_table.ts";
 import { startProgram } from "../../../os/subprocess.ts";
 import { SleepDetector } from "../sleep_detector.ts";
-import { type GuardDeadline, guardDeadline } from "./guard_deadline.ts";
+import { computeGuardDeadline, type GuardDeadline } from "./guard_deadline.ts";
 import {
   FENCE_VARIABLE,
   GuardChannel,
@@ -43,7 +43,7 @@ import {
 } from "./guard_protocol.ts";
 
 /** The time between SIGTERM and SIGKILL, unless the lease expires earlier. */
-export const GRACE_MS: Millis = 500;
+export const KILL_GRACE_MS: Millis = 500;
 
 /** How often to look for new processes during termination. */
 const POLL_INTERVAL_MS: Millis = 40;
@@ -134,7 +134,7 @@ class Guard {
     void this.#readRequests();
     await this.#finished.promise;
     // mpcomm may be stopped and not reading, so limit the wait.
-    await Promise.race([this.#channel.flush(), pause(GRACE_MS)]);
+    await Promise.race([this.#channel.flush(), pause(KILL_GRACE_MS)]);
   }
 
   async #readRequests(): Promise<void> {
@@ -190,7 +190,7 @@ class Guard {
 
   #setDeadline(until: Millis, leaseMs: Millis): void {
     this.#lease = { until, leaseMs };
-    this.#deadline = guardDeadline(until, leaseMs);
+    this.#deadline = computeGuardDeadline(until, leaseMs);
     this.#checkDeadline();
   }
 
@@ -240,7 +240,7 @@ class Guard {
     const listTimeoutMs = Math.max(POLL_INTERVAL_MS, this.#msUntilKill / 2);
     let groups = await Promise.race([this.#listOtherGroups(), pause(listTimeoutMs)]);
     signalAndResumeGroup(Deno.pid, "SIGTERM");
-    this.#scheduleKill(GRACE_MS);
+    this.#scheduleKill(KILL_GRACE_MS);
     for (;;) {
       for (const group of groups ?? []) {
         if (this.#signaledGroups.has(group)) continue;

@@ -54,7 +54,7 @@ export interface ReadyMessage {
 }
 
 /** The command has exited. */
-export interface EndedMessage {
+export interface ExitMessage {
   readonly type: "ended";
   readonly code: number;
   readonly signal: string | null;
@@ -69,7 +69,7 @@ export type GuardReport =
   | { readonly type: "failed"; readonly reason: string; readonly exitCode: number }
   /** The lease is about to expire, so the guard is terminating the command. */
   | { readonly type: "ending" }
-  | EndedMessage;
+  | ExitMessage;
 
 /** One end of the connection. */
 export class GuardChannel<Sent extends object, Received extends object> {

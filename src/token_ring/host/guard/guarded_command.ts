@@ -38,9 +38,9 @@ import {
   isInBackground,
   listProcesses,
 } from "../../../os/process_table.ts";
-import { GuardConnection, type GuardPlacement } from "./guard_connection.ts";
-import { guardDeadline } from "./guard_deadline.ts";
-import { GRACE_MS } from "./guard_process.ts";
+import { GuardConnection, type TerminalAttachment } from "./guard_connection.ts";
+import { computeGuardDeadline } from "./guard_deadline.ts";
+import { KILL_GRACE_MS } from "./guard_process.ts";
 
 /** How often to check whether killed processes have exited. */
 const POLL_INTERVAL_MS: Millis = 10;
@@ -78,7 +78,7 @@ export interface CommandExit {
    * What terminated the command early: "lease" if its lease was about to expire, "guard" if its
    * guard was killed. Null if it exited by itself or on another process's signal.
    */
-  readonly wasEnded: "lease" | "guard" | null;
+  readonly terminatedBy: "lease" | "guard" | null;
 }
 
 export class GuardedCommand {
@@ -117,7 +117,7 @@ export class GuardedCommand {
     this.#commandLine = commandLine;
     this.#path = path;
     this.#guard = guard;
-    this.ended.catch(() => {}); // Callers that await `ended` still get the error.
+    this.exited.catch(() => {}); // Callers that await `ended` still get the error.
   }
 
   /**
@@ -126,7 +126,7 @@ export class GuardedCommand {
    * Rejects with a {@linkcode CommandError} if the command could not be started, and with an
    * `Error` if its guard could not.
    */
-  get ended(): Promise<CommandExit> {
+  get exited(): Promise<CommandExit> {
     return this.#exited.promise;
   }
 
@@ -175,13 +175,13 @@ export class GuardedCommand {
    * Handles the loss of the lock: sends SIGTERM to the command, or prevents its start. A process
    * that was suspended receives the grant and the loss together.
    */
-  lose(): void {
+  handleLockLost(): void {
     if (this.#isRunning) this.signal("SIGTERM");
     else this.#isLockLost = true;
   }
 
   /** Closes the guard, which terminates the command if it is running. */
-  async abandon(): Promise<void> {
+  async close(): Promise<void> {
     await this.#guard?.close();
   }
 
@@ -192,7 +192,7 @@ export class GuardedCommand {
   async #waitForEnoughLease(): Promise<boolean> {
     for (;;) {
       const { until, leaseMs } = this.#lease!;
-      const { startBy, termAt } = guardDeadline(until, leaseMs);
+      const { startBy, termAt } = computeGuardDeadline(until, leaseMs);
       const now = performance.now();
       if (this.#isLockLost || now >= termAt) return false;
       if (now < startBy) return true;
@@ -202,19 +202,19 @@ export class GuardedCommand {
 
   /** Whether the command certainly never ran. If the guard was killed, that can't be determined. */
   get #neverRan(): boolean {
-    const { pid, isEnding } = this.#guard!;
-    return !this.#wasStartSent || (pid === null && isEnding);
+    const { pid, isTerminating } = this.#guard!;
+    return !this.#wasStartSent || (pid === null && isTerminating);
   }
 
   #reset(): void {
     this.#exited = Promise.withResolvers();
-    this.ended.catch(() => {});
+    this.exited.catch(() => {});
     this.#launched = Promise.withResolvers();
     this.#pendingSignals = [];
     this.#isStarted = false;
-this.#wasStartSent = false;
-this.#isOverdue = false;
-this.#isLockLost = false;
+    this.#wasStartSent = false;
+    this.#isOverdue = false;
+    this.#isLockLost = false;
   }
 
   #setLease(remainingMs: Millis, countedFrom: Millis): void {
@@ -225,13 +225,13 @@ this.#isLockLost = false;
   /** Returns the lease on the guard's clock. */
   #leaseOnGuardClock(): { until: Millis; leaseMs: Millis } {
     const { until, leaseMs } = this.#lease!;
-    return { until: until + this.#guard!.clockOffset, leaseMs };
+    return { until: until + this.#guard!.clockOffsetMs, leaseMs };
   }
 
   #setBackupTimer(): void {
     clearTimeout(this.#backupTimer);
     const { until, leaseMs } = this.#lease!;
-    const delayMs = guardDeadline(until, leaseMs).backupAt - performance.now();
+    const delayMs = computeGuardDeadline(until, leaseMs).backupKillAt - performance.now();
     this.#backupTimer = setTimeout(() => this.#killOverdue(), Math.max(0, Math.floor(delayMs)));
   }
 
@@ -243,7 +243,7 @@ this.#isLockLost = false;
       await guard.syncClock();
       if (!await this.#waitForEnoughLease() || this.#isLockLost) {
         if (guard.hasTerminal) await guard.close(); // Return the terminal to the user during the wait.
-        return { ...KILLED_STATUS, wasEnded: "lease" };
+        return { ...KILLED_STATUS, terminatedBy: "lease" };
       }
       guard.send({
         type: "start",
@@ -255,7 +255,7 @@ this.#isLockLost = false;
         ...this.#leaseOnGuardClock(),
       });
       this.#isRunning = true;
-this.#wasStartSent = true;
+      this.#wasStartSent = true;
       for (const signal of this.#pendingSignals) guard.send({ type: "signal", signal });
       await guard.untilDisconnected();
       return await this.#finish(guard);
@@ -279,24 +279,24 @@ this.#wasStartSent = true;
    * exit status.
    */
   async #finish(guard: GuardConnection): Promise<CommandExit> {
-    const { end: exitReport, failure, isEnding } = guard;
+    const { exitReport, failure, isTerminating } = guard;
     if (exitReport === null && failure === null) await this.#terminateAll(guard);
     await Promise.race([guard.untilExited(), pause(EXIT_TIMEOUT_MS)]);
     guard.kill();
     if (failure !== null) throw failure;
-    await waitForExit([guard.group], performance.now() + EXIT_TIMEOUT_MS);
+    await waitForExit([guard.processGroup], performance.now() + EXIT_TIMEOUT_MS);
     const { code, signal } = exitReport ?? KILLED_STATUS;
     if (signal === "SIGINT" && guard.hasTerminal) await interruptOwnGroup();
-    if (isEnding || this.#isOverdue) return { code, signal, wasEnded: "lease" };
-    return { code, signal, wasEnded: exitReport === null ? "guard" : null };
+    if (isTerminating || this.#isOverdue) return { code, signal, terminatedBy: "lease" };
+    return { code, signal, terminatedBy: exitReport === null ? "guard" : null };
   }
 
   /** Terminates the command's processes in place of a killed guard. */
   async #terminateAll(guard: GuardConnection): Promise<void> {
     const { until, leaseMs } = this.#lease!;
-    const { killAt } = guardDeadline(until, leaseMs);
-    const isUrgent = guard.isEnding || this.#isOverdue;
-    const endAt = isUrgent ? 0 : Math.min(killAt, performance.now() + GRACE_MS);
+    const { killAt } = computeGuardDeadline(until, leaseMs);
+    const isUrgent = guard.isTerminating || this.#isOverdue;
+    const endAt = isUrgent ? 0 : Math.min(killAt, performance.now() + KILL_GRACE_MS);
     const groups = await listGroups(guard);
     for (const group of groups) signalAndResumeGroup(group, "SIGTERM");
     await waitForExit(groups, endAt);
@@ -315,7 +315,7 @@ this.#wasStartSent = true;
     // that may take longer than the lease has left.
     const remainingLeaseMs = this.#lease!.until - performance.now();
     const groups = await Promise.race([listGroups(guard), pause(remainingLeaseMs / 2)]);
-    for (const group of groups ?? [guard.group]) signalGroup(group, "SIGKILL");
+    for (const group of groups ?? [guard.processGroup]) signalGroup(group, "SIGKILL");
   }
 
   /**
@@ -328,17 +328,20 @@ this.#wasStartSent = true;
     const remainingLeaseMs = this.#lease!.until - performance.now();
     const waitMs = remainingLeaseMs > 0
       ? remainingLeaseMs / 3
-      : Math.min(GRACE_MS, -remainingLeaseMs);
+      : Math.min(KILL_GRACE_MS, -remainingLeaseMs);
     await Promise.race([guard.syncClock(), pause(waitMs)]);
   }
 }
 
 /** Returns the process groups known to belong to a guard's command. */
-async function listGroups({ group, pid }: GuardConnection): Promise<Set<number>> {
+async function listGroups({ processGroup, pid }: GuardConnection): Promise<Set<number>> {
   try {
-    return new Set([group, ...pid === null ? [] : descendantGroups(await listProcesses(), pid)]);
+    return new Set([
+      processGroup,
+      ...pid === null ? [] : descendantGroups(await listProcesses(), pid),
+    ]);
   } catch {
-    return new Set([group]); // The main group is known without the process table.
+    return new Set([processGroup]); // The main group is known without the process table.
   }
 }
 
@@ -359,7 +362,7 @@ async function interruptOwnGroup(): Promise<void> {
 }
 
 /** Decides whether the guard and the command get the terminal and stdin. */
-async function chooseAttachment(): Promise<GuardPlacement> {
+async function chooseAttachment(): Promise<TerminalAttachment> {
   const streams = [Deno.stdin, Deno.stdout, Deno.stderr];
   if (!streams.some((stream) => stream.isTerminal())) {
     return { takesTerminal: false, stdin: "inherit" };

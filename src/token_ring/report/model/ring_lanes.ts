@@ -4,15 +4,19 @@
  */
 
 import { formatInteger } from "../../../base/plural.ts";
-import { formatAt, formatSpan, processColor } from "../../../report/model/formats.ts";
-import { linkFaults, phaseRules, processFaults } from "../../../report/model/lanes/fault_bars.ts";
+import { formatSpan, formatTimestamp, processColor } from "../../../report/model/formats.ts";
 import {
-  bar,
+  buildPhaseRules,
+  buildProcessFaultBars,
+  layOutLinkFaults,
+} from "../../../report/model/lanes/fault_bars.ts";
+import {
+  createBar,
   type LaneBar,
   type LaneItems,
   type LaneMark,
 } from "../../../report/model/lanes/lane_items.ts";
-import type { LockRequest, RingReport, TokenVisit } from "../ring_report.ts";
+import type { LockRequestRecord, RingReport, TokenVisit } from "../ring_report.ts";
 
 /** Positions in a lane, from 0 (top) to 1. */
 const HOLD_BAND = { top: 0.1, bottom: 0.58 } as const;
@@ -22,12 +26,12 @@ const TOKEN_BAND = { top: 0.64, bottom: 0.96 } as const;
 /** Returns everything that the timeline draws. */
 export function ringLanes(ring: RingReport): LaneItems {
   const { nodes, faults, durationMs, visits, requests, healedAt, settledAt, focusAt } = ring;
-  const links = linkFaults(faults, nodes, durationMs);
+  const links = layOutLinkFaults(faults, nodes, durationMs);
   const toLane = (node: number) => node + links.lanes.length;
   return {
     lanes: [...links.lanes, ...nodes],
     bars: [
-      ...processFaults(faults, nodes, toLane, durationMs),
+      ...buildProcessFaultBars(faults, nodes, toLane, durationMs),
       ...links.bars,
       ...requests.items.flatMap((request) => lockBars(request, toLane(request.node), ring)),
       ...visits.items.map((visit, i) =>
@@ -37,8 +41,8 @@ export function ringLanes(ring: RingReport): LaneItems {
     marks: tokenMarks(visits.items, toLane, nodes),
     lines: [],
     rules: [
-      ...phaseRules(healedAt, settledAt),
-      ...(focusAt === null ? [] : [{ at: focusAt, label: "✗ violation", isAlarm: true }]),
+      ...buildPhaseRules(healedAt, settledAt),
+      ...(focusAt === null ? [] : [{ at: focusAt, label: "✗ violation", isViolation: true }]),
     ],
   };
 }
@@ -48,14 +52,14 @@ export function ringLanes(ring: RingReport): LaneItems {
  * they are translucent.
  */
 function lockBars(
-  request: LockRequest,
+  request: LockRequestRecord,
   lane: number,
   { nodes, durationMs }: RingReport,
 ): LaneBar[] {
   const { node, requestedAt, grantedAt, endedAt, fence, isViolation } = request;
   const color = processColor(node);
   const waitEndAt = grantedAt ?? endedAt ?? durationMs;
-  const wait = bar({
+  const wait = createBar({
     kind: "wait",
     lane,
     from: requestedAt,
@@ -63,15 +67,15 @@ function lockBars(
     ...WAIT_BAND,
     fill: color,
     opacity: 0.35,
-    tip: `${nodes[node]} waited ${formatSpan(waitEndAt - requestedAt)} for the lock` +
-      `${grantedAt === null ? ", and never got it" : ""}\nfrom ${formatAt(requestedAt)}`,
+    tooltip: `${nodes[node]} waited ${formatSpan(waitEndAt - requestedAt)} for the lock` +
+      `${grantedAt === null ? ", and never got it" : ""}\nfrom ${formatTimestamp(requestedAt)}`,
   });
   if (grantedAt === null) return [wait];
   const to = endedAt ?? durationMs;
   const fenceText = formatInteger(fence ?? 0);
   return [
     wait,
-    bar({
+    createBar({
       kind: isViolation ? "wrong" : "use",
       lane,
       from: grantedAt,
@@ -80,11 +84,11 @@ function lockBars(
       fill: color,
       stroke: isViolation ? "var(--bad)" : "none",
       label: `${isViolation ? "✗ " : ""}${fenceText}`,
-      tip: `${nodes[node]} held the lock, fencing number ` +
+      tooltip: `${nodes[node]} held the lock, fencing number ` +
         `${fenceText}${isViolation ? ": it should not have been granted" : ""}\n${
-          formatAt(grantedAt)
+          formatTimestamp(grantedAt)
         } ` +
-        `to ${formatAt(to)}`,
+        `to ${formatTimestamp(to)}`,
     }),
   ];
 }
@@ -96,7 +100,7 @@ function tokenBar(
   isLabelled: boolean,
 ): LaneBar {
   const { node, from, to, epoch, sequence } = visit;
-  return bar({
+  return createBar({
     kind: `token ${epoch}`,
     lane,
     from,
@@ -106,8 +110,8 @@ function tokenBar(
     opacity: 0.65,
     label: isLabelled ? `epoch ${epoch}` : "",
     labelColor: "var(--bg)",
-    tip: `${nodes[node]} had the token: epoch ${epoch}, hop ${sequence}\n` +
-      `${formatAt(from)} to ${formatAt(to)}`,
+    tooltip: `${nodes[node]} had the token: epoch ${epoch}, hop ${sequence}\n` +
+      `${formatTimestamp(from)} to ${formatTimestamp(to)}`,
   });
 }
 
@@ -130,7 +134,7 @@ function tokenMarks(
       symbol: "diamond",
       isFilled: true,
       color: "var(--fg)",
-      tip: `a token of epoch ${epoch} at ${nodes[node]}\n${formatAt(from)}`,
+      tooltip: `a token of epoch ${epoch} at ${nodes[node]}\n${formatTimestamp(from)}`,
     };
     const lastSeenMark: LaneMark = {
       lane,
@@ -139,7 +143,9 @@ function tokenMarks(
       symbol: "times",
       isFilled: false,
       color: "var(--fg)",
-      tip: `the token of epoch ${epoch} was last seen at ${nodes[node]}\nuntil ${formatAt(to)}`,
+      tooltip: `the token of epoch ${epoch} was last seen at ${nodes[node]}\nuntil ${
+        formatTimestamp(to)
+      }`,
     };
     return [...(isFirst ? [createdMark] : []), ...(isLast ? [lastSeenMark] : [])];
   });

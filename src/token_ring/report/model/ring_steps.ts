@@ -6,9 +6,9 @@ import {
   type LocatedViolation,
   locateViolations,
 } from "../../../report/model/lanes/violation_marks.ts";
-import { simulationSteps } from "../../../report/model/steps/fault_steps.ts";
+import { buildSimulationSteps } from "../../../report/model/steps/fault_steps.ts";
 import type { Step } from "../../../report/model/steps/step.ts";
-import type { LockRequest, RingReport, TokenVisit } from "../ring_report.ts";
+import type { LockRequestRecord, RingReport, TokenVisit } from "../ring_report.ts";
 
 /** Returns the steps in time order. */
 export function ringSteps(ring: RingReport): Step[] {
@@ -17,7 +17,7 @@ export function ringSteps(ring: RingReport): Step[] {
     ...tokenSteps(visits.items, visits.first > 0, nodes),
     ...requests.items.flatMap((request) => lockSteps(request, nodes)),
   ];
-  return simulationSteps(ring, protocolSteps, ringViolations(ring), nodes);
+  return buildSimulationSteps(ring, protocolSteps, ringViolations(ring), nodes);
 }
 
 /** Returns the violations that can be located on the timeline. */
@@ -57,7 +57,7 @@ function tokenSteps(
 
 /** Returns the steps of one lock request. */
 function lockSteps(
-  { node, requestedAt, grantedAt, endedAt, fence }: LockRequest,
+  { node, requestedAt, grantedAt, endedAt, fence }: LockRequestRecord,
   nodes: readonly string[],
 ): Step[] {
   const name = nodes[node]!;

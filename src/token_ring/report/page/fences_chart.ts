@@ -3,17 +3,20 @@
 import * as Plot from "@observablehq/plot";
 import { plural } from "../../../base/plural.ts";
 import {
-  formatAt,
   formatCount,
-  formatOptionalAt,
+  formatOptionalTimestamp,
   formatSpan,
+  formatTimestamp,
   processColor,
 } from "../../../report/model/formats.ts";
 import { dropOverlapping } from "../../../report/model/lanes/lane_items.ts";
 import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
 import { h } from "../../../report/page/elements.ts";
-import { processLegend, processSymbol } from "../../../report/page/simulated/process_shapes.ts";
-import type { LockRequest, RingReport } from "../ring_report.ts";
+import {
+  createProcessLegend,
+  processSymbol,
+} from "../../../report/page/simulated/process_shapes.ts";
+import type { LockRequestRecord, RingReport } from "../ring_report.ts";
 
 const HEIGHT = 240;
 const MARGIN = { left: 100, right: 14 } as const;
@@ -25,7 +28,7 @@ const EPOCH_LABEL_SPACING_PX = 14;
 const EPOCH_STEP = 1_000_000_000;
 
 /** A granted request. */
-interface Grant extends LockRequest {
+interface Grant extends LockRequestRecord {
   readonly grantedAt: number;
   readonly fence: number;
   /**
@@ -62,7 +65,7 @@ export function fencesChart(ring: RingReport): Chart {
     legend: fences.length === 0 ? null : h(
       "div",
       {},
-      processLegend(ring.nodes),
+      createProcessLegend(ring.nodes),
       h(
         "p",
         { class: "legend muted" },
@@ -131,7 +134,7 @@ function grantMarks(
       strokeWidth: ({ isViolation }: Grant) => isViolation ? 2.5 : 1,
       symbol: ({ node }: Grant) => processSymbol(node),
       title: ({ node, fence, grantedAt }) =>
-        `${nodes[node]}: fencing number ${formatCount(fence)}\n${formatAt(grantedAt)}`,
+        `${nodes[node]}: fencing number ${formatCount(fence)}\n${formatTimestamp(grantedAt)}`,
     }),
   ];
 }
@@ -174,10 +177,10 @@ function grantTable(grants: readonly Grant[], nodes: readonly string[]): HTMLEle
     grants.map(({ fence, node, requestedAt, grantedAt, endedAt }) => [
       formatCount(fence),
       nodes[node]!,
-      formatAt(requestedAt),
-      formatAt(grantedAt),
+      formatTimestamp(requestedAt),
+      formatTimestamp(grantedAt),
       formatSpan(grantedAt - requestedAt),
-      formatOptionalAt(endedAt),
+      formatOptionalTimestamp(endedAt),
     ]),
   );
 }

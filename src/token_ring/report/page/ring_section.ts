@@ -11,11 +11,14 @@ import type { Section } from "../../../report/page/section.ts";
 import { ICONS } from "../../../report/page/simulated/icons.ts";
 import {
   createLegend,
+  createViolationLinks,
   FAULT_LEGEND,
-  violationLinks,
 } from "../../../report/page/simulated/legend.ts";
-import { excerptNotes, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
-import { createTimeline, faultTable } from "../../../report/page/simulated/timeline.ts";
+import {
+  createExcerptNotes,
+  createRunVerdict,
+} from "../../../report/page/simulated/run_verdict.ts";
+import { createFaultTable, createTimeline } from "../../../report/page/simulated/timeline.ts";
 import { ringLanes } from "../model/ring_lanes.ts";
 import { ringSteps, ringViolations } from "../model/ring_steps.ts";
 import type { RingReport } from "../ring_report.ts";
@@ -35,8 +38,8 @@ export const ringSection: Section = ({ report }) => {
   return sectionElement(
     "ring",
     "Token ring",
-    ...runVerdict(ring.run, summary, violationLinks(ringViolations(ring), null, lanes)),
-    ...excerptNotes([
+    ...createRunVerdict(ring.run, summary, createViolationLinks(ringViolations(ring), null, lanes)),
+    ...createExcerptNotes([
       [ring.visits, "visits of the token"],
       [ring.requests, "requests for the lock"],
     ]),
@@ -66,7 +69,7 @@ function lanesChart(ring: RingReport, linkedCharts: readonly Chart[]) {
       { icon: ICONS.times, text: "token never seen again" },
       ...FAULT_LEGEND,
     ]),
-    table: () => faultTable(ring.faults, ring.nodes),
+    table: () => createFaultTable(ring.faults, ring.nodes),
   });
 }
 

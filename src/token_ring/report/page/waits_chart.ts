@@ -1,17 +1,20 @@
 /** A chart of how long lock requests waited. */
 
 import { plural } from "../../../base/plural.ts";
-import { formatAt, formatSpan } from "../../../report/model/formats.ts";
+import { formatSpan, formatTimestamp } from "../../../report/model/formats.ts";
 import { type Chart, dataTable } from "../../../report/page/chart.ts";
 import { h } from "../../../report/page/elements.ts";
-import { type Duration, durationsChart } from "../../../report/page/simulated/durations_chart.ts";
+import {
+  createDurationsChart,
+  type DurationPoint,
+} from "../../../report/page/simulated/durations_chart.ts";
 import { ICONS } from "../../../report/page/simulated/icons.ts";
 import { createLegend } from "../../../report/page/simulated/legend.ts";
-import { processLegend } from "../../../report/page/simulated/process_shapes.ts";
-import type { LockRequest, RingReport } from "../ring_report.ts";
+import { createProcessLegend } from "../../../report/page/simulated/process_shapes.ts";
+import type { LockRequestRecord, RingReport } from "../ring_report.ts";
 
 /** A request and its waiting time, whatever the outcome. */
-interface Wait extends LockRequest {
+interface Wait extends LockRequestRecord {
   readonly waitedMs: number;
 }
 
@@ -22,7 +25,7 @@ export function waitsChart({ nodes, requests, durationMs }: RingReport): Chart {
   }));
   const granted = waits.filter(({ grantedAt }) => grantedAt !== null);
   const medianWait = formatSpan(median(granted.map(({ waitedMs }) => waitedMs)));
-  return durationsChart({
+  return createDurationsChart({
     title: "Waiting time for the lock",
     durationMs,
     xLabel: "requested at, in seconds",
@@ -34,7 +37,7 @@ export function waitsChart({ nodes, requests, durationMs }: RingReport): Chart {
     legend: h(
       "div",
       {},
-      processLegend(nodes),
+      createProcessLegend(nodes),
       createLegend([
         { icon: ICONS.dot, text: "filled: got the lock" },
         { icon: ICONS.circle, text: "hollow: cancelled, or still waiting at the end" },
@@ -52,15 +55,15 @@ export function waitsChart({ nodes, requests, durationMs }: RingReport): Chart {
 function toDuration(
   { node, requestedAt, grantedAt, waitedMs }: Wait,
   nodes: readonly string[],
-): Duration {
+): DurationPoint {
   const isGranted = grantedAt !== null;
   return {
     at: requestedAt,
-    tookMs: waitedMs,
+    elapsedMs: waitedMs,
     shape: node,
     isFilled: isGranted,
-    tip: `${nodes[node]}: ${isGranted ? "got the lock" : "didn't get the lock"} after ` +
-      `${formatSpan(waitedMs)}\nrequested at ${formatAt(requestedAt)}`,
+    tooltip: `${nodes[node]}: ${isGranted ? "got the lock" : "didn't get the lock"} after ` +
+      `${formatSpan(waitedMs)}\nrequested at ${formatTimestamp(requestedAt)}`,
   };
 }
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import {
-  DESCRIPTION,
-  type Part,
-  whyForeign,
-  whyUnsafe,
+  describeIfForeign,
+  describeUnsafeSettings,
+  type StorePart,
+  STREAM_DESCRIPTION,
 } from "../../../../src/coordinator/host/replication/stream_config.ts";
 
 const COMMON = {
-  description: DESCRIPTION,
+  description: STREAM_DESCRIPTION,
   retention: "limits",
   max_consumers: -1,
   max_msgs: -1,
@@ -24,20 +24,20 @@ const COMMON = {
 };
 
 /** What the servers report for a new store of this group. */
-function settingsOf(group: string, part: Part) {
+function settingsOf(group: string, part: StorePart) {
   return part === "stream"
     ? { ...COMMON, subjects: [`mpcomm.${group}.entries`], allow_direct: true }
     : { ...COMMON, subjects: [`$KV.${group}.>`], max_msgs_per_subject: 1, allow_rollup_hdrs: true };
 }
 
-function check(part: Part, changes: object): string | null {
-  return whyUnsafe("g", part, { ...settingsOf("g", part), ...changes }, 3);
+function check(part: StorePart, changes: object): string | null {
+  return describeUnsafeSettings("g", part, { ...settingsOf("g", part), ...changes }, 3);
 }
 
-const BOTH: Part[] = ["stream", "bucket"];
+const BOTH: StorePart[] = ["stream", "bucket"];
 
 Deno.test("an unsafe setting of a stream or bucket is refused by name", () => {
-  const unsafe: [Part[], object][] = [
+  const unsafe: [StorePart[], object][] = [
     [BOTH, { retention: "interest" }],
     [BOTH, { retention: "workqueue" }],
     [BOTH, { max_age: 1e9 }],
@@ -98,17 +98,17 @@ Deno.test("settings that keep every message are accepted", () => {
 
 Deno.test("a stream belongs to a group only with its description and its subject", () => {
   for (const part of BOTH) {
-    assert.equal(whyForeign("KV_shop", part, settingsOf("KV_shop", part)), null);
+    assert.equal(describeIfForeign("KV_shop", part, settingsOf("KV_shop", part)), null);
     const own = settingsOf("shop", part);
-    assert.match(whyForeign("shop", part, { ...own, description: "" })!, /another program/);
-    assert.match(whyForeign("shop", part, { ...own, subjects: undefined })!, /the subject/);
+    assert.match(describeIfForeign("shop", part, { ...own, description: "" })!, /another program/);
+    assert.match(describeIfForeign("shop", part, { ...own, subjects: undefined })!, /the subject/);
   }
   assert.match(
-    whyForeign("KV_shop", "stream", settingsOf("shop", "bucket"))!,
+    describeIfForeign("KV_shop", "stream", settingsOf("shop", "bucket"))!,
     /as the bucket of the group shop/,
   );
   assert.match(
-    whyForeign("shop", "bucket", settingsOf("KV_shop", "stream"))!,
+    describeIfForeign("shop", "bucket", settingsOf("KV_shop", "stream"))!,
     /as the stream of the group KV_shop/,
   );
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { findFaults, requiredPaths } from "../../../../src/lab/cli/check/network_faults.ts";
 import { parseInventory } from "../../../../src/lab/cli/hosts/inventory_file.ts";
-import type { Outcome, Path } from "../../../../src/lab/protocol/messages.ts";
+import type { NetworkPath, PathOutcome } from "../../../../src/lab/protocol/messages.ts";
 
 const INVENTORY = await parseInventory(
   `ann@192.0.2.1 us manager,compare,peer
@@ -14,8 +14,8 @@ sydney ap peer address=192.0.2.4
 const { hosts } = INVENTORY;
 
 /** What is said if an outcome depends on `FROM>TO PORT/TRANSPORT`. */
-function said(outcomeOf: (path: string) => Outcome | undefined): string[] {
-  const name = ({ from, to, transport, address: { port } }: Path) =>
+function said(outcomeOf: (path: string) => PathOutcome | undefined): string[] {
+  const name = ({ from, to, transport, address: { port } }: NetworkPath) =>
     `${from}>${to} ${port}/${transport}`;
   const paths = requiredPaths(INVENTORY, hosts);
   const tried = paths.map((path) => [path, outcomeOf(name(path)) ?? "reached"] as const);

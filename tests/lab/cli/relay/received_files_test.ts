@@ -20,9 +20,9 @@ ioTest("requested files are written, replacing those of an older run", async () 
     await Deno.writeTextFile(`${out}/lamport/notes.txt`, "something that is longer\n");
     using files = new ReceivedFiles({ out, report, order: ["lamport"] });
     for (const name of ["lamport/0.jsonl", "lamport/run.json", "report"]) {
-      await files.begin(name);
+      await files.startFile(name);
       for (const part of ['{"a":', "1}\n"]) files.append(new TextEncoder().encode(part));
-      await files.end();
+      await files.finishFile();
     }
     assert.equal(files.failure, null);
     assert.deepEqual(await contents(`${out}/lamport`), {
@@ -59,13 +59,13 @@ ioTest("unrequested files are not written, and the first is named", async () => 
     for (const name of FOREIGN) {
       const wanted = { out: `${folder}/logs`, report: undefined, order: ["lamport"] };
       using files = new ReceivedFiles(wanted);
-      await files.begin(name);
+      await files.startFile(name);
       files.append(BYTES);
-      await files.end();
+      await files.finishFile();
       assert.match(files.failure!, /sent ".*", which wasn't requested$/, name);
     }
     using none = new ReceivedFiles({ out: undefined, report: undefined, order: ["lamport"] });
-    await none.begin("lamport/0.jsonl");
+    await none.startFile("lamport/0.jsonl");
     assert.notEqual(none.failure, null);
     assert.deepEqual(await contents(folder), {});
   });
@@ -77,9 +77,9 @@ ioTest("an unwritable report is named, and the logs still arrive", async () => {
     const report = `${folder}/no/report.html`;
     using files = new ReceivedFiles({ out, report, order: ["lamport"] });
     for (const name of ["report", "lamport/0.jsonl", "lamport/run.json"]) {
-      await files.begin(name);
+      await files.startFile(name);
       files.append(BYTES);
-      await files.end();
+      await files.finishFile();
     }
     assert.equal(files.failure, `Cannot write ${report}: no such file or folder`);
     assert.deepEqual(await contents(`${out}/lamport`), { "0.jsonl": "{}\n", "run.json": "{}\n" });
@@ -98,7 +98,7 @@ ioTest("logs and reports replace older ones only when they are complete", async 
         (path) => reported.push(path),
       );
       for (const name of ["lamport/0.jsonl", "report", "lamport/1.jsonl"]) {
-        await files.begin(name);
+        await files.startFile(name);
         files.append(BYTES);
         assert.equal((await contents(`${folder}/lamport`))[name.slice(8)], undefined);
       }
@@ -106,9 +106,9 @@ ioTest("logs and reports replace older ones only when they are complete", async 
     }
     assert.deepEqual([await contents(`${folder}/lamport`), reported], [{}, []]);
     using files = new ReceivedFiles({ out, report, order: [] }, (path) => reported.push(path));
-    await files.begin("report");
+    await files.startFile("report");
     files.append(BYTES);
-    await files.end();
+    await files.finishFile();
     assert.deepEqual([await Deno.readTextFile(report), reported], ["{}\n", [report]]);
   });
 });

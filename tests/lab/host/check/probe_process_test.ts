@@ -3,7 +3,7 @@ import { type ProbePlan, type ProbeTarget } from "../../../../src/lab/host/check
 import { runProbe } from "../../../../src/lab/host/check/probe_process.ts";
 import type { PathUpdate } from "../../../../src/lab/protocol/messages.ts";
 import { Authenticator } from "../../../../src/net/authenticator.ts";
-import { newSecret, sealFromLine } from "../../../../src/net/secret_file.ts";
+import { cipherFromSecretLine, newSecret } from "../../../../src/net/secret_file.ts";
 import { PeerHost } from "../../../../src/peer/host/peer_host.ts";
 import { freePort } from "../../../free_ports.ts";
 import { ioTest } from "../../../permissions.ts";
@@ -65,7 +65,7 @@ async function findAll(secret: string | null): Promise<void> {
   const complaints: string[] = [];
   const peer = await PeerHost.open({
     authenticator: new Authenticator(
-      secret === null ? null : sealFromLine(secret),
+      secret === null ? null : cipherFromSecretLine(secret),
       (line) => complaints.push(line),
     ),
     listen: { host: "0.0.0.0", port: 0 },
@@ -101,7 +101,7 @@ async function findAll(secret: string | null): Promise<void> {
     assert.deepEqual(await first.update(ends.length), ends);
     assert.deepEqual(await second.update(1), ["0 arrived"]);
   }
-  assert.deepEqual([peer.strays, complaints], [0, []]);
+  assert.deepEqual([peer.strayDatagrams, complaints], [0, []]);
   await peer.close();
   // They are free again at once.
   for (const port of ports) Deno.listen({ hostname: LOCAL, port }).close();

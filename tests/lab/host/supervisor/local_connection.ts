@@ -3,7 +3,7 @@ import { SshPorts } from "../../../../src/lab/host/ssh/ssh_ports.ts";
 /** A connection to this machine, in place of one through ssh. */
 export class LocalConnection {
   closeReason: string | null = null;
-  endsWithInput = false;
+  closesStdinOnKill = false;
   readonly #lost = Promise.withResolvers<string>();
   readonly #folder: string;
   readonly #children: Deno.ChildProcess[] = [];
@@ -40,5 +40,5 @@ export class LocalConnection {
 
   readonly ports = new SshPorts("", "");
   untilLost = () => this.#lost.promise;
-  failure = () => Promise.resolve(this.closeReason);
+  explainTransportError = () => Promise.resolve(this.closeReason);
 }

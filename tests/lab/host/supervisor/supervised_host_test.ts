@@ -86,7 +86,7 @@ ioTest(
       first.spawn = (script) => spawn(`PATH=${folder}/bin:$PATH\n${script}`);
       await host.createLauncher("sh", "192.0.2.1").prepare!();
       await host.close();
-      assert.equal(host.until, null, "it has ended");
+      assert.equal(host.orphanDeadline, null, "it has ended");
     });
   },
 );

@@ -3,16 +3,16 @@ import {
   type SupervisedConnection,
   SupervisedProcess,
 } from "../../../../src/lab/host/supervisor/supervised_process.ts";
-import { END_MARK } from "../../../../src/lab/host/supervisor/supervisor.ts";
-import { RELAY_MARK } from "../../../../src/net/relay_frames.ts";
+import { EXIT_PREFIX } from "../../../../src/lab/host/supervisor/supervisor.ts";
+import { RELAY_MARKER } from "../../../../src/net/relay_frames.ts";
 
 const PART_BYTES = 2 ** 20;
 const PARTS = 200;
 
 /** A connection over which a process sends many large parts, and ends. */
 function connection(): SupervisedConnection {
-  const mark = new TextEncoder().encode(`${RELAY_MARK}\n`);
-  const end = new TextEncoder().encode(`${END_MARK}0 ${PARTS * PART_BYTES}\n`);
+  const mark = new TextEncoder().encode(`${RELAY_MARKER}\n`);
+  const end = new TextEncoder().encode(`${EXIT_PREFIX}0 ${PARTS * PART_BYTES}\n`);
   const session = {
     stdin: new WritableStream<Uint8Array>(),
     stdout: ReadableStream.from((function* () {
@@ -27,7 +27,7 @@ function connection(): SupervisedConnection {
 
 Deno.test("output that was read doesn't stay in memory", async () => {
   const child = new SupervisedProcess(
-    { connection: () => Promise.resolve(connection()) },
+    { getConnection: () => Promise.resolve(connection()) },
     () => "",
   );
   const before = Deno.memoryUsage().external;

@@ -7,7 +7,7 @@ function joiner(id: number) {
 }
 
 Deno.test("the last views of joiners are bounded, and those that keep requesting stay tracked", () => {
-  const bootstrap = new Bootstrap({ isStatic: false, isStrict: true }, 0);
+  const bootstrap = new Bootstrap({ isStatic: false, preventsSplitBrain: true }, 0);
   const departed = joiner(1);
   const waiting = joiner(2);
   bootstrap.recordLastView(departed, 5);

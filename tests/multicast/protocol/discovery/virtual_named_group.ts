@@ -7,7 +7,7 @@ import { DueQueue } from "../../../../src/base/due_queue.ts";
 import type { Millis, Order } from "../../../../src/base/process.ts";
 import { Random } from "../../../../src/base/random.ts";
 import { GroupNetwork } from "../../../../src/multicast/host/group_network.ts";
-import type { Removal } from "../../../../src/multicast/protocol/discovery/group_status.ts";
+import type { RemovalResult } from "../../../../src/multicast/protocol/discovery/group_status.ts";
 import type { NamedGroup } from "../../../../src/multicast/protocol/discovery/named_group.ts";
 import type { Contact } from "../../../../src/multicast/protocol/discovery/named_group_events.ts";
 import type {
@@ -16,18 +16,18 @@ import type {
 } from "../../../../src/multicast/protocol/discovery/named_group_options.ts";
 import type { Member } from "../../../../src/multicast/protocol/views/view.ts";
 
-export const LIST = 1234;
+export const LIST_ID = 1234;
 
 /** More turns than this at one instant indicate a livelock. */
 const MAX_TURNS_PER_INSTANT = 1000;
 
 /** The network's treatment of one datagram: the delays of its copies. */
-export type Fate = (from: number, to: number, now: Millis, bytes: Uint8Array) => Millis[];
+export type NetworkModel = (from: number, to: number, now: Millis, bytes: Uint8Array) => Millis[];
 
 /** A process's group options. */
 type ProcessOptions = Pick<
   NamedGroupOptions,
-  "self" | "list" | "kind" | "fragmentBytes" | "random" | "order"
+  "self" | "listId" | "kind" | "fragmentBytes" | "random" | "order"
 >;
 
 /** One process, from its start to its exit. */
@@ -44,7 +44,7 @@ export class VirtualProcess<Group extends NamedGroup> {
 
   constructor(
     // deno-lint-ignore no-explicit-any
-    world: VirtualStanding<any>,
+    world: VirtualNamedGroupWorld<any>,
     self: Member,
     makeGroup: (options: ProcessOptions, network: NamedGroupOutbox, now: Millis) => Group,
   ) {
@@ -57,7 +57,7 @@ export class VirtualProcess<Group extends NamedGroup> {
     this.#network = network;
     const random = new Random([world.seed, self.id]);
     const { fragmentBytes } = network;
-    this.group = makeGroup({ self, list: LIST, kind, fragmentBytes, random, order }, {
+    this.group = makeGroup({ self, listId: LIST_ID, kind, fragmentBytes, random, order }, {
       open: (...channel) => network.open(...channel),
       close: (run) => network.close(run),
       sendViewMessage: (to, message) => network.sendViewMessage(to, message),
@@ -69,7 +69,7 @@ export class VirtualProcess<Group extends NamedGroup> {
   }
 
   get isActive(): boolean {
-    return !this.isDead && !this.isStopped && !this.group.left;
+    return !this.isDead && !this.isStopped && !this.group.hasLeft;
   }
 
   get malformed(): number {
@@ -84,7 +84,7 @@ export class VirtualProcess<Group extends NamedGroup> {
 export interface VirtualNamedGroupOptions {
   kind?: "static" | "open";
   seed?: number;
-  fate?: Fate;
+  networkModel?: NetworkModel;
   order?: Order;
   /** Names in the static list. */
   names?: string[];
@@ -95,19 +95,19 @@ export interface VirtualNamedGroupOptions {
 }
 
 /** Processes and the network between them. */
-export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
+export class VirtualNamedGroupWorld<Process extends VirtualProcess<NamedGroup>> {
   readonly kind: "static" | "open";
   readonly seed: number;
   readonly order: Order;
   readonly processes: Process[] = [];
-  readonly #make: (world: VirtualStanding<Process>, self: Member) => Process;
+  readonly #make: (world: VirtualNamedGroupWorld<Process>, self: Member) => Process;
   now: Millis = 0;
   datagrams = 0;
   /** The deaths that each member has been notified of. */
   readonly #notifiedDeaths = new Set<string>();
   readonly #isCut: (from: number, to: number) => boolean;
   #turnsThisInstant = 0;
-  #networkModel: Fate;
+  #networkModel: NetworkModel;
   readonly #hasLivenessConnections: boolean;
   readonly #arrivals = new DueQueue<{ readonly to: number; readonly bytes: Uint8Array }>();
   #ids: Random;
@@ -117,12 +117,12 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
 
   constructor(
     options: VirtualNamedGroupOptions,
-    make: (world: VirtualStanding<Process>, self: Member) => Process,
+    make: (world: VirtualNamedGroupWorld<Process>, self: Member) => Process,
   ) {
     const {
       kind = "static",
       seed = 1,
-      fate: networkModel = () => [1],
+      networkModel = () => [1],
       names = [],
       hasLivenessConnections = true,
     } = options;
@@ -180,14 +180,14 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
   }
 
   /** Does what `member remove` does at each process that can be reached, and returns their answers. */
-  remove(name: string, reached: readonly Process[] = this.processes): Removal[] {
+  remove(name: string, reached: readonly Process[] = this.processes): RemovalResult[] {
     return reached.filter(({ isActive }) => isActive).map(({ group }) =>
       group.remove(name, this.now)
     );
   }
 
   /** Replaces the network model. */
-  setFate(networkModel: Fate): void {
+  setNetworkModel(networkModel: NetworkModel): void {
     this.#networkModel = networkModel;
   }
 
@@ -210,7 +210,7 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
     for (;;) {
       for (const { group, isActive, contacts } of this.processes) {
         if (!isActive || group.deadline > this.now) continue;
-        if (group.isSeeking) group.setContacts(contacts ?? this.#contacts); // It polls the manager.
+        if (group.isSearching) group.setContacts(contacts ?? this.#contacts); // It polls the manager.
         group.tick(this.now);
       }
       if (condition()) return true;
@@ -239,7 +239,7 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
    * dead.
    */
   #notifyDeaths(): void {
-    const hasExited = ({ isDead, group: { left } }: Process) => isDead || left;
+    const hasExited = ({ isDead, group: { hasLeft } }: Process) => isDead || hasLeft;
     for (const { self, group, isActive } of this.processes) {
       if (!isActive) continue;
       const isVacant = (port: number) =>
@@ -263,7 +263,7 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
   }
 
   #nextTime(): Millis {
-    let next = this.#arrivals.nextDue;
+    let next = this.#arrivals.nextDueAt;
     for (const { group, isActive } of this.processes) {
       if (isActive) next = Math.min(next, group.deadline);
     }
@@ -272,7 +272,7 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
 
   #deliverArrivals(): void {
     const reached = new Set<Process>();
-    while (this.#arrivals.nextDue <= this.now) {
+    while (this.#arrivals.nextDueAt <= this.now) {
       const { to, bytes } = this.#arrivals.pop()!;
       // A port belongs to the process that was last started on it.
       const process = this.processes.findLast(({ self }) => self.port === to);

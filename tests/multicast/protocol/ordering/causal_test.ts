@@ -11,10 +11,10 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { ProcessId } from "../../../../src/base/process.ts";
 import { checkRun } from "../../../../src/multicast/checkers/check_run.ts";
-import { MAX_POSITIONS } from "../../../../src/multicast/protocol/frame.ts";
+import { MAX_POSITIONS_PER_SEGMENT } from "../../../../src/multicast/protocol/frame.ts";
 import { effort } from "../../../effort.ts";
-import { faulty, runLoad, runOf, VirtualGroup } from "../virtual_group.ts";
-import { LoneProcess, type Position, type Said } from "./lone_process.ts";
+import { faultyNetwork, runLoad, runOf, VirtualGroup } from "../virtual_group.ts";
+import { LoneProcess, type Position, type SegmentSpec } from "./lone_process.ts";
 
 // --- BSS, section 5: the protocol
 
@@ -23,7 +23,7 @@ Deno.test("BSS 5, rule 1: a message carries how much its sender has delivered of
   process.receive(0, "a", "b");
   process.receive(2, "c");
   process.multicast("d");
-  assert.deepEqual(process.said, [[[0, 2], [2, 1]], "d"]);
+  assert.deepEqual(process.sentSegments, [[[0, 2], [2, 1]], "d"]);
 });
 
 Deno.test("BSS 5, rule 2: a message waits for what its sender had delivered before it", () => {
@@ -52,7 +52,7 @@ Deno.test("BSS 5, rule 2: a process need not delay messages received from itself
   process.receive(1, [[2, 1]], "b");
   process.multicast("a");
   assert.deepEqual(process.delivered, ["0:a"], "though something is held back");
-  assert.deepEqual(process.said, ["a"], "and what is held back has not been delivered");
+  assert.deepEqual(process.sentSegments, ["a"], "and what is held back has not been delivered");
 });
 
 Deno.test("BSS 5, rule 2: a message that depends only on the receiver's own is delivered on arrival", () => {
@@ -86,8 +86,8 @@ Deno.test("BSS 5, safety: whatever arrives when, no effect comes before its caus
   let concurrent = 0;
   const runs = effort(20);
   for (let seed = 1; seed <= runs; seed++) {
-    const fate = faulty(seed, { delayMs: [1, 60], loss: 0.1, duplicate: 0.1 });
-    const group = new VirtualGroup({ size: 3 + seed % 4, order: "causal", fate });
+    const networkModel = faultyNetwork(seed, { delayMs: [1, 60], loss: 0.1, duplicate: 0.1 });
+    const group = new VirtualGroup({ size: 3 + seed % 4, order: "causal", networkModel });
     assert.ok(runLoad(group, { messages: 12, seed, intervalMs: [0, 30] }), `seed ${seed} is stuck`);
     const { verdicts } = checkRun(runOf(group));
     assert.equal(verdicts.causal.outcome, "holds", verdicts.causal.witness?.sentence);
@@ -131,21 +131,21 @@ Deno.test("BSS 5, liveness: what was multicast is delivered in the end, in whate
  */
 function recordStreams(
   multicasts: readonly (readonly [ProcessId, readonly ProcessId[]])[],
-): Said[][] {
+): SegmentSpec[][] {
   const group = [0, 1, 2, 3].map((p) => new LoneProcess("causal", p, 5));
   const receivedCounts = group.map(() => group.map(() => 0));
   for (const [i, [p, sources]] of multicasts.entries()) {
     const process = group[p]!;
     for (const q of sources) {
       if (q === p) continue;
-      const stream = group[q]!.said;
+      const stream = group[q]!.sentSegments;
       process.receive(q, ...stream.slice(receivedCounts[p]![q]!));
       receivedCounts[p]![q] = stream.length;
     }
     const causes = process.delivered.map((entry) => entry.split(":")[1]!.split("<")[0]);
     process.multicast(`m${i}<${causes.join(",")}`);
   }
-  return group.map(({ said }) => said);
+  return group.map(({ sentSegments }) => sentSegments);
 }
 
 // --- SK: only changed entries are sent
@@ -153,7 +153,7 @@ function recordStreams(
 Deno.test("SK: an unchanged clock is not sent", () => {
   const process = new LoneProcess("causal", 0, 3);
   process.multicast("a", "b");
-  assert.deepEqual(process.said, ["a", "b"]);
+  assert.deepEqual(process.sentSegments, ["a", "b"]);
 });
 
 Deno.test("SK: only the entries that changed since the last message are sent", () => {
@@ -163,7 +163,7 @@ Deno.test("SK: only the entries that changed since the last message are sent", (
   process.multicast("c");
   process.receive(2, "d", "e");
   process.multicast("f");
-  assert.deepEqual(process.said, [[[1, 1], [2, 1]], "c", [[2, 3]], "f"]);
+  assert.deepEqual(process.sentSegments, [[[1, 1], [2, 1]], "c", [[2, 3]], "f"]);
 });
 
 Deno.test("SK: a process's own entry is implied by its stream, and is never sent", () => {
@@ -171,7 +171,11 @@ Deno.test("SK: a process's own entry is implied by its stream, and is never sent
   process.multicast("a");
   process.receive(1, [[0, 1]], "b");
   process.multicast("c");
-  assert.deepEqual(process.said, ["a", [[1, 2]], "c"], "the position counts 1's clock, too");
+  assert.deepEqual(
+    process.sentSegments,
+    ["a", [[1, 2]], "c"],
+    "the position counts 1's clock, too",
+  );
 });
 
 Deno.test("SK: on FIFO links a clock applies to all later segments", () => {
@@ -184,15 +188,19 @@ Deno.test("SK: on FIFO links a clock applies to all later segments", () => {
 });
 
 Deno.test("SK: a clock of more entries than a segment holds takes several, and all are waited for", () => {
-  const size = 2 * MAX_POSITIONS + 3;
+  const size = 2 * MAX_POSITIONS_PER_SEGMENT + 3;
   const sender = new LoneProcess("causal", 0, size);
   for (let p = 1; p < size - 1; p++) sender.receive(p, `${p}`);
   sender.multicast("last");
-  const clocks = sender.said.slice(0, -1) as Position[][];
-  assert.deepEqual(clocks.map(({ length }) => length), [MAX_POSITIONS, MAX_POSITIONS, 1]);
+  const clocks = sender.sentSegments.slice(0, -1) as Position[][];
+  assert.deepEqual(clocks.map(({ length }) => length), [
+    MAX_POSITIONS_PER_SEGMENT,
+    MAX_POSITIONS_PER_SEGMENT,
+    1,
+  ]);
 
   const receiver = new LoneProcess("causal", size - 1, size);
-  receiver.receive(0, ...sender.said);
+  receiver.receive(0, ...sender.sentSegments);
   for (let p = size - 2; p > 0; p--) {
     assert.equal(receiver.delivered.some((entry) => entry === "0:last"), false, `${p} is missing`);
     receiver.receive(p, `${p}`);
@@ -217,5 +225,5 @@ Deno.test("alone, a process delivers what it multicasts, and no clock is ever se
   const process = new LoneProcess("causal", 0, 1);
   process.multicast("a", "b");
   assert.deepEqual(process.delivered, ["0:a", "0:b"]);
-  assert.deepEqual(process.said, ["a", "b"]);
+  assert.deepEqual(process.sentSegments, ["a", "b"]);
 });

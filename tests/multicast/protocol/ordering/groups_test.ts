@@ -5,11 +5,11 @@ import { ORDERS } from "../../../../src/base/process.ts";
 import { SEQUENCER } from "../../../../src/multicast/protocol/ordering/sequencer.ts";
 import {
   deliveries,
-  type Fate,
-  faulty,
-  PERFECT,
+  faultyNetwork,
+  type NetworkModel,
+  PERFECT_NETWORK,
   readyGroup,
-  runAndJudge,
+  runAndCheck,
   VirtualGroup,
 } from "../virtual_group.ts";
 
@@ -19,8 +19,13 @@ for (const order of RELIABLE) {
   Deno.test(`${order}: groups of one and two, one sender, and no message terminate`, () => {
     for (const size of [1, 2, 3]) {
       for (const senders of [[], [0], [size - 1]]) {
-        for (const fate of [PERFECT, faulty(size, { delayMs: [1, 20], loss: 0.2 })]) {
-          const group = runAndJudge({ size, order, fate }, {
+        for (
+          const networkModel of [
+            PERFECT_NETWORK,
+            faultyNetwork(size, { delayMs: [1, 20], loss: 0.2 }),
+          ]
+        ) {
+          const group = runAndCheck({ size, order, networkModel }, {
             messages: 7,
             senders,
           }, order);
@@ -31,16 +36,16 @@ for (const order of RELIABLE) {
   });
 
   Deno.test(`${order}: messages of many fragments arrive whole, on a network that loses a tenth`, () => {
-    const fate = faulty(3, { delayMs: [1, 30], loss: 0.1, duplicate: 0.1 });
+    const networkModel = faultyNetwork(3, { delayMs: [1, 30], loss: 0.1, duplicate: 0.1 });
     const payload = (sender: number, seq: number) => {
       const length = [0, 1, 1400, 10_000, 50_000][(sender + seq) % 5]!;
       return Uint8Array.from({ length }, (_, i) => i * 31 + sender + seq);
     };
-    runAndJudge({ size: 4, order, fate }, { messages: 10, payload }, order);
+    runAndCheck({ size: 4, order, networkModel }, { messages: 10, payload }, order);
   });
 
   Deno.test(`${order}: a burst far beyond the window is delivered by all processes`, () => {
-    const group = runAndJudge({ size: 3, order, fate: PERFECT }, {
+    const group = runAndCheck({ size: 3, order, networkModel: PERFECT_NETWORK }, {
       messages: 3000,
       intervalMs: [0, 0],
     }, order);
@@ -48,49 +53,49 @@ for (const order of RELIABLE) {
   });
 
   Deno.test(`${order}: a process that is paused for a while misses nothing`, () => {
-    const group = readyGroup({ size: 3, order, fate: PERFECT });
+    const group = readyGroup({ size: 3, order, networkModel: PERFECT_NETWORK });
     const [first, second, last] = group.members;
-    last!.paused = true;
+    last!.isPaused = true;
     for (const { process } of [first!, second!]) process.multicast(new Uint8Array(5), group.now);
     group.runUntil(() => false, 5000);
     // Only Lamport's order waits for all members.
     const count = order === "lamport" ? 0 : 2;
     assert.deepEqual(deliveries(group).map(({ length }) => length), [count, count, 0]);
     assert.deepEqual(first!.process.waitingFor, order === "lamport" ? [2] : []);
-    last!.paused = false;
+    last!.isPaused = false;
     assert.ok(group.runUntil(() => deliveries(group).every(({ length }) => length === 2), 5000));
   });
 }
 
 Deno.test("sequencer: while it is paused, no process delivers, and all report waiting for it", () => {
-  const group = readyGroup({ size: 3, order: "sequencer", fate: PERFECT });
-  group.members[SEQUENCER]!.paused = true;
+  const group = readyGroup({ size: 3, order: "sequencer", networkModel: PERFECT_NETWORK });
+  group.members[SEQUENCER]!.isPaused = true;
   for (const p of [1, 2]) group.members[p]!.process.multicast(new Uint8Array(5), group.now);
   group.runUntil(() => false, 5000);
   assert.deepEqual(deliveries(group), [[], [], []]);
   for (const p of [1, 2]) assert.deepEqual(group.members[p]!.process.waitingFor, [SEQUENCER]);
-  group.members[SEQUENCER]!.paused = false;
+  group.members[SEQUENCER]!.isPaused = false;
   assert.ok(group.runUntil(() => deliveries(group).every(({ length }) => length === 2), 5000));
   const [log, ...others] = deliveries(group);
   for (const other of others) assert.deepEqual(other, log);
 });
 
 Deno.test("sequencer: it keeps assigning positions after its own stop marker", () => {
-  const group = readyGroup({ size: 2, order: "sequencer", fate: PERFECT });
+  const group = readyGroup({ size: 2, order: "sequencer", networkModel: PERFECT_NETWORK });
   const [sequencer, other] = group.members;
   sequencer!.process.stop(group.now);
   group.runUntil(() => false, 1000);
   for (let i = 0; i < 5; i++) other!.process.multicast(new Uint8Array(5), group.now);
   other!.process.stop(group.now);
-  assert.ok(group.runUntil(() => group.members.every((m) => m.process.complete), 1000));
+  assert.ok(group.runUntil(() => group.members.every((m) => m.process.areAllFinished), 1000));
   assert.deepEqual(deliveries(group).map(({ length }) => length), [5, 5]);
 });
 
 Deno.test("causal: a process that is missing a cause reports its sender, and delivers other messages", () => {
   // The link from 0 to 2 is slow.
-  const fate: Fate = (from, to) => [from === 0 && to === 2 ? 2000 : 1];
-  const group = new VirtualGroup({ size: 4, order: "causal", fate });
-  assert.ok(group.runUntil(() => group.members.every((m) => m.process.ready), 10_000));
+  const networkModel: NetworkModel = (from, to) => [from === 0 && to === 2 ? 2000 : 1];
+  const group = new VirtualGroup({ size: 4, order: "causal", networkModel });
+  assert.ok(group.runUntil(() => group.members.every((m) => m.process.isReady), 10_000));
   const [, p1, p2, p3] = group.members;
   group.members[0]!.process.multicast(new Uint8Array(1), group.now);
   assert.ok(group.runUntil(() => p1!.delivered.length === 1, 100));

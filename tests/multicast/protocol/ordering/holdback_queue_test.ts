@@ -21,7 +21,7 @@ function push(queue: HoldbackQueue, held: HeldSegment): void {
 function take(queue: HoldbackQueue): HeldSegment | null {
   const sender = queue.head();
   if (sender === -1) return null;
-  const { seq, kind, payload } = queue.of(sender);
+  const { seq, kind, payload } = queue.queueOf(sender);
   const held = { sender, seq, time: queue.headTime(sender), kind, payload };
   queue.pop(sender);
   return held;
@@ -34,7 +34,7 @@ function held(sender: number, seq: number, time: number): HeldSegment {
 Deno.test("an empty queue has no head", () => {
   const queue = new HoldbackQueue(3, 64);
   assert.equal(queue.head(), -1);
-  assert.equal(queue.of(1).count, 0);
+  assert.equal(queue.queueOf(1).count, 0);
   assert.equal(queue.headTime(1), Infinity);
 });
 
@@ -60,22 +60,22 @@ Deno.test("a stream that was empty may restart at any number", () => {
   push(queue, held(1, 1, 3));
   assert.deepEqual(take(queue), held(1, 1, 3));
   push(queue, held(1, 2, 8));
-  assert.equal(queue.of(1).seq, 2);
+  assert.equal(queue.queueOf(1).seq, 2);
   assert.deepEqual(take(queue), held(1, 2, 8));
 });
 
 Deno.test("the limit applies to each process separately", () => {
   const queue = new HoldbackQueue(2, 128);
   for (let seq = 1; seq <= 128; seq++) {
-    assert.ok(queue.of(0).room > 0);
+    assert.ok(queue.queueOf(0).freeSlots > 0);
     push(queue, held(0, seq, seq));
   }
-  assert.equal(queue.of(0).room, 0);
-  assert.equal(queue.of(1).room, 128);
+  assert.equal(queue.queueOf(0).freeSlots, 0);
+  assert.equal(queue.queueOf(1).freeSlots, 128);
   queue.pop(0);
-  assert.equal(queue.of(0).room, 1);
+  assert.equal(queue.queueOf(0).freeSlots, 1);
   push(queue, held(0, 129, 129));
-  assert.equal(queue.of(0).count, 128);
+  assert.equal(queue.queueOf(0).count, 128);
 });
 
 Deno.test("a flush may add more segments than the limit", () => {
@@ -111,7 +111,7 @@ Deno.test("segments leave as if they had been sorted by time and process", () =>
         model.push(next);
       }
       for (let p = 0; p < SIZE; p++) {
-        assert.equal(queue.of(p).count, model.filter(({ sender }) => sender === p).length);
+        assert.equal(queue.queueOf(p).count, model.filter(({ sender }) => sender === p).length);
       }
     }
     while (model.length > 0) assert.deepEqual(take(queue), lowest());
@@ -125,7 +125,7 @@ Deno.test("segments come out in FIFO order, with all their fields", () => {
   const queue = new SegmentQueue(8);
   queue.push(1, 10, 0, payloadOf(1));
   queue.push(2, 20, 3, payloadOf(2));
-  assert.deepEqual([queue.count, queue.room, queue.seq, queue.lastSeq], [2, 6, 1, 2]);
+  assert.deepEqual([queue.count, queue.freeSlots, queue.seq, queue.lastSeq], [2, 6, 1, 2]);
   assert.deepEqual([queue.time, queue.kind, queue.payload], [10, 0, payloadOf(1)]);
   queue.pop();
   assert.deepEqual([queue.time, queue.kind, queue.payload], [20, 3, payloadOf(2)]);
@@ -166,7 +166,7 @@ Deno.test("a queue of any limit behaves like a list", () => {
               queue.pop();
               list.shift();
             }
-            assert.deepEqual([queue.count, queue.room], [list.length, limit - list.length]);
+            assert.deepEqual([queue.count, queue.freeSlots], [list.length, limit - list.length]);
             if (list.length === 0) continue;
             const head = list[0]!;
             assert.deepEqual([queue.seq, queue.lastSeq], [head, list.at(-1)]);

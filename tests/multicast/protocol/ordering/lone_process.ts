@@ -5,7 +5,10 @@
 import assert from "node:assert/strict";
 import type { Order, ProcessId } from "../../../../src/base/process.ts";
 import { AckMatrix } from "../../../../src/multicast/protocol/ack_matrix.ts";
-import { MAX_POSITIONS, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
+import {
+  MAX_POSITIONS_PER_SEGMENT,
+  SegmentKind,
+} from "../../../../src/multicast/protocol/frame.ts";
 import { makeOrdering } from "../../../../src/multicast/protocol/ordering/make_ordering.ts";
 import type {
   Ordering,
@@ -25,14 +28,14 @@ export type Position = readonly [process: ProcessId, seq: number];
 /**
  * A segment in shorthand: a string is a one-fragment message, and positions are an order segment.
  */
-export type Said = string | readonly Position[];
+export type SegmentSpec = string | readonly Position[];
 
 /** One process of a group whose other members don't exist. */
 export class LoneProcess implements SegmentSink {
   readonly isBudgetSpent = false;
   readonly ordering: Ordering;
   /** The segments that this process has multicast, in order. */
-  readonly said: Said[] = [];
+  readonly sentSegments: SegmentSpec[] = [];
   /** The deliveries: `1:a` is the text `a` from process 1. */
   readonly delivered: string[] = [];
   readonly #self: ProcessId;
@@ -40,19 +43,19 @@ export class LoneProcess implements SegmentSink {
   readonly #lastReceivedSeqs: number[];
 
   /** @param limit The maximum number of held-back segments per sender. */
-  constructor(order: Order, self: ProcessId, size: number, limit = 64) {
+  constructor(order: Order, self: ProcessId, size: number, holdbackLimit = 64) {
     const ackMatrix = new AckMatrix(self, size);
     const transport = new RecordingTransport(self, size, ackMatrix, NULL_OUTBOX);
-    transport.said = this.said;
+    transport.sentSegments = this.sentSegments;
     this.#self = self;
     this.#lastReceivedSeqs = new Array(size).fill(0);
     this.ordering = makeOrdering(order, {
       self,
       size,
-      limit,
-      positionLimit: MAX_POSITIONS,
+      holdbackLimit,
+      positionLimit: MAX_POSITIONS_PER_SEGMENT,
       hasViewChanges: false,
-      time: 0,
+      initialTime: 0,
       ackMatrix,
       transport,
       sink: this,
@@ -71,13 +74,13 @@ export class LoneProcess implements SegmentSink {
   }
 
   /** Receives the next segments of `sender`, in one turn. */
-  receive(sender: ProcessId, ...segments: Said[]): void {
-    this.take(sender, ...segments);
+  receive(sender: ProcessId, ...segments: SegmentSpec[]): void {
+    this.accept(sender, ...segments);
     this.ordering.advance();
   }
 
   /** Like `receive`, but doesn't end the turn. */
-  take(sender: ProcessId, ...segments: Said[]): void {
+  accept(sender: ProcessId, ...segments: SegmentSpec[]): void {
     for (const segment of segments) {
       assert.ok(this.ordering.hasRoom(sender), `there is room for a segment of ${sender}`);
       const isText = typeof segment === "string";
@@ -98,11 +101,11 @@ export class LoneProcess implements SegmentSink {
 
 /** The real transport, which also records the segments that it multicasts. */
 class RecordingTransport extends ReliableMulticast {
-  said: Said[] = [];
+  sentSegments: SegmentSpec[] = [];
 
   override multicast(time: number, kind: number, payload: Uint8Array): number {
     assert.equal(time, 0, "an order without a clock stamps nothing");
-    this.said.push(kind === SegmentKind.order ? positionsOf(payload) : decode(payload));
+    this.sentSegments.push(kind === SegmentKind.order ? positionsOf(payload) : decode(payload));
     return super.multicast(time, kind, payload);
   }
 }

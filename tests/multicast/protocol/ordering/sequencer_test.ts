@@ -10,14 +10,14 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { MAX_POSITIONS } from "../../../../src/multicast/protocol/frame.ts";
+import { MAX_POSITIONS_PER_SEGMENT } from "../../../../src/multicast/protocol/frame.ts";
 import { SEQUENCER } from "../../../../src/multicast/protocol/ordering/sequencer.ts";
-import { LoneProcess, type Position, type Said } from "./lone_process.ts";
+import { LoneProcess, type Position, type SegmentSpec } from "./lone_process.ts";
 
 Deno.test("BB: a sender multicasts its message, and the sequencer multicasts only its position", () => {
   const sequencer = new LoneProcess("sequencer", SEQUENCER, 3);
   sequencer.receive(1, "a");
-  assert.deepEqual(sequencer.said, [[[1, 1]]]);
+  assert.deepEqual(sequencer.sentSegments, [[[1, 1]]]);
   assert.deepEqual(sequencer.delivered, ["1:a"]);
 });
 
@@ -25,7 +25,7 @@ Deno.test("BB: no process delivers a message before its position, not even its o
   const process = new LoneProcess("sequencer", 1, 3);
   process.multicast("a");
   process.receive(2, "b");
-  assert.deepEqual(process.said, ["a"]);
+  assert.deepEqual(process.sentSegments, ["a"]);
   assert.deepEqual(process.delivered, []);
   assert.deepEqual(process.awaited, [SEQUENCER]);
   process.receive(SEQUENCER, [[2, 1]], [[1, 1]]);
@@ -38,12 +38,12 @@ Deno.test("BB: the sequencer's own messages are ordered by its stream alone", ()
   sequencer.multicast("a");
   sequencer.receive(1, "b");
   sequencer.multicast("c");
-  assert.deepEqual(sequencer.said, ["a", [[1, 1]], "c"]);
+  assert.deepEqual(sequencer.sentSegments, ["a", [[1, 1]], "c"]);
   assert.deepEqual(sequencer.delivered, ["0:a", "1:b", "0:c"]);
 
   const process = new LoneProcess("sequencer", 2, 3);
   process.receive(1, "b");
-  process.receive(SEQUENCER, ...sequencer.said);
+  process.receive(SEQUENCER, ...sequencer.sentSegments);
   assert.deepEqual(process.delivered, sequencer.delivered);
 });
 
@@ -77,29 +77,29 @@ Deno.test("BB: a position names segments by number, so a duplicate changes nothi
 
 Deno.test("BSS 6.2: one order segment sequences all messages of a turn", () => {
   const sequencer = new LoneProcess("sequencer", SEQUENCER, 4);
-  sequencer.take(2, "a", "b");
-  sequencer.take(1, "c");
-  sequencer.take(2, "d");
+  sequencer.accept(2, "a", "b");
+  sequencer.accept(1, "c");
+  sequencer.accept(2, "d");
   assert.deepEqual(sequencer.delivered, [], "positions are assigned at the end of the turn");
   sequencer.ordering.advance();
-  assert.deepEqual(sequencer.said, [[[1, 1], [2, 3]]]);
+  assert.deepEqual(sequencer.sentSegments, [[[1, 1], [2, 3]]]);
   assert.deepEqual(sequencer.delivered, ["1:c", "2:a", "2:b", "2:d"]);
   sequencer.ordering.advance();
-  assert.equal(sequencer.said.length, 1, "nothing is sent without new segments");
+  assert.equal(sequencer.sentSegments.length, 1, "nothing is sent without new segments");
 });
 
 Deno.test("BSS 6.2: positions for more processes than a segment holds take several segments", () => {
-  const size = MAX_POSITIONS + 3;
+  const size = MAX_POSITIONS_PER_SEGMENT + 3;
   const sequencer = new LoneProcess("sequencer", SEQUENCER, size);
   const process = new LoneProcess("sequencer", 1, size);
-  for (let p = size - 1; p > 0; p--) sequencer.take(p, `${p}`);
+  for (let p = size - 1; p > 0; p--) sequencer.accept(p, `${p}`);
   sequencer.ordering.advance();
-  const sizes = (sequencer.said as Position[][]).map(({ length }) => length);
-  assert.deepEqual(sizes, [MAX_POSITIONS, size - 1 - MAX_POSITIONS]);
+  const sizes = (sequencer.sentSegments as Position[][]).map(({ length }) => length);
+  assert.deepEqual(sizes, [MAX_POSITIONS_PER_SEGMENT, size - 1 - MAX_POSITIONS_PER_SEGMENT]);
 
   process.multicast("1");
-  for (let p = size - 1; p > 1; p--) process.take(p, `${p}`);
-  process.receive(SEQUENCER, ...sequencer.said);
+  for (let p = size - 1; p > 1; p--) process.accept(p, `${p}`);
+  process.receive(SEQUENCER, ...sequencer.sentSegments);
   assert.deepEqual(process.delivered, sequencer.delivered);
 });
 
@@ -112,13 +112,13 @@ Deno.test("all processes deliver in the sequencer's order, whatever the order of
     fc.infiniteStream(fc.nat()),
     (events, choices) => {
       const sequencer = new LoneProcess("sequencer", SEQUENCER, SIZE);
-      const streams: Said[][] = [sequencer.said, [], [], []];
+      const streams: SegmentSpec[][] = [sequencer.sentSegments, [], [], []];
       const process = new LoneProcess("sequencer", SELF, SIZE);
       for (const [i, [p, isEndOfTurn]] of events.entries()) {
         if (p === SEQUENCER) sequencer.ordering.multicast(0, new TextEncoder().encode(`m${i}`));
         else streams[p]!.push(`m${i}`);
         if (p === SELF) process.multicast(`m${i}`);
-        if (p !== SEQUENCER) sequencer.take(p, `m${i}`);
+        if (p !== SEQUENCER) sequencer.accept(p, `m${i}`);
         if (isEndOfTurn) sequencer.ordering.advance();
       }
       sequencer.ordering.advance();
@@ -144,19 +144,19 @@ Deno.test("all processes deliver in the sequencer's order, whatever the order of
 
 Deno.test("a process with too many unsequenced messages must wait before it multicasts more", () => {
   const process = new LoneProcess("sequencer", 1, 2, 8);
-  assert.ok(process.ordering.writable);
+  assert.ok(process.ordering.isWritable);
   process.multicast("a", "b", "c", "d");
-  assert.equal(process.ordering.writable, false, "half is kept for the fragments of one message");
-  assert.equal(process.ordering.room, 4);
+  assert.equal(process.ordering.isWritable, false, "half is kept for the fragments of one message");
+  assert.equal(process.ordering.freeSlots, 4);
   process.receive(SEQUENCER, [[1, 1]]);
-  assert.ok(process.ordering.writable);
+  assert.ok(process.ordering.isWritable);
 });
 
 Deno.test("the sequencer never waits for a position, and multicasts as fast as the transport allows", () => {
   const sequencer = new LoneProcess("sequencer", SEQUENCER, 2, 8);
   for (let i = 0; i < 100; i++) sequencer.multicast("a");
   assert.equal(sequencer.delivered.length, 100);
-  assert.ok(sequencer.ordering.writable);
+  assert.ok(sequencer.ordering.isWritable);
 });
 
 Deno.test("the hold-back queue is bounded per sender, and the next segment always has room", () => {
@@ -176,6 +176,6 @@ Deno.test("alone, the sequencer delivers immediately and sends no order segments
   const process = new LoneProcess("sequencer", SEQUENCER, 1);
   process.multicast("a");
   assert.deepEqual(process.delivered, ["0:a"]);
-  assert.deepEqual(process.said, ["a"]);
+  assert.deepEqual(process.sentSegments, ["a"]);
   assert.deepEqual(process.awaited, []);
 });

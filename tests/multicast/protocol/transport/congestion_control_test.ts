@@ -11,7 +11,7 @@ class Path {
   /** The data in flight: total bytes, and when they arrive and are acknowledged. */
   #inFlight: { total: number; at: number }[] = [];
   #freeAt = 0;
-  #hellos: { at: number; ms: number; thereMs: number }[] = [];
+  #hellos: { at: number; ms: number; oneWayMs: number }[] = [];
 
   constructor(
     readonly roundTripMs: number,
@@ -32,10 +32,10 @@ class Path {
     for (const end = this.now + ms; this.now < end; this.now++) {
       if (this.window.startSample(this.#sent, this.now)) {
         const ms = this.roundTripMs + this.queueMs;
-        this.#hellos.push({ at: this.now + ms, ms, thereMs: this.queueMs });
+        this.#hellos.push({ at: this.now + ms, ms, oneWayMs: this.queueMs });
       }
       while (this.#hellos.length > 0 && this.#hellos[0]!.at <= this.now) {
-        const { ms, thereMs: oneWayMs, at } = this.#hellos.shift()!;
+        const { ms, oneWayMs, at } = this.#hellos.shift()!;
         this.window.sample(ms + this.now - at, oneWayMs, this.#sent, this.now);
       }
       while (this.#sent - this.window.arrivedBytes < this.window.bytes) this.#send(lostRate);

@@ -16,7 +16,7 @@ function receiveDatagram(
 ): void {
   const frame = Object.assign(
     new Frame(2),
-    { kind, from: 1, firstSeq: 1, datagrams: 1 } satisfies Partial<Frame>,
+    { kind, from: 1, firstSeq: 1, recoveredDatagramCount: 1 } satisfies Partial<Frame>,
   );
   frame.push(0, 0, new Uint8Array(1));
   reporter.add(frame, { isMissing: () => isMissing });
@@ -30,9 +30,9 @@ function reports(nth: number, roundTripMs = FAR_MS): [number, number][] {
   const sentReports: [number, number][] = [];
   let now = 0;
   const reporter = new LossReporter(0, 2, {
-    send(to: number, { kind, lostRate }: Frame) {
-      assert.deepEqual([to, kind], [1, FrameKind.lost]);
-      sentReports.push([now, lostRate]);
+    send(to: number, { kind, lossRate }: Frame) {
+      assert.deepEqual([to, kind], [1, FrameKind.lossReport]);
+      sentReports.push([now, lossRate]);
     },
     multicast: () => assert.fail(),
   });
@@ -64,12 +64,13 @@ Deno.test("a higher loss rate adds parities to a stripe, but never more than it 
 /** Returns which parities are sent and when, if a datagram is sent every `everyMs`. */
 function parities(
   everyMs: number,
-  { lastsMs: durationMs = 200, reportedAt = 0 } = {},
+  { durationMs: durationMs = 200, reportedAt = 0 } = {},
 ): string[] {
   const sentParities: string[] = [];
   let now = 0;
   const fec = new FecSender(0, 3, {
-    send: (to: number, { parity }: Frame) => sentParities.push(`${parity} to ${to} at ${now}`),
+    send: (to: number, { parityIndex }: Frame) =>
+      sentParities.push(`${parityIndex} to ${to} at ${now}`),
     multicast: () => assert.fail(),
   });
   for (; now < durationMs; now++) {
@@ -85,9 +86,9 @@ function parities(
 
 Deno.test("a stripe's parities are sent among the next stripe's datagrams, to the lossy receivers", () => {
   // Four datagrams in a fifth of the round trip.
-  assert.deepEqual(parities(5, { lastsMs: 45 }), ["0 to 2 at 20", "1 to 2 at 30"]);
+  assert.deepEqual(parities(5, { durationMs: 45 }), ["0 to 2 at 20", "1 to 2 at 30"]);
   // Twenty datagrams complete a stripe before that time is over.
-  assert.deepEqual(parities(1, { lastsMs: 36 }), [
+  assert.deepEqual(parities(1, { durationMs: 36 }), [
     "0 to 2 at 19",
     "1 to 2 at 24",
     "2 to 2 at 29",
@@ -97,7 +98,7 @@ Deno.test("a stripe's parities are sent among the next stripe's datagrams, to th
 
 Deno.test("no parities are sent after a long time without losses", () => {
   assert.deepEqual(parities(5, { reportedAt: Infinity }), []);
-  assert.match(parities(5, { lastsMs: 4000 }).at(-1)!, / at 19\d\d$/);
+  assert.match(parities(5, { durationMs: 4000 }).at(-1)!, / at 19\d\d$/);
 });
 
 Deno.test("one loss isn't reported forever, and reports stop when the traffic does", () => {

@@ -13,12 +13,12 @@ function simulate(waitMs: number, rates: readonly number[], ms = 2000): number[]
   let answerAt = Infinity;
   let now = 0;
   const limiter = new ReceiveRateLimiter(SELF, rates.length, {
-    send(to: number, { kind, probed }: Frame) {
-      assert.deepEqual([to, kind, probed], [SELF, FrameKind.size, SELF]);
+    send(to: number, { kind, probeTarget }: Frame) {
+      assert.deepEqual([to, kind, probeTarget], [SELF, FrameKind.mtuProbe, SELF]);
       answerAt = now + 2 * waitMs;
     },
     multicast({ kind, bytesPerSecond }: Frame) {
-      assert.equal(kind, FrameKind.pace);
+      assert.equal(kind, FrameKind.rateLimit);
       advertised.push(bytesPerSecond / 1000);
     },
   });

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { Frame } from "../../../../src/multicast/protocol/frame.ts";
 import { GROUP_LIMITS } from "../../../../src/multicast/protocol/limits.ts";
 import { OutgoingStream } from "../../../../src/multicast/protocol/transport/outgoing_stream.ts";
-import { DatagramWriter, headerBytes } from "../../../../src/multicast/wire/datagram_writer.ts";
+import { DatagramWriter, maxHeaderBytes } from "../../../../src/multicast/wire/datagram_writer.ts";
 
 const DATAGRAM_BYTES = 1232;
-const FRAGMENT_BYTES = DATAGRAM_BYTES - headerBytes(3);
+const FRAGMENT_BYTES = DATAGRAM_BYTES - maxHeaderBytes(3);
 const MESSAGE = new Uint8Array(1000);
 
 function stream() {
@@ -15,7 +15,7 @@ function stream() {
 /** Fragments messages as a group does, while the stream is writable. Returns their number. */
 function multicast(outgoing: OutgoingStream, maxCount = Infinity): number {
   let count = 0;
-  for (; count < maxCount && outgoing.writable; count++) {
+  for (; count < maxCount && outgoing.isWritable; count++) {
     for (let remainingBytes = MESSAGE.length; remainingBytes > 0;) {
       const bytes = outgoing.nextFragmentBytes(remainingBytes);
       outgoing.push(0, bytes < remainingBytes ? 1 : 0, MESSAGE.subarray(0, bytes));
@@ -27,10 +27,10 @@ function multicast(outgoing: OutgoingStream, maxCount = Infinity): number {
 
 /** Sends the next segments, and returns the sizes of their datagrams. */
 function sendDatagrams(outgoing: OutgoingStream, maxBytes: number): number[] {
-  const first = outgoing.transmitted + 1;
-  const last = outgoing.transmitted + outgoing.takeSendable(0);
+  const first = outgoing.lastSentSeq + 1;
+  const last = outgoing.lastSentSeq + outgoing.takeSendable(0);
   const frame = new Frame(3);
-  outgoing.fill(frame, first, last, Infinity);
+  outgoing.fillFrame(frame, first, last, Infinity);
   const sizes: number[] = [];
   new DatagramWriter(1, maxBytes).write(frame, ({ length }) => sizes.push(length));
   return sizes;

@@ -4,7 +4,7 @@ import { type Frame, FrameKind, SegmentKind } from "../../../../src/multicast/pr
 import { GROUP_LIMITS } from "../../../../src/multicast/protocol/limits.ts";
 import { ReliableMulticast } from "../../../../src/multicast/protocol/transport/reliable_multicast.ts";
 import { simulateOrder } from "../../../../src/multicast/simulator/order_simulation.ts";
-import { TRACKS } from "../../../../src/multicast/simulator/order_tracks.ts";
+import { COST_SCENARIOS } from "../../../../src/multicast/simulator/order_tracks.ts";
 import { dataFrame } from "../../wire/datagram_fixture.ts";
 
 const HANDLER = { hasRoom: () => true, accept() {} };
@@ -14,13 +14,13 @@ function member({ roundTripMs = 40, hasParities = false } = {}) {
   const requests: number[] = [];
   const segments: [at: number, first: number, count: number][] = [];
   let now = 0;
-  const record = ({ kind, gaps, firstSeq, times }: Frame) => {
+  const record = ({ kind, gaps, firstSeq, timestamps }: Frame) => {
     if (kind !== FrameKind.data) return;
     if (gaps.length > 0) requests.push(now);
-    if (times.length > 0) segments.push([now, firstSeq, times.length]);
+    if (timestamps.length > 0) segments.push([now, firstSeq, timestamps.length]);
   };
   const outbox = { send: (_to: number, frame: Frame) => record(frame), multicast: record };
-  const paths = { fragmentBytes: 1200, largerDatagrams: hasParities ? [1452] : [] };
+  const paths = { fragmentBytes: 1200, largerDatagramSizes: hasParities ? [1452] : [] };
   const link = new ReliableMulticast(
     0,
     2,
@@ -121,8 +121,9 @@ for (
 Deno.test("with 10 % loss and no parities, 90 % of a dense stream is delivered in 6 round trips", () => {
   const tails = Array.from(
     { length: 15 },
-    (_, seed) => simulateOrder({ ...TRACKS.dense, seed, order: "lamport" }).costs["dense-tail"]!,
+    (_, seed) =>
+      simulateOrder({ ...COST_SCENARIOS.dense, seed, order: "lamport" }).costs["dense-tail"]!,
   );
   const median = tails.sort((a, b) => a - b)[7]!;
-  assert.ok(median < 6 * 2 * TRACKS.dense.faults.delayMeanMs, `${median} virtual ms`);
+  assert.ok(median < 6 * 2 * COST_SCENARIOS.dense.faults.delayMeanMs, `${median} virtual ms`);
 });

@@ -25,11 +25,11 @@ class Link {
     const limits = { ...GROUP_LIMITS, reorderLimit };
     const record = (frame: Frame) => {
       const copy = new Frame(2);
-      const { flags, sent, clock, firstSeq } = frame;
-      Object.assign(copy, { flags, sent, clock, firstSeq } satisfies Partial<Frame>);
+      const { flags, lastSentSeq, clock, firstSeq } = frame;
+      Object.assign(copy, { flags, lastSentSeq, clock, firstSeq } satisfies Partial<Frame>);
       copy.acks.set(frame.acks);
       copy.gaps.push(...frame.gaps);
-      copy.times.push(...frame.times);
+      copy.timestamps.push(...frame.timestamps);
       copy.payloads.push(...frame.payloads);
       this.sent.push(copy);
     };
@@ -63,11 +63,14 @@ class Link {
 
   /** The last segment that process 0 has sent. */
   get transmitted(): number {
-    return Math.max(0, ...this.sent.map(({ firstSeq, times }) => firstSeq - 1 + times.length));
+    return Math.max(
+      0,
+      ...this.sent.map(({ firstSeq, timestamps }) => firstSeq - 1 + timestamps.length),
+    );
   }
 
   get writable(): boolean {
-    return this.#multicast.writable;
+    return this.#multicast.isWritable;
   }
 
   get timeoutMs(): number {
@@ -207,14 +210,14 @@ Deno.test("no frame announces a segment that waits for the window", () => {
     link.acknowledge(++now, acknowledged);
   }
   let transmitted = 0;
-  for (const { firstSeq, times, sent, clock } of link.sent) {
-    transmitted = Math.max(transmitted, firstSeq - 1 + times.length);
-    assert.equal(sent, transmitted);
+  for (const { firstSeq, timestamps, lastSentSeq, clock } of link.sent) {
+    transmitted = Math.max(transmitted, firstSeq - 1 + timestamps.length);
+    assert.equal(lastSentSeq, transmitted);
     // The timestamps are 10, 20...: every later segment's is above the announced clock.
     assert.equal(clock, transmitted < 20 ? 10 * (transmitted + 1) - 1 : 200);
   }
   assert.equal(transmitted, 20);
-  assert.ok(link.sent[0]!.sent < 20, "the window held some of them back");
+  assert.ok(link.sent[0]!.lastSentSeq < 20, "the window held some of them back");
 });
 
 Deno.test("the bytes in flight fit into the window, and acknowledgements open it", () => {
@@ -268,9 +271,9 @@ Deno.test("a member that acknowledges nothing gets its first missing segments, w
   }
   const pauses = times.slice(1).map((time, i) => time - times[i]!);
   assert.deepEqual(pauses, [200, 400, 800, 1000, 1000, 1000]);
-  for (const { firstSeq, times, flags } of link.sent.slice(1)) {
+  for (const { firstSeq, timestamps, flags } of link.sent.slice(1)) {
     assert.deepEqual([firstSeq, flags], [1, FrameFlag.replyRequested]);
-    assert.ok(times.length <= 2, "the reply will report the other gaps");
+    assert.ok(timestamps.length <= 2, "the reply will report the other gaps");
   }
 });
 
@@ -280,16 +283,18 @@ Deno.test("requested segments are retransmitted immediately, and no others", () 
   link.tick(0);
   link.acknowledge(5, 2, [1, 3, 6, 6, 9, 40]);
   link.tick(5);
-  const retransmitted = link.sent.slice(1).map(({ firstSeq, times }) => [firstSeq, times.length]);
+  const retransmitted = link.sent.slice(1).map((
+    { firstSeq, timestamps },
+  ) => [firstSeq, timestamps.length]);
   assert.deepEqual(retransmitted, [[3, 1], [6, 1], [9, 1]]);
 });
 
 Deno.test("each lost datagram of a burst is counted", () => {
-  const consumer = { hasRoom: () => true, take() {} };
+  const consumer = { hasRoom: () => true, accept() {} };
   const incoming = new IncomingStream(GROUP_LIMITS, new RttEstimator(), consumer);
   for (let seq = 1; seq < 10; seq += 2) {
     incoming.receive(seq, 0, 0, new Uint8Array(1), 0);
-    incoming.noteExists(10, 0);
+    incoming.recordHighestSeq(10, 0);
   }
   assert.equal(incoming.collectNacks(1000, []), 5);
 });

@@ -91,27 +91,27 @@ Deno.test("on a path slower than a second, failed attempts double the timeout on
 });
 
 Deno.test("the initial reordering window is a sixteenth of the round trip, and at least 1 ms", () => {
-  assert.equal(measured(0.4).reorderingMs, 1);
-  assert.equal(measured(80).reorderingMs, 5);
-  assert.equal(new RttEstimator().reorderingMs, 1, "nothing is known: ask soon");
+  assert.equal(measured(0.4).reorderingWindowMs, 1);
+  assert.equal(measured(80).reorderingWindowMs, 5);
+  assert.equal(new RttEstimator().reorderingWindowMs, 1, "nothing is known: ask soon");
 });
 
 Deno.test("after reordering, the window is slightly above the observed delay", () => {
   const roundTrip = measured(80);
   roundTrip.onGapFilled(12, false, 1000);
-  assert.equal(roundTrip.reorderingMs, 15);
+  assert.equal(roundTrip.reorderingWindowMs, 15);
   roundTrip.onGapFilled(2, false, 1100);
-  assert.equal(roundTrip.reorderingMs, 15, "it may happen again");
+  assert.equal(roundTrip.reorderingWindowMs, 15, "it may happen again");
   roundTrip.onGapFilled(500, false, 1200);
-  assert.equal(roundTrip.reorderingMs, 20, "a quarter of a round trip");
+  assert.equal(roundTrip.reorderingWindowMs, 20, "a quarter of a round trip");
   for (let now = 1300; now <= 2000; now += 100) roundTrip.onGapFilled(500, true, now);
-  assert.equal(roundTrip.reorderingMs, 80, "a round trip, if less was too short");
+  assert.equal(roundTrip.reorderingWindowMs, 80, "a round trip, if less was too short");
 });
 
 Deno.test("the reordering window shrinks again when gaps keep being losses", () => {
   const roundTrip = measured(80);
   for (let now = 0; now <= 30_000; now += 1000) roundTrip.onGapFilled(0, false, now);
-  assert.equal(roundTrip.reorderingMs, 1);
+  assert.equal(roundTrip.reorderingWindowMs, 1);
 });
 
 Deno.test("after a timeout, the first timeout stays doubled until a measurement (Karn, Partridge)", () => {

@@ -2,33 +2,33 @@ import assert from "node:assert/strict";
 import { World } from "./members_world.ts";
 
 Deno.test("if all members leave at the same moment, none remains", () => {
-  const world = World.begin(4, 0);
-  assert.ok(world.until(() => world.peers.every(({ group }) => group.ready)));
+  const world = World.create(4, 0);
+  assert.ok(world.runUntil(() => world.peers.every(({ group }) => group.isReady)));
   for (const { group } of world.peers) group.leave();
-  assert.ok(world.until(() => world.peers.every(({ group }) => group.left), 1000));
+  assert.ok(world.runUntil(() => world.peers.every(({ group }) => group.hasLeft), 1000));
 });
 
 Deno.test("a lone member can leave, although nothing else is due", () => {
-  const world = World.begin(1, 2);
-  world.pass(1000);
+  const world = World.create(1, 2);
+  world.runFor(1000);
   const { group } = world.peers[0]!;
   group.leave();
-  assert.ok(world.until(() => group.left, 1000));
+  assert.ok(world.runUntil(() => group.hasLeft, 1000));
 });
 
 Deno.test("a member that leaves right after joining isn't admitted again", () => {
-  const world = World.begin(2, 0);
+  const world = World.create(2, 0);
   const third = world.add();
   third.group.join(world.peers.map(({ self }) => self));
-  assert.ok(world.until(() => third.members.length === 3));
+  assert.ok(world.runUntil(() => third.members.length === 3));
   // A join request that was still in flight.
   const message = { group: 77, view: 0, from: third.group.self };
   for (const { group } of world.peers.slice(0, 2)) {
     group.receive({ ...message, body: { type: "join", heard: [0, 1] } }, world.now);
   }
   third.group.leave();
-  assert.ok(world.until(() => third.group.left));
-  world.pass(1000);
+  assert.ok(world.runUntil(() => third.group.hasLeft));
+  world.runFor(1000);
   const views = world.peers[0]!.events.flatMap((body) =>
     body.type === "view" ? [body.members.length] : []
   );
@@ -36,20 +36,20 @@ Deno.test("a member that leaves right after joining isn't admitted again", () =>
 });
 
 Deno.test("a group whose majority is dead knows that it can't continue", () => {
-  const world = World.begin(5, 0);
-  assert.ok(world.until(() => world.peers.every(({ group }) => group.ready)));
+  const world = World.create(5, 0);
+  assert.ok(world.runUntil(() => world.peers.every(({ group }) => group.isReady)));
   const [{ group }, ...others] = world.peers as [World["peers"][0], ...World["peers"]];
   world.kill(2, 3, 4);
   for (const { self } of others.slice(1, 3)) group.markDead(self);
-  world.pass(5000);
-  assert.ok(!group.hasLostQuorum, "one of them may only be cut off");
+  world.runFor(5000);
+  assert.ok(!group.hasLostQuorumPermanently, "one of them may only be cut off");
   group.markDead(others[3]!.self);
-  assert.ok(world.until(() => group.hasLostQuorum, 2000));
+  assert.ok(world.runUntil(() => group.hasLostQuorumPermanently, 2000));
 });
 
 Deno.test("a lone member of a group in FIFO order can leave after it has multicast", () => {
-  const world = World.begin(1, 5, "fifo");
-  assert.ok(world.until(() => world.isSettled));
+  const world = World.create(1, 5, "fifo");
+  assert.ok(world.runUntil(() => world.isSettled));
   world.peers[0]!.group.leave();
-  assert.ok(world.until(() => world.peers[0]!.group.left));
+  assert.ok(world.runUntil(() => world.peers[0]!.group.hasLeft));
 });

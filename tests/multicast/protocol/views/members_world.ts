@@ -34,13 +34,13 @@ export class Peer implements ViewSyncOutbox {
   /** The application's state: its deliveries, as `2:7` for message 7 of process 2. */
   log: string[] = [];
   /** The length of the log that the last state transfer brought. */
-  restored = -1;
+  restoredCount = -1;
   readonly events: (ViewSyncEvent & { readonly at: Millis })[] = [];
   isAlive = true;
   /** The end of its pause. */
   pausedUntil: Millis = -Infinity;
   /** The number of messages left to multicast, and the maximum pause between two. */
-  left = 0;
+  remainingCount = 0;
   intervalMs: Millis = 5;
   nextAt: Millis = 0;
 
@@ -100,9 +100,9 @@ export class Peer implements ViewSyncOutbox {
     this.#world.send(this, to.port, encodeViewMessage(message), message);
   }
 
-  multicasted(): void {}
+  onMulticast(): void {}
 
-  received(): void {}
+  onReceive(): void {}
 
   deliver(sender: number, seq: number, _time: number, payload: Uint8Array): void {
     const name = `${sender}:${seq}`;
@@ -110,14 +110,14 @@ export class Peer implements ViewSyncOutbox {
     this.log.push(name);
   }
 
-  save(): Uint8Array {
+  saveState(): Uint8Array {
     return new TextEncoder().encode(this.log.join(" "));
   }
 
-  restore(state: Uint8Array): void {
+  restoreState(state: Uint8Array): void {
     const log = new TextDecoder().decode(state).split(" ").filter((name) => name !== "");
     const known = new Set(this.log);
-    this.restored = log.length;
+    this.restoredCount = log.length;
     this.log = [...this.log, ...log.filter((name) => !known.has(name))];
   }
 
@@ -129,7 +129,7 @@ export class Peer implements ViewSyncOutbox {
 type WorldEvent = { readonly to: Peer; readonly bytes: Uint8Array } | (() => void);
 
 /** Returns whether a membership message or a frame (null) gets through. */
-export type Fate = (from: Peer, to: Peer, message: ViewMessage | null) => boolean;
+export type MessageFilter = (from: Peer, to: Peer, message: ViewMessage | null) => boolean;
 
 export class World {
   now: Millis = 0;
@@ -137,7 +137,7 @@ export class World {
   readonly #queue = new DueQueue<WorldEvent>();
   readonly #random = new Random(7);
   /** Decide whether a datagram arrives, and how long it takes. */
-  passes: Fate = () => true;
+  filter: MessageFilter = () => true;
   delayOf: (from: Peer, to: Peer) => Millis = () => this.#random.between(1, 2);
 
   constructor(
@@ -147,9 +147,14 @@ export class World {
   ) {}
 
   /** Creates a group of `size` members, each of which multicasts `messages` messages. */
-  static begin(size: number, messages: number, order?: Order, survivorsMayContinue = false): World {
+  static create(
+    size: number,
+    messages: number,
+    order?: Order,
+    survivorsMayContinue = false,
+  ): World {
     const world = new World(order, 1000, survivorsMayContinue);
-    for (let id = 0; id < size; id++) world.add().left = messages;
+    for (let id = 0; id < size; id++) world.add().remainingCount = messages;
     const members = world.peers.map(({ self }) => self);
     for (const { group } of world.peers) group.create(77, members, 0);
     return world;
@@ -171,7 +176,7 @@ export class World {
   restart(id: number, messages = 0): Peer {
     const former = this.peers[id]!;
     const peer = this.add(former.port);
-    peer.left = messages;
+    peer.remainingCount = messages;
     peer.group.join(this.peers.filter((other) => other !== peer).map(({ self }) => self));
     return peer;
   }
@@ -180,34 +185,34 @@ export class World {
     return this.peers.filter(({ isAlive }) => isAlive);
   }
 
-  at(schedule: Millis, action: () => void): void {
+  schedule(schedule: Millis, action: () => void): void {
     this.#queue.push(schedule, action);
   }
 
   send(from: Peer, port: number, bytes: Uint8Array, message: ViewMessage | null = null): void {
     const to = this.peers.findLast((peer) => peer.port === port && peer.isAlive);
-    if (to === undefined || !this.passes(from, to, message)) return;
+    if (to === undefined || !this.filter(from, to, message)) return;
     this.#queue.push(this.now + this.delayOf(from, to), { to, bytes });
   }
 
   /** Runs until `condition` holds. Returns false if `limitMs` pass first. */
-  until(condition: () => boolean, limitMs: Millis = 30_000): boolean {
+  runUntil(condition: () => boolean, limitMs: Millis = 30_000): boolean {
     const end = this.now + limitMs;
     while (!condition()) {
-      const next = Math.min(this.#queue.nextDue, ...this.alive.map((peer) => this.#dueAt(peer)));
+      const next = Math.min(this.#queue.nextDueAt, ...this.alive.map((peer) => this.#dueAt(peer)));
       if (next > end) {
         this.now = end;
         return condition();
       }
       this.now = Math.max(this.now, next);
-      while (this.#queue.nextDue <= this.now) this.#dispatch(this.#queue.pop()!);
+      while (this.#queue.nextDueAt <= this.now) this.#dispatch(this.#queue.pop()!);
       for (const peer of this.alive) if (this.#dueAt(peer) <= this.now) this.#turn(peer);
     }
     return true;
   }
 
-  pass(ms: Millis): void {
-    this.until(() => false, ms);
+  runFor(ms: Millis): void {
+    this.runUntil(() => false, ms);
   }
 
   /**
@@ -216,7 +221,7 @@ export class World {
   get isSettled(): boolean {
     const [first, ...others] = this.alive;
     return first !== undefined &&
-      this.alive.every(({ left, group }) => left === 0 && group.ready) &&
+      this.alive.every(({ remainingCount, group }) => remainingCount === 0 && group.isReady) &&
       this.alive.every(({ members }) => members.length === this.alive.length) &&
       others.every(({ log }) => log.length === first.log.length) &&
       first.log.length === this.alive[0]!.group.deliveredCount && this.isQuiet;
@@ -238,15 +243,15 @@ export class World {
     else to.receive(event.bytes);
   }
 
-  #dueAt({ group, left, nextAt, pausedUntil }: Peer): Millis {
-    const multicastAt = left > 0 && group.writable ? nextAt : Infinity;
+  #dueAt({ group, remainingCount, nextAt, pausedUntil }: Peer): Millis {
+    const multicastAt = remainingCount > 0 && group.isWritable ? nextAt : Infinity;
     return Math.max(pausedUntil, Math.min(group.deadline, multicastAt));
   }
 
   #turn(peer: Peer): void {
     const { group } = peer;
-    while (peer.left > 0 && group.writable && peer.nextAt <= this.now) {
-      peer.left--;
+    while (peer.remainingCount > 0 && group.isWritable && peer.nextAt <= this.now) {
+      peer.remainingCount--;
       peer.nextAt = this.now + this.#random.between(0, peer.intervalMs);
       const name = `${peer.id}:${group.multicastCount + 1}`;
       // Some take several fragments.

@@ -9,17 +9,17 @@ Deno.test("whichever members die, the survivors continue with all that the dead 
   for (let seed = 1; seed <= effort(100); seed++) {
     const random = new Random(seed);
     const size = random.between(2, 6);
-    const world = World.begin(size, 100, "lamport", true);
+    const world = World.create(size, 100, "lamport", true);
     const dead = world.peers.filter(() => random.chance(0.6)).slice(0, size - 1);
     for (const peer of dead) {
       const at = random.between(0, 300);
-      world.at(at, () => world.kill(peer.id));
-      world.at(at + random.between(0, 2000), () => {
+      world.schedule(at, () => world.kill(peer.id));
+      world.schedule(at + random.between(0, 2000), () => {
         for (const { group } of world.alive) group.markDead(peer.self);
       });
     }
-    world.pass(3000);
-    assert.ok(world.until(() => world.isSettled), `seed ${seed}`);
+    world.runFor(3000);
+    assert.ok(world.runUntil(() => world.isSettled), `seed ${seed}`);
     const { log } = world.alive[0]!;
     for (const peer of dead) {
       assert.deepEqual(peer.log, log.slice(0, peer.log.length), `seed ${seed}, process ${peer.id}`);
@@ -28,14 +28,14 @@ Deno.test("whichever members die, the survivors continue with all that the dead 
 });
 
 Deno.test("the survivors wait as long as one member may only be cut off", () => {
-  const world = World.begin(5, 0, "lamport", true);
-  assert.ok(world.until(() => world.peers.every(({ group }) => group.ready)));
+  const world = World.create(5, 0, "lamport", true);
+  assert.ok(world.runUntil(() => world.peers.every(({ group }) => group.isReady)));
   const [first, , ...others] = world.peers;
   world.kill(2, 3, 4);
   for (const { self } of others.slice(1)) first!.group.markDead(self);
-  world.pass(5000);
+  world.runFor(5000);
   assert.deepEqual(first!.events.at(-1)!.type, "halted");
   first!.group.markDead(others[0]!.self);
-  assert.ok(world.until(() => world.isSettled));
+  assert.ok(world.runUntil(() => world.isSettled));
   assert.deepEqual(first!.members, [0, 1]);
 });

@@ -47,17 +47,24 @@ Deno.test("a segment that is truncated or invalid for its kind is rejected", () 
 });
 
 Deno.test("a truncated state yields only the entries that are complete", () => {
-  const state = { delivered: new Map([[7, 3], [8, 4]]), application: new Uint8Array(0) };
+  const state = { deliveredCounts: new Map([[7, 3], [8, 4]]), applicationState: new Uint8Array(0) };
   const [positions] = encodeStateParts(state);
   assert.deepEqual(decodeStateParts([positions!]), state);
-  assert.deepEqual(decodeStateParts([positions!.subarray(0, 15)]).delivered, new Map([[7, 3]]));
-  assert.deepEqual(decodeStateParts([]).delivered, new Map());
+  assert.deepEqual(
+    decodeStateParts([positions!.subarray(0, 15)]).deliveredCounts,
+    new Map([[7, 3]]),
+  );
+  assert.deepEqual(decodeStateParts([]).deliveredCounts, new Map());
 });
 
 Deno.test("a state says which messages its provider has delivered ahead of the group", () => {
-  const ahead = new Map([[2, 5], [7, 1]]);
-  const state = { delivered: new Map([[1, 3], [2, 4]]), ahead, application: new Uint8Array(0) };
+  const aheadCounts = new Map([[2, 5], [7, 1]]);
+  const state = {
+    deliveredCounts: new Map([[1, 3], [2, 4]]),
+    aheadCounts,
+    applicationState: new Uint8Array(0),
+  };
   const read = decodeStateParts([...encodeStateParts(state)]);
-  assert.deepEqual(read.ahead, ahead);
-  assert.deepEqual(read.delivered, new Map([[1, 3], [2, 4], [7, 0]]));
+  assert.deepEqual(read.aheadCounts, aheadCounts);
+  assert.deepEqual(read.deliveredCounts, new Map([[1, 3], [2, 4], [7, 0]]));
 });

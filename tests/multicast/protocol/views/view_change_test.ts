@@ -42,8 +42,8 @@ function runViewChange(random: Random): number[] {
         }
       },
       // Each proposal differs from all others.
-      plan: () => ({ members, joiners: [], left: [], cut, time: ++plans }),
-      obtain: () => random.chance(0.8),
+      planProposal: () => ({ members, joiners: [], left: [], cut, time: ++plans }),
+      fetchUpToCut: () => random.chance(0.8),
       mayContinue: () => false,
     };
     const isUnreachable = (p: ProcessId) => unreachable[self]!.includes(p);
@@ -84,7 +84,7 @@ function runViewChange(random: Random): number[] {
   const accepted = [...acceptors].flatMap(([ballot, { size: count }]) =>
     2 * count > size ? [proposals.get(ballot)!] : []
   );
-  const decided = viewChanges.flatMap(({ decided }) => decided === null ? [] : [decided.time]);
+  const decided = viewChanges.flatMap(({ decision }) => decision === null ? [] : [decision.time]);
   for (const time of decided) assert.ok(accepted.includes(time), "a majority has accepted it");
   return decided;
 }

@@ -24,83 +24,84 @@ function assertConsistentLogs(world: World): void {
 
 for (const order of VIEW_SYNC_ORDERS) {
   Deno.test(`${order}: killed at full rate, each message once`, () => {
-    const world = World.begin(5, 200, order);
-    world.at(100, () => world.kill(2));
-    assert.ok(world.until(() => world.isSettled));
+    const world = World.create(5, 200, order);
+    world.schedule(100, () => world.kill(2));
+    assert.ok(world.runUntil(() => world.isSettled));
     assertConsistentLogs(world);
     assert.deepEqual(world.peers[0]!.members, [0, 1, 3, 4]);
     const view = world.peers[0]!.events.at(-1)!;
     assert.ok(
-      view.type === "view" && view.left[0]!.member.id === 2 && view.left[0]!.why === "silent",
+      view.type === "view" && view.departures[0]!.member.id === 2 &&
+        view.departures[0]!.why === "silent",
     );
   });
 
   Deno.test(`${order}: split in two and three, then healed: the three continue, and the two rejoin`, () => {
-    const world = World.begin(5, 300, order);
+    const world = World.create(5, 300, order);
     for (const peer of world.peers) peer.intervalMs = 30;
-    world.at(300, () => world.passes = (from, to) => (from.id < 2) === (to.id < 2));
-    assert.ok(world.until(() => world.peers[3]!.members.length === 3));
+    world.schedule(300, () => world.filter = (from, to) => (from.id < 2) === (to.id < 2));
+    assert.ok(world.runUntil(() => world.peers[3]!.members.length === 3));
     const minority = world.peers[0]!;
     const majority = world.peers[3]!;
-    assert.ok(world.until(() => minority.events.at(-1)!.type === "halted"));
+    assert.ok(world.runUntil(() => minority.events.at(-1)!.type === "halted"));
     const lastEvent = minority.events.at(-1)!;
-    assert.deepEqual(lastEvent.type === "halted" && lastEvent.from.map(({ id }) => id), [
+    assert.deepEqual(lastEvent.type === "halted" && lastEvent.unreachable.map(({ id }) => id), [
       2,
       3,
       4,
     ]);
-    assert.deepEqual([minority, majority].map(({ group }) => group.isCutOff), [true, false]);
+    assert.deepEqual([minority, majority].map(({ group }) => group.hasNoQuorum), [true, false]);
     const before = majority.log.length;
-    assert.ok(world.until(() => majority.log.length > before));
+    assert.ok(world.runUntil(() => majority.log.length > before));
     if (TOTAL_ORDERS.includes(order)) {
       assert.deepEqual(minority.log, majority.log.slice(0, minority.log.length));
     }
-    world.passes = () => true;
-    assert.ok(world.until(() => world.isSettled));
+    world.filter = () => true;
+    assert.ok(world.runUntil(() => world.isSettled));
     assertConsistentLogs(world);
     assert.equal(world.peers[0]!.self.incarnation, 1);
-    assert.ok(world.peers.every(({ group }) => !group.isCutOff));
+    assert.ok(world.peers.every(({ group }) => !group.hasNoQuorum));
   });
 
   Deno.test(`${order}: a joiner gets the state at the start of its view`, () => {
-    const world = World.begin(3, 300, order);
-    world.at(200, () => world.kill(2));
-    world.at(300, () => world.restart(2, 100));
-    assert.ok(world.until(() => world.isSettled));
+    const world = World.create(3, 300, order);
+    world.schedule(200, () => world.kill(2));
+    world.schedule(300, () => world.restart(2, 100));
+    assert.ok(world.runUntil(() => world.isSettled));
     assertConsistentLogs(world);
-    assert.ok(world.peers[3]!.restored > 0);
+    assert.ok(world.peers[3]!.restoredCount > 0);
   });
 }
 
 Deno.test("a coordinator is killed between freezing the others and deciding: another one takes over", () => {
-  const world = World.begin(5, 300);
-  world.at(200, () => world.kill(4));
+  const world = World.create(5, 300);
+  world.schedule(200, () => world.kill(4));
   let proposals = 0;
-  world.passes = (from, _to, message) => {
+  world.filter = (from, _to, message) => {
     if (message?.body.type !== "propose" || from.id !== 0) return from.isAlive;
     // One member accepts a proposal that the others never receive.
     if (proposals++ === 0) return true;
     world.kill(0);
     return false;
   };
-  assert.ok(world.until(() => !world.peers[0]!.isAlive));
-  assert.ok(world.until(() => world.isSettled));
+  assert.ok(world.runUntil(() => !world.peers[0]!.isAlive));
+  assert.ok(world.runUntil(() => world.isSettled));
   assertConsistentLogs(world);
   assert.deepEqual(world.peers[1]!.members, [1, 2, 3]);
 });
 
 Deno.test("a coordinator is killed when one member has installed the next view: all install the same", () => {
-  const world = World.begin(5, 300);
-  world.at(200, () => world.kill(4));
+  const world = World.create(5, 300);
+  world.schedule(200, () => world.kill(4));
   let events = 0;
-  world.passes = (from, _to, message) => {
+  world.filter = (from, _to, message) => {
     if (message?.body.type !== "decided" || from.id !== 0) return from.isAlive;
     if (events++ === 0) return true;
     world.kill(0);
     return false;
   };
-  assert.ok(world.until(() => !world.peers[0]!.isAlive));
-  assert.ok(world.until(() => world.isSettled));
+  assert.ok(world.runUntil(() => !world.peers[0]!.isAlive));
+  assert.ok(world.runUntil(() => world.isSettled));
   assertConsistentLogs(world);
   const second = world.alive.map(({ events }) =>
     events.find((n) => n.type === "view" && n.number === 2)
@@ -111,25 +112,25 @@ Deno.test("a coordinator is killed when one member has installed the next view: 
 });
 
 Deno.test("two join during each other's state transfer: both get the state of their own boundary", () => {
-  const world = World.begin(3, 400);
-  world.at(200, () => {
-    world.add().left = 50;
+  const world = World.create(3, 400);
+  world.schedule(200, () => {
+    world.add().remainingCount = 50;
     world.peers[3]!.group.join(world.peers.slice(0, 3).map(({ self }) => self));
   });
-  world.until(() => world.peers[0]!.members.includes(3));
-  assert.equal(world.peers[3]!.restored, -1, "its state is still in transit");
-  world.add().left = 50;
+  world.runUntil(() => world.peers[0]!.members.includes(3));
+  assert.equal(world.peers[3]!.restoredCount, -1, "its state is still in transit");
+  world.add().remainingCount = 50;
   world.peers[4]!.group.join(world.peers.slice(0, 3).map(({ self }) => self));
-  assert.ok(world.until(() => world.isSettled));
+  assert.ok(world.runUntil(() => world.isSettled));
   assertConsistentLogs(world);
-  for (const { events, restored, log } of world.peers.slice(3)) {
-    assert.ok(restored > 0 && restored < log.length);
+  for (const { events, restoredCount, log } of world.peers.slice(3)) {
+    assert.ok(restoredCount > 0 && restoredCount < log.length);
     assert.equal(events[0]!.type, "view");
   }
 });
 
 Deno.test("all cores are busy for a minute: nobody is excluded", () => {
-  const world = World.begin(5, 500);
+  const world = World.create(5, 500);
   for (const peer of world.peers) peer.intervalMs = 240;
   let random = 1;
   const busy = () => {
@@ -138,46 +139,46 @@ Deno.test("all cores are busy for a minute: nobody is excluded", () => {
       // Most wait for a moment, some for half a second.
       peer.pausedUntil = world.now + (random % 20 === 0 ? 500 : random % 60);
     }
-    if (world.now < 60_000) world.at(world.now + 70, busy);
+    if (world.now < 60_000) world.schedule(world.now + 70, busy);
   };
-  world.at(0, busy);
-  world.pass(60_000);
+  world.schedule(0, busy);
+  world.runFor(60_000);
   for (const { events, members } of world.peers) {
     assert.deepEqual([events.length, members.length], [1, 5]);
   }
 });
 
 Deno.test("crashed and joined again, fifty times: the fiftieth joins as quickly as the first", () => {
-  const world = World.begin(3, 0);
+  const world = World.create(3, 0);
   const joins: number[] = [];
   for (let i = 0; i < 50; i++) {
     const last = world.peers.length - 1;
     world.kill(last);
     const peer = world.restart(last, 3);
     const since = world.now;
-    assert.ok(world.until(() => peer.members.length === 3));
+    assert.ok(world.runUntil(() => peer.members.length === 3));
     joins.push(world.now - since);
-    assert.ok(world.until(() => world.isSettled));
+    assert.ok(world.runUntil(() => world.isSettled));
   }
   assertConsistentLogs(world);
   assert.ok(Math.max(...joins.slice(-10)) <= 1.5 * Math.max(...joins.slice(0, 10)), joins.join());
 });
 
 Deno.test("a slow member restarts repeatedly: the others keep delivering", () => {
-  const world = World.begin(4, 700);
+  const world = World.create(4, 700);
   for (const peer of world.peers) peer.intervalMs = 80;
   let slow = 3;
   const restart = () => {
     world.kill(slow);
     const peer = world.restart(slow, 20);
     slow = peer.id;
-    if (world.now < 25_000) world.at(world.now + 5000, restart);
+    if (world.now < 25_000) world.schedule(world.now + 5000, restart);
   };
-  world.at(3000, restart);
+  world.schedule(3000, restart);
   let longest = 0;
   let since = 0;
   let count = 0;
-  world.until(() => {
+  world.runUntil(() => {
     const length = world.peers[0]!.log.length;
     if (length > count) {
       longest = Math.max(longest, world.now - since);
@@ -190,67 +191,70 @@ Deno.test("a slow member restarts repeatedly: the others keep delivering", () =>
 });
 
 Deno.test("one link of three is cut: a majority continues in a stable view", () => {
-  const world = World.begin(3, 300);
+  const world = World.create(3, 300);
   for (const peer of world.peers) peer.intervalMs = 40;
-  world.at(200, () => world.passes = (from, to) => from.id + to.id !== 1 || from.id === to.id);
-  assert.ok(world.until(() => world.peers[2]!.members.length === 2));
+  world.schedule(
+    200,
+    () => world.filter = (from, to) => from.id + to.id !== 1 || from.id === to.id,
+  );
+  assert.ok(world.runUntil(() => world.peers[2]!.members.length === 2));
   const members = [...world.peers[2]!.members];
   const views = world.peers[2]!.events.length;
-  world.pass(5000);
+  world.runFor(5000);
   assert.deepEqual(world.peers[2]!.members, members);
   assert.equal(world.peers[2]!.events.length, views, "the membership is stable");
-  world.passes = () => true;
-  assert.ok(world.until(() => world.isSettled, 60_000));
+  world.filter = () => true;
+  assert.ok(world.runUntil(() => world.isSettled, 60_000));
   assertConsistentLogs(world);
 });
 
 Deno.test("two members that can't reach each other suspect a third: one soon yields to the other", () => {
-  const world = World.begin(5, 300);
+  const world = World.create(5, 300);
   for (const peer of world.peers) peer.intervalMs = 40;
-  world.at(200, () => {
-    world.passes = (from, to) => from.id + to.id !== 1 || from.id === to.id;
+  world.schedule(200, () => {
+    world.filter = (from, to) => from.id + to.id !== 1 || from.id === to.id;
     world.peers[2]!.pausedUntil = 10_000;
   });
-  assert.ok(world.until(() => world.peers[3]!.members.length === 3, 3000));
-  world.passes = () => true;
-  assert.ok(world.until(() => world.isSettled, 60_000));
+  assert.ok(world.runUntil(() => world.peers[3]!.members.length === 3, 3000));
+  world.filter = () => true;
+  assert.ok(world.runUntil(() => world.isSettled, 60_000));
   assertConsistentLogs(world);
 });
 
 Deno.test("of two members, one blocks when the other is silent, and continues when it is dead", () => {
-  const world = World.begin(2, 500);
-  world.at(100, () => world.kill(1));
+  const world = World.create(2, 500);
+  world.schedule(100, () => world.kill(1));
   const survivor = world.peers[0]!;
   const other = world.peers[1]!;
-  assert.ok(world.until(() => survivor.events.at(-1)!.type === "halted"));
+  assert.ok(world.runUntil(() => survivor.events.at(-1)!.type === "halted"));
   const length = survivor.log.length;
-  world.pass(5000);
+  world.runFor(5000);
   assert.equal(survivor.log.length, length);
   survivor.group.markDead(other.self);
-  assert.ok(world.until(() => world.isSettled));
+  assert.ok(world.runUntil(() => world.isSettled));
   assert.deepEqual(survivor.members, [0]);
 });
 
 Deno.test("a paused process wakes up excluded, delivers nothing meanwhile, and rejoins", () => {
-  const world = World.begin(3, 1000);
-  world.at(200, () => world.peers[1]!.pausedUntil = 5000);
-  assert.ok(world.until(() => world.peers[0]!.members.length === 2));
+  const world = World.create(3, 1000);
+  world.schedule(200, () => world.peers[1]!.pausedUntil = 5000);
+  assert.ok(world.runUntil(() => world.peers[0]!.members.length === 2));
   const length = world.peers[1]!.log.length;
-  assert.ok(world.until(() => world.peers[1]!.events.at(-1)!.type === "outside"));
+  assert.ok(world.runUntil(() => world.peers[1]!.events.at(-1)!.type === "outside"));
   assert.equal(world.peers[1]!.log.length, length);
-  assert.ok(world.until(() => world.isSettled, 60_000));
+  assert.ok(world.runUntil(() => world.isSettled, 60_000));
   assertConsistentLogs(world);
 });
 
 Deno.test("a leaving member is removed immediately, and all its messages are delivered", () => {
-  const world = World.begin(4, 50);
-  assert.ok(world.until(() => world.isSettled));
+  const world = World.create(4, 50);
+  assert.ok(world.runUntil(() => world.isSettled));
   const { group, events } = world.peers[0]!;
   const since = world.now;
   group.leave();
-  assert.ok(world.until(() => group.left));
-  assert.ok(world.until(() => world.peers[1]!.members.length === 3));
+  assert.ok(world.runUntil(() => group.hasLeft));
+  assert.ok(world.runUntil(() => world.peers[1]!.members.length === 3));
   assert.ok(world.now - since < 100);
   const view = world.peers[1]!.events.at(-1)!;
-  assert.ok(view.type === "view" && view.left[0]!.why === "left" && events.length === 1);
+  assert.ok(view.type === "view" && view.departures[0]!.why === "left" && events.length === 1);
 });

@@ -10,9 +10,9 @@ import { REPLICATION_LIMITS } from "../../../../src/persistent/protocol/replicat
 const TERM = "one-1";
 
 /** A ledger of so many entries, a second apart, each with one answer. */
-function ledgerOf(entries: number, answersKept: number): Ledger {
+function ledgerOf(entries: number, maxAnswers: number): Ledger {
   const checkpoint = { ...INITIAL_POSITION, term: TERM, store: "one", leader: null, members: [] };
-  const ledger = new Ledger(checkpoint, { ...REPLICATION_LIMITS, answersKept }, 1);
+  const ledger = new Ledger(checkpoint, { ...REPLICATION_LIMITS, maxAnswers }, 1);
   for (let i = 1; i <= entries; i++) {
     const answers = [{ request: `ada ${i}`, seq: i }];
     ledger.apply({ ...emptyEntry(ledger.position, TERM, 1000 * i), answered: i, answers });
@@ -22,26 +22,26 @@ function ledgerOf(entries: number, answersKept: number): Ledger {
 
 Deno.test("a checkpoint leaves out only answers from before a time", () => {
   const ledger = ledgerOf(100, 1024);
-  assert.equal(ledger.checkpoint(0)?.index, 0);
-  assert.equal(ledger.checkpoint(50_000)?.index, 45);
-  assert.equal(ledger.checkpoint(100_001)?.index, 100);
+  assert.equal(ledger.selectCheckpoint(0)?.index, 0);
+  assert.equal(ledger.selectCheckpoint(50_000)?.index, 45);
+  assert.equal(ledger.selectCheckpoint(100_001)?.index, 100);
 });
 
 Deno.test("a checkpoint leaves out answers that have been evicted", () => {
   const ledger = ledgerOf(100, 16);
-  assert.equal(ledger.checkpoint(0)?.index, 84);
-  assert.deepEqual([84, 85].map((i) => ledger.seqOfRequest(`ada ${i}`)), [undefined, 85]);
+  assert.equal(ledger.selectCheckpoint(0)?.index, 84);
+  assert.deepEqual([84, 85].map((i) => ledger.findAnswer(`ada ${i}`)), [undefined, 85]);
 });
 
 Deno.test("a follower that has never written a checkpoint has one for the last minutes", () => {
-  assert.equal(ledgerOf(10_000, 2 ** 14).checkpoint(9_700_001)?.index, 9700);
+  assert.equal(ledgerOf(10_000, 2 ** 14).selectCheckpoint(9_700_001)?.index, 9700);
 });
 
 Deno.test("an entry that doesn't continue the stream isn't the next", () => {
   const ledger = ledgerOf(3, 16);
   const next = emptyEntry(ledger.position, TERM, 0);
   const leader = { name: "two", address: { host: "two", port: 1 }, tdMs: 0 };
-  const isNext = (change: Partial<Entry>) => ledger.isNext({ ...next, ...change });
+  const isNext = (change: Partial<Entry>) => ledger.isContinuedBy({ ...next, ...change });
   assert.deepEqual([{}, { term: "two-1", leader }].map(isNext), [true, true]);
   assert.deepEqual([{ index: 5 }, { lastSeq: 1 }, { term: "two-1" }].map(isNext), [
     false,

@@ -2,7 +2,10 @@
 
 import assert from "node:assert/strict";
 import type { Entry } from "../../../../src/persistent/protocol/replication/entries.ts";
-import { entryAt, read } from "../../../../src/persistent/simulator/replication/stream_states.ts";
+import {
+  entryAt,
+  readFromState,
+} from "../../../../src/persistent/simulator/replication/stream_states.ts";
 import { type Actor, NO_ANSWER, Stage } from "./stage.ts";
 
 /** The times of all messages in the stream. */
@@ -108,7 +111,7 @@ Deno.test("requests that keep coming don't keep a turn from ending", () => {
 });
 
 Deno.test("a deposed leader ends its term if its successor has deleted the entry it needs", () => {
-  const stage = new Stage({ replication: { marksKept: 2, upkeepMs: 1e6 } });
+  const stage = new Stage({ replication: { maxCachedPositions: 2, maintenanceIntervalMs: 1e6 } });
   const one = stage.start("one");
   const two = stage.start("two");
   one.ask("register", "ada", "session");
@@ -178,7 +181,7 @@ Deno.test("a lagging server doesn't make a follower reread the store", () => {
   stage.pass(400);
   let lags = 3;
   two.outcomeOf = (call) =>
-    call.type === "bounds" && lags-- > 0 ? read(before, call) : stage.perform(call);
+    call.type === "bounds" && lags-- > 0 ? readFromState(before, call) : stage.perform(call);
   one.kill();
   stage.pass(1500);
   assert.equal(two.ask("msend", "ada"), 1);
@@ -194,7 +197,7 @@ Deno.test("servers that have lost entries make a follower reread the store", () 
   send(one, 3);
   stage.pass(400);
   one.kill();
-  stage.states.loseAfter(syncedAt);
+  stage.states.rollBackTo(syncedAt);
   stage.pass(6500);
   assert.equal(two.ask("msend", "ada"), 1);
 });
@@ -208,7 +211,7 @@ Deno.test("a second coordinator at a new store waits for a server that has its c
     call.type === "getCheckpoint"
       ? null
       : call.type === "bounds"
-      ? read(empty, call)
+      ? readFromState(empty, call)
       : stage.perform(call);
   stage.pass(1000);
   assert.ok(two.calls.length < 50, `${two.calls.length} calls`);

@@ -11,7 +11,7 @@ import {
 import { type Call, StreamFailure } from "../../../../src/persistent/protocol/replication/tasks.ts";
 import type { Term } from "../../../../src/persistent/protocol/replication/term.ts";
 import {
-  read,
+  readFromState,
   StreamStates,
 } from "../../../../src/persistent/simulator/replication/stream_states.ts";
 import { VirtualTime } from "../../../../src/simulation/simulator/virtual_time.ts";
@@ -46,7 +46,7 @@ export class Stage {
 
   /** Starts a coordinator; no time passes. */
   add(name: string, aheadMs: Millis = 0): Actor {
-    const replication = { answersKept: 1024, ...this.#options.replication };
+    const replication = { maxAnswers: 1024, ...this.#options.replication };
     const options = { tdMs: 1000, ...this.#options, replication };
     const actor = new Actor(this, { name, address: ADDRESS, seed: 1, ...options }, aheadMs);
     this.actors.set(name, actor);
@@ -74,7 +74,7 @@ export class Stage {
       case "locate":
       case "bounds":
       case "getCheckpoint":
-        return read(states.latest, call);
+        return readFromState(states.latest, call);
       case "ping":
         return this.actors.get(call.name)?.pinged() ?? null;
       case "pause":
@@ -152,7 +152,7 @@ export class Actor {
   }
 
   pinged(): unknown {
-    return this.#replica.pinged(this.now);
+    return this.#replica.handlePing(this.now);
   }
 
   /** No outcome of a call reaches it for a while. */
@@ -203,7 +203,7 @@ export class Actor {
     const answer = () => {
       if (!actors.has(this.#name)) return;
       if (time.nowMs < this.#stoppedUntil) return time.at(this.#stoppedUntil + 0.001, answer);
-      this.#replica.answered(number, isPause ? null : this.outcomeOf(call), this.now);
+      this.#replica.callCompleted(number, isPause ? null : this.outcomeOf(call), this.now);
       this.watchDeadline();
     };
     time.after(isPause ? call.ms : this.delayOf(call), answer);

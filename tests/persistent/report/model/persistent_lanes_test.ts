@@ -42,8 +42,8 @@ const MESSAGES = [1, 2, 3].map((seq) => ({
 Deno.test("late deliveries are painted above immediate ones, and the selection above both", () => {
   const paintedFor = (chosen: number | null) =>
     persistentLanes({ ...REPORT, messages: MESSAGES }, chosen, () => {})
-      .marks.filter(({ symbol }) => symbol !== "tick").map(({ tip }) =>
-        tip.match(/message (\d)/)![1]
+      .marks.filter(({ symbol }) => symbol !== "tick").map(({ tooltip }) =>
+        tooltip.match(/message (\d)/)![1]
       );
   assert.deepEqual(paintedFor(null), ["2", "3", "1"]);
   assert.deepEqual(paintedFor(1), ["3", "1", "2"]);
@@ -56,7 +56,7 @@ Deno.test("both messages of a violation are highlighted", () => {
     description: "",
     isPromised: true,
     sentence: "A got message 1 after message 3",
-    place: { message: "1", processes: [0], at: null },
+    location: { message: "1", processes: [0], at: null },
   };
   const report = {
     ...REPORT,
@@ -67,7 +67,7 @@ Deno.test("both messages of a violation are highlighted", () => {
   const seenFor = (chosen: number) =>
     persistentLanes(report, chosen, () => {}).marks
       .filter(({ symbol, color }) => symbol === "tick" && color !== "var(--line)")
-      .map(({ tip }) => tip.match(/message (\d)/)![1]).sort();
+      .map(({ tooltip }) => tooltip.match(/message (\d)/)![1]).sort();
   assert.deepEqual(seenFor(0), ["1", "3"]);
   assert.deepEqual(seenFor(1), ["2"]);
 });

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { ViolationLocation } from "../../../../src/history/violation_location.ts";
 import {
+  buildViolationMarks,
+  buildViolationRules,
   locateViolations,
-  violationMarks,
-  violationRules,
 } from "../../../../src/report/model/lanes/violation_marks.ts";
 
 /** Process 1 got the second message twice. */
@@ -12,8 +12,14 @@ const MESSAGES = [
   { key: "b", sentAt: 20, arrivals: [[1, 21], [0, 22], [1, 29]] },
 ] as const;
 
-function shown(place: ViolationLocation | null, isPromised = true) {
-  const property = { property: "once", description: "", isPromised, sentence: "it is so", place };
+function shown(location: ViolationLocation | null, isPromised = true) {
+  const property = {
+    property: "once",
+    description: "",
+    isPromised,
+    sentence: "it is so",
+    location,
+  };
   const run = { seed: 1, runs: 1, failedRuns: 1, properties: [property], counts: [] };
   return locateViolations(run, MESSAGES);
 }
@@ -58,10 +64,11 @@ Deno.test("an unpromised property isn't shown as an alarm", () => {
   const place = { message: "b", processes: [0], at: null };
   const promised = shown(place);
   const other = shown(place, false);
-  const colorOf = (some: typeof promised) => violationMarks(some, (process) => process)[0]!.color;
+  const colorOf = (some: typeof promised) =>
+    buildViolationMarks(some, (process) => process)[0]!.color;
   assert.notEqual(colorOf(promised), colorOf(other));
-  assert.deepEqual(violationRules([...promised, ...other]), [
-    { at: 22, label: "✗ once", isAlarm: true },
-    { at: 22, label: "✗ once", isAlarm: false },
+  assert.deepEqual(buildViolationRules([...promised, ...other]), [
+    { at: 22, label: "✗ once", isViolation: true },
+    { at: 22, label: "✗ once", isViolation: false },
   ]);
 });

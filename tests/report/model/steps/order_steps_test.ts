@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { Flight, TracedFault } from "../../../../src/history/network_trace.ts";
 import { createScene } from "../../../../src/report/model/scene.ts";
-import { orderSteps } from "../../../../src/report/model/steps/order_steps.ts";
-import type { OrderReport, ReportedVerdict } from "../../../../src/report/report_data.ts";
+import { buildOrderSteps } from "../../../../src/report/model/steps/order_steps.ts";
+import type { MulticastRunReport, ReportedVerdict } from "../../../../src/report/report_data.ts";
 import { columnsOf } from "../columns.ts";
 
 const EVENTS = columnsOf(
@@ -25,14 +25,14 @@ function flight(change: Partial<Flight>): Flight {
     seq: 1,
     sentAt: 0,
     arrivedAt: null,
-    fate: "lost" as const,
+    outcome: "lost" as const,
     isRetransmission: false,
     isDuplicate: false,
     ...change,
   };
 }
 
-const arrived = { fate: "arrived" } as const;
+const arrived = { outcome: "arrived" } as const;
 const flights = [
   flight({ ...arrived, to: 1, arrivedAt: 5 }),
   flight({}),
@@ -47,23 +47,23 @@ const total: ReportedVerdict = {
   isPromised: true,
   sentence: "so it was",
   reason: null,
-  sightings: [{ process: 2, position: 0, message: "0:1" }],
+  violatingDeliveries: [{ process: 2, position: 0, message: "0:1" }],
 };
 
 const scene = createScene(
   {
     processes: [0, 1, 2].map((p) => ({ name: `p${p}` })),
-    verdicts: [total, { ...total, property: "liveness", sightings: [] }],
-    event: { order: "none", latencyOf: "last-delivery", messages: 2 },
+    verdicts: [total, { ...total, property: "liveness", violatingDeliveries: [] }],
+    summary: { order: "none", latencyOf: "last-delivery", messages: 2 },
     log: { total: 9, startAt: 0 },
     trace: { flights, left: 0, faults: [pause], healedAt: 30 },
-  } as unknown as OrderReport,
+  } as unknown as MulticastRunReport,
   EVENTS,
 );
 
 Deno.test("the steps of a run include the fates of messages, and faults", () => {
   const isShown = new Uint8Array(scene.index.messages).fill(1);
-  const steps = orderSteps({ scene, isShown, layout: { shown: [0, 1, 2] } });
+  const steps = buildOrderSteps({ scene, isShown, layout: { shownProcesses: [0, 1, 2] } });
   assert.deepEqual(steps.map(({ at, text }) => `${at} ${text}`), [
     "0 p0 multicast 0:1, and delivered it to itself",
     "0 p0 sent 0:1 to p2: it was lost",
@@ -87,8 +87,10 @@ Deno.test("copies between hidden processes, and of hidden messages, are no steps
   const { index } = scene;
   const all = new Uint8Array(index.messages).fill(1);
   const others = all.with(index.find(0, 1), 0);
-  const copies = (isShown: Uint8Array, shown: number[]) =>
-    orderSteps({ scene, isShown, layout: { shown } }).filter((step) => step.flight !== null).length;
+  const copies = (isShown: Uint8Array, shownProcesses: number[]) =>
+    buildOrderSteps({ scene, isShown, layout: { shownProcesses } }).filter((step) =>
+      step.flight !== null
+    ).length;
   assert.equal(copies(all, [0, 1, 2]), 4);
   assert.equal(copies(all, [0, 1]), 0);
   assert.equal(copies(others, [0, 1, 2]), 0);

@@ -44,11 +44,11 @@ Deno.test("a filter keeps the cursor's time", () => {
   const walk = new StepCursor(steps);
   const shown = () => walk.slice(0, 9).map(({ at }) => at);
   walk.seek(2);
-  walk.filter({ process: 0, minKind: "routine" });
+  walk.setFilter({ process: 0, minKind: "routine" });
   assert.deepEqual([shown(), walk.current!.at], [[0, 1, 3, 4], 1]);
-  walk.filter({ process: null, minKind: "normal" });
+  walk.setFilter({ process: null, minKind: "normal" });
   assert.deepEqual([shown(), walk.current!.at], [[1, 2, 4], 1]);
-  walk.filter({ process: 7, minKind: "fault" });
+  walk.setFilter({ process: 7, minKind: "fault" });
   assert.deepEqual(
     [shown(), walk.current!.at],
     [[4], 4],

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { orderSteps } from "../../../../src/report/model/steps/order_steps.ts";
+import { buildOrderSteps } from "../../../../src/report/model/steps/order_steps.ts";
 import { CHANGED, sceneOf } from "../../changed_group.ts";
 
 Deno.test("a view's steps follow the old view's deliveries and precede the new view's messages", () => {
   const scene = sceneOf(CHANGED);
   const isShown = new Uint8Array(scene.index.messages).fill(1);
-  const steps = orderSteps({ scene, isShown, layout: { shown: [0, 1, 2, 3] } });
+  const steps = buildOrderSteps({ scene, isShown, layout: { shownProcesses: [0, 1, 2, 3] } });
   const from = steps.findIndex(({ text }) => text.startsWith("View 2"));
   assert.deepEqual(
     steps.slice(from - 1).map(({ at, kind, text }) =>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import {
+  countDashSlots,
   dashSlot,
-  dashSteps,
   type MatrixDimensions,
   MatrixGeometry,
   tickStep,
@@ -67,7 +67,7 @@ Deno.test("numbers on the axis are 1, 2 or 5 times a power of ten apart", () => 
 Deno.test("up to twelve senders have dashes at different heights, away from the edges", () => {
   for (const senders of [1, 3, 6, 12]) {
     const { rowHeight } = geometry({ processes: senders });
-    const steps = dashSteps(rowHeight);
+    const steps = countDashSlots(rowHeight);
     const dashes = Array.from(
       { length: senders },
       (_, sender) => dashSlot(sender, senders, steps)!,
@@ -76,7 +76,7 @@ Deno.test("up to twelve senders have dashes at different heights, away from the 
     assert.ok(dashes.every((dash) => dash > 0 && dash < steps - 1));
   }
   const { rowHeight } = geometry({ processes: 30 });
-  const dashes = [0, 1, 2, 3].map((sender) => dashSlot(sender, 30, dashSteps(rowHeight)));
+  const dashes = [0, 1, 2, 3].map((sender) => dashSlot(sender, 30, countDashSlots(rowHeight)));
   assert.equal(new Set(dashes).size, 4, "neighbours differ in larger groups");
-  assert.equal(dashSlot(0, 200, dashSteps(geometry({ processes: 200 }).rowHeight)), null);
+  assert.equal(dashSlot(0, 200, countDashSlots(geometry({ processes: 200 }).rowHeight)), null);
 });

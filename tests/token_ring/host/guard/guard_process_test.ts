@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { selfCommand } from "../../../../src/os/self_command.ts";
-import { guardDeadline } from "../../../../src/token_ring/host/guard/guard_deadline.ts";
+import { computeGuardDeadline } from "../../../../src/token_ring/host/guard/guard_deadline.ts";
 import { guardArgs } from "../../../../src/token_ring/host/guard/guard_entry.ts";
 import { ioTest } from "../../../permissions.ts";
 
@@ -18,21 +18,21 @@ ioTest("a guard whose mpcomm was killed before it connected removes the socket",
 });
 
 Deno.test("a command gets SIGTERM 300 ms and SIGKILL 100 ms before its lease expires", () => {
-  assert.deepEqual(guardDeadline(10_000, 1500), {
+  assert.deepEqual(computeGuardDeadline(10_000, 1500), {
     until: 10_000,
     startBy: 9550,
     termAt: 9700,
     killAt: 9900,
-    backupAt: 9950,
+    backupKillAt: 9950,
   });
 });
 
 Deno.test("a short lease has proportional deadlines, in the same order", () => {
   for (const leaseMs of [1, 10, 100, 500, 999]) {
-    const { until, startBy, termAt, killAt, backupAt } = guardDeadline(1000, leaseMs);
+    const { until, startBy, termAt, killAt, backupKillAt } = computeGuardDeadline(1000, leaseMs);
     assert.ok(
-      1000 - leaseMs < startBy && startBy < termAt && termAt < killAt && killAt < backupAt &&
-        backupAt < until,
+      1000 - leaseMs < startBy && startBy < termAt && termAt < killAt && killAt < backupKillAt &&
+        backupKillAt < until,
     );
     assert.ok(Math.abs(termAt - (1000 - 0.3 * leaseMs)) < 1e-6);
   }

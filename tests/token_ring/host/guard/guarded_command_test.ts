@@ -31,12 +31,12 @@ test("the command has the fencing number, stdin, and its exit code", async () =>
   const { code, stdout, ended } = await run.end();
   assert.match(stdout, /^fence 7000000042$/m);
   assert.equal(code, 42);
-  assert.deepEqual(ended, { event: "ended", code: 42, signal: null, wasEnded: null });
+  assert.deepEqual(ended, { event: "ended", code: 42, signal: null, terminatedBy: null });
 });
 
 test("a command that dies of a signal has 128 and its number", async () => {
   await using run = await GuardedScript.run("kill -9 $$");
-  assert.deepEqual(await run.ended, { code: 137, signal: "SIGKILL", wasEnded: null });
+  assert.deepEqual(await run.ended, { code: 137, signal: "SIGKILL", terminatedBy: null });
 });
 
 test("each signal is forwarded to the whole group, once", async () => {
@@ -56,7 +56,7 @@ test("each signal is forwarded to the whole group, once", async () => {
     await run.witness.matches(new RegExp(`below ${name}`));
   }
   run.command.signal("SIGUSR1");
-  assert.deepEqual(await run.ended, { code: 3, signal: null, wasEnded: null });
+  assert.deepEqual(await run.ended, { code: 3, signal: null, terminatedBy: null });
   const expectedLines = ["above", "below"].flatMap((label) =>
     signals.map((name) => `${label} ${name}`)
   );
@@ -99,7 +99,7 @@ test("a parent that is stopped can't keep the command beyond its lease", async (
   await run.kill("SIGCONT");
   const { code, ended } = await run.end();
   assert.equal(code, 137);
-  assert.deepEqual(ended, { event: "ended", code: 137, signal: "SIGKILL", wasEnded: "lease" });
+  assert.deepEqual(ended, { event: "ended", code: 137, signal: "SIGKILL", terminatedBy: "lease" });
 }, true);
 
 test("a command whose lease isn't extended may exit by itself on SIGTERM", async () => {
@@ -109,7 +109,7 @@ test("a command whose lease isn't extended may exit by itself on SIGTERM", async
     1500,
   );
   const ended = await run.ended;
-  const asked = { code: 5, signal: null, wasEnded: "lease" };
+  const asked = { code: 5, signal: null, terminatedBy: "lease" };
   const killed = { ...asked, code: 137, signal: "SIGKILL" };
   // If the guard or the command wakes too late, there is no time left for output.
   const isTooLate = ended.code !== 5 && lateness.toleratedMs >= ASKING_MS;
@@ -135,7 +135,7 @@ test("kill -9 of the guard ends the command", async () => {
   );
   const [, guard] = await run.witness.matches(/guard (\d+)\n/);
   Deno.kill(Number(guard), "SIGKILL");
-  assert.deepEqual(await run.ended, { code: 137, signal: "SIGKILL", wasEnded: "guard" });
+  assert.deepEqual(await run.ended, { code: 137, signal: "SIGKILL", terminatedBy: "guard" });
   await run.witness.end();
 });
 
@@ -145,7 +145,7 @@ async function stopGuard(): Promise<void> {
   await using run = await GuardedScript.run(`echo guard $PPID >&9; ${TICKS}`, leaseMs);
   const [, guard] = await run.witness.matches(/guard (\d+)\n/);
   Deno.kill(Number(guard), "SIGSTOP");
-  assert.deepEqual(await run.ended, { code: 137, signal: "SIGKILL", wasEnded: "lease" });
+  assert.deepEqual(await run.ended, { code: 137, signal: "SIGKILL", terminatedBy: "lease" });
   const livedMs = lifetimeMs(await run.witness.end());
   const { toleratedMs } = lateness;
   assert.ok(livedMs < leaseMs + toleratedMs, `${livedMs} ms, with ${toleratedMs} ms tolerated`);
@@ -175,7 +175,7 @@ test("the guard outlives what a command sends to its group", async () => {
   await using run = await GuardedScript.run(
     'trap "" HUP INT QUIT TERM USR1; for each in HUP INT QUIT TERM USR1; do kill -$each 0; done; exit 6',
   );
-  assert.deepEqual(await run.ended, { code: 6, signal: null, wasEnded: null });
+  assert.deepEqual(await run.ended, { code: 6, signal: null, terminatedBy: null });
 });
 
 test("processes left in a command's group have exited before its end is reported", async () => {
@@ -228,20 +228,20 @@ test("a command whose interpreter is missing could not be started", async () => 
   writeExecutable(command, "#!/no/such/interpreter\n");
   const guarded = await GuardedCommand.prepare({ command, args: [] });
   guarded.start({ fence: 1, remainingMs: 10_000 });
-  await assert.rejects(guarded.ended, { name: "CommandError", exitCode: 127 });
+  await assert.rejects(guarded.exited, { name: "CommandError", exitCode: 127 });
 });
 
 test("a command that is not needed any more leaves no guard behind", async () => {
   const guarded = await GuardedCommand.prepare({ command: "sh", args: ["-c", "exit 1"] });
   guarded.signal("SIGTERM"); // There is no process yet that it could reach.
-  await guarded.abandon();
+  await guarded.close();
 });
 
 test("a command that is abandoned while it runs is ended", async () => {
   const guarded = await GuardedCommand.prepare({ command: "sleep", args: ["1000"] });
   guarded.start({ fence: 1, remainingMs: 60_000 });
-  await guarded.abandon();
-  assert.notEqual((await guarded.ended).code, 0);
+  await guarded.close();
+  assert.notEqual((await guarded.exited).code, 0);
 });
 
 test("a lease that has expired when the grant arrives runs nothing", async () => {
@@ -250,7 +250,7 @@ test("a lease that has expired when the grant arrives runs nothing", async () =>
   const guarded = await GuardedCommand.prepare({ command: "sh", args });
   const countedFrom = performance.now() - 1500;
   guarded.start({ fence: 1, remainingMs: 1400, countedFrom });
-  assert.equal((await guarded.ended).wasEnded, "lease");
+  assert.equal((await guarded.exited).terminatedBy, "lease");
   await assert.rejects(Deno.stat(`${folder}/ran`), Deno.errors.NotFound);
 });
 
@@ -259,12 +259,12 @@ test("a lock that is lost as soon as it is granted runs nothing, until it is gra
   const args = ["-c", `echo $MPCOMM_FENCE >>${folder}/ran`];
   const guarded = await GuardedCommand.prepare({ command: "sh", args });
   guarded.start({ fence: 1, remainingMs: 60_000 });
-  guarded.lose();
+  guarded.handleLockLost();
   const { launched } = guarded;
-  await guarded.ended;
+  await guarded.exited;
   assert.equal(await launched, false);
   guarded.start({ fence: 2, remainingMs: 60_000 });
-  assert.equal((await guarded.ended).code, 0);
+  assert.equal((await guarded.exited).code, 0);
   assert.equal(await Deno.readTextFile(`${folder}/ran`), "2\n");
 });
 
@@ -272,7 +272,7 @@ test("a signal that comes with the grant reaches the command", async () => {
   const guarded = await GuardedCommand.prepare({ command: "sleep", args: ["1000"] });
   guarded.start({ fence: 1, remainingMs: 60_000 });
   guarded.signal("SIGTERM");
-  assert.deepEqual(await guarded.ended, { code: 143, signal: "SIGTERM", wasEnded: null });
+  assert.deepEqual(await guarded.exited, { code: 143, signal: "SIGTERM", terminatedBy: null });
 });
 
 const onTerminal = { onTerminal: true, leaseMs: 10_000, everyMs: 1000 };
