@@ -20,7 +20,11 @@ import { EVENT_KINDS, Journal, MULTICAST } from "./journal.ts";
 import { MAX_PROBLEMS, type Problem, readLines } from "./json_lines.ts";
 import { isIntegerIn, isTime, type JsonObject } from "./json_values.ts";
 import { LineParser, parseTruncatedRecord } from "./line_fields.ts";
-import { MAX_NUMERIC_KEY, type ProcessNumbering, tooManyProcessesError } from "./process_keys.ts";
+import {
+  MAX_NUMERIC_KEY,
+  type ProcessNumbering,
+  tooManyProcessesError,
+} from "./process_numbering.ts";
 import { readView } from "./view_lines.ts";
 
 /** The largest sequence number and size that a journal's columns can hold. */

@@ -12,7 +12,7 @@
 import type { ProcessId } from "../base/process.ts";
 import type { Departure, ViewRecord } from "../base/view_record.ts";
 import { isIntegerIn, isObject, isTime, type JsonObject } from "./json_values.ts";
-import type { ProcessNumbering } from "./process_keys.ts";
+import type { ProcessNumbering } from "./process_numbering.ts";
 
 const DEPARTURE_REASONS: readonly unknown[] = ["left", "ended", "silent"] satisfies Departure[];
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { localPlatform } from "../../src/lab/cli/hosts/executables.ts";
+import { localPlatform } from "../../src/lab/cli/inventory/executables.ts";
 import { mpcommWords } from "../cli/mpcomm.ts";
 import { Program, RunningProcess, runToEnd } from "../cli/processes.ts";
 import { writeExecutable } from "../executable_file.ts";

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type InventoryHost, parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
+import { type InventoryHost, parseInventory } from "../../src/lab/cli/inventory/inventory_file.ts";
 import { loadMachines } from "../../src/token_ring/cli/machines_file.ts";
 import { runHere } from "../cli/run_here.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";

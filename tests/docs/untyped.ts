@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { loadInventory, parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
+import { loadInventory, parseInventory } from "../../src/lab/cli/inventory/inventory_file.ts";
 import { assertCommandLine } from "../app/cli/command_lines.ts";
 import { writeExecutable } from "../executable_file.ts";
 import { makeFolder } from "./desk.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { LosslessDecoder } from "../../src/history/lossless_decoder.ts";
 import { parseLog } from "../../src/history/parse_log.ts";
-import { ProcessNumbering } from "../../src/history/process_keys.ts";
+import { ProcessNumbering } from "../../src/history/process_numbering.ts";
 
 /** Reverses the decoder. */
 function encode(text: string): number[] {

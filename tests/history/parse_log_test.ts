@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { Journal } from "../../src/history/journal.ts";
 import { formatJournal, MAX_LINE_LENGTH, MAX_PROBLEMS } from "../../src/history/json_lines.ts";
 import { type ParsedLog, parseLog } from "../../src/history/parse_log.ts";
-import { ProcessNumbering } from "../../src/history/process_keys.ts";
+import { ProcessNumbering } from "../../src/history/process_numbering.ts";
 
 function encode(text: string): Uint8Array {
   return new TextEncoder().encode(text);

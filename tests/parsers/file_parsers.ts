@@ -10,10 +10,10 @@ import { parseMembers } from "../../src/cli/members_file.ts";
 import { parseTopology } from "../../src/cli/topology_file.ts";
 import { LosslessDecoder } from "../../src/history/lossless_decoder.ts";
 import { parseLog } from "../../src/history/parse_log.ts";
-import { ProcessNumbering } from "../../src/history/process_keys.ts";
+import { ProcessNumbering } from "../../src/history/process_numbering.ts";
 import { checkLinearizability } from "../../src/judge/checkers/linearizability.ts";
 import { OperationReader } from "../../src/judge/history/parse_operations.ts";
-import { parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
+import { parseInventory } from "../../src/lab/cli/inventory/inventory_file.ts";
 import { parseDeploymentState } from "../../src/lab/host/deploy/deployed_state.ts";
 import { parseStateFile } from "../../src/manager/host/manager_state_file.ts";
 import { findRuns } from "../../src/multicast/history/find_runs.ts";
@@ -28,7 +28,7 @@ import {
   parseParticipantConfig,
 } from "../../src/persistent/cli/persistent_config.ts";
 import { parseCosts } from "../../src/simulation/cli/reference_costs.ts";
-import { formatSavedRun, parseSavedRun } from "../../src/simulation/host/trace_file.ts";
+import { formatSavedRun, parseSavedRun } from "../../src/simulation/host/saved_run_file.ts";
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
 import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import type { Parser } from "./parser.ts";

@@ -11,12 +11,12 @@ import { parseTopology } from "../../src/cli/topology_file.ts";
 import "../../src/cli/config_files/json.ts";
 import { nkeys } from "@nats-io/transport-node";
 import { parseLog } from "../../src/history/parse_log.ts";
-import { ProcessNumbering } from "../../src/history/process_keys.ts";
+import { ProcessNumbering } from "../../src/history/process_numbering.ts";
 import { asUtf8, decodeText } from "../../src/os/text_source.ts";
 import { formatSecret, parseSecret } from "../../src/codec/encryption/secret.ts";
 import { parseWords } from "../../src/gossip/cli/word_list.ts";
-import { parseChecksums } from "../../src/lab/cli/hosts/executables.ts";
-import { parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
+import { parseChecksums } from "../../src/lab/cli/inventory/executables.ts";
+import { parseInventory } from "../../src/lab/cli/inventory/inventory_file.ts";
 import { checkLoggedRun } from "../../src/multicast/cli/run_verdicts.ts";
 import { findRuns } from "../../src/multicast/history/find_runs.ts";
 import { readNetworkTrace } from "../../src/multicast/history/network_trace_file.ts";
@@ -33,11 +33,11 @@ import {
 import { readLogTail } from "../../src/participant/host/participant_log_line.ts";
 import { LoginFile } from "../../src/coordinator/host/replication/nats_login.ts";
 import { parseCosts } from "../../src/simulation/cli/reference_costs.ts";
-import { parseSavedRun } from "../../src/simulation/host/trace_file.ts";
+import { parseSavedRun } from "../../src/simulation/host/saved_run_file.ts";
 import { parseStateFile } from "../../src/manager/host/manager_state_file.ts";
 import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
-import { parseRoster } from "../../src/tester/cli/class_file.ts";
+import { parseRoster } from "../../src/tester/cli/roster.ts";
 import { command as testCommand } from "../../src/tester/cli/test_command.ts";
 import { type Syntax, utf8 } from "./file_forms.ts";
 import { COSTS, fileOf, piecesOf, SAVED_RUN, TRACE, VOTE } from "./file_parsers.ts";
@@ -152,7 +152,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "an inventory",
-    sources: ["lab/cli/hosts/inventory_file.ts"],
+    sources: ["lab/cli/inventory/inventory_file.ts"],
     samples: [
       ["lines", "u@h1 eu manager,compare,peer\nh2 us peer port=5690 name=bén\nh3 us peer\n"],
       ["table", "region,host,roles,port\neu,h1,manager compare peer,\nus,h2,peer,5690\n"],
@@ -162,7 +162,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a class",
-    sources: ["tester/cli/class_file.ts"],
+    sources: ["tester/cli/roster.ts"],
     samples: [
       ["lines", "ada echo ./a x\nbén g-set --nodes 2 -- ./b\n"],
       ["table", "name,workload,command\nAda,echo,./a x\n#42,echo,./b\nTeam #3,kafka,./é\n"],
@@ -234,7 +234,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a list of checksums",
-    sources: ["lab/cli/hosts/executables.ts"],
+    sources: ["lab/cli/inventory/executables.ts"],
     samples: [["lines", `${"ab".repeat(32)}  mpcomm-linux-x64\n${"cd".repeat(32)} *mpcomm.1\n`]],
     read: (bytes) => parseChecksums(textOf(bytes), "f"),
   },
@@ -279,7 +279,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a saved run",
-    sources: ["simulation/host/trace_file.ts"],
+    sources: ["simulation/host/saved_run_file.ts"],
     samples: [["json", SAVED_RUN.replace("mine", "miné")]],
     read: (bytes) => parseSavedRun(textOf(bytes)),
   },

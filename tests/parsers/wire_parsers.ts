@@ -6,7 +6,7 @@ import {
   decodeLegacyGreeting,
   encodeLegacyGreeting,
   isLegacyGreeting,
-} from "../../src/chat/wire/old_greeting.ts";
+} from "../../src/chat/wire/legacy_greeting.ts";
 import { encodeFrame, frameBody, FrameReader } from "../../src/codec/framing.ts";
 import { decodeValue, encodeValue } from "../../src/codec/msgpack.ts";
 import { decodeGossip, encodeGossip } from "../../src/gossip/wire/gossip_messages.ts";
@@ -35,6 +35,7 @@ import {
 } from "../../src/multicast/wire/control_messages.ts";
 import { DatagramReader } from "../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter } from "../../src/multicast/wire/datagram_writer.ts";
+import { decodeFeedback, encodeFeedback } from "../../src/multicast/wire/feedback_datagram.ts";
 import {
   decodeWatchReply,
   decodeWatchRequest,
@@ -43,7 +44,6 @@ import {
   decodeMemberReply,
   decodeMemberRequest,
 } from "../../src/multicast/wire/member_requests.ts";
-import { decodeFeedback, encodeFeedback } from "../../src/multicast/wire/notice_datagram.ts";
 import { decodePortMessage, encodePortMessage } from "../../src/multicast/wire/port_datagram.ts";
 import {
   answerProbe,

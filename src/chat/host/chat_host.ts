@@ -18,7 +18,7 @@ import {
   encodeLegacyGreeting,
   isLegacyGreeting,
   type LegacyGreeting,
-} from "../wire/old_greeting.ts";
+} from "../wire/legacy_greeting.ts";
 
 export type ChatEvent = { readonly type: "listening"; readonly address: Address } | ChatGroupEvent;
 

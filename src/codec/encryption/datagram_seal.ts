@@ -19,7 +19,7 @@
 
 import { hkdfSync } from "node:crypto";
 import type { Millis } from "../../base/process.ts";
-import { BumpAllocator } from "../byte_blocks.ts";
+import { BumpAllocator } from "../bump_allocator.ts";
 import type { Refusal } from "../refusals.ts";
 import { KEY_BYTES, open, sealInto, TAG_BYTES } from "./aead.ts";
 import { SEALED_MARKER } from "./envelope.ts";

@@ -10,8 +10,8 @@ import type { Member } from "../../manager/wire/manager_messages.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { pause } from "../../os/pause.ts";
 import { collectRun, type ComparedRun } from "./compared_run.ts";
-import { connectToMember, type MemberConnection } from "./contact.ts";
 import { GroupRun } from "./group_run.ts";
+import { connectToMember, type MemberConnection } from "./member_connection.ts";
 import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";
 
 export type { ComparedRun, RunProgress, RunSpec };

@@ -13,7 +13,7 @@ import type { ViewRecord } from "../../base/view_record.ts";
 import type { TracedFault } from "../../history/network_trace.ts";
 import type { Member } from "../../manager/wire/manager_messages.ts";
 import { crashedProcesses, linksBetween } from "../../multicast/history/fault_trace.ts";
-import { FaultInjector, hasFaults, minRunDurationMs } from "../../multicast/host/fault_player.ts";
+import { FaultInjector, hasFaults, minRunDurationMs } from "../../multicast/host/fault_injector.ts";
 import { isQuorum } from "../../multicast/protocol/views/view.ts";
 import {
   MAX_LIVE_EVENTS,
@@ -22,7 +22,7 @@ import {
 } from "../../multicast/wire/control_messages.ts";
 import { pause } from "../../os/pause.ts";
 import { WallClock } from "../../os/wall_clock.ts";
-import { connectToMember, type MemberConnection } from "./contact.ts";
+import { connectToMember, type MemberConnection } from "./member_connection.ts";
 import { PeerLink } from "./peer_link.ts";
 import { type GroupRunEvent, ViewTracker } from "./run_events.ts";
 import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";

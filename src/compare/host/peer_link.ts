@@ -16,7 +16,7 @@ import {
   type StartRequest,
 } from "../../multicast/wire/control_messages.ts";
 import { appendChunk, appendView, type JournalLimits } from "../../peer/host/journal_transfer.ts";
-import type { MemberConnection } from "./contact.ts";
+import type { MemberConnection } from "./member_connection.ts";
 
 /** A process that was asked for its journal is abandoned after this much silence. */
 const FINISH_TIMEOUT_MS: Millis = 5000;

@@ -19,7 +19,7 @@ import { ReplicatedStore } from "../host/copy/stream_source.ts";
 import { writeReplicatedStore } from "../host/copy/stream_target.ts";
 import { JetStream } from "../host/replication/jet_stream.ts";
 import type { NatsLocation } from "../host/replication/nats_connection.ts";
-import { fileIdentity } from "../host/sqlite/sqlite_open.ts";
+import { fileIdentity } from "../host/sqlite/sqlite_inspect.ts";
 import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
 import { type CopySource, refuseIfInUse } from "./copy_sources.ts";
 import { toServerError, withServerErrors } from "./open_replica.ts";

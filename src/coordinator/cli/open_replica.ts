@@ -25,7 +25,7 @@ import {
   detectDurability,
   isDurabilityUncertain,
   predictDurability,
-} from "../host/replication/acknowledgement.ts";
+} from "../host/replication/durability.ts";
 import { JetStream } from "../host/replication/jet_stream.ts";
 import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import { UnusableStoreError } from "../host/replication/nats_errors.ts";

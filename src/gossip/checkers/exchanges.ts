@@ -13,7 +13,7 @@ import type {
   SupplyMessage,
 } from "../history/exchange_steps.ts";
 import { type GossipHistory, rumorKey } from "../history/gossip_history.ts";
-import { SeenRumorsModel } from "../history/heard_rumors.ts";
+import { SeenRumorsModel } from "../history/seen_rumors_model.ts";
 import type { GossipViolation } from "./violation.ts";
 
 /**

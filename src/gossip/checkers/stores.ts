@@ -10,7 +10,7 @@ import {
   type RumorDelivered,
   rumorKey,
 } from "../history/gossip_history.ts";
-import { SeenRumorsModel } from "../history/heard_rumors.ts";
+import { SeenRumorsModel } from "../history/seen_rumors_model.ts";
 import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts";
 
 /** An upper bound on a stored rumor's overhead, besides two bytes per UTF-16 unit of text. */

@@ -20,7 +20,7 @@ import {
   requiredTrials,
 } from "../simulator/demers_1987.ts";
 import type { EpidemicOptions } from "../simulator/epidemic.ts";
-import { EpidemicRunner } from "./epidemics.ts";
+import { EpidemicRunner } from "./epidemic_runner.ts";
 import { selectedReaction } from "./mongering_options.ts";
 
 interface SeedAndReportOptions {

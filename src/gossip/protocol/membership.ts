@@ -21,6 +21,7 @@ import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { type Contact, Contacts } from "./contacts.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
+import { DeadMemberRetries } from "./dead_member_retries.ts";
 import { FailureDetector } from "./failure_detector.ts";
 import type {
   GossipOptions,
@@ -30,7 +31,6 @@ import type {
 } from "./gossip_options.ts";
 import { GracefulLeave } from "./graceful_leave.ts";
 import { LagFreeClock } from "./lag_free_clock.ts";
-import { DeadMemberRetries } from "./lost_members.ts";
 import { isNewer, isUpState, MemberTable } from "./member_table.ts";
 import type {
   Envelope,

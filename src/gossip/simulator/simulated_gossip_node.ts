@@ -16,7 +16,7 @@ import type {
   ExchangeStep,
 } from "../history/exchange_steps.ts";
 import type { HistoryRumorId, NodeIncarnation, RumorDelivered } from "../history/gossip_history.ts";
-import { SeenRumorsModel } from "../history/heard_rumors.ts";
+import { SeenRumorsModel } from "../history/seen_rumors_model.ts";
 import { GossipNode, type GossipStatus } from "../protocol/gossip_node.ts";
 import {
   GOSSIP_MODES,

@@ -7,6 +7,7 @@
  */
 
 import type { Operation } from "../history/operation.ts";
+import { findFirstTrue } from "./binary_search.ts";
 import {
   describeEarlierOperation,
   describeOperation,
@@ -14,7 +15,6 @@ import {
   formatTime,
   formatValue,
 } from "./describe_operation.ts";
-import { findFirstTrue } from "./lower_bound.ts";
 import type { Conflict } from "./register_conflict.ts";
 import { ADD, ANY, type KeyHistory, MISS, PUT, READ, type Step, SWAP } from "./steps.ts";
 

@@ -11,6 +11,7 @@
  */
 
 import type { Operation } from "../history/operation.ts";
+import { findFirstTrue } from "./binary_search.ts";
 import {
   describeEarlierOperation,
   describeOperation,
@@ -18,8 +19,7 @@ import {
   formatTime,
   formatValue,
 } from "./describe_operation.ts";
-import { findFirstTrue } from "./lower_bound.ts";
-import { narrowIntervals } from "./narrow.ts";
+import { narrowIntervals } from "./narrow_intervals.ts";
 import { ANY, type KeyHistory, MISS, type Step } from "./steps.ts";
 
 /** Operations that no linearization explains. */

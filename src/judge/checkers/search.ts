@@ -27,8 +27,8 @@
  * observe.
  */
 
-import { findFirstTrue } from "./lower_bound.ts";
-import { narrowIntervals } from "./narrow.ts";
+import { findFirstTrue } from "./binary_search.ts";
+import { narrowIntervals } from "./narrow_intervals.ts";
 import { ADD, ANY, type KeyHistory, MISS, READ, type Step, SWAP } from "./steps.ts";
 
 /** The remaining work budget, counted in examined steps and in characters of memoized states. */

@@ -10,8 +10,8 @@
  */
 
 import type { Operation } from "../history/operation.ts";
+import { findFirstTrue } from "./binary_search.ts";
 import { describeOperation, formatInterval, formatValue } from "./describe_operation.ts";
-import { findFirstTrue } from "./lower_bound.ts";
 import type { Conflict } from "./register_conflict.ts";
 import { type Budget, hasOrder } from "./search.ts";
 import { ADD, ANY, type KeyHistory, MISS, READ, type Step, SWAP } from "./steps.ts";

@@ -17,13 +17,13 @@ import { announceReport } from "../../report/cli/write_report.ts";
 import { LabProcesses, type OutputReader } from "../host/lab_processes.ts";
 import { remotePath } from "../host/remote_executable.ts";
 import { checkNetwork } from "./check/check_hosts.ts";
-import { Executables } from "./hosts/executables.ts";
-import { forEachHost, printFailures } from "./hosts/host_failures.ts";
-import { type Inventory, readInventory } from "./hosts/inventory_file.ts";
-import { describeExperiment, startManager, startPeers } from "./hosts/inventory_group.ts";
-import { LabHosts } from "./hosts/lab_hosts.ts";
-import { resolveAliases } from "./hosts/ssh_aliases.ts";
-import { SupervisedHosts } from "./hosts/supervised_hosts.ts";
+import { Executables } from "./inventory/executables.ts";
+import { forEachHost, printFailures } from "./inventory/host_failures.ts";
+import { type Inventory, readInventory } from "./inventory/inventory_file.ts";
+import { describeExperiment, startManager, startPeers } from "./inventory/inventory_group.ts";
+import { LabHosts } from "./inventory/lab_hosts.ts";
+import { resolveAliases } from "./inventory/ssh_aliases.ts";
+import { SupervisedHosts } from "./inventory/supervised_hosts.ts";
 import {
   acceptsEnter,
   compareArgs,

@@ -8,7 +8,7 @@
  */
 
 import type { ProgramGroup } from "../protocol/program_group.ts";
-import { DelayedFaultReporter } from "./persistent_fault.ts";
+import { DelayedFaultReporter } from "./delayed_fault_reporter.ts";
 import type { MemberPhase } from "./program_readiness.ts";
 
 /**

@@ -20,10 +20,10 @@ import { type Program, ProgramGroup } from "../protocol/program_group.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import { stateCodec } from "../wire/replica_state.ts";
 import type { Channel, RequestHandler } from "./channel.ts";
+import { DelayedFaultReporter } from "./delayed_fault_reporter.ts";
 import { JsonChannel } from "./json_channel.ts";
 import { LogLimit } from "./log_limit.ts";
 import { MsgpackChannel } from "./msgpack_channel.ts";
-import { DelayedFaultReporter } from "./persistent_fault.ts";
 import { ProgramOutput } from "./program_output.ts";
 import { type MemberPhase, ProgramReadiness, type StateOrigin } from "./program_readiness.ts";
 

@@ -6,8 +6,8 @@
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { SimulationVerdict } from "../../simulation/cli/finished_run.ts";
+import { checkLatencyBounds } from "../checkers/bounded_latency.ts";
 import { checkRun, promised } from "../checkers/check_run.ts";
-import { checkLatencyBounds } from "../checkers/pace.ts";
 import { findPaxosViolation } from "../checkers/paxos.ts";
 import type { Property } from "../checkers/verdict.ts";
 import type {

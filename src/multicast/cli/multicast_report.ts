@@ -22,7 +22,7 @@ import type { Witness } from "../checkers/verdict.ts";
 import { withCommonLowerBound } from "../report/latency_report.ts";
 import { buildOrderReport, type OrderSource } from "../report/order_report.ts";
 import { summarizeRuns } from "../report/run_summary.ts";
-import { explainMessageId } from "./message_names.ts";
+import { explainMessageId } from "./message_notation.ts";
 import type { RunResult } from "./run_verdicts.ts";
 
 /** The maximum number of processes named in one sentence. */

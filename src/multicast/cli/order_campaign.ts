@@ -21,7 +21,7 @@ import { formatReplayCommand } from "../../simulation/cli/replay_command.ts";
 import { findMinimalArgs } from "../../simulation/cli/run_command_line.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
-import type { SavedTopology } from "../../simulation/host/trace_file.ts";
+import type { SavedTopology } from "../../simulation/host/saved_run_file.ts";
 import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
 import { promised } from "../checkers/check_run.ts";
 import type { Property } from "../checkers/verdict.ts";
@@ -39,7 +39,7 @@ import {
 } from "../simulator/order_simulation_options.ts";
 import { drawOrderRun } from "../simulator/order_swarm.ts";
 import { checkSimulation } from "./check_simulation.ts";
-import { explainMessageIdOnce } from "./message_names.ts";
+import { explainMessageIdOnce } from "./message_notation.ts";
 import {
   checkFaultPlans,
   defaultMessageCount,

@@ -9,7 +9,6 @@ import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
-import { PATH_COSTS } from "../simulator/path_measures.ts";
 import {
   defaultDurationMs,
   type PathCounts,
@@ -19,6 +18,7 @@ import {
   zeroPathCounts,
 } from "../simulator/path_options.ts";
 import { PathSimulation } from "../simulator/path_simulation.ts";
+import { PATH_COSTS } from "../simulator/path_statistics.ts";
 import { drawPath } from "../simulator/path_swarm.ts";
 import { checkPath } from "./check_path.ts";
 import {

@@ -25,7 +25,7 @@ import { verdictsWithLogNames, withLogNames } from "../checkers/log_names.ts";
 import { maxMulticastCount } from "../checkers/measures.ts";
 import { allInconclusive, type Property, type Verdict, type Witness } from "../checkers/verdict.ts";
 import { formatKindCounts, type LoggedRun } from "../host/log_directory.ts";
-import { explainMessageIdOnce } from "./message_names.ts";
+import { explainMessageIdOnce } from "./message_notation.ts";
 
 /** The result of checking a run, from its journals or from digests. */
 export type RunResult = CheckResult | DigestCheckResult;

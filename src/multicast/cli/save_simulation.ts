@@ -23,8 +23,8 @@ import {
 } from "../../simulation/cli/simulation_report.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
 import { runInSlices, Yielder } from "../../simulation/cli/yielder.ts";
+import { checkLatencyBounds } from "../checkers/bounded_latency.ts";
 import { checkRun } from "../checkers/check_run.ts";
-import { checkLatencyBounds } from "../checkers/pace.ts";
 import type { Property } from "../checkers/verdict.ts";
 import type { RunNotes } from "../host/log_directory.ts";
 import { writeRun } from "../host/run_folder.ts";

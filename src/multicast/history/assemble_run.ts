@@ -13,7 +13,7 @@ import {
   type ProcessKey,
   type ProcessNumbering,
   tooManyProcessesError,
-} from "../../history/process_keys.ts";
+} from "../../history/process_numbering.ts";
 import { parseRunInfo, type RunInfo } from "../../history/run.ts";
 import { renumberView } from "../../history/view_lines.ts";
 import {

@@ -4,7 +4,7 @@ import { MAX_LOGGED_PROCESSES } from "../../base/process.ts";
 import { sumBy } from "../../base/sum.ts";
 import { DELIVER, Journal, MULTICAST } from "../../history/journal.ts";
 import type { RunStartMarker } from "../../history/parse_log.ts";
-import { type ProcessKey, toKey, tooManyProcessesError } from "../../history/process_keys.ts";
+import { type ProcessKey, toKey, tooManyProcessesError } from "../../history/process_numbering.ts";
 import { assembleRun, mentionedProcesses } from "./assemble_run.ts";
 import { countUnknownEvents, EXPECTED_FORMAT_HINT } from "./event_kinds.ts";
 import type { LogFile, LogFolder, LoggedRun, ProcessLog, RunLogs } from "./log_folder.ts";

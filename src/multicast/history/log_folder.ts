@@ -4,7 +4,7 @@ import { type ProcessId } from "../../base/process.ts";
 import { Journal } from "../../history/journal.ts";
 import type { Problem } from "../../history/json_lines.ts";
 import type { ParsedLog, RunStartMarker } from "../../history/parse_log.ts";
-import { type ProcessKey, type ProcessNumbering } from "../../history/process_keys.ts";
+import { type ProcessKey, type ProcessNumbering } from "../../history/process_numbering.ts";
 import type { LatencyEndpoint, Run } from "../../history/run.ts";
 import { type KindCounts } from "./event_kinds.ts";
 import type { RunNotes } from "./run_notes.ts";

@@ -18,7 +18,7 @@
 
 import type { ProcessId } from "../../base/process.ts";
 import { DELIVER, type JournalColumns, MULTICAST } from "../../history/journal.ts";
-import { MessageNumbering } from "../../history/message_numbers.ts";
+import { MessageNumbering } from "../../history/message_numbering.ts";
 import type { Run } from "../../history/run.ts";
 import { GroupViews } from "./group_views.ts";
 

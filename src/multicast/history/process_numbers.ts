@@ -5,7 +5,7 @@
  */
 
 import type { ProcessId } from "../../base/process.ts";
-import type { ProcessKey } from "../../history/process_keys.ts";
+import type { ProcessKey } from "../../history/process_numbering.ts";
 
 /** The numbering of a group's processes. */
 export interface GroupNumbering {

@@ -5,7 +5,7 @@
 
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
-import { BumpAllocator } from "../../codec/byte_blocks.ts";
+import { BumpAllocator } from "../../codec/bump_allocator.ts";
 import { SAFE_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
 import type { DatagramCounts } from "../../net/datagram_socket.ts";
 import { Frame, FrameKind, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";

@@ -1,7 +1,7 @@
 /** Recognizes logs that have an unusual name or format, so that they aren't skipped silently. */
 
 import { parseLog } from "../../history/parse_log.ts";
-import { ProcessNumbering } from "../../history/process_keys.ts";
+import { ProcessNumbering } from "../../history/process_numbering.ts";
 import { asUtf8 } from "../../os/text_source.ts";
 import { unlessTransient } from "../../os/transient_error.ts";
 

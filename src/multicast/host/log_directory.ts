@@ -8,7 +8,7 @@ import { ORDERS, type ProcessId } from "../../base/process.ts";
 import { MAX_PROCESSES, type Problem } from "../../history/json_lines.ts";
 import type { NetworkTrace } from "../../history/network_trace.ts";
 import { type ParsedLog, parseLog } from "../../history/parse_log.ts";
-import { ProcessNumbering } from "../../history/process_keys.ts";
+import { ProcessNumbering } from "../../history/process_numbering.ts";
 import { describeFileError } from "../../os/files.ts";
 import { asUtf8, decodeText } from "../../os/text_source.ts";
 import { isTransient, unlessTransient } from "../../os/transient_error.ts";

@@ -5,7 +5,7 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { BestEffortMulticast } from "./ordering/unordered.ts";
+import type { BestEffortMulticast } from "./ordering/best_effort.ts";
 
 /**
  * A stop marker may overtake best-effort messages. The process waits for the missing ones until

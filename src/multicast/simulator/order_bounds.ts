@@ -6,7 +6,7 @@
 import type { Millis } from "../../base/process.ts";
 import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
-import type { FaultFreePeriod, LatencyBounds } from "../history/pace_bounds.ts";
+import type { FaultFreePeriod, LatencyBounds } from "../history/latency_bounds.ts";
 import { GROUP_LIMITS } from "../protocol/limits.ts";
 import { NEW_MEMBER_GRACE_MS } from "../protocol/views/failure_detector.ts";
 import { maxHeaderBytes } from "../wire/datagram_writer.ts";

@@ -6,8 +6,8 @@
 import type { Millis } from "../../base/process.ts";
 import { DELIVER, type Journal, MULTICAST } from "../../history/journal.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
+import { findScenario, type ScenarioName } from "./cost_scenarios.ts";
 import type { OrderSimulationOptions } from "./order_simulation_options.ts";
-import { findScenario, type ScenarioName } from "./order_tracks.ts";
 
 const COST_KINDS = {
   tail: "ms to deliver a message, slowest tenth",

@@ -44,11 +44,11 @@ import {
 import type { SimulatedLinks } from "../../simulation/simulator/simulated_network.ts";
 import type { SeedOptions } from "../../simulation/simulator/streams.ts";
 import type { BallotEvent } from "../history/ballot_log.ts";
-import type { LatencyBounds } from "../history/pace_bounds.ts";
+import type { LatencyBounds } from "../history/latency_bounds.ts";
 import { MAX_GAPS_PER_FRAME, MAX_POSITIONS_PER_SEGMENT } from "../protocol/frame.ts";
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import { FAILURE_TIMEOUT_MS } from "../protocol/views/failure_detector.ts";
-import { FAULT_TARGETS } from "./aims.ts";
+import { FAULT_TARGETS } from "./fault_targets.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
 /** Everything must be delivered within this time after the network heals. */

@@ -10,13 +10,13 @@ import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
 import { IP_UDP_HEADER_BYTES, type LinkCapacity } from "../../simulation/simulator/bottleneck.ts";
 import { type Faults, PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import type { GroupLimits } from "../protocol/limits.ts";
-import { FAULT_TARGETS, type FaultTarget } from "./aims.ts";
+import { COST_SCENARIOS, SCENARIO_NAMES } from "./cost_scenarios.ts";
+import { FAULT_TARGETS, type FaultTarget } from "./fault_targets.ts";
 import {
   FIXED_MEMBERSHIP,
   LIVENESS_MS,
   type OrderSimulationOptions,
 } from "./order_simulation_options.ts";
-import { COST_SCENARIOS, SCENARIO_NAMES } from "./order_tracks.ts";
 
 /** The PRNG streams for drawing options; distinct from those that the run uses. */
 const OPTIONS_STREAM = 4;

@@ -12,7 +12,7 @@ import {
 } from "../../simulation/simulator/simulated_network.ts";
 import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
-import { TARGETED_LOSS_RATE } from "./aims.ts";
+import { TARGETED_LOSS_RATE } from "./fault_targets.ts";
 import type { GroupObserver } from "./network_recorder.ts";
 import type { FaultFreeTracker } from "./order_bounds.ts";
 import type { OrderCounts, OrderSimulationOptions } from "./order_simulation_options.ts";

@@ -13,15 +13,15 @@ import { randomStream } from "../../simulation/simulator/streams.ts";
 import { SEGMENT_BYTES, TcpFlow } from "../../simulation/simulator/tcp_flow.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { FlowMeter } from "./flow_meter.ts";
+import { PathMember } from "./path_member.ts";
+import { type PathOptions, type PathResult, queueSizeBytes } from "./path_options.ts";
 import {
   computePathCosts,
   measurePath,
   measureSeconds,
   SAMPLE_INTERVAL_MS,
   toPathCounts,
-} from "./path_measures.ts";
-import { PathMember } from "./path_member.ts";
-import { type PathOptions, type PathResult, queueSizeBytes } from "./path_options.ts";
+} from "./path_statistics.ts";
 import { SharedDatagramBuffers } from "./simulated_channels.ts";
 
 /** Independent PRNG streams. Changing a number changes the run that each seed produces. */

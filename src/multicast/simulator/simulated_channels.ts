@@ -1,7 +1,7 @@
 /** Converts a simulated process's frames to and from datagrams, using the real codecs. */
 
 import type { Order, ProcessId } from "../../base/process.ts";
-import { BumpAllocator } from "../../codec/byte_blocks.ts";
+import { BumpAllocator } from "../../codec/bump_allocator.ts";
 import { IP_UDP_HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { Frame, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
 import type { Member } from "../protocol/views/view.ts";
@@ -9,7 +9,7 @@ import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import { DatagramReader } from "../wire/datagram_reader.ts";
 import { DatagramWriter } from "../wire/datagram_writer.ts";
 import { decodeViewMessage, encodeViewMessage } from "../wire/view_messages.ts";
-import { type FaultTarget, isTargetedFrame } from "./aims.ts";
+import { type FaultTarget, isTargetedFrame } from "./fault_targets.ts";
 
 /**
  * Buffers and caches that all processes share, because creating them per process would dominate a

@@ -22,8 +22,8 @@ import {
 import { Workload, type WorkloadOptions } from "../protocol/workload.ts";
 import { maxHeaderBytes } from "../wire/datagram_writer.ts";
 import { isViewDatagram } from "../wire/view_messages.ts";
-import type { FaultTarget } from "./aims.ts";
 import { restoreDeliveries, saveDeliveries } from "./application_state.ts";
+import type { FaultTarget } from "./fault_targets.ts";
 import {
   getSlot,
   listProbeSizes,

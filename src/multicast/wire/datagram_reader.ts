@@ -18,7 +18,7 @@ import {
   MAX_STRIPE_DATAGRAMS,
   SegmentKind,
 } from "../protocol/frame.ts";
-import { decodeFeedback } from "./notice_datagram.ts";
+import { decodeFeedback } from "./feedback_datagram.ts";
 import { ParityDecoder } from "./parity.ts";
 import { decodeMtuProbeAnswer, PROBE_FIRST_BYTE } from "./probe_datagram.ts";
 

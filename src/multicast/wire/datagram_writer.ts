@@ -9,7 +9,7 @@
 import { MsgpackWriter } from "../../codec/msgpack_writer.ts";
 import { DATAGRAM_VERSION, MAX_DATAGRAM_BYTES } from "../../codec/tuples.ts";
 import { type Frame, FrameKind } from "../protocol/frame.ts";
-import { encodeFeedback } from "./notice_datagram.ts";
+import { encodeFeedback } from "./feedback_datagram.ts";
 import { ParityEncoder } from "./parity.ts";
 import { encodeMtuProbe } from "./probe_datagram.ts";
 

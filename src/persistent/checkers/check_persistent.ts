@@ -6,9 +6,9 @@
 
 import type { PersistentHistory } from "../history/persistent_history.ts";
 import { Timelines } from "../history/timelines.ts";
+import { checkLatencyBounds } from "./latency_bounds.ts";
 import { checkGroupTime, checkStaleLeaders } from "./leader_terms.ts";
 import { checkLogs } from "./logs.ts";
-import { checkLatencyBounds } from "./pace.ts";
 import { checkRequestOrder } from "./request_order.ts";
 import { checkTdRule } from "./td_rule.ts";
 import { PERSISTENT_PROPERTIES, type PersistentViolation, violationAt } from "./verdict.ts";

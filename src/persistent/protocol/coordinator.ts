@@ -24,6 +24,7 @@ import { DeliveryLink } from "./delivery_link.ts";
 import { DeliveryLinks } from "./delivery_links.ts";
 import { FencingTokens } from "./fencing.ts";
 import { COORDINATOR_LIMITS, type CoordinatorLimits } from "./limits.ts";
+import { MemberLiveness } from "./member_liveness.ts";
 import { MembershipRules } from "./membership_rules.ts";
 import type { CoordinatorOutbox, MessageLog } from "./message_log.ts";
 import {
@@ -35,7 +36,6 @@ import {
   startsSession,
 } from "./messages.ts";
 import { isOutbound } from "./outbound_address.ts";
-import { MemberLiveness } from "./presence.ts";
 import { type PushOptions, PushScheduler } from "./push_scheduler.ts";
 import { Recovery } from "./recovery.ts";
 import { type Member, Roster } from "./roster.ts";

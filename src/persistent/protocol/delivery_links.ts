@@ -6,10 +6,10 @@
 import type { Millis } from "../../base/process.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import type { DeliveryLink } from "./delivery_link.ts";
+import type { MemberLiveness } from "./member_liveness.ts";
 import type { CoordinatorOutbox } from "./message_log.ts";
 import type { LinkCloseReason, MemberId } from "./messages.ts";
 import { isOutbound } from "./outbound_address.ts";
-import type { MemberLiveness } from "./presence.ts";
 import type { PushScheduler } from "./push_scheduler.ts";
 import type { Recovery } from "./recovery.ts";
 import type { Member, Roster } from "./roster.ts";

@@ -3,6 +3,7 @@
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
+import type { MemberLiveness } from "./member_liveness.ts";
 import type { MessageLog } from "./message_log.ts";
 import {
   MAX_MEMBERS,
@@ -12,7 +13,6 @@ import {
   type Request,
 } from "./messages.ts";
 import { describeLocation } from "./outbound_address.ts";
-import type { MemberLiveness } from "./presence.ts";
 import type { Recovery } from "./recovery.ts";
 import type { Member, Roster } from "./roster.ts";
 import type { cursorAfterReconnect } from "./td_rule.ts";

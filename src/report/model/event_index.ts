@@ -6,7 +6,7 @@
  * its cause is treated as having no cause.
  */
 
-import { MessageNumbering } from "../../history/message_numbers.ts";
+import { MessageNumbering } from "../../history/message_numbering.ts";
 import { DELIVER, type EventColumns, MULTICAST, RECEIVE } from "../event_columns.ts";
 
 /** The event number that stands for "no event". */

@@ -7,7 +7,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { word } from "../../cli/values/keywords.ts";
 import { runCount, wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
-import type { SavedTopology } from "../host/trace_file.ts";
+import type { SavedTopology } from "../host/saved_run_file.ts";
 import type { BugDescription, CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
 import { seedFromOption, warnIfOtherVersion } from "./replay_command.ts";

@@ -1,7 +1,7 @@
 /** The interface between a simulator and the campaign runner. */
 
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import type { SavedTopology } from "../host/trace_file.ts";
+import type { SavedTopology } from "../host/saved_run_file.ts";
 import type { FaultCountsOf, FinishedRun, RunPlan } from "./finished_run.ts";
 import type { OptionValues } from "./knobs.ts";
 import type { SimulationTally } from "./simulation_tally.ts";

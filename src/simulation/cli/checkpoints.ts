@@ -1,7 +1,7 @@
 /** Records the trace hash at checkpoints during a run, to find where a replay diverges. */
 
 import type { Millis } from "../../base/process.ts";
-import type { SavedRun } from "../host/trace_file.ts";
+import type { SavedRun } from "../host/saved_run_file.ts";
 import type { Yielder } from "./yielder.ts";
 
 /** The largest number of checkpoints in a run. */

@@ -22,7 +22,7 @@ import { isTransient } from "../../os/transient_error.ts";
 import { checkOutputFile, makeOutputFolder } from "../../report/cli/write_report.ts";
 import type { Verdict } from "../checkers/check_run.ts";
 import { findInParallel } from "./checked_run.ts";
-import { loadRoster, type Submission } from "./class_file.ts";
+import { loadRoster, type Submission } from "./roster.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
 import { testArgs, type TestOptions } from "./test_options.ts";
 import { styleVerdict } from "./test_output.ts";

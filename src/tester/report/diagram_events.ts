@@ -1,7 +1,7 @@
 /** The events of a test run in one sequence, for its space-time diagram. */
 
-import { formatInteger } from "../../base/plural.ts";
 import { briefJson } from "../../base/json_text.ts";
+import { formatInteger } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import type { FaultSpan } from "../../history/network_trace.ts";
 import { chooseExcerptStart } from "../../report/checked_properties.ts";

@@ -9,7 +9,7 @@ import { pause } from "../../os/pause.ts";
 import { watchSigusr1 } from "../../os/sigusr1.ts";
 import { AwakeTimer } from "../host/awake_timer.ts";
 import type { GuardedCommand } from "../host/guard/guarded_command.ts";
-import type { RingAccess } from "../host/ring_entry.ts";
+import type { RingAccess } from "../host/ring_access.ts";
 import type { LockListener } from "../host/ring_lock.ts";
 import { describeNoQuorum } from "./tokenring_output.ts";
 

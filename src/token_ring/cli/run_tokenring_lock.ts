@@ -7,7 +7,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkEnvironmentIsInheritable } from "../../cli/user_command.ts";
 import { CommandError } from "../../os/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
-import { connectOrStartNode } from "../host/ring_entry.ts";
+import { connectOrStartNode } from "../host/ring_access.ts";
 import type { TokenRingHostOptions } from "../host/ring_node.ts";
 import { LockedRun, type LockedRunResult } from "./locked_run.ts";
 import {

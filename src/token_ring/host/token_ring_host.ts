@@ -15,8 +15,8 @@ import type { RingNodeStatus } from "../wire/ring_control_messages.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import { DelayedAcks } from "./delayed_acks.ts";
 import { ListExchange } from "./list_exchange.ts";
-import { MachineListTranslator } from "./list_names.ts";
 import { LockRequests } from "./lock_requests.ts";
+import { MachineListTranslator } from "./machine_list_translator.ts";
 import { describeDifferences } from "./ring_differences.ts";
 import type { LockHandle, LockListener, LockProvider } from "./ring_lock.ts";
 import {

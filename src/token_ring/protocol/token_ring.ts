@@ -22,7 +22,7 @@ import { Acceptor } from "./acceptor.ts";
 import { Announcements } from "./announcements.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Election } from "./election.ts";
-import { FirstTokenDelay } from "./first_start.ts";
+import { FirstTokenDelay } from "./first_token_delay.ts";
 import { ListChange, type ListWait, type StoppedMachine } from "./list_change.ts";
 import { LockGrants } from "./lock_grants.ts";
 import { Membership, type NextHop } from "./membership.ts";

@@ -8,7 +8,7 @@ import {
   decodeLegacyGreeting,
   encodeLegacyGreeting,
   isLegacyGreeting,
-} from "../../../src/chat/wire/old_greeting.ts";
+} from "../../../src/chat/wire/legacy_greeting.ts";
 import { listMembers, Registration } from "../../../src/manager/host/manager_client.ts";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import type { GroupSource, ListedMember } from "../../../src/multicast/host/named_group_host.ts";

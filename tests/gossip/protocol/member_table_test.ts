@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { DeadMemberRetries } from "../../../src/gossip/protocol/lost_members.ts";
+import { DeadMemberRetries } from "../../../src/gossip/protocol/dead_member_retries.ts";
 import { isNewer, MemberTable } from "../../../src/gossip/protocol/member_table.ts";
 import type { MemberState } from "../../../src/gossip/protocol/messages.ts";
 import { record } from "../wire/gossip_fixture.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import { findCounterConflict } from "../../../src/judge/checkers/counter_conflict.ts";
 import { checkLinearizability } from "../../../src/judge/checkers/linearizability.ts";
-import { narrowIntervals } from "../../../src/judge/checkers/narrow.ts";
+import { narrowIntervals } from "../../../src/judge/checkers/narrow_intervals.ts";
 import { findRegisterConflict } from "../../../src/judge/checkers/register_conflict.ts";
 import { hasOrder } from "../../../src/judge/checkers/search.ts";
 import { findSmallestConflict } from "../../../src/judge/checkers/smallest_conflict.ts";

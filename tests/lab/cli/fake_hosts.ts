@@ -7,7 +7,7 @@
  * `FAKE_TAKEN` is `127.0.0.1:PORT`. A folder `bin` in the host's home comes first in its PATH.
  */
 
-import { localPlatform } from "../../../src/lab/cli/hosts/executables.ts";
+import { localPlatform } from "../../../src/lab/cli/inventory/executables.ts";
 import { mpcommWords } from "../../cli/mpcomm.ts";
 import { ProcessTag } from "../../cli/processes.ts";
 import { writeExecutable } from "../../executable_file.ts";

@@ -2,7 +2,7 @@
 
 import { formatJournal } from "../../../src/history/json_lines.ts";
 import { parseLog } from "../../../src/history/parse_log.ts";
-import { ProcessNumbering } from "../../../src/history/process_keys.ts";
+import { ProcessNumbering } from "../../../src/history/process_numbering.ts";
 import type { Run } from "../../../src/history/run.ts";
 import { findRuns } from "../../../src/multicast/history/find_runs.ts";
 import type { LogFile, LoggedRun } from "../../../src/multicast/history/log_folder.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../src/base/process.ts";
 import { GROUP_LIMITS } from "../../../src/multicast/protocol/limits.ts";
-import { FAULT_TARGETS } from "../../../src/multicast/simulator/aims.ts";
+import { findScenario } from "../../../src/multicast/simulator/cost_scenarios.ts";
+import { FAULT_TARGETS } from "../../../src/multicast/simulator/fault_targets.ts";
 import type { OrderSimulationOptions } from "../../../src/multicast/simulator/order_simulation_options.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
-import { findScenario } from "../../../src/multicast/simulator/order_tracks.ts";
 import type { Faults } from "../../../src/simulation/simulator/faults.ts";
 
 const RUNS = Array.from({ length: 2000 }, (_, seed) => drawOrderRun(seed, "lamport"));

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { FlowMeter } from "../../../src/multicast/simulator/flow_meter.ts";
-import { measurePath, measureSeconds } from "../../../src/multicast/simulator/path_measures.ts";
 import {
   CROSS_TRAFFIC_KINDS,
   DEFAULT_PATH,
   type PathOptions,
 } from "../../../src/multicast/simulator/path_options.ts";
 import { simulatePath } from "../../../src/multicast/simulator/path_simulation.ts";
-import { drawPath } from "../../../src/multicast/simulator/path_swarm.ts";
 import { ReceiveBuffer } from "../../../src/multicast/simulator/path_simulation.ts";
+import { measurePath, measureSeconds } from "../../../src/multicast/simulator/path_statistics.ts";
+import { drawPath } from "../../../src/multicast/simulator/path_swarm.ts";
 import { VirtualTime } from "../../../src/simulation/simulator/virtual_time.ts";
 
 /** A path of 10 Mbit/s. */

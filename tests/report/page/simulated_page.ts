@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { epidemicRow } from "../../../src/gossip/cli/epidemics.ts";
+import { epidemicRow } from "../../../src/gossip/cli/epidemic_runner.ts";
 import { checkGossipRun, GOSSIP_REPORTER } from "../../../src/gossip/cli/gossip_campaign.ts";
 import type { GossipReport } from "../../../src/gossip/report/gossip_report.ts";
 import type { GossipSwarmReport } from "../../../src/gossip/report/gossip_swarm_report.ts";

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import type { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import { Campaign } from "../../../src/simulation/cli/campaign.ts";
+import { processSelectedRun } from "../../../src/simulation/cli/campaign.ts";
 import { nthSeed } from "../../../src/simulation/cli/campaign_plan.ts";
 import type { CampaignPrinter } from "../../../src/simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
-import { processSelectedRun } from "../../../src/simulation/cli/campaign.ts";
 import { ioTest } from "../../permissions.ts";
 import { isFromThread, planNumbers } from "./numbered_runs.ts";
 

@@ -6,8 +6,8 @@
  */
 
 import { setImmediate } from "node:timers/promises";
-import { MAX_LOAD_BYTES } from "../../../persistent/protocol/loaded_messages.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
+import { MAX_LOAD_BYTES } from "../../../persistent/protocol/page_cache.ts";
 import type { Loss } from "../../../persistent/protocol/store_history.ts";
 import { hasBackupChecksum, verifyBackupChecksum } from "../sqlite/sqlite_backup.ts";
 import {
@@ -16,7 +16,7 @@ import {
   toStoreError,
   transientError,
 } from "../sqlite/sqlite_errors.ts";
-import { lockWal } from "../sqlite/sqlite_open.ts";
+import { lockWal } from "../sqlite/sqlite_inspect.ts";
 import { SqliteReader } from "../sqlite/sqlite_reader.ts";
 import { lossSince, readMarker } from "../sqlite/store_marker.ts";
 import {

@@ -12,7 +12,7 @@ import {
   StoreInUseError,
   transientError,
 } from "../sqlite/sqlite_errors.ts";
-import { fileIdentity, isOpenInProcess, lockWal } from "../sqlite/sqlite_open.ts";
+import { fileIdentity, isOpenInProcess, lockWal } from "../sqlite/sqlite_inspect.ts";
 import { SqliteReader } from "../sqlite/sqlite_reader.ts";
 import { isStoreFile } from "../sqlite/sqlite_schema.ts";
 import { lossSince, readMarker, type StoreMarker } from "../sqlite/store_marker.ts";

@@ -9,7 +9,7 @@ import { isTransient } from "../../../os/transient_error.ts";
 import { type CopyOptions, runSteps, type StoreSink } from "../copy/store_copy.ts";
 import { hasBackupChecksum, verifyBackupChecksum } from "../sqlite/sqlite_backup.ts";
 import { type Incompleteness, StoreError, toStoreError } from "../sqlite/sqlite_errors.ts";
-import { lockWal } from "../sqlite/sqlite_open.ts";
+import { lockWal } from "../sqlite/sqlite_inspect.ts";
 import { SqliteReader } from "../sqlite/sqlite_reader.ts";
 import {
   APPLICATION_ID,
@@ -22,10 +22,10 @@ import {
 import { isBeforeFirstCheckpoint } from "../sqlite/sqlite_stamp.ts";
 import { readMarker, type StoreMarker } from "../sqlite/store_marker.ts";
 import { isIntact, UNKNOWN_MEMBERS } from "./findings.ts";
+import { type FileFindings, scanRows } from "./row_scan.ts";
 import { readSchemaTables, salvageRows } from "./salvage.ts";
 import { PageFile } from "./sqlite_pages.ts";
 import { type Row, type StoreRows, TABLES } from "./store_rows.ts";
-import { type FileFindings, scanRows } from "./survey.ts";
 
 /** The maximum number of SQLite integrity errors that are reported. */
 const MAX_INTEGRITY_ERRORS = 5;

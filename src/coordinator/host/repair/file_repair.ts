@@ -7,7 +7,7 @@ import { constants, copyFileSync, lstatSync, rmSync, statSync } from "node:fs";
 import { writeStoreFile } from "../copy/file_target.ts";
 import type { CopyOptions } from "../copy/store_copy.ts";
 import { requireWritable, StoreInUseError, toFileError } from "../sqlite/sqlite_errors.ts";
-import { fileIdentity, lockWal } from "../sqlite/sqlite_open.ts";
+import { fileIdentity, lockWal } from "../sqlite/sqlite_inspect.ts";
 import { checkFile } from "./file_check.ts";
 import { type CheckOutcome, toCheckOutcome, toRepairedState } from "./findings.ts";
 

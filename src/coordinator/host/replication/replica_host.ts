@@ -28,7 +28,7 @@ import type {
 } from "../coordinator_events.ts";
 import { bootIdOrRandom, MachineClock } from "../machine_clock.ts";
 import { listenForRequests, parseRequest } from "../request_connections.ts";
-import { detectDurability, findFreeSpace, isDurabilityUncertain } from "./acknowledgement.ts";
+import { detectDurability, findFreeSpace, isDurabilityUncertain } from "./durability.ts";
 import type { JetStream } from "./jet_stream.ts";
 import { relay } from "./relay.ts";
 

@@ -16,7 +16,7 @@ import {
   toOpeningError,
   toStoreError,
 } from "./sqlite_errors.ts";
-import { isOpenInProcess, lockWal, trackOpen } from "./sqlite_open.ts";
+import { isOpenInProcess, lockWal, trackOpen } from "./sqlite_inspect.ts";
 import {
   pathExists,
   type PreparedFiles,

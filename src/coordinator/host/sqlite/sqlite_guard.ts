@@ -5,7 +5,7 @@
 
 import { existsSync } from "node:fs";
 import { StoreError } from "./sqlite_errors.ts";
-import { fileIdentity } from "./sqlite_open.ts";
+import { fileIdentity } from "./sqlite_inspect.ts";
 import { hasFrame, readMainStamp, WAL_LAYOUT } from "./sqlite_stamp.ts";
 
 /** A fatal error: the files no longer hold the store that this process has open. */

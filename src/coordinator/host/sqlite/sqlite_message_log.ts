@@ -19,14 +19,14 @@
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { AnswerIndex, DEFAULT_ANSWER_CAPACITY } from "../../../persistent/protocol/answer_index.ts";
+import type { Answer, MemberRecord, MessageLog } from "../../../persistent/protocol/message_log.ts";
+import type { MemberId, Message } from "../../../persistent/protocol/messages.ts";
 import {
   MAX_LOAD_BYTES,
   MAX_LOAD_MESSAGES,
   PageCache,
   takeMessages,
-} from "../../../persistent/protocol/loaded_messages.ts";
-import type { Answer, MemberRecord, MessageLog } from "../../../persistent/protocol/message_log.ts";
-import type { MemberId, Message } from "../../../persistent/protocol/messages.ts";
+} from "../../../persistent/protocol/page_cache.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "../../../persistent/protocol/store_history.ts";
 import type { ClockReading } from "../machine_clock.ts";
 import type { FileOptions } from "./sqlite_connection.ts";

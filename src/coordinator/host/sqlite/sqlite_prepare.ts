@@ -10,7 +10,7 @@ import {
   isOpenInProcess,
   lockWal,
   type StoreInspection,
-} from "./sqlite_open.ts";
+} from "./sqlite_inspect.ts";
 import { walSizeBytes } from "./sqlite_stamp.ts";
 
 /** Files that are ready to be opened. */

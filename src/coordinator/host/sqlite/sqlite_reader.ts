@@ -20,7 +20,7 @@ import {
   isOpenInProcess,
   type StoreInspection,
   trackOpen,
-} from "./sqlite_open.ts";
+} from "./sqlite_inspect.ts";
 import {
   decodeAnswerPage,
   iterateRows,

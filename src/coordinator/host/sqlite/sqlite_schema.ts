@@ -5,9 +5,9 @@
 
 import type { DatabaseSync } from "node:sqlite";
 import { describeFileError } from "../../../os/files.ts";
-import { MAX_LOAD_BYTES, takeMessages } from "../../../persistent/protocol/loaded_messages.ts";
 import type { Answer } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
+import { MAX_LOAD_BYTES, takeMessages } from "../../../persistent/protocol/page_cache.ts";
 import { encodeAnswers, encodeMessages } from "../../../persistent/wire/stored_data.ts";
 import { PAGE_BYTES } from "../repair/sqlite_wal.ts";
 import { damagedError, formatRepairCommand, StoreError } from "./sqlite_errors.ts";

@@ -10,10 +10,10 @@ import type { DeploymentState } from "../../host/deploy/deployed_state.ts";
 import { remotePath, verifyExecutable } from "../../host/remote_executable.ts";
 import { type RemoteExecutable, sshLauncher } from "../../host/remote_launcher.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
-import type { Executables } from "../hosts/executables.ts";
-import { HostFailures } from "../hosts/host_failures.ts";
-import type { Inventory, InventoryHost } from "../hosts/inventory_file.ts";
-import type { LabHosts } from "../hosts/lab_hosts.ts";
+import type { Executables } from "../inventory/executables.ts";
+import { HostFailures } from "../inventory/host_failures.ts";
+import type { Inventory, InventoryHost } from "../inventory/inventory_file.ts";
+import type { LabHosts } from "../inventory/lab_hosts.ts";
 import { checkResources, describeReadyHost, findPortConflicts } from "./host_checks.ts";
 import { findFaults, listenPorts, requiredPaths } from "./network_faults.ts";
 

@@ -11,7 +11,7 @@ import type { HostProbeResult } from "../../host/check/network_probes.ts";
 import type { ProbePort } from "../../host/check/probe_messages.ts";
 import type { DeploymentState } from "../../host/deploy/deployed_state.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
-import type { InventoryHost } from "../hosts/inventory_file.ts";
+import type { InventoryHost } from "../inventory/inventory_file.ts";
 
 /** The disk space that a deployment needs: the unpacked executable, and the logs. */
 const EXECUTABLE_BYTES = 150e6;

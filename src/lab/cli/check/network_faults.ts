@@ -5,7 +5,7 @@ import { nameList } from "../../../cli/quote.ts";
 import { SAFE_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
 import type { ProbePort } from "../../host/check/probe_messages.ts";
 import type { NetworkPath, PathOutcome, Transport } from "../../protocol/messages.ts";
-import { type Inventory, type InventoryHost, stripUser } from "../hosts/inventory_file.ts";
+import { type Inventory, type InventoryHost, stripUser } from "../inventory/inventory_file.ts";
 
 /** The largest packet that a group sends: a datagram plus the UDP and IPv6 headers. */
 const MAX_PACKET_BYTES = SAFE_DATAGRAM_BYTES + 48;

@@ -3,11 +3,11 @@
 import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
 import { catchSignals } from "../../../cli/signals.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import { Executables } from "../hosts/executables.ts";
-import { printFailures } from "../hosts/host_failures.ts";
-import { readInventory } from "../hosts/inventory_file.ts";
-import { LabHosts } from "../hosts/lab_hosts.ts";
-import { resolveAliases } from "../hosts/ssh_aliases.ts";
+import { Executables } from "../inventory/executables.ts";
+import { printFailures } from "../inventory/host_failures.ts";
+import { readInventory } from "../inventory/inventory_file.ts";
+import { LabHosts } from "../inventory/lab_hosts.ts";
+import { resolveAliases } from "../inventory/ssh_aliases.ts";
 import type { LabOptions } from "../lab_options.ts";
 import { checkHosts } from "./check_hosts.ts";
 

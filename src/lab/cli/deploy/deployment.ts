@@ -10,11 +10,11 @@ import { LabProcesses } from "../../host/lab_processes.ts";
 import { isInstalled } from "../../host/remote_executable.ts";
 import { checkHosts, type Deployments } from "../check/check_hosts.ts";
 import type { DeployOptions } from "../deploy_options.ts";
-import type { Executables } from "../hosts/executables.ts";
-import { forEachHost, printFailures } from "../hosts/host_failures.ts";
-import type { InventoryHost } from "../hosts/inventory_file.ts";
-import { describeExperiment, startManager, startPeers } from "../hosts/inventory_group.ts";
-import type { LabHosts } from "../hosts/lab_hosts.ts";
+import type { Executables } from "../inventory/executables.ts";
+import { forEachHost, printFailures } from "../inventory/host_failures.ts";
+import type { InventoryHost } from "../inventory/inventory_file.ts";
+import { describeExperiment, startManager, startPeers } from "../inventory/inventory_group.ts";
+import type { LabHosts } from "../inventory/lab_hosts.ts";
 import {
   type DeploymentHosts,
   describeMissingServer,

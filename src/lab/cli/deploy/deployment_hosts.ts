@@ -8,10 +8,10 @@ import { DeployedHost } from "../../host/deploy/deployed_host.ts";
 import type { DeploymentState } from "../../host/deploy/deployed_state.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import { checkNetwork, type Deployments, type InstalledHost } from "../check/check_hosts.ts";
-import { forEachHost, hostFailure } from "../hosts/host_failures.ts";
-import type { Inventory, InventoryHost } from "../hosts/inventory_file.ts";
-import type { LabHosts } from "../hosts/lab_hosts.ts";
-import { resolveAliases } from "../hosts/ssh_aliases.ts";
+import { forEachHost, hostFailure } from "../inventory/host_failures.ts";
+import type { Inventory, InventoryHost } from "../inventory/inventory_file.ts";
+import type { LabHosts } from "../inventory/lab_hosts.ts";
+import { resolveAliases } from "../inventory/ssh_aliases.ts";
 
 /** The roles whose processes keep running between runs. */
 export const SERVER_ROLES = ["manager", "peer"] as const;

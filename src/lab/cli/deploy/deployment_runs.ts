@@ -11,7 +11,7 @@ import { readTail } from "../../host/child_output.ts";
 import type { DeployedRun } from "../../host/deploy/deployed_state.ts";
 import type { Deployments } from "../check/check_hosts.ts";
 import type { DeployOptions } from "../deploy_options.ts";
-import { forEachHost, hostFailure, printFailures } from "../hosts/host_failures.ts";
+import { forEachHost, hostFailure, printFailures } from "../inventory/host_failures.ts";
 import {
   checkRunOwnership,
   type DeploymentHosts,

@@ -8,10 +8,10 @@ import { checkSenders } from "../../../compare/cli/experiment_options.ts";
 import { makeOutputFolder } from "../../../report/cli/write_report.ts";
 import { createClaim } from "../../host/deploy/claims.ts";
 import type { DeployOptions } from "../deploy_options.ts";
-import { Executables } from "../hosts/executables.ts";
-import { printFailures } from "../hosts/host_failures.ts";
-import { readInventory } from "../hosts/inventory_file.ts";
-import { LabHosts } from "../hosts/lab_hosts.ts";
+import { Executables } from "../inventory/executables.ts";
+import { printFailures } from "../inventory/host_failures.ts";
+import { readInventory } from "../inventory/inventory_file.ts";
+import { LabHosts } from "../inventory/lab_hosts.ts";
 import { Deployment } from "./deployment.ts";
 import { DeploymentHosts } from "./deployment_hosts.ts";
 

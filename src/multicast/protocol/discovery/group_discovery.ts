@@ -23,6 +23,7 @@ import {
   type ViewSyncOutbox,
 } from "../views/view_sync_group.ts";
 import { Bootstrap } from "./bootstrap.ts";
+import { ConditionTimers } from "./condition_timers.ts";
 import type { EventNotifier } from "./event_notifier.ts";
 import { GroupNumbers } from "./group_numbers.ts";
 import type { RemovalResult } from "./group_status.ts";
@@ -32,7 +33,6 @@ import type { NamedGroupOptions, NamedGroupOutbox } from "./named_group_options.
 import { Recovery } from "./recovery.ts";
 import type { Roster } from "./roster.ts";
 import { isSmaller, type RivalGroup, yieldDelayMs } from "./split_brain.ts";
-import { ConditionTimers } from "./streaks.ts";
 
 /** How often a group's first member announces the group, so that duplicates find each other. */
 const ANNOUNCE_INTERVAL_MS: Millis = 1000;

@@ -5,7 +5,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 import { hasSameAddress, hasTakenPort, type Member } from "../views/view.ts";
-import { ConditionTimers } from "./streaks.ts";
+import { ConditionTimers } from "./condition_timers.ts";
 
 /**
  * A name is taken if its holder is still a member after another process has requested it for this

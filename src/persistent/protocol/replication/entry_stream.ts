@@ -6,8 +6,8 @@
 
 import type { Millis } from "../../../base/process.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
-import { MAX_LOAD_BYTES, MAX_LOAD_MESSAGES } from "../loaded_messages.ts";
 import type { Message } from "../messages.ts";
+import { MAX_LOAD_BYTES, MAX_LOAD_MESSAGES } from "../page_cache.ts";
 import type { Deletion } from "../store_history.ts";
 import { copyPosition, type Entry, type StreamPosition } from "./entries.ts";
 import type { ReplicationLimits } from "./limits.ts";

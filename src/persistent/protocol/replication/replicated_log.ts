@@ -8,9 +8,9 @@
 
 import type { Millis } from "../../../base/process.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
-import { PageCache } from "../loaded_messages.ts";
 import type { MemberRecord, MessageLog } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";
+import { PageCache } from "../page_cache.ts";
 import {
   type Deletion,
   isDeletionRecorded,

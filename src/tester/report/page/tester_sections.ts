@@ -1,7 +1,7 @@
 /** The sections of a test run's report: its verdict, its messages, and their cost. */
 
-import { sumBy } from "../../../base/sum.ts";
 import * as Plot from "@observablehq/plot";
+import { sumBy } from "../../../base/sum.ts";
 import {
   capitalize,
   formatAverage,

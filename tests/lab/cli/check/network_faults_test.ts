@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { findFaults, requiredPaths } from "../../../../src/lab/cli/check/network_faults.ts";
-import { parseInventory } from "../../../../src/lab/cli/hosts/inventory_file.ts";
+import { parseInventory } from "../../../../src/lab/cli/inventory/inventory_file.ts";
 import type { NetworkPath, PathOutcome } from "../../../../src/lab/protocol/messages.ts";
 
 const INVENTORY = await parseInventory(

@@ -3,8 +3,8 @@ import { AckMatrix } from "../../../../src/multicast/protocol/ack_matrix.ts";
 import { type Frame, FrameKind, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
 import { GROUP_LIMITS } from "../../../../src/multicast/protocol/limits.ts";
 import { ReliableMulticast } from "../../../../src/multicast/protocol/transport/reliable_multicast.ts";
+import { COST_SCENARIOS } from "../../../../src/multicast/simulator/cost_scenarios.ts";
 import { simulateOrder } from "../../../../src/multicast/simulator/order_simulation.ts";
-import { COST_SCENARIOS } from "../../../../src/multicast/simulator/order_tracks.ts";
 import { dataFrame } from "../../wire/datagram_fixture.ts";
 
 const HANDLER = { hasRoom: () => true, accept() {} };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { decodeFeedback, encodeFeedback } from "../../../src/multicast/wire/notice_datagram.ts";
+import { decodeFeedback, encodeFeedback } from "../../../src/multicast/wire/feedback_datagram.ts";
 
 Deno.test("feedback datagrams round-trip", () => {
   for (

@@ -10,8 +10,8 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { DELIVER, type JournalColumns, MULTICAST } from "../../history/journal.ts";
 import type { Run } from "../../history/run.ts";
+import type { FaultFreePeriod, LatencyBounds } from "../history/latency_bounds.ts";
 import type { WitnessEvent } from "../history/message_index.ts";
-import type { FaultFreePeriod, LatencyBounds } from "../history/pace_bounds.ts";
 
 /** A first multicast, a delivery or the end of the run came too late. */
 export interface LatencyBoundViolation {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
-import { parseRoster } from "../../../src/tester/cli/class_file.ts";
+import { parseRoster } from "../../../src/tester/cli/roster.ts";
 import { command } from "../../../src/tester/cli/test_command.ts";
 import { testArgs } from "../../../src/tester/cli/test_options.ts";
 import { ioTest } from "../../permissions.ts";

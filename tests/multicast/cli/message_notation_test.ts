@@ -3,7 +3,7 @@ import { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import {
   explainMessageId,
   explainMessageIdOnce,
-} from "../../../src/multicast/cli/message_names.ts";
+} from "../../../src/multicast/cli/message_notation.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 
 Deno.test("the first message that a sentence names is explained", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { RecordingStreamSource } from "../../../src/simulation/simulator/recording_stream_source.ts";
 import { randomStream } from "../../../src/simulation/simulator/streams.ts";
-import { RecordingStreamSource } from "../../../src/simulation/simulator/trace_draws.ts";
 
 /** Draws from a stream, from a fork of it, and from another stream. */
 function draw(seed: number, draws?: RecordingStreamSource): number[] {

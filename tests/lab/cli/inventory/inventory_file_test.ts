@@ -4,7 +4,7 @@ import {
   type InventoryHost,
   loadInventory,
   parseInventory,
-} from "../../../../src/lab/cli/hosts/inventory_file.ts";
+} from "../../../../src/lab/cli/inventory/inventory_file.ts";
 import { ioTest } from "../../../permissions.ts";
 
 Deno.test("hosts are read with their roles and defaults", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Journal } from "../../../src/history/journal.ts";
-import { checkLatencyBounds } from "../../../src/multicast/checkers/pace.ts";
+import { checkLatencyBounds } from "../../../src/multicast/checkers/bounded_latency.ts";
 
 /** A run in which process 1 delivers a message of process 0 after `latencyMs`. */
 function runWithLatency(latencyMs: number) {

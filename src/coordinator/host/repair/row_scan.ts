@@ -4,7 +4,6 @@
  */
 
 import { sumBy } from "../../../base/sum.ts";
-import { MAX_LOAD_BYTES, MAX_LOAD_MESSAGES } from "../../../persistent/protocol/loaded_messages.ts";
 import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import {
   isMemberId,
@@ -12,6 +11,7 @@ import {
   type MemberId,
   type Message,
 } from "../../../persistent/protocol/messages.ts";
+import { MAX_LOAD_BYTES, MAX_LOAD_MESSAGES } from "../../../persistent/protocol/page_cache.ts";
 import { type Deletion, EMPTY_HISTORY } from "../../../persistent/protocol/store_history.ts";
 import type { StoreSink } from "../copy/store_copy.ts";
 import { LATEST_FORMAT } from "../sqlite/sqlite_schema.ts";

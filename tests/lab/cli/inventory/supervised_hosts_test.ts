@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Terminal } from "../../../../src/cli/terminal/terminal.ts";
-import { parseInventory } from "../../../../src/lab/cli/hosts/inventory_file.ts";
-import { SupervisedHosts } from "../../../../src/lab/cli/hosts/supervised_hosts.ts";
+import { parseInventory } from "../../../../src/lab/cli/inventory/inventory_file.ts";
+import { SupervisedHosts } from "../../../../src/lab/cli/inventory/supervised_hosts.ts";
 import type { SshHost } from "../../../../src/lab/host/ssh/ssh_host.ts";
 import { FakeStreams } from "../../../cli/fake_streams.ts";
 import { ioTest } from "../../../permissions.ts";

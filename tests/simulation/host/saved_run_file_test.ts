@@ -6,7 +6,7 @@ import {
   SAVED_RUN_PREFIX,
   type SavedRun,
   writeSavedRun,
-} from "../../../src/simulation/host/trace_file.ts";
+} from "../../../src/simulation/host/saved_run_file.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
 
