@@ -3,13 +3,12 @@
  * the tables of Demers et al.
  */
 
-import { plural } from "../../base/plural.ts";
+import { formatInteger, plural } from "../../base/plural.ts";
 import { formatTable } from "../../base/table.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatNumberRange, type NumberRange } from "../../cli/values/numbers.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
-import { grouped } from "../../report/model/event_text.ts";
 import type { EpidemicRow, EpidemicTable, PaperComparison } from "../report/gossip_report.ts";
 import {
   type DeviationVerdict,
@@ -55,7 +54,7 @@ export async function runEpidemics(
   const trialsText = plural(trials, "trial", "trials");
   terminal.print(
     `Simulating a rumor among ${
-      grouped(nodes)
+      formatInteger(nodes)
     } nodes (${mode}, ${reaction}, ${stop}), ${trialsText} ` +
       `for each k, from seed ${runner.seed}`,
   );
@@ -67,7 +66,7 @@ export async function runEpidemics(
   }
   terminal.result(formatRows(table.rows, terminal));
   await runner.writeReport(
-    `A rumor among ${grouped(nodes)} nodes (${table.title})`,
+    `A rumor among ${formatInteger(nodes)} nodes (${table.title})`,
     { nodes, tables: [table], summary: null },
     [
       "--nodes",
@@ -85,12 +84,12 @@ export async function runEpidemics(
       String(trials),
     ],
     [
-      ["Nodes", grouped(nodes)],
+      ["Nodes", formatInteger(nodes)],
       ["Mode", mode],
       ["Interest lost by", reaction],
       ["Stop", stop],
       ["Partners per cycle", String(fanout)],
-      ["Trials per k", grouped(trials)],
+      ["Trials per k", formatInteger(trials)],
     ],
   );
   terminal.print(

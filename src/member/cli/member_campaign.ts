@@ -1,8 +1,8 @@
 /** The campaign plan of `simulate member`. */
 
+import { plural } from "../../base/plural.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { GroupNetwork } from "../../multicast/host/group_network.ts";
-import { counted } from "../../report/model/formats.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan, SelectedRun } from "../../simulation/cli/campaign_plan.ts";
 import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
@@ -51,7 +51,7 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
     commandLine: {
       knobs: MEMBER_KNOBS,
       shrinkMinimums: MEMBER_SHRINK_MINIMUMS,
-      describe: ({ members }) => counted(members, "member"),
+      describe: ({ members }) => plural(members, "member"),
       plan: (knobValues) =>
         planMemberCampaign({ ...options, swarm: false, ...MEMBER_KNOBS.unsetAll(), ...knobValues }),
     },
@@ -133,7 +133,7 @@ async function writeArtifacts(selected: SelectedRun<MemberRun>, terminal: Termin
   const nonMessageEvents = history.filter(({ event }) => event !== "sent" && event !== "delivered");
   await reportCampaign(selected, {
     title: ({ options: { members, seed } }) =>
-      `A group of ${counted(members, "member")}, seed ${seed}`,
+      `A group of ${plural(members, "member")}, seed ${seed}`,
     createPart: ({ verdict: { violations } }) => ({
       summary: [
         describeOutcome(tally, run, isShrunk),

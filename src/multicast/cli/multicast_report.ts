@@ -1,8 +1,9 @@
 /** Builds a report from the checked runs of ordered multicast. */
 
+import { plural } from "../../base/plural.ts";
 import { nameList } from "../../cli/quote.ts";
 import { formatMillis } from "../../report/model/event_text.ts";
-import { capitalize, counted, describeRunSize } from "../../report/model/formats.ts";
+import { capitalize, describeRunSize } from "../../report/model/formats.ts";
 import { describeViewChangeCosts } from "../../report/model/view_change_text.ts";
 import { describeBottleneck } from "../../report/path_text.ts";
 import {
@@ -162,7 +163,7 @@ function describeRun({ summary, processes }: MulticastRunReport, isPlanned: bool
     processes.filter(({ previousIncarnation }) => previousIncarnation === undefined).length;
   const { messagesPerPeer, senders = peers, messages: totalMessages } = summary;
   if (!isPlanned && totalMessages !== null && totalMessages !== messagesPerPeer * senders) {
-    return `${counted(peers, "process", "processes")}, ${counted(totalMessages, "message")} in all`;
+    return `${plural(peers, "process", "processes")}, ${plural(totalMessages, "message")} in all`;
   }
   return describeRunSize(peers, messagesPerPeer, senders);
 }

@@ -1,13 +1,13 @@
 /** The campaign plan of `simulate order`. */
 
 import type { CoveragePoint } from "../../base/coverage.ts";
+import { plural } from "../../base/plural.ts";
 import type { Order } from "../../base/process.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { loadTopology } from "../../cli/topology_file.ts";
 import { createTopology, regionOf, type Topology } from "../../net/emulation/topology.ts";
-import { counted } from "../../report/model/formats.ts";
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import type {
   CampaignPlan,
@@ -125,7 +125,7 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
       };
     },
     describe: ({ processes, messages }) =>
-      `${counted(processes, "process", "processes")}, ${counted(messages, "message")} each`,
+      `${plural(processes, "process", "processes")}, ${plural(messages, "message")} each`,
     topology: () => serializeTopology(this.#topology),
     plan: (overrides) => {
       const clearedOptions = { ...ORDER_KNOBS.unsetAll(), topology: undefined, swarm: false };

@@ -1,6 +1,7 @@
 /** Saves the run that a campaign of ordered multicasts selects, as logs and a report. */
 
 import { assert } from "../../base/assert.ts";
+import { formatInteger } from "../../base/plural.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
@@ -9,7 +10,6 @@ import { regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { isPropertyRequired } from "../../report/checked_properties.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
-import { grouped } from "../../report/model/event_text.ts";
 import type { MulticastRunReport, ReportData, ReportedVerdict } from "../../report/report_data.ts";
 import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
 import type { CampaignOptions } from "../../simulation/cli/campaign.ts";
@@ -318,5 +318,5 @@ function buildFaultFacts(counts: OrderCounts): RunNotes["facts"] {
   const kinds = Object.keys(FAULT_LABELS) as (keyof OrderCounts)[];
   const occurredKinds = kinds.filter((kind) => counts[kind] > 0);
   if (occurredKinds.length === 0) return [["Faults", "none"]];
-  return occurredKinds.map((kind) => [FAULT_LABELS[kind], grouped(counts[kind])]);
+  return occurredKinds.map((kind) => [FAULT_LABELS[kind], formatInteger(counts[kind])]);
 }

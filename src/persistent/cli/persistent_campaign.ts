@@ -1,6 +1,6 @@
 /** The campaign plan of `simulate persistent`. */
 
-import { counted } from "../../report/model/formats.ts";
+import { plural } from "../../base/plural.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
@@ -68,7 +68,7 @@ export function planPersistentCampaign(
       knobs: PERSISTENT_KNOBS,
       shrinkMinimums: PERSISTENT_SHRINK_MINIMUMS,
       describe: ({ participants, messages }) =>
-        `${counted(participants, "participant")}, ${counted(messages, "message")} each`,
+        `${plural(participants, "participant")}, ${plural(messages, "message")} each`,
       plan: (overrides) =>
         planPersistentCampaign({
           ...options,
@@ -181,7 +181,7 @@ export function findPersistentViolations(
 
 export const PERSISTENT_REPORTER: RunReporter<PersistentRun> = {
   title: ({ options: { participants, seed } }) =>
-    `Persistent multicast among ${counted(participants, "participant")}, seed ${seed}`,
+    `Persistent multicast among ${plural(participants, "participant")}, seed ${seed}`,
   createPart: ({ options, result, verdict: { violations } }, campaign) => ({
     persistent: persistentReport({
       history: result.history,

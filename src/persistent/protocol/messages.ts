@@ -187,8 +187,8 @@ export function startsSession(request: Request): request is RegisterRequest | Re
 }
 
 export function isMemberId(text: string): boolean {
-  // deno-lint-ignore no-control-regex -- control characters are what it looks for.
   return text.length >= 1 && text.length <= MAX_ID_LENGTH &&
+    // deno-lint-ignore no-control-regex -- control characters are what it looks for.
     !/[\s\u0000-\u001f\u007f-\u009f]/.test(text);
 }
 

@@ -8,8 +8,6 @@ import { CONCURRENT } from "./causal_cones.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 import type { GroupHistory } from "./group_history.ts";
 
-export { formatInteger as grouped };
-
 /** Whether the events are a whole run, a part of one, or those of a run in progress. */
 export type RunExtent = "whole" | "part" | "growing";
 

@@ -4,8 +4,6 @@ import { formatInteger, plural } from "../../base/plural.ts";
 import type { ReportedProcess } from "../report_data.ts";
 import { formatMillis } from "./event_text.ts";
 
-export { plural as counted };
-
 const UNKNOWN = "–";
 
 /** Formats a duration in milliseconds; a dash if unknown. */

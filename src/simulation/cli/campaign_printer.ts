@@ -2,9 +2,9 @@
  * Prints a campaign: violations as they occur, then the totals and a hint about what to do next.
  */
 
+import { formatInteger } from "../../base/plural.ts";
 import { formatTable } from "../../base/table.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { grouped } from "../../report/model/event_text.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { FaultCounts } from "../simulator/faults.ts";
 import type { CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
@@ -44,10 +44,10 @@ export class CampaignPrinter<Run extends FinishedRun> {
   }
 
   showProgress({ runs, violations, runsPerMinute }: SimulationTally, totalRuns: number): void {
-    const totalSuffix = totalRuns === Infinity ? "" : ` of ${grouped(totalRuns)}`;
+    const totalSuffix = totalRuns === Infinity ? "" : ` of ${formatInteger(totalRuns)}`;
     this.#terminal.progress(
-      `${grouped(runs)}${totalSuffix} runs, ${violations} violations, ${
-        grouped(runsPerMinute)
+      `${formatInteger(runs)}${totalSuffix} runs, ${violations} violations, ${
+        formatInteger(runsPerMinute)
       } runs per ` +
         "minute",
     );
@@ -68,7 +68,9 @@ export class CampaignPrinter<Run extends FinishedRun> {
       traceHash,
     });
     const outcome = violations.length === 0 ? "no violation" : violations.join(", ");
-    this.#terminal.result(`seed ${seed}: ${traceHash}, ${grouped(events)} events, ${outcome}`);
+    this.#terminal.result(
+      `seed ${seed}: ${traceHash}, ${formatInteger(events)} events, ${outcome}`,
+    );
   }
 
   /** Prints a run's violations, up to the limit for each property. */
@@ -112,8 +114,8 @@ export class CampaignPrinter<Run extends FinishedRun> {
     const property = "costs";
     const { kind, now: { runs }, change: { value, runs: highCostRuns, expected } } = worst;
     const witness =
-      `in ${grouped(highCostRuns)} of ${grouped(runs)} runs, against ${
-        grouped(Math.round(expected))
+      `in ${formatInteger(highCostRuns)} of ${formatInteger(runs)} runs, against ${
+        formatInteger(Math.round(expected))
       } in ` +
       `the baseline, this was above ${value}: ${plan.costs[kind] ?? kind}`;
     const replay = formatReplayCommand(plan, seed, plan.settings, tally.runs);
@@ -178,7 +180,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
 
   /** Returns the totals as table rows. */
   #createTotalsRows(seed: number, tally: SimulationTally<Run>): string[][] {
-    const count = (value: number) => value === 0 ? "0" : this.#terminal.red(grouped(value));
+    const count = (value: number) => value === 0 ? "0" : this.#terminal.red(formatInteger(value));
     const countRows: [string, number][] = [
       ...[...tally.optionalViolationCounts].map(([property, runs]): [string, number] => [
         `runs without ${property} (not promised)`,
@@ -188,14 +190,14 @@ export class CampaignPrinter<Run extends FinishedRun> {
     ];
     return [
       ["seed", String(seed)],
-      ["runs", grouped(tally.runs)],
+      ["runs", formatInteger(tally.runs)],
       ["violations", count(tally.violations)],
       ...[...tally.violationCounts].map(([property, runs]) => [`  ${property}`, count(runs)]),
-      ...(tally.runs > 1 ? [["runs per minute", grouped(tally.runsPerMinute)]] : []),
-      ["events", grouped(tally.events)],
-      ["virtual time", `${grouped(Math.round(tally.virtualSeconds))} s`],
-      ["times real time", grouped(tally.timesRealTime)],
-      ...removeZeroRows(countRows).map(([name, occurrences]) => [name, grouped(occurrences)]),
+      ...(tally.runs > 1 ? [["runs per minute", formatInteger(tally.runsPerMinute)]] : []),
+      ["events", formatInteger(tally.events)],
+      ["virtual time", `${formatInteger(Math.round(tally.virtualSeconds))} s`],
+      ["times real time", formatInteger(tally.timesRealTime)],
+      ...removeZeroRows(countRows).map(([name, occurrences]) => [name, formatInteger(occurrences)]),
       ["trace hash", tally.traceHash],
     ];
   }
@@ -204,7 +206,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
   printUncovered(tally: SimulationTally<Run>): void {
     const uncovered = this.#findUncovered(tally) ?? [];
     if (uncovered.length === 0) return;
-    const lines = [`Never happened in these ${grouped(tally.runs)} runs:`, ...uncovered];
+    const lines = [`Never happened in these ${formatInteger(tally.runs)} runs:`, ...uncovered];
     this.#terminal.result(lines.join("\n  "));
   }
 
@@ -227,7 +229,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
     options: CampaignOptions,
   ): string {
     const { bug, isSwarm, hintIfFailed, suggestedFaultOptions } = this.#plan;
-    const runsText = runs === 1 ? "this run" : `these ${grouped(runs)} runs`;
+    const runsText = runs === 1 ? "this run" : `these ${formatInteger(runs)} runs`;
     if (runs === 0) return "No run was finished.";
     if (failedRuns > 0) return hintIfFailed ?? hintAfterFailure(options);
     if (violations > 0) return "To see what has changed, compare with another version: --compare.";

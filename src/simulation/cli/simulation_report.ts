@@ -1,10 +1,10 @@
 /** Builds the HTML report of a campaign's run, for all simulators except ordered multicast. */
 
+import { formatInteger } from "../../base/plural.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
 import { commandLine } from "../../os/shell_quote.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
-import { grouped } from "../../report/model/event_text.ts";
 import { REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
 import type { ReportedRun } from "../../report/simulated_run.ts";
 import type { BugDescription, SelectedRun } from "./campaign_plan.ts";
@@ -79,8 +79,8 @@ export function describeOutcome(
   isShrunk: boolean,
   propertyNoun = "promised property",
 ): string {
-  const runsText = grouped(runs);
-  const failedText = grouped(failedRuns);
+  const runsText = formatInteger(runs);
+  const failedText = formatInteger(failedRuns);
   if (isShrunk) {
     return `${
       runs === 1 ? "The run" : `${failedText} of ${runsText} runs`
@@ -101,5 +101,5 @@ export function describeOutcome(
 export function formatRunCounts(
   { runs, failedRuns }: Pick<ReportedRun, "runs" | "failedRuns">,
 ): string {
-  return `${grouped(runs)}, of which ${grouped(failedRuns)} failed`;
+  return `${formatInteger(runs)}, of which ${formatInteger(failedRuns)} failed`;
 }

@@ -75,7 +75,7 @@ interface MachineWorld {
   /** Called when a process has started on a machine. */
   onProcessStart(process: ProcessId): void;
   /** Reports an error that the history doesn't show. */
-  defect(description: string): void;
+  reportDefect(description: string): void;
 }
 
 /** A running process. */
@@ -241,7 +241,9 @@ export class SimulatedMachine<
       this.#tickCount = 0;
       this.#tickWindowStart = nowMs;
     }
-    if (++this.#tickCount > MAX_TICKS_PER_MS) return this.world.defect(`node ${this.self} spins`);
+    if (++this.#tickCount > MAX_TICKS_PER_MS) {
+      return this.world.reportDefect(`node ${this.self} spins`);
+    }
     const { now } = this.clock;
     if (process.node.deadline <= now) this.#callProtocol(() => process.node.tick(now));
   }
@@ -252,7 +254,7 @@ export class SimulatedMachine<
       work();
     } catch (error) {
       if (!(error instanceof BrokenInvariant)) throw error;
-      this.world.defect(`node ${this.self}: it does not hold that ${error.message}`);
+      this.world.reportDefect(`node ${this.self}: it does not hold that ${error.message}`);
     }
     this.isInProtocol = false;
   }

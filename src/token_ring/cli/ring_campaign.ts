@@ -1,6 +1,6 @@
 /** The campaign plan of `simulate tokenring`. */
 
-import { counted } from "../../report/model/formats.ts";
+import { plural } from "../../base/plural.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
@@ -44,7 +44,7 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
     commandLine: {
       knobs: RING_KNOBS,
       shrinkMinimums: RING_SHRINK_MINIMUMS,
-      describe: ({ nodes }) => counted(nodes, "node"),
+      describe: ({ nodes }) => plural(nodes, "node"),
       plan: (knobValues) =>
         planRingCampaign({ ...options, swarm: false, ...RING_KNOBS.unsetAll(), ...knobValues }),
     },
@@ -103,8 +103,7 @@ export function findRingViolations(result: RingSimulationResult): readonly Found
 }
 
 export const RING_REPORTER: RunReporter<RingRun> = {
-  title: ({ options: { nodes, seed } }) =>
-    `A token ring of ${counted(nodes, "node")}, seed ${seed}`,
+  title: ({ options: { nodes, seed } }) => `A token ring of ${plural(nodes, "node")}, seed ${seed}`,
   createPart: ({ options, result, verdict: { violations } }, campaign) => ({
     ring: ringReport({
       history: result.history,
