@@ -113,8 +113,8 @@ export class GossipNetwork {
   }
 
   /** Called when a process has started on a machine. */
-  processStarted(node: ProcessId): void {
-    this.#datagrams.processStarted(node);
+  onProcessStart(node: ProcessId): void {
+    this.#datagrams.onProcessStart(node);
   }
 
   /** Returns whether a message of this size is sent by UDP. */

@@ -23,7 +23,7 @@ export interface GossipWorld {
   nextRunNumber(): number;
   observe(observation: Untimed<GossipEvent>): void;
   recordSend(sender: NodeIncarnation, id: RumorId): void;
-  processStarted(node: ProcessId): void;
+  onProcessStart(node: ProcessId): void;
   transmit(from: ProcessId, address: string, message: GossipMessage): void;
   probeConnection(from: ProcessId, address: string): void;
   onExit(self: ProcessId): void;

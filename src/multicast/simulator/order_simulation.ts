@@ -260,7 +260,7 @@ export class OrderSimulation extends Simulation {
       timerAt: Infinity,
     };
     this.#nodes.push(node);
-    this.#network.processStarted(slot);
+    this.#network.onProcessStart(slot);
     this.#slots[slot] = node;
     return node;
   }

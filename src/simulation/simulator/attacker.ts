@@ -133,7 +133,7 @@ export class Attacker {
   }
 
   /** Creates the cipher of a process that has started on a machine. */
-  processStarted(slot: number): void {
+  onProcessStart(slot: number): void {
     this.#startedAt[slot] = ++this.#eventCount;
     const makeCipher = this.#options.makeCipher ?? ((options) => new DatagramCipher(options));
     this.#ciphers[slot] = makeCipher({

@@ -80,8 +80,8 @@ export class SimulatedNetwork {
   }
 
   /** Registers a process that has started on a machine. Must be called before the process sends. */
-  processStarted(process: ProcessId): void {
-    this.#attacker?.processStarted(process);
+  onProcessStart(process: ProcessId): void {
+    this.#attacker?.onProcessStart(process);
   }
 
   /**

@@ -179,7 +179,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
 
   /** Called when a process has started on a machine. */
   onProcessStart(node: ProcessId): void {
-    this.#network.processStarted(node);
+    this.#network.onProcessStart(node);
   }
 
   transmit(from: ProcessId, to: ProcessId, packet: RingPacket): void {
