@@ -8,14 +8,14 @@ const RESTART = "member/protocol/rolling_restart_test.ts";
 
 /** For each row, by its first two cells: the file of its test, and a part of the test's name. */
 const TESTS: Record<string, readonly [file: string, name: string]> = {
-  "a group: a member crashes": ["member/cli/store_test.ts", "goes on without a killed replica"],
+  "a group: a member crashes": ["member/cli/store_test.ts", "continues without a killed replica"],
   "a group: a firewall drops or rejects, or a proxy dies": [SPLIT, "speed up the majority"],
   "a group: one of two members crashes": [SPLIT, "restarted at the same address"],
   "a group: most members crash together on the survivors' machine": [SPLIT, "was in contact up to"],
   "a group: most members are unreachable": [SPLIT, "all suspect each other wait"],
   "a group: most members die while the others are out of contact": [SPLIT, "doesn't undo what"],
   "a group: a member starts under the name of an unreachable one": [SPLIT, "a replacement waits"],
-  "a group: all members stop": [RESTART, "told of its bootstrap"],
+  "a group: all members stop": [RESTART, "get the bootstrap event"],
   "a group: a member leaves during a state transfer": [RESTART, "stays until the joiner has"],
   "a group: a member leaves while it is cut off": [RESTART, "fails if the member is cut off"],
   "a group: the members file changes": [RESTART, "a rolling restart from the members file"],
@@ -34,7 +34,7 @@ const TESTS: Record<string, readonly [file: string, name: string]> = {
   ],
   "a group: the manager restarts and can't reach the group": [
     "member/cli/manager_namespaces_test.ts",
-    "lets no second group start",
+    "prevents a second group",
   ],
   "a group: a joiner's program loads slowly": [
     "member/host/readiness_test.ts",
@@ -54,9 +54,9 @@ const TESTS: Record<string, readonly [file: string, name: string]> = {
   ],
   "a ring: most machines are unreachable": [
     "token_ring/cli/tokenring_test.ts",
-    "a minority says so",
+    "a minority reports no quorum",
   ],
-  "a ring: all nodes stop": ["token_ring/protocol/ring_start_test.ts", "whose nodes all ended"],
+  "a ring: all nodes stop": ["token_ring/protocol/ring_start_test.ts", "whose nodes all exited"],
   "a ring: a node returns under its host name at a new address": [
     "token_ring/cli/tokenring_namespaces_test.ts",
     "has a new IP address",

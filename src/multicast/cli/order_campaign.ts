@@ -222,7 +222,7 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
 
   extraJsonFields({ optionalViolationCounts }: SimulationTally<OrderRun>) {
     return {
-      requiredProperties: this.requiredProperties,
+      demanded: this.requiredProperties,
       notPromised: Object.fromEntries(optionalViolationCounts),
     };
   }

@@ -90,7 +90,7 @@ async function simulateAndCheck<Run extends FinishedRun>(
     result,
     verdict,
     coverageHits,
-    tookMs: setUpMs + simulationMs,
+    elapsedMs: setUpMs + simulationMs,
   } as unknown as Run;
 }
 

@@ -200,7 +200,7 @@ ioTest("a program under test gets a variable that isn't UTF-8", { ignore: !IS_LI
   assert.equal(Deno.readFileSync(`${folder}/got`).toHex(), "636166e9");
   const ended = await test("sh", "-c", "echo last words >&2; exit 7");
   assert.equal(ended.code, 3);
-  assert.match(ended.stdout + ended.stderr, /exit code 7.*last words/s);
+  assert.match(ended.stdout + ended.stderr, /exited with code 7.*last words/s);
   writeExecutable(`${folder}/broken`, "#!/no/such/interpreter\n");
   const broken = await test("./broken");
   assert.match(broken.stdout + broken.stderr, /interpreter/);

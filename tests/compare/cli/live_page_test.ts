@@ -184,7 +184,7 @@ ioTest("Enter starts without a viewer", async () => {
   const streams = new FakeStreams(["stdin", "stdout", "stderr"], ["\r\n"]);
   await using live = await open({ streams, waitMs: 60_000 });
   await live.show.waitForViewer(NEVER);
-  assert.match(streams.out, /or presses Enter/);
+  assert.match(streams.out, /or you press Enter/);
   assert.doesNotMatch(streams.out, /Nobody/);
 });
 
@@ -193,7 +193,7 @@ ioTest("the end of the input doesn't start anything", async () => {
   await using live = await open({ streams, waitMs: 60_000 });
   let hasStarted = false;
   const waiting = live.show.waitForViewer(NEVER).then(() => hasStarted = true);
-  await streams.until(() => streams.out.includes("or presses Enter"));
+  await streams.until(() => streams.out.includes("or you press Enter"));
   await new Promise<void>((resolve) => setImmediate(resolve)); // The end of the input is known then.
   assert.equal(hasStarted, false);
   const viewer = await fetch(new URL("/events", live.url));

@@ -160,7 +160,7 @@ ioTest("on a terminal Enter starts a lab, and its report stays until Ctrl-C", {
   const args = ["lab", "--peers", "2", "--topology", "lan", ...RUNS, "--no-color"];
   await using lab = RunningProcess.start(args, ON_TERMINAL);
   const url = /http:\S+/.exec(await lab.output(/Watch at http:\S+\//))![0];
-  await lab.output(/or presses Enter/);
+  await lab.output(/or you press Enter/);
   await lab.type("\r");
   await lab.output(/The report stays available at \S+ until Ctrl-C/);
   const page = await (await fetch(url)).text();

@@ -158,7 +158,7 @@ Deno.test("an invalid command is refused with a reason", () => {
     ["say   ", "say", /^there is nothing to say/],
     ["add", "add", /^which node\? add NAME$/],
     ["add a b", "add", /^one name at a time$/],
-    ["quit now", "quit", /^quit takes nothing after it$/],
+    ["quit now", "quit", /^quit takes no arguments$/],
     ["lst", "lst", /^no command "lst": did you mean list\?$/],
     [
       "morning all",

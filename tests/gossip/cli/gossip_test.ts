@@ -216,7 +216,7 @@ ioTest("in text output a rumor is one line, with its origin and hops", async () 
   for (
     const complaint of [
       /^mpcomm gossip: ad: no command "ad": did you mean add\?$/m,
-      /^mpcomm gossip: list: list takes nothing after it$/m,
+      /^mpcomm gossip: list: list takes no arguments$/m,
       /^mpcomm gossip: say: there is nothing to say: say TEXT$/m,
       /^mpcomm gossip: add: which node\? add NAME$/m,
     ]

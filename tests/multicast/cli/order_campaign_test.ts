@@ -179,7 +179,12 @@ ioTest(
       const options = plan.getRunOptions(7);
       const recorder = new NetworkRecorder(options);
       const result = simulateOrder(options, recorder);
-      const run = { options, result, verdict: { violations: [], notDemanded: [] }, tookMs: 1 };
+      const run = {
+        options,
+        result,
+        verdict: { violations: [], optionalViolations: [] },
+        elapsedMs: 1,
+      };
       const tally = new SimulationTally([], zeroFaultCounts());
       const shown = { run: run as never, plan, tally, isShrunk: false, command: "" };
       const { delaysMs } = buildSimulationNotes(shown);

@@ -281,7 +281,7 @@ Deno.test("the summary says how many messages a latency covers, if not all", () 
   );
   assert.match(
     formatRuns([partial, run("lamport")], PLAIN),
-    /the last process's delivery, counting only messages that got that far: 6,343 of 30,000 with none$/,
+    /the last process's delivery, counting only delivered messages: 6,343 of 30,000 with none$/,
   );
 });
 

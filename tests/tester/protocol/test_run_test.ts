@@ -86,13 +86,13 @@ Deno.test("links lose and duplicate messages until the requests end, and delay t
     ({ sentAt }) => sentAt - loadStartedAt <= 1000 ? "during" : "after",
   );
   const { lost, duplicated, messages } = record.traffic;
-  assert.equal(during!.filter(({ fate }) => fate === "lost").length, lost);
+  assert.equal(during!.filter(({ outcome }) => outcome === "lost").length, lost);
   assert.equal(during!.filter(({ isDuplicate }) => isDuplicate).length, duplicated);
   assert.ok(lost > 0.1 * messages && duplicated > 0.1 * messages);
-  const arrived = after!.filter(({ fate }) => fate !== "underway");
+  const arrived = after!.filter(({ outcome }) => outcome !== "underway");
   assert.ok(arrived.length > 0);
-  for (const { fate, sentAt, endedAt } of arrived) {
-    assert.ok(fate === "arrived" && Math.abs(endedAt - sentAt - 20) < 0.1);
+  for (const { outcome, sentAt, endedAt } of arrived) {
+    assert.ok(outcome === "arrived" && Math.abs(endedAt - sentAt - 20) < 0.1);
   }
   assert.equal(verdict, "right");
 });
@@ -101,10 +101,10 @@ Deno.test("a cut drops exactly the messages that are sent across it or in flight
   const cuts = [{ parts: [[0], [1]], fromMs: 300, untilMs: 600 }];
   const options = { workload: "broadcast", link: { delayMs: 50 }, plan: { cuts } };
   const { flights, loadStartedAt } = virtualRun(gossip, options);
-  for (const { from, to, sentAt, fate } of between(flights)) {
+  for (const { from, to, sentAt, outcome } of between(flights)) {
     const isAcross = from !== "n2" && to !== "n2";
     const isThen = sentAt - loadStartedAt > 250 && sentAt - loadStartedAt < 600;
-    assert.equal(fate === "cut", isAcross && isThen);
+    assert.equal(outcome === "cut", isAcross && isThen);
   }
 });
 
@@ -116,10 +116,14 @@ Deno.test("services are delayed, but never lost, duplicated or cut off", () => {
     }),
     { link: BAD_LINK, plan: { cuts: [{ parts: [[0], [1, 2]], fromMs: 0, untilMs: 1000 }] } },
   );
-  const answers = flights.filter(({ from, fate }) => from === "lin-tso" && fate !== "underway");
+  const answers = flights.filter(({ from, outcome }) =>
+    from === "lin-tso" && outcome !== "underway"
+  );
   assert.ok(answers.length > 80);
   assert.deepEqual(
-    answers.map(({ body, fate, sentAt, endedAt }) => [body.ts, fate, Math.round(endedAt - sentAt)]),
+    answers.map((
+      { body, outcome, sentAt, endedAt },
+    ) => [body.ts, outcome, Math.round(endedAt - sentAt)]),
     answers.map((_, ts) => [ts, "arrived", 20]),
   );
 });
@@ -140,7 +144,7 @@ Deno.test("nodes are paused, killed and restarted as planned, and dead nodes rec
   const since = flights.filter(({ to, endedAt }) =>
     to === "n1" && endedAt - loadStartedAt > 500.01
   );
-  const back = since.findIndex(({ fate }) => fate !== "unheard");
+  const back = since.findIndex(({ outcome }) => outcome !== "unheard");
   assert.ok(back > 0);
   assert.deepEqual(since.slice(back, back + 2).map(({ body }) => body.type), ["init", "topology"]);
 });
@@ -289,7 +293,7 @@ Deno.test("a cut that is shorter than a message's delay still drops it", () => {
   const across = between(flights).filter(({ from, to, sentAt }) =>
     (from === "n0" || to === "n0") && sentAt - loadStartedAt > 200 && sentAt - loadStartedAt < 510
   );
-  assert.ok(across.length > 10 && across.every(({ fate }) => fate === "cut"));
+  assert.ok(across.length > 10 && across.every(({ outcome }) => outcome === "cut"));
 });
 
 Deno.test("a service answers the client whose request a node has forwarded", () => {

@@ -56,8 +56,8 @@ export function virtualRun(program: VirtualProgram, options: Any = {}) {
     awaitsAllAnswers: claims.availability > 0,
     delayMs: spec.delayMs + spec.jitterMs,
     linkOf(from, to) {
-      const fate = new LinkModel(spec, new Random([seed, 9, from, to]));
-      return { delayMs: spec.delayMs, next: () => fate.next() };
+      const link = new LinkModel(spec, new Random([seed, 9, from, to]));
+      return { delayMs: spec.delayMs, next: () => link.next() };
     },
     interimVerdict: (record) => interimVerdict(record, claims),
     ...options,

@@ -52,8 +52,8 @@ export const blocks = [
     ],
     [
       "observers",
-      "They see who sends how much to whom. If they obtain the secret later, they can decrypt " +
-      "recorded datagrams, but not recorded connections.",
+      "They see who sends how much to whom. A secret that leaks later decrypts recorded " +
+      "datagrams, but not recorded connections.",
     ],
     [
       "the network",
