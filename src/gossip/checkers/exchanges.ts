@@ -1,6 +1,6 @@
 /**
- * Checks each step of anti-entropy. The final state isn't enough, since rumor mongering and later
- * exchanges make up for a failed exchange.
+ * Checks each step of anti-entropy. Checking the final state isn't enough, since rumor mongering
+ * and later exchanges compensate for a failed exchange.
  */
 
 import { formatTime } from "../../history/violation_location.ts";
@@ -17,9 +17,10 @@ import { SeenRumorsModel } from "../history/seen_rumors_model.ts";
 import type { GossipViolation } from "./violation.ts";
 
 /**
- * Checks that a digest lists exactly the rumors that its sender has seen; that it is answered with
- * as many of the oldest missing rumors as fit; and that a process sends a digest back exactly when
- * its partner has more for it.
+ * Checks that:
+ * - a digest lists exactly the rumors that its sender has seen;
+ * - the reply to a digest supplies the oldest missing rumors, as many as fit;
+ * - a process sends its own digest back exactly when its partner has more rumors for it.
  */
 export function checkExchanges({ exchanges, limits }: GossipHistory): GossipViolation | null {
   for (const { node, steps } of exchanges) {
@@ -47,32 +48,38 @@ function checkStep(
     case "opened": {
       const { message } = step.sent;
       if (message.type === "digest" && message.isOpening) return checkDigest(message, seenRumors);
-      return "started an exchange with something other than a question";
+      return "started an exchange with something other than an opening digest";
     }
     case "digest": {
       const [firstSent, ...laterSent] = step.sent;
       if (firstSent?.message.type !== "supply" || firstSent.to !== step.from) {
-        return "didn't answer a digest with a supply";
+        return "didn't reply to a digest with a supply";
       }
       const missingRumors = step.kept.filter((rumor) => !isListed(step.message, rumor));
-      const needsMore = step.message.isOpening && !hasAllListed(seenRumors, step.message);
+      const needsMore = step.message.isOpening && !hasSeenAllListed(seenRumors, step.message);
       return checkSupply(firstSent.message, missingRumors, limits) ??
-        checkReply(laterSent, needsMore ? step.from : null, seenRumors);
+        checkFollowUpDigest(laterSent, needsMore ? step.from : null, seenRumors);
     }
     case "supply": {
-      if (!step.message.rumors.every(({ run, seq }) => seenRumors.has(runRumorKey(run, seq)))) {
+      if (
+        !step.message.rumors.every(({ run, seq }) =>
+          seenRumors.has(rumorKeyWithoutOrigin(run, seq))
+        )
+      ) {
         return "ignored a rumor in a supply";
       }
       const needsMore = step.message.isMore && step.isAnyNew;
-      return checkReply(step.sent, needsMore ? step.from : null, seenRumors);
+      return checkFollowUpDigest(step.sent, needsMore ? step.from : null, seenRumors);
     }
     default:
-      return null; // The other steps only matter for the schedule.
+      return null; // Only the schedule checker uses the other steps.
   }
 }
 
 function checkDigest(digest: Digest, seenRumors: SeenRumorsModel): string | null {
-  if (!hasAllListed(seenRumors, digest)) return "sent a digest with a rumor that it hadn't heard";
+  if (!hasSeenAllListed(seenRumors, digest)) {
+    return "sent a digest with a rumor that it hadn't heard";
+  }
   let listedCount = 0;
   for (const { ranges } of digest.entries) {
     for (const [first, last] of ranges) listedCount += last - first + 1;
@@ -112,12 +119,12 @@ function checkSupply(
 }
 
 /** @param partner The node that has more rumors for this process; null if no digest is due. */
-function checkReply(
+function checkFollowUpDigest(
   sent: readonly ExchangeMessage[],
   partner: string | null,
   seenRumors: SeenRumorsModel,
 ): string | null {
-  if (partner === null) return sent.length === 0 ? null : "prolonged an exchange without need";
+  if (partner === null) return sent.length === 0 ? null : "continued an exchange unnecessarily";
   const [reply] = sent;
   if (sent.length !== 1 || reply?.message.type !== "digest" || reply.to !== partner) {
     return "didn't ask its partner for the rumors that it was missing";
@@ -132,11 +139,11 @@ function isListed({ entries }: Digest, { run, seq }: Rumor): boolean {
   );
 }
 
-function hasAllListed(seenRumors: SeenRumorsModel, { entries }: Digest): boolean {
+function hasSeenAllListed(seenRumors: SeenRumorsModel, { entries }: Digest): boolean {
   for (const { run, ranges } of entries) {
     for (const [first, last] of ranges) {
       for (let seq = first; seq <= last; seq++) {
-        if (!seenRumors.has(runRumorKey(run, seq))) return false;
+        if (!seenRumors.has(rumorKeyWithoutOrigin(run, seq))) return false;
       }
     }
   }
@@ -144,6 +151,6 @@ function hasAllListed(seenRumors: SeenRumorsModel, { entries }: Digest): boolean
 }
 
 /** Returns a rumor's key without its origin, since `run` is unique in a simulation. */
-function runRumorKey(run: number, seq: number): string {
+function rumorKeyWithoutOrigin(run: number, seq: number): string {
   return rumorKey({ origin: 0, run, seq });
 }

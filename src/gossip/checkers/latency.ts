@@ -6,8 +6,8 @@ import { measurePropagation, type Propagation } from "../history/propagation.ts"
 import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts";
 
 /**
- * Checks that each rumor and membership change after the network settled reached all nodes within
- * its latency bound.
+ * Checks that each rumor and membership change that occurred after the network settled has reached
+ * all nodes within its latency bound.
  */
 export function checkLatencyBounds(history: GossipHistory): GossipViolation | null {
   const { limits, endAt } = history;

@@ -10,14 +10,18 @@ import { type GossipViolation, processKey } from "./violation.ts";
 
 /**
  * Checks that each node's final membership list has exactly the nodes that are up, and that no
- * false up or down event occurred after the network settled. Skips a run that ended before that.
+ * false up or down event occurred after the network settled. Skips a run that ended before the
+ * network settled.
  */
 export function checkMembers(history: GossipHistory): GossipViolation | null {
   if (history.settledAt === Infinity) return null;
   return findFalseEvent(history) ?? findListMismatch(history);
 }
 
-/** Finds an up or down event that no start or exit of either node explains. */
+/**
+ * Finds an up or down event that wasn't caused by a start or exit of the reporting node or the
+ * reported node.
+ */
 function findFalseEvent({ events, settledAt }: GossipHistory): GossipViolation | null {
   const settledEvents = events.filter(({ at }) => at >= settledAt);
   const startedNodes = new Set<ProcessId>();

@@ -10,8 +10,8 @@ import {
 import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts";
 
 /**
- * Checks that no process counts more nodes than a rumor has reached. Without faults and lost
- * receipts, it must count all of them.
+ * Checks that no process overcounts the nodes that one of its rumors has reached. If there were no
+ * faults and no receipt was lost, the process must count all of those nodes.
  */
 export function checkReachCounts(history: GossipHistory): GossipViolation | null {
   const { finalStates, events, endAt, limits } = history;
@@ -25,14 +25,16 @@ export function checkReachCounts(history: GossipHistory): GossipViolation | null
     for (const [i, { seq, at }] of createdRumors.entries()) {
       const rumor: HistoryRumorId = { origin: node, run: state.run, seq };
       const receivers = receiverSets.get(rumorKey(rumor)) ?? new Set();
-      const reached = state.reachCounts[i]!;
+      const reportedCount = state.reachCounts[i]!;
       // A process that has just started doesn't have the membership list yet.
-      const isReliable = limits.areReceiptsReliable && at >= history.settledAt &&
+      const mustCountAll = limits.areReceiptsReliable && at >= history.settledAt &&
         stableNodeIds.has(node);
-      const minReached = isReliable ? receivers.intersection(stableNodeIds).size : 0;
-      if (reached >= minReached && reached <= receivers.size) continue;
+      const minCount = mustCountAll ? receivers.intersection(stableNodeIds).size : 0;
+      if (reportedCount >= minCount && reportedCount <= receivers.size) continue;
       const witness =
-        `at the end, node ${node} counted ${formatRumor(rumor)} as having reached ${reached} ` +
+        `at the end, node ${node} counted ${
+          formatRumor(rumor)
+        } as having reached ${reportedCount} ` +
         `other nodes, but it was heard by ${receivers.size}`;
       return { property: "measured", witness, place: rumorLocation(rumor, [node], endAt) };
     }
@@ -40,7 +42,7 @@ export function checkReachCounts(history: GossipHistory): GossipViolation | null
   return null;
 }
 
-/** Returns the other nodes that received each rumor. */
+/** Returns the nodes that received each rumor, excluding the rumor's origin. */
 function receiversByRumor({ events }: GossipHistory): Map<string, Set<ProcessId>> {
   const receivers = new Map<string, Set<ProcessId>>();
   for (const event of events) {

@@ -34,8 +34,8 @@ export function checkAtMostOnce({ events }: GossipHistory): GossipViolation | nu
 }
 
 /**
- * Checks that each delivered rumor was created earlier with the same text, and that processes
- * deliver their own rumors.
+ * Checks that each delivered rumor was created earlier with the same text, and that each process
+ * delivers the rumors that it creates.
  */
 export function checkIntegrity({ events }: GossipHistory): GossipViolation | null {
   const createdRumors = new Map<string, RumorCreated>();
@@ -85,8 +85,8 @@ export function checkQuiescence(
   if (settledAt === Infinity) return null;
   for (const [node, state] of finalStates.entries()) {
     if (state === null || state.hotCount === 0) continue;
-    const rumors = state.hotCount === 1 ? "1 rumor" : `${state.hotCount} rumors`;
-    const witness = `node ${node} was still spreading ${rumors} at the end, at ` +
+    const rumorCountText = state.hotCount === 1 ? "1 rumor" : `${state.hotCount} rumors`;
+    const witness = `node ${node} was still spreading ${rumorCountText} at the end, at ` +
       formatTime(endAt);
     const place = { message: null, processes: [node], at: endAt };
     return { property: "silent", witness, place };
@@ -103,8 +103,8 @@ export function checkQuiescence(
 }
 
 /**
- * Checks how often each process sent each rumor, and the total for each rumor created after the
- * network settled.
+ * Checks the limits on how many times each process sent each rumor. For a rumor created after the
+ * network settled, also checks the total over all processes.
  */
 export function checkSendLimits(history: GossipHistory): GossipViolation | null {
   const { sendCounts, limits } = history;
@@ -139,7 +139,10 @@ function totalSends(history: GossipHistory): Iterable<Pick<RumorSendCount, "rumo
     { readonly rumor: RumorSendCount["rumor"]; sendCount: number }
   >();
   const createdAt = new Map<string, Millis>();
-  /** A leaving node repeats its unconfirmed rumors until another node answers. */
+  /**
+   * Processes that left gracefully. Their sends aren't counted, since a leaving node resends its
+   * unconfirmed rumors until another node replies.
+   */
   const departedRuns = new Set<number>();
   for (const event of events) {
     if (event.event === "ended" && event.isGraceful) departedRuns.add(event.run);

@@ -9,21 +9,19 @@ import type { GossipViolation } from "./violation.ts";
 /** The number of early (ahead of schedule) exchanges that new rumors trigger. */
 const EARLY_EXCHANGES = 2;
 
-/** Intervals are drawn between these multiples of their mean. */
+/** Each interval is random, between these multiples of the mean interval. */
 const MIN_INTERVAL_FACTOR = 0.5;
 const MAX_INTERVAL_FACTOR = 1.5;
 
-/** Allows for rounding between clocks. */
-const ROUNDING_MS: Millis = 0.01;
+/** The tolerance for rounding errors between clocks. */
+const ROUNDING_TOLERANCE_MS: Millis = 0.01;
 
 /**
- * Checks that a process with peers starts an exchange:
- * - at every interval,
- * - early with a peer that came up,
- * - twice early after its rumors have cooled or it was supplied new ones,
- * - again if a digest isn't answered,
- *
- * and never without one of these causes.
+ * Checks that a process with peers starts an exchange in these cases, and in no others:
+ * - at every regular interval;
+ * - ahead of schedule, with a peer that has come up;
+ * - twice ahead of schedule, after its rumors have cooled or a supply has brought new rumors;
+ * - as a retry, if a digest gets no reply.
  */
 export function checkSchedule({ exchanges, limits }: GossipHistory): GossipViolation | null {
   for (const { node, steps } of exchanges) {
@@ -56,13 +54,13 @@ interface DueExchange {
 class RequiredExchanges {
   readonly #limits: ExchangeLimits;
   #dueExchanges: DueExchange[] = [];
-  #retry: DueExchange | null = null;
+  #dueRetry: DueExchange | null = null;
   /** When the peer at each address last came up. */
   readonly #upAt = new Map<string, Millis>();
   #peerCount = 0;
-  /** Digests since the last supply. */
-  #unansweredDigests = 0;
-  /** When the last pause ended. Exchanges that the pause delayed may start until then. */
+  /** The number of digests sent since the last supply was received. */
+  #digestsSinceSupply = 0;
+  /** When the last pause ended. An exchange that the pause delayed may start as late as this. */
   #resumedAt: Millis = -Infinity;
 
   constructor(limits: ExchangeLimits) {
@@ -81,8 +79,8 @@ class RequiredExchanges {
     // Allow for two late timers, since a retry and an exchange that are due together fire one after
     // the other.
     const isOverdue = ({ deadline, count }: DueExchange) =>
-      now > deadline + 2 * (maxTimerDelayMs + ROUNDING_MS) && count > 0;
-    const overdue = this.#dueExchanges.find(isOverdue) ?? this.#retry;
+      now > deadline + 2 * (maxTimerDelayMs + ROUNDING_TOLERANCE_MS) && count > 0;
+    const overdue = this.#dueExchanges.find(isOverdue) ?? this.#dueRetry;
     if (overdue !== null && isOverdue(overdue)) {
       return `hadn't started the exchange that was due ${
         formatTime(now - overdue.deadline)
@@ -92,22 +90,22 @@ class RequiredExchanges {
     switch (step.step) {
       case "opened":
         this.#onExchangeStarted(step.sent.to, now);
-        this.#expect(
+        this.#expectExchanges(
           "at its interval",
           now + MAX_INTERVAL_FACTOR * Math.max(intervalMs, earlyExchangeMs),
         );
         break;
       case "supply":
-        this.#unansweredDigests = 0;
-        this.#retry = null;
-        if (step.isAnyNew) this.#expectEarly("after a supply of new rumors", now);
+        this.#digestsSinceSupply = 0;
+        this.#dueRetry = null;
+        if (step.isAnyNew) this.#expectEarlyExchanges("after a supply of new rumors", now);
         if (step.sent.length > 0) this.#onDigestSent(now);
         break;
       case "digest":
         if (step.sent.length > 1) this.#onDigestSent(now);
         break;
       case "cooled":
-        this.#expectEarly("after its rumors had cooled", now);
+        this.#expectEarlyExchanges("after its rumors had cooled", now);
         break;
       case "peer":
         this.#peerCount += step.isUp ? 1 : -1;
@@ -121,7 +119,7 @@ class RequiredExchanges {
     const { earlyExchangeMs, maxTimerDelayMs } = this.#limits;
     this.#upAt.set(address, now);
     // One exchange serves all peers that come up while it is pending.
-    const pendingMs = earlyExchangeMs + 2 * (maxTimerDelayMs + ROUNDING_MS);
+    const pendingMs = earlyExchangeMs + 2 * (maxTimerDelayMs + ROUNDING_TOLERANCE_MS);
     const upSince = now - pendingMs <= this.#resumedAt ? -Infinity : now - pendingMs;
     this.#dueExchanges.push({
       reason: "with a peer that came up",
@@ -143,31 +141,34 @@ class RequiredExchanges {
   #onDigestSent(now: Millis): void {
     const { answerTimeoutMs, maxRetries } = this.#limits;
     const reason = "because its digest got no answer";
-    const isRetried = ++this.#unansweredDigests <= maxRetries && this.#peerCount > 0;
-    this.#retry = isRetried
+    const mustRetry = ++this.#digestsSinceSupply <= maxRetries && this.#peerCount > 0;
+    this.#dueRetry = mustRetry
       ? { reason, deadline: now + answerTimeoutMs, count: 1, upSince: null }
       : null;
   }
 
-  #expectEarly(reason: string, now: Millis): void {
+  #expectEarlyExchanges(reason: string, now: Millis): void {
     const { earlyExchangeMs, maxTimerDelayMs } = this.#limits;
-    this.#expect(reason, now + earlyExchangeMs);
-    this.#expect(
+    this.#expectExchanges(reason, now + earlyExchangeMs);
+    this.#expectExchanges(
       reason,
       now + earlyExchangeMs + MAX_INTERVAL_FACTOR * earlyExchangeMs + 2 * maxTimerDelayMs,
       EARLY_EXCHANGES,
     );
   }
 
-  #expect(reason: string, deadline: Millis, count = 1): void {
+  #expectExchanges(reason: string, deadline: Millis, count = 1): void {
     if (this.#peerCount > 0) this.#dueExchanges.push({ reason, deadline, count, upSince: null });
   }
 
-  /** A process that is paused or has no peers can't start an exchange. */
+  /**
+   * Cancels all deadlines, because a process that is paused or has no peers can't start an
+   * exchange.
+   */
   #waiveDeadlines(): void {
     this.#dueExchanges = [];
-    this.#retry = null;
-    this.#unansweredDigests = Infinity;
+    this.#dueRetry = null;
+    this.#digestsSinceSupply = Infinity;
   }
 }
 
@@ -175,9 +176,9 @@ class RequiredExchanges {
 class PermittedExchanges {
   readonly #limits: ExchangeLimits;
   /** How many early exchanges the process may still start. */
-  #earlyCredits = 0;
+  #earlyExchangesLeft = 0;
   #peerCount = 0;
-  /** How many retries the process may still send, and the earliest time for the next. */
+  /** How many retries the process may still send, and the earliest time for the next retry. */
   #retriesLeft = 0;
   #retryAt: Millis = Infinity;
   /** When the process last started an exchange other than a retry. */
@@ -200,18 +201,18 @@ class PermittedExchanges {
       case "digest":
         if (step.sent.length > 1) this.#onDigestSent(now);
         break;
-      // A delivery counts too: if a rumor cools in the turn in which another arrives, no "cooled"
-      // step is recorded.
+      // A delivery also permits early exchanges, because no "cooled" step is recorded if one rumor
+      // cools in the same turn in which another arrives.
       case "heard":
       case "cooled":
-        this.#earlyCredits = Math.max(this.#earlyCredits, EARLY_EXCHANGES);
+        this.#earlyExchangesLeft = Math.max(this.#earlyExchangesLeft, EARLY_EXCHANGES);
         break;
       case "peer":
         this.#peerCount += step.isUp ? 1 : -1;
         if (!step.isUp) break;
         // An exchange that found no partner may be retried with the first peer that comes up.
-        this.#earlyCredits = Math.max(
-          this.#earlyCredits,
+        this.#earlyExchangesLeft = Math.max(
+          this.#earlyExchangesLeft,
           this.#peerCount === 1 ? 1 + this.#limits.maxRetries : 1,
         );
     }
@@ -221,7 +222,7 @@ class PermittedExchanges {
   #onExchangeStarted(now: Millis): string | null {
     const { intervalMs, answerTimeoutMs } = this.#limits;
     if (intervalMs === null) return "started an exchange although anti-entropy is off";
-    if (this.#retriesLeft > 0 && now + ROUNDING_MS >= this.#retryAt) {
+    if (this.#retriesLeft > 0 && now + ROUNDING_TOLERANCE_MS >= this.#retryAt) {
       this.#retriesLeft--;
       this.#retryAt = now + answerTimeoutMs;
       return null;
@@ -229,8 +230,8 @@ class PermittedExchanges {
     const gapMs = now - this.#startedAt;
     this.#startedAt = now;
     this.#onDigestSent(now);
-    if (this.#earlyCredits > 0) this.#earlyCredits--;
-    else if (gapMs + ROUNDING_MS < MIN_INTERVAL_FACTOR * intervalMs) {
+    if (this.#earlyExchangesLeft > 0) this.#earlyExchangesLeft--;
+    else if (gapMs + ROUNDING_TOLERANCE_MS < MIN_INTERVAL_FACTOR * intervalMs) {
       return `started an exchange without a cause, ${formatTime(gapMs)} after the last one`;
     }
     return null;

@@ -17,11 +17,11 @@ import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts
 const MAX_OVERHEAD_BYTES = 1000;
 
 /**
- * Checks that each store holds its process's latest rumors, in order and up to its limits, and that
- * no process tracks more gaps than allowed.
+ * Checks that each store holds the rumors that its process delivered most recently, in order and
+ * within the store's limits, and that no process tracks more gaps than allowed.
  */
 export function checkStoreContents(history: GossipHistory): GossipViolation | null {
-  return findStoreError(history) ?? findDeliveryInSkippedGap(history);
+  return findStoreMismatch(history) ?? findDeliveryInSkippedGap(history);
 }
 
 /** Finds a rumor that was delivered although its gap should have been skipped. */
@@ -45,26 +45,26 @@ function findDeliveryInSkippedGap(
   return null;
 }
 
-function findStoreError(history: GossipHistory): GossipViolation | null {
+function findStoreMismatch(history: GossipHistory): GossipViolation | null {
   const deliveries = deliveriesByRun(history);
   for (const [node, state] of history.finalStates.entries()) {
     if (state === null) continue;
-    const error = checkStore(
+    const mismatch = checkStore(
       node,
       state,
       [...deliveries.get(state.run)?.values() ?? []],
       history.limits,
     );
-    if (error === null) continue;
-    const message = error.rumor === null ? null : rumorKey(error.rumor);
+    if (mismatch === null) continue;
+    const message = mismatch.rumor === null ? null : rumorKey(mismatch.rumor);
     const place = { message, processes: [node], at: history.endAt };
-    return { property: "kept", witness: error.witness, place };
+    return { property: "kept", witness: mismatch.witness, place };
   }
   return null;
 }
 
-/** An error in a store, and the rumor concerned. */
-interface StoreError {
+/** A mismatch between a store's actual and expected contents, and the rumor concerned. */
+interface StoreMismatch {
   readonly witness: string;
   readonly rumor: HistoryRumorId | null;
 }
@@ -74,7 +74,7 @@ function checkStore(
   { storedRumors }: GossipNodeState,
   deliveries: readonly RumorDelivered[],
   { keepRumors, keepBytes }: GossipLimits,
-): StoreError | null {
+): StoreMismatch | null {
   const evictedCount = deliveries.length - storedRumors.length;
   const witnessPrefix = `at the end, the list of node ${node}`;
   for (const [index, rumor] of storedRumors.entries()) {
@@ -102,33 +102,33 @@ function checkStore(
 }
 
 /**
- * Checks that each process that is up at the end has seen every rumor in any of their stores. That
- * includes each process's own rumors, unless its store was too small. Skips a run that ended before
- * the network settled.
+ * Checks that each process that is up at the end has seen every rumor that any such process stores.
+ * That includes the rumors that each process created, unless its store was too small. Skips a run
+ * that ended before the network settled.
  */
 export function checkEventualDelivery(history: GossipHistory): GossipViolation | null {
   if (history.settledAt === Infinity) return null;
   const seenByRun = seenRumorsByRun(history);
   const upNodes = [...history.finalStates.entries()].filter(isUp);
-  const missing: { readonly rumor: HistoryRumorId; readonly nodes: ProcessId[] }[] = [];
-  const rumors = storedRumors(upNodes.map(([, state]) => state));
+  const missedRumors: { readonly rumor: HistoryRumorId; readonly nodes: ProcessId[] }[] = [];
+  const rumors = collectStoredRumors(upNodes.map(([, state]) => state));
   let missCount = 0;
   for (const [key, rumor] of rumors) {
     const nodes = upNodes.filter(([, { run }]) => !seenByRun.get(run)?.has(key)).map(([node]) =>
       node
     );
-    if (nodes.length > 0) missing.push({ rumor, nodes });
+    if (nodes.length > 0) missedRumors.push({ rumor, nodes });
     missCount += nodes.length;
   }
-  const [firstMissing] = missing;
+  const [firstMissing] = missedRumors;
   if (firstMissing === undefined) return null;
-  // A rumor need not reach its origin.
+  // The origin is excluded, since it has the rumor from the start.
   const residue = missCount / (rumors.size * Math.max(1, upNodes.length - 1));
   const witness =
     `at the end, ${formatRumor(firstMissing.rumor)} was in some node's list, but node ` +
     `${
       firstMissing.nodes.join(", ")
-    } hadn't heard it; ${missing.length} of ${rumors.size} rumors ` +
+    } hadn't heard it; ${missedRumors.length} of ${rumors.size} rumors ` +
     `weren't everywhere, which is a residue of ${(100 * residue).toFixed(2)} %`;
   const place = rumorLocation(firstMissing.rumor, firstMissing.nodes, history.endAt);
   return { property: "everywhere", witness, place };
@@ -141,9 +141,9 @@ function isUp(
 }
 
 /** Returns the rumors in all the stores. */
-function storedRumors(upNodes: readonly GossipNodeState[]): Map<string, HistoryRumorId> {
+function collectStoredRumors(states: readonly GossipNodeState[]): Map<string, HistoryRumorId> {
   return new Map(
-    upNodes.flatMap(({ storedRumors }) =>
+    states.flatMap(({ storedRumors }) =>
       storedRumors.map((rumor) => [rumorKey(rumor), rumor] as const)
     ),
   );

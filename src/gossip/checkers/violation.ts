@@ -11,7 +11,7 @@ import {
 
 export interface GossipViolation {
   readonly property: GossipProperty;
-  /** One sentence without a full stop. */
+  /** A description of the violation: one sentence without a full stop. */
   readonly witness: string;
   /** Where in the run the violation occurred. */
   readonly place: ViolationLocation;

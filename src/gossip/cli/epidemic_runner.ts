@@ -39,25 +39,25 @@ export class EpidemicRunner {
   readonly seed: number;
   readonly #reportPath: string | undefined;
   readonly #terminal: Terminal;
-  readonly #stop: AbortSignal;
+  readonly #stopSignal: AbortSignal;
 
   /** Picks a random seed unless one is given. `stop` interrupts the run. */
   constructor(
-    { seed, report: writeReport }: Pick<CampaignOptions, "seed" | "report">,
+    { seed, report: reportPath }: Pick<CampaignOptions, "seed" | "report">,
     terminal: Terminal,
     stop: AbortSignal,
   ) {
     this.seed = seed ?? crypto.getRandomValues(new Uint32Array(1))[0]!;
-    this.#reportPath = writeReport;
+    this.#reportPath = reportPath;
     this.#terminal = terminal;
-    this.#stop = stop;
+    this.#stopSignal = stop;
   }
 
   /**
-   * Runs the trials for each k and emits an event for each, compared with the paper's table if one
-   * is given.
+   * Runs the trials for each k, and emits one event per k. If `paper` is given, the event includes
+   * a comparison with that table.
    *
-   * @returns The completed rows.
+   * @returns A table of the completed rows.
    */
   async run(
     epidemic: Omit<EpidemicOptions, "k">,
@@ -70,19 +70,19 @@ export class EpidemicRunner {
     const title = paper === null ? variant : `Table ${paper.number}: ${variant}`;
     const rows: EpidemicRow[] = [];
     for (let k = kRange.first; k <= kRange.last; k++) {
-      const progress = paper === null ? `k = ${k}` : `${title}, k = ${k}`;
-      const run = await this.#runTrials({ ...epidemic, k }, trialCount(k), progress);
-      if (run === null) break;
-      const { trials, means, standardErrors } = run.statistics;
+      const progressLabel = paper === null ? `k = ${k}` : `${title}, k = ${k}`;
+      const trialRun = await this.#runTrials({ ...epidemic, k }, trialCount(k), progressLabel);
+      if (trialRun === null) break;
+      const { trials, means, standardErrors } = trialRun.statistics;
       const event = { event: "gossip", k, ...means, ...epidemic, trials, seed: this.seed };
       const comparison = paper === null ? null : {
         table: paper.number,
         paper: paper.rows[k - 1]!,
-        deviations: compareWithPaper(paper, k, run.statistics),
+        deviations: compareWithPaper(paper, k, trialRun.statistics),
       };
       const comparisonExtras = comparison === null ? {} : comparisonFields(comparison);
       this.#terminal.event({ ...event, standardErrors, ...comparisonExtras });
-      rows.push(epidemicRow(k, epidemic.nodes, run, comparison));
+      rows.push(epidemicRow(k, epidemic.nodes, trialRun, comparison));
     }
     return { title, rows };
   }
@@ -90,14 +90,16 @@ export class EpidemicRunner {
   /** Runs the trials for one k. Returns null if they were interrupted. */
   async #runTrials(
     options: EpidemicOptions,
-    trials: number,
-    title: string,
+    trialCount: number,
+    progressLabel: string,
   ): Promise<EpidemicTrials | null> {
-    const trialRun = new EpidemicTrials(options, trials, this.seed);
+    const trialRun = new EpidemicTrials(options, trialCount, this.seed);
     const { statistics } = trialRun;
-    const yielder = new Yielder(this.#stop, () => {
-      const progressText = `${statistics.trials} of ${trials} trials`;
-      this.#terminal.progress(`${title}: ${progressText}, cycle ${trialRun.cycle} of the next`);
+    const yielder = new Yielder(this.#stopSignal, () => {
+      const progressText = `${statistics.trials} of ${trialCount} trials`;
+      this.#terminal.progress(
+        `${progressLabel}: ${progressText}, cycle ${trialRun.cycle} of the next`,
+      );
     });
     const elapsedMs = await runInSlices(trialRun, yielder);
     this.#terminal.progress("");
@@ -107,7 +109,7 @@ export class EpidemicRunner {
   /**
    * Writes the report, if one was requested.
    *
-   * @param args The arguments after `mpcomm simulate gossip` that reproduce it.
+   * @param args The arguments after `mpcomm simulate gossip` that reproduce the report.
    */
   async writeReport(
     title: string,

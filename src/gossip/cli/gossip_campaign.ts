@@ -62,10 +62,10 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
       const base = plain ? defaultGossipRun(seed) : drawGossipRun(seed);
-      const overrides = GOSSIP_KNOBS.apply(base, options);
+      const overriddenRun = GOSSIP_KNOBS.apply(base, options);
       const run = withDerivedDeadlines({
-        ...overrides,
-        reaction: chosenReaction ?? overrides.reaction,
+        ...overriddenRun,
+        reaction: chosenReaction ?? overriddenRun.reaction,
       });
       return {
         ...run,
@@ -128,7 +128,7 @@ function faultCountRows(counts: GossipFaultCounts): [string, number][] {
 
 /**
  * Returns the share of nodes that rumor mongering alone missed after the faults ended; null if no
- * rumor was started in that phase.
+ * rumor was created after the faults.
  */
 function computeResidue({ toReach, unreached }: GossipFaultCounts): number | null {
   return toReach === 0 ? null : unreached / toReach;
@@ -140,11 +140,11 @@ export function checkGossipRun(
   { history, defect }: GossipSimulationResult,
 ): SimulationVerdict {
   const allViolations: FoundViolation[] = checkGossip(history);
-  const isPromised = ({ property }: FoundViolation) =>
+  const isGuaranteed = ({ property }: FoundViolation) =>
     property !== "everywhere" || antiEntropyMs !== null;
   return {
-    violations: [...allViolations.filter(isPromised), ...findSimulatorViolations({ defect })],
-    optionalViolations: allViolations.filter((violation) => !isPromised(violation)),
+    violations: [...allViolations.filter(isGuaranteed), ...findSimulatorViolations({ defect })],
+    optionalViolations: allViolations.filter((violation) => !isGuaranteed(violation)),
   };
 }
 

@@ -8,10 +8,10 @@ import { checkReaction } from "./mongering_options.ts";
 export const command: Command<GossipOptions> = {
   usage: ["gossip --machines FILE [OPTIONS]"],
   description: [
-    "Spreads rumors from node to node until all nodes have them. A node that hears a rumor sends " +
-    "it to a few others, chosen at random, until too many of them already know it. Nodes that a " +
-    "rumor missed, or that were cut off or late, get it by anti-entropy: two nodes compare " +
-    "everything that they have heard.",
+    "Spreads rumors from node to node until all nodes have them. A node that receives a rumor " +
+    "sends it to a few others, chosen at random, until too many of them already know it. Nodes " +
+    "that a rumor missed, or that were cut off or joined late, get it by anti-entropy: two nodes " +
+    "compare all the rumors that they have seen.",
     'The file has lines of NAME HOST:PORT (# begins a comment), or is a JSON object {"NAME": ' +
     '"HOST:PORT"}. It can differ between machines: to join a network, it is enough to add one ' +
     "node that is in it. Nodes learn from each other which nodes are up and which are down. A " +
@@ -21,7 +21,7 @@ export const command: Command<GossipOptions> = {
     "the rumors that are kept), status, help, quit. quit, Ctrl-C, and Ctrl-D in a terminal " +
     "notify the other nodes and exit. When a script's input on stdin ends, the node keeps " +
     "running until it is stopped.",
-    "Each new rumor is printed once, with the node that said it and the number of hops that " +
+    "Each new rumor is printed once, with the node that created it and the number of hops that " +
     "it took to get here.",
     "With --json, stdout has the events listening, rumor, peer, ok, error and, at the end, " +
     "summary.",
@@ -31,7 +31,7 @@ export const command: Command<GossipOptions> = {
     "gossip --machines m.txt": "asks for the names; type say hello",
     "gossip --machines m.txt --name a --peers b,c --generate 30s": "a word every half minute or so",
     "gossip --machines m.txt --name b --peers a --mode push-pull --blind --k 2 --json":
-      "spread rumors in another way, for a program",
+      "use another variant of rumor mongering, and print JSON for a program to read",
   },
   check({ feedback, blind, words, generate }) {
     checkReaction({ feedback, blind });

@@ -26,21 +26,21 @@ import {
 } from "../simulator/gossip_simulation_options.ts";
 import { mongeringOptions } from "./mongering_options.ts";
 
-const trialCount = wholeNumber("N", { min: 1, max: 1_000_000 });
-const seed = maybe(
+const trialCountParser = wholeNumber("N", { min: 1, max: 1_000_000 });
+const seedOption = maybe(
   "--seed",
   wholeNumber("SEED", { min: 0, max: 0xffff_ffff }),
   "Seed of all trials (default: a new one, which is printed)",
 );
 
-const report = maybe(
+const reportOption = maybe(
   "--report",
   file(),
   "Write an HTML report with the results, and charts of how many nodes had received the rumor in " +
     "each cycle",
 );
 
-const epidemic = object("Epidemic", {
+const epidemicOptions = object("Epidemic", {
   nodes: defaulted(
     "--nodes",
     wholeNumber("N", { min: 2, max: 1_000_000 }),
@@ -61,12 +61,12 @@ const epidemic = object("Epidemic", {
     1,
     "How many nodes a node contacts in each cycle",
   ),
-  trials: defaulted("--trials", trialCount, 1000, "Trials for each k"),
-  seed,
-  report,
+  trials: defaulted("--trials", trialCountParser, 1000, "Trials for each k"),
+  seed: seedOption,
+  report: reportOption,
 });
 
-const comparison = object("Comparison", {
+const comparisonOptions = object("Comparison", {
   against: required(
     "--against",
     word({ metavar: "PAPER", noun: "paper", keywords: ["demers"] }),
@@ -74,16 +74,16 @@ const comparison = object("Comparison", {
   ),
   trials: maybe(
     "--trials",
-    trialCount,
+    trialCountParser,
     "Trials for each row (default: 1000, or more for rows where hardly any node is missed)",
   ),
-  seed,
-  report,
+  seed: seedOption,
+  report: reportOption,
 });
 
-const { swarm: _, ...swarmCampaign } = campaignOptions(GOSSIP_BUGS);
+const { swarm: _, ...swarmCampaignOptions } = campaignOptions(GOSSIP_BUGS);
 
-const gossipSwarm = merge(
+const swarmOptions = merge(
   object("Swarm", {
     swarm: flag("--swarm", {
       description: [
@@ -99,7 +99,7 @@ const gossipSwarm = merge(
       "Take no settings from the seed: omitted options have the defaults shown, which inject no " +
         "faults",
     ),
-    ...swarmCampaign,
+    ...swarmCampaignOptions,
   }),
   object("Network (with --swarm)", {
     ...knobOptions(GOSSIP_NETWORK_KNOBS),
@@ -117,24 +117,24 @@ const gossipSwarm = merge(
 );
 
 /** Parses the options of a saved run. */
-export const swarmParser = merge(gossipSwarm, outputOptions);
+export const swarmParser = merge(swarmOptions, outputOptions);
 
-/** Returns the epidemic of a command line without options. */
-function defaultEpidemic(): InferValue<typeof epidemic> {
-  const result = parse(epidemic, []);
+/** Returns the epidemic options that apply when the command line has none. */
+function defaultEpidemic(): InferValue<typeof epidemicOptions> {
+  const result = parse(epidemicOptions, []);
   assert(result.success, "every option of an epidemic has a default");
   return result.value;
 }
 
 export const parser = merge(
-  withDefault(or(epidemic, comparison, gossipSwarm), defaultEpidemic),
+  withDefault(or(epidemicOptions, comparisonOptions, swarmOptions), defaultEpidemic),
   outputOptions,
 );
 
 /** The three modes are distinguished by `"against" in options` and `"swarm" in options`. */
 export type SimulateGossipOptions = InferValue<typeof parser>;
 
-export type GossipSwarmOptions = InferValue<typeof gossipSwarm>;
+export type GossipSwarmOptions = InferValue<typeof swarmOptions>;
 
 export const GOSSIP_KNOBS = new KnobSet<GossipSimulationOptions>(
   GOSSIP_NETWORK_KNOBS,
@@ -159,7 +159,10 @@ export function defaultGossipRun(seed: number): GossipSimulationOptions {
   });
 }
 
-/** Returns the run with the deadlines that its settings imply. */
+/**
+ * Returns a copy of the run options, with the recovery and liveness deadlines computed from the
+ * other settings.
+ */
 export function withDerivedDeadlines(run: GossipSimulationOptions): GossipSimulationOptions {
   return { ...run, recoveryMs: recoveryBoundMs(run), livenessMs: spreadBoundMs(run) };
 }

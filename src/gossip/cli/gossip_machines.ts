@@ -14,7 +14,7 @@ import { isIP } from "../../net/resolve.ts";
 import { MAX_MEMBERS } from "../host/gossip_host.ts";
 import type { GossipOptions } from "./gossip_command_options.ts";
 
-/** A machines file, and the node's own name in it. */
+/** A machines file, and the name of the local node in that file. */
 export interface GossipMachines {
   readonly machines: readonly GroupMember[];
   readonly path: string;
@@ -42,7 +42,7 @@ export async function loadGossipMachines(
 }
 
 /**
- * Checks that a node can be added.
+ * Checks that the named node can be added as a peer.
  *
  * @throws {UsageError} with the reason, if the node can't be added.
  */
@@ -82,8 +82,8 @@ export async function chooseSelfAndPeers(
 ): Promise<SelfAndPeers | null> {
   const names = machines.map((machine) => machine.name);
   const findMachine = (name: string): GroupMember => {
-    const self = machines.find((machine) => machine.name === name);
-    if (self !== undefined) return self;
+    const match = machines.find((machine) => machine.name === name);
+    if (match !== undefined) return match;
     const description = name === "" ? "node without a name" : name;
     throw new UsageError(`there is no ${description} in ${path}, only ${nameList(names)}`);
   };

@@ -1,5 +1,5 @@
 /**
- * The output of a gossip node: rumors as they arrive, membership changes, an answer to each
+ * The output of a gossip node: rumors as they arrive, membership changes, a response to each
  * command, and a final summary.
  */
 
@@ -17,7 +17,7 @@ import {
 } from "../host/gossip_host.ts";
 import { describeSummary, summarize } from "./gossip_summary.ts";
 
-/** On a terminal, a text is truncated to this many UTF-16 units. */
+/** On a terminal, a rumor's text is truncated to this number of UTF-16 units. */
 const MAX_DISPLAY_LENGTH = 4000;
 
 export class GossipOutput extends SessionOutput {
@@ -48,7 +48,7 @@ export class GossipOutput extends SessionOutput {
     this.notice(`${this.paint(escapeControls(name), name)} is ${state}`);
   }
 
-  /** Answers `list`. */
+  /** Prints the response to the `list` command. */
   list(rumors: readonly Rumor[]): void {
     this.ok("list", rumors.length === 0 ? "there are no rumors" : "", {
       rumors: rumors.map(rumorToJson),
@@ -56,11 +56,10 @@ export class GossipOutput extends SessionOutput {
     for (const rumor of rumors) this.#printRumor(rumor);
   }
 
-  /** Answers `status`. */
-  status(printEvent: GossipNodeReport): void {
-    const { peers, up, down, storedCount, hot, messagesSent, datagrams, frames, bytes } =
-      printEvent;
-    const { unsent, malformed, unansweredContacts, refused } = printEvent;
+  /** Prints the response to the `status` command. */
+  status(report: GossipNodeReport): void {
+    const { peers, up, down, storedCount, hot, messagesSent, datagrams, frames, bytes } = report;
+    const { unsent, malformed, unansweredContacts, refused } = report;
     this.ok("status", "", {
       name: this.self,
       up,
@@ -69,7 +68,7 @@ export class GossipOutput extends SessionOutput {
       sought: unansweredContacts,
       kept: storedCount,
       hot,
-      ...summarize(printEvent),
+      ...summarize(report),
       messages: messagesSent,
       datagrams,
       frames,
@@ -85,19 +84,19 @@ export class GossipOutput extends SessionOutput {
     if (unansweredContacts.length > 0) {
       this.#printLine(`No answer: ${formatContacts(unansweredContacts)}`);
     }
-    const rejections = describeRefusals(refused);
-    if (rejections !== null) this.#printLine(`Messages ${rejections}`);
+    const refusalsText = describeRefusals(refused);
+    if (refusalsText !== null) this.#printLine(`Messages ${refusalsText}`);
     this.#printLine(`Kept: ${storedCount}, of which ${hot} are still spreading`);
-    for (const line of describeSummary(summarize(printEvent))) this.#printLine(line);
+    for (const line of describeSummary(summarize(report))) this.#printLine(line);
     const unsentNote = unsent === 0 ? "" : `, ${unsent} couldn't be sent`;
     const malformedNote = malformed === 0 ? "" : `; malformed messages received: ${malformed}`;
     this.#printLine(`Messages: ${messagesSent}, ${bytes} bytes${unsentNote}${malformedNote}`);
   }
 
   /** Prints the final summary. */
-  summary(printEvent: GossipNodeReport): void {
-    const summary = summarize(printEvent);
-    this.event({ event: "summary", ...summary, unheard: printEvent.unconfirmedCount });
+  summary(report: GossipNodeReport): void {
+    const summary = summarize(report);
+    this.event({ event: "summary", ...summary, unheard: report.unconfirmedCount });
     for (const line of describeSummary(summary)) this.notice(line);
   }
 
@@ -113,7 +112,7 @@ export class GossipOutput extends SessionOutput {
     return `${text.slice(0, MAX_DISPLAY_LENGTH).toWellFormed()}… (${text.length} characters)`;
   }
 
-  /** Prints one line of a command's answer. */
+  /** Prints one line of a command's response. */
   #printLine(text: string): void {
     this.terminal.result(this.wrap(text));
   }

@@ -1,6 +1,6 @@
 /**
- * The command session of a gossip node: runs the commands from stdin, and prints one answer for
- * each.
+ * The command session of a gossip node: runs the commands from stdin, and prints one response to
+ * each command.
  */
 
 import { formatAddress } from "../../base/address.ts";
@@ -42,7 +42,9 @@ export class GossipSession {
   #machinesFile: GossipMachines;
   readonly #node: SessionNode;
   readonly #addedNames = new Set<string>();
-  /** Nodes whose address in the file has changed, and that haven't been contacted there yet. */
+  /**
+   * The new addresses of nodes whose entry in the file has changed, until they are contacted there.
+   */
   readonly #movedAddresses = new Map<string, GroupMember["address"]>();
   readonly #quitResolvers = Promise.withResolvers<void>();
   #hasQuit = false;
@@ -69,8 +71,8 @@ export class GossipSession {
   }
 
   /**
-   * Applies the file's current contents. Added nodes are contacted at their new addresses, and so
-   * are other known nodes once they are down.
+   * Applies the machines file's current contents. A node that the user has added is contacted at
+   * its new address immediately. Any other known node is contacted there once it is down.
    */
   updateMachines(machines: readonly GroupMember[]): void {
     if (machines !== this.#machinesFile.machines) this.#recordAddressChanges(machines);
@@ -103,7 +105,7 @@ export class GossipSession {
     if (!this.#hasQuit) await GOSSIP_COMMANDS.execute(line, this);
   }
 
-  /** Spreads a text as a rumor, unchanged. */
+  /** Spreads `text` as a rumor, without trimming or otherwise changing it. */
   say(text: string): void {
     if (text.trim() === "") throw new UsageError("there is nothing to say: say TEXT");
     try {

@@ -8,7 +8,9 @@ export interface MeanAndMax {
   readonly max: number;
 }
 
-/** A node's measures. A measure without data is null. */
+/**
+ * A node's measures. A measure without data is null. The field names are part of the JSON output.
+ */
 export interface GossipSummary {
   /** Rumors seen, including the node's own. */
   readonly rumors: number;
@@ -25,20 +27,20 @@ export interface GossipSummary {
   /** The hop counts of the rumors received from other nodes. */
   readonly hops: MeanAndMax | null;
   /**
-   * How many of the node's latest rumors are tracked; the remaining fields describe those rumors.
-   * The field names are part of the JSON output.
+   * How many of the node's most recently created rumors are tracked. The fields below describe
+   * those rumors.
    */
   readonly followed: number;
   /**
-   * The share of the other live nodes that rumor mongering missed. They got the rumor by
-   * anti-entropy, or not yet.
+   * The share of the other live nodes that rumor mongering missed. Those nodes either got the rumor
+   * by anti-entropy or don't have it yet.
    */
   readonly residue: number | null;
   /** The share of the other live nodes that haven't confirmed the rumor yet. */
   readonly missing: number | null;
   /** How long a rumor took to reach its last node, including the receipt's latency. */
   readonly lastMs: MeanAndMax | null;
-  /** The most hops that a rumor took to any node. */
+  /** The highest hop count with which a rumor reached any node. */
   readonly lastHops: MeanAndMax | null;
 }
 
@@ -53,10 +55,12 @@ export function summarize(report: GossipNodeReport): GossipSummary {
     maxHops,
     spreadStats,
   } = report;
-  const tracked = spreadStats.filter(({ peerCount }) => peerCount > 0);
-  const others = sum(tracked.map(({ peerCount }) => peerCount));
-  const delaysMs = tracked.flatMap(({ lastMs }) => lastMs === null ? [] : [lastMs]);
-  const hops = tracked.flatMap(({ reached, lastHops }) => reached === 0 ? [] : [lastHops]);
+  const trackedStats = spreadStats.filter(({ peerCount }) => peerCount > 0);
+  const totalPeerCount = sum(trackedStats.map(({ peerCount }) => peerCount));
+  const delaysMs = trackedStats.flatMap(({ lastMs }) => lastMs === null ? [] : [lastMs]);
+  const lastHopCounts = trackedStats.flatMap(({ reached, lastHops }) =>
+    reached === 0 ? [] : [lastHops]
+  );
   return {
     rumors: seenCount,
     sent: rumorsSent,
@@ -65,11 +69,14 @@ export function summarize(report: GossipNodeReport): GossipSummary {
     traffic: ratio(rumorsSent, seenCount),
     messagesPerRumor: ratio(messagesSent, seenCount),
     hops: maxHops === 0 ? null : { mean: roundToFourDigits(meanHops), max: maxHops },
-    followed: tracked.length,
-    residue: ratio(sum(tracked.map(({ missed }) => missed)), others),
-    missing: ratio(sum(tracked.map(({ peerCount, reached }) => peerCount - reached)), others),
+    followed: trackedStats.length,
+    residue: ratio(sum(trackedStats.map(({ missed }) => missed)), totalPeerCount),
+    missing: ratio(
+      sum(trackedStats.map(({ peerCount, reached }) => peerCount - reached)),
+      totalPeerCount,
+    ),
     lastMs: meanAndMax(delaysMs),
-    lastHops: meanAndMax(hops),
+    lastHops: meanAndMax(lastHopCounts),
   };
 }
 
@@ -98,8 +105,8 @@ export function describeSummary(summary: GossipSummary): string[] {
   return [...lines, `${subject}: ${residueText}${lastNodeText}`];
 }
 
-function formatPercent(ratio: number): string {
-  return `${roundToFourDigits(100 * ratio)} %`;
+function formatPercent(fraction: number): string {
+  return `${roundToFourDigits(100 * fraction)} %`;
 }
 
 function ratio(part: number, whole: number): number | null {

@@ -32,9 +32,9 @@ export function selectedReaction(
 }
 
 /**
- * Checks that at most one reaction is given.
+ * Checks that at most one of `--feedback` and `--blind` is given.
  *
- * @throws {UsageError} if both are.
+ * @throws {UsageError} if both are given.
  */
 export function checkReaction(
   { feedback, blind }: { readonly feedback: boolean; readonly blind: boolean },

@@ -113,7 +113,10 @@ function formatRows(rows: readonly EpidemicRow[], terminal: Terminal): string {
   );
 }
 
-/** Runs the trials of each row; returns the exit code. */
+/**
+ * Runs the trials for each row of the paper's tables, and compares the results. Returns the exit
+ * code.
+ */
 export async function compareEpidemics(
   options: GossipComparisonOptions,
   terminal: Terminal,
@@ -147,7 +150,7 @@ export async function compareEpidemics(
     terminal.event({ event: "against", paper: against, figures: measures.length, ...counts });
   }
   const summaryText = `${isInterrupted ? "Stopped before the end. " : ""}${
-    summary(measures.length, counts)
+    summarizeComparison(measures.length, counts)
   }`;
   terminal.result(`\n${summaryText}`);
   if (tables.length > 0) {
@@ -164,7 +167,7 @@ export async function compareEpidemics(
   return signals.exitCode(0);
 }
 
-/** Returns a row's measures that the paper has too. */
+/** Returns the measures of a row for which the paper gives a value. */
 function comparedMeasures(row: EpidemicRow) {
   return PAPER_MEASURES.map((measure) => ({
     measure,
@@ -207,14 +210,14 @@ const TOLERANCES_NOTE =
   "Tolerances: residue 10 % (20 % from k = 4 on), traffic 3 %, last heard 0.5 cycles (1 for " +
   "blind with a coin).";
 
-function summary(
-  figures: number,
+function summarizeComparison(
+  measureCount: number,
   { within, beyond, undecided }: Readonly<Record<DeviationVerdict, number>>,
 ): string {
-  if (figures === 0) return "No row was finished.";
+  if (measureCount === 0) return "No row was finished.";
   const headline = beyond + undecided === 0
-    ? `All ${figures} figures are within the tolerances.`
-    : `${within} of ${figures} figures are within the tolerances.`;
+    ? `All ${measureCount} figures are within the tolerances.`
+    : `${within} of ${measureCount} figures are within the tolerances.`;
   const exceptions = [
     ...(beyond === 0 ? [] : [`${beyond} outside, marked with "!".`]),
     ...(undecided === 0

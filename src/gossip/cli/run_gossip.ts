@@ -38,20 +38,20 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     throw inputError(error, "--words");
   });
   const authenticator = await createAuthenticator(options, terminal);
-  const start = await chooseSelfAndPeers(machines, options, terminal, prompt);
-  if (start === null) return signals.exitCode(0);
-  const { name: self } = start.self;
+  const selfAndPeers = await chooseSelfAndPeers(machines, options, terminal, prompt);
+  if (selfAndPeers === null) return signals.exitCode(0);
+  const { name: self } = selfAndPeers.self;
   const output = new GossipOutput(terminal, self);
   let session: GossipSession | null = null;
   const node = await openNode(
     options,
-    start,
+    selfAndPeers,
     authenticator,
     (event) => session?.handleEvent(event),
   );
   session = new GossipSession({ machines, path, self }, node, output);
   const generator = createGenerator(words, (word) => void node.say(word));
-  const { peers } = start;
+  const { peers } = selfAndPeers;
   using _hint = hintIfAlone(
     machines,
     () => peers.length > 0 && node.report.up + node.report.down === 0,
@@ -66,10 +66,12 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
   try {
     warnIfExposed(node.address.host, authenticator, terminal);
     const usesFileAddress = options.listen === undefined && options.advertise === undefined;
-    if (usesFileAddress) warnIfBoundToLoopback(node.address.host, start.self, machines, terminal);
-    output.printListening(node.address, start.peers);
+    if (usesFileAddress) {
+      warnIfBoundToLoopback(node.address.host, selfAndPeers.self, machines, terminal);
+    }
+    output.printListening(node.address, selfAndPeers.peers);
     serve(terminal, authenticator, GOSSIP_METRICS, () => node.report);
-    session.addInitialPeers(start.peers);
+    session.addInitialPeers(selfAndPeers.peers);
     if (options.generate !== undefined) generator.start(1000 / options.generate);
     await prompt.open({ output, feed: (line) => session.feed(line) });
     await Promise.race([signals.untilStopped(), session.quit, node.failed]);
@@ -125,15 +127,15 @@ function createGenerator(words: readonly string[], say: (word: string) => void):
 }
 
 /**
- * The machines file is polled, which also detects a file that is replaced through a symbolic link,
- * as Kubernetes does.
+ * How often the machines file is polled. Polling also detects a file that is replaced through a
+ * symbolic link, as Kubernetes does.
  */
 const POLL_INTERVAL_MS: Millis = 1000;
 
 /**
- * Reloads the machines file when it changes, which is the only way to find a node that restarts at
- * a new address without any contacts. Calls `onPoll` with the latest valid contents after each
- * poll, until the watcher is disposed of.
+ * Reloads the machines file when it changes. This is the only way to find a node that has restarted
+ * at a new address and knows no other node. Calls `onPoll` with the latest valid contents after
+ * each poll, until the watcher is disposed of.
  *
  * @param machines The initial contents.
  * @param warn Called once for each invalid version of the file.
@@ -175,8 +177,8 @@ export function watchMachines(
 }
 
 /**
- * Returns a string that changes with the file; null if the file is missing, or is a pipe, which
- * can't be read twice.
+ * Returns a string that changes whenever the file changes. Returns null if the file is missing or
+ * is a pipe, since a pipe can't be read twice.
  */
 async function fileVersion(path: string): Promise<string | null> {
   const info = await Deno.stat(path).catch(() => null);

@@ -22,10 +22,10 @@ export const command: Command<SimulateGossipOptions> = {
     "simulate gossip --swarm --bug list",
   ],
   description: [
-    "Spreads one rumor among many nodes, which run the same rumor mongering as over sockets, " +
-    "but in synchronous cycles. Repeats this many times, and prints the means: the residue " +
-    "(the share of nodes that never heard the rumor), the traffic (how often it was sent, per " +
-    "node), and the cycles in which the last and the average node heard it.",
+    "Spreads one rumor among many nodes, which run the same rumor mongering code as real nodes, " +
+    "but in synchronous cycles. Repeats this many times, and prints the means: the residue (the " +
+    "share of nodes that never received the rumor), the traffic (how often it was sent, per " +
+    "node), and the cycles in which the last and the average node received it.",
     "With --against demers, it does this for the tables of Demers et al., Epidemic Algorithms " +
     "for Replicated Database Maintenance, 1987, and prints the paper's results next to the " +
     "simulated ones.",
@@ -42,12 +42,13 @@ export const command: Command<SimulateGossipOptions> = {
     "simulate gossip": "a thousand nodes that push, with feedback and counters",
     "simulate gossip --mode pull --k 1..3 --trials 5000 --seed 7":
       "the same with nodes that ask for rumors",
-    "simulate gossip --nodes 100000 --mode push-pull --k 2 --trials 1": "one rumor among many",
+    "simulate gossip --nodes 100000 --mode push-pull --k 2 --trials 1":
+      "one rumor in a very large network",
     "simulate gossip --against demers": "the paper's tables next to simulated ones",
     "simulate gossip --swarm --runs 1000": "a thousand networks, loads and faults",
     "simulate gossip --swarm --bug no-anti-entropy": "see a bug being caught",
     "simulate gossip --swarm --plain --nodes 20 --loss 20% --partitions 3 --seed 7":
-      "one network that is cut three times",
+      "one network with three partitions",
   },
   check(options) {
     if ("against" in options) return;
@@ -56,9 +57,9 @@ export const command: Command<SimulateGossipOptions> = {
       checkDelays(options);
       checkProbeTimeout(options);
     } else if (options.fanout >= options.nodes) {
-      const partners = options.nodes - 1;
+      const maxPartners = options.nodes - 1;
       throw new UsageError(
-        `--fanout: a node has at most ${partners} partners, got ${options.fanout}`,
+        `--fanout: a node has at most ${maxPartners} partners, got ${options.fanout}`,
       );
     }
   },

@@ -75,7 +75,10 @@ function withoutEmptyColumns(lines: readonly string[]): readonly string[] {
   );
 }
 
-/** Removes the quotes that a spreadsheet puts around all cells, or around those that need them. */
+/**
+ * Removes the quotes that a spreadsheet puts around all cells, or only around cells that need
+ * quoting.
+ */
 function withoutQuotes(lines: readonly string[]): readonly string[] {
   const isQuoted = (line: string) => /^"(?:[^"]|"")+"$/.test(line);
   const areAllQuoted = lines.every(isQuoted);

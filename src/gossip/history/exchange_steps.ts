@@ -1,6 +1,6 @@
 /**
  * The recorded anti-entropy steps of one process: its digests, its supplies (replies with the
- * rumors that a digest is missing), and the events that should trigger them.
+ * rumors that a digest doesn't list), and the events that should trigger an exchange.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -15,9 +15,11 @@ export interface ExchangeMessage {
 }
 
 export type ExchangeAction =
-  /** The process sent a digest without having received anything. */
+  /** The process started an exchange by sending a digest. */
   | { readonly step: "opened"; readonly sent: ExchangeMessage }
-  /** The process received a digest. `kept` is its store at that time, oldest first. */
+  /**
+   * The process received a digest. `kept` holds the rumors in its store at that time, oldest first.
+   */
   | {
     readonly step: "digest";
     readonly from: string;
@@ -33,7 +35,10 @@ export type ExchangeAction =
     readonly isAnyNew: boolean;
     readonly sent: readonly ExchangeMessage[];
   }
-  /** The process delivered a rumor. The rumors of a supply precede that supply's step. */
+  /**
+   * The process delivered a rumor. For the rumors in a supply, these steps precede the `supply`
+   * step.
+   */
   | { readonly step: "heard"; readonly rumor: Rumor }
   | { readonly step: "peer"; readonly address: string; readonly isUp: boolean }
   /** The process's last hot rumor cooled. */
@@ -41,11 +46,12 @@ export type ExchangeAction =
   /** A pause has ended. */
   | { readonly step: "resumed" }
   /**
-   * The process crashed or started to leave, or the run ended. A paused process is first `resumed`.
+   * The process crashed or started to leave, or the run ended. For a paused process, a `resumed`
+   * step is recorded first.
    */
   | { readonly step: "stopped" };
 
-/** A step, with the observer's time and the process's own. */
+/** A step, with its time on the observer's clock (`at`) and on the process's clock (`localAt`). */
 export type ExchangeStep = ExchangeAction & { readonly at: Millis; readonly localAt: Millis };
 
 /** The steps of one process, in order. */
@@ -59,13 +65,13 @@ export interface ExchangeLimits {
   /** The mean time between two exchanges; null if anti-entropy is off. */
   readonly intervalMs: Millis | null;
   readonly maxSupplyRumors: number;
-  /** The maximum number of UTF-16 units in a supply of several rumors. */
+  /** The maximum total text length of a supply with several rumors, in UTF-16 units. */
   readonly maxSupplyUnits: number;
   /** An exchange that is triggered ahead of schedule starts within this time. */
   readonly earlyExchangeMs: Millis;
-  /** A digest without an answer is repeated after this time. */
+  /** A digest that gets no reply is retried after this time. */
   readonly answerTimeoutMs: Millis;
-  /** How often an unanswered digest is repeated. */
+  /** The maximum number of retries for a digest that gets no reply. */
   readonly maxRetries: number;
   readonly maxTimerDelayMs: Millis;
 }

@@ -12,7 +12,10 @@ export interface HistoryRumorId {
   readonly seq: number;
 }
 
-/** One incarnation of a node, from start to exit. `run` numbers it uniquely in the simulation. */
+/**
+ * One incarnation of a node, from start to exit. `run` is the incarnation's ID, unique in the
+ * simulation.
+ */
 export interface NodeIncarnation {
   readonly node: ProcessId;
   readonly run: number;
@@ -29,7 +32,7 @@ interface ProcessStarted extends ProcessEvent {
 /** A process crashed or left. */
 interface ProcessExited extends ProcessEvent {
   readonly event: "ended";
-  /** Whether it left gracefully, with time to get its rumors confirmed. */
+  /** Whether the process left gracefully, with time to get its rumors confirmed. */
   readonly isGraceful: boolean;
 }
 
@@ -40,7 +43,10 @@ export interface RumorCreated extends ProcessEvent {
   readonly text: string;
 }
 
-/** A process delivered a rumor: its own, or one received by rumor mongering or anti-entropy. */
+/**
+ * A process delivered a rumor that it created, or that it received by rumor mongering or
+ * anti-entropy.
+ */
 export interface RumorDelivered extends ProcessEvent {
   readonly event: "heard";
   readonly rumor: HistoryRumorId;
@@ -63,8 +69,8 @@ export type GossipEvent =
   | PeerChanged;
 
 /**
- * How often a process sent a rumor by rumor mongering. A large rumor counts when it is offered, not
- * when it is sent on request.
+ * How many times a process sent a rumor by rumor mongering. A large rumor is counted when it is
+ * offered, not when it is sent on request.
  */
 export interface RumorSendCount extends NodeIncarnation {
   readonly rumor: HistoryRumorId;
@@ -75,13 +81,16 @@ export interface RumorSendCount extends NodeIncarnation {
 /** A process's state at the end of the run. */
 export interface GossipNodeState {
   readonly run: number;
-  /** Oldest first. */
+  /** The rumors in the process's store, oldest first. */
   readonly storedRumors: readonly HistoryRumorId[];
-  /** For each of its latest rumors, how many other nodes have sent a receipt; oldest first. */
+  /**
+   * For each rumor that the process created recently, how many other nodes have sent a receipt;
+   * oldest first.
+   */
   readonly reachCounts: readonly number[];
   /** How many rumors the process was still spreading. */
   readonly hotCount: number;
-  /** The nodes that it considered up, including itself. */
+  /** The nodes that the process considered up, including its own node. */
   readonly upNodes: readonly ProcessId[];
 }
 
@@ -96,15 +105,18 @@ export interface GossipLimits {
    * never reached.
    */
   readonly maxRanges: number;
-  /** How often a process may send a rumor. */
+  /** The maximum number of times that one process may send a rumor. */
   readonly maxSends: number;
-  /** How often all processes together may send a rumor that was created after the faults. */
+  /**
+   * The maximum number of times that all processes together may send a rumor created after the
+   * faults.
+   */
   readonly maxTotalSends: number;
-  /** Whether no receipt was lost after the network had settled. */
+  /** Whether every receipt sent after the network had settled was received. */
   readonly areReceiptsReliable: boolean;
   /**
-   * Without faults, the time limits for all nodes to learn of a rumor, of a node going down, and of
-   * a node coming up.
+   * The time limits for all nodes to learn of a rumor, of a node going down, and of a node coming
+   * up. They apply only while there are no faults.
    */
   readonly latencyBoundsMs: Readonly<Record<"rumor" | "down" | "up", Millis>>;
   readonly exchange: ExchangeLimits;
@@ -118,8 +130,8 @@ export interface FirewallPeriod {
   readonly isolatedNode: ProcessId | null;
   readonly at: Millis;
   /**
-   * When the firewall was gone and the nodes had found each other again; Infinity if they never
-   * did.
+   * When the firewall had been removed and the nodes had reconnected; Infinity if they never
+   * reconnected.
    */
   readonly recoveredAt: Millis;
 }
@@ -130,12 +142,12 @@ export interface GossipHistory {
   readonly events: readonly GossipEvent[];
   /** In any order. */
   readonly sendCounts: readonly RumorSendCount[];
-  /** One for each process. */
+  /** One log for each process. */
   readonly exchanges: readonly ExchangeLog[];
   readonly firewalls: readonly FirewallPeriod[];
   /**
-   * When the faults had ended and the nodes had had time to find each other; Infinity if the run
-   * ended before.
+   * When the network settled: the faults had ended, and the nodes had been given time to reconnect.
+   * Infinity if the run ended earlier.
    */
   readonly settledAt: Millis;
   /** When all nodes had all rumors and no rumor was hot; Infinity if that never happened. */
@@ -155,18 +167,19 @@ export function rumorKey({ origin, run, seq }: HistoryRumorId): string {
  * the JSON output.
  */
 export const GOSSIP_PROPERTY_DESCRIPTIONS = {
-  once: "Each process hears each rumor at most once",
-  intact: "Rumors are heard exactly as they were said, and a process always hears its own",
-  // The oldest rumor is evicted first.
-  kept: "The list of a process contains the rumors that it has heard, as far as there is room",
+  once: "Each process delivers each rumor at most once",
+  intact:
+    "Rumors are delivered unchanged, and a process always delivers the rumors that it creates",
+  // When the store is full, the oldest rumor is evicted first.
+  kept: "A process stores the rumors that it has delivered, up to its storage limits",
   peers: "A process is notified alternately that another node is up and that it is down",
-  // No false up or down events occur either.
+  // This property also excludes false up and down events.
   members: "After the faults end, each node sees exactly the nodes that are up",
-  everywhere: "In the end, every node that is up has heard every rumor that is in any node's list",
+  everywhere: "In the end, every node that is up has received every rumor that any node stores",
   silent: "Once every node has every rumor, rumors are no longer sent",
-  // The total of all nodes is limited too.
+  // This property also limits the total over all nodes.
   bounded: "No node sends a rumor more often than its settings allow",
-  measured: "A node knows how many others have heard its rumors",
+  measured: "A node knows how many other nodes have received its rumors",
   pace: "Without faults, all nodes soon learn of a rumor, and of a node that joins or leaves",
   reachable: "A firewall causes no reachable node to be reported down, and no node to flap",
   exchanges: "An anti-entropy exchange gives both nodes exactly the rumors that they are missing",

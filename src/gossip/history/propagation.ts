@@ -19,13 +19,19 @@ export interface Propagation {
   /** Null for a membership change. */
   readonly rumor: HistoryRumorId | null;
   readonly at: Millis;
-  /** When the last node learned of it; Infinity if some node never did. */
+  /** When the last node learned of the rumor or change; Infinity if some node never did. */
   knownAt: Millis;
-  /** The processes that haven't learned of it yet: maps each one's `run` to its node. */
+  /**
+   * The processes that haven't learned of the rumor or change yet: maps each one's `run` to its
+   * node.
+   */
   readonly uninformed: Map<number, ProcessId>;
-  /** Whether any other process has received it. */
+  /**
+   * Whether a process other than the origin has received the rumor. Always true for a membership
+   * change.
+   */
   hasSpread: boolean;
-  /** Whether its origin left before any other node had received it. */
+  /** Whether the rumor's origin left before any other node had received the rumor. */
   isLost: boolean;
 }
 
@@ -37,8 +43,8 @@ interface Observer {
 }
 
 /**
- * Returns the spread of each event after the faults have ended, in order. Excludes rumors whose
- * origin crashed before another node had received them.
+ * Returns the spread of each rumor and membership change that occurred after the network settled,
+ * in order. Excludes a rumor if its origin crashed before another node had received it.
  */
 export function measurePropagation({ events, settledAt }: GossipHistory): Propagation[] {
   const tracker = new PropagationTracker();
@@ -85,21 +91,24 @@ class PropagationTracker {
   }
 
   #onRumorCreated(rumor: HistoryRumorId, at: Millis): void {
-    const propagation = this.#add("rumor", rumor.origin, rumor, at, [...this.#observers.values()]);
+    const propagation = this.#addPropagation("rumor", rumor.origin, rumor, at, [
+      ...this.#observers.values(),
+    ]);
     this.#byRumor.set(rumorKey(rumor), propagation);
   }
 
   #onNodeUp(node: ProcessId, run: number, at: Millis): void {
-    // The node was away too briefly to be reported as down.
+    // Discard a previous change that is still spreading: the node was down too briefly for all
+    // nodes to report it.
     const previousChange = this.#latestChanges.get(node);
     if (previousChange?.knownAt === Infinity) this.#propagations.delete(previousChange);
     const otherObservers = [...this.#observers.values()].filter((observer) => observer.run !== run);
     const uninformedObservers = otherObservers.filter(({ upPeers }) => !upPeers.has(node));
     // The new process must also learn of the others.
-    const newObserver = otherObservers.length > 0 ? [this.#observers.get(run)!] : [];
+    const joiningObservers = otherObservers.length > 0 ? [this.#observers.get(run)!] : [];
     this.#latestChanges.set(
       node,
-      this.#add("up", node, null, at, [...uninformedObservers, ...newObserver]),
+      this.#addPropagation("up", node, null, at, [...uninformedObservers, ...joiningObservers]),
     );
   }
 
@@ -107,7 +116,7 @@ class PropagationTracker {
     const otherObservers = [...this.#observers.values()];
     this.#latestChanges.set(
       node,
-      this.#add(
+      this.#addPropagation(
         "down",
         node,
         null,
@@ -117,12 +126,12 @@ class PropagationTracker {
     );
   }
 
-  #observePeer(run: number, other: ProcessId, isUp: boolean, at: Millis): void {
+  #observePeer(run: number, peerNode: ProcessId, isUp: boolean, at: Millis): void {
     const observer = this.#observers.get(run);
     if (observer === undefined) return;
-    if (isUp) observer.upPeers.add(other);
-    else observer.upPeers.delete(other);
-    const change = this.#latestChanges.get(other);
+    if (isUp) observer.upPeers.add(peerNode);
+    else observer.upPeers.delete(peerNode);
+    const change = this.#latestChanges.get(peerNode);
     if (change !== undefined && (change.kind === "up") === isUp) {
       this.#markInformed(change, run, at);
     }
@@ -138,7 +147,7 @@ class PropagationTracker {
     );
   }
 
-  #add(
+  #addPropagation(
     kind: Propagation["kind"],
     node: ProcessId,
     rumor: HistoryRumorId | null,

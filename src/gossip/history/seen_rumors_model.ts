@@ -1,6 +1,6 @@
 /**
- * The checkers' model of the rumors that a process has seen. As in the protocol, the oldest gap
- * counts as seen once an origin has too many gaps.
+ * The checkers' model of the rumors that a process has seen. As in the protocol, once an origin's
+ * sequence numbers have too many gaps, the rumors in the oldest gap are skipped and count as seen.
  */
 
 import { type HistoryRumorId, rumorKey } from "./gossip_history.ts";

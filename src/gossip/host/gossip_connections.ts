@@ -16,10 +16,10 @@ import { waitAtMost } from "../../os/pause.ts";
 import { MAX_MEMBERS } from "../protocol/messages.ts";
 import { MAX_GOSSIP_BYTES } from "../wire/gossip_messages.ts";
 
-/** Connections idle for this time are closed. The receiver's timeout is longer. */
+/** A connection is closed after being idle for this long. The receiver's timeout is longer. */
 const IDLE_TIMEOUT_MS: Millis = 10_000;
 
-/** How long the other side may take to accept each message. */
+/** How long the receiver may take to accept each message. */
 export const GOSSIP_DEADLINE_MS: Millis = 30_000;
 
 /**
@@ -54,33 +54,37 @@ export class GossipConnections {
   /**
    * Queues a message. Returns false if it was dropped.
    *
-   * @param dedupKey Identifies the rumors in the message; null for other messages. The message is
-   * dropped while another with the same key is queued, since on a slow link a node that repeats its
-   * request would get the rumors twice.
+   * @param dedupKey Identifies the rumors in the message; null for a message without rumors. The
+   * message is dropped while another with the same key is queued, since on a slow link a node that
+   * repeats its request would get the rumors twice.
    */
   send(to: Address, message: Uint8Array, dedupKey: string | null): boolean {
     if (this.#isClosed || message.length > MAX_GOSSIP_BYTES) return false;
     const key = formatAddress(to);
-    const entry = this.#pool.get(key) ?? this.#open(key, to);
-    if (entry === null || !this.#hasRoom(entry, message.length) || entry.isQueued(dedupKey)) {
+    const connection = this.#pool.get(key) ?? this.#open(key, to);
+    if (
+      connection === null || !this.#hasRoom(connection, message.length) ||
+      connection.isQueued(dedupKey)
+    ) {
       return false;
     }
     this.#pool.delete(key);
-    this.#pool.set(key, entry);
-    entry.send(frameBody(message), dedupKey);
+    this.#pool.set(key, connection);
+    connection.send(frameBody(message), dedupKey);
     return true;
   }
 
   /**
    * Records the incarnation in a message from this `HOST:PORT`. A higher incarnation may be a new
-   * process at a new IP address, and writes on the old connection would succeed for minutes without
-   * arriving. So an idle connection is closed here. A busy one is left to its deadline.
+   * process at a new IP address, in which case writes on the old connection would appear to succeed
+   * for minutes without arriving. So the old connection is closed here if it is idle. A busy
+   * connection stays open until its deadline expires.
    */
   observeIncarnation(address: string, incarnation: number): void {
     if (incarnation <= (this.#incarnations.get(address) ?? -1)) return;
-    const entry = this.#pool.get(address);
-    if (entry !== undefined && entry.queuedBytes > 0) return;
-    entry?.close();
+    const connection = this.#pool.get(address);
+    if (connection !== undefined && connection.queuedBytes > 0) return;
+    connection?.close();
     this.#incarnations.set(address, incarnation);
     if (this.#incarnations.size > MAX_MEMBERS) {
       this.#incarnations.delete(this.#incarnations.keys().next().value!);
@@ -90,33 +94,36 @@ export class GossipConnections {
   /** Closes all connections, and drops the queued messages. */
   close(): void {
     this.#isClosed = true;
-    for (const entry of this.#pool.values()) entry.close();
+    for (const connection of this.#pool.values()) connection.close();
   }
 
-  /** Sends the queued messages for at most `timeoutMs`, and then closes. */
+  /** Sends the queued messages for at most `timeoutMs`, and then closes all connections. */
   async drainAndClose(timeoutMs: Millis): Promise<void> {
-    const pool = [...this.#pool.values()];
-    await waitAtMost(timeoutMs, Promise.all(pool.map((entry) => entry.drain())));
+    const connections = [...this.#pool.values()];
+    await waitAtMost(timeoutMs, Promise.all(connections.map((connection) => connection.drain())));
     this.close();
   }
 
   #open(key: string, to: Address): PooledConnection | null {
     if (this.#pool.size >= MAX_CONNECTIONS) {
-      const idleEntry = [...this.#pool.values()].find((entry) => entry.queuedBytes === 0);
-      if (idleEntry === undefined) return null;
-      idleEntry.close();
+      const idleConnection = [...this.#pool.values()].find((candidate) =>
+        candidate.queuedBytes === 0
+      );
+      if (idleConnection === undefined) return null;
+      idleConnection.close();
     }
-    const entry: PooledConnection = new PooledConnection(to, this.#authenticator, () => {
-      if (this.#pool.get(key) === entry) this.#pool.delete(key);
+    const connection: PooledConnection = new PooledConnection(to, this.#authenticator, () => {
+      if (this.#pool.get(key) === connection) this.#pool.delete(key);
     });
-    this.#pool.set(key, entry);
-    return entry;
+    this.#pool.set(key, connection);
+    return connection;
   }
 
-  #hasRoom(entry: PooledConnection, bytes: number): boolean {
+  #hasRoom(connection: PooledConnection, bytes: number): boolean {
     let totalBytes = bytes;
     for (const { queuedBytes } of this.#pool.values()) totalBytes += queuedBytes;
-    return totalBytes <= MAX_TOTAL_QUEUED_BYTES && entry.queuedBytes + bytes <= MAX_QUEUED_BYTES;
+    return totalBytes <= MAX_TOTAL_QUEUED_BYTES &&
+      connection.queuedBytes + bytes <= MAX_QUEUED_BYTES;
   }
 }
 
@@ -184,7 +191,8 @@ class PooledConnection {
         maxFrameBytes: MAX_GOSSIP_BYTES,
         maxQueuedBytes: 2 * MAX_QUEUED_BYTES,
       });
-      // Replies go to the address in the message, so this read only detects the close.
+      // Replies are sent to the address in the message, not on this connection. So this read only
+      // detects that the connection has closed.
       const close = () => this.close();
       void connection.receiveAll(close).then(close);
       return connection;

@@ -33,10 +33,10 @@ import { type GossipTraffic, GossipTransport } from "./gossip_transport.ts";
 export { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../protocol/messages.ts";
 export type { MemberRecord, Rumor } from "../protocol/messages.ts";
 
-/** The default number of bytes of rumors kept for other nodes. */
+/** The default limit on the total size of the rumors stored for other nodes. */
 export const DEFAULT_KEEP_BYTES = 64 * 1024 * 1024;
 
-/** The default number of rumors kept for other nodes. */
+/** The default limit on the number of rumors stored for other nodes. */
 export const DEFAULT_KEEP_RUMORS = 100_000;
 
 /** A leaving node stops waiting if no further rumor is confirmed within this time. */
@@ -51,7 +51,8 @@ export interface GossipHostOptions
   /** Where the node listens, on UDP and TCP, if not at `address`. */
   readonly listen?: Address | undefined;
   /**
-   * Where other nodes reach it, if not at the listening address. Port 0 means the socket's port.
+   * Where other nodes reach this node, if not at the listening address. Port 0 means the socket's
+   * port.
    */
   readonly advertise?: Address | undefined;
   /** @default {DEFAULT_KEEP_BYTES} */
@@ -66,12 +67,12 @@ export interface GossipHostOptions
   readonly link?: Partial<LinkSpec>;
   /** Authenticates peers; by default all are admitted. */
   readonly authenticator?: Authenticator | undefined;
-  /** Called with each event, once the node has handled it. */
+  /** Called with each event, after the node has handled the event. */
   readonly onEvent: (event: GossipEvent) => void;
 }
 
 export type GossipEvent =
-  /** A rumor that is new to this node, including its own. */
+  /** A rumor that is new to this node, including one that it has created. */
   | { readonly type: "rumor"; readonly rumor: Rumor }
   /** A node has come up or gone down. */
   | { readonly type: "peer"; readonly name: NodeName; readonly isUp: boolean };
@@ -80,7 +81,7 @@ export type GossipEvent =
 export interface GossipNodeReport extends GossipStatus, GossipTraffic {
   /** The other known nodes, sorted by name. */
   readonly peers: readonly MemberRecord[];
-  /** The contacts named by the user that don't answer. */
+  /** The contacts that the user named and that don't reply. */
   readonly unansweredContacts: readonly Contact[];
   /** Counts of the traffic that the authenticator has rejected. */
   readonly refused: Refusals;
@@ -90,16 +91,16 @@ export class GossipHost implements GossipOutbox {
   readonly #options: GossipHostOptions;
   readonly #transport: GossipTransport;
   readonly #node: GossipNode;
-  readonly #events = new CallbackQueue();
+  readonly #pendingCallbacks = new CallbackQueue();
   readonly #leaveFinished = Promise.withResolvers<void>();
   readonly #failure = Promise.withResolvers<never>();
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   #isClosed = false;
 
   /**
-   * Binds the node's address and starts the node, with no members yet.
+   * Binds the node's address and starts the node, which knows no other members yet.
    *
-   * @throws {Error} with one line that names the address, if it is taken.
+   * @throws {Error} with a one-line message that names the address, if the address is in use.
    */
   static async open(options: GossipHostOptions): Promise<GossipHost> {
     let host: GossipHost | null = null;
@@ -183,7 +184,7 @@ export class GossipHost implements GossipOutbox {
     this.#applyInput((now) => this.#node.join({ name, address: formatAddress(address) }, now));
   }
 
-  /** Leaves gracefully, and then closes. */
+  /** Leaves the network gracefully, and then closes the sockets. */
   async leave(): Promise<void> {
     if (!this.#isClosed) {
       this.#applyInput((now) => this.#node.leave(now));
@@ -196,12 +197,12 @@ export class GossipHost implements GossipOutbox {
 
   async #waitForLeave(): Promise<void> {
     const done = new AbortController();
-    const left = this.#leaveFinished.promise.then(() => done.abort());
+    const leaveFinished = this.#leaveFinished.promise.then(() => done.abort());
     for (let previousUnconfirmed = Infinity; !done.signal.aborted;) {
       const { unconfirmedCount } = this.#node.status;
       if (unconfirmedCount >= previousUnconfirmed) return;
       previousUnconfirmed = unconfirmedCount;
-      await Promise.race([left, pause(LEAVE_TIMEOUT_MS, done.signal)]);
+      await Promise.race([leaveFinished, pause(LEAVE_TIMEOUT_MS, done.signal)]);
     }
   }
 
@@ -216,20 +217,22 @@ export class GossipHost implements GossipOutbox {
   receive(message: GossipMessage): void {
     if (this.#isClosed) return;
     this.#node.receive(message, performance.now());
-    this.#events.runAll();
+    this.#pendingCallbacks.runAll();
   }
 
-  /** A port check's connection was accepted. */
+  /** Handles a port check whose TCP connection was accepted. */
   accepted(address: string): void {
     this.#applyInput((now) => this.#node.accepted(address, now));
   }
 
-  /** A port check's connection was refused. */
+  /** Handles a port check whose TCP connection was refused. */
   refused(address: string): void {
     this.#applyInput((now) => this.#node.refused(address, now));
   }
 
-  /** Returns whether the protocol's deadline is earlier than the timer. */
+  /**
+   * Returns whether the protocol's next deadline is earlier than the time that the timer is set to.
+   */
   needsTurn(): boolean {
     return this.#node.deadline < this.#timer.at;
   }
@@ -240,7 +243,7 @@ export class GossipHost implements GossipOutbox {
     const now = performance.now();
     if (this.#node.deadline <= now) {
       this.#node.tick(now);
-      this.#events.runAll();
+      this.#pendingCallbacks.runAll();
     }
     this.#scheduleNextTurn(now);
   }
@@ -256,18 +259,18 @@ export class GossipHost implements GossipOutbox {
   }
 
   deliver(rumor: Rumor): void {
-    this.#events.add(() => this.#options.onEvent({ type: "rumor", rumor }));
+    this.#pendingCallbacks.add(() => this.#options.onEvent({ type: "rumor", rumor }));
   }
 
   peerChanged(name: NodeName, isUp: boolean): void {
-    this.#events.add(() => this.#options.onEvent({ type: "peer", name, isUp }));
+    this.#pendingCallbacks.add(() => this.#options.onEvent({ type: "peer", name, isUp }));
   }
 
   displaced(address: string): void {
     const reason =
       `another node, at ${address}, is also called ${this.#options.name}, and was started ` +
       "later: names must differ";
-    this.#events.add(() => this.#failure.reject(new Error(reason)));
+    this.#pendingCallbacks.add(() => this.#failure.reject(new Error(reason)));
   }
 
   left(): void {
@@ -276,15 +279,15 @@ export class GossipHost implements GossipOutbox {
 
   // --- turns
 
-  /** Feeds the protocol an input other than a message. */
+  /** Passes an input other than a message to the protocol. */
   #applyInput<T>(input: (now: Millis) => T): T {
     const result = input(performance.now());
     if (!this.#isClosed) this.#transport.scheduleTurn();
-    this.#events.runAll();
+    this.#pendingCallbacks.runAll();
     return result;
   }
 
-  /** Sets the node's only timer. If it fires early, it is simply set again. */
+  /** Sets the node's only timer. If the timer fires early, it is set again. */
   #scheduleNextTurn(now: Millis): void {
     const at = this.#node.deadline;
     if (at <= now) this.#transport.scheduleTurn();

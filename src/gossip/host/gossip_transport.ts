@@ -1,6 +1,6 @@
 /**
- * Carries gossip messages: small ones by UDP, large ones by TCP on the same port. Either may be
- * lost.
+ * Carries gossip messages: small ones by UDP, large ones by TCP on the same port. Messages may be
+ * lost on either transport.
  */
 
 import { type Address, formatAddress, readAddress } from "../../base/address.ts";
@@ -23,14 +23,18 @@ import {
 } from "../wire/gossip_messages.ts";
 import { GOSSIP_DEADLINE_MS, GossipConnections } from "./gossip_connections.ts";
 
-/** Larger messages go by TCP. Datagrams of this size pass every internet path unfragmented. */
+/**
+ * Larger messages are sent by TCP. Datagrams of this size cross every internet path without
+ * fragmentation.
+ */
 export const MAX_UDP_BYTES = 1200;
 
 /** The maximum number of concurrent incoming connections. */
 const MAX_CONNECTIONS = 128;
 
 /**
- * A new connection that sends nothing within this time is closed, so that it doesn't hold a slot.
+ * A new connection that sends nothing within this time is closed, so that it doesn't count toward
+ * `MAX_CONNECTIONS`.
  */
 const FIRST_MESSAGE_TIMEOUT_MS: Millis = 2000;
 
@@ -39,7 +43,7 @@ const BIND_ATTEMPTS = 5;
 
 export interface GossipHandler extends PortCheckHandler {
   receive(message: GossipMessage): void;
-  /** Called after all pending input has been delivered. */
+  /** Called after all pending input has been passed to the handler. */
   endTurn(): void;
   /** Returns whether `endTurn` has any work. A turn is one batch of input from the event loop. */
   needsTurn(): boolean;
@@ -50,7 +54,7 @@ export interface GossipTraffic {
   readonly datagrams: number;
   /** Messages sent over TCP. */
   readonly frames: number;
-  /** Bytes of both, without the headers of UDP and TCP. */
+  /** The bytes sent by UDP and TCP together, excluding UDP and TCP headers. */
   readonly bytes: number;
   /** Messages dropped before sending, because of an invalid address or a full queue. */
   readonly unsent: number;
@@ -66,16 +70,16 @@ export class GossipTransport {
   readonly #connections: GossipConnections;
   readonly #portChecker: PortChecker;
   readonly #maxUdpBytes: number;
-  #frames = 0;
-  #frameBytes = 0;
-  #unsent = 0;
-  #malformed = 0;
+  #tcpMessageCount = 0;
+  #tcpBytes = 0;
+  #unsentCount = 0;
+  #malformedCount = 0;
 
   /**
    * Binds an address, for UDP and TCP.
    *
    * @param link The emulated link for outgoing datagrams. TCP is unaffected.
-   * @throws {Error} with one line that names the address, if it is unavailable.
+   * @throws {Error} with a one-line message that names the address, if the address is unavailable.
    */
   static async open(
     address: Address,
@@ -149,10 +153,10 @@ export class GossipTransport {
     const { datagrams, bytes, unsent } = this.#socket.counts;
     return {
       datagrams,
-      frames: this.#frames,
-      bytes: bytes + this.#frameBytes,
-      unsent: unsent + this.#unsent,
-      malformed: this.#malformed + this.#server.counters.malformed,
+      frames: this.#tcpMessageCount,
+      bytes: bytes + this.#tcpBytes,
+      unsent: unsent + this.#unsentCount,
+      malformed: this.#malformedCount + this.#server.counters.malformed,
     };
   }
 
@@ -165,13 +169,14 @@ export class GossipTransport {
   send(address: string, message: GossipMessage): void {
     const to = readAddress(address);
     const bytes = encodeGossip(message);
-    if (to === null) this.#unsent++;
-    else if (bytes.length > this.#maxUdpBytes) this.#sendFrame(to, bytes, toDedupKey(message));
-    else if (!this.#sender.send(to, bytes)) this.#unsent++;
+    if (to === null) this.#unsentCount++;
+    else if (bytes.length > this.#maxUdpBytes) this.#sendByTcp(to, bytes, toDedupKey(message));
+    else if (!this.#sender.send(to, bytes)) this.#unsentCount++;
   }
 
   /**
-   * Tries a TCP connection to `HOST:PORT`, and reports to the handler if it is accepted or refused.
+   * Tries to open a TCP connection to `HOST:PORT`, and notifies the handler if the connection is
+   * accepted or refused.
    */
   checkPort(address: string): void {
     const to = readAddress(address);
@@ -183,14 +188,14 @@ export class GossipTransport {
     this.#socket.scheduleTurn();
   }
 
-  /** Sends the queued messages for at most `timeoutMs`, and then closes. */
+  /** Sends the queued messages for at most `timeoutMs`, and then closes the transport. */
   async drainAndClose(timeoutMs: Millis): Promise<void> {
-    const sent = waitAtMost(timeoutMs, this.#sender.drained());
-    await Promise.all([sent, this.#connections.drainAndClose(timeoutMs)]);
+    const datagramsDrained = waitAtMost(timeoutMs, this.#sender.drained());
+    await Promise.all([datagramsDrained, this.#connections.drainAndClose(timeoutMs)]);
     await this.close();
   }
 
-  /** Closes immediately. */
+  /** Closes the transport immediately, dropping any queued messages. */
   async close(): Promise<void> {
     this.#portChecker.close();
     this.#sender.close();
@@ -200,7 +205,7 @@ export class GossipTransport {
 
   receiveDatagram(bytes: Uint8Array): void {
     const message = decodeGossip(bytes);
-    if (message === null) this.#malformed++;
+    if (message === null) this.#malformedCount++;
     else this.#receive(message);
   }
 
@@ -222,19 +227,19 @@ export class GossipTransport {
     this.#handler.receive(message);
   }
 
-  #sendFrame(to: Address, bytes: Uint8Array, dedupKey: string | null): void {
+  #sendByTcp(to: Address, bytes: Uint8Array, dedupKey: string | null): void {
     if (!this.#connections.send(to, bytes, dedupKey)) {
-      this.#unsent++;
+      this.#unsentCount++;
       return;
     }
-    this.#frames++;
-    this.#frameBytes += bytes.length;
+    this.#tcpMessageCount++;
+    this.#tcpBytes += bytes.length;
   }
 }
 
 /**
- * Returns a key for the rumors in a message, to detect duplicates in a send queue; null for other
- * messages.
+ * Returns a key for the rumors in a message, to detect duplicates in a send queue. Returns null
+ * unless the message is a supply or a push.
  */
 function toDedupKey(message: GossipMessage): string | null {
   if (message.type === "supply") return "supply";
@@ -256,8 +261,9 @@ interface PortCheckHandler {
 /**
  * Checks whether other nodes' TCP ports accept connections.
  *
- * The machine of a killed process refuses them, while that of a busy or stopped process accepts
- * them. A firewall may refuse them too, so `protocol/refusals.ts` decides what a refusal means.
+ * If a process was killed, its machine refuses connections to its port. If the process is busy or
+ * stopped, the machine still accepts them. A firewall may refuse connections too, so
+ * `protocol/refusals.ts` decides what a refusal means.
  */
 class PortChecker {
   readonly #handler: PortCheckHandler;
@@ -267,7 +273,7 @@ class PortChecker {
     this.#handler = handler;
   }
 
-  /** Checks an address, unless a check of it is in flight. */
+  /** Checks an address, unless that address is already being checked. */
   check(address: Address): void {
     const key = formatAddress(address);
     if (this.#inFlight.has(key) || this.#inFlight.size >= MAX_PORT_CHECKS) return;

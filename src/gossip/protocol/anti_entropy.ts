@@ -3,9 +3,9 @@
  * nodes compare all the rumors they have seen, and each sends the rumors that the other is missing.
  *
  * The initiator sends a digest. The partner replies with a `supply` message that holds the missing
- * rumors, and sends its own digest if it is missing some too. An incomplete supply is followed by
- * another digest and another supply. If no supply arrives in time, the initiator tries another
- * partner.
+ * rumors, and also sends its own digest if it is missing rumors itself. An incomplete supply is
+ * followed by another digest and another supply. If no supply arrives in time, the initiator tries
+ * another partner.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -16,24 +16,31 @@ import type { RumorStore } from "./rumor_store.ts";
 import { DigestIndex, type SeenRumors } from "./seen_rumors.ts";
 
 /**
- * The limits of one supply, in UTF-16 units of text and in rumors. A single rumor may be larger.
+ * The limits of one supply, in UTF-16 units of text and in rumors. A supply with a single rumor may
+ * exceed the text limit.
  */
 const MAX_SUPPLY_TEXT_LENGTH = 128 * 1024;
 const MAX_SUPPLY_RUMORS = 500;
 
-/** Early exchanges, with joining nodes or after rumors have cooled, are spread over this time. */
+/**
+ * An early exchange (with a joining node, or after rumors have cooled) starts at a random time
+ * within this window.
+ */
 const EARLY_EXCHANGE_WINDOW_MS: Millis = 1000;
 
 /**
  * The number of early exchanges after rumors have cooled. If a rumor missed one node of many, and
- * each node starts c exchanges, that node is left for the regular interval with probability e^-c.
+ * each node starts c exchanges, that node has to wait for a regular exchange with probability e^-c.
  */
 const EARLY_EXCHANGES = 2;
 
-/** After this time the digest or its answer counts as lost, and another partner is tried. */
-const ANSWER_TIMEOUT_MS: Millis = 1000;
+/** After this time the digest or its reply is considered lost, and another partner is tried. */
+const REPLY_TIMEOUT_MS: Millis = 1000;
 
-/** The maximum number of attempts. After that, the node waits for the next regular exchange. */
+/**
+ * The maximum number of attempts per exchange. If all fail, the node waits for the next regular
+ * exchange.
+ */
 const MAX_ATTEMPTS = 4;
 
 export type SendToPartner = (message: RumorMessage) => void;
@@ -48,8 +55,8 @@ export class AntiEntropy {
   #exchangeAt: Millis;
   /** The partner for the next exchange; null for a random one. */
   #partnerAddress: string | null = null;
-  /** When the answer to a digest is overdue; Infinity if no answer is awaited. */
-  #answerDeadline: Millis = Infinity;
+  /** When the reply to a digest becomes overdue; Infinity if no reply is expected. */
+  #replyDeadline: Millis = Infinity;
   #attempts = 0;
   #earlyExchangesLeft = 0;
 
@@ -72,12 +79,12 @@ export class AntiEntropy {
 
   /** When the next exchange or retry is due; Infinity if never. */
   get deadline(): Millis {
-    return Math.min(this.#exchangeAt, this.#answerDeadline);
+    return Math.min(this.#exchangeAt, this.#replyDeadline);
   }
 
   /**
-   * Schedules an early exchange with a node that has come up, since it may have rumors that are
-   * missing here.
+   * Schedules an early exchange with a node that has come up, since that node may have rumors that
+   * this node is missing.
    */
   peerUp(address: string, now: Millis): void {
     if (this.#intervalMs === null || this.#partnerAddress !== null) return;
@@ -90,7 +97,7 @@ export class AntiEntropy {
 
   /**
    * Schedules early exchanges to find the nodes that rumors have missed. Called when all rumors
-   * have cooled, or an exchange brought new ones.
+   * have cooled, or when an exchange has brought new rumors.
    */
   scheduleEarly(now: Millis): void {
     if (this.#intervalMs === null) return;
@@ -102,16 +109,16 @@ export class AntiEntropy {
   }
 
   /**
-   * Returns the partner for an exchange that is due, and counts it as started: an address,
-   * "random" for a random member, or null if no exchange is due.
+   * If an exchange is due, marks it as started and returns its partner: an address, or "random" for
+   * a random member. Returns null if no exchange is due.
    */
   takeDuePartner(now: Millis): string | "random" | null {
-    if (now >= this.#answerDeadline && this.#attempts < MAX_ATTEMPTS) {
+    if (now >= this.#replyDeadline && this.#attempts < MAX_ATTEMPTS) {
       GOSSIP_COVERAGE_POINTS.exchangeRetried.hit();
-      this.#expectAnswer(now);
+      this.#expectReply(now);
       return "random";
     }
-    if (now >= this.#answerDeadline) this.#answerDeadline = Infinity;
+    if (now >= this.#replyDeadline) this.#replyDeadline = Infinity;
     if (now < this.#exchangeAt) return null;
     const address = this.#partnerAddress;
     this.#partnerAddress = null;
@@ -120,7 +127,7 @@ export class AntiEntropy {
       ? now + EARLY_EXCHANGE_WINDOW_MS * (0.5 + this.#random.float())
       : this.#drawNextExchangeTime(now);
     this.#attempts = 0;
-    this.#expectAnswer(now);
+    this.#expectReply(now);
     return address ?? "random";
   }
 
@@ -129,43 +136,46 @@ export class AntiEntropy {
     return { type: "digest", entries: this.#seen.digest(), isOpening: true };
   }
 
-  /** Answers a digest, even if there is nothing to supply. */
+  /** Replies to a digest with a supply, even if the supply is empty. */
   answerDigest({ entries, isOpening }: Digest, now: Millis, send: SendToPartner): void {
     send(this.#buildSupply(new DigestIndex(entries)));
     if (!isOpening || !this.#seen.isMissingAnyOf(entries)) return;
     GOSSIP_COVERAGE_POINTS.digestReturned.hit();
-    this.#sendOwnDigest(now, send);
+    this.#sendFollowUpDigest(now, send);
   }
 
-  /** Handles a supply whose rumors have been stored. `isAnyNew` is whether any of them was new. */
+  /**
+   * Handles a supply after its rumors have been stored. `isAnyNew` is true if any of those rumors
+   * was new.
+   */
   receiveSupply(
     { isMore }: SupplyMessage,
     isAnyNew: boolean,
     now: Millis,
     send: SendToPartner,
   ): void {
-    this.#answerDeadline = Infinity;
+    this.#replyDeadline = Infinity;
     // If some rumors were missing, others may be missing too, as after a partition.
     if (isAnyNew) this.scheduleEarly(now);
-    if (isMore && isAnyNew) this.#sendOwnDigest(now, send);
+    if (isMore && isAnyNew) this.#sendFollowUpDigest(now, send);
   }
 
-  #sendOwnDigest(now: Millis, send: SendToPartner): void {
+  #sendFollowUpDigest(now: Millis, send: SendToPartner): void {
     this.#attempts = 0;
-    this.#expectAnswer(now);
-    send(this.#replyDigest());
+    this.#expectReply(now);
+    send(this.#followUpDigest());
   }
 
-  #expectAnswer(now: Millis): void {
+  #expectReply(now: Millis): void {
     this.#attempts++;
-    this.#answerDeadline = now + ANSWER_TIMEOUT_MS;
+    this.#replyDeadline = now + REPLY_TIMEOUT_MS;
   }
 
-  #replyDigest(): Digest {
+  #followUpDigest(): Digest {
     return { ...this.openingDigest(), isOpening: false };
   }
 
-  /** Returns the rumors that are missing from a digest, oldest first. */
+  /** Builds a supply of the stored rumors that a digest doesn't list, oldest first. */
   #buildSupply(partnerDigest: DigestIndex): SupplyMessage {
     const rumors: Rumor[] = [];
     let textLength = 0;
@@ -183,7 +193,10 @@ export class AntiEntropy {
     return { type: "supply", rumors, isMore: false };
   }
 
-  /** Adds jitter, so that nodes started together don't exchange at the same time. */
+  /**
+   * Returns the time of the next regular exchange. It has jitter, so that nodes started together
+   * don't exchange at the same time.
+   */
   #drawNextExchangeTime(now: Millis): Millis {
     return this.#intervalMs === null
       ? Infinity

@@ -1,6 +1,6 @@
 /**
- * Detects when the files of a running store are moved, overwritten, truncated or deleted. SQLite
- * would keep committing to them, and nothing could be read back.
+ * Detects when the files of a running store are moved, overwritten, truncated or deleted. Without
+ * this check, SQLite would keep committing to those files, and nothing could be read back.
  */
 
 import { existsSync } from "node:fs";
@@ -21,9 +21,9 @@ export class StoreLostError extends StoreError {
 
 /** The expected state of the files. */
 export interface ExpectedFiles {
-  /** The stamps that the main file may have. */
+  /** The stamp IDs that are valid for the main file (see `sqlite_stamp.ts`). */
   readonly stampIds: readonly string[];
-  /** The main file's schema cookie, or null if it may be stale. */
+  /** The main file's schema cookie, or null if the cookie in that file may be stale. */
   readonly cookie: number | null;
   readonly pageBytes: number;
   /** The number of committed frames in the WAL. */
@@ -64,16 +64,16 @@ export class FileGuard {
   }
 
   /**
-   * Checks the files. Unless the main file has changed, this takes three system calls.
+   * Checks the files. This takes three system calls if the main file is unchanged.
    *
-   * @param isThorough Reads the main file regardless, since a change within one clock tick doesn't
-   * alter its timestamp.
+   * @param isThorough Whether to read the main file even if it looks unchanged, since a change
+   * within one clock tick doesn't alter its timestamp.
    * @returns `checkpointed` if another connection has copied the WAL's stamp to the main file.
    * @throws {StoreLostError}
    */
   check(expected: ExpectedFiles, isThorough: boolean): "unchanged" | "moved" | "checkpointed" {
-    const main = this.#statMain();
-    if (main === null) return "moved";
+    const mainInfo = this.#statMain();
+    if (mainInfo === null) return "moved";
     const frameBytes = WAL_LAYOUT.frameHeaderBytes + expected.pageBytes;
     const lastFrameOffset = WAL_LAYOUT.headerBytes + (expected.frames - 1) * frameBytes;
     // Seek instead of `stat`: after a `stat`, Linux gives the next write a new timestamp, which
@@ -85,14 +85,14 @@ export class FileGuard {
     }
     let isCheckpointed = false;
     if (
-      isThorough || main.size !== this.#mainInfo.size ||
-      main.mtime?.getTime() !== this.#mainInfo.mtime?.getTime()
+      isThorough || mainInfo.size !== this.#mainInfo.size ||
+      mainInfo.mtime?.getTime() !== this.#mainInfo.mtime?.getTime()
     ) {
-      isCheckpointed = this.#checkMain(main, expected);
+      isCheckpointed = this.#checkMain(mainInfo, expected);
       if (expected.frames > 0 && !hasFrame(this.#wal, lastFrameOffset)) {
         throw this.#overwrittenError(`${this.#path}-wal was overwritten`);
       }
-      this.#mainInfo = main;
+      this.#mainInfo = mainInfo;
     }
     const isWalAtPath = isThorough
       ? statOrNull(this.#walPath)?.ino === this.#walInode
@@ -102,7 +102,8 @@ export class FileGuard {
   }
 
   /**
-   * Checks the WAL's index, without which other processes don't see this one's locks.
+   * Checks that the WAL's index (the `-shm` file) is still in place. Without that file, other
+   * processes don't see this process's locks.
    *
    * @throws {StoreLostError}
    */
@@ -113,19 +114,20 @@ export class FileGuard {
   }
 
   /**
-   * Checks the main file's stamp, since a new timestamp may only be due to `touch` or a checkpoint.
-   * Returns whether the stamp marks the file as complete.
+   * Checks the main file's stamp, since a new timestamp may have a harmless cause: `touch` or a
+   * checkpoint. Returns whether the stamp marks the file as complete.
    */
-  #checkMain(main: Deno.FileInfo, { stampIds, cookie, minBytes }: ExpectedFiles): boolean {
+  #checkMain(mainInfo: Deno.FileInfo, { stampIds, cookie, minBytes }: ExpectedFiles): boolean {
     // A read may be torn by the checkpoint of another thread or process.
-    for (let attempt = 0; attempt < 2 && main.size >= minBytes(); attempt++) {
+    for (let attempt = 0; attempt < 2 && mainInfo.size >= minBytes(); attempt++) {
       try {
         const { id, state, actualCookie } = readMainStamp(this.#realPath);
         if (stampIds.includes(id) && actualCookie === (cookie ?? actualCookie)) {
           return state !== "partial";
         }
       } catch (error) {
-        // The file can't be opened right now (no descriptor or permission), which proves nothing.
+        // The file can't be opened right now (no descriptor or permission), which doesn't mean that
+        // it was overwritten.
         if (/^unable to open/.test((error as Error).message)) throw error;
       }
     }
@@ -133,8 +135,10 @@ export class FileGuard {
   }
 
   #statMain(): Deno.FileInfo | null {
-    const main = statOrNull(this.#path);
-    return main?.ino === this.#mainInfo.ino && main.dev === this.#mainInfo.dev ? main : null;
+    const mainInfo = statOrNull(this.#path);
+    return mainInfo?.ino === this.#mainInfo.ino && mainInfo.dev === this.#mainInfo.dev
+      ? mainInfo
+      : null;
   }
 
   #overwrittenError(problem: string): StoreLostError {

@@ -15,8 +15,8 @@ import {
 import { readMarker } from "./store_marker.ts";
 
 /**
- * How many times to check files that don't seem to belong together, since a running coordinator may
- * have checkpointed in between.
+ * How many times to inspect a main file and WAL that don't seem to belong together. A running
+ * coordinator may have checkpointed between the reads of the two files.
  */
 const INSPECTION_ATTEMPTS = 5;
 
@@ -35,10 +35,11 @@ export function fileIdentity(path: string): string | null {
 
 /** Records that SQLite has a file open, until the result is disposed of. */
 export function trackOpen(path: string): Disposable {
-  const file = fileIdentity(path) ?? path;
-  openConnectionCounts.set(file, (openConnectionCounts.get(file) ?? 0) + 1);
+  const fileKey = fileIdentity(path) ?? path;
+  openConnectionCounts.set(fileKey, (openConnectionCounts.get(fileKey) ?? 0) + 1);
   return {
-    [Symbol.dispose]: () => openConnectionCounts.set(file, openConnectionCounts.get(file)! - 1),
+    [Symbol.dispose]: () =>
+      openConnectionCounts.set(fileKey, openConnectionCounts.get(fileKey)! - 1),
   };
 }
 
@@ -76,7 +77,7 @@ export interface StoreInspection {
 /**
  * Inspects the files of a store.
  *
- * @param accepted The kinds of incompleteness that the caller handles.
+ * @param acceptedKinds The kinds of incompleteness that the caller handles.
  * @throws {Error} if the file isn't a store, or is an incomplete copy.
  */
 export function inspectStoreFiles(
@@ -99,7 +100,7 @@ export function inspectStoreFiles(
   } else if (exists) {
     if (hasWal || readMarker(realPath) !== null) incomplete = "empty";
   }
-  // This happens when a complete copy is written over a store that had crashed.
+  // A foreign WAL remains when a complete copy is written over a store that had crashed.
   const isRestore = incomplete === "foreign-wal" && isCompleteWithoutWal(realPath, needsNoWal);
   if (incomplete !== null && !acceptedKinds.includes(incomplete) && !isRestore) {
     throw new IncompleteStoreError(path, incomplete);

@@ -1,5 +1,6 @@
 /**
- * Stores a coordinator's messages, members and answers in one SQLite file.
+ * Stores a coordinator's messages, members and answers in one SQLite file. An answer is a cached
+ * reply to a request, stored to deduplicate retries.
  *
  * ```ts
  * import { SqliteMessageLog } from "./sqlite_message_log.ts";
@@ -12,9 +13,9 @@
  * console.assert(log.read(0, 10, 1000)[0]?.sender === "ada");
  * ```
  *
- * Writes are buffered in memory until the commit, which writes them in one transaction. Pruned rows
- * are deleted incrementally between commits. Their space is reused, and is returned to the file
- * system when more than half of the file is empty.
+ * Writes are buffered in memory as the open batch, which `commit` writes in one transaction. Pruned
+ * rows are deleted incrementally between commits. Their space is reused, and is returned to the
+ * file system when more than half of the file is empty.
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
@@ -52,17 +53,20 @@ import {
 import { IN_MEMORY } from "./sqlite_schema.ts";
 
 /**
- * The most that one cleanup step deletes from a table. This is more than can be written between two
- * steps, so cleanup keeps up.
+ * The maximum number of rows and bytes that one cleanup step deletes from a table. This is more
+ * than can be written between two steps, so cleanup keeps up.
  */
 const MAX_ROWS_PER_CLEANUP = 1024;
 const MAX_BYTES_PER_CLEANUP = 8 * 1024 * 1024;
 
-/** A vacuum step frees this many 4 KiB pages, once the threshold of empty pages is reached. */
+/**
+ * The number of 4 KiB pages that one vacuum step frees, and the number of empty pages at which
+ * vacuuming starts.
+ */
 const PAGES_PER_VACUUM = 256;
 const VACUUM_THRESHOLD_PAGES = 4096;
 
-/** When disk space is short, a cleanup step must fit into the reserve. */
+/** When disk space is low, a cleanup step must fit into the reserved space. */
 const MAX_ROWS_PER_CLEANUP_WHEN_FULL = 32;
 
 /** An upper bound on the overhead of a message and its answer, with typical IDs. */
@@ -79,29 +83,32 @@ export interface StoreOptions extends FileOptions {
 }
 
 export class SqliteMessageLog implements MessageLog, Disposable {
-  /** The file, which the host maintains. */
+  /** The store's file. The host runs its maintenance. */
   readonly file: StoreFile;
-  /** The committed metadata, and the open batch's version if it differs. */
+  /** The committed metadata, and the open batch's metadata (null if it is unchanged). */
   #metadata: StoreMetadata;
   #pendingMetadata: StoreMetadata | null = null;
   readonly #db: DatabaseSync;
   readonly #statements: Statements;
-  readonly #answerIndex: AnswerIndex;
-  readonly #answersKept: number;
+  readonly #answerLookup: AnswerIndex;
+  readonly #answerCapacity: number;
   readonly #members = new Map<MemberId, MemberRecord>();
-  /** The first and last message that are kept in rows. Infinity and 0 if there are none. */
+  /**
+   * The sequence numbers of the first and last committed message still stored. Infinity and 0 if
+   * there are none.
+   */
   #firstSeq = Infinity;
   #lastSeq = 0;
   #lastAt = 0;
-  #lastAnswer = 0;
-  /** The open batch. Its answers are already in the index. */
+  #lastAnswerIndex = 0;
+  /** The open batch. Its answers are already in `#answerLookup`. */
   #pendingMessages: Message[] = [];
   #pendingAnswers: Answer[] = [];
-  #answeredAt = 0;
+  #lastAnswerAt = 0;
   readonly #memberChanges = new Map<MemberId, MemberRecord | null>();
-  /** The limits up to which messages and answers may be deleted. */
+  /** Messages up to this sequence number, and answers from before this time, may be deleted. */
   #prunableUpTo = 0;
-  #answersBefore = 0;
+  #pruneAnswersBefore = 0;
   readonly #messageCache = new PageCache();
   /**
    * The last result of `firstSince`, cached because a status request repeats the query for each
@@ -124,9 +131,9 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     const { db } = file;
     this.file = file;
     this.#db = db;
-    this.#answersKept = answersKept;
+    this.#answerCapacity = answersKept;
     this.#statements = prepareStatements(db);
-    this.#answerIndex = new AnswerIndex(
+    this.#answerLookup = new AnswerIndex(
       answersKept,
       crypto.getRandomValues(new Uint32Array(1))[0]!,
     );
@@ -138,8 +145,9 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     }
     for (const record of readMembers(db)) this.#members.set(record.id, record);
     this.#loadMessages();
-    for (const { request, seq } of this.answers()) this.#answerIndex.add(request, seq);
-    this.#lastAnswer = (this.#statements.lastAnswer.get() as { last: number | null }).last ?? 0;
+    for (const { request, seq } of this.answers()) this.#answerLookup.add(request, seq);
+    this.#lastAnswerIndex = (this.#statements.lastAnswer.get() as { last: number | null }).last ??
+      0;
   }
 
   get #currentMetadata(): StoreMetadata {
@@ -151,12 +159,12 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     return this.#currentMetadata.store;
   }
 
-  /** Includes the open batch. */
+  /** The store's history, including changes in the open batch. */
   get history(): StoreHistory {
     return this.#currentMetadata.history;
   }
 
-  /** Whether the store is marked as a backup, including the open batch. */
+  /** Whether the store is marked as a backup, including a change in the open batch. */
   get isBackup(): boolean {
     return this.#currentMetadata.isBackup;
   }
@@ -198,8 +206,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   /**
-   * The reading that {@linkcode saveClockReading} stored, or null, as in a store of an earlier
-   * version.
+   * The clock reading that {@linkcode saveClockReading} stored. Null if there is none, as in a
+   * store of an earlier version.
    */
   get clockReading(): ClockReading | null {
     return readClockReading(this.#db);
@@ -227,7 +235,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.#pendingMetadata = { ...this.#currentMetadata, store, history, lastSeq };
   }
 
-  /** Sets the latest sequence number and time, for a store that doesn't have that message. */
+  /** Advances the latest sequence number and time without storing the corresponding message. */
   advanceTo(lastSeq: number, lastAt: number): void {
     if (lastSeq < this.lastSeq || (lastSeq === this.lastSeq && lastAt <= this.lastAt)) return;
     this.#pendingMetadata = { ...this.#currentMetadata, lastSeq, lastAt };
@@ -260,8 +268,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   recordAnswer(request: string, seq: number, at: number): void {
     this.#pendingAnswers.push({ request, seq });
-    this.#answeredAt = at;
-    this.#answerIndex.add(request, seq);
+    this.#lastAnswerAt = at;
+    this.#answerLookup.add(request, seq);
   }
 
   saveMember(record: MemberRecord): void {
@@ -273,61 +281,64 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   /**
-   * Marks messages and answers for deletion by `clean`. The latest message is kept, because it
-   * records where the sequence continues.
+   * Marks messages and answers for deletion by `clean`. The latest message is kept, because the
+   * next sequence number is derived from it.
    */
   prune(upTo: number, answersBefore: number): void {
     this.#prunableUpTo = Math.max(this.#prunableUpTo, upTo);
-    this.#answersBefore = Math.max(this.#answersBefore, answersBefore);
+    this.#pruneAnswersBefore = Math.max(this.#pruneAnswersBefore, answersBefore);
   }
 
   /**
    * Makes the open batch durable.
    *
-   * @throws {Error} with a one-line message that names the file. Nothing in the batch is stored
-   * then.
+   * @throws {Error} with a one-line message that names the file. In that case, nothing in the batch
+   * is stored.
    */
   commit(): void {
     const messages = this.#pendingMessages;
     const answers = this.#pendingAnswers;
-    const changes = this.#memberChanges.size === 0 ? [] : [...this.#memberChanges];
-    if (messages.length + answers.length + changes.length === 0 && this.#pendingMetadata === null) {
+    const memberChanges = this.#memberChanges.size === 0 ? [] : [...this.#memberChanges];
+    if (
+      messages.length + answers.length + memberChanges.length === 0 &&
+      this.#pendingMetadata === null
+    ) {
       return;
     }
     let metadata = this.#currentMetadata;
-    if (answers.length > messages.length || changes.some(([, record]) => record === null)) {
+    if (answers.length > messages.length || memberChanges.some(([, record]) => record === null)) {
       metadata = {
         ...metadata,
-        changedAt: Math.max(metadata.changedAt + 1, Math.floor(this.#answeredAt)),
+        changedAt: Math.max(metadata.changedAt + 1, Math.floor(this.#lastAnswerAt)),
       };
     }
     this.#pendingMetadata = null;
     this.#pendingMessages = [];
     this.#pendingAnswers = [];
-    if (changes.length > 0) this.#memberChanges.clear();
+    if (memberChanges.length > 0) this.#memberChanges.clear();
     try {
       this.file.transact(() => {
         insertMessages(this.#statements, messages);
         insertAnswers(
           this.#statements,
           answers,
-          this.#lastAnswer + answers.length,
-          this.#answeredAt,
+          this.#lastAnswerIndex + answers.length,
+          this.#lastAnswerAt,
         );
         if (metadata !== this.#metadata) writeMetadata(this.#db, metadata);
-        for (const [id, record] of changes) writeMember(this.#statements, id, record);
+        for (const [id, record] of memberChanges) writeMember(this.#statements, id, record);
       });
     } catch (error) {
-      this.#answerIndex.truncate(this.#answerIndex.count - answers.length);
+      this.#answerLookup.truncate(this.#answerLookup.count - answers.length);
       throw error;
     }
-    const isNewFormat = metadata.isBackup !== this.#metadata.isBackup ||
+    const mayChangeFormat = metadata.isBackup !== this.#metadata.isBackup ||
       metadata.lastSeq !== this.#metadata.lastSeq;
-    // Earlier versions look for the format in the main file only.
-    if (isNewFormat) this.file.checkpoint();
+    // Earlier versions read the format number only from the main file, not from the WAL.
+    if (mayChangeFormat) this.file.checkpoint();
     this.#metadata = metadata;
-    this.#lastAnswer += answers.length;
-    for (const [id, record] of changes) {
+    this.#lastAnswerIndex += answers.length;
+    for (const [id, record] of memberChanges) {
       if (record === null) this.#members.delete(id);
       else this.#members.set(id, record);
     }
@@ -347,22 +358,22 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   clean(): boolean {
     const { oldMessages, oldAnswers, deleteMessages, deleteAnswers } = this.#statements;
     const prunableUpTo = Math.min(this.#prunableUpTo, this.#lastSeq - 1);
-    const evictedUpTo = this.#lastAnswer - this.#answersKept;
-    const seq = this.#findDeletable(oldMessages, ({ last }) => last <= prunableUpTo);
-    const answer = this.#findDeletable(
+    const evictedUpTo = this.#lastAnswerIndex - this.#answerCapacity;
+    const lastDeletableSeq = this.#findDeletable(oldMessages, ({ last }) => last <= prunableUpTo);
+    const lastDeletableAnswer = this.#findDeletable(
       oldAnswers,
-      ({ last, at }) => last <= evictedUpTo || at < this.#answersBefore,
+      ({ last, at }) => last <= evictedUpTo || at < this.#pruneAnswersBefore,
     );
-    if (seq === 0 && answer === 0) {
-      // The remaining pruned messages share a row with needed ones.
+    if (lastDeletableSeq === 0 && lastDeletableAnswer === 0) {
+      // Any remaining pruned messages share a row with messages that are still needed.
       this.#firstSeq = Math.max(this.#firstSeq, prunableUpTo + 1);
       return this.#vacuumStep();
     }
     this.file.transact(() => {
-      deleteMessages.run(seq);
-      deleteAnswers.run(answer);
+      deleteMessages.run(lastDeletableSeq);
+      deleteAnswers.run(lastDeletableAnswer);
     });
-    this.#firstSeq = Math.max(this.#firstSeq, seq + 1);
+    this.#firstSeq = Math.max(this.#firstSeq, lastDeletableSeq + 1);
     return true;
   }
 
@@ -378,7 +389,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   // --- reading
 
   findAnswer(request: string): number | undefined {
-    return this.#answerIndex.find(request);
+    return this.#answerLookup.find(request);
   }
 
   /** Yields the answers in the file, oldest first. */
@@ -393,8 +404,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   /**
-   * Returns consecutive messages after `after`, starting at the next one that is kept. Other
-   * callers may get the same array.
+   * Returns consecutive messages, starting at the first stored message after `after`. The returned
+   * array may be shared with other callers.
    *
    * @throws {Error} with a one-line message that names the file, if the next message is missing
    * without a recorded deletion.
@@ -428,7 +439,10 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     return Math.max(this.#firstSeq, at > 0 ? this.#lastLookup.seq : 0);
   }
 
-  /** Finds the row by binary search, which works because times never decrease. */
+  /**
+   * Returns the sequence number of the first message at or after the time `at`. Binary search works
+   * because times never decrease.
+   */
   #findFirstSince(at: number): number {
     let low = this.#firstSeq;
     let high = this.#lastSeq;
@@ -444,7 +458,10 @@ export class SqliteMessageLog implements MessageLog, Disposable {
       .seq;
   }
 
-  /** Runs a read, which may reveal damage in the file. */
+  /**
+   * Verifies the file and runs `read`. Converts any error, such as damage that the read reveals, to
+   * a store error.
+   */
   #checkedRead<T>(read: () => T): T {
     try {
       this.file.verify();
@@ -472,8 +489,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   /**
-   * Returns the last number in the rows that one step should delete from a table, or 0 if there are
-   * none.
+   * Returns the key (sequence number or answer index) of the last row that one cleanup step should
+   * delete from a table, or 0 if there is no such row.
    */
   #findDeletable(
     selectOldestRows: StatementSync,
@@ -482,10 +499,12 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     return this.#checkedRead(() => {
       let last = 0;
       let bytes = 0;
-      const rows = this.file.space.isLowOnSpace
+      const maxRows = this.file.space.isLowOnSpace
         ? MAX_ROWS_PER_CLEANUP_WHEN_FULL
         : MAX_ROWS_PER_CLEANUP;
-      for (const row of iterateRows<PageRow & { readonly bytes: number }>(selectOldestRows, rows)) {
+      for (
+        const row of iterateRows<PageRow & { readonly bytes: number }>(selectOldestRows, maxRows)
+      ) {
         if (bytes >= MAX_BYTES_PER_CLEANUP || !isPruned(row)) break;
         last = row.last;
         bytes += row.bytes;
@@ -507,7 +526,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
       return false;
     }
     this.file.transact(() => this.#db.exec(`PRAGMA incremental_vacuum(${PAGES_PER_VACUUM})`));
-    // A file that another program has rewritten may not be able to shrink.
+    // If another program has rewritten the file, it may be impossible to shrink.
     return (this.#statements.space.get()!.emptyPages as number) < emptyPages;
   }
 }

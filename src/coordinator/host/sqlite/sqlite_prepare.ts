@@ -1,6 +1,6 @@
 /**
- * Prepares the files at a store's path before a coordinator opens them with SQLite, and undoes that
- * if the start fails.
+ * Prepares the files at a store's path before a coordinator opens them with SQLite, and undoes the
+ * preparation if the coordinator fails to start.
  */
 
 import { existsSync, rmSync } from "node:fs";
@@ -16,8 +16,8 @@ import { walSizeBytes } from "./sqlite_stamp.ts";
 /** Files that are ready to be opened. */
 export interface PreparedFiles extends StoreInspection {
   /**
-   * The new name of a write-ahead log (WAL) that doesn't belong to the store, or null if there was
-   * none.
+   * The path to which a write-ahead log (WAL) that doesn't belong to the store was moved, or null
+   * if there was no such WAL.
    */
   readonly foreignWal: string | null;
   /** Warnings for the operator. */
@@ -27,12 +27,12 @@ export interface PreparedFiles extends StoreInspection {
 /**
  * Refuses an incomplete copy, and moves aside files that don't belong to the store.
  *
- * @param fresh The store will be discarded, so it needn't be complete.
- * @throws {Error} with a one-line message that names the file. Nothing has changed then.
+ * @param fresh Whether the store's contents will be discarded, so that it needn't be complete.
+ * @throws {Error} with a one-line message that names the file. In that case, no file has changed.
  */
 export function prepareFiles(path: string, fresh: boolean): PreparedFiles {
-  // SQLite would open a read-only file for reading, and leave behind a WAL that its owner can't
-  // write to.
+  // SQLite would open a read-only file for reading, and leave behind a WAL that the store's owner
+  // can't write to.
   if (!isOpenInProcess(path)) requireWritable(path);
   const inspection = inspectStoreFiles(path, fresh ? ["missing-wal", "foreign-wal", "empty"] : []);
   const { realPath, hasStore, incomplete } = inspection;
@@ -46,7 +46,8 @@ export function prepareFiles(path: string, fresh: boolean): PreparedFiles {
         "copy failed: stop the coordinator, and copy or restore it again",
     );
   }
-  // SQLite would discard a WAL without its main file, which may only have been moved.
+  // SQLite would discard a WAL whose main file is missing, although that file may only have been
+  // moved.
   const isOrphan = !hasStore && !fresh && (walSizeBytes(realPath) ?? 0) > 0;
   const foreignWal = incomplete === "foreign-wal" || isOrphan ? moveWalAside(realPath) : null;
   if (foreignWal !== null) {
@@ -55,24 +56,25 @@ export function prepareFiles(path: string, fresh: boolean): PreparedFiles {
       : `${path} was replaced, and ${path}-wal has changes of the file that was there before`;
     warnings.push(`${reason}; it is kept as ${foreignWal}`);
   }
-  // Otherwise a crash during creation would leave an empty file with a marker, which looks like a
-  // lost store.
+  // Remove any old marker. Otherwise a crash during creation would leave an empty file with a
+  // marker, which looks like a lost store.
   if (!hasStore) removeFiles(realPath, ["-marker"]);
   return { ...inspection, foreignWal, warnings };
 }
 
 /** Renames the WAL to an unused name, and returns that name. */
 function moveWalAside(path: string): string {
-  let name = `${path}-wal.foreign`;
-  for (let number = 2; pathExists(name); number++) name = `${path}-wal.foreign.${number}`;
+  let newPath = `${path}-wal.foreign`;
+  for (let number = 2; pathExists(newPath); number++) newPath = `${path}-wal.foreign.${number}`;
   try {
-    Deno.renameSync(`${path}-wal`, name);
+    Deno.renameSync(`${path}-wal`, newPath);
   } catch (error) {
     throw toFileError(error, `${path}-wal`);
   }
-  // A program that still has the earlier store open would keep that WAL's index alive.
+  // Remove the WAL's index, which a program that still has the earlier store open would keep in
+  // use.
   removeFiles(path, ["-shm"]);
-  return name;
+  return newPath;
 }
 
 /** Restores a WAL that was moved aside, after a failed start. */
@@ -92,7 +94,7 @@ export function removeFiles(path: string, suffixes: readonly string[]): void {
     try {
       rmSync(path + suffix, { force: true });
     } catch {
-      // The next start finds any file that remains.
+      // The next start detects any file that couldn't be removed.
     }
   }
 }

@@ -39,8 +39,8 @@ export interface StoreMetadata {
   readonly lastSeq: number;
   readonly lastAt: number;
   /**
-   * When a request last changed a membership. It increases with each change, even if the clock goes
-   * back.
+   * When a request last changed a membership. The value increases with each change, even if the
+   * clock is set back.
    */
   readonly changedAt: number;
   readonly isBackup: boolean;
@@ -57,7 +57,7 @@ interface MemberRow extends Pick<MemberRecord, "id" | "state" | "session" | "cur
 
 /** A row of `message_pages` or `answer_pages`. */
 export interface PageRow {
-  /** The number and time of the row's last message or answer. */
+  /** The key (sequence number or answer index) and time of the row's last message or answer. */
   readonly last: number;
   readonly at: number;
   readonly page: Uint8Array;
@@ -99,17 +99,17 @@ export function prepareMessageQuery(db: DatabaseSync): StatementSync {
   return db.prepare(`SELECT ${columns} FROM message_pages WHERE seq > ? ORDER BY seq`);
 }
 
-/** Selects the rows with the answers after an index. */
+/** Selects the rows with the answers after a given answer index. */
 export function prepareAnswerQuery(db: DatabaseSync): StatementSync {
   const columns = `n AS last, at, answers AS page${hasRowChecksums(db) ? ", checksum" : ""}`;
   return db.prepare(`SELECT ${columns} FROM answer_pages WHERE n > ? ORDER BY n`);
 }
 
-/** Prepares an insert of `count` columns, which adds their checksum if the file has checksums. */
-function prepareInsert(db: DatabaseSync, insert: string, columnCount: number) {
+/** Prepares an insert of `columnCount` columns, plus their checksum if the file has checksums. */
+function prepareInsert(db: DatabaseSync, insertClause: string, columnCount: number) {
   const hasChecksum = hasRowChecksums(db);
   const statement = db.prepare(
-    `${insert} VALUES (?${", ?".repeat(hasChecksum ? columnCount : columnCount - 1)})`,
+    `${insertClause} VALUES (?${", ?".repeat(hasChecksum ? columnCount : columnCount - 1)})`,
   );
   return {
     run(...columns: Column[]): void {
@@ -127,10 +127,10 @@ export function iterateRows<T>(statement: StatementSync, ...values: number[]): I
 /**
  * Yields the messages after a sequence number.
  *
- * @param rows `Statements.messages`.
+ * @param statement `Statements.messages`.
  */
-export function* readMessagesAfter(rows: StatementSync, after: number): Generator<Message> {
-  for (const { last, at, page, checksum } of iterateRows<PageRow>(rows, after)) {
+export function* readMessagesAfter(statement: StatementSync, after: number): Generator<Message> {
+  for (const { last, at, page, checksum } of iterateRows<PageRow>(statement, after)) {
     verifyChecksum(checksum, [last, at, page]);
     for (const message of decodeMessages(page, last)) if (message.seq > after) yield message;
   }
@@ -143,10 +143,10 @@ export function decodeAnswerPage({ last, at, page, checksum }: PageRow): Answer[
 }
 
 /**
- * Yields the messages, and checks that they continue from `after`. If `after` is null, they may
- * start anywhere.
+ * Yields the messages, and checks that their sequence numbers continue from `after`. If `after` is
+ * null, the first message may have any sequence number.
  *
- * @throws {TypeError} at a gap that no deletion explains.
+ * @throws {TypeError} at a gap that isn't a recorded deletion.
  */
 export function* withoutUnrecordedGaps(
   messages: Iterable<Message>,
@@ -165,20 +165,20 @@ export function* withoutUnrecordedGaps(
 
 /** Adds messages in the open transaction. */
 export function insertMessages(statements: Statements, messages: readonly Message[]): void {
-  for (const run of splitAtGaps(messages)) {
-    for (const page of splitIntoPages(run, MAX_MESSAGES_PER_ROW)) {
+  for (const consecutiveMessages of splitAtGaps(messages)) {
+    for (const page of splitIntoPages(consecutiveMessages, MAX_MESSAGES_PER_ROW)) {
       const { seq, at } = page.messages.at(-1)!;
       statements.insertMessages.run(seq, at, encodeMessages(page.messages));
     }
   }
 }
 
-/** Splits messages into consecutive runs. */
+/** Splits messages into groups with consecutive sequence numbers. */
 function splitAtGaps(messages: readonly Message[]): (readonly Message[])[] {
   if (messages.length === 0) return [];
   if (messages.at(-1)!.seq - messages[0]!.seq === messages.length - 1) return [messages];
-  const runs = Map.groupBy(messages, ({ seq }, index) => seq - index);
-  return [...runs.values()];
+  const groups = Map.groupBy(messages, ({ seq }, index) => seq - index);
+  return [...groups.values()];
 }
 
 /** Adds answers in the open transaction. `last` and `at` are the index and time of the last one. */
@@ -235,8 +235,8 @@ export function readClockReading(db: DatabaseSync): ClockReading | null {
 }
 
 /**
- * Reads the store's metadata. An earlier version that empties or renames a store leaves the row in
- * `history`, which then has a different name and is ignored.
+ * Reads the store's metadata. When an earlier version empties or renames a store, it leaves the old
+ * row in `history`. That row no longer matches the store's name, and is ignored.
  */
 export function readMetadata(db: DatabaseSync): StoreMetadata {
   const { id: store } = db.prepare("SELECT id FROM store").get() as { id: string };
@@ -263,7 +263,10 @@ function verifyRow(row: object): void {
   verifyChecksum(checksum, Object.values(columns));
 }
 
-/** Replaces the store's metadata in the open transaction, and sets the format that it requires. */
+/**
+ * Replaces the store's metadata in the open transaction, and sets the format number that the
+ * metadata requires.
+ */
 export function writeMetadata(db: DatabaseSync, metadata: StoreMetadata): void {
   const { store, history, lastSeq, lastAt, changedAt, isBackup } = metadata;
   addOptionalTables(db);

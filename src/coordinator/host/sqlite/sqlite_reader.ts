@@ -1,6 +1,7 @@
 /**
- * Reads a snapshot of a store's file in any format, whether or not a coordinator is running on it.
- * It doesn't modify the store. A running store's WAL grows until the reader is closed.
+ * Reads a snapshot of a store's file in any format, whether or not a coordinator is running on the
+ * store. The reader doesn't modify the store. A running store's WAL grows until the reader is
+ * closed.
  */
 
 import { DatabaseSync, type StatementSync } from "node:sqlite";
@@ -46,7 +47,7 @@ import {
 /** How long to wait for a coordinator that is starting or stopping. */
 const BUSY_TIMEOUT_MS = 1000;
 
-/** An answer, with the time of the last answer in its commit. */
+/** An answer (a cached reply to a request), with the time of the last answer in the same commit. */
 export interface TimedAnswer extends Answer {
   readonly at: number;
   /** Its index among the store's answers. */
@@ -54,9 +55,11 @@ export interface TimedAnswer extends Answer {
 }
 
 export interface SqliteReaderOptions {
-  /** Reads the main file of an incomplete copy alone, instead of refusing it. */
+  /** Whether to read just the main file of an incomplete copy, instead of refusing the copy. */
   readonly acceptsIncomplete?: boolean;
-  /** `renewSnapshot` won't be called, so the reader needn't write to the WAL's index. */
+  /**
+   * True if `renewSnapshot` won't be called, so that the reader needn't write to the WAL's index.
+   */
   readonly isSingleSnapshot?: boolean;
 }
 
@@ -68,7 +71,10 @@ export class SqliteReader implements Disposable {
   /** The connection, inside the snapshot's transaction. */
   readonly db: DatabaseSync;
   readonly format: number;
-  /** If not null, the reader reads only the main file. */
+  /**
+   * How the store's files are incomplete, or null if they are complete. If they are incomplete,
+   * only the main file is read.
+   */
   readonly incomplete: Incompleteness | null;
   readonly #path: string;
   readonly #realPath: string;
@@ -78,8 +84,8 @@ export class SqliteReader implements Disposable {
    * The statements are reused across snapshots, since only a full garbage collection frees them.
    * The deletions can be cached, since they change only while the store is stopped.
    */
-  #messageRows: StatementSync | undefined;
-  #answerRows: StatementSync | undefined;
+  #messageQuery: StatementSync | undefined;
+  #answerQuery: StatementSync | undefined;
   #deletions: StoreHistory["deletions"] | undefined;
 
   /**
@@ -122,9 +128,9 @@ export class SqliteReader implements Disposable {
   }
 
   /**
-   * Whether a coordinator may write concurrently, with {@linkcode renew} showing its changes. If
-   * not, a coordinator that starts may corrupt the snapshot, since a reader without write
-   * permission takes no locks.
+   * Whether a coordinator may write concurrently, and {@linkcode renewSnapshot} then shows its
+   * changes. If false, a coordinator that starts may corrupt the snapshot, since a reader without
+   * write permission takes no locks.
    */
   get seesConcurrentWrites(): boolean {
     return usesWal(this.db) &&
@@ -145,7 +151,7 @@ export class SqliteReader implements Disposable {
     return this.#metadata.changedAt;
   }
 
-  /** The latest sequence number, even if that message is lost, or 0 before the first. */
+  /** The latest sequence number, even if that message is lost, or 0 before the first message. */
   get lastSeq(): number {
     return Math.max(this.#lastRow.seq, this.#metadata.lastSeq);
   }
@@ -177,7 +183,7 @@ export class SqliteReader implements Disposable {
           ),
           after,
         )
-        : readMessagesAfter(this.#messageRows ??= prepareMessageQuery(this.db), after);
+        : readMessagesAfter(this.#messageQuery ??= prepareMessageQuery(this.db), after);
       yield* withoutUnrecordedGaps(
         storedMessages,
         null,
@@ -194,7 +200,7 @@ export class SqliteReader implements Disposable {
     return Number(this.#read(() => this.db.prepare(query).get())!.n);
   }
 
-  /** Yields the stored answers after an index, oldest first. */
+  /** Yields the stored answers whose index is greater than `after`, oldest first. */
   *answers(after: number = 0): Generator<TimedAnswer> {
     try {
       if (this.format === 1) {
@@ -205,7 +211,7 @@ export class SqliteReader implements Disposable {
         return;
       }
       for (
-        const row of iterateRows<PageRow>(this.#answerRows ??= prepareAnswerQuery(this.db), after)
+        const row of iterateRows<PageRow>(this.#answerQuery ??= prepareAnswerQuery(this.db), after)
       ) {
         const answers = decodeAnswerPage(row);
         let n = row.last - answers.length;
@@ -224,7 +230,7 @@ export class SqliteReader implements Disposable {
     this.#read(() => this.db.exec("COMMIT; BEGIN"));
   }
 
-  /** Ends the snapshot. */
+  /** Ends the snapshot and closes the connection. */
   close(): void {
     this.#resources.dispose();
   }
@@ -263,7 +269,8 @@ function connect(
     return openSnapshot(realPath, BUSY_TIMEOUT_MS, options.isSingleSnapshot ?? false);
   }
   if (!isOpenInProcess(realPath) && probeWritable(realPath) !== null) return openMainFile(realPath);
-  // SQLite creates a WAL and its index, and only a writable connection removes them.
+  // SQLite creates a WAL and its index even for reading, and only a writable connection removes
+  // them afterwards.
   const db = new DatabaseSync(realPath, { timeout: BUSY_TIMEOUT_MS });
   try {
     db.exec("BEGIN; PRAGMA schema_version");

@@ -1,7 +1,8 @@
 /**
  * Disk space that a store reserves in a separate file. Messages are accepted only while the reserve
- * is complete. When the disk is full, the store releases the reserve, so that members can still
- * join, leave and catch up, and messages can be deleted. In SQLite, even deleting needs space.
+ * has its full size. When the disk is full, the store releases the reserve, so that members can
+ * still join, leave and catch up, and messages can be deleted. In SQLite, even deleting needs
+ * space.
  */
 
 import { statSync } from "node:fs";
@@ -34,8 +35,8 @@ export class DiskReserve {
   }
 
   /**
-   * Grows the reserve to at least this size, as far as possible. Returns the reason if there isn't
-   * enough space, otherwise null.
+   * Tries to grow the reserve to at least `bytes`. Returns the reason if there isn't enough space,
+   * otherwise null.
    */
   grow(bytes: number): string | null {
     const targetBytes = Math.min(bytes, MAX_RESERVE_BYTES, fileSizeLimit());
@@ -61,7 +62,7 @@ export class DiskReserve {
     this.#isReleased = this.shrink(0) || this.#isReleased;
   }
 
-  /** Reclaims what is left of a released reserve, before another program uses the space. */
+  /** Grows a released reserve again, before another program takes the remaining space. */
   reclaim(): void {
     if (this.#isReleased) this.grow(RESERVE_BYTES);
     this.#isReleased = false;
@@ -78,7 +79,7 @@ export class DiskReserve {
   }
 }
 
-/** The cached limit, and when it was read. It can be changed from outside. */
+/** The cached file size limit, and when it was read. Another process can change the limit. */
 let cachedLimit = { bytes: Infinity, readAt: -Infinity };
 
 /** Returns this process's file size limit (`ulimit -f`) in bytes. Only Linux reports it. */

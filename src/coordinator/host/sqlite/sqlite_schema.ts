@@ -20,8 +20,8 @@ export const APPLICATION_ID = 0x6d70_636d;
 
 /**
  * A new file has format 3, with a checksum in each row. A file from an earlier version keeps the
- * tables of format 2, and is labeled as format 3 only while that version would misread it: when it
- * has lost messages or is marked as a backup.
+ * tables of format 2. It is labeled as format 3 only while the earlier version would misread it,
+ * that is, while the store has lost messages or is marked as a backup.
  */
 export const COMPATIBLE_FORMAT = 2;
 export const LATEST_FORMAT = 3;
@@ -54,9 +54,9 @@ const SCHEMA = `
 `;
 
 /**
- * The additions of format 2. A row holds the data of one commit, since a row per message would
- * dominate the cost of handling it. Rows are keyed by the number and time of their last message or
- * answer.
+ * The additions of format 2. A row holds the data of one commit, since writing a row per message
+ * would dominate the cost of handling a message. Each row has the key and time of its last message
+ * or answer.
  */
 const SCHEMA_2 = `
   CREATE TABLE message_pages (
@@ -97,7 +97,7 @@ const MIGRATION_BATCH_ROWS = 256;
  * database. This process must not have the file open, because closing any descriptor of a file
  * releases the process's locks on it.
  *
- * @throws {StoreError} if the file is something else.
+ * @throws {StoreError} if the file exists but isn't a store that this version can read.
  */
 export function isStoreFile(path: string): boolean {
   const header = new Uint8Array(HEADER_LAYOUT.bytes);
@@ -138,8 +138,8 @@ export function isStoreFile(path: string): boolean {
 }
 
 /**
- * Whether a store's header shows that it has no write-ahead log. The same restriction applies as
- * for {@linkcode isStore}.
+ * Whether a store's header shows that the store has no write-ahead log. As with {@linkcode
+ * isStoreFile}, this process must not have the file open.
  */
 export function hasRollbackJournal(path: string): boolean {
   using file = Deno.openSync(path);
@@ -149,9 +149,9 @@ export function hasRollbackJournal(path: string): boolean {
 }
 
 /**
- * Whether a database has never had a schema, an application id or a version. Setting `auto_vacuum`
- * commits such a first page, which stays if the disk is too full for the rest. The header of a
- * database with a write-ahead log proves nothing, since it may be out of date.
+ * Whether a database's creation never finished: it has no schema, application ID or version.
+ * Setting `auto_vacuum` commits such a first page, which remains if the disk is too full for the
+ * rest. False for a database with a write-ahead log, since its header may be out of date.
  */
 function isUnfinished(header: DataView): boolean {
   const fields = [HEADER_LAYOUT.schemaCookie, HEADER_LAYOUT.version, HEADER_LAYOUT.application];
@@ -185,8 +185,8 @@ export function hasRowChecksums(db: DatabaseSync): boolean {
 }
 
 /**
- * Returns the store's format. The header in the file may be older than the one in the write-ahead
- * log.
+ * Returns the store's format. It is read through SQLite, since the main file's header may be older
+ * than the header in the write-ahead log.
  *
  * @throws {StoreError} if this version doesn't support the format.
  */

@@ -13,15 +13,15 @@ const MIN_STEP_BYTES = 64 * 1024;
 const MAX_STEP_BYTES = 1024 * 1024;
 
 /**
- * When space is short, the main file shrinks in steps that fit into the reserve, and by up to 4 MiB at a
- * time.
+ * When space is low, the main file shrinks in steps that fit into the reserve, by up to 4 MiB per
+ * attempt.
  */
 const PAGES_PER_SHRINK = 16;
 const MAX_SHRINK_STEPS = 64;
 
 /**
- * For this long after a refusal, a message is admitted only if the refused message's whole batch
- * would fit. That keeps pipelined messages from overtaking the refused one.
+ * For this long after a message is refused, another message is admitted only if the refused
+ * message's whole batch would fit. This keeps pipelined messages from overtaking the refused one.
  */
 const REFUSAL_HOLD_MS = 200;
 
@@ -30,10 +30,10 @@ export interface DiskSpaceFile {
   readonly db: DatabaseSync;
   /** The size of the main file, or null for an in-memory store. */
   mainBytes(): number | null;
-  /** Whether a checkpoint would gain nothing. */
+  /** Whether the WAL is already checkpointed, so that another checkpoint would free no space. */
   isCheckpointed(): boolean;
   emptyWal(): void;
-  /** Runs a separate transaction. */
+  /** Runs `write` in a separate transaction, and commits it. */
   commit(write: () => void): void;
 }
 
@@ -52,8 +52,8 @@ export class DiskSpace {
   readonly #reserve: DiskReserve;
   readonly #file: DiskSpaceFile;
   /**
-   * The message bytes that can still be admitted without checking the disk, and those in the open
-   * batch.
+   * The bytes of messages that can still be admitted without checking the disk, and the bytes
+   * already admitted to the open batch.
    */
   #availableBytes = 0;
   #batchBytes = 0;
@@ -69,7 +69,7 @@ export class DiskSpace {
     this.#file = file;
   }
 
-  /** Whether disk space is short, so that transactions and the WAL should stay small. */
+  /** Whether disk space is low, so that transactions and the WAL should stay small. */
   get isLowOnSpace(): boolean {
     return this.#isLowOnSpace;
   }
@@ -107,7 +107,7 @@ export class DiskSpace {
     this.#file.emptyWal();
   }
 
-  /** Reclaims whatever is left of a released reserve. */
+  /** Grows the reserve again if it was released. */
   reclaim(): void {
     this.#reserve.reclaim();
   }
@@ -120,7 +120,7 @@ export class DiskSpace {
     this.#availableBytes = this.#stepBytes = 0;
   }
 
-  /** Keeps only what the next start needs, and frees space for the final checkpoint. */
+  /** Shrinks the reserve to what the next start needs, and frees space for the final checkpoint. */
   beforeClosing(): void {
     this.#reserve.shrink(RESERVE_BYTES);
     if (this.#isLowOnSpace) this.#reserve.release();
@@ -133,9 +133,9 @@ export class DiskSpace {
     const requiredBytes = Math.max(bytes, followsRefusal ? refusal.requiredBytes : MIN_STEP_BYTES);
     let reason: string | null;
     try {
-      reason = this.#allocateMore(bytes) ? null : this.#allocate(requiredBytes);
+      reason = this.#tryDoubleAllocation(bytes) ? null : this.#allocate(requiredBytes);
     } catch {
-      return null; // The file can't be read, which the commit reports.
+      return null; // The file can't be read. The commit will report that error.
     }
     if (reason === null || followsRefusal) return reason;
     this.#refusal = {
@@ -147,8 +147,11 @@ export class DiskSpace {
     return reason;
   }
 
-  /** Under load, tries to reserve twice as much as last time without freeing anything. */
-  #allocateMore(bytes: number): boolean {
+  /**
+   * Under load, tries to reserve twice as much as last time without freeing anything. Returns
+   * whether it succeeded.
+   */
+  #tryDoubleAllocation(bytes: number): boolean {
     const stepBytes = Math.min(2 * this.#stepBytes, MAX_STEP_BYTES);
     if (this.#isLowOnSpace || bytes > stepBytes || this.#growReserve(stepBytes) !== null) {
       return false;
@@ -158,7 +161,7 @@ export class DiskSpace {
   }
 
   /**
-   * Reserves space for `bytes` more of messages. Returns the reason if it can't, otherwise null.
+   * Reserves space for another `bytes` of messages. Returns the reason if it can't, otherwise null.
    */
   #allocate(bytes: number): string | null {
     let reason = this.#growReserve(bytes);
@@ -167,7 +170,11 @@ export class DiskSpace {
       this.freeUpSpace();
       reason = this.#growReserve(bytes);
     }
-    for (let step = 0; reason !== null && step < MAX_SHRINK_STEPS && this.#shrink(); step++) {
+    for (
+      let step = 0;
+      reason !== null && step < MAX_SHRINK_STEPS && this.#shrinkMainFile();
+      step++
+    ) {
       reason = this.#growReserve(bytes);
     }
     this.#isLowOnSpace = reason !== null;
@@ -179,8 +186,8 @@ export class DiskSpace {
   }
 
   /**
-   * Grows the reserve to cover the batch in the WAL, and what the next checkpoint adds to the main
-   * file. Returns the reason if it can't, otherwise null.
+   * Grows the reserve to cover the batch's size in the WAL, plus the growth of the main file at the
+   * next checkpoint. Returns the reason if it can't, otherwise null.
    */
   #growReserve(bytes: number): string | null {
     const batchBytes = this.#batchBytes + bytes;
@@ -196,8 +203,8 @@ export class DiskSpace {
     return this.#reserve.grow(RESERVE_BYTES + batchBytes + growthBytes);
   }
 
-  /** Returns some free pages to the file system, and reports whether there were any. */
-  #shrink(): boolean {
+  /** Gives some free pages back to the file system. Returns whether the file shrank. */
+  #shrinkMainFile(): boolean {
     const freePages = readPragma(this.#file.db, "freelist_count");
     if (freePages === 0) return false;
     this.#reserve.release();
@@ -215,7 +222,7 @@ function isRecent({ at }: Refusal): boolean {
   return performance.now() - at < REFUSAL_HOLD_MS;
 }
 
-/** Returns the reason for a write beyond the file size limit. */
+/** Returns the error reason for a write that would exceed the file size limit. */
 export function describeSizeLimit(): string {
   return `the file size limit of ${fileSizeLimit()} bytes is reached`;
 }

@@ -24,7 +24,7 @@ import { readMarker } from "./store_marker.ts";
 
 export interface Stamp {
   readonly id: string;
-  /** The ID in the main file until a checkpoint has copied this stamp. */
+  /** The previous stamp's ID, which the main file has until a checkpoint has copied this stamp. */
   readonly previous: string;
   /** `closed` after a clean shutdown. */
   readonly state: "partial" | "open" | "closed";
@@ -83,8 +83,8 @@ function parseStamp(text: string): Stamp | null {
 }
 
 /**
- * Opens the main file for reading, without its WAL. This takes no locks and doesn't release those
- * of this process.
+ * Opens the main file for reading, without its WAL. This takes no locks, and doesn't release the
+ * locks that this process holds.
  */
 export function openMainFile(path: string): DatabaseSync {
   const options = { readOnly: true, defensive: false };
@@ -98,8 +98,8 @@ export function openMainFile(path: string): DatabaseSync {
  * Opens a store that has a WAL, inside a read transaction. A read-only connection never
  * checkpoints.
  *
- * @param isOneSnapshot No other transaction follows, so the connection avoids writing to the WAL's
- * index if it can.
+ * @param isSingleSnapshot True if no other transaction will follow. The connection then avoids
+ * writing to the WAL's index if possible.
  */
 export function openSnapshot(
   path: string,
@@ -108,8 +108,8 @@ export function openSnapshot(
 ): DatabaseSync {
   const open = (parameters: string, settings: string = ""): DatabaseSync => {
     using resources = new DisposableStack();
-    const name = `${pathToFileURL(path).href}?${parameters}`;
-    const db = resources.use(new DatabaseSync(name, { readOnly: true, timeout: timeoutMs }));
+    const uri = `${pathToFileURL(path).href}?${parameters}`;
+    const db = resources.use(new DatabaseSync(uri, { readOnly: true, timeout: timeoutMs }));
     db.exec(`${settings} BEGIN; PRAGMA schema_version`);
     resources.move();
     return db;
@@ -119,17 +119,17 @@ export function openSnapshot(
     // SQLite would mistake an unusable WAL for one that keeps changing, and retry for ten seconds.
     if (hasIndex && isSingleSnapshot && hasUsableWal(path)) return open("readonly_shm=1");
   } catch {
-    // The index needs an update. Any other error recurs below.
+    // The index needs an update. Any other error will occur again in the next attempt.
   }
   try {
-    // An index that another user has created would lock the owner out.
+    // If another user created the index, the store's owner would be locked out.
     return open(hasIndex || probeWritable(`${path}-wal`) === null ? "" : "readonly_shm=1");
   } catch (error) {
     if (hasIndex || !isNoAccess(error)) throw error;
   }
   // No process is using the store, and no index can be created, as in a mounted snapshot. In
-  // exclusive mode, SQLite keeps the index in memory. It can't lock a read-only file for that, so
-  // use a VFS without locks.
+  // exclusive mode, SQLite keeps the index in memory. But SQLite can't take an exclusive lock on a
+  // read-only file, so use a VFS without locks.
   const vfs = Deno.build.os === "windows" ? "win32-none" : "unix-none";
   return open(`vfs=${vfs}`, "PRAGMA locking_mode = EXCLUSIVE;");
 }
@@ -168,10 +168,10 @@ export function walSizeBytes(path: string): number | null {
 }
 
 /**
- * Returns how the files of a store are incomplete, or null if they aren't. Doesn't modify them. The
- * result may be wrong while a coordinator checkpoints.
+ * Returns how the files of a store are incomplete, or null if they are complete. Doesn't modify the
+ * files. The result may be wrong while a coordinator is checkpointing.
  *
- * @param path Without symbolic links, since the WAL is next to the real file.
+ * @param path The store's path without symbolic links, since the WAL is next to the real file.
  */
 export function findIncompleteness(path: string): Incompleteness | null {
   if ((walSizeBytes(path) ?? 0) < WAL_LAYOUT.headerBytes) {
@@ -183,20 +183,20 @@ export function findIncompleteness(path: string): Incompleteness | null {
   if (firstStamp !== null && isCopy && firstStamp.cookie !== mainStamp.actualCookie) {
     return "foreign-wal";
   }
-  const isFirstRelated = firstStamp === null ||
+  const firstStampMatchesMain = firstStamp === null ||
     [firstStamp.id, firstStamp.previous].includes(mainStamp.id) ||
     mainStamp.previous === firstStamp.id;
   // If the main file has its stamp on another page, or has none, SQLite would never read the WAL's
   // stamp. Otherwise the latest stamp decides, since readers may have kept the WAL from restarting
   // for several checkpoints.
-  if (!isFirstRelated && firstStamp.page !== stampPageInMain(path)) return "foreign-wal";
+  if (!firstStampMatchesMain && firstStamp.page !== stampPageInMain(path)) return "foreign-wal";
   try {
     using db = openSnapshot(path, 200, true);
     const latestStamp = readStamp(db);
     return [latestStamp.id, latestStamp.previous].includes(mainStamp.id) ? null : "foreign-wal";
   } catch (error) {
     // Without space for the WAL's index, rely on the first frame.
-    if (mayBeDiskFull(error) && isFirstRelated) return null;
+    if (mayBeDiskFull(error) && firstStampMatchesMain) return null;
     throw error;
   }
 }
@@ -213,14 +213,16 @@ function needsMissingWal(path: string): boolean {
   if (id === NO_STAMP_ID) {
     return readPragma(db, "user_version") === 2 && isBeforeFirstCheckpoint(db);
   }
-  // After a crash between steps 1 and 3, another program may have finished the checkpoint.
+  // After a crash between steps 1 and 3 (see the module comment), another program may have finished
+  // the checkpoint.
   return state === "partial" && cookie === actualCookie && readMarker(path)?.checkpoint !== id;
 }
 
 /**
- * Whether the main file proves that it needs no WAL. An earlier version's file can't prove that.
+ * Whether the main file is known to be complete without a WAL. This can't be determined from the
+ * stamp for an earlier version's file, which has none.
  *
- * @param hasRollbackJournal From the file's header.
+ * @param hasRollbackJournal Whether the file's header shows that the store has no WAL.
  */
 export function isCompleteWithoutWal(path: string, hasRollbackJournal: boolean): boolean {
   const { id, state } = readMainStamp(path);
@@ -228,9 +230,9 @@ export function isCompleteWithoutWal(path: string, hasRollbackJournal: boolean):
 }
 
 /**
- * Whether an earlier version's store is still in its initial state, as its main file is until the
- * first checkpoint. In format 2, the first write to the WAL creates the table `clock`. In format 1,
- * this can't be told apart from a store that has never had a member.
+ * Whether the main file of an earlier version's store is still in its initial state, which it keeps
+ * until the first checkpoint. In format 2, the first write to the WAL creates the table `clock`. In
+ * format 1, the initial state is indistinguishable from a store that has never had a member.
  */
 export function isBeforeFirstCheckpoint(db: DatabaseSync): boolean {
   if (hasTable(db, "clock")) return false;
@@ -241,8 +243,8 @@ export function isBeforeFirstCheckpoint(db: DatabaseSync): boolean {
 }
 
 /**
- * Returns the stamp in the first frame. Step 3 restarts the WAL, so a store's WAL usually starts
- * with one.
+ * Returns the stamp in the WAL's first frame, or null if that frame has none. Step 3 (see the
+ * module comment) restarts the WAL, so a store's WAL usually starts with a stamp.
  */
 function firstStampInWal(path: string): (Stamp & { readonly page: number }) | null {
   using file = Deno.openSync(`${path}-wal`);

@@ -2,7 +2,8 @@
  * The transactions of a store's single writer.
  *
  * SQLite's write lock excludes other writers: the next transaction begins as soon as the previous
- * one's replies are sent. If another program writes in that gap, `begin` detects it.
+ * one's replies are sent. If another program writes between the two transactions, `begin` detects
+ * that write.
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
@@ -10,7 +11,10 @@ import { StoreLostError } from "./sqlite_guard.ts";
 import { IN_MEMORY } from "./sqlite_schema.ts";
 import { walSizeBytes } from "./sqlite_stamp.ts";
 
-/** The number of frames in the write-ahead log (WAL), and how many of them are checkpointed. */
+/**
+ * The total and checkpointed frame counts of the write-ahead log (WAL). The field names are the
+ * columns of `PRAGMA wal_checkpoint`.
+ */
 export interface WalPosition {
   readonly log: number;
   readonly checkpointed: number;
@@ -28,14 +32,14 @@ export class Transactions {
   readonly #path: string;
   readonly #realPath: string;
   readonly #statements: Readonly<Record<"begin" | "commit" | "version" | "wal", StatementSync>>;
-  /** Changes when another connection has written. */
+  /** SQLite's `data_version`, which changes when another connection writes to the store. */
   #dataVersion: number;
-  #wal = EMPTY_WAL;
+  #walPosition = EMPTY_WAL;
   /**
-   * Whether a transaction has ended since `#wal` was read. The position can only be read between
-   * transactions.
+   * Whether a transaction has ended since `#walPosition` was read. The position can only be read
+   * between transactions.
    */
-  #isWalStale = false;
+  #isWalPositionStale = false;
 
   /** @param realPath The store's path without symbolic links. */
   constructor(db: DatabaseSync, path: string, realPath: string) {
@@ -53,8 +57,8 @@ export class Transactions {
 
   /** The WAL's position after the latest transaction. */
   get wal(): WalPosition {
-    if (this.#isWalStale) this.#readWal();
-    return this.#wal;
+    if (this.#isWalPositionStale) this.#refreshWalPosition();
+    return this.#walPosition;
   }
 
   /** Runs `write` in the open transaction or a new one, and commits it. If that fails, nothing is stored. */
@@ -67,18 +71,18 @@ export class Transactions {
       this.rollBack();
       throw error;
     } finally {
-      this.#isWalStale = true;
+      this.#isWalPositionStale = true;
     }
   }
 
   /**
-   * Takes the write lock, unless this connection has it.
+   * Begins a transaction and takes the write lock, unless a transaction is already open.
    *
    * @throws {StoreLostError} if another program has written since the last transaction.
    */
   begin(): void {
     if (this.#db.isTransaction) return;
-    if (this.#isWalStale) this.#readWal();
+    if (this.#isWalPositionStale) this.#refreshWalPosition();
     this.#statements.begin.run();
     const version = this.#readDataVersion();
     if (version === this.#dataVersion) return;
@@ -89,7 +93,7 @@ export class Transactions {
       throw this.lostError = new StoreLostError(this.#path, reason, true);
     }
     this.#dataVersion = version;
-    this.#wal = EMPTY_WAL;
+    this.#walPosition = EMPTY_WAL;
     this.onWalTruncated();
   }
 
@@ -105,7 +109,7 @@ export class Transactions {
   rollBack(): void {
     // SQLite may have rolled back already, as it does when the disk is full.
     if (this.#db.isTransaction) this.#db.exec("ROLLBACK");
-    this.#isWalStale = true;
+    this.#isWalPositionStale = true;
   }
 
   /** Switches the store to WAL mode. Call it between two transactions. */
@@ -119,10 +123,10 @@ export class Transactions {
     return this.#statements.version.get()!.data_version as number;
   }
 
-  #readWal(): void {
-    this.#isWalStale = false;
+  #refreshWalPosition(): void {
+    this.#isWalPositionStale = false;
     if (this.#path === IN_MEMORY) return;
     const position = this.#statements.wal.get() as unknown as WalPosition;
-    if (position.log >= 0) this.#wal = position;
+    if (position.log >= 0) this.#walPosition = position;
   }
 }

@@ -3,7 +3,7 @@
  * the current one looks like a restart, except that the store is then behind its marker.
  *
  * The marker is written after the commit that it describes, so it is never ahead of its own store.
- * A missing, stale or damaged marker proves nothing.
+ * A missing, stale or damaged marker is not evidence of data loss.
  */
 
 import { realpathSync } from "node:fs";
@@ -25,7 +25,7 @@ const MARKER_BYTES = 2048;
 /** Only the latest epochs are recorded. */
 const MAX_MARKER_EPOCHS = 8;
 
-/** The minimum time between two writes. */
+/** The minimum time between two writes of the marker. */
 const WRITE_INTERVAL_MS = 100;
 
 export interface StoreProgress {
@@ -43,7 +43,10 @@ export interface StoreMarker {
   readonly epochs: readonly Epoch[];
   readonly lastSeq: number;
   readonly changedAt: number;
-  /** The stamp of a checkpoint in progress with nothing committed after it. Otherwise null. */
+  /**
+   * The stamp ID of a checkpoint in progress, if nothing was committed after that stamp. Otherwise
+   * null.
+   */
   readonly checkpoint: string | null;
 }
 
@@ -63,13 +66,14 @@ export function readMarker(path: string): StoreMarker | null {
 }
 
 /**
- * Returns what a store has lost since a marker was written, or null if it isn't behind the marker.
+ * Returns the range of messages that a store has lost since a marker was written, or null if the
+ * store isn't behind the marker.
  */
 export function lossSince(marker: StoreMarker, progress: StoreProgress): Loss | null {
   const { store, history, lastSeq, changedAt } = progress;
   const formerNames = history.restores.map((restore) => restore.store);
   if (formerNames.includes(marker.store)) return null; // The marker is stale.
-  // The marker is compared like the log of a member that has every message.
+  // Treat the marker as the log of a member that has received every message.
   const epochs = withEpoch(history.epochs, { id: "next", after: lastSeq });
   const relation = compareLogWithStore(
     { store: marker.store, logged: marker.lastSeq, epochs: marker.epochs, isMember: true },
@@ -77,20 +81,23 @@ export function lossSince(marker: StoreMarker, progress: StoreProgress): Loss | 
   );
   const isRenamed = [store, ...formerNames].some((name) => marker.formerNames.includes(name));
   if (marker.store !== store && !isRenamed) return null; // The marker describes another store.
-  const after = relation.type === "diverged" ? Math.min(relation.loss.after, lastSeq) : lastSeq;
-  const isBehind = marker.store !== store || after < marker.lastSeq || changedAt < marker.changedAt;
-  return isBehind ? { after, upTo: Math.max(after, marker.lastSeq) } : null;
+  const lastIntactSeq = relation.type === "diverged"
+    ? Math.min(relation.loss.after, lastSeq)
+    : lastSeq;
+  const isBehind = marker.store !== store || lastIntactSeq < marker.lastSeq ||
+    changedAt < marker.changedAt;
+  return isBehind ? { after: lastIntactSeq, upTo: Math.max(lastIntactSeq, marker.lastSeq) } : null;
 }
 
 /**
- * Maintains the marker of a running store. It never syncs, since after a power failure the marker
- * is merely stale.
+ * Maintains the marker of a running store. The file is never synced to disk, since a power failure
+ * can only leave the marker stale, which is harmless.
  */
 export class MarkerWriter {
   readonly #path: string;
   readonly #onWarning: (reason: string) => void;
   #progress: StoreProgress;
-  #checkpoint: string | null = null;
+  #checkpointStampId: string | null = null;
   #writtenAt = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #hasWarned = false;
@@ -121,9 +128,9 @@ export class MarkerWriter {
     );
   }
 
-  /** Writes {@linkcode StoreMarker.checkpoint} immediately. */
-  noteCheckpoint(id: string | null): void {
-    this.#checkpoint = id;
+  /** Sets {@linkcode StoreMarker.checkpoint}, and writes the marker immediately. */
+  noteCheckpoint(stampId: string | null): void {
+    this.#checkpointStampId = stampId;
     this.#write();
   }
 
@@ -143,13 +150,13 @@ export class MarkerWriter {
       epochs: history.epochs.slice(-MAX_MARKER_EPOCHS),
       lastSeq,
       changedAt,
-      checkpoint: this.#checkpoint,
+      checkpoint: this.#checkpointStampId,
     };
     const json = JSON.stringify({ format: MARKER_FORMAT, ...marker });
     const bytes = new TextEncoder().encode(`${json}\n${crc32(json)}\n`.padEnd(MARKER_BYTES));
     try {
       using file = Deno.openSync(this.#path, { write: true, create: true });
-      for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
+      for (let offset = 0; offset < bytes.length;) offset += file.writeSync(bytes.subarray(offset));
       if (file.statSync().size > bytes.length) file.truncateSync(bytes.length);
     } catch (error) {
       if (this.#hasWarned) return;
