@@ -1,30 +1,34 @@
 /**
- * The holder's view of a lease: the time until which a majority votes for no other epoch.
+ * The holder's side of a lease: the time until which a majority has promised not to vote for
+ * another epoch. A node's promise is called its support.
  *
- * Each reply to `renew` echoes the request's send time, on the holder's clock. The support starts
- * when the request arrives, which is later, so with equal clock rates the lease expires before the
- * support. A fifth is subtracted to allow for clock drift.
+ * Each reply to a lease request (`renew`) echoes the request's send time, on the holder's clock.
+ * The support starts when the request arrives, which is later, so with equal clock rates the lease
+ * expires before the support. The lease is shortened by a fifth to allow for clock drift.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { majoritySize, safeLeaseMs } from "./ring_options.ts";
 
-/** The lease on at most one epoch's token. */
+/** Tracks the lease for one epoch at a time. */
 export class Lease {
   readonly #durationMs: Millis;
   readonly #majority: number;
-  /** For each node, the send time of the last request it answered; -Infinity before the first. */
-  readonly #supportedAt: Float64Array;
+  /**
+   * For each node, the send time of the latest request that it replied to; -Infinity before its
+   * first reply.
+   */
+  readonly #ackedRequestSentAt: Float64Array;
   #epoch = 0;
   #expiresAt: Millis = -Infinity;
   /** Replies to requests sent before this time don't count. */
-  #notBefore: Millis = -Infinity;
+  #minRequestSentAt: Millis = -Infinity;
 
-  constructor(leaseMs: Millis, nodes: number) {
+  constructor(leaseMs: Millis, nodeCount: number) {
     this.#durationMs = safeLeaseMs(leaseMs);
-    this.#majority = majoritySize(nodes);
-    this.#supportedAt = new Float64Array(nodes).fill(-Infinity);
+    this.#majority = majoritySize(nodeCount);
+    this.#ackedRequestSentAt = new Float64Array(nodeCount).fill(-Infinity);
   }
 
   /** Returns when the lease on this epoch's token expires. */
@@ -36,11 +40,15 @@ export class Lease {
     this.#epoch = 0;
   }
 
-  /** Shortens the lease by a suspension that the clock didn't count. */
+  /**
+   * Shortens the lease by the time that the machine was suspended, which the clock didn't count.
+   */
   subtractSleep(sleptMs: Millis, now: Millis): void {
-    this.#notBefore = now;
+    this.#minRequestSentAt = now;
     this.#expiresAt -= sleptMs;
-    for (const [node, at] of this.#supportedAt.entries()) this.#supportedAt[node] = at - sleptMs;
+    for (const [node, at] of this.#ackedRequestSentAt.entries()) {
+      this.#ackedRequestSentAt[node] = at - sleptMs;
+    }
   }
 
   /**
@@ -51,16 +59,16 @@ export class Lease {
   recordSupport(epoch: number, node: ProcessId, sentAt: Millis): boolean {
     if (epoch !== this.#epoch) {
       this.#epoch = epoch;
-      this.#supportedAt.fill(-Infinity);
+      this.#ackedRequestSentAt.fill(-Infinity);
       this.#expiresAt = -Infinity;
     }
-    if (sentAt < this.#notBefore) {
+    if (sentAt < this.#minRequestSentAt) {
       RING_COVERAGE_POINTS.answerFromBeforeSleep.hit();
       return false;
     }
-    if (sentAt <= this.#supportedAt[node]!) return false;
-    this.#supportedAt[node] = sentAt;
-    const sortedTimes = this.#supportedAt.toSorted();
+    if (sentAt <= this.#ackedRequestSentAt[node]!) return false;
+    this.#ackedRequestSentAt[node] = sentAt;
+    const sortedTimes = this.#ackedRequestSentAt.toSorted();
     const expiresAt = sortedTimes[sortedTimes.length - this.#majority]! + this.#durationMs;
     if (expiresAt <= this.#expiresAt) return false;
     this.#expiresAt = expiresAt;

@@ -4,16 +4,16 @@
  * Majorities of two different lists needn't share a machine. So, as in Raft's joint consensus
  * (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 4.3), a change needs a majority
  * of both. Each process runs with one list. A node that is restarted with a new list keeps the
- * previous one on disk, and takes no part in the ring until a majority of the previous list has
- * reported from the new one. From then on the previous list can't form a lease: a node only reports
- * after its support has expired, and if it switches back, it has to wait again. At least one node
- * of that majority has voted in the previous list's last epoch, so the highest `floor` in the
- * reports keeps fencing numbers increasing.
+ * previous list on disk, and stays out of the ring until a majority of the previous list's machines
+ * have reported that they use the new list. From then on the previous list can't grant a lease: a
+ * node only reports after its support has expired, and a node that switches back has to wait again.
+ * At least one node of that majority has voted in the previous list's last epoch, so the highest
+ * epoch floor in the reports keeps fencing numbers increasing.
  *
  * A machine that is new to the ring has no stored state, so the new machines must not be a majority
  * of the list. If they are, they still wait once they learn of the change or of the previous list,
- * but nothing can stop them if they learn of neither. If they meet the previous list later, and it
- * has had a quorum for longer, they stop granting the lock.
+ * but nothing can stop them if they learn of neither. If they later discover a ring that uses the
+ * previous list and has had a quorum for longer, they stop granting the lock.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -30,32 +30,34 @@ import {
 import { broadcast, type TokenRingOutbox } from "./outbox.ts";
 import { type ListHistory, majoritySize, type TokenRingOptions } from "./ring_options.ts";
 
-/** The interval between queries. */
 const QUERY_INTERVAL_MS: Millis = 250;
 
 /**
  * Machines that are declared dead may have had tokens that no remaining node has seen. The ring
- * skips this many epochs to get above them.
+ * skips this many epochs to exceed the epochs of those tokens.
  */
 export const EPOCHS_SKIPPED_FOR_DEAD = 1000;
 
 /** The history of a node that has never had another list. */
 const NO_HISTORY: ListHistory = { ids: [], previous: [], floor: 0, isUsed: true, deadIds: [] };
 
-/** Why a node takes no part in the ring yet. */
+/** Why a node can't take part in the ring yet. */
 export type ListWait =
-  /** `needed` more of `missing`, which are in a previous list, must report. */
+  /**
+   * Reports are needed from `needed` more of the `missing` machines, which belong to a previous
+   * list.
+   */
   | {
     readonly reason: "previous-list";
     readonly missing: readonly MachineId[];
     readonly needed: number;
   }
   /**
-   * These nodes are waiting for previous lists of their own. If `nodes` is empty, this node is only
-   * waiting for its own earlier promise to expire.
+   * These nodes are still waiting for a majority of their own previous lists. If `nodes` is empty,
+   * this node is only waiting for its earlier promise to expire.
    */
   | { readonly reason: "other-nodes"; readonly nodes: readonly ProcessId[] }
-  /** A node runs with another list, of which `missing` could be a majority. */
+  /** A node uses another list, and the `missing` machines could form a majority of that list. */
   | { readonly reason: "other-list"; readonly missing: readonly MachineId[] };
 
 /** Data from a stopped machine's state file, which substitutes for its report. */
@@ -86,37 +88,39 @@ export class ListChange {
   readonly #outbox: TokenRingOutbox;
   readonly #history: ListHistory;
   #state: ListState;
-  /** When the promises of an earlier process have expired. The node doesn't report before then. */
+  /**
+   * When the promises of this node's previous process expire. The node doesn't report before then.
+   */
   readonly #quarantineEndsAt: Millis;
-  /** When the grants of dead machines have expired. */
+  /** When any leases held by dead machines expire. */
   readonly #deadLeasesExpireAt: Millis;
-  /** The latest report of each node to this process. */
+  /** The latest report that this process has received from each node. */
   readonly #reports = new Map<ProcessId, ListReport>();
   /** When each machine first reported to this process. */
   readonly #firstReportAt = new Map<MachineId, Millis>();
-  /** Stopped machines that count as having reported, once their promises have expired. */
+  /**
+   * Stopped machines whose promises may still hold. Each counts as having reported from the given
+   * time on.
+   */
   #stoppedInQuarantine: { readonly machine: StoppedMachine; readonly from: Millis }[] = [];
   readonly #stoppedMachines: StoppedMachine[] = [];
   /** Whether this process has completed a change, so that no earlier list can grant the lock. */
   #hasCompleted = false;
   /**
-   * Whether the node has stopped in favor of an older ring. A token of its own list then proves
-   * nothing.
+   * Whether the node has suspended itself in favor of an older ring. Seeing a token of the node's
+   * current list doesn't end that wait.
    */
   #isYielding = false;
   /**
-   * Whether the list is known to be the ring's: this node has seen a token or completed a
-   * change, or an earlier process has voted.
+   * Whether the ring is known to use the current list: this node has seen a token or completed a
+   * change, or its previous process has voted.
    */
   #isEstablished: boolean;
-  /**
-   * Until the list is established: the nodes that are changing lists, and the other lists in use,
-   * keyed by the machine that sent each.
-   */
+  /** The nodes that are changing lists. Only tracked until the list is established. */
   readonly #changingNodes = new Set<ProcessId>();
   readonly #otherLists = new Map<MachineId, MachineList>();
-  #wait: ListWait | null = null;
-  #queryAt: Millis;
+  #waitReason: ListWait | null = null;
+  #nextQueryAt: Millis;
 
   constructor(options: TokenRingOptions, outbox: TokenRingOutbox, now: Millis) {
     const { history = NO_HISTORY, isQuarantined, leaseMs, vote } = options;
@@ -128,13 +132,13 @@ export class ListChange {
     this.#quarantineEndsAt = isQuarantined ? now + leaseMs : now;
     this.#deadLeasesExpireAt = now + leaseMs;
     this.#isEstablished = previous.length === 0 && vote.epoch > 0;
-    this.#queryAt = now;
-    if (previous.length > 0) this.#wait = this.#computePreviousListWait(history.ids);
+    this.#nextQueryAt = now;
+    if (previous.length > 0) this.#waitReason = this.#computePreviousListWait(history.ids);
   }
 
   /** Why the node must neither vote nor support a token; null if it may. */
   get wait(): ListWait | null {
-    return this.#wait;
+    return this.#waitReason;
   }
 
   /** All epochs of earlier lists are below this. */
@@ -149,14 +153,17 @@ export class ListChange {
 
   /** When `tick` must be called next, while the node waits. */
   get deadline(): Millis {
-    return this.#queryAt;
+    return this.#nextQueryAt;
   }
 
-  /** Records that the node has seen a token. Only call this if no previous list is left. */
+  /**
+   * Records that the node has seen a token, which establishes the list. Only call this if the node
+   * has no previous lists.
+   */
   establish(): void {
     if (this.#isEstablished) return;
     this.#isEstablished = true;
-    this.#wait = null;
+    this.#waitReason = null;
     this.markUsed();
   }
 
@@ -171,7 +178,7 @@ export class ListChange {
   }
 
   /**
-   * Queries a node that has just started, so that it learns of the change before it creates a
+   * Queries a node that has just started, so that the node learns of the change before creating a
    * token.
    */
   receiveHello(from: ProcessId): void {
@@ -179,17 +186,17 @@ export class ListChange {
   }
 
   /**
-   * Whether a token of this list ends the wait. A token doesn't prove that a previous list is
-   * retired.
+   * Whether seeing a token of the current list ends the wait. A token doesn't prove that a previous
+   * list is out of use.
    */
   get endsOnToken(): boolean {
     return this.#state.previous.length === 0 && !this.#isYielding;
   }
 
-  /** Requests reports when that is due. Only call this while the node waits. */
+  /** Broadcasts a query if one is due. Only call this while the node waits. */
   tick(now: Millis): void {
-    if (now < this.#queryAt) return;
-    this.#queryAt = now + QUERY_INTERVAL_MS;
+    if (now < this.#nextQueryAt) return;
+    this.#nextQueryAt = now + QUERY_INTERVAL_MS;
     broadcast(this.#query, this.#options, this.#outbox);
     this.#updateWait(now);
   }
@@ -215,12 +222,12 @@ export class ListChange {
         previous,
       });
     }
-    if (this.#wait !== null || !this.#isEstablished) this.#updateWait(now);
+    if (this.#waitReason !== null || !this.#isEstablished) this.#updateWait(now);
   }
 
   receiveReport(from: ProcessId, report: ListReport, now: Millis): void {
     // A reply to an earlier process may come from a node that has changed its list again since.
-    if (report.toIncarnation !== this.#options.incarnation || this.#wait === null) return;
+    if (report.toIncarnation !== this.#options.incarnation || this.#waitReason === null) return;
     this.#reports.set(from, report);
     for (const id of report.ids) if (!this.#firstReportAt.has(id)) this.#firstReportAt.set(id, now);
     if (report.previous.length === 0) this.#changingNodes.delete(from);
@@ -230,7 +237,7 @@ export class ListChange {
     this.#updateWait(now);
   }
 
-  /** Records that `sender` runs with another list. */
+  /** Records that `sender` uses another list. */
   sawOtherList(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#isEstablished) return;
     this.#otherLists.set(sender, list);
@@ -238,8 +245,8 @@ export class ListChange {
   }
 
   /**
-   * Stops in favor of the older ring of `sender`, which has another list and may be granting the
-   * lock.
+   * Suspends this node in favor of the older ring of `sender`, which uses another list and may be
+   * granting the lock.
    */
   yieldTo(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#isEstablished && !this.#hasCompleted) {
@@ -269,16 +276,16 @@ export class ListChange {
 
   #updateWait(now: Millis): void {
     if (this.#state.previous.length > 0) return this.#updateChangeWait(now);
-    if (this.#establishedCount() > 0 && !this.#isYielding) return this.#complete(0);
-    this.#wait = this.#computeJoinerWait();
-    if (this.#wait === null && this.#isYielding) this.#complete(0);
+    if (this.#countEstablishedReports() > 0 && !this.#isYielding) return this.#completeChange(0);
+    this.#waitReason = this.#computeJoinerWait();
+    if (this.#waitReason === null && this.#isYielding) this.#completeChange(0);
   }
 
   #updateChangeWait(now: Millis): void {
-    // The ring already runs with this list, so the change was completed without this node.
-    if (this.#establishedCount() >= majoritySize(this.#options.size)) {
+    // The ring already uses this list, so the change was completed without this node.
+    if (this.#countEstablishedReports() >= majoritySize(this.#options.size)) {
       RING_COVERAGE_POINTS.changeJoined.hit();
-      return this.#complete(0);
+      return this.#completeChange(0);
     }
     const ownIds = this.#history.ids;
     const deadIds = [
@@ -289,31 +296,33 @@ export class ListChange {
       if (now >= from) this.#stoppedMachines.push(machine);
     }
     this.#stoppedInQuarantine = this.#stoppedInQuarantine.filter(({ from }) => now < from);
-    const isDone = (assumedIds: readonly MachineId[]) =>
+    const canComplete = (assumedIds: readonly MachineId[]) =>
       now >= this.#quarantineEndsAt &&
       hasMajorities(this.#state.previous, this.#findTrustedMachines(assumedIds));
-    if (isDone(ownIds)) return this.#complete(0);
-    if (deadIds.length > 0 && isDone([...ownIds, ...deadIds])) {
-      return this.#complete(EPOCHS_SKIPPED_FOR_DEAD);
+    if (canComplete(ownIds)) return this.#completeChange(0);
+    if (deadIds.length > 0 && canComplete([...ownIds, ...deadIds])) {
+      return this.#completeChange(EPOCHS_SKIPPED_FOR_DEAD);
     }
-    this.#wait = this.#computePreviousListWait([...ownIds, ...deadIds]);
+    this.#waitReason = this.#computePreviousListWait([...ownIds, ...deadIds]);
   }
 
   /**
-   * Returns the machines whose address another machine has held for a full lease. Their votes are
-   * unknown.
+   * Returns the machines whose address has been used by another machine for a full lease. The
+   * replaced machines' votes are unknown.
    */
   #findReplacedMachines(now: Millis): MachineId[] {
-    const hasHeldForLease = (successor: MachineId) =>
-      now >= (this.#firstReportAt.get(successor) ?? Infinity) + this.#options.leaseMs;
-    return [...this.#history.successors ?? []].filter(([, successor]) => hasHeldForLease(successor))
+    const hasHeldForLease = (replacementId: MachineId) =>
+      now >= (this.#firstReportAt.get(replacementId) ?? Infinity) + this.#options.leaseMs;
+    return [...this.#history.successors ?? []].filter(([, replacementId]) =>
+      hasHeldForLease(replacementId)
+    )
       .map(([id]) => id);
   }
 
   /**
-   * Returns `assumedIds` plus the machines whose reports can be trusted. A node with previous lists
-   * of its own only counts if a majority of each is present too; otherwise one of those lists might
-   * still grant the lock.
+   * Returns `assumedIds` plus the machines whose reports can be trusted. If the reporting node has
+   * previous lists, its report only counts when a majority of each of those lists is present too;
+   * otherwise one of them might still grant the lock.
    */
   #findTrustedMachines(assumedIds: readonly MachineId[]): Set<MachineId> {
     let reports = this.#allReports;
@@ -325,7 +334,7 @@ export class ListChange {
     }
   }
 
-  #complete(skippedEpochs: number): void {
+  #completeChange(skippedEpochs: number): void {
     RING_COVERAGE_POINTS.changeCompleted.hit();
     const floors = this.#allReports.map(({ floor: epochFloor }) => epochFloor);
     const epochFloor = Math.min(MAX_EPOCH, Math.max(this.#state.floor, ...floors) + skippedEpochs);
@@ -333,24 +342,32 @@ export class ListChange {
     this.#state = { previous: [], floor: epochFloor, isUsed: true };
     this.#isEstablished = true;
     this.#isYielding = false;
-    this.#wait = null;
+    this.#waitReason = null;
     this.#outbox.storeList(epochFloor, true);
   }
 
   #computePreviousListWait(assumedIds: readonly MachineId[]): ListWait {
     const presentIds = new Set([...assumedIds, ...this.#allReports.flatMap(({ ids }) => ids)]);
-    const list = this.#state.previous.find((list) => !hasMajorities([list], presentIds));
-    if (list !== undefined) {
-      const missing = list.filter((id) => !presentIds.has(id));
-      const needed = majoritySize(list.length) - (list.length - missing.length);
+    const listWithoutMajority = this.#state.previous.find((list) =>
+      !hasMajorities([list], presentIds)
+    );
+    if (listWithoutMajority !== undefined) {
+      const missing = listWithoutMajority.filter((id) => !presentIds.has(id));
+      const needed = majoritySize(listWithoutMajority.length) -
+        (listWithoutMajority.length - missing.length);
       return { reason: "previous-list", missing, needed };
     }
     const trustedIds = this.#findTrustedMachines(assumedIds);
-    const nodes = [...this.#reports].filter(([, { ids }]) => !ids.some((id) => trustedIds.has(id)));
-    return { reason: "other-nodes", nodes: nodes.map(([node]) => node) };
+    const untrustedReports = [...this.#reports].filter(([, { ids }]) =>
+      !ids.some((id) => trustedIds.has(id))
+    );
+    return { reason: "other-nodes", nodes: untrustedReports.map(([node]) => node) };
   }
 
-  /** A node without stored state leaves the first token to the nodes that have state. */
+  /**
+   * Returns why a node without stored state must wait, or null. Such a node lets the nodes that
+   * have state create the first token.
+   */
   #computeJoinerWait(): ListWait | null {
     if (this.#changingNodes.size > 0) {
       return { reason: "other-nodes", nodes: [...this.#changingNodes] };
@@ -363,7 +380,7 @@ export class ListChange {
     return null;
   }
 
-  #establishedCount(): number {
+  #countEstablishedReports(): number {
     return [...this.#reports.values()].filter(({ isEstablished }) => isEstablished).length;
   }
 }

@@ -15,11 +15,11 @@ import type { TokenRingOptions } from "./ring_options.ts";
 
 /**
  * The requests waiting at one node, in FIFO order. All requests that are waiting when the token
- * arrives are served before it moves on.
+ * arrives are served before the token is passed on.
  */
 export class LockQueue {
   #waiting: LockRequestId[] = [];
-  /** How many requests must still be served before the token moves on. */
+  /** How many requests must still be served before the token is passed on. */
   #dueCount = 0;
 
   get isEmpty(): boolean {
@@ -30,7 +30,9 @@ export class LockQueue {
     return this.#waiting.length;
   }
 
-  /** The next request to serve during this visit of the token; null if it may move on. */
+  /**
+   * The next request to serve during this visit of the token; null if the token may be passed on.
+   */
   get next(): LockRequestId | null {
     return this.#dueCount > 0 ? this.#waiting[0]! : null;
   }
@@ -74,19 +76,19 @@ interface Grant {
 /** Grants the lock to one request at a time. */
 export class LockGrants {
   readonly #outbox: TokenRingOutbox;
-  readonly #leaseNeededMs: Millis;
+  readonly #minRemainingLeaseMs: Millis;
   readonly #lease: Lease;
   readonly queue = new LockQueue();
   #grant: Grant | null = null;
 
-  /** @param leaseNeededMs The remaining lease that a grant needs. */
+  /** @param minRemainingLeaseMs The remaining lease that a grant needs. */
   constructor(
     { size, leaseMs }: TokenRingOptions,
     outbox: TokenRingOutbox,
-    leaseNeededMs: Millis,
+    minRemainingLeaseMs: Millis,
   ) {
     this.#outbox = outbox;
-    this.#leaseNeededMs = leaseNeededMs;
+    this.#minRemainingLeaseMs = minRemainingLeaseMs;
     this.#lease = new Lease(leaseMs, size);
   }
 
@@ -100,7 +102,7 @@ export class LockGrants {
     return this.#grant !== null;
   }
 
-  /** Whether the lock is free and a request must be granted before the token moves on. */
+  /** Whether the lock is free and a request must be granted before the token is passed on. */
   get isGrantDue(): boolean {
     return this.#grant === null && this.queue.next !== null;
   }
@@ -121,9 +123,9 @@ export class LockGrants {
   }
 
   /**
-   * Releases or cancels a request.
+   * Releases the lock if the request holds it, and otherwise cancels the request.
    *
-   * @returns whether it held the lock.
+   * @returns whether the request held the lock.
    */
   release(request: LockRequestId): boolean {
     const wasHolder = this.#grant?.request === request;
@@ -134,7 +136,7 @@ export class LockGrants {
 
   /** Returns whether enough lease is left for a grant. */
   mayGrant({ epoch }: Token, now: Millis): boolean {
-    return this.#lease.expiresAt(epoch) - now >= this.#leaseNeededMs;
+    return this.#lease.expiresAt(epoch) - now >= this.#minRemainingLeaseMs;
   }
 
   /**
@@ -165,7 +167,9 @@ export class LockGrants {
     }
   }
 
-  /** Shortens the lease by a suspension that the clock didn't count. */
+  /**
+   * Shortens the lease by the time that the machine was suspended, which the clock didn't count.
+   */
   subtractSleep(sleptMs: Millis, now: Millis): void {
     this.#lease.subtractSleep(sleptMs, now);
   }

@@ -21,12 +21,15 @@ interface MachineState {
   /** 0 until the first message from the machine. */
   incarnation: number;
   next: ProcessId | null;
-  /** Whether the token skipped it as unreachable last time, and it was moved later in the view. */
+  /**
+   * Whether the token last skipped this machine as unreachable, which moved the machine to a later
+   * position in the view.
+   */
   wasSkipped: boolean;
   isJoining: boolean;
-  /** The incarnation that has left, or 0. */
+  /** The incarnation that has left the ring; 0 if none has. */
   leftIncarnation: number;
-  /** When its last `want` expires. */
+  /** When the machine's last token request (`want`) expires. */
   wantExpiresAt: Millis;
 }
 
@@ -88,7 +91,7 @@ export class Membership {
     this.#needsRevision = true;
   }
 
-  /** Records that a machine has answered this node. */
+  /** Records that a machine has replied to this node. */
   recordAnswer(node: ProcessId): void {
     const machine = this.#machines[node]!;
     machine.wasSkipped = false;
@@ -136,8 +139,8 @@ export class Membership {
   }
 
   /**
-   * Clears the `want` of each node that the token is about to visit. A node sends `want` again if
-   * necessary.
+   * Clears the token request of each node that the token is about to visit. A node repeats its
+   * request if necessary.
    */
   clearWants(nodes: readonly ProcessId[]): void {
     for (const node of nodes) this.#machines[node]!.wantExpiresAt = -Infinity;
@@ -160,8 +163,8 @@ export class Membership {
   }
 
   /**
-   * Adopts a view that came with a token of this epoch, unless a later one is known. Returns
-   * whether it is new.
+   * Adopts a view that came with a token of this epoch, unless a later view is known. Returns
+   * whether the view was adopted.
    */
   adopt(view: RingView, epoch: number): boolean {
     if (epoch < this.#epoch) return false;
@@ -185,7 +188,7 @@ export class Membership {
   reviseView(token: Token, isLeaving: boolean, now: Millis): RingView {
     if (!this.#needsRevision) return token.view;
     this.#needsRevision = false;
-    const view = this.#nextView(token, isLeaving, now);
+    const view = this.#computeNextView(token, isLeaving, now);
     if (view !== token.view) this.adopt(view, token.epoch);
     return view;
   }
@@ -196,16 +199,19 @@ export class Membership {
    * @param isLeaving Whether this node removes itself from the view.
    */
   nextHop(token: Token, isLeaving: boolean, now: Millis): NextHop {
-    const view = isLeaving ? this.#nextView(token, isLeaving, now) : token.view;
+    const view = isLeaving ? this.#computeNextView(token, isLeaving, now) : token.view;
     return { view, to: findSuccessor(token.view, this.#self, view) };
   }
 
-  /** Returns the hop to the first member that isn't unreachable; `to` is null if all are. */
+  /**
+   * Returns the hop to the first member that isn't marked as unreachable; `to` is null if there is
+   * none.
+   */
   firstReachableHop(token: Token, view: RingView): NextHop {
     const isReachable = ({ node }: RingMember) => !this.#reachability.isUnreachable(node);
-    const first = findSuccessor(token.view, this.#self, view);
+    const successor = findSuccessor(token.view, this.#self, view);
     // A node that has left the view continues from its position in the previous view.
-    const index = view.members.findIndex(({ node }) => node === first?.node);
+    const index = view.members.findIndex(({ node }) => node === successor?.node);
     const candidates = [...view.members.slice(index), ...view.members.slice(0, index)]
       .filter(({ node }) => node !== this.#self);
     return { view, to: candidates.find(isReachable) ?? null };
@@ -219,30 +225,30 @@ export class Membership {
    * waiting, it is removed and has to join again.
    */
   bypassUnreachable(view: RingView, to: RingMember, now: Millis): RingView {
-    const removed = new Set<ProcessId>();
+    const removedNodes = new Set<ProcessId>();
     let member = findSuccessor(view, this.#self)!;
     for (; member.node !== to.node; member = findSuccessor(view, member.node)!) {
       const machine = this.#machines[member.node]!;
       machine.wasSkipped = !machine.wasSkipped && machine.wantExpiresAt > now;
       if (machine.wasSkipped) RING_COVERAGE_POINTS.unreachableSkipped.hit();
-      else removed.add(member.node);
+      else removedNodes.add(member.node);
     }
-    if (removed.size > 0) RING_COVERAGE_POINTS.unreachableRemoved.hit();
-    const members = view.members.filter(({ node }) => !removed.has(node));
+    if (removedNodes.size > 0) RING_COVERAGE_POINTS.unreachableRemoved.hit();
+    const members = view.members.filter(({ node }) => !removedNodes.has(node));
     const remainingView = { number: view.number, members };
     return withSuccessor(remainingView, this.#self, ({ node }) => node === to.node)!;
   }
 
   /** Returns the next view for the token held here; the same view if nothing has changed. */
-  #nextView({ view: current }: Token, isLeaving: boolean, now: Millis): RingView {
+  #computeNextView({ view: currentView }: Token, isLeaving: boolean, now: Millis): RingView {
     const isStaying = (member: RingMember) =>
       member.node === this.#self ? !isLeaving : !this.#hasDeparted(member);
-    const joiners = this.#joiners(now - this.#timing.quorumCheckIntervalMs)
-      .filter(({ node, incarnation }) => !viewIncludes(current, node, incarnation));
-    if (joiners.length === 0 && current.members.every(isStaying)) return current;
-    const stayingMembers = current.members.filter(isStaying);
+    const joiners = this.#findJoiners(now - this.#timing.quorumCheckIntervalMs)
+      .filter(({ node, incarnation }) => !viewIncludes(currentView, node, incarnation));
+    if (joiners.length === 0 && currentView.members.every(isStaying)) return currentView;
+    const stayingMembers = currentView.members.filter(isStaying);
     return {
-      number: current.number + 1,
+      number: currentView.number + 1,
       members: sortIntoRingOrder([...stayingMembers, ...joiners]),
     };
   }
@@ -255,10 +261,11 @@ export class Membership {
   }
 
   /**
-   * Returns the nodes that have asked to join, have answered since `since`, and haven't left. A
-   * node that can't receive from this one would lose the token.
+   * Returns the nodes that have asked to join, have replied since `since`, and haven't left. The
+   * reply is required because a token passed to a node that can't receive from this one would be
+   * lost.
    */
-  #joiners(since: Millis): RingMember[] {
+  #findJoiners(since: Millis): RingMember[] {
     const members: RingMember[] = [];
     for (
       const [node, { incarnation, next, isJoining, leftIncarnation }] of this.#machines.entries()

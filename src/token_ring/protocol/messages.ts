@@ -7,7 +7,7 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 
-/** The maximum number of machines in a file. */
+/** The maximum number of machines in a machines file. */
 export const MAX_NODES = 64;
 
 /** A new epoch starts after this many grants. */
@@ -35,11 +35,11 @@ export interface Token {
   /** The token's generation. A higher epoch supersedes all lower ones. */
   readonly epoch: number;
   /**
-   * Hops since the ring was started. It only increases within an epoch; a new epoch continues from
-   * the highest value that its voters have seen.
+   * The number of hops since the ring was started. Within an epoch it never decreases; a new epoch
+   * continues from the highest value that its voters have seen.
    */
   readonly sequence: number;
-  /** Grants in this epoch. */
+  /** The number of grants in this epoch. */
   readonly grants: number;
   readonly view: RingView;
   /** The nodes that are waiting for the token. */
@@ -56,7 +56,7 @@ export interface Vote {
 /** Identifies a machine across lists, by its name and address. */
 export type MachineId = number;
 
-/** The machines of a machines file. */
+/** The machines listed in a machines file. */
 export type MachineList = readonly MachineId[];
 
 /** The maximum number of previous lists, and of IDs, that a node keeps. */
@@ -84,7 +84,7 @@ export interface TokenAck extends TokenVersion {
   readonly type: "ack";
 }
 
-/** Asks to join the ring. Sent by a node that is in no view. */
+/** Asks to join the ring. Sent by a node that isn't in the view. */
 export interface Hello {
   readonly type: "hello";
   readonly incarnation: number;
@@ -92,35 +92,38 @@ export interface Hello {
   readonly next: ProcessId | null;
 }
 
-/** Announces that the sender is waiting for the token. */
+/** A token request: announces that the sender is waiting for the token. */
 export interface Want extends Omit<Hello, "type"> {
   readonly type: "want";
 }
 
 /**
  * The token owner's heartbeat, which may also request a lease. Sent to all machines, including
- * those outside the view.
+ * those outside the view. The protocol specification calls it `renew`.
  */
 export interface Renew {
   readonly type: "renew";
   readonly epoch: number;
   readonly sequence: number;
   readonly view: RingView;
-  /** The sender's incarnation and clock, which the reply echoes. */
+  /** The sender's incarnation and send time, which the reply echoes. */
   readonly incarnation: number;
   readonly sentAt: Millis;
   /**
-   * Whether the sender requests support: the receiver's promise not to vote for another epoch for
-   * one lease duration from receipt.
+   * Whether the heartbeat requests a lease, that is, the receiver's promise not to vote for another
+   * epoch for one lease duration from receipt. The name is part of the protocol specification.
    */
   readonly isLease: boolean;
   /** The fencing number of the current grant; null if the lock is free. */
   readonly fence: number | null;
-  /** Whether a majority has answered the sender recently. */
+  /** Whether a majority has replied to the sender recently. */
   readonly hasQuorum: boolean;
 }
 
-/** The reply to `renew`. With `isLease`, the sender promises its support. */
+/**
+ * The reply to a heartbeat. If `isLease` is set, the sender gives the requested promise. The
+ * protocol specification calls it `support`.
+ */
 export interface Support {
   readonly type: "support";
   readonly epoch: number;
@@ -129,7 +132,9 @@ export interface Support {
   readonly isLease: boolean;
 }
 
-/** Requests a vote for creating this epoch's token, or a pre-vote: see {@linkcode preVote}. */
+/**
+ * Requests a vote for creating this epoch's token, or a pre-vote: see {@linkcode createPreVote}.
+ */
 export interface Propose {
   readonly type: "propose";
   readonly epoch: number;
@@ -148,9 +153,9 @@ export interface TokenVersion {
 export interface PromiseMessage {
   readonly type: "promise";
   /**
-   * The candidate that gets the vote. Only sent in rings with a secret, where an attacker on the
-   * network could otherwise redirect the promise to another candidate, and both would create a
-   * token.
+   * The candidate that gets the vote. Only sent in encrypted rings, where an attacker on the
+   * network could otherwise redirect the promise to another candidate, so that both candidates
+   * would create a token.
    */
   readonly candidate?: ProcessId;
   readonly epoch: number;
@@ -180,15 +185,13 @@ export interface ListQuery {
   readonly isChanging: boolean;
 }
 
-/**
- * Confirms that the sender runs with this list, and no longer supports a token of any other list.
- */
+/** Confirms that the sender uses this list, and no longer supports a token of any other list. */
 export interface ListReport {
   readonly type: "report";
   /** The incarnation that sent the query. */
   readonly toIncarnation: number;
   readonly floor: number;
-  /** Whether the sender takes part in the ring and has seen that it was started. */
+  /** Whether the sender takes part in the ring and knows that the ring has been started. */
   readonly isEstablished: boolean;
   /** The sender's ID in this list and in earlier ones. */
   readonly ids: readonly MachineId[];
@@ -215,18 +218,19 @@ export type RingMessage =
 export const PRE_VOTE_EPOCH = 1;
 
 /**
- * Returns a message that asks whether the receiver would vote, without binding it. The message is a
- * proposal for an epoch that has already ended, so every release answers with `refuse`; a `waitMs`
- * of 0 means yes. It also serves as a probe.
+ * Returns a message that asks whether the receiver would vote, without committing the receiver to a
+ * vote. The message is a proposal for an epoch that has already ended, so every release replies
+ * with `refuse`; a `waitMs` of 0 means yes. The message also serves as a probe.
  */
-export function createPreVote(incarnation: number, last: TokenVersion): Propose {
-  const lastToken = last.epoch >= PRE_VOTE_EPOCH ? last : { epoch: PRE_VOTE_EPOCH, sequence: 0 };
+export function createPreVote(incarnation: number, latestVersion: TokenVersion): Propose {
+  const lastToken = latestVersion.epoch >= PRE_VOTE_EPOCH
+    ? latestVersion
+    : { epoch: PRE_VOTE_EPOCH, sequence: 0 };
   return { type: "propose", epoch: PRE_VOTE_EPOCH, incarnation, lastToken };
 }
 
 /**
- * Returns whether a proposal is for an epoch that its sender has already seen, which makes it a
- * pre-vote.
+ * Returns whether a proposal is a pre-vote, that is, for an epoch that its sender has already seen.
  */
 export function isPreVote({ epoch, lastToken }: Propose): boolean {
   return epoch <= lastToken.epoch;

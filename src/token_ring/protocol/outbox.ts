@@ -23,7 +23,9 @@ export interface TokenRingOutbox {
   storeList(floor: number, isComplete: boolean): void;
   tokenArrived(token: Token): void;
   viewChanged(view: RingView): void;
-  /** Reports whether a majority of the machines answers this node. The count includes this node. */
+  /**
+   * Reports whether a majority of the machines replies to this node. The count includes this node.
+   */
   quorumChanged(hasQuorum: boolean, reachableCount: number): void;
   /**
    * The request holds the lock until `leaseUntil`, unless the lease is extended. The lock's user
@@ -31,7 +33,7 @@ export interface TokenRingOutbox {
    */
   granted(request: LockRequestId, fence: number, leaseUntil: Millis): void;
   extended(request: LockRequestId, leaseUntil: Millis): void;
-  /** The lease expired before it could be extended. */
+  /** The request has lost the lock, because the lease expired before it could be extended. */
   lost(request: LockRequestId): void;
   /** Another node holds the lock. Repeated while a request is waiting. */
   busy(holder: ProcessId, fence: number): void;

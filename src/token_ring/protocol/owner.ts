@@ -2,9 +2,9 @@
  * The duties of the node that has the token. The owner grants the lock, requests the lease that a
  * grant needs, sends heartbeats, adds and removes members, and passes the token on.
  *
- * The owner only passes the token to a member that answers. If no majority answers, it steps down:
- * it stops sending heartbeats, passes the token on if it can, and leaves the view until it has a
- * quorum again.
+ * The owner only passes the token to a member that replies. An owner that gets no replies from a
+ * majority steps down: it stops sending heartbeats, passes the token on if it can, and leaves the
+ * view until it has a quorum again.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -30,8 +30,8 @@ export class HeartbeatSchedule {
   /** When this node last sent a heartbeat or received one. */
   #lastHeartbeatAt: Millis = -Infinity;
 
-  constructor(times: RingTiming) {
-    this.#timing = times;
+  constructor(timing: RingTiming) {
+    this.#timing = timing;
   }
 
   /** When the next heartbeat is due, if the token is still here. */
@@ -53,21 +53,18 @@ export class HeartbeatSchedule {
     this.#dueAt = now;
   }
 
-  /**
-   * Schedules a lease request, because the lock is wanted or in use here. `remainingMs` is the
-   * remaining lease.
-   */
-  scheduleLeaseRequest(remainingMs: Millis, now: Millis): void {
+  /** Schedules a lease request, because the lock is requested or in use here. */
+  scheduleLeaseRequest(remainingLeaseMs: Millis, now: Millis): void {
     const { leaseLowMs, heartbeatIntervalMs, leaseRetryMs } = this.#timing;
-    const intervalMs = remainingMs > leaseLowMs ? heartbeatIntervalMs : leaseRetryMs;
+    const intervalMs = remainingLeaseMs > leaseLowMs ? heartbeatIntervalMs : leaseRetryMs;
     this.#dueAt = Math.min(this.#dueAt, Math.max(now, this.#leaseRequestedAt + intervalMs));
   }
 
   /** Records a heartbeat sent by this node. */
-  recordSent(isLease: boolean, now: Millis): void {
+  recordSent(requestsLease: boolean, now: Millis): void {
     this.#dueAt = now + this.#timing.heartbeatIntervalMs;
     this.#lastHeartbeatAt = now;
-    if (isLease) this.#leaseRequestedAt = now;
+    if (requestsLease) this.#leaseRequestedAt = now;
   }
 
   /** Records a heartbeat from another node. */
@@ -105,7 +102,7 @@ export class TokenOwner {
   /** When to retry passing the token, after no reachable member was found. */
   #stalledUntil: Millis = -Infinity;
   readonly heartbeats: HeartbeatSchedule;
-  /** When the token moves on even if no other node wants it. */
+  /** When the token is passed on even if no other node has requested it. */
   holdUntil: Millis = Infinity;
 
   constructor(options: TokenRingOptions, outbox: TokenRingOutbox, components: OwnerComponents) {
@@ -132,8 +129,8 @@ export class TokenOwner {
   }
 
   /**
-   * Whether this node should hand the token over because no majority answers it. A current grant
-   * still lasts until its lease expires.
+   * Whether this node should hand the token over because it gets no replies from a majority. A
+   * current grant still lasts until its lease expires.
    */
   get isSteppingDown(): boolean {
     return this.#quorum.hasQuorum === false && !this.#grants.isInUse && this.#rules.hasCheckQuorum;
@@ -156,7 +153,7 @@ export class TokenOwner {
 
   /**
    * Grants the lock and sends heartbeats as they are due. Returns the next hop if the token should
-   * move on.
+   * be passed on.
    */
   advance(isLeaving: boolean, now: Millis): NextHop | null {
     const grants = this.#grants;
@@ -164,17 +161,17 @@ export class TokenOwner {
     this.#reviseView(isLeaving, now);
     if (this.isSteppingDown) return this.#stepDown(isLeaving, now);
     if (!grants.needsToken && !this.#membership.hasWaiters(now)) grants.queue.scheduleAll();
-    if (grants.isGrantDue && !this.#grant(now)) return null;
+    if (grants.isGrantDue && this.#grantIfPossible(now) === "epoch exhausted") return null;
     const { needsToken } = grants;
     if (!needsToken && (isLeaving || this.#membership.hasWaiters(now) || now >= this.holdUntil)) {
       if (!isLeaving && now >= this.heartbeats.dueAt) this.#sendHeartbeat(false, now);
-      const hop = this.#route(isLeaving, now);
+      const hop = this.#chooseNextHop(isLeaving, now);
       if (hop !== null || !isLeaving) return hop;
     }
     if (needsToken) this.#scheduleLeaseRequest(now);
     if (now >= this.heartbeats.dueAt) this.#sendHeartbeat(needsToken, now);
-    // A node that is a majority by itself has its lease already.
-    if (grants.isGrantDue) this.#grant(now);
+    // A node that is a majority by itself got its lease from the heartbeat above.
+    if (grants.isGrantDue) this.#grantIfPossible(now);
     return null;
   }
 
@@ -192,7 +189,7 @@ export class TokenOwner {
     this.#membership.adopt(view, token.epoch);
     const handover = new Handover(nextToken, to, this.#timing.handoverTimeoutMs, now);
     this.#location.recordHandover(handover);
-    this.#send(handover);
+    this.#sendToken(handover);
     return null;
   }
 
@@ -207,12 +204,12 @@ export class TokenOwner {
       this.#reachability.markUnreachable(handover.to.node);
       return true;
     }
-    if (handover.takeResend(now)) this.#send(handover);
+    if (handover.takeResend(now)) this.#sendToken(handover);
     return false;
   }
 
   sendHeartbeatTo(to: ProcessId, now: Millis): void {
-    if (this.#location.here !== null) this.#outbox.send(to, this.#createRenew(false, now));
+    if (this.#location.here !== null) this.#outbox.send(to, this.#createHeartbeat(false, now));
   }
 
   /** Handles the reply to a heartbeat, which may extend the lease. */
@@ -227,7 +224,7 @@ export class TokenOwner {
   }
 
   /** Returns the next hop, or null while the next member is being probed. */
-  #route(isLeaving: boolean, now: Millis): NextHop | null {
+  #chooseNextHop(isLeaving: boolean, now: Millis): NextHop | null {
     const hop = this.#membership.nextHop(this.#token, isLeaving, now);
     if (hop.to === null || !this.#reachability.isSuspected(hop.to.node, now)) return hop;
     if (!this.#rules.checksSuccessor) return hop;
@@ -238,7 +235,9 @@ export class TokenOwner {
       const { node } = to ?? hop.to;
       this.#probe(node, now);
       // If that probe made the member unreachable, try the following member.
-      if (to !== null && this.#reachability.isUnreachable(node)) return this.#route(isLeaving, now);
+      if (to !== null && this.#reachability.isUnreachable(node)) {
+        return this.#chooseNextHop(isLeaving, now);
+      }
       this.#stalledUntil = this.#reachability.retryAt(node);
       return null;
     }
@@ -247,11 +246,11 @@ export class TokenOwner {
 
   /**
    * Returns the hop to a reachable member, with a view that excludes this node. If no member is
-   * reachable, the node keeps the token, in case the others return before they have created a new
-   * one.
+   * reachable, the node keeps the token, in case the others become reachable before they regenerate
+   * the token.
    */
   #stepDown(isLeaving: boolean, now: Millis): NextHop | null {
-    const hop = this.#route(true, now);
+    const hop = this.#chooseNextHop(true, now);
     if (hop === null || isLeaving) return hop;
     if (hop.to === null || this.#reachability.isUnreachable(hop.to.node)) {
       this.#stalledUntil = Infinity;
@@ -270,18 +269,21 @@ export class TokenOwner {
     this.#location.updateToken({ ...token, view });
   }
 
-  /** Grants the lock if the lease is long enough. Returns false if the epoch has no grants left. */
-  #grant(now: Millis): boolean {
+  /**
+   * Grants the lock if enough of the lease remains. Retires the token instead if its epoch has no
+   * grants left.
+   */
+  #grantIfPossible(now: Millis): "granted" | "no lease" | "epoch exhausted" {
     const token = this.#token;
-    if (!this.#grants.mayGrant(token, now)) return true;
+    if (!this.#grants.mayGrant(token, now)) return "no lease";
     const { grantsPerEpoch = GRANTS_PER_EPOCH } = this.#options;
     if (token.grants >= grantsPerEpoch - 1) {
       RING_COVERAGE_POINTS.epochExhausted.hit();
       this.#location.retire(token.epoch);
-      return false;
+      return "epoch exhausted";
     }
     this.#location.updateToken(this.#grants.grant(token));
-    return true;
+    return "granted";
   }
 
   #scheduleLeaseRequest(now: Millis): void {
@@ -291,20 +293,19 @@ export class TokenOwner {
     );
   }
 
-  /** Broadcasts a heartbeat, with a lease request if `isLease`. */
-  #sendHeartbeat(isLease: boolean, now: Millis): void {
+  #sendHeartbeat(requestsLease: boolean, now: Millis): void {
     const { epoch } = this.#token;
     this.#quorum.recordBroadcast(now);
-    this.heartbeats.recordSent(isLease, now);
-    broadcast(this.#createRenew(isLease, now), this.#options, this.#outbox);
+    this.heartbeats.recordSent(requestsLease, now);
+    broadcast(this.#createHeartbeat(requestsLease, now), this.#options, this.#outbox);
     // A superseded token may only be used until its current lease expires.
-    if (!isLease || this.#acceptor.isSuperseded(epoch)) return;
+    if (!requestsLease || this.#acceptor.isSuperseded(epoch)) return;
     this.#acceptor.support(epoch, true, now);
     this.#grants.recordSupport(epoch, this.#options.self, now);
     this.#scheduleLeaseRequest(now);
   }
 
-  #createRenew(isLease: boolean, now: Millis): Renew {
+  #createHeartbeat(requestsLease: boolean, now: Millis): Renew {
     const { epoch, sequence, view } = this.#token;
     return {
       type: "renew",
@@ -313,13 +314,13 @@ export class TokenOwner {
       view,
       incarnation: this.#options.incarnation,
       sentAt: now,
-      isLease,
+      isLease: requestsLease,
       fence: this.#grants.fence,
       hasQuorum: this.#quorum.hasQuorum !== false,
     };
   }
 
-  #send({ token, to }: Handover): void {
+  #sendToken({ token, to }: Handover): void {
     this.#outbox.send(to.node, { type: "token", toIncarnation: to.incarnation, token });
   }
 }

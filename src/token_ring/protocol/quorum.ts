@@ -1,11 +1,11 @@
 /**
- * Checks whether a node has two-way contact with a majority of the machines, which it needs to get
- * the lock.
+ * Checks whether a node has two-way contact with a majority of the machines. The node can't get the
+ * lock otherwise.
  *
  * This is Raft's CheckQuorum (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 6.2),
  * run on every node because each one gets the token in turn. Any request to the other nodes starts
- * a check, which succeeds when a majority has answered. A node that has sent no requests for a
- * while sends probes.
+ * a check, which succeeds when a majority has replied. A node that has sent no requests for a while
+ * sends probes.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -15,8 +15,8 @@ import type { Reachability } from "./reachability.ts";
 import { majoritySize, type RingTiming, type TokenRingOptions } from "./ring_options.ts";
 
 /**
- * A check fails after this many retries. The first check has more, because the other nodes may be
- * starting as well.
+ * A check fails after this many retries. The first check allows more retries, because the other
+ * nodes may be starting as well.
  */
 const MAX_RETRIES = 6;
 const MAX_FIRST_CHECK_RETRIES = 10;
@@ -33,8 +33,8 @@ export class QuorumChecker {
   readonly #reachability: Reachability;
   readonly #probe: (node: ProcessId, now: Millis) => void;
   readonly #peers: readonly ProcessId[];
-  /** How many other nodes must answer. */
-  readonly #answersNeeded: number;
+  /** How many other nodes must reply. */
+  readonly #repliesNeeded: number;
   readonly #intervalMs: Millis;
   #hasQuorum: boolean | null = null;
   /** The start of the current check; null between checks. */
@@ -55,11 +55,11 @@ export class QuorumChecker {
     this.#reachability = reachability;
     this.#probe = probe;
     this.#peers = Array.from({ length: size }, (_, node) => node).filter((node) => node !== self);
-    this.#answersNeeded = majoritySize(size) - 1;
+    this.#repliesNeeded = majoritySize(size) - 1;
     this.#intervalMs = timing.quorumCheckIntervalMs * Math.max(1, size / SMALL_RING_SIZE);
   }
 
-  /** Whether a majority answers; null if unknown. */
+  /** Whether a majority replies; null if unknown. */
   get hasQuorum(): boolean | null {
     return this.#hasQuorum;
   }
@@ -78,7 +78,7 @@ export class QuorumChecker {
     if (this.#deadline === Infinity) this.#deadline = now;
   }
 
-  /** Records that a request was sent to all other machines but `except`. */
+  /** Records that a request was sent to all other machines, apart from those in `except`. */
   recordBroadcast(now: Millis, except: readonly ProcessId[] = []): void {
     for (const node of this.#peers) {
       if (!except.includes(node)) this.#reachability.recordRequest(node, now);
@@ -88,24 +88,25 @@ export class QuorumChecker {
 
   recordAnswer(node: ProcessId, now: Millis): void {
     this.#reachability.recordAnswer(node, now);
-    this.#finishIfReached(now);
+    this.#finishCheckIfMajorityReplied(now);
   }
 
   /** Starts a check, or repeats its probes. */
   tick(now: Millis): void {
     if (now < this.#deadline) return;
     if (this.#checkStartedAt !== null) return this.#retry(this.#checkStartedAt, now);
-    const answeredAt = (node: ProcessId) => Math.max(-Number.MAX_VALUE, this.#answeredAt(node));
-    const latestFirst = this.#peers.toSorted((a, b) => answeredAt(b) - answeredAt(a));
+    const repliedAt = (node: ProcessId) => Math.max(-Number.MAX_VALUE, this.#repliedAt(node));
+    const latestFirst = this.#peers.toSorted((a, b) => repliedAt(b) - repliedAt(a));
     const targets = this.#hasQuorum === true
-      ? latestFirst.slice(0, this.#answersNeeded)
+      ? latestFirst.slice(0, this.#repliesNeeded)
       : latestFirst;
     for (const node of targets) this.#probe(node, now);
     this.#startCheck(now);
   }
 
   /**
-   * Stops checking and reports no quorum: a node that takes no part in the ring can't get the lock.
+   * Stops checking and reports that there is no quorum, because a node that is outside the ring
+   * can't get the lock.
    */
   suspend(now: Millis): void {
     this.#checkStartedAt = null;
@@ -128,24 +129,24 @@ export class QuorumChecker {
     this.#checkStartedAt = now;
     this.#retries = 0;
     this.#deadline = now + this.#timing.retryMs;
-    this.#finishIfReached(now);
+    this.#finishCheckIfMajorityReplied(now);
   }
 
   #retry(since: Millis, now: Millis): void {
     this.#deadline = now + this.#timing.retryMs;
     if (++this.#retries >= (this.#hasQuorum === null ? MAX_FIRST_CHECK_RETRIES : MAX_RETRIES)) {
       this.#setHasQuorum(false, now);
-      // Start a new check, so that answers that are far apart don't add up to a majority.
+      // Start a new check, so that replies that are far apart in time don't add up to a majority.
       since = this.#checkStartedAt = now;
       this.#retries = 0;
     }
-    for (const node of this.#peers) if (this.#answeredAt(node) < since) this.#probe(node, now);
+    for (const node of this.#peers) if (this.#repliedAt(node) < since) this.#probe(node, now);
   }
 
-  #finishIfReached(now: Millis): void {
+  #finishCheckIfMajorityReplied(now: Millis): void {
     if (
       this.#checkStartedAt === null ||
-      this.#reachability.countAnsweredSince(this.#checkStartedAt) < this.#answersNeeded
+      this.#reachability.countAnsweredSince(this.#checkStartedAt) < this.#repliesNeeded
     ) {
       return;
     }
@@ -154,7 +155,7 @@ export class QuorumChecker {
     this.#setHasQuorum(true, now);
   }
 
-  #answeredAt(node: ProcessId): Millis {
+  #repliedAt(node: ProcessId): Millis {
     return this.#reachability.answeredAt(node);
   }
 }

@@ -1,9 +1,9 @@
 /**
- * The ring's failure detector: tracks which machines answer this node. Only an answer shows that
- * both directions work; receiving from a machine doesn't show that the machine can receive.
+ * The ring's failure detector: tracks which machines reply to this node. Only a reply shows that
+ * both directions work; any other message from a machine doesn't show that the machine can receive.
  *
- * It counts unanswered requests instead of measuring silence, so a pause of this node doesn't make
- * it suspect the others.
+ * The detector counts unanswered requests instead of measuring silence, so a pause of this node
+ * doesn't make it suspect the others.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -14,7 +14,8 @@ const MAX_UNANSWERED_REQUESTS = 5;
 interface PeerState {
   answeredAt: Millis;
   /**
-   * Requests since the last answer, not counting any sent within `retryMs` of the last counted one.
+   * The number of requests since the last reply, not counting any sent within `retryMs` of the last
+   * counted request.
    */
   unansweredCount: number;
   /** When the last counted request was sent. */
@@ -25,7 +26,7 @@ export class Reachability {
   readonly #retryMs: Millis;
   readonly #peers: PeerState[];
 
-  /** @param retryMs How long a machine has to answer before it is asked again. */
+  /** @param retryMs How long a machine has to reply before the request is repeated. */
   constructor(size: number, retryMs: Millis) {
     this.#retryMs = retryMs;
     this.#peers = Array.from(
@@ -61,13 +62,13 @@ export class Reachability {
     return this.#peers[node]!.answeredAt;
   }
 
-  /** Returns when the machine may be asked again. */
+  /** Returns when the next request may be sent to the machine. */
   retryAt(node: ProcessId): Millis {
     const { unansweredCount, requestedAt } = this.#peers[node]!;
     return unansweredCount === 0 ? -Infinity : requestedAt + this.#retryMs;
   }
 
-  /** Returns whether an answer is overdue. */
+  /** Returns whether a reply is overdue. */
   isSuspected(node: ProcessId, now: Millis): boolean {
     const { unansweredCount, requestedAt } = this.#peers[node]!;
     return unansweredCount > 1 || (unansweredCount === 1 && now >= requestedAt + this.#retryMs);
@@ -78,7 +79,7 @@ export class Reachability {
     return this.#peers[node]!.unansweredCount >= MAX_UNANSWERED_REQUESTS;
   }
 
-  /** Returns how many machines have answered since the given time. */
+  /** Returns how many machines have replied since the given time. */
   countAnsweredSince(since: Millis): number {
     let count = 0;
     for (const { answeredAt } of this.#peers) if (answeredAt >= since) count++;

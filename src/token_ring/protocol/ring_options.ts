@@ -36,20 +36,20 @@ export interface TokenRingOptions {
   readonly leaseMs: Millis;
   /** How long each node keeps the token while no other node is waiting. */
   readonly idleHoldMs: Millis;
-  /** The vote last passed to `store`; epoch 0 at the first start. */
+  /** The vote last passed to `storeVote`; epoch 0 at the first start. */
   readonly vote: Vote;
   /** Whether a previous process may have promised support in the last `leaseMs`. */
   readonly isQuarantined: boolean;
   /** Omit it if the list of machines never changes. */
   readonly history?: ListHistory;
   /**
-   * Tokens that this node creates have a higher epoch than this, because of other rings on its
-   * machine. Other nodes' tokens are unaffected.
+   * Tokens that this node creates have a higher epoch than this value, which comes from other rings
+   * on the same machine. Other nodes' tokens are unaffected.
    */
   readonly otherRingsEpochFloor?: number;
   /**
-   * A node that has never voted waits up to this long to hear from all machines before it creates a
-   * token, because silent machines may be running with another list. 0 by default.
+   * A node that has never voted waits up to this long for a message from every machine before it
+   * creates a token, because silent machines may be using another list. 0 by default.
    */
   readonly firstTokenDelayMs?: Millis;
   /**
@@ -61,7 +61,7 @@ export interface TokenRingOptions {
 export interface TokenRingStatus {
   /** Whether a token is known to exist or has been requested. */
   readonly isStarted: boolean;
-  /** The token as last seen. */
+  /** The epoch, sequence number and view of the last token seen. */
   readonly epoch: number;
   readonly sequence: number;
   readonly view: RingView;
@@ -69,7 +69,7 @@ export interface TokenRingStatus {
   readonly owner: ProcessId | null;
   /** The fencing number of the owner's current grant; null if no grant is known. */
   readonly fence: number | null;
-  /** Whether a majority answers this node; null if unknown. */
+  /** Whether a majority replies to this node; null if unknown. */
   readonly hasQuorum: boolean | null;
   /** The number of lock requests waiting here. */
   readonly waiting: number;
@@ -99,8 +99,8 @@ export type RingTiming = Readonly<ReturnType<typeof computeRingTiming>>;
 export function computeRingTiming(leaseMs: Millis) {
   return {
     /**
-     * The remaining lease that a grant needs, so that the lock's user can be warned before it
-     * expires.
+     * The remaining lease that a grant needs, so that the lock's user can be warned before the
+     * lease expires.
      */
     leaseNeededMs: leaseMs / 4,
     /**
@@ -125,26 +125,27 @@ export function computeRingTiming(leaseMs: Millis) {
     campaignMaxMs: leaseMs * 0.3,
     /** The interval between quorum checks. */
     quorumCheckIntervalMs: leaseMs,
-    /** A machine that hasn't answered is asked again after this time. */
+    /** A request that gets no reply is repeated after this time. */
     retryMs: leaseMs / 10,
     /** A leaving node exits after this time even if the others haven't noticed. */
     leaveTimeoutMs: leaseMs * 0.6,
     /**
      * A node that has never voted waits this long before creating a token, so that it can discover
-     * a ring that runs with another list.
+     * a ring that uses another list.
      */
     discoveryDelayMs: 80,
-    /** Retransmission intervals for `want` and `hello`. */
+    /** Retransmission intervals for token requests (`want`) and join requests (`hello`). */
     wantFirstMs: 50,
     wantMaxMs: 400,
     helloMs: 500,
     /** The interval for `hello` during `firstTokenDelayMs`. */
     firstHelloMs: 100,
     /**
-     * A wanted token circles the ring within this time, unless the lock is held or latency is high.
+     * A requested token circles the ring within this time, unless the lock is held or latency is
+     * high.
      */
     rotationMs: 10,
-    /** A `want` expires unless it is repeated within this time. */
+    /** A token request (`want`) expires unless it is repeated within this time. */
     wantExpiryMs: 600,
   };
 }
@@ -152,7 +153,7 @@ export function computeRingTiming(leaseMs: Millis) {
 /** The rules that safety and liveness depend on. The simulator plants bugs by replacing them. */
 export interface RingRules {
   /** Returns how many votes are needed to create a token. */
-  votesNeeded(nodes: number): number;
+  votesNeeded(nodeCount: number): number;
   /**
    * Returns whether `epoch` is superseded, given the highest epoch that a node has seen or voted
    * in.
@@ -170,13 +171,13 @@ export interface RingRules {
   readonly hasPreVote: boolean;
   /** Whether a node without a quorum hands the token over. */
   readonly hasCheckQuorum: boolean;
-  /** Whether the token is only passed to a member that answers. */
+  /** Whether the token is only passed to a member that replies. */
   readonly checksSuccessor: boolean;
 }
 
 /** Returns the size of a majority. Any two majorities share a machine. */
-export function majoritySize(nodes: number): number {
-  return Math.floor(nodes / 2) + 1;
+export function majoritySize(nodeCount: number): number {
+  return Math.floor(nodeCount / 2) + 1;
 }
 
 /** The correct rules. */

@@ -18,16 +18,16 @@ export function viewIncludes(view: RingView, node: ProcessId, incarnation: numbe
 export function findSuccessor(
   view: RingView,
   node: ProcessId,
-  next: RingView = view,
+  nextView: RingView = view,
 ): RingMember | null {
   const { members } = view;
   const index = members.findIndex((member) => member.node === node);
   for (let i = 1; i <= members.length; i++) {
     const member = members[(index + i) % members.length]!;
     if (member.node === node) continue;
-    if (next === view || viewIncludes(next, member.node, member.incarnation)) return member;
+    if (nextView === view || viewIncludes(nextView, member.node, member.incarnation)) return member;
   }
-  return next.members.find((member) => member.node !== node) ?? null;
+  return nextView.members.find((member) => member.node !== node) ?? null;
 }
 
 /**
@@ -43,24 +43,24 @@ export function withSuccessor(
   const otherMembers = [...members.slice(index + 1), ...members.slice(0, Math.max(0, index))];
   const eligibleIndex = otherMembers.findIndex(isEligible);
   if (eligibleIndex < 0) return null;
-  const [first] = otherMembers.splice(eligibleIndex, 1);
+  const [successor] = otherMembers.splice(eligibleIndex, 1);
   const selfMembers = members.filter((member) => member.node === node);
-  return { number: number + 1, members: [...selfMembers, first!, ...otherMembers] };
+  return { number: number + 1, members: [...selfMembers, successor!, ...otherMembers] };
 }
 
 /**
  * Sorts members into ring order: the file's order, except for preferred successors. Preferences are
- * honored in file order as long as the result is a single ring, that is, the preferred node isn't
- * taken yet and no smaller cycle is closed.
+ * honored in file order as long as the result is a single ring: the preferred node must not be
+ * another member's successor already, and the preference must not close a smaller cycle.
  */
 export function sortIntoRingOrder(members: readonly RingMember[]): RingMember[] {
   const sortedMembers = [...new Map(members.map((member) => [member.node, member])).values()]
     .sort((a, b) => a.node - b.node);
   const successors = preferredSuccessors(sortedMembers);
-  const followers = new Set(successors.values());
+  const membersWithPredecessor = new Set(successors.values());
   const ring: RingMember[] = [];
   for (const head of sortedMembers) {
-    if (followers.has(head)) continue;
+    if (membersWithPredecessor.has(head)) continue;
     for (let member: RingMember | undefined = head; member !== undefined;) {
       ring.push(member);
       member = successors.get(member);

@@ -24,7 +24,7 @@ export class Handover {
     this.#resendAt = now + this.#backoffMs;
   }
 
-  /** The next retransmission or the timeout. */
+  /** The time of the next retransmission or of the timeout, whichever is earlier. */
   get deadline(): Millis {
     return Math.min(this.#resendAt, this.timeoutAt);
   }
@@ -49,7 +49,7 @@ export class TokenLocation {
   readonly #self: ProcessId;
   #here: Token | null = null;
   #handover: Handover | null = null;
-  /** Only increases, so an older token is never accepted. */
+  /** Never decreases, so an older token is never accepted. */
   #latestVersion: TokenVersion = { epoch: 0, sequence: 0 };
   #owner: ProcessId | null = null;
   #fence: number | null = null;
@@ -124,7 +124,7 @@ export class TokenLocation {
   /**
    * Records a token version that another node reported.
    *
-   * @returns whether it proves that the token in transit has arrived.
+   * @returns whether the version proves that the token in transit has arrived.
    */
   observeVersion(version: TokenVersion): boolean {
     const hasArrived = this.#handover?.isConfirmedBy(version.epoch, version.sequence) ?? false;

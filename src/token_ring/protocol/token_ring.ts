@@ -2,13 +2,13 @@
  * One node of a token ring for mutual exclusion (Le Lann, Distributed Systems: Towards a Formal
  * Approach, 1977), with leases and fencing tokens.
  *
- * Le Lann's ring loses its token in a crash, and regenerating it in a partition yields two. Here,
- * each token belongs to an epoch that a majority of all machines has voted for, and its owner uses
- * the lock only while it also holds a lease from a majority. The rules are in `acceptor.ts` and
- * `lease.ts`.
+ * Le Lann's ring loses its token in a crash, and regenerating the token during a partition yields
+ * two tokens. Here, each token belongs to an epoch that a majority of all machines has voted for,
+ * and its owner uses the lock only while it also holds a lease from a majority. The rules are in
+ * `acceptor.ts` and `lease.ts`.
  *
  * - Getters: `deadline`, `status`, `listWait`, `hasListMajority`.
- * - Network input: `receive`, `sawOtherList`, `sawOlderRing`.
+ * - Network input: `receive`, `onOtherList`, `onOlderRing`.
  * - Input from the disk: `addStoppedMachine`.
  * - User commands: `start`, `lock`, `unlock`, `leave`.
  * - Time: `tick` when the deadline is reached, `slept` after the machine was suspended.
@@ -74,11 +74,11 @@ export class TokenRing {
   readonly #owner: TokenOwner;
   readonly #listChange: ListChange;
   readonly #firstTokenDelay: FirstTokenDelay;
-  /** The node creates no token before this time. */
+  /** The node doesn't create a token before this time. */
   readonly #earliestStartAt: Millis;
   #isWaitingForList = false;
   /** When the wait for a list change is reported as a loss of quorum. */
-  #reportWaitAt: Millis = Infinity;
+  #reportNoQuorumAt: Millis = Infinity;
   #lastMessageAt: Millis;
   /**
    * The deadline for leaving even if no other node has noticed; null unless the node is leaving.
@@ -152,11 +152,11 @@ export class TokenRing {
     );
     if (here !== null) return Math.min(deadline, this.#owner.deadline);
     const campaignAt = Math.max(this.#election.deadline, this.#firstTokenDelay.until);
-    const tokenAt = handover?.deadline ?? (this.#mayCampaign ? campaignAt : Infinity);
-    if (this.#owner.isSteppingDown) return Math.min(deadline, tokenAt);
+    const tokenDeadline = handover?.deadline ?? (this.#mayCampaign ? campaignAt : Infinity);
+    if (this.#owner.isSteppingDown) return Math.min(deadline, tokenDeadline);
     return Math.min(
       deadline,
-      tokenAt,
+      tokenDeadline,
       this.#isStarted ? this.#announcements.wantAt : Infinity,
       this.#membership.isMember || this.#isLeaving ? Infinity : this.#announcements.helloAt,
     );
@@ -175,18 +175,22 @@ export class TokenRing {
     };
   }
 
-  /** Why the node takes no part in the ring yet; null if it does. */
+  /** Why the node can't take part in the ring yet; null if it can. */
   get listWait(): ListWait | null {
     return this.#listChange.wait;
   }
 
-  /** Whether a majority of its list is known to run with it. Only meaningful while the node waits. */
+  /**
+   * Whether a majority of the machines in this node's list are known to use that list. Only
+   * meaningful while the node waits.
+   */
   get hasListMajority(): boolean {
     return this.#listChange.hasMajorityReported;
   }
 
   get #isStarted(): boolean {
-    // The epoch floor is no evidence, since it may come from another ring on this machine.
+    // The epoch floor doesn't show that this ring has started, since it may come from another ring
+    // on this machine.
     return this.#election.isStarted || this.#acceptor.vote.epoch > 0 ||
       this.#location.latestVersion.epoch > 0;
   }
@@ -207,14 +211,14 @@ export class TokenRing {
     this.#advance(now);
   }
 
-  /** Requests the lock. The outbox's `granted` is called when the request gets it. */
+  /** Requests the lock. The outbox's `granted` is called when the request is granted. */
   lock(request: LockRequestId, now: Millis): void {
     this.#grants.queue.add(request);
     this.#announcements.lockRequested(now);
     this.#advance(now);
   }
 
-  /** Releases the lock, or stops waiting for it. */
+  /** Releases the lock, or cancels a waiting request. */
   unlock(request: LockRequestId, now: Millis): void {
     const wasHolder = this.#grants.release(request);
     if (wasHolder) this.#owner.holdUntil = now + this.#options.idleHoldMs;
@@ -241,7 +245,7 @@ export class TokenRing {
 
   /**
    * Handles a suspension of `sleptMs` that the monotonic clock didn't count: leases may have
-   * expired. This node's own promises last that much longer, which is safe.
+   * expired. The promises that this node has given last that much longer, which is safe.
    */
   slept(sleptMs: Millis, now: Millis): void {
     this.#grants.subtractSleep(sleptMs, now);
@@ -274,36 +278,36 @@ export class TokenRing {
         this.#receiveToken(from, message, now);
         break;
       case "ack":
-        this.#recordAnswer(from, now);
+        this.#recordReply(from, now);
         if (!this.#acceptor.isSuperseded(message.epoch)) this.#election.resetTimer(now);
         this.#observeToken(message, now);
         break;
       case "hello":
         this.#receiveHello(from, message, now);
-        // The sender may have started after our last `hello`, and be waiting to hear from all
-        // machines.
+        // The sender may have started after our last `hello`, and be waiting for a message from
+        // every machine.
         if (isFirstFromSender && !this.#membership.isMember && !this.#isLeaving) {
           this.#outbox.send(from, this.#hello);
         }
         break;
       case "want":
-        this.#receiveWant(from, message, now);
+        this.#receiveTokenRequest(from, message, now);
         break;
       case "leave":
         this.#membership.recordLeave(from, message.incarnation);
         break;
       case "renew":
-        this.#receiveRenew(from, message, now);
+        this.#receiveHeartbeat(from, message, now);
         break;
       case "support":
-        this.#receiveSupport(from, message, now);
+        this.#receiveHeartbeatAck(from, message, now);
         break;
       case "propose":
         this.#receivePropose(from, message, now);
         break;
       case "promise":
         if ((message.candidate ?? this.#options.self) !== this.#options.self) return;
-        this.#recordAnswer(from, now);
+        this.#recordReply(from, now);
         this.#membership.updateMachine(from, message.incarnation, message.next);
         this.#election.receivePromise(from, message, now);
         break;
@@ -313,14 +317,14 @@ export class TokenRing {
     this.#advance(now);
   }
 
-  /** Handles the discovery that `sender` runs with another list that overlaps this one. */
+  /** Handles the discovery that `sender` uses another list, which overlaps this node's list. */
   sawOtherList(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#hasLeft) return;
     this.#listChange.sawOtherList(sender, list, now);
     this.#advance(now);
   }
 
-  /** Like `sawOtherList`, for a list that has had a quorum for longer than this node's. */
+  /** Like `onOtherList`, but the other ring has had a quorum for longer than this node's ring. */
   sawOlderRing(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#hasLeft || this.#isLeaving) return;
     this.#listChange.yieldTo(sender, list, now);
@@ -358,7 +362,10 @@ export class TokenRing {
     this.#outbox.send(from, { type: "ack", epoch, sequence });
   }
 
-  /** A later version of the token in transit proves that its receiver is reachable. */
+  /**
+   * Marks the receiver of the token in transit as reachable, if this version shows that the token
+   * has arrived there.
+   */
   #confirmHandover({ epoch, sequence }: TokenVersion): void {
     const { handover } = this.#location;
     if (handover?.token.epoch === epoch && sequence >= handover.token.sequence) {
@@ -366,7 +373,7 @@ export class TokenRing {
     }
   }
 
-  #recordAnswer(from: ProcessId, now: Millis): void {
+  #recordReply(from: ProcessId, now: Millis): void {
     this.#membership.recordAnswer(from);
     this.#quorum.recordAnswer(from, now);
   }
@@ -375,22 +382,22 @@ export class TokenRing {
   #probe(node: ProcessId, now: Millis): void {
     if (now < this.#reachability.retryAt(node)) return;
     this.#reachability.recordRequest(node, now);
-    if (this.#isBackingOff(now)) return;
+    if (this.#shouldWithholdPreVotes(now)) return;
     this.#outbox.send(node, createPreVote(this.#options.incarnation, this.#location.latestVersion));
   }
 
   /**
-   * Returns whether to withhold pre-votes. An older release that has voted for this node in the
-   * first epoch treats each pre-vote as a new proposal, and postpones its own campaign. A node that
-   * receives nothing therefore sends no pre-votes during every second lease period.
+   * Returns whether to withhold pre-votes. A node of an older release that has voted for this node
+   * in the first epoch treats each pre-vote as a new proposal, and postpones its campaign. So while
+   * this node receives nothing, it withholds pre-votes during every second lease period.
    */
-  #isBackingOff(now: Millis): boolean {
+  #shouldWithholdPreVotes(now: Millis): boolean {
     const silentLeases = Math.floor((now - this.#lastMessageAt) / this.#options.leaseMs);
     return this.#acceptor.highestEpoch <= PRE_VOTE_EPOCH && silentLeases % 2 === 1 &&
       this.#rules.hasPreVote;
   }
 
-  #receiveWant(from: ProcessId, message: Want, now: Millis): void {
+  #receiveTokenRequest(from: ProcessId, message: Want, now: Millis): void {
     const { incarnation, next } = message;
     if (this.#membership.includes(from, incarnation)) {
       this.#membership.updateMachine(from, incarnation, next);
@@ -412,7 +419,7 @@ export class TokenRing {
     this.#owner.sendHeartbeatTo(from, now);
   }
 
-  #receiveRenew(from: ProcessId, message: Renew, now: Millis): void {
+  #receiveHeartbeat(from: ProcessId, message: Renew, now: Millis): void {
     const { epoch, incarnation, sentAt } = message;
     if (this.#acceptor.isSuperseded(epoch)) return this.#refuseSuperseded(from, epoch);
     this.#listChange.establish();
@@ -420,13 +427,13 @@ export class TokenRing {
     // keep sending heartbeats in that state.
     const isStalledOwner = !message.hasQuorum && message.fence === null &&
       this.#rules.hasCheckQuorum;
-    const isLease = message.isLease && !isStalledOwner;
+    const grantsLease = message.isLease && !isStalledOwner;
     if (!this.#location.isOutdated(message)) {
       if (!isStalledOwner) this.#election.resetTimer(now);
       this.#recordHeartbeat(from, message, now);
     }
-    if (isLease) this.#acceptor.support(epoch, false, now);
-    this.#outbox.send(from, { type: "support", epoch, incarnation, sentAt, isLease });
+    if (grantsLease) this.#acceptor.support(epoch, false, now);
+    this.#outbox.send(from, { type: "support", epoch, incarnation, sentAt, isLease: grantsLease });
   }
 
   #refuseSuperseded(from: ProcessId, epoch: number): void {
@@ -445,15 +452,15 @@ export class TokenRing {
     if (fence !== null && this.#grants.hasWaitingRequests) this.#outbox.busy(from, fence);
   }
 
-  #receiveSupport(from: ProcessId, message: Support, now: Millis): void {
+  #receiveHeartbeatAck(from: ProcessId, message: Support, now: Millis): void {
     const { incarnation, sentAt } = message;
     if (incarnation !== this.#options.incarnation || sentAt > now || this.#isLeaving) return;
-    this.#recordAnswer(from, now);
+    this.#recordReply(from, now);
     this.#owner.receiveSupport(from, message);
   }
 
   #receivePropose(from: ProcessId, message: Propose, now: Millis): void {
-    if (isPreVote(message)) return this.#answerPreVote(from, message, now);
+    if (isPreVote(message)) return this.#replyToPreVote(from, message, now);
     const { epoch, lastToken: candidateVersion } = message;
     const { latestVersion } = this.#location;
     const isOutdated = this.#location.isOutdated(candidateVersion);
@@ -477,12 +484,13 @@ export class TokenRing {
       viewNumber,
     };
     this.#outbox.send(from, { type: "promise", ...promise });
-    this.#dropSuperseded(now);
+    this.#dropSupersededToken(now);
   }
 
-  #answerPreVote(from: ProcessId, { epoch, lastToken }: Propose, now: Millis): void {
-    const isBetterInformed = from === this.#location.owner || this.#location.isNew(lastToken);
-    const waitMs = this.#election.preVoteWaitMs(isBetterInformed, now);
+  #replyToPreVote(from: ProcessId, { epoch, lastToken }: Propose, now: Millis): void {
+    const isCandidateBetterInformed = from === this.#location.owner ||
+      this.#location.isNew(lastToken);
+    const waitMs = this.#election.preVoteWaitMs(isCandidateBetterInformed, now);
     this.#outbox.send(from, {
       type: "refuse",
       epoch,
@@ -493,14 +501,14 @@ export class TokenRing {
 
   #receiveRefuse(from: ProcessId, message: Refuse, now: Millis): void {
     const { epoch, highestEpoch } = message;
-    this.#recordAnswer(from, now);
+    this.#recordReply(from, now);
     this.#election.receiveRefusal(from, message, now);
     if (epoch !== this.#location.epoch || !this.#rules.isSuperseded(epoch, highestEpoch)) return;
-    // One refusal is enough to retire the token. A new one is created as soon as the lock is no
+    // One refusal is enough to retire the token. A new token is created as soon as the lock is no
     // longer in use.
     this.#election.tokenSuperseded(highestEpoch, now);
     this.#location.retire(epoch);
-    this.#dropSuperseded(now);
+    this.#dropSupersededToken(now);
   }
 
   /** Records a token version that another node reported, which may confirm the handover. */
@@ -511,18 +519,18 @@ export class TokenRing {
     this.#acceptor.observeEpoch(epoch);
     const hasArrived = this.#location.observeVersion({ epoch, sequence });
     if (hasArrived && this.#isLeaving) this.#finishLeaving();
-    this.#dropSuperseded(now);
+    this.#dropSupersededToken(now);
   }
 
   // --- timers
 
   #advance(now: Millis): void {
     if (this.#hasLeft) return;
-    if (this.#listChange.wait !== null && !this.#waitForList(now)) return;
-    if (this.#isWaitingForList) this.#endWait(now);
+    if (this.#listChange.wait !== null && !this.#advanceListWait(now)) return;
+    if (this.#isWaitingForList) this.#endListWait(now);
     this.#grants.expire(now);
     this.#quorum.tick(now);
-    this.#dropSuperseded(now);
+    this.#dropSupersededToken(now);
     if (this.#location.here !== null) this.#runOwner(now);
     if (this.#location.handover !== null) this.#retransmit(this.#location.handover, now);
     if (this.#location.epoch === null && this.#mayCampaign) this.#campaign(now);
@@ -532,24 +540,24 @@ export class TokenRing {
     this.#finishLeaving();
   }
 
-  /** Returns whether the wait is over. */
-  #waitForList(now: Millis): boolean {
-    // Most changes are over within a lease or two.
-    if (!this.#isWaitingForList) this.#reportWaitAt = now + 2 * this.#options.leaseMs;
+  /** Advances the wait for a list change, and returns whether the wait is over. */
+  #advanceListWait(now: Millis): boolean {
+    // Delay reporting the loss of quorum, because most changes finish within a lease or two.
+    if (!this.#isWaitingForList) this.#reportNoQuorumAt = now + 2 * this.#options.leaseMs;
     this.#isWaitingForList = true;
     this.#grants.expire(now);
     this.#listChange.tick(now);
     if (this.#listChange.wait === null) return true;
-    if (now >= this.#reportWaitAt) this.#quorum.suspend(now);
+    if (now >= this.#reportNoQuorumAt) this.#quorum.suspend(now);
     return false;
   }
 
-  #endWait(now: Millis): void {
+  #endListWait(now: Millis): void {
     const { epochFloor } = this.#listChange;
     this.#isWaitingForList = false;
     this.#acceptor.observeEpoch(epochFloor);
-    // A ring that was running continues without `start`. A node that has just seen the token waits
-    // for the next heartbeat.
+    // A ring that was already running continues without a `start` command. A node that has just
+    // seen the token waits for the next heartbeat.
     if (epochFloor > 0) this.#election.start(now);
     if (this.#isStarted) this.#quorum.start(now);
   }
@@ -568,7 +576,7 @@ export class TokenRing {
     const hop = this.#owner.advance(this.#isLeaving, now);
     if (hop !== null) return this.#passToken(hop, now);
     if (!this.#owner.isSteppingDown) this.#election.resetTimer(now);
-    this.#dropSuperseded(now); // The token's epoch may have run out of grants.
+    this.#dropSupersededToken(now); // The token's epoch may have run out of grants.
   }
 
   /** Passes the token on. Without other members, the token comes straight back. */
@@ -604,7 +612,7 @@ export class TokenRing {
     this.#owner.holdUntil = now;
   }
 
-  /** Runs the election: requests votes, and creates a new token once there are enough. */
+  /** Runs the election: requests votes, and creates a new token once it has enough votes. */
   #campaign(now: Millis): void {
     if (now < this.#firstTokenDelay.until) return;
     const { self, incarnation, next } = this.#options;
@@ -617,7 +625,7 @@ export class TokenRing {
       const message: Propose = epoch === null
         ? createPreVote(incarnation, latestVersion)
         : { type: "propose", epoch, incarnation, lastToken: latestVersion };
-      if (!this.#isBackingOff(now)) this.#broadcast(message, voters);
+      if (!this.#shouldWithholdPreVotes(now)) this.#broadcast(message, voters);
       this.#quorum.recordBroadcast(now, voters);
     }
     const wonElection = this.#election.tryWin(now);
@@ -634,8 +642,8 @@ export class TokenRing {
     this.#runOwner(now);
   }
 
-  /** Drops a token that is superseded or retired, but not before a current grant has ended. */
-  #dropSuperseded(now: Millis): void {
+  /** Drops a token that is superseded or retired, once any current grant has ended. */
+  #dropSupersededToken(now: Millis): void {
     const { epoch } = this.#location;
     if (epoch === null) return;
     const isRetired = this.#location.isRetired(epoch);
@@ -649,7 +657,8 @@ export class TokenRing {
   }
 
   /**
-   * Repeats `want` and `hello` as they are due. A node without a quorum doesn't ask for the token.
+   * Repeats token requests (`want`) and join requests (`hello`) as they are due. A node without a
+   * quorum doesn't request the token.
    */
   #announce(now: Millis): void {
     if (this.#location.here !== null || this.#hasLeft || this.#owner.isSteppingDown) return;

@@ -25,22 +25,22 @@ export interface RingReport extends SimulatedRunReport {
   readonly visits: Excerpt<TokenVisit>;
   /** In request order. */
   readonly requests: Excerpt<LockRequestRecord>;
-  /** When the first violation that the timeline shows happened; null if it shows none. */
+  /** The time of the first violation that the timeline shows; null if it shows none. */
   readonly focusAt: Millis | null;
 }
 
-/** The token's time at one node, until it arrives at another. */
+/** The token's stay at one node, until it arrives at another. */
 export interface TokenVisit {
   readonly node: ProcessId;
   readonly from: Millis;
   /**
-   * If the token was never seen again: when a token of a later epoch appeared, or else the end of
-   * the run.
+   * When the token arrived at the next node. If the token was never seen again, this is when a
+   * token of a later epoch appeared, or else the end of the run.
    */
   readonly to: Millis;
   readonly epoch: number;
   readonly sequence: number;
-  /** Whether this token was never seen again, and another one replaced it. */
+  /** Whether this is the token's last visit before another token replaced it. */
   readonly isLast: boolean;
 }
 
@@ -54,7 +54,8 @@ export interface LockRequestRecord {
   readonly endedAt: Millis | null;
   readonly fence: number | null;
   /**
-   * Whether the lock was granted while it was held, or with a fencing number that didn't increase.
+   * Whether the lock was granted while another request held it, or with a fencing number that
+   * didn't increase.
    */
   readonly isViolation: boolean;
 }
@@ -71,8 +72,8 @@ export function ringReport(input: RingReportInput): RingReport {
   const { nodes, endAt, settledAt } = history;
   const requests = lockRequests(history);
   const visits = tokenVisits(history);
-  const violation = requests.find(({ isViolation }) => isViolation) ?? null;
-  const focusAt = violation?.grantedAt ?? firstDuplicateTokenAt(history);
+  const violatingRequest = requests.find(({ isViolation }) => isViolation) ?? null;
+  const focusAt = violatingRequest?.grantedAt ?? firstDuplicateTokenAt(history);
   return {
     ...buildSimulatedRunReport(input, endAt, RING_PROPERTY_DESCRIPTIONS),
     nodes: Array.from({ length: nodes }, (_, node) => `node ${node}`),
@@ -95,7 +96,9 @@ function tokenVisits({ events, endAt }: RingHistory): TokenVisit[] {
   for (const arrival of arrivals.toReversed()) {
     const { node, at, epoch, sequence } = arrival;
     const nextArrival = nextArrivals.get(epoch);
-    const replacement = nextArrival === undefined ? nextOfLaterEpoch(nextArrivals, epoch) : null;
+    const replacement = nextArrival === undefined
+      ? findLaterEpochArrival(nextArrivals, epoch)
+      : null;
     const to = nextArrival?.at ?? replacement?.at ?? endAt;
     visits.push({
       node,
@@ -111,7 +114,7 @@ function tokenVisits({ events, endAt }: RingHistory): TokenVisit[] {
 }
 
 /** Returns the earliest upcoming arrival of a token with a higher epoch, or null. */
-function nextOfLaterEpoch(
+function findLaterEpochArrival(
   nextArrivals: ReadonlyMap<number, TokenArrived>,
   epoch: number,
 ): TokenArrived | null {
@@ -129,8 +132,8 @@ function lockRequests({ events }: RingHistory): LockRequestRecord[] {
     number,
     { -readonly [Key in keyof LockRequestRecord]: LockRequestRecord[Key] }
   >();
-  const holders = new Set<number>();
-  let lastFence = -Infinity;
+  const holdingRequests = new Set<number>();
+  let highestFence = -Infinity;
   for (const event of events) {
     if (event.event === "arrived") continue;
     const { request, node, at: exactAt } = event;
@@ -141,20 +144,20 @@ function lockRequests({ events }: RingHistory): LockRequestRecord[] {
     if (event.event === "granted") {
       record.grantedAt = at;
       record.fence = event.fence;
-      record.isViolation = holders.size > 0 || event.fence <= lastFence;
-      lastFence = Math.max(lastFence, event.fence);
-      holders.add(request);
+      record.isViolation = holdingRequests.size > 0 || event.fence <= highestFence;
+      highestFence = Math.max(highestFence, event.fence);
+      holdingRequests.add(request);
     } else if (event.event !== "asked") {
       record.endedAt = at;
-      holders.delete(request);
+      holdingRequests.delete(request);
     }
   }
   return [...records.values()];
 }
 
 /**
- * Returns when a token's sequence number first wasn't consecutive within its epoch, which indicates
- * a duplicate token. Returns null if that never happened.
+ * Returns the time of the first arrival whose sequence number isn't consecutive within its epoch,
+ * which indicates a duplicate token. Returns null if there is none.
  */
 function firstDuplicateTokenAt({ events }: RingHistory): Millis | null {
   const lastSequences = new Map<number, number>();

@@ -11,33 +11,33 @@ import { computeRingTiming } from "../protocol/ring_options.ts";
 import { RECOVERY_LEASES, type RingSimulationOptions } from "./ring_simulation_options.ts";
 
 /**
- * If the holder's crash is the only fault, the token is replaced within this many leases. It rarely
- * takes half of that.
+ * If the holder's crash is the only fault, the token is replaced within this many leases. Recovery
+ * rarely takes even half as long.
  */
 const CRASH_RECOVERY_LEASES = 3;
 
 /** Allows for slow clocks and rounding. */
 const SAFETY_FACTOR = 1.2;
 
-/** Delays that are this many times shorter than a lease are negligible. */
+/** A delay is negligible if the lease is more than this many times as long. */
 const NEGLIGIBLE_DELAY_RATIO = 50;
 
 /**
- * The recovery from a crash is checked only if no other fault occurred for this many leases before
- * it.
+ * The recovery from a crash is checked only if this many leases before the crash were free of other
+ * faults.
  */
 const FAULT_FREE_LEASES = 2;
 
 /**
- * Returns the bounds of a run.
+ * Returns the time bounds for a run.
  *
  * @param maxDelayMs The longest delay of a datagram after healing.
- * @param processes The number of processes that have run.
+ * @param processCount The number of processes that have run.
  */
 export function ringBounds(
   { leaseMs, faults: { timerDelayMaxMs } }: RingSimulationOptions,
   maxDelayMs: Millis,
-  processes: number,
+  processCount: number,
 ): RingBounds {
   const { leaseRetryMs, wantFirstMs, wantMaxMs, rotationMs, campaignMinMs } = computeRingTiming(
     leaseMs,
@@ -47,10 +47,10 @@ export function ringBounds(
     hopMs: SAFETY_FACTOR * hopMs,
     // One round trip to the supporters.
     grantMs: SAFETY_FACTOR * (leaseRetryMs + 2 * hopMs),
-    // A token in flight may have missed the first request.
+    // The first token request may arrive while the token is in flight, and be missed.
     wantDeliveryMs: SAFETY_FACTOR * (Math.max(wantFirstMs, wantMaxMs) + rotationMs + 2 * hopMs),
     recoveryMs: CRASH_RECOVERY_LEASES * leaseMs,
-    campaigns: { processes, backoffMs: campaignMinMs / SAFETY_FACTOR },
+    campaigns: { processes: processCount, backoffMs: campaignMinMs / SAFETY_FACTOR },
   };
 }
 
@@ -70,8 +70,8 @@ export interface TokenCrash {
   readonly node: ProcessId;
   readonly at: Millis;
   /**
-   * When the preceding outage started; null if there was none. The outage's own faults don't
-   * justify a slow recovery.
+   * When the preceding outage started; null if there was none. Faults that are part of the outage
+   * don't excuse a slow recovery.
    */
   readonly outageAt: Millis | null;
 }
@@ -88,11 +88,13 @@ export function checkableCrashes(
   const { leaseMs } = options;
   if (!isBenignNetwork(options)) return [];
   return crashes.flatMap(({ node, at, outageAt }) => {
-    const since = (outageAt ?? at) - FAULT_FREE_LEASES * leaseMs;
+    const faultFreeSince = (outageAt ?? at) - FAULT_FREE_LEASES * leaseMs;
     let faultFreeUntil = Infinity;
     for (const span of spans) {
       const isThisCrash = span.kind === "crash" && span.process === node && span.at === at;
-      if (isThisCrash || span.at === outageAt || (span.end !== null && span.end < since)) continue;
+      if (isThisCrash || span.at === outageAt || (span.end !== null && span.end < faultFreeSince)) {
+        continue;
+      }
       faultFreeUntil = Math.min(faultFreeUntil, span.at);
     }
     return faultFreeUntil > at ? [{ node, at, faultFreeUntil }] : [];
@@ -100,8 +102,8 @@ export function checkableCrashes(
 }
 
 /**
- * Returns the periods without recent faults, apart from graceful leaves of one node at a time. A
- * token that is lost in such a period was lost by the protocol.
+ * Returns the periods without recent faults, apart from graceful leaves of one node at a time. If a
+ * token is lost in such a period, the protocol is at fault.
  */
 export function faultFreePeriods(
   spans: readonly FaultSpan[],
@@ -114,9 +116,9 @@ export function faultFreePeriods(
   let since = startMaxMs + settleMs;
   let rejoinedAt = -Infinity;
   for (const { kind, at, end } of spans) {
-    const isSoleLeave = kind === "leave" && at > rejoinedAt;
+    const isIsolatedLeave = kind === "leave" && at > rejoinedAt;
     if (kind === "leave") rejoinedAt = Math.max(rejoinedAt, (end ?? Infinity) + leaseMs);
-    if (isSoleLeave) continue;
+    if (isIsolatedLeave) continue;
     if (at > since) periods.push({ since, until: at });
     since = Math.max(since, (end ?? Infinity) + settleMs);
   }

@@ -17,7 +17,7 @@ import type { RingFactory } from "./ring_simulation_options.ts";
 export interface RingBug {
   /** The value of `--bug`. */
   readonly name: string;
-  /** One sentence without a full stop that describes the bug and its effect. */
+  /** Describes the bug and its effect, in one sentence without a full stop. */
   readonly explanation: string;
   /** The property that the bug violates, or `liveness`. */
   readonly caughtBy: string;
@@ -128,7 +128,8 @@ const BUGS: readonly RingBug[] = [
     makeRing: (options, ...rest) => new TokenRing({ ...options, isQuarantined: false }, ...rest),
   },
   {
-    // correct: after a leave, a node doesn't vote until all its earlier support has expired.
+    // correct: after leaving gracefully, a node doesn't vote until all its earlier promises have
+    // expired.
     name: "leave-forgets-support",
     explanation:
       "a node that left gracefully votes as soon as it restarts, though it promised to support " +
@@ -152,16 +153,16 @@ const BUGS: readonly RingBug[] = [
     })),
   },
   {
-    // correct: the lease runs from when the request was sent.
+    // correct: the lease is counted from the time when the request was sent.
     name: "lease-from-answer",
     explanation:
       "a lease is counted from the time of the answers instead of the request, so when answers " +
       "are late, it outlasts the majority's promise",
     caughtBy: "exclusion",
-    makeRing: (...args) => new CountsLeaseFromAnswer(...args),
+    makeRing: (...args) => new CountsLeaseFromReply(...args),
   },
   {
-    // correct: the holder counts its lease 20 % shorter than the support behind it.
+    // correct: the holder treats its lease as 20 % shorter than the majority's promise.
     name: "lease-without-drift",
     explanation:
       "a lease is counted as long as the majority's promise, without a margin, so it outlasts " +
@@ -170,13 +171,13 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new IgnoresClockDrift(...args),
   },
   {
-    // correct: after a sleep, answers to earlier requests are ignored.
+    // correct: after a sleep, replies to earlier requests are ignored.
     name: "lease-after-sleep",
     explanation:
       "a machine that has slept treats the answers that arrived meanwhile as new, so it grants " +
       "the lock under a lease that expired long ago",
     caughtBy: "fencing",
-    makeRing: (...args) => new TrustsAnswersAfterSleep(...args),
+    makeRing: (...args) => new TrustsRepliesAfterSleep(...args),
   },
   {
     // correct: a fencing number consists of the epoch and the grant's number within it.
@@ -199,7 +200,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: withRules({ hasPreVote: false }),
   },
   {
-    // correct: a node that no majority answers releases the token.
+    // correct: a node that gets no replies from a majority releases the token.
     name: "no-check-quorum",
     explanation:
       "a node keeps the token although no majority answers it, so a node that can send but not " +
@@ -208,7 +209,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: withRules({ hasCheckQuorum: false }),
   },
   {
-    // correct: the token goes to the next member that answers.
+    // correct: the token goes to the next member that replies.
     name: "token-to-deaf",
     explanation:
       "the token is passed to the next member even if that member doesn't answer, so it is lost " +
@@ -217,7 +218,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: withRules({ checksSuccessor: false }),
   },
   {
-    // correct: a node has a quorum only if a majority answers it.
+    // correct: a node has a quorum only if a majority replies to it.
     name: "one-way-quorum",
     explanation:
       "a node treats the quorum of the token's owner as its own, so a node that no other can " +
@@ -226,7 +227,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new TrustsOwnersQuorum(...args),
   },
   {
-    // correct: a rejected datagram counts only as lost.
+    // correct: a rejected datagram is treated like a lost one.
     name: "rejected-means-dead",
     explanation:
       "a machine whose port rejects datagrams is presumed dead and excluded from the majority, " +
@@ -235,7 +236,8 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new PresumesRejectingDead(...args),
   },
   {
-    // correct: a node with a new list waits until a majority of the previous list has it too.
+    // correct: a node with a new list waits until a majority of the previous list's machines use
+    // the new list too.
     name: "previous-list-ignored",
     explanation:
       "a node with a new machines file doesn't wait for a majority of the previous one, so " +
@@ -256,8 +258,8 @@ const BUGS: readonly RingBug[] = [
     })),
   },
   {
-    // correct: a node reports from the new list only after its support for the old list's token has
-    // expired.
+    // correct: a node reports that it uses the new list only after its support for the old list's
+    // token has expired.
     name: "new-list-forgets-support",
     explanation:
       "a node with a new machines file doesn't wait until its support of the previous holder has " +
@@ -278,21 +280,27 @@ function withRules(rules: Partial<RingRules>): RingFactory {
 }
 
 /**
- * Returns a factory for the real protocol that changes the options of nodes with a previous list.
+ * Returns a factory for the real protocol, with some options replaced at nodes that have a previous
+ * list.
  */
 function withChangedList(
-  change: (options: TokenRingOptions) => Partial<TokenRingOptions>,
+  overrideOptions: (options: TokenRingOptions) => Partial<TokenRingOptions>,
 ): RingFactory {
   return (options, ...rest) => {
-    const isChanged = (options.history?.previous.length ?? 0) > 0;
-    return new TokenRing(isChanged ? { ...options, ...change(options) } : options, ...rest);
+    const hasPreviousList = (options.history?.previous.length ?? 0) > 0;
+    return new TokenRing(
+      hasPreviousList ? { ...options, ...overrideOptions(options) } : options,
+      ...rest,
+    );
   };
 }
 
 /** Returns a factory for the real protocol with some of its outputs replaced. */
-function withOutbox(change: (outbox: TokenRingOutbox) => Partial<TokenRingOutbox>): RingFactory {
+function withOutbox(
+  overrideOutputs: (outbox: TokenRingOutbox) => Partial<TokenRingOutbox>,
+): RingFactory {
   return (options, outbox, ...rest) =>
-    new TokenRing(options, { ...outbox, ...change(outbox) }, ...rest);
+    new TokenRing(options, { ...outbox, ...overrideOutputs(outbox) }, ...rest);
 }
 
 /** The base class for bugs that need the node's options or forge tokens. */
@@ -344,8 +352,8 @@ class AcceptsDuplicateToken extends TokenRing {
     if (message.type !== "token") return super.receive(from, message, now);
     const { token } = message;
     const { epoch, sequence } = this.status;
-    const isOld = token.epoch === epoch && token.sequence <= sequence;
-    const acceptedToken = isOld ? { ...token, sequence: sequence + 1 } : token;
+    const isDuplicate = token.epoch === epoch && token.sequence <= sequence;
+    const acceptedToken = isDuplicate ? { ...token, sequence: sequence + 1 } : token;
     super.receive(from, { ...message, token: acceptedToken }, now);
   }
 }
@@ -371,7 +379,7 @@ class TrustsOwnersQuorum extends TokenRing {
   }
 }
 
-/** Forges answers from the machines that it presumes dead. */
+/** Forges replies from the machines that it presumes dead. */
 class PresumesRejectingDead extends TokenRing {
   rejected(to: ProcessId, message: RingMessage, now: Millis): void {
     if (message.type === "renew") {
@@ -387,13 +395,13 @@ class ForgetsSupportOnLeave extends TokenRing {
   }
 }
 
-class CountsLeaseFromAnswer extends TokenRing {
+class CountsLeaseFromReply extends TokenRing {
   override receive(from: ProcessId, message: RingMessage, now: Millis): void {
     super.receive(from, message.type === "support" ? { ...message, sentAt: now } : message, now);
   }
 }
 
-class TrustsAnswersAfterSleep extends TokenRing {
+class TrustsRepliesAfterSleep extends TokenRing {
   #wokeAt: Millis = -Infinity;
 
   override slept(sleptMs: Millis, now: Millis): void {
@@ -402,16 +410,16 @@ class TrustsAnswersAfterSleep extends TokenRing {
   }
 
   override receive(from: ProcessId, message: RingMessage, now: Millis): void {
-    const isOld = message.type === "support" && message.sentAt < this.#wokeAt;
-    super.receive(from, isOld ? { ...message, sentAt: this.#wokeAt } : message, now);
+    const isFromBeforeSleep = message.type === "support" && message.sentAt < this.#wokeAt;
+    super.receive(from, isFromBeforeSleep ? { ...message, sentAt: this.#wokeAt } : message, now);
   }
 }
 
 /**
- * The latest lease as the buggy node counts it. `pendingLoss` is set once the real protocol has
- * ended it.
+ * The latest lease as the buggy node computes it. `pendingLoss` is set once the real protocol has
+ * reported that the lease has expired.
  */
-interface LongLease {
+interface OverlongLease {
   until: Millis;
   pendingLoss: { readonly request: LockRequestId; readonly until: Millis } | null;
 }
@@ -419,10 +427,10 @@ interface LongLease {
 /** Reports longer leases than the real protocol computes, and reports their expiry later. */
 class IgnoresClockDrift extends TokenRing {
   readonly #outbox: TokenRingOutbox;
-  readonly #lease: LongLease;
+  readonly #lease: OverlongLease;
 
   constructor(options: TokenRingOptions, outbox: TokenRingOutbox, random: Random, now: Millis) {
-    const lease: LongLease = { until: -Infinity, pendingLoss: null };
+    const lease: OverlongLease = { until: -Infinity, pendingLoss: null };
     const lengthen = (until: Millis) => lease.until = until + options.leaseMs * MAX_DRIFT;
     const extendingOutbox: TokenRingOutbox = {
       ...outbox,

@@ -19,25 +19,25 @@ export const RING_COSTS = {
 /**
  * Returns the costs of a run. The fault-free costs are measured after the recovery time.
  *
- * @param datagrams The number sent between the end of the recovery time and the last request for
- * the lock.
+ * @param datagramCount The number of datagrams sent between the end of the recovery time and the
+ * last request for the lock.
  */
 export function ringCosts(
   history: RingHistory,
   { leaseMs, faults, faultPeriodMs }: RingSimulationOptions,
-  datagrams: number,
+  datagramCount: number,
 ): Costs {
   const { events, settledAt } = history;
   const costs: Partial<Record<keyof typeof RING_COSTS, number>> = {};
-  const waits: number[] = [];
+  const normalizedWaits: number[] = [];
   const meanDelayMs = faults.delayMeanMs + faults.timerDelayMaxMs / 2;
   for (const { idleMs, hops, grants } of lockWaits(events, settledAt)) {
-    waits.push(idleMs / meanDelayMs / (1 + hops + grants));
+    normalizedWaits.push(idleMs / meanDelayMs / (1 + hops + grants));
   }
-  if (waits.length > 0) costs.wait = median(waits);
-  const { hops, grants } = countSince(events, settledAt);
+  if (normalizedWaits.length > 0) costs.wait = median(normalizedWaits);
+  const { hops, grants } = countHopsAndGrants(events, settledAt);
   if (grants > 0) costs.hops = hops / grants;
-  if (hops + grants > 0) costs.datagrams = datagrams / (hops + grants);
+  if (hops + grants > 0) costs.datagrams = datagramCount / (hops + grants);
   const recoveryTimesMs = crashRecoveryTimes(history);
   if (recoveryTimesMs.length > 0) costs.repair = median(recoveryTimesMs) / leaseMs;
   const tokenCreations = firstArrivals(events);
@@ -52,7 +52,7 @@ function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1]!;
 }
 
-function countSince(events: readonly RingEvent[], since: Millis) {
+function countHopsAndGrants(events: readonly RingEvent[], since: Millis) {
   const counts = { hops: 0, grants: 0 };
   for (let i = events.length - 1; i >= 0 && events[i]!.at >= since; i--) {
     const { event } = events[i]!;
@@ -65,8 +65,10 @@ function countSince(events: readonly RingEvent[], since: Millis) {
 /** Returns the time from each isolated crash until a node received a token. */
 function crashRecoveryTimes({ events, crashes }: RingHistory): Millis[] {
   return crashes.flatMap(({ at, faultFreeUntil }) => {
-    const next = events.find((event) => event.event === "arrived" && event.at > at);
-    return next === undefined || next.at > faultFreeUntil ? [] : [next.at - at];
+    const nextArrival = events.find((event) => event.event === "arrived" && event.at > at);
+    return nextArrival === undefined || nextArrival.at > faultFreeUntil
+      ? []
+      : [nextArrival.at - at];
   });
 }
 

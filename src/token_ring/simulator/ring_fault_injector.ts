@@ -16,7 +16,10 @@ import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 /** A step is one output of a process, such as a send or a disk write. */
 const MAX_STEPS_UNTIL_FAULT = 12;
 
-/** The longest time until a node has looked up the new address of a silent node. */
+/**
+ * The longest time that a node takes to look up the new address of a peer that has stopped
+ * replying.
+ */
 const MAX_LOOKUP_MS: Millis = 4000;
 
 /**
@@ -24,7 +27,7 @@ const MAX_LOOKUP_MS: Millis = 4000;
  * `mute`: it can't send. `late`: its incoming messages are delayed for a while, and then it can't
  * send.
  */
-const CUT_MODES = ["both", "deaf", "mute", "late"] as const;
+const ISOLATION_MODES = ["both", "deaf", "mute", "late"] as const;
 
 /** Crashes and pauses nodes, and cuts the links between them. */
 export class RingFaultInjector {
@@ -48,11 +51,12 @@ export class RingFaultInjector {
   /** Schedules all random faults of the run. */
   schedule(): void {
     const { options: { nodes, faults, faultPeriodMs }, time } = this.#world;
-    // Crashes and pauses are scheduled below, because here they can occur in the middle of a turn.
-    const network = { ...NO_FAULTS, ...faults, crashes: 0, pauses: 0 };
-    for (const fault of scheduleFaults(network, nodes, faultPeriodMs, this.#random)) {
+    // Crashes and pauses are scheduled separately below, because in this simulator they can occur
+    // while a process is handling an input.
+    const networkFaults = { ...NO_FAULTS, ...faults, crashes: 0, pauses: 0 };
+    for (const fault of scheduleFaults(networkFaults, nodes, faultPeriodMs, this.#random)) {
       time.at(fault.at / 1000, () => this.#startFault(fault));
-      time.at(fault.end / 1000, () => this.#recover(fault));
+      time.at(fault.end / 1000, () => this.#endFault(fault));
     }
     this.scheduleRandomly(faults.crashes, () => this.#crash(this.#randomNode()));
     this.scheduleRandomly(faults.holderCrashes, () => this.#crash(this.pickHolder()));
@@ -62,10 +66,10 @@ export class RingFaultInjector {
       () => this.pause(this.pickHolder(), this.#drawSteps()),
     );
     this.scheduleRandomly(faults.holderCuts, () => this.#isolate(this.pickHolder()));
-    this.scheduleRandomly(faults.linkCuts, () => this.#cutLink());
+    this.scheduleRandomly(faults.linkCuts, () => this.#cutRandomLink());
     this.scheduleRandomly(faults.leaves, () => this.leave(this.#randomNode()));
-    this.scheduleRandomly(faults.sleeps, () => this.#sleep(this.pickHolder()));
-    this.scheduleRandomly(faults.moves, () => this.#move(this.#randomNode()));
+    this.scheduleRandomly(faults.sleeps, () => this.#suspendMachine(this.pickHolder()));
+    this.scheduleRandomly(faults.moves, () => this.#moveToNewAddress(this.#randomNode()));
   }
 
   /** Schedules a fault `count` times, at random times in the fault period. */
@@ -79,13 +83,13 @@ export class RingFaultInjector {
   }
 
   #startFault(fault: Fault): void {
-    if (fault.kind === "partition") this.#cut(fault.links, fault.end / 1000);
+    if (fault.kind === "partition") this.#cutLinks(fault.links, fault.end / 1000);
     else if (fault.kind === "clog") this.#clog(fault.links, fault.end);
   }
 
   /** Ends a partition. A clog, which delays datagrams, ends by itself. */
-  #recover(fault: Fault): void {
-    if (fault.kind === "partition") this.#restore(fault.links);
+  #endFault(fault: Fault): void {
+    if (fault.kind === "partition") this.#restoreLinks(fault.links);
   }
 
   // --- nodes
@@ -94,7 +98,7 @@ export class RingFaultInjector {
     return this.#random.below(this.#nodes.length);
   }
 
-  /** Returns a node that believes it holds the token, or else any node. */
+  /** Returns a node that believes it holds the token, or a random node if there is none. */
   pickHolder(): ProcessId {
     const holders = this.#nodes.filter(({ isOwner }) => isOwner);
     if (holders.length === 0) return this.#randomNode();
@@ -119,7 +123,7 @@ export class RingFaultInjector {
   }
 
   /** Suspends the machine, which stops its clock. */
-  #sleep(self: ProcessId): void {
+  #suspendMachine(self: ProcessId): void {
     const node = this.#nodes[self]!;
     if (node.isAsleep || !node.isUp) return;
     const { pauseMaxMs } = this.#world.options.faults;
@@ -127,10 +131,10 @@ export class RingFaultInjector {
   }
 
   /**
-   * Restarts a node at a new address. It reaches the others immediately, but each of them sends to
-   * the old address for a while.
+   * Restarts a node at a new address. The node can reach the others immediately, but each of them
+   * keeps sending to the old address for a while.
    */
-  #move(self: ProcessId): void {
+  #moveToNewAddress(self: ProcessId): void {
     const node = this.#nodes[self]!;
     if (!node.isUp || node.isAsleep) return;
     this.#world.counts.moved++;
@@ -148,7 +152,9 @@ export class RingFaultInjector {
     node.leave();
   }
 
-  /** Draws the number of steps until a fault hits. Half of the faults hit between turns. */
+  /**
+   * Draws the number of steps until a fault occurs. Half of the faults occur between two inputs.
+   */
   #drawSteps(): number {
     return this.#random.chance(0.5) ? 0 : this.#random.below(MAX_STEPS_UNTIL_FAULT);
   }
@@ -158,18 +164,18 @@ export class RingFaultInjector {
   /** Isolates a node, immediately or after delaying its incoming messages for a while. */
   #isolate(self: ProcessId): void {
     const { options: { leaseMs }, time } = this.#world;
-    const mode = CUT_MODES[this.#random.below(CUT_MODES.length)]!;
+    const mode = ISOLATION_MODES[this.#random.below(ISOLATION_MODES.length)]!;
     const links = this.linksToAndFrom(self).filter(({ from }) =>
       mode === "both" || (from === self) === (mode !== "deaf")
     );
-    const lateMs = mode === "late" ? this.#random.between(0, leaseMs) : 0;
+    const delayMs = mode === "late" ? this.#random.between(0, leaseMs) : 0;
     if (mode === "late") {
-      this.clogFor(this.linksToAndFrom(self).filter(({ to }) => to === self), lateMs);
+      this.clogFor(this.linksToAndFrom(self).filter(({ to }) => to === self), delayMs);
     }
-    time.after(this.#random.between(0, lateMs), () => this.#cutForRandomTime(links));
+    time.after(this.#random.between(0, delayMs), () => this.#cutForRandomTime(links));
   }
 
-  #cutLink(): void {
+  #cutRandomLink(): void {
     const { nodes } = this.#world.options;
     if (nodes >= 2) this.#cutForRandomTime(drawLinkCut(nodes, this.#random));
   }
@@ -183,17 +189,17 @@ export class RingFaultInjector {
     const { options: { faultPeriodMs }, time, isHealed } = this.#world;
     if (isHealed) return;
     const endMs = Math.min(faultPeriodMs, time.nowMs + durationMs);
-    this.#cut(links, endMs);
-    time.at(endMs, () => this.#restore(links));
+    this.#cutLinks(links, endMs);
+    time.at(endMs, () => this.#restoreLinks(links));
   }
 
-  #cut(links: readonly Link[], endMs: Millis): void {
+  #cutLinks(links: readonly Link[], endMs: Millis): void {
     this.#world.counts.partitions++;
     this.#world.spans.addLinkFault("cut", links, endMs);
     for (const { from, to } of links) this.#network.cut(from, to);
   }
 
-  #restore(links: readonly Link[]): void {
+  #restoreLinks(links: readonly Link[]): void {
     for (const { from, to } of links) this.#network.restoreLink(from, to);
   }
 
@@ -211,7 +217,7 @@ export class RingFaultInjector {
     return this.linksFrom(self).flatMap((link) => [link, { from: link.to, to: self }]);
   }
 
-  /** Returns the links to all other nodes. */
+  /** Returns the links from this node to all other nodes. */
   linksFrom(self: ProcessId): Link[] {
     const otherNodes = [...this.#nodes.keys()].filter((node) => node !== self);
     return otherNodes.map((to) => ({ from: self, to }));

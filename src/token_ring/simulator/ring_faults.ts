@@ -1,4 +1,7 @@
-/** The faults of a simulated token ring, all off by default, and their counts. */
+/**
+ * The faults of a simulated token ring, all off by default, and counters of how often they
+ * occurred.
+ */
 
 import {
   DELIVERY_KNOBS,
@@ -136,8 +139,8 @@ export type RingFaults = FaultValues<typeof RING_FAULT_KNOBS>;
 export const NO_RING_FAULTS: RingFaults = faultDefaults(RING_FAULT_KNOBS);
 
 /**
- * Returns the counts of a run's faults and other events, all zero. The keys are part of the JSON
- * output.
+ * Returns the initial counters of a run's faults and other events, all zero. The keys are part of
+ * the JSON output.
  */
 export function noRingFaultCounts() {
   return {
@@ -146,11 +149,11 @@ export function noRingFaultCounts() {
     struckInTurn: 0,
     /** Crashes of a node that held the lock. */
     crashedHolding: 0,
-    /** Pauses of a node that held the lock, which outlasted the lease. */
+    /** Pauses of a lock holder that lasted longer than the lease. */
     pausedHolding: 0,
     /** Targeted faults. */
     ambushed: 0,
-    /** Faults of a minority that lasted until healing. */
+    /** Faults that affected a minority of the nodes and lasted until healing. */
     lastingFaults: 0,
     /** Datagrams that were rejected as by a closed port. */
     rejected: 0,
@@ -158,14 +161,17 @@ export function noRingFaultCounts() {
     moved: 0,
     /** Changes of the machines file. */
     listChanges: 0,
-    /** Machines that slept. */
+    /** Suspensions of a machine. */
     slept: 0,
     /** Datagrams that arrived again much later. */
     echoed: 0,
     left: 0,
-    /** Processes that started while their predecessor's support might still be valid. */
+    /**
+     * Processes that started while the promises of the node's previous process might still be
+     * valid.
+     */
     quarantined: 0,
-    /** Leases that could not be extended, which ended the use of the lock. */
+    /** Leases that expired while the lock was in use. */
     leasesLost: 0,
     /** Grants that reached their user after the lease had expired. */
     late: 0,

@@ -1,6 +1,7 @@
 /**
- * Simulates an operator who adds and removes machines by rolling restarts, and starts a change
- * before the previous one has finished. In the end the file lists all machines.
+ * Simulates an operator who adds and removes machines by rolling restarts, and may start a change
+ * before the previous one has finished. At the end of the run, the machines file lists all
+ * machines.
  *
  * The operator follows the one rule that the protocol needs: machines that have never taken part
  * must not start a ring in which they are a majority.
@@ -23,10 +24,13 @@ export class RingListChanges {
   readonly #injector: RingFaultInjector;
   readonly #random: Random;
   /** The files used so far, as indexes into the world's `files`. */
-  readonly #usedFiles: number[] = [];
-  /** The share of changes that skip the stragglers. */
+  readonly #usedFileIndexes: number[] = [];
+  /** The share of changes in which the stragglers aren't restarted. */
   #unfinishedRate = 0;
-  /** A majority of the first file, which can keep using that file until it is restarted. */
+  /**
+   * A majority of the machines in the first file. They can keep using that file until they are
+   * restarted.
+   */
   #stragglers: ReadonlySet<ProcessId> = new Set();
 
   constructor(
@@ -41,21 +45,25 @@ export class RingListChanges {
     this.#random = random;
   }
 
-  /** Chooses the first file, which lists at least the starters, and schedules the changes. */
+  /**
+   * Chooses the first file, and schedules the changes. That file includes the `starters`, the nodes
+   * whose users type `start`.
+   */
   schedule(starters: ReadonlySet<ProcessId>): void {
     const { listChanges } = this.#world.options.faults;
     if (listChanges === 0) return;
-    const firstFile = this.#useFile([...new Set([...starters, ...this.#drawMachines()])]);
-    for (const node of this.#nodes) node.nextFile = firstFile;
+    const firstFileIndex = this.#useFile([...new Set([...starters, ...this.#drawMachines()])]);
+    for (const node of this.#nodes) node.nextFile = firstFileIndex;
     this.#unfinishedRate = this.#random.chance(0.4) ? 0.9 : 0.1;
-    const machines = this.#world.files[firstFile]!;
+    const machines = this.#world.files[firstFileIndex]!;
     this.#stragglers = new Set(machines.slice(0, majoritySize(machines.length)));
-    this.#injector.scheduleRandomly(listChanges, () => this.#change());
+    this.#injector.scheduleRandomly(listChanges, () => this.#rollOutChange());
   }
 
   /** Returns whether the user of a machine may type `start`. */
   mayStart(node: SimulatedRingNode): boolean {
-    const isFirstFile = this.#usedFiles.length === 0 || node.nextFile === this.#usedFiles[0];
+    const isFirstFile = this.#usedFileIndexes.length === 0 ||
+      node.nextFile === this.#usedFileIndexes[0];
     return isFirstFile || !node.isNew ||
       this.#hasMinorityOfNewMachines(this.#world.files[node.nextFile]!) ||
       this.#nodes.every(({ isNew }) => isNew);
@@ -70,27 +78,27 @@ export class RingListChanges {
     if (node.machines.length < this.#nodes.length) node.crash(0);
   }
 
-  #change(): void {
+  #rollOutChange(): void {
     const { time, options: { leaseMs }, files, counts } = this.#world;
     const machines = this.#random.chance(0.3)
-      ? files[this.#usedFiles[this.#random.below(this.#usedFiles.length)]!]!
+      ? files[this.#usedFileIndexes[this.#random.below(this.#usedFileIndexes.length)]!]!
       : this.#drawMachines();
     if (!this.#hasMinorityOfNewMachines(machines)) return;
     counts.listChanges++;
-    const file = this.#useFile(machines);
+    const fileIndex = this.#useFile(machines);
     const rolloutMs = this.#random.between(0, MAX_ROLLOUT_LEASES * leaseMs);
     const isUnfinished = this.#random.chance(this.#unfinishedRate);
     for (const node of this.#nodes) {
       // Operators often forget a removed machine, which then keeps running with its old file.
       if (!machines.includes(node.self) && this.#random.chance(0.7)) continue;
       if (isUnfinished && this.#stragglers.has(node.self)) continue;
-      time.after(this.#random.between(0, rolloutMs), () => this.#restart(node, file));
+      time.after(this.#random.between(0, rolloutMs), () => this.#restart(node, fileIndex));
     }
   }
 
-  #restart(node: SimulatedRingNode, file: number): void {
-    if (this.#world.isHealed || node.nextFile === file) return;
-    node.nextFile = file;
+  #restart(node: SimulatedRingNode, fileIndex: number): void {
+    if (this.#world.isHealed || node.nextFile === fileIndex) return;
+    node.nextFile = fileIndex;
     if (!node.isUp) this.#world.start(node.self);
     else if (this.#random.chance(0.5)) this.#injector.leave(node.self);
     else node.crash(0);
@@ -106,13 +114,16 @@ export class RingListChanges {
     return sampleProcesses(size, 1 + this.#random.below(size), this.#random);
   }
 
-  /** Returns the index of the file with these machines, adding the file if it is new. */
+  /**
+   * Returns the index of the file with these machines, adding the file if it is new. Records the
+   * file as used.
+   */
   #useFile(machines: readonly ProcessId[]): number {
     const { files } = this.#world;
     const sortedMachines = machines.toSorted((a, b) => a - b);
     const existingIndex = files.findIndex((file) => file.join() === sortedMachines.join());
-    const file = existingIndex >= 0 ? existingIndex : files.push(sortedMachines) - 1;
-    this.#usedFiles.push(file);
-    return file;
+    const fileIndex = existingIndex >= 0 ? existingIndex : files.push(sortedMachines) - 1;
+    this.#usedFileIndexes.push(fileIndex);
+    return fileIndex;
   }
 }

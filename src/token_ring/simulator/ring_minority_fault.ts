@@ -14,15 +14,15 @@ import type { RingWorld } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /**
- * The ring has adapted to the fault after this many leases. A holder may lose its lease, its
+ * The ring must have adapted to the fault after this many leases. A holder may lose its lease, its
  * supporters' promises must then expire, the token may be lost in flight, and each node must check
  * its quorum.
  */
 const ADAPTATION_LEASES = 8;
 
 /**
- * Once the ring has adapted, a request in the majority waits at most this many leases while the
- * lock is free.
+ * Once the ring has adapted, a request at a node of the majority waits at most this many leases
+ * while the lock is free.
  */
 const MAX_WAIT_LEASES = 3;
 
@@ -32,7 +32,7 @@ const MAX_WAIT_LEASES = 3;
  */
 const FAULT_MODES = ["deaf", "deaf", "deaf", "mute", "random-links", "link", "link"] as const;
 
-/** Cuts the links, and records the nodes' state just before healing. */
+/** Cuts a minority's links, and records the nodes' state just before healing. */
 export class RingMinorityFault {
   readonly #world: RingWorld;
   readonly #nodes: readonly SimulatedRingNode[];
@@ -63,7 +63,8 @@ export class RingMinorityFault {
   }
 
   /**
-   * Returns the checkers' input, just before healing; null if other faults left no time to check.
+   * Returns the input for the checkers; null if other faults left no period to check. Call this
+   * just before healing.
    */
   outcome(): PersistentFault | null {
     const { time, spans, options } = this.#world;
@@ -87,11 +88,13 @@ export class RingMinorityFault {
     const { time, counts, options: { nodes, faults, leaseMs } } = this.#world;
     const minoritySize = 1 + this.#random.below(nodes - majoritySize(nodes));
     const shuffledNodes = sampleProcesses(nodes, nodes, this.#random);
-    const order = this.#random.chance(0.35)
+    const nodesByFaultPriority = this.#random.chance(0.35)
       ? [...new Set([this.#injector.pickHolder(), ...shuffledNodes])]
       : shuffledNodes;
-    this.#healthyNodes = order.slice(minoritySize);
-    this.#links = order.slice(0, minoritySize).flatMap((node) => this.#drawLinks(node));
+    this.#healthyNodes = nodesByFaultPriority.slice(minoritySize);
+    this.#links = nodesByFaultPriority.slice(0, minoritySize).flatMap((node) =>
+      this.#drawLinks(node)
+    );
     this.#injector.cutFor(this.#links, faults.oneWayPartitionMs);
     counts.lastingFaults++;
     if (this.#nodes.every(({ ringState }) => (ringState?.epoch ?? 0) > 0)) {
@@ -101,7 +104,10 @@ export class RingMinorityFault {
     time.after(this.#random.between(1.2, 2) * leaseMs, () => this.#pauseHolder());
   }
 
-  /** Makes the token seem lost while a node that can't receive is already requesting votes. */
+  /**
+   * Pauses the holder, so that the token seems lost while a node that can't receive is already
+   * requesting votes.
+   */
   #pauseHolder(): void {
     const { time, counts, isHealed, options: { leaseMs } } = this.#world;
     if (isHealed) return;

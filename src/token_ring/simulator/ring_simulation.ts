@@ -1,6 +1,6 @@
 /**
- * Simulates a token ring: the same nodes that run on sockets, in virtual time, each with its own
- * clock, under faults that are drawn from one seed.
+ * Simulates a token ring in virtual time, under faults that are drawn from one seed. The nodes run
+ * the same protocol code as on real sockets, each with its own clock.
  *
  * During the fault period, two users must never hold the lock at the same time (safety). Then
  * everything heals and all nodes start. After a recovery time, requests must be served in turn
@@ -60,7 +60,7 @@ const END_CHECK_INTERVAL_MS: Millis = 50;
 /** Limits memory use if a bug makes tokens multiply. */
 const MAX_DATAGRAMS_IN_FLIGHT = 20_000;
 
-const MAX_WANT_INTERVAL_MS: Millis = 500;
+const MAX_TOKEN_REQUEST_INTERVAL_MS: Millis = 500;
 
 const EVENT_HASH_CODES: Readonly<Record<RingEvent["event"], number>> = {
   asked: 1,
@@ -96,8 +96,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   readonly #listChanges: RingListChanges;
   readonly #minorityFault: RingMinorityFault;
   #minorityOutcome: PersistentFault | null = null;
-  readonly #epochs = new Set<number>();
-  readonly #arrivals: ReorderDetector;
+  readonly #epochsWithToken = new Set<number>();
+  readonly #reorderDetector: ReorderDetector;
   readonly #duplicateRandom: Random;
   #inFlightCount = 0;
   /** Crashes of nodes that held the token, or were about to create it. */
@@ -107,10 +107,10 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   /** The number of datagrams sent by the start and by the end of the load phase. */
   #sentAtLoadStart = 0;
   #sentAtLoadEnd = 0;
-  #lastRequest = 0;
+  #lastRequestId = 0;
   #settledAt: Millis = Infinity;
   #quietAt: Millis = Infinity;
-  #unsettled: string | null = null;
+  #unsettledReason: string | null = null;
   override isHealed = false;
   /** Whether users have stopped making new requests. */
   isQuiet = false;
@@ -124,7 +124,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       allNodes,
       ...Array.from({ length: FULL_FILE_COUNT - 1 }, () => sampleProcesses(nodes, nodes, random)),
     ];
-    this.#arrivals = new ReorderDetector(nodes);
+    this.#reorderDetector = new ReorderDetector(nodes);
     this.#duplicateRandom = randomStream(options, RANDOM_STREAMS.lateDuplicates);
     this.#network = new SimulatedNetwork({
       size: nodes,
@@ -137,18 +137,18 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
         onDefect: (description) => this.reportDefect(description),
       },
     });
-    const firewalls = randomStream(options, RANDOM_STREAMS.firewalls);
+    const firewallRandom = randomStream(options, RANDOM_STREAMS.firewalls);
     const { rejectRate } = faults;
     this.#rejectingNodes = new Set(
-      allNodes.filter(() => rejectRate > 0 && firewalls.chance(rejectRate)),
+      allNodes.filter(() => rejectRate > 0 && firewallRandom.chance(rejectRate)),
     );
     this.#starters = new Set(sampleProcesses(nodes, Math.min(starters, nodes), this.random));
-    const lateStarters = new Set(sampleProcesses(nodes, Math.min(lateNodes, nodes), this.random));
+    const lateNodeIds = new Set(sampleProcesses(nodes, Math.min(lateNodes, nodes), this.random));
     for (let node = 0; node < nodes; node++) {
       this.#addNode(node);
-      const startMs = lateStarters.has(node) ? this.random.between(0, faultPeriodMs) : 0;
+      const startMs = lateNodeIds.has(node) ? this.random.between(0, faultPeriodMs) : 0;
       this.time.after(startMs, () => this.start(node));
-      if (lateStarters.has(node)) this.spans.start("late", node);
+      if (lateNodeIds.has(node)) this.spans.start("late", node);
     }
     const injector = new RingFaultInjector(this, this.#nodes, this.#network, this.random);
     this.#targetedFaults = new RingTargetedFaults(this, this.#nodes, injector, this.random);
@@ -163,17 +163,17 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
 
   // --- used by the machines
 
-  /** Returns a request number that is unique in this run. */
+  /** Returns a request ID that is unique in this run. */
   newRequest(): number {
-    return ++this.#lastRequest;
+    return ++this.#lastRequestId;
   }
 
   /** Adds an event to the history and to the trace hash. */
-  observe(observation: Untimed<RingEvent>): void {
-    const event: RingEvent = { ...observation, at: this.time.nowMs };
+  observe(untimedEvent: Untimed<RingEvent>): void {
+    const event: RingEvent = { ...untimedEvent, at: this.time.nowMs };
     this.#events.push(event);
     this.time.addToTrace(EVENT_HASH_CODES[event.event] * 4096 + event.node);
-    if (event.event === "arrived") this.#epochs.add(event.epoch);
+    if (event.event === "arrived") this.#epochsWithToken.add(event.epoch);
     if (event.event === "granted") this.time.addToTrace(event.fence);
   }
 
@@ -183,7 +183,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   }
 
   transmit(from: ProcessId, to: ProcessId, packet: RingPacket): void {
-    const sendIndex = this.#arrivals.nextNumber();
+    const sendIndex = this.#reorderDetector.nextNumber();
     this.#network.transmit(from, to, Math.round(this.time.nowMs * 1000), (at) => {
       if (++this.#inFlightCount > MAX_DATAGRAMS_IN_FLIGHT) {
         this.reportDefect("the network is flooded");
@@ -191,9 +191,9 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       if (this.isHealed) this.#maxDelayMs = Math.max(this.#maxDelayMs, at / 1000 - this.time.nowMs);
       this.time.at(at / 1000, () => {
         this.#inFlightCount--;
-        if (this.#arrivals.recordArrival(sendIndex, from, to)) this.counts.reordered++;
+        if (this.#reorderDetector.recordArrival(sendIndex, from, to)) this.counts.reordered++;
         this.#nodes[to]!.receive(packet, this.#nodes[from]!);
-        this.#duplicateLate(from, to, packet);
+        this.#maybeDuplicateLate(from, to, packet);
       });
     });
   }
@@ -210,7 +210,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   }
 
   /** Sometimes delivers the same datagram again much later. */
-  #duplicateLate(from: ProcessId, to: ProcessId, packet: RingPacket): void {
+  #maybeDuplicateLate(from: ProcessId, to: ProcessId, packet: RingPacket): void {
     const { faults: { lateDuplicateRate }, leaseMs } = this.options;
     if (
       lateDuplicateRate === 0 || this.isHealed || !this.#duplicateRandom.chance(lateDuplicateRate)
@@ -231,40 +231,42 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   /** Returns the result, once the run is over. */
   result(): RingSimulationResult {
     const { options, counts: { crashed, left } } = this;
-    const processes = options.nodes + crashed + left;
+    const processCount = options.nodes + crashed + left;
     const history: RingHistory = {
       nodes: options.nodes,
       events: this.#events,
       settledAt: this.#settledAt,
       quietAt: this.#quietAt,
       endAt: this.time.nowMs,
-      wantDeliveryMs: this.#wantDeliveryMs,
-      bounds: ringBounds(options, this.#maxDelayMs, processes),
+      wantDeliveryMs: this.#tokenRequestDeliveryMs,
+      bounds: ringBounds(options, this.#maxDelayMs, processCount),
       crashes: checkableCrashes(this.#tokenCrashes, this.spans.all, options),
       faultFreePeriods: faultFreePeriods(this.spans.all, options),
       ...(this.#minorityOutcome !== null && { persistentFault: this.#minorityOutcome }),
       finalStates: this.#nodes.map(({ ringState }) => ringState),
     };
-    const datagrams = this.#sentAtLoadEnd - this.#sentAtLoadStart;
+    const datagramCount = this.#sentAtLoadEnd - this.#sentAtLoadStart;
     return {
       ...this.outcome,
       history,
-      costs: ringCosts(history, options, datagrams),
-      faults: { ...this.counts, epochs: this.#epochs.size },
-      unsettled: this.#unsettled,
+      costs: ringCosts(history, options, datagramCount),
+      faults: { ...this.counts, epochs: this.#epochsWithToken.size },
+      unsettled: this.#unsettledReason,
     };
   }
 
   /**
-   * The time within which a request is noticed after healing: waiting nodes repeat it, and nothing
-   * is lost. An exponential delay exceeds twenty times its mean once in half a billion draws.
+   * The time within which a token request reaches the owner after healing: waiting nodes repeat the
+   * request, and no datagram is lost. An exponential delay exceeds twenty times its mean once in
+   * half a billion draws.
    */
-  get #wantDeliveryMs(): Millis {
+  get #tokenRequestDeliveryMs(): Millis {
     const { delayMinMs, delayMeanMs, timerDelayMaxMs } = this.options.faults;
-    return MAX_WANT_INTERVAL_MS + delayMinMs + 20 * (delayMeanMs - delayMinMs) + timerDelayMaxMs;
+    return MAX_TOKEN_REQUEST_INTERVAL_MS + delayMinMs + 20 * (delayMeanMs - delayMinMs) +
+      timerDelayMaxMs;
   }
 
-  /** The longest time that all users together need to hold the lock once each. */
+  /** The longest total time for which the lock is held if every user holds it once. */
   get #totalHoldMs(): Millis {
     const { nodes, users, holdMaxMs, longHoldRate, longHoldMaxMs } = this.options;
     const longestMs = longHoldRate > 0 ? Math.max(holdMaxMs, longHoldMaxMs) : holdMaxMs;
@@ -336,36 +338,38 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     }
     this.time.after(recoveryMs, () => {
       this.#settledAt = this.time.nowMs;
-      this.#sentAtLoadStart = this.#arrivals.sentCount;
+      this.#sentAtLoadStart = this.#reorderDetector.sentCount;
     });
     this.time.after(recoveryMs + loadMs, () => {
       this.isQuiet = true;
-      this.#sentAtLoadEnd = this.#arrivals.sentCount;
+      this.#sentAtLoadEnd = this.#reorderDetector.sentCount;
       this.#awaitSettling(this.time.nowMs + this.options.livenessMs + this.#totalHoldMs);
     });
   }
 
   /** Ends the run once all users have been served and the token has then visited every node. */
   #awaitSettling(endMs: Millis): void {
-    const pendingNodes = this.#nodes.filter(({ users }) => users.some(({ isIdle }) => !isIdle));
-    this.#unsettled = pendingNodes.length === 0
+    const busyNodes = this.#nodes.filter(({ users }) => users.some(({ isIdle }) => !isIdle));
+    this.#unsettledReason = busyNodes.length === 0
       ? null
       : `at node ${
-        pendingNodes.map(({ self }) => self).join(", ")
+        busyNodes.map(({ self }) => self).join(", ")
       } a user still waits for the lock, ` +
         "or holds it";
-    if (this.#unsettled === null && this.#quietAt === Infinity) this.#quietAt = this.time.nowMs;
-    if (this.#unsettled === null) this.#unsettled = this.#describeUnvisited();
-    if (this.#unsettled === null || this.time.nowMs >= endMs) this.end();
+    if (this.#unsettledReason === null && this.#quietAt === Infinity) {
+      this.#quietAt = this.time.nowMs;
+    }
+    if (this.#unsettledReason === null) this.#unsettledReason = this.#describeUnvisitedNodes();
+    if (this.#unsettledReason === null || this.time.nowMs >= endMs) this.end();
     else this.time.after(END_CHECK_INTERVAL_MS, () => this.#awaitSettling(endMs));
   }
 
-  #describeUnvisited(): string | null {
-    const pendingNodes = new Set(this.#nodes.keys());
-    for (const { node } of arrivalsSince(this.#events, this.#quietAt)) pendingNodes.delete(node);
-    return pendingNodes.size === 0
+  #describeUnvisitedNodes(): string | null {
+    const unvisitedNodes = new Set(this.#nodes.keys());
+    for (const { node } of arrivalsSince(this.#events, this.#quietAt)) unvisitedNodes.delete(node);
+    return unvisitedNodes.size === 0
       ? null
-      : `the token has not reached node ${[...pendingNodes].join(", ")}`;
+      : `the token has not reached node ${[...unvisitedNodes].join(", ")}`;
   }
 }
 

@@ -20,7 +20,7 @@ import type { TokenRingOptions } from "../protocol/ring_options.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
 import type { RingFaults } from "./ring_faults.ts";
 
-/** Creates a node, or a variant of it. */
+/** Creates a node that runs the real protocol, or a variant with a planted bug. */
 export type RingFactory = (
   options: TokenRingOptions,
   outbox: TokenRingOutbox,
@@ -30,7 +30,10 @@ export type RingFactory = (
 
 /** A node as the simulator sees it. */
 export interface SimulatedRing extends TokenRing {
-  /** A message was rejected by a closed port or a firewall. The real node has no such input. */
+  /**
+   * Called when a closed port or a firewall has rejected a message. The real node has no such
+   * input.
+   */
   rejected?(to: ProcessId, message: RingMessage, now: Millis): void;
 }
 
@@ -46,7 +49,7 @@ export const RING_LIVENESS_MS: Millis = 120_000;
 
 const LEASE_MS: Millis = 1500;
 
-/** The ring and the users of its lock. */
+/** The knobs for the ring and the users of its lock. */
 export const RING_LOAD_KNOBS = {
   nodes: setting("--nodes", count(1, 64), 3, "Number of nodes"),
   leaseMs: setting("--lease", duration(500, 60_000), LEASE_MS, "How long a lease lasts"),
@@ -63,7 +66,7 @@ export const RING_LOAD_KNOBS = {
     "Number of nodes whose user types start, each time the node starts",
   ),
   startMaxMs: setting("--start-max", DURATION, 0, "Longest time until the user types start"),
-  /** They start at any time during the fault period. */
+  /** These nodes start at a random time during the fault period. */
   lateNodes: setting(
     "--late-nodes",
     count(0, 64),
@@ -126,7 +129,7 @@ export const RING_LOAD_KNOBS = {
   ),
 };
 
-/** The phases of a run, in order. */
+/** The knobs for the phases of a run, in order. */
 export const RING_PHASE_KNOBS = {
   faultPeriodMs: FAULT_PERIOD_KNOB,
   recoveryMs: setting(

@@ -1,4 +1,4 @@
-/** Swarm testing for token rings: each seed draws its own ring, load and faults. */
+/** Swarm testing for token rings: each seed also chooses the ring, the load and the faults. */
 
 import { Random } from "../../base/random.ts";
 import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
@@ -17,11 +17,11 @@ import { POST_OUTAGE_CRASH_LEASES } from "./ring_targeted_faults.ts";
 const OPTIONS_RANDOM_STREAM = 6;
 
 /**
- * The main kind of fault in a run, with its share of runs. Runs specialize because one kind of
- * fault can mask another.
+ * The main kind of fault in a run, with its share of runs. Each run focuses on one kind, because
+ * one kind of fault can mask another.
  *
  * - `mixed`: several kinds of faults, each of which may be off.
- * - `lease-expiry`: leases expire while the lock is held, and little else.
+ * - `lease-expiry`: leases expire while the lock is held, with few other faults.
  * - `churn`: nodes leave and rejoin, and each sees a different part of the network.
  * - `bare-quorum`: the lock holder keeps just enough supporters, and loses one of them.
  * - `targeted`: faults hit nodes at the worst moment.
@@ -52,8 +52,8 @@ function drawProfile(random: Random): Profile {
 }
 
 /**
- * Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
- * command line can express them exactly.
+ * Draws a run's options from its seed. Times are whole microseconds and rates are whole
+ * thousandths, so that a command line can express them exactly.
  */
 export function drawRingRun(seed: number): RingSimulationOptions {
   const random = new Random([seed, OPTIONS_RANDOM_STREAM]);
@@ -64,8 +64,8 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   const hasLongHolds = profile === "lease-expiry" || profile === "churn" ||
     profile === "bare-quorum" ||
     (profile === "reconfiguration" && chance());
-  const isBusy = hasLongHolds || (profile !== "token-loss" && chance(0.2));
-  const nodes = drawNodes();
+  const hasHighContention = hasLongHolds || (profile !== "token-loss" && chance(0.2));
+  const nodes = drawNodeCount();
   const faults = drawFaults();
   return {
     seed,
@@ -80,23 +80,24 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     successorRequestRate: chance(0.3) ? 0.5 : 0,
     users: chance() ? 1 : chance(0.9) ? 1 + random.below(3) : 10 + random.below(20),
     pauseMinMs: 0,
-    pauseMaxMs: isBusy ? between(0, 5) : between(5, 2000),
-    holdMaxMs: isBusy ? between(5, 50) : between(0, 200),
+    pauseMaxMs: hasHighContention ? between(0, 5) : between(5, 2000),
+    holdMaxMs: hasHighContention ? between(5, 50) : between(0, 200),
     longHoldRate: hasLongHolds ? between(0.5, 1) : chance() ? between(0, 0.3) : 0,
     longHoldMaxMs: 2 * leaseMs,
     timedRequestRate: chance() ? 0.2 : 0,
     requestTimeoutMaxMs: between(1, 1000),
     grantsPerEpoch: profile !== "minority" && chance(0.1) ? 2 + random.below(50) : GRANTS_PER_EPOCH,
     faults,
-    faultPeriodMs: drawPeriodLeases(faults) * leaseMs + faults.outageMs + faults.oneWayPartitionMs,
+    faultPeriodMs: drawFaultPeriodInLeases(faults) * leaseMs + faults.outageMs +
+      faults.oneWayPartitionMs,
     recoveryMs: RECOVERY_LEASES * leaseMs,
     loadMs: between(300, 1500),
     livenessMs: RING_LIVENESS_MS,
     reorderedFileRate: chance(0.1) ? between(0.3, 1) : 0,
   };
 
-  function drawNodes(): number {
-    // A single node can't violate much, so it is rare.
+  function drawNodeCount(): number {
+    // A single node can violate few properties, so such runs are rare.
     if (chance(0.003)) return 1;
     switch (profile) {
       case "churn":
@@ -115,7 +116,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     }
   }
 
-  function drawPeriodLeases({ outageMs }: RingFaults): number {
+  function drawFaultPeriodInLeases({ outageMs }: RingFaults): number {
     switch (profile) {
       case "churn":
         return 30;
@@ -190,7 +191,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   }
 
   function drawMixedFaults(): RingFaults {
-    const maybeUpTo = (max: number) => chance() ? 1 + random.below(max) : 0;
+    const drawOptionalCount = (max: number) => chance() ? 1 + random.below(max) : 0;
     const delayMinMs = chance() ? between(0.1, 1) : between(1, leaseMs / 100);
     return {
       delayMinMs,
@@ -199,26 +200,26 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       duplicateRate: chance() ? between(0, 0.5) : 0,
       reorderRate: chance() ? between(0, 0.3) : 0,
       attackerRate: drawAttackerRate(seed),
-      clogs: maybeUpTo(4),
+      clogs: drawOptionalCount(4),
       clogMaxMs: 5000,
-      partitions: maybeUpTo(4),
+      partitions: drawOptionalCount(4),
       partitionMaxMs: 4 * leaseMs,
       partitionModes: PARTITION_MODES,
-      pauses: maybeUpTo(4),
+      pauses: drawOptionalCount(4),
       pauseMaxMs: chance() ? 3 * leaseMs : leaseMs / 2,
       bufferBytes: chance(0.8) ? NO_RING_FAULTS.bufferBytes : 2000 + random.below(10_000),
-      crashes: maybeUpTo(5),
-      holderCrashes: maybeUpTo(4),
+      crashes: drawOptionalCount(5),
+      holderCrashes: drawOptionalCount(4),
       downMaxMs: chance() ? between(1, 500) : between(1, 3 * leaseMs),
-      holderPauses: maybeUpTo(4),
-      holderCuts: maybeUpTo(4),
-      targetedFaults: maybeUpTo(3),
-      quorumRestarts: maybeUpTo(2),
-      sleeps: maybeUpTo(3),
+      holderPauses: drawOptionalCount(4),
+      holderCuts: drawOptionalCount(4),
+      targetedFaults: drawOptionalCount(3),
+      quorumRestarts: drawOptionalCount(2),
+      sleeps: drawOptionalCount(3),
       lateDuplicateRate: chance(0.3) ? between(0, 0.3) : 0,
       outageMs: chance(0.1) ? between(3, 40) * leaseMs : 0,
-      linkCuts: maybeUpTo(6),
-      leaves: maybeUpTo(4),
+      linkCuts: drawOptionalCount(6),
+      leaves: drawOptionalCount(4),
       driftRate: chance() ? MAX_DRIFT : 0,
       timerDelayMaxMs: chance(0.3) ? between(0, 20) : 0,
       oneWayPartitionMs: chance(0.1) ? between(1, 8) * leaseMs : 0,

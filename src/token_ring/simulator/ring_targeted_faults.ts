@@ -12,8 +12,8 @@ import { type RingWorld, type Trigger, TRIGGERS } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /**
- * The number of leases that a ring has to recover from losing the first node that it elects after
- * an outage.
+ * How many leases a ring is given to recover when the first node that it elects after an outage
+ * crashes.
  */
 export const POST_OUTAGE_CRASH_LEASES = 6;
 
@@ -24,12 +24,16 @@ export class RingTargetedFaults {
   readonly #random: Random;
   /** The trigger that the next targeted fault waits for; null if none is armed. */
   #armedTrigger: Trigger | null = null;
-  /** When the outage started, if the first node elected after it is to crash; otherwise null. */
+  /**
+   * The start of the outage, if the first node elected after the outage will be crashed; otherwise
+   * null.
+   */
   #outageStartedAt: Millis | null = null;
   /** The nodes that stay down until everything heals. */
   readonly #downUntilHealed = new Set<ProcessId>();
   /**
-   * Maps the last supporter of a holder to that holder, which is isolated once the supporter exits.
+   * Maps a lock holder's last supporter to the holder. The holder is isolated once that supporter
+   * exits.
    */
   readonly #holderBySupporter = new Map<ProcessId, ProcessId>();
 
@@ -58,9 +62,9 @@ export class RingTargetedFaults {
   // --- after an outage
 
   /**
-   * Cuts all links until everything heals, or until shortly before. In the second case the ring
-   * then loses the first node that it elects, and state left over from the outage must not delay
-   * the recovery.
+   * Cuts all links until everything heals, or until shortly before. In the second case, the first
+   * node that the ring then elects crashes, and state left over from the outage must not delay the
+   * recovery.
    */
   #scheduleOutage(): void {
     const { time, options: { faults: { outageMs }, faultPeriodMs, leaseMs } } = this.#world;
@@ -94,17 +98,17 @@ export class RingTargetedFaults {
     this.#armedTrigger = trigger;
     if (trigger === "arrival") return;
     // Force an election. Two nodes that can't reach each other may both become candidates.
-    const [one, other] = sampleProcesses(this.#nodes.length, 2, this.#random) as [
+    const [firstNode, secondNode] = sampleProcesses(this.#nodes.length, 2, this.#random) as [
       ProcessId,
       ProcessId,
     ];
-    this.#injector.cutFor(linksBetween(one, [other]), this.#drawLeases(2, 6));
+    this.#injector.cutFor(linksBetween(firstNode, [secondNode]), this.#drawLeaseMultipleMs(2, 6));
     this.#nodes[this.#injector.pickHolder()]!.crash(0);
   }
 
   /**
-   * Called right after a node has reached a trigger, before its next step. `partner` is the node
-   * that it voted for, or that passed it the token.
+   * Called right after a node has reached a trigger, before its next step. `partner` is the
+   * candidate that the node voted for, or the sender of the token that it received.
    */
   onTrigger(trigger: Trigger, node: SimulatedRingNode, partner: ProcessId | null): void {
     if (this.#world.isHealed) return;
@@ -120,14 +124,14 @@ export class RingTargetedFaults {
     else this.#injector.pause(node.self, steps);
     if (partner === null || partner === node.self || this.#random.chance(0.3)) return;
     // Keep the other nodes from learning what this node did for its partner.
-    this.#injector.cutFor(this.#injector.linksFrom(partner), this.#drawLeases(1, 3));
+    this.#injector.cutFor(this.#injector.linksFrom(partner), this.#drawLeaseMultipleMs(1, 3));
   }
 
-  // --- around the lock
+  // --- faults of the lock holder's supporters
 
   /**
-   * Leaves the lock holder with a bare majority of supporters. Then one of them restarts, and the
-   * holder is cut off from all others.
+   * Leaves the lock holder with a bare majority of supporters. Then one supporter restarts, and the
+   * holder is cut off from all other nodes.
    */
   #restartInBareQuorum(): void {
     const { time, options: { nodes } } = this.#world;
@@ -137,14 +141,14 @@ export class RingTargetedFaults {
       node !== holder
     );
     const supporters = otherNodes.splice(0, majoritySize(nodes) - 1);
-    const durationMs = this.#drawLeases(0.8, 2);
+    const durationMs = this.#drawLeaseMultipleMs(0.8, 2);
     this.#injector.cutFor(
       linksBetween(holder, otherNodes),
-      durationMs + this.#drawLeases(0.5, 1.5),
+      durationMs + this.#drawLeaseMultipleMs(0.5, 1.5),
     );
     time.after(durationMs, () => {
       if (this.#world.isHealed) return;
-      if (this.#random.chance(0.3)) return this.#delayAnswers(holder);
+      if (this.#random.chance(0.3)) return this.#delayReplies(holder);
       const lastSupporter = supporters[0]!;
       this.#holderBySupporter.set(lastSupporter, holder);
       if (this.#random.chance(0.5)) this.#injector.leave(lastSupporter);
@@ -153,15 +157,15 @@ export class RingTargetedFaults {
   }
 
   /**
-   * Lets the holder's last renewal request arrive immediately, but delays the answers until its
-   * lease has almost expired.
+   * Lets the holder's last lease request arrive immediately, but delays the replies until its lease
+   * has almost expired.
    */
-  #delayAnswers(holder: ProcessId): void {
+  #delayReplies(holder: ProcessId): void {
     const outgoing = this.#injector.linksFrom(holder);
     const incoming = outgoing.map(({ from, to }) => ({ from: to, to: from }));
-    this.#injector.clogFor(incoming, this.#drawLeases(0.6, 0.8));
-    this.#world.time.after(this.#drawLeases(0, 0.3), () => {
-      this.#injector.cutFor(outgoing, this.#drawLeases(1, 2.5));
+    this.#injector.clogFor(incoming, this.#drawLeaseMultipleMs(0.6, 0.8));
+    this.#world.time.after(this.#drawLeaseMultipleMs(0, 0.3), () => {
+      this.#injector.cutFor(outgoing, this.#drawLeaseMultipleMs(1, 2.5));
     });
   }
 
@@ -170,7 +174,7 @@ export class RingTargetedFaults {
     const holder = this.#holderBySupporter.get(node);
     if (holder === undefined) return;
     this.#holderBySupporter.delete(node);
-    this.#injector.cutFor(this.#injector.linksToAndFrom(holder), this.#drawLeases(0.5, 2));
+    this.#injector.cutFor(this.#injector.linksToAndFrom(holder), this.#drawLeaseMultipleMs(0.5, 2));
   }
 
   /** Returns whether an exited node stays down until everything heals. */
@@ -178,7 +182,7 @@ export class RingTargetedFaults {
     return this.#downUntilHealed.has(node);
   }
 
-  #drawLeases(min: number, max: number): Millis {
+  #drawLeaseMultipleMs(min: number, max: number): Millis {
     return this.#random.between(min, max) * this.#world.options.leaseMs;
   }
 }

@@ -1,4 +1,6 @@
-/** The view of a token ring simulation that its machines, lock users and fault injectors share. */
+/**
+ * The part of a token ring simulation that its machines, lock users and fault injectors can access.
+ */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
@@ -10,13 +12,15 @@ import type { RingFaultCounts } from "./ring_faults.ts";
 import type { RingSimulationOptions } from "./ring_simulation_options.ts";
 
 /**
- * A datagram in flight: its bytes, or its decoded content with the node numbers of a machines file.
+ * A datagram in flight: either its bytes, or its decoded content and the index of the machines file
+ * whose node numbers it uses.
  */
 export type RingPacket = Uint8Array | (RingDatagram & { readonly file: number });
 
 /**
- * The moments at which a node can be hit: it has stored or sent a vote for another node, it has won
- * an election, or it has received the token and not yet acknowledged it.
+ * The moments at which a targeted fault can hit a node. `vote`: it has stored or sent a vote for
+ * another node. `victory`: it has won an election. `arrival`: it has received the token and not yet
+ * acknowledged it.
  */
 export const TRIGGERS = ["vote", "victory", "arrival"] as const;
 

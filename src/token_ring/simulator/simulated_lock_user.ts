@@ -1,6 +1,6 @@
 /**
- * Simulates a user who keeps requesting the lock at one node, together with the guard of the
- * command that runs under the lock.
+ * Simulates a user who keeps requesting the lock at one node, and the guard that supervises the
+ * user's command while the lock is held.
  *
  * The guard is a separate process: it stops the command when the lease expires by the machine's
  * clock, even while the node's process is paused or dead.
@@ -21,7 +21,7 @@ const MAX_ORPHANED_HOLD_MS: Millis = 1000;
 /** One period of holding the lock. */
 interface LockHold {
   readonly request: LockRequestId;
-  /** On the machine's clock. */
+  /** When the lease expires, on the machine's clock. */
   leaseUntil: Millis;
 }
 
@@ -68,7 +68,7 @@ export class SimulatedLockUser {
   /** Starts requesting the lock repeatedly, with pauses in between. */
   start(): void {
     const { pauseMinMs, pauseMaxMs } = this.#world.options;
-    this.#scheduleAction(this.#random.between(pauseMinMs, pauseMaxMs), () => this.#request());
+    this.#scheduleAction(this.#random.between(pauseMinMs, pauseMaxMs), () => this.#requestLock());
   }
 
   /** Releases the lock and withdraws any request, because the process is about to leave. */
@@ -131,12 +131,12 @@ export class SimulatedLockUser {
     if (this.#hold?.request === request) this.#hold.leaseUntil = leaseUntil;
   }
 
-  /** Called after the machine has slept. The guard detects that too, by comparing clocks. */
+  /** Called after the machine has slept. The guard also detects the sleep, by comparing clocks. */
   slept(missedMs: Millis): void {
     if (this.#hold !== null) this.#hold.leaseUntil -= missedMs;
   }
 
-  /** Called when the lease has expired, so there is nothing to release. */
+  /** Called when the lease has expired. The lock doesn't need to be released then. */
   lost(request: LockRequestId): void {
     if (!this.ownsRequest(request)) return; // The guard has already stopped the command.
     this.#withdraw();
@@ -144,11 +144,11 @@ export class SimulatedLockUser {
     this.start();
   }
 
-  #request(): void {
+  #requestLock(): void {
     if (!this.#node.isUp || this.#world.isQuiet) return;
     const { timedRequestRate, requestTimeoutMaxMs } = this.#world.options;
     // A grant from a crashed process may not have ended yet.
-    if (!this.isIdle) return this.#scheduleAction(MAX_ORPHANED_HOLD_MS, () => this.#request());
+    if (!this.isIdle) return this.#scheduleAction(MAX_ORPHANED_HOLD_MS, () => this.#requestLock());
     const request = this.#world.newRequest();
     this.#pendingRequest = request;
     this.#world.observe({ event: "asked", node: this.#node.self, request });
@@ -180,7 +180,7 @@ export class SimulatedLockUser {
     return Math.floor(this.#node.clock.toVirtualTime(leaseUntil) * 1000);
   }
 
-  /** Notifies the process that this request, granted or not, is finished. */
+  /** Notifies the process that this request is finished, whether or not it was granted. */
   #release(request: LockRequestId): void {
     this.#node.unlock(request);
     if (this.isIdle) this.start();

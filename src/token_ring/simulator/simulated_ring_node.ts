@@ -30,12 +30,12 @@ import type { SimulatedLockUser } from "./simulated_lock_user.ts";
 export const FULL_FILE_COUNT = 4;
 
 /**
- * Only every Nth datagram is encoded and decoded, because that takes longer than all the rest of
- * the simulation. A sample is enough to detect messages that can't be decoded.
+ * Only one in this many datagrams is encoded and decoded, because the codec takes longer than all
+ * the rest of the simulation. A sample is enough to detect messages that can't be decoded.
  */
 const ENCODE_EVERY_NTH = 16;
 
-/** The delay from a lease request to the sleep, which is shorter than any round trip. */
+/** The delay from a lease request until the machine sleeps. It is shorter than any round trip. */
 const SLEEP_DELAY_MS: Millis = 0.01;
 
 /** The assumed size of a datagram that isn't encoded. */
@@ -44,15 +44,18 @@ const ASSUMED_DATAGRAM_BYTES = 60;
 /** The state that survives restarts. */
 interface Disk {
   vote: Vote;
-  /** The machines file whose node numbers the state uses. */
+  /** The index of the machines file whose node numbers the state uses. */
   file: number;
   lists: ListState;
-  /** On the machine's clock; Infinity while a process runs, and after one has crashed. */
+  /**
+   * When this node's promises expire, on the machine's clock; Infinity while a process runs, and
+   * after a crash.
+   */
   supportsUntil: Millis;
 }
 
 export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld> {
-  readonly #next: ProcessId | null;
+  readonly #preferredSuccessor: ProcessId | null;
   #codecs: RingCodecs;
   readonly #disk: Disk = {
     vote: { epoch: 0, candidate: 0 },
@@ -60,9 +63,12 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     lists: { previous: [], floor: 0, isUsed: false },
     supportsUntil: -Infinity,
   };
-  /** The machines file of the next process, apart from the order of its lines. */
+  /**
+   * The index of the machines file that the next process will use. Its lines may be reordered at
+   * start-up.
+   */
   nextFile = 0;
-  /** The files whose nodes the process knows to be in another ring. */
+  /** The files that the process knows to belong to another ring. */
   #otherRingFiles = new Set<number>();
   readonly users: SimulatedLockUser[] = [];
   #incarnation = 0;
@@ -71,7 +77,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** The number of datagrams sent to nodes with the same file. */
   #sentCount = 0;
   /** The number of active pauses, not counting the machine's sleep. */
-  #activePauses = 0;
+  #activePauseCount = 0;
   /** The outputs that a pause has deferred. */
   #deferredOutputs: (() => void)[] = [];
   /** How long the machine will sleep after its next lease request; null if no sleep is pending. */
@@ -85,13 +91,18 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** The fault that hits after `steps` more steps; null if none is pending. */
   #pendingFault: { steps: number; readonly hit: () => void } | null = null;
 
-  constructor(world: RingWorld, random: Random, self: ProcessId, next: ProcessId | null) {
+  constructor(
+    world: RingWorld,
+    random: Random,
+    self: ProcessId,
+    preferredSuccessor: ProcessId | null,
+  ) {
     const { faults } = world.options;
     // Half of the clocks drift by the maximum.
     const hasMaxDrift = random.chance(0.5);
     const drift = (hasMaxDrift ? Math.sign(random.float() - 0.5) : random.between(-1, 1)) / 2;
     super(world, random, self, 1 + drift * faults.driftRate);
-    this.#next = next;
+    this.#preferredSuccessor = preferredSuccessor;
     this.#codecs = this.#createCodecs(0, self);
   }
 
@@ -131,22 +142,24 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     if (this.process !== null) return;
     if (!files[this.nextFile]!.includes(this.self)) return spans.start("late", this.self);
     const { leaseMs, idleHoldMs } = options;
-    const makeRing: RingFactory = options.makeRing ?? ((...ring) => new TokenRing(...ring));
+    const makeRing: RingFactory = options.makeRing ?? ((...args) => new TokenRing(...args));
     const isQuarantined = this.clock.now < this.#disk.supportsUntil;
     if (isQuarantined) counts.quarantined++;
     this.#disk.supportsUntil = Infinity;
     const incarnation = 1 + this.random.below(0xffff_fffe);
     this.#incarnation = incarnation;
-    this.#openFile();
+    this.#loadMachinesFile();
     const self = this.machines.indexOf(this.self);
-    const preferredNext = this.#next === null ? -1 : this.machines.indexOf(this.#next);
+    const successorIndex = this.#preferredSuccessor === null
+      ? -1
+      : this.machines.indexOf(this.#preferredSuccessor);
     const { world } = this;
     const node = makeRing(
       {
         self,
         size: this.machines.length,
         incarnation,
-        next: preferredNext < 0 ? null : preferredNext,
+        next: successorIndex < 0 ? null : successorIndex,
         leaseMs,
         idleHoldMs,
         vote: this.#disk.vote,
@@ -165,24 +178,26 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     this.setTimer();
   }
 
-  /** Opens the machines file, whose order or machines the user may have changed. */
-  #openFile(): void {
+  /**
+   * Loads the machines file. The user may have reordered its lines, or added or removed machines.
+   */
+  #loadMachinesFile(): void {
     const { options: { reorderedFileRate }, files } = this.world;
     const isReordered = this.nextFile === 0 && reorderedFileRate > 0 &&
       this.random.chance(reorderedFileRate);
-    const file = isReordered ? 1 + this.random.below(FULL_FILE_COUNT - 1) : this.nextFile;
-    const self = files[file]!.indexOf(this.self);
-    if (file !== this.#disk.file) this.#disk.vote = renumberedVote(this.#disk.vote, self);
-    if (!isSameList(file, this.#disk.file)) {
+    const fileIndex = isReordered ? 1 + this.random.below(FULL_FILE_COUNT - 1) : this.nextFile;
+    const self = files[fileIndex]!.indexOf(this.self);
+    if (fileIndex !== this.#disk.file) this.#disk.vote = renumberedVote(this.#disk.vote, self);
+    if (!haveSameMachines(fileIndex, this.#disk.file)) {
       const { lists, vote } = this.#disk;
       const isNewList = (list: readonly ProcessId[]) =>
-        list.length === files[file]!.length &&
-        list.every((machine) => files[file]!.includes(machine));
+        list.length === files[fileIndex]!.length &&
+        list.every((machine) => files[fileIndex]!.includes(machine));
       this.#disk.lists = afterListChange({ ...lists, vote }, this.machines, isNewList);
     }
-    this.#disk.file = file;
+    this.#disk.file = fileIndex;
     this.#otherRingFiles = new Set();
-    this.#codecs = this.#createCodecs(file, self);
+    this.#codecs = this.#createCodecs(fileIndex, self);
   }
 
   #createCodecs(file: number, self: ProcessId): RingCodecs {
@@ -200,18 +215,19 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   /** Pauses the process now, or after `afterSteps` more steps. */
   override pause(afterSteps = 0): void {
-    const hit = () => {
-      this.#activePauses++;
+    const inject = () => {
+      this.#activePauseCount++;
       super.pause();
     };
-    if (afterSteps > 0 && this.process !== null) this.#pendingFault = { steps: afterSteps, hit };
-    else hit();
+    if (afterSteps > 0 && this.process !== null) {
+      this.#pendingFault = { steps: afterSteps, hit: inject };
+    } else inject();
   }
 
   /** Ends one pause. Other pauses, and the machine's sleep, may continue. */
   override resume(): void {
-    if (this.#activePauses > 0) {
-      this.#activePauses--;
+    if (this.#activePauseCount > 0) {
+      this.#activePauseCount--;
       super.resume();
     } else {
       this.#pendingFault = null; // Cancel the pause that hasn't started yet.
@@ -225,7 +241,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /**
    * Suspends the machine for `durationMs`, which stops its clock.
    *
-   * @param afterLeaseRequest Whether to wait for a lease request first, so that the answers arrive
+   * @param afterLeaseRequest Whether to wait for a lease request first, so that the replies arrive
    * during the sleep.
    */
   sleep(durationMs: Millis, afterLeaseRequest: boolean): void {
@@ -238,14 +254,14 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   }
 
   /** Called when the process has requested a lease, to extend a grant or to start one. */
-  #onLeaseRequested(isInUse: boolean): void {
+  #onLeaseRequested(isLockInUse: boolean): void {
     const durationMs = this.#pendingSleepMs;
     if (durationMs === null) return;
     // Skip most extensions: they are far more frequent, but only a request for a new grant can lead
     // to a stale grant.
-    if (isInUse && this.random.chance(0.9)) return;
+    if (isLockInUse && this.random.chance(0.9)) return;
     this.#pendingSleepMs = null;
-    // Let the turn finish, and the clock advance a little.
+    // Let the process finish handling its input, and the clock advance a little.
     this.world.time.after(SLEEP_DELAY_MS, () => {
       if (this.isUp && !this.isAsleep && !this.world.isHealed) this.sleep(durationMs, false);
     });
@@ -271,12 +287,12 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   protected override catchUp(): void {
     const deferredOutputs = this.#deferredOutputs;
     this.#deferredOutputs = [];
-    for (const [i, step] of deferredOutputs.entries()) {
+    for (const [i, performOutput] of deferredOutputs.entries()) {
       if (this.isPaused) this.#deferredOutputs.push(...deferredOutputs.slice(i));
       if (this.isPaused) return;
-      step();
+      performOutput();
     }
-    // The real host compares its clocks before each turn.
+    // The real host checks for a sleep before each input, by comparing its clocks.
     const sleptMs = this.#unreportedSleepMs;
     this.#unreportedSleepMs = 0;
     if (sleptMs > 0) this.handleInput((ring, now) => ring.slept(sleptMs, now));
@@ -291,7 +307,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     if (!this.reserveBuffer(isEncoded ? packet.length : ASSUMED_DATAGRAM_BYTES)) return;
     this.handleInput((ring, now) => {
       const file = isEncoded ? readListId(packet) : packet.file;
-      if (!isSameList(file, this.#disk.file)) return this.#reportOtherRing(from.self, file);
+      if (!haveSameMachines(file, this.#disk.file)) return this.#reportOtherRing(from.self, file);
       const decoded = isEncoded ? this.#codecs.decode(packet) : packet;
       if (decoded === "malformed") this.world.reportDefect("a datagram is malformed");
       else if (decoded === "other ring") this.#fetchList(from, packet as Uint8Array);
@@ -318,17 +334,17 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
    * Fetches another node's machine list, and then decodes the datagram if it was encoded for that
    * list.
    */
-  #fetchList(other: SimulatedRingNode, bytes: Uint8Array): void {
+  #fetchList(peer: SimulatedRingNode, bytes: Uint8Array): void {
     const codecs = this.#codecs;
     this.world.time.after(this.random.between(0, this.world.maxListFetchMs), () => {
       if (codecs !== this.#codecs) return; // The process has exited.
-      const { file: group } = other.#disk;
-      if (!isSameList(group, this.#disk.file)) return;
-      if (!codecs.isKnownList(group)) {
-        const numbers = this.machines.map((machine) => other.machines.indexOf(machine));
-        codecs.addList(group, numbers, this.machines.indexOf(other.self));
+      const { file: peerFile } = peer.#disk;
+      if (!haveSameMachines(peerFile, this.#disk.file)) return;
+      if (!codecs.isKnownList(peerFile)) {
+        const peerNumbers = this.machines.map((machine) => peer.machines.indexOf(machine));
+        codecs.addList(peerFile, peerNumbers, this.machines.indexOf(peer.self));
       }
-      if (codecs.isKnownList(readListId(bytes))) this.receive(bytes, other);
+      if (codecs.isKnownList(readListId(bytes))) this.receive(bytes, peer);
     });
   }
 
@@ -359,7 +375,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       if (!this.isInProtocol && this.process !== null) {
         this.world.reportDefect("the protocol produced output outside a turn");
       }
-      this.#step(incarnation, action);
+      this.#performOutput(incarnation, action);
     };
     const { self, world } = this;
     const findUser = (request: LockRequestId) =>
@@ -368,7 +384,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       send: (to, message) =>
         step(() => {
           world.transmit(self, this.machines[to]!, this.#toPacket(to, message));
-          if (world.isRejected(self, this.machines[to]!)) this.#reject(to, message);
+          if (world.isRejected(self, this.machines[to]!)) this.#scheduleRejection(to, message);
           if (message.type === "promise") world.onTrigger("vote", self, this.machines[to]!);
           if (message.type === "renew" && message.isLease) {
             this.#onLeaseRequested(message.fence !== null);
@@ -412,7 +428,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     };
   }
 
-  #reject(to: ProcessId, message: RingMessage): void {
+  #scheduleRejection(to: ProcessId, message: RingMessage): void {
     const { process, world: { time, options } } = this;
     if (process?.node.rejected === undefined) return;
     time.after(2 * options.faults.delayMeanMs, () => {
@@ -423,8 +439,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   }
 
   /**
-   * Encodes a message if necessary. If all files number the nodes alike, most datagrams can skip
-   * the codec.
+   * Encodes a message if necessary. If all files number the nodes in the same way, most datagrams
+   * can skip the codec.
    */
   #toPacket(to: ProcessId, message: RingMessage): RingPacket {
     const mayOrdersDiffer = this.world.options.reorderedFileRate > 0;
@@ -435,7 +451,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   }
 
   /** Performs one output of the process, unless a pending fault hits first. */
-  #step(incarnation: number, action: () => void): void {
+  #performOutput(incarnation: number, action: () => void): void {
     const isAlive = () => this.process !== null && incarnation === this.#incarnation;
     if (!isAlive()) return;
     if (this.#pendingFault !== null && this.#pendingFault.steps-- <= 0) {
@@ -444,7 +460,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       this.world.counts.struckInTurn++;
       hit();
     }
-    if (this.isPaused) this.#deferredOutputs.push(() => this.#step(incarnation, action));
+    if (this.isPaused) this.#deferredOutputs.push(() => this.#performOutput(incarnation, action));
     else if (isAlive()) action();
   }
 
@@ -456,7 +472,10 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     this.world.onExit(this.self);
   }
 
-  /** Records for later processes how long this one's support may last. */
+  /**
+   * Records when this process's promises expire, for the next process, and then removes the
+   * process.
+   */
   #onLeft(): void {
     this.#disk.supportsUntil = this.process!.node.status.supportsUntil;
     this.removeProcess("leave");
@@ -466,13 +485,13 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   protected override removeProcess(cause: "crash" | "leave"): void {
     super.removeProcess(cause);
     this.#unreportedSleepMs = 0;
-    this.#activePauses = 0;
+    this.#activePauseCount = 0;
     this.#pendingFault = null;
     this.#deferredOutputs = [];
   }
 }
 
 /** Returns whether two files list the same machines. */
-function isSameList(fileA: number, fileB: number): boolean {
+function haveSameMachines(fileA: number, fileB: number): boolean {
   return fileA === fileB || (fileA < FULL_FILE_COUNT && fileB < FULL_FILE_COUNT);
 }

@@ -11,13 +11,13 @@ import { boolean, integer, invalidField, number, text } from "../../codec/valida
 import { MAX_NODES } from "../protocol/messages.ts";
 import { MAX_WAIT_MS } from "./ring_datagrams.ts";
 
-/** The kind of these datagrams. It doesn't overlap with `RingDatagramKind`. */
+/** The value of these datagrams' `kind` field. It differs from all values of `RingDatagramKind`. */
 export const LIST_KIND = 26;
 
 /** A line of a machines file. */
 export interface RingMachine {
   readonly name: string;
-  /** The address of both its UDP and its TCP port. */
+  /** The machine's address, which is the same for UDP and TCP. */
   readonly address: Address;
 }
 
@@ -30,7 +30,7 @@ export interface RingConfig {
 
 /** A part of a list, possibly empty. */
 export interface RingListPart {
-  /** Identifies the list. */
+  /** The ID of the list. The protocol specification calls it `group`. */
   readonly group: number;
   /** The sender's number in the list. */
   readonly from: ProcessId;
@@ -43,8 +43,8 @@ export interface RingListPart {
   readonly firstIndex: ProcessId;
   readonly machines: readonly RingMachine[];
   /**
-   * How long ago the sender first had a quorum, if it has one now. Older releases drop a part with
-   * this field.
+   * How long ago the sender first had a quorum; only set if it has a quorum now. Older releases
+   * drop a part that has this field.
    */
   readonly ageMs?: Millis;
 }
@@ -64,7 +64,7 @@ const hostAndPort: Codec<Address> = {
 };
 const machineTuple = new Tuple<RingMachine>({ name: text(1, 128), address: hostAndPort });
 const nodeIndex = integer(0, MAX_NODES - 1);
-const part = new Tuple<Omit<RingListPart, "ageMs">>({
+const partTuple = new Tuple<Omit<RingListPart, "ageMs">>({
   group: integer(0, Number.MAX_SAFE_INTEGER),
   from: nodeIndex,
   leaseMs: number(0, MAX_WAIT_MS),
@@ -73,26 +73,31 @@ const part = new Tuple<Omit<RingListPart, "ageMs">>({
   firstIndex: nodeIndex,
   machines: table(machineTuple, MAX_NODES),
 });
-const age = number(0, Number.MAX_SAFE_INTEGER);
+const checkAge = number(0, Number.MAX_SAFE_INTEGER);
 /** Format version and kind. */
 const HEADER_ELEMENTS = 2;
 
 /** Encodes a part into a new buffer. */
-export function encodeListPart(value: RingListPart): Uint8Array {
-  const elements = part.write(value, [DATAGRAM_VERSION, LIST_KIND]);
-  return encodeValue(value.ageMs === undefined ? elements : [...elements, value.ageMs]).slice();
+export function encodeListPart(part: RingListPart): Uint8Array {
+  const elements = partTuple.write(part, [DATAGRAM_VERSION, LIST_KIND]);
+  return encodeValue(part.ageMs === undefined ? elements : [...elements, part.ageMs]).slice();
 }
 
 /** Decodes a part. Returns null for any other datagram. */
 export function decodeListPart(bytes: Uint8Array): RingListPart | null {
   try {
     const value = decodeValue(bytes);
-    const length = HEADER_ELEMENTS + part.length;
-    if (!Array.isArray(value) || value.length < length || value.length > length + 1) return null;
+    const lengthWithoutAge = HEADER_ELEMENTS + partTuple.length;
+    if (
+      !Array.isArray(value) || value.length < lengthWithoutAge ||
+      value.length > lengthWithoutAge + 1
+    ) return null;
     if (value[0] !== DATAGRAM_VERSION || value[1] !== LIST_KIND) return null;
-    const read = part.read(value, HEADER_ELEMENTS);
-    if (read.from >= read.size || read.firstIndex + read.machines.length > read.size) return null;
-    return value.length === length ? read : { ...read, ageMs: age(value[length], "ageMs") };
+    const part = partTuple.read(value, HEADER_ELEMENTS);
+    if (part.from >= part.size || part.firstIndex + part.machines.length > part.size) return null;
+    return value.length === lengthWithoutAge
+      ? part
+      : { ...part, ageMs: checkAge(value[lengthWithoutAge], "ageMs") };
   } catch (error) {
     if (error instanceof SyntaxError || error instanceof TypeError) return null;
     throw error;
@@ -107,14 +112,14 @@ export function splitList(
   let bytesLeft = 0;
   for (const [firstIndex, machine] of machines.entries()) {
     const { name, address } = machine;
-    const bytes = new TextEncoder().encode(name + formatAddress(address)).length +
+    const machineBytes = new TextEncoder().encode(name + formatAddress(address)).length +
       MACHINE_OVERHEAD_BYTES;
-    if (bytes > bytesLeft) {
+    if (machineBytes > bytesLeft) {
       parts.push({ firstIndex, machines: [] });
       bytesLeft = MAX_PART_BYTES - PART_OVERHEAD_BYTES;
     }
     parts.at(-1)!.machines.push(machine);
-    bytesLeft -= bytes;
+    bytesLeft -= machineBytes;
   }
   return parts;
 }

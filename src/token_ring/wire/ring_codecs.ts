@@ -1,9 +1,9 @@
 /**
- * Lets nodes interoperate whose files list the same machines in different orders.
+ * Lets nodes interoperate even if their files list the same machines in different orders.
  *
- * A node's number is its index in a list, so each datagram names the list whose numbers it uses. A
- * node starts with its own list, and answers each peer in the list that the peer used last. The
- * protocol only ever sees local numbers.
+ * A node's number is its index in a list, so each datagram identifies the list whose numbers it
+ * uses. A node initially uses its own list, and replies to each peer using the list that the peer
+ * used last. The protocol only ever sees local numbers.
  */
 
 import type { ProcessId } from "../../base/process.ts";
@@ -30,8 +30,8 @@ export class RingCodecs {
   }
 
   /** Returns whether datagrams that use this list can be decoded. */
-  isKnownList(group: number): boolean {
-    return this.#codecs.some((codec) => codec.group === group);
+  isKnownList(listId: number): boolean {
+    return this.#codecs.some((codec) => codec.group === listId);
   }
 
   /** Returns the codec for sending to a node. */
@@ -44,9 +44,9 @@ export class RingCodecs {
    *
    * @param numbers Each node's number in that list.
    */
-  addList(group: number, numbers: readonly ProcessId[], node: ProcessId): void {
-    const codec = new RingDatagramCodec({ ...this.#options, group, numbers });
-    // No more lists than nodes can be in use at a time.
+  addList(listId: number, numbers: readonly ProcessId[], node: ProcessId): void {
+    const codec = new RingDatagramCodec({ ...this.#options, group: listId, numbers });
+    // At most one list per node can be in use at a time.
     this.#codecs = [this.#ownCodec, codec, ...this.#codecs.slice(1)].slice(
       0,
       this.#options.size + 1,

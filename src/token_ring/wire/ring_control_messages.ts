@@ -34,20 +34,23 @@ import {
 import { MAX_EPOCH, MAX_NODES } from "../protocol/messages.ts";
 import type { RingConfig, RingMachine } from "./list_datagrams.ts";
 
-/** The node that the client expects. Any other node refuses the request. */
+/** Identifies the node that the request is meant for. Any other node refuses the request. */
 export interface RequestTarget {
-  /** Identifies the machine list and the lease. */
+  /**
+   * The ring's ID, which identifies the machine list and the lease duration. The name is part of
+   * the wire format.
+   */
   readonly group: number;
   /** The node's name. */
   readonly node: string;
   /**
-   * The configuration behind `group`, since the node may list the same machines in a different
-   * order.
+   * The configuration that `group` identifies. It is included because the node may list the same
+   * machines in a different order. The name is part of the wire format.
    */
   readonly terms?: RingConfig | undefined;
 }
 
-/** Turns the connection into a token link: each further frame is handled like a datagram. */
+/** Dedicates the connection to passing tokens: each further frame is handled like a datagram. */
 export interface RingTokensRequest extends RequestTarget {
   readonly type: "tokens";
   /** The sender's name. */
@@ -61,7 +64,8 @@ export type RingCommand = (typeof RING_COMMANDS)[number];
 
 /**
  * Runs a command as if it were typed at the node's prompt. Only supported by a node whose status
- * has `takesCommands`. A granted lock is kept only if the client confirms it with `alive`.
+ * has `takesCommands`. A granted lock is kept only if the client confirms the grant with an `alive`
+ * message.
  */
 export interface RingCommandRequest extends RequestTarget {
   readonly type: "command";
@@ -69,8 +73,8 @@ export interface RingCommandRequest extends RequestTarget {
 }
 
 /**
- * Asks the node to exit so that another process can take its place. Only supported by a node whose
- * status has `isTemporary`.
+ * Asks the node to exit so that another process can take over its address. Only supported by a node
+ * whose status has `isTemporary`. The wire format calls this request `place`.
  */
 export interface RingTakeoverRequest extends RequestTarget {
   readonly type: "place";
@@ -78,9 +82,14 @@ export interface RingTakeoverRequest extends RequestTarget {
 
 /** The messages that a client sends while it waits for or holds the lock. */
 export type RingLockUpdate =
-  /** A heartbeat with the client's clock. A silent client loses the lock when its lease expires. */
+  /**
+   * A heartbeat, with its send time on the client's clock. A client that stops sending heartbeats
+   * loses the lock when its lease expires.
+   */
   | { readonly type: "alive"; readonly sentAt: Millis }
-  /** Releases the lock, or stops waiting. The lock's user has stopped. */
+  /**
+   * Releases the lock, or cancels the request. The client must already have stopped using the lock.
+   */
   | { readonly type: "unlock" };
 
 /** Requests the lock. `sentAt` is on the client's clock. */
@@ -103,13 +112,16 @@ export interface RingNodeStatus {
   /** Whether a token is known to exist or has been requested. */
   readonly isStarted: boolean;
   readonly epoch: number;
-  /** The token's sequence number as last seen. */
+  /** The last seen sequence number of the token. The name is part of the wire format. */
   readonly value: number;
   readonly view: readonly string[];
   /** The lock's holder and its fencing number; null if no holder is known. */
   readonly holder: string | null;
   readonly fence: number | null;
-  /** Whether a majority answers (null if unknown). `reached` of the `machines` answer. */
+  /**
+   * Whether a majority replies (null if unknown). `machines` is the number of machines, and
+   * `reached` is how many of them reply.
+   */
   readonly hasQuorum: boolean | null;
   readonly reached: number;
   readonly machines: number;
@@ -118,13 +130,16 @@ export interface RingNodeStatus {
   /** The number of malformed datagrams. */
   readonly malformed: number;
   /**
-   * Whether the node belongs to a `lock -- COMMAND`, and so hands its address over to a permanent
-   * node.
+   * Whether the node was started by `lock -- COMMAND`. Such a node hands its address over to a
+   * permanent node.
    */
   readonly isTemporary?: boolean | undefined;
-  /** Whether the node supports `command`. */
+  /** Whether the node supports `command` requests. */
   readonly takesCommands?: boolean | undefined;
-  /** Why the node takes no part in the ring yet, after a change of the machines file. */
+  /**
+   * Why the node can't take part in the ring yet, after a change of the machines file. The name is
+   * part of the wire format.
+   */
   readonly waitsFor?: string | undefined;
   /** Counts of the traffic that the authenticator has rejected. */
   readonly refused?: Refusals | undefined;
@@ -146,28 +161,31 @@ export type RingReply =
   /** Another client holds the lock. Sent repeatedly. */
   | { readonly type: "busy"; readonly holder: string; readonly fence: number }
   /**
-   * Whether a majority answers, and how many machines do, including this one. Without a majority
-   * the lock can't be granted.
+   * Whether a majority replies. `reached` is the number of machines that reply, including this one.
+   * Without a majority the lock can't be granted.
    */
   | {
     readonly type: "quorum";
     readonly hasQuorum: boolean;
     readonly reached: number;
     readonly machines: number;
-    /** As in the status. */
+    /** See {@linkcode RingNodeStatus.waitsFor}. */
     readonly waitsFor?: string | undefined;
   }
-  /** The answer to `status`. */
+  /** The reply to `status`. */
   | ({ readonly type: "status" } & RingNodeStatus)
   /**
-   * The command has completed. `story` describes the result for the user; `fence` is set if a lock
-   * was granted.
+   * The command has completed. `story` is the result message for the user; the name is part of the
+   * wire format. `fence` is set if the lock was granted.
    */
   | {
     readonly type: "done";
     readonly story: string;
     readonly fence: number | null;
-    /** Whether the node answers the client's confirmation of a lock with another `done`. */
+    /**
+     * Whether the node will send a second `done` in reply to the client's confirmation of the
+     * grant.
+     */
     readonly willRepeat?: boolean | undefined;
   }
   /** The request is refused. */
@@ -175,13 +193,13 @@ export type RingReply =
 
 const MAX_SAFE = Number.MAX_SAFE_INTEGER;
 const group = integer(0, MAX_SAFE);
-/** Up to 64 characters of up to two UTF-16 code units each. */
+/** A node's name: up to 64 characters of up to two UTF-16 code units each. */
 const name = text(1, 128);
 const reason = text(0, 1000);
-const clock: Check<Millis> = number(-MAX_SAFE, MAX_SAFE);
+const timestamp: Check<Millis> = number(-MAX_SAFE, MAX_SAFE);
 const fence = integer(0, MAX_SAFE);
 const count = integer(0, MAX_SAFE);
-const machines = integer(0, MAX_NODES);
+const machineCount = integer(0, MAX_NODES);
 const targetFields: Shape<RequestTarget> = {
   group,
   node: name,
@@ -197,8 +215,8 @@ const targetFields: Shape<RequestTarget> = {
  * @throws {TypeError} naming the invalid field.
  */
 export const decodeRingRequest: (value: unknown) => RingRequest = messages<RingRequest>({
-  lock: { ...targetFields, sentAt: clock },
-  alive: { sentAt: clock },
+  lock: { ...targetFields, sentAt: timestamp },
+  alive: { sentAt: timestamp },
   unlock: {},
   status: targetFields,
   tokens: { ...targetFields, from: name },
@@ -212,12 +230,17 @@ export const decodeRingRequest: (value: unknown) => RingRequest = messages<RingR
  * @throws {TypeError} naming the invalid field.
  */
 export const decodeRingReply: (value: unknown) => RingReply = messages<RingReply>({
-  granted: { fence, until: clock },
-  extended: { until: clock },
+  granted: { fence, until: timestamp },
+  extended: { until: timestamp },
   lost: { reason },
   unlocked: {},
   busy: { holder: name, fence },
-  quorum: { hasQuorum: boolean, reached: machines, machines, waitsFor: optional(reason) },
+  quorum: {
+    hasQuorum: boolean,
+    reached: machineCount,
+    machines: machineCount,
+    waitsFor: optional(reason),
+  },
   status: {
     node: name,
     isStarted: boolean,
@@ -227,8 +250,8 @@ export const decodeRingReply: (value: unknown) => RingReply = messages<RingReply
     holder: nullable(name),
     fence: nullable(fence),
     hasQuorum: nullable(boolean),
-    reached: machines,
-    machines,
+    reached: machineCount,
+    machines: machineCount,
     waiting: count,
     malformed: count,
     isTemporary: optional(boolean),

@@ -49,7 +49,10 @@ import {
 } from "../protocol/messages.ts";
 import { type RingDatagram, RingTemplates } from "./ring_templates.ts";
 
-/** The kinds of ring datagrams. They don't overlap with those of frames and chats. */
+/**
+ * The values of a ring datagram's `kind` field. They differ from the kinds of frames and chat
+ * datagrams.
+ */
 export const RingDatagramKind = {
   token: 16,
   ack: 17,
@@ -70,22 +73,25 @@ export const MAX_INCARNATION = 0xffff_ffff;
 /** The maximum `waitMs`, which is the longest lease. */
 export const MAX_WAIT_MS = 3_600_000;
 
-/** The largest token: a view of 64 members, all of them waiting. */
+/** The size limit of a token. The largest token has a view of 64 members, all of them waiting. */
 export const MAX_TOKEN_BYTES = 2048;
 
 /** Format version, kind, ring and sender. */
 const HEADER_ELEMENTS = 4;
 
 export interface RingDatagramOptions {
-  /** Identifies the ring: an integer from 0 to 2^53 - 1. */
+  /** The ID of the ring's machine list: an integer from 0 to 2^53 - 1. */
   readonly group: number;
   readonly self: ProcessId;
   /** The number of machines. */
   readonly size: number;
-  /** Each node's number in the list used on the wire, if that has a different order. */
+  /**
+   * Each node's number in the list used on the wire, if that list's order differs from the local
+   * one.
+   */
   readonly numbers?: readonly ProcessId[];
   /**
-   * Whether the ring has a secret, in which case promises name their candidate.
+   * Whether the ring is encrypted, in which case promises name their candidate.
    *
    * @default {false}
    */
@@ -103,9 +109,9 @@ export class RingDatagramCodec {
   readonly #toWireNumbers: Renumbering | null;
   readonly #toLocalNumbers: Renumbering | null;
   readonly #checkNode: Check<ProcessId>;
-  readonly #bodies: MessageTuples<RingMessage>;
+  readonly #messageLayouts: MessageTuples<RingMessage>;
   readonly #scratch = new Uint8Array(MAX_TOKEN_BYTES);
-  readonly #templates = new RingTemplates((message) => this.#write(message));
+  readonly #templates = new RingTemplates((message) => this.#encodeFully(message));
 
   /** @throws {RangeError} if the ring is larger than 64 machines. */
   constructor({ group, self, size, numbers, isEncrypted = false }: RingDatagramOptions) {
@@ -117,7 +123,7 @@ export class RingDatagramCodec {
       ? null
       : new Renumbering(numbers.map((_, node) => numbers.indexOf(node)));
     this.#checkNode = integer(0, size - 1);
-    this.#bodies = messageLayouts(this.#checkNode, size, isEncrypted);
+    this.#messageLayouts = messageLayouts(this.#checkNode, size, isEncrypted);
   }
 
   /** Encodes a message into a new buffer. */
@@ -125,24 +131,24 @@ export class RingDatagramCodec {
     if (message.type === "token") {
       return this.#scratch.slice(0, this.writeToken(message, this.#scratch, 0));
     }
-    return this.#write(this.#toWireNumbers?.renumberMessage(message) ?? message);
+    return this.#encodeFully(this.#toWireNumbers?.renumberMessage(message) ?? message);
   }
 
   /**
-   * Writes a token to `target` at `offset`, and returns the offset after it. There must be room for
-   * {@linkcode MAX_TOKEN_BYTES}.
+   * Writes a token to `target` at `offset`, and returns the offset after the token. There must be
+   * room for {@linkcode MAX_TOKEN_BYTES}.
    */
   writeToken(message: TokenMessage, target: Uint8Array, offset: number): number {
     const renumbered = this.#toWireNumbers?.renumberMessage(message) as TokenMessage | undefined;
     return this.#templates.writeToken(renumbered ?? message, this.#self, target, offset);
   }
 
-  /** Decodes a datagram, and validates all of it before returning anything. */
+  /** Decodes a datagram, which is fully validated before a result is returned. */
   decode(bytes: Uint8Array): RingDecodeResult {
     const templateMatch = this.#templates.read(bytes);
     if (templateMatch !== null) return this.#toLocal(templateMatch);
     try {
-      const result = this.#read(decodeValue(bytes));
+      const result = this.#parseDatagram(decodeValue(bytes));
       if (typeof result === "string") return result;
       this.#templates.rememberTemplate(bytes, result);
       return this.#toLocal(result);
@@ -153,30 +159,30 @@ export class RingDatagramCodec {
   }
 
   /** Translates a decoded datagram to local node numbers. */
-  #toLocal(result: RingDatagram): RingDatagram {
-    if (this.#toLocalNumbers === null) return result;
-    const { from, message } = result;
+  #toLocal(datagram: RingDatagram): RingDatagram {
+    if (this.#toLocalNumbers === null) return datagram;
+    const { from, message } = datagram;
     return {
       from: this.#toLocalNumbers.renumberNode(from),
       message: this.#toLocalNumbers.renumberMessage(message),
     };
   }
 
-  #write(message: RingMessage): Uint8Array {
+  #encodeFully(message: RingMessage): Uint8Array {
     const header = [DATAGRAM_VERSION, RingDatagramKind[message.type], this.group, this.#self];
     // Copy the bytes, because the encoder reuses its buffer.
-    return encodeValue(this.#bodies.write(message, header)).slice();
+    return encodeValue(this.#messageLayouts.write(message, header)).slice();
   }
 
-  #read(value: unknown): RingDecodeResult {
+  #parseDatagram(value: unknown): RingDecodeResult {
     if (!Array.isArray(value)) return "malformed";
-    const [version, kind, ring, from] = value;
-    const isKnown = version === DATAGRAM_VERSION &&
-      this.#bodies.hasLength(kind, value.length - HEADER_ELEMENTS);
-    if (!isKnown) return "malformed";
-    if (count(ring, "group") !== this.group) return "other ring";
+    const [version, kind, listId, from] = value;
+    const isKnownLayout = version === DATAGRAM_VERSION &&
+      this.#messageLayouts.hasLength(kind, value.length - HEADER_ELEMENTS);
+    if (!isKnownLayout) return "malformed";
+    if (count(listId, "group") !== this.group) return "other ring";
     if (this.#checkNode(from, "from") === this.#self) return "malformed";
-    return { from, message: this.#bodies.read(kind, value, HEADER_ELEMENTS) };
+    return { from, message: this.#messageLayouts.read(kind, value, HEADER_ELEMENTS) };
   }
 }
 
@@ -190,14 +196,15 @@ export function readListId(bytes: Uint8Array): number {
 const incarnation = integer(1, MAX_INCARNATION);
 const epoch = integer(1, MAX_EPOCH);
 const count = integer(0, Number.MAX_SAFE_INTEGER);
-const clock = number(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+const timestamp = number(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 /** 0 means before the first epoch. */
 const epochOrNone = integer(0, MAX_EPOCH);
 const machineId = integer(0, 0xffff_ffff);
 const lastToken = new Tuple<TokenVersion>({ epoch: epochOrNone, sequence: count });
 
 /**
- * Returns the message layouts for a ring of this size. They reject node numbers outside the ring.
+ * Returns the message layouts for a ring of this size. The layouts reject node numbers outside the
+ * ring.
  */
 function messageLayouts(
   node: Check<ProcessId>,
@@ -206,12 +213,12 @@ function messageLayouts(
 ): MessageTuples<RingMessage> {
   const next = nullable(node);
   const nodes = array(node, size);
-  const rows = table(new Tuple<RingMember>({ node, incarnation, next }), size);
+  const memberTable = table(new Tuple<RingMember>({ node, incarnation, next }), size);
   /** A view has at least one member. */
   const members: Codec<readonly RingMember[]> = {
-    write: rows.write,
+    write: memberTable.write,
     read(value, field) {
-      const decodedMembers = rows.read(value, field);
+      const decodedMembers = memberTable.read(value, field);
       if (decodedMembers.length === 0) throw invalidField(field, "a non-empty list");
       rejectDuplicates(decodedMembers.map((member) => member.node), field);
       return decodedMembers;
@@ -221,7 +228,7 @@ function messageLayouts(
     rejectDuplicates(nodes(value, field), field);
   const view = new Tuple<RingView>({ number: count, members });
   const grants = integer(0, GRANTS_PER_EPOCH);
-  const promise = { epoch, incarnation, next, lastToken, viewNumber: count };
+  const promiseFields = { epoch, incarnation, next, lastToken, viewNumber: count };
   return new MessageTuples<RingMessage>(RingDatagramKind, {
     token: {
       toIncarnation: incarnation,
@@ -235,17 +242,17 @@ function messageLayouts(
       epoch,
       sequence: count,
       incarnation,
-      sentAt: clock,
+      sentAt: timestamp,
       isLease: boolean,
       fence: nullable(count),
       hasQuorum: boolean,
       view,
     },
-    support: { epoch, incarnation, sentAt: clock, isLease: boolean },
+    support: { epoch, incarnation, sentAt: timestamp, isLease: boolean },
     propose: { epoch, incarnation, lastToken },
     promise: isEncrypted
-      ? { ...promise, candidate: node }
-      : promise as MessageFields<RingMessage>["promise"],
+      ? { ...promiseFields, candidate: node }
+      : promiseFields as MessageFields<RingMessage>["promise"],
     refuse: { epoch, highestEpoch: epochOrNone, waitMs: number(0, MAX_WAIT_MS) },
     query: { incarnation, isChanging: boolean },
     report: {
@@ -267,41 +274,41 @@ function rejectDuplicates(nodes: readonly ProcessId[], field: string): readonly 
 /** Translates a message's node numbers for a list that has the same machines in another order. */
 class Renumbering {
   readonly #numbers: readonly ProcessId[];
-  /** Caches the last view, since most tokens carry the same one. */
+  /** The last view and its translation, cached because most tokens carry the same view. */
   #cachedView: RingView | null = null;
-  #cachedResult: RingView | null = null;
+  #cachedRenumberedView: RingView | null = null;
 
   /** @param numbers Each node's number in the target list. */
   constructor(numbers: readonly ProcessId[]) {
     this.#numbers = numbers;
   }
 
-  renumberNode(renumberNode: ProcessId): ProcessId {
-    return this.#numbers[renumberNode]!;
+  renumberNode(node: ProcessId): ProcessId {
+    return this.#numbers[node]!;
   }
 
   /** Returns the message with the target list's numbers. */
-  renumberMessage(renumberMessage: RingMessage): RingMessage {
-    switch (renumberMessage.type) {
+  renumberMessage(message: RingMessage): RingMessage {
+    switch (message.type) {
       case "token": {
-        const { token } = renumberMessage;
-        const waiting = token.waiting.map((renumberNode) => this.renumberNode(renumberNode));
+        const { token } = message;
+        const waiting = token.waiting.map((node) => this.renumberNode(node));
         return {
-          ...renumberMessage,
+          ...message,
           token: { ...token, waiting, view: this.#renumberView(token.view) },
         };
       }
       case "renew":
-        return { ...renumberMessage, view: this.#renumberView(renumberMessage.view) };
+        return { ...message, view: this.#renumberView(message.view) };
       case "hello":
       case "want":
-        return { ...renumberMessage, next: this.#renumberNext(renumberMessage.next) };
+        return { ...message, next: this.#renumberNext(message.next) };
       case "promise": {
-        const { candidate, next } = renumberMessage;
+        const { candidate, next } = message;
         const renumberedCandidate = candidate === undefined
           ? {}
           : { candidate: this.renumberNode(candidate) };
-        return { ...renumberMessage, ...renumberedCandidate, next: this.#renumberNext(next) };
+        return { ...message, ...renumberedCandidate, next: this.#renumberNext(next) };
       }
       case "ack":
       case "leave":
@@ -310,7 +317,7 @@ class Renumbering {
       case "refuse":
       case "query":
       case "report":
-        return renumberMessage;
+        return message;
     }
   }
 
@@ -319,13 +326,13 @@ class Renumbering {
   }
 
   #renumberView(view: RingView): RingView {
-    if (this.#cachedView === view) return this.#cachedResult!;
-    const members = view.members.map(({ node: renumberNode, incarnation, next }) => ({
-      node: this.renumberNode(renumberNode),
+    if (this.#cachedView === view) return this.#cachedRenumberedView!;
+    const members = view.members.map(({ node, incarnation, next }) => ({
+      node: this.renumberNode(node),
       incarnation,
       next: this.#renumberNext(next),
     }));
     this.#cachedView = view;
-    return this.#cachedResult = { number: view.number, members };
+    return this.#cachedRenumberedView = { number: view.number, members };
   }
 }

@@ -2,8 +2,9 @@
  * A fast path for encoding and decoding the ring's token, which is sent on every hop.
  *
  * A token differs from the previous one in three numbers, and its view hardly ever changes. So the
- * other bytes are kept as a template, to be copied when writing and compared when reading. Anything
- * else goes through the library and full validation, and only validated datagrams become templates.
+ * other bytes are kept as a template, to be copied when writing and compared when reading. Any
+ * other datagram goes through the msgpack library and full validation, and only validated datagrams
+ * become templates.
  */
 
 import type { ProcessId } from "../../base/process.ts";
@@ -23,14 +24,17 @@ export interface RingDatagram {
   readonly message: RingMessage;
 }
 
-/** The fields that vary between tokens: epoch, sequence and grants. */
+/** The number of fields that vary between tokens: epoch, sequence and grants. */
 const VARYING_FIELD_COUNT = 3;
 
 /** The fast path handles 32-bit numbers and leaves larger ones to the library. */
 const MAX_NUMBER_BYTES = 5;
 const MAX_NUMBER = 0xffff_ffff;
 
-/** Elements before the receiver's incarnation in a token: format, kind, ring and sender. */
+/**
+ * The number of elements before the receiver's incarnation in a token: format version, kind, ring
+ * and sender.
+ */
 const HEADER_ELEMENTS = 4;
 
 /** The constant bytes around a token's numbers. */
@@ -38,9 +42,9 @@ interface TokenTemplate {
   readonly from: ProcessId;
   readonly to: number;
   readonly view: RingView;
-  /** Up to and including the receiver's incarnation. */
+  /** The bytes up to and including the receiver's incarnation. */
   readonly head: Uint8Array;
-  /** From `waiting`, which is empty, to the end. */
+  /** The bytes from the `waiting` list, which is empty, to the end. */
   readonly tail: Uint8Array;
 }
 
@@ -51,12 +55,12 @@ export class RingTemplates {
   #writeTemplate: TokenTemplate | null = null;
   #readTemplate: TokenTemplate | null = null;
 
-  /** @param write Encodes a whole datagram when no template applies. */
-  constructor(write: (message: TokenMessage) => Uint8Array) {
-    this.#encodeFully = write;
+  /** @param encodeFully Encodes a whole datagram when no template applies. */
+  constructor(encodeFully: (message: TokenMessage) => Uint8Array) {
+    this.#encodeFully = encodeFully;
   }
 
-  /** Writes a token to `target` at `offset`, and returns the offset after it. */
+  /** Writes a token to `target` at `offset`, and returns the offset after the token. */
   writeToken(message: TokenMessage, self: ProcessId, target: Uint8Array, offset: number): number {
     const { toIncarnation, token } = message;
     const { epoch, sequence, grants, view } = token;
@@ -91,10 +95,10 @@ export class RingTemplates {
   /** Reads a token that differs from the template only in its numbers, or returns null. */
   read(bytes: Uint8Array): RingDatagram | null {
     const template = this.#readTemplate;
-    if (template === null || !startsWith(bytes, template.head, 0)) return null;
+    if (template === null || !matchesAt(bytes, template.head, 0)) return null;
     const { head, tail, from, to: toIncarnation, view } = template;
     const end = bytes.length - tail.length;
-    if (end < head.length || !startsWith(bytes, tail, end)) return null;
+    if (end < head.length || !matchesAt(bytes, tail, end)) return null;
     const reader = this.#reader.begin(bytes, head.length, end);
     const epoch = reader.count();
     const sequence = reader.count();
@@ -119,19 +123,19 @@ function createTokenTemplate(
   return { from, to: toIncarnation, view: token.view, head, tail: bytes.slice(reader.position) };
 }
 
-function startsWith(bytes: Uint8Array, part: Uint8Array, offset: number): boolean {
+function matchesAt(bytes: Uint8Array, part: Uint8Array, offset: number): boolean {
   if (offset < 0 || offset + part.length > bytes.length) return false;
   for (let i = 0; i < part.length; i++) if (bytes[offset + i] !== part[i]) return false;
   return true;
 }
 
-function numberBytes(value: number): number {
+function encodedLength(value: number): number {
   return value < 0x80 ? 1 : value <= 0xff ? 2 : value <= 0xffff ? 3 : MAX_NUMBER_BYTES;
 }
 
-/** Returns the offset after the number. */
+/** Writes an unsigned integer in msgpack format, and returns the offset after it. */
 function writeNumber(bytes: Uint8Array, offset: number, value: number): number {
-  const length = numberBytes(value);
+  const length = encodedLength(value);
   if (length === 1) {
     bytes[offset] = value;
     return offset + 1;

@@ -27,18 +27,18 @@ const TOKEN_BAND = { top: 0.64, bottom: 0.96 } as const;
 export function ringLanes(ring: RingReport): LaneItems {
   const { nodes, faults, durationMs, visits, requests, healedAt, settledAt, focusAt } = ring;
   const links = layOutLinkFaults(faults, nodes, durationMs);
-  const toLane = (node: number) => node + links.lanes.length;
+  const laneOfNode = (node: number) => node + links.lanes.length;
   return {
     lanes: [...links.lanes, ...nodes],
     bars: [
-      ...buildProcessFaultBars(faults, nodes, toLane, durationMs),
+      ...buildProcessFaultBars(faults, nodes, laneOfNode, durationMs),
       ...links.bars,
-      ...requests.items.flatMap((request) => lockBars(request, toLane(request.node), ring)),
+      ...requests.items.flatMap((request) => lockBars(request, laneOfNode(request.node), ring)),
       ...visits.items.map((visit, i) =>
-        tokenBar(visit, toLane(visit.node), nodes, visits.items[i - 1]?.epoch !== visit.epoch)
+        tokenBar(visit, laneOfNode(visit.node), nodes, visits.items[i - 1]?.epoch !== visit.epoch)
       ),
     ],
-    marks: tokenMarks(visits.items, toLane, nodes),
+    marks: tokenMarks(visits.items, laneOfNode, nodes),
     lines: [],
     rules: [
       ...buildPhaseRules(healedAt, settledAt),
@@ -71,7 +71,7 @@ function lockBars(
       `${grantedAt === null ? ", and never got it" : ""}\nfrom ${formatTimestamp(requestedAt)}`,
   });
   if (grantedAt === null) return [wait];
-  const to = endedAt ?? durationMs;
+  const holdEndAt = endedAt ?? durationMs;
   const fenceText = formatInteger(fence ?? 0);
   return [
     wait,
@@ -79,7 +79,7 @@ function lockBars(
       kind: isViolation ? "wrong" : "use",
       lane,
       from: grantedAt,
-      to,
+      to: holdEndAt,
       ...HOLD_BAND,
       fill: color,
       stroke: isViolation ? "var(--bad)" : "none",
@@ -88,7 +88,7 @@ function lockBars(
         `${fenceText}${isViolation ? ": it should not have been granted" : ""}\n${
           formatTimestamp(grantedAt)
         } ` +
-        `to ${formatTimestamp(to)}`,
+        `to ${formatTimestamp(holdEndAt)}`,
     }),
   ];
 }
@@ -118,13 +118,13 @@ function tokenBar(
 /** Marks where each token was created, and where it was last seen. */
 function tokenMarks(
   visits: readonly TokenVisit[],
-  toLane: (node: number) => number,
+  laneOfNode: (node: number) => number,
   nodes: readonly string[],
 ): LaneMark[] {
   const y = (TOKEN_BAND.top + TOKEN_BAND.bottom) / 2;
   const seenEpochs = new Set<number>();
   return visits.flatMap(({ node, from, to, epoch, isLast }) => {
-    const lane = toLane(node);
+    const lane = laneOfNode(node);
     const isFirst = !seenEpochs.has(epoch);
     seenEpochs.add(epoch);
     const createdMark: LaneMark = {

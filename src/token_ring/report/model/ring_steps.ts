@@ -28,7 +28,7 @@ export function ringViolations({ run }: RingReport): LocatedViolation[] {
 /**
  * Returns a step for each arrival of the token.
  *
- * @param isTruncated Whether earlier visits were omitted.
+ * @param isTruncated Whether earlier visits were omitted from the report.
  */
 function tokenSteps(
   visits: readonly TokenVisit[],
@@ -38,17 +38,17 @@ function tokenSteps(
   const lastVisits = new Map<number, TokenVisit>();
   return visits.map((visit) => {
     const { node, from: at, epoch, sequence } = visit;
-    const previous = lastVisits.get(epoch);
+    const previousVisit = lastVisits.get(epoch);
     lastVisits.set(epoch, visit);
-    if (previous === undefined && !(isTruncated && visit === visits[0])) {
+    if (previousVisit === undefined && !(isTruncated && visit === visits[0])) {
       const text = `${nodes[node]} had a new token, of epoch ${epoch}`;
       return { at, processes: [node], kind: "normal", text };
     }
-    // If the hops aren't consecutive, this is a duplicate token, or one that was elsewhere in
-    // between.
-    const sender = previous?.sequence === sequence - 1 ? previous.node : node;
-    const from = sender === node ? "" : ` from ${nodes[sender]}`;
-    const text = `${nodes[node]} got the token${from} (epoch ${epoch}, hop ${
+    // If the hops aren't consecutive, the sender is unknown: the token is a duplicate, or it
+    // visited other nodes in between.
+    const sender = previousVisit?.sequence === sequence - 1 ? previousVisit.node : node;
+    const fromText = sender === node ? "" : ` from ${nodes[sender]}`;
+    const text = `${nodes[node]} got the token${fromText} (epoch ${epoch}, hop ${
       formatInteger(sequence)
     })`;
     return { at, processes: [node, sender], kind: "routine", text };
@@ -61,21 +61,21 @@ function lockSteps(
   nodes: readonly string[],
 ): Step[] {
   const name = nodes[node]!;
-  const step = (at: number | null, text: string): Step[] =>
+  const stepIfOccurred = (at: number | null, text: string): Step[] =>
     at === null ? [] : [{ at, processes: [node], kind: "normal", text }];
   if (grantedAt === null) {
     return [
-      ...step(requestedAt, `${name} requested the lock`),
-      ...step(endedAt, `${name} stopped waiting for the lock`),
+      ...stepIfOccurred(requestedAt, `${name} requested the lock`),
+      ...stepIfOccurred(endedAt, `${name} stopped waiting for the lock`),
     ];
   }
   const fenceText = `fencing number ${formatInteger(fence ?? 0)}`;
   return [
-    ...step(requestedAt, `${name} requested the lock`),
-    ...step(
+    ...stepIfOccurred(requestedAt, `${name} requested the lock`),
+    ...stepIfOccurred(
       grantedAt,
       `${name} got the lock after ${formatSpan(grantedAt - requestedAt)}, with ${fenceText}`,
     ),
-    ...step(endedAt, `${name} stopped using the lock (${fenceText})`),
+    ...stepIfOccurred(endedAt, `${name} stopped using the lock (${fenceText})`),
   ];
 }

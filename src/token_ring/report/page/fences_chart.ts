@@ -25,15 +25,15 @@ const MAX_EPOCH_MARKS = 16;
 const EPOCH_LABEL_SPACING_PX = 14;
 
 /** The distance between the fencing numbers of consecutive epochs. */
-const EPOCH_STEP = 1_000_000_000;
+const FENCES_PER_EPOCH = 1_000_000_000;
 
 /** A granted request. */
 interface Grant extends LockRequestRecord {
   readonly grantedAt: number;
   readonly fence: number;
   /**
-   * The rank among all fencing numbers, from 0. Epochs are a billion apart, so the chart shows only
-   * the order.
+   * The rank among all fencing numbers, from 0. The numbers of consecutive epochs are a billion
+   * apart, so the chart shows only their order.
    */
   readonly rank: number;
 }
@@ -81,13 +81,15 @@ export function fencesChart(ring: RingReport): Chart {
  * numbers.
  */
 function explainFences(fences: readonly number[], hasViolation: boolean): string {
-  const sample = fences.findLast((fence) => fence > EPOCH_STEP);
-  const example = sample === undefined
+  const exampleFence = fences.findLast((fence) => fence > FENCES_PER_EPOCH);
+  const example = exampleFence === undefined
     ? "; the numbers of this run are different"
-    : `: ${formatCount(sample)} is grant ${formatCount(sample % EPOCH_STEP)} of epoch ${
-      Math.floor(sample / EPOCH_STEP)
-    }`;
-  return `A fencing number is the epoch times ${formatCount(EPOCH_STEP)}, plus the number of the ` +
+    : `: ${formatCount(exampleFence)} is grant ${
+      formatCount(exampleFence % FENCES_PER_EPOCH)
+    } of epoch ${Math.floor(exampleFence / FENCES_PER_EPOCH)}`;
+  return `A fencing number is the epoch times ${
+    formatCount(FENCES_PER_EPOCH)
+  }, plus the number of the ` +
     `grant in that epoch${example}. Each grant must have a higher number than all earlier ones. ` +
     `The axis spaces the numbers evenly.${
       hasViolation ? " Hollow: should not have been granted." : ""
@@ -96,14 +98,14 @@ function explainFences(fences: readonly number[], hasViolation: boolean): string
 
 /** Returns the grants in time order, and the distinct fencing numbers in ascending order. */
 function collectGrants({ requests }: RingReport): { fences: readonly number[]; grants: Grant[] } {
-  const granted = requests.items.flatMap((request) =>
+  const grantedRequests = requests.items.flatMap((request) =>
     request.grantedAt === null || request.fence === null
       ? []
       : [{ ...request, grantedAt: request.grantedAt, fence: request.fence }]
   );
-  const fences = [...new Set(granted.map(({ fence }) => fence))].sort((a, b) => a - b);
+  const fences = [...new Set(grantedRequests.map(({ fence }) => fence))].sort((a, b) => a - b);
   const ranks = new Map(fences.map((fence, rank) => [fence, rank]));
-  const grants = granted.map((request) => ({ ...request, rank: ranks.get(request.fence)! }))
+  const grants = grantedRequests.map((request) => ({ ...request, rank: ranks.get(request.fence)! }))
     .sort((a, b) => a.grantedAt - b.grantedAt);
   return { fences, grants };
 }
@@ -116,14 +118,14 @@ function grantMarks(
 ): Plot.Markish[] {
   const x = ({ grantedAt }: Grant) => grantedAt / 1000;
   const color = ({ node, isViolation }: Grant) => isViolation ? "var(--bad)" : processColor(node);
-  const visible = dropOverlapping(grants, (grant) => ({
+  const visibleGrants = dropOverlapping(grants, (grant) => ({
     x: grant.grantedAt * width / durationMs,
     y: grant.rank * HEIGHT / fenceCount,
     styleKey: `${grant.node} ${grant.isViolation}`,
   }));
   return [
     Plot.line(grants, { x, y: "rank", stroke: "var(--line)", curve: "step-after" }),
-    Plot.dot(visible, {
+    Plot.dot(visibleGrants, {
       x,
       y: "rank",
       r: 3.5,
@@ -149,15 +151,15 @@ function epochMarks({ visits: { items }, durationMs }: RingReport, width: number
   );
   const x = ({ from }: { readonly from: number }) => from / 1000;
   const labelSpacingMs = EPOCH_LABEL_SPACING_PX * durationMs / (width - MARGIN.left - MARGIN.right);
-  let nextFrom = -Infinity;
-  const labelled = epochs.filter(({ from }) => {
-    if (from < nextFrom) return false;
-    nextFrom = from + labelSpacingMs;
+  let nextLabelAt = -Infinity;
+  const labelledEpochs = epochs.filter(({ from }) => {
+    if (from < nextLabelAt) return false;
+    nextLabelAt = from + labelSpacingMs;
     return true;
   });
   return [
     Plot.ruleX(epochs, { x, stroke: "var(--line)", strokeDasharray: "4 3" }),
-    Plot.text(labelled, {
+    Plot.text(labelledEpochs, {
       x,
       text: ({ epoch }) => `epoch ${epoch}`,
       frameAnchor: "top",

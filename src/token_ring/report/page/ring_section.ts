@@ -26,28 +26,32 @@ import { fencesChart } from "./fences_chart.ts";
 import { waitsChart } from "./waits_chart.ts";
 
 /** How many lock requests and token visits to show initially. */
-const INITIAL_ITEMS = 240;
-const ITEMS_AROUND_VIOLATION = 40;
+const INITIAL_ITEM_COUNT = 240;
+const ITEM_COUNT_AROUND_VIOLATION = 40;
 
 export const ringSection: Section = ({ report }) => {
   const { summary } = report;
   const ring = report.ring as RingReport | null;
   if (ring === null) return null;
   const linkedCharts = [fencesChart(ring), waitsChart(ring)];
-  const lanes = lanesChart(ring, linkedCharts);
+  const timeline = createRingTimeline(ring, linkedCharts);
   return sectionElement(
     "ring",
     "Token ring",
-    ...createRunVerdict(ring.run, summary, createViolationLinks(ringViolations(ring), null, lanes)),
+    ...createRunVerdict(
+      ring.run,
+      summary,
+      createViolationLinks(ringViolations(ring), null, timeline),
+    ),
     ...createExcerptNotes([
       [ring.visits, "visits of the token"],
       [ring.requests, "requests for the lock"],
     ]),
-    ...[lanes, ...linkedCharts].map(({ element }) => element),
+    ...[timeline, ...linkedCharts].map(({ element }) => element),
   );
 };
 
-function lanesChart(ring: RingReport, linkedCharts: readonly Chart[]) {
+function createRingTimeline(ring: RingReport, linkedCharts: readonly Chart[]) {
   const { durationMs, visits, requests } = ring;
   const items = ringLanes(ring);
   return createTimeline({
@@ -74,19 +78,19 @@ function lanesChart(ring: RingReport, linkedCharts: readonly Chart[]) {
 }
 
 /**
- * Returns a window around the first violation, or else from the first grant. Returns null to show
- * the whole of a short run.
+ * Returns a time window around the first violation, or else around the first grant. Returns null to
+ * show the whole of a short run.
  */
 function initialWindow(
   { focusAt, visits, requests, durationMs }: RingReport,
 ): TimeSpan | null {
-  const count = visits.items.length + requests.items.length;
-  const from = Math.min(visits.items[0]?.from ?? 0, requests.items[0]?.requestedAt ?? 0);
-  if (count <= INITIAL_ITEMS && focusAt === null) return null;
+  const itemCount = visits.items.length + requests.items.length;
+  const firstAt = Math.min(visits.items[0]?.from ?? 0, requests.items[0]?.requestedAt ?? 0);
+  if (itemCount <= INITIAL_ITEM_COUNT && focusAt === null) return null;
   const lastAt = Math.max(visits.items.at(-1)?.to ?? 0, requests.items.at(-1)?.requestedAt ?? 0);
-  const visibleCount = focusAt === null ? INITIAL_ITEMS : ITEMS_AROUND_VIOLATION;
-  const spanMs = Math.max(1, Math.min(durationMs, (lastAt - from) * visibleCount / count));
-  const firstGranted = requests.items.find(({ grantedAt }) => grantedAt !== null);
-  const anchorAt = focusAt ?? firstGranted?.grantedAt ?? from;
+  const visibleCount = focusAt === null ? INITIAL_ITEM_COUNT : ITEM_COUNT_AROUND_VIOLATION;
+  const spanMs = Math.max(1, Math.min(durationMs, (lastAt - firstAt) * visibleCount / itemCount));
+  const firstGrantedRequest = requests.items.find(({ grantedAt }) => grantedAt !== null);
+  const anchorAt = focusAt ?? firstGrantedRequest?.grantedAt ?? firstAt;
   return { from: anchorAt - spanMs / 3, to: anchorAt + 2 * spanMs / 3 };
 }

@@ -23,17 +23,19 @@ export function waitsChart({ nodes, requests, durationMs }: RingReport): Chart {
     ...request,
     waitedMs: (request.grantedAt ?? request.endedAt ?? durationMs) - request.requestedAt,
   }));
-  const granted = waits.filter(({ grantedAt }) => grantedAt !== null);
-  const medianWait = formatSpan(median(granted.map(({ waitedMs }) => waitedMs)));
+  const grantedWaits = waits.filter(({ grantedAt }) => grantedAt !== null);
+  const medianWait = formatSpan(median(grantedWaits.map(({ waitedMs }) => waitedMs)));
   return createDurationsChart({
     title: "Waiting time for the lock",
     durationMs,
     xLabel: "requested at, in seconds",
     yLabel: "waited, in milliseconds",
     description:
-      `${plural(granted.length, "request")} granted, ${waits.length - granted.length} not; ` +
+      `${plural(grantedWaits.length, "request")} granted, ${
+        waits.length - grantedWaits.length
+      } not; ` +
       `median waiting time ${medianWait}`,
-    durations: waits.map((wait) => toDuration(wait, nodes)),
+    durations: waits.map((wait) => toDurationPoint(wait, nodes)),
     legend: h(
       "div",
       {},
@@ -52,7 +54,7 @@ export function waitsChart({ nodes, requests, durationMs }: RingReport): Chart {
   });
 }
 
-function toDuration(
+function toDurationPoint(
   { node, requestedAt, grantedAt, waitedMs }: Wait,
   nodes: readonly string[],
 ): DurationPoint {
@@ -68,12 +70,12 @@ function toDuration(
 }
 
 function statsRow(waits: readonly Wait[]): string[] {
-  const granted = waits.filter(({ grantedAt }) => grantedAt !== null)
+  const grantedWaitsMs = waits.filter(({ grantedAt }) => grantedAt !== null)
     .map(({ waitedMs }) => waitedMs);
-  const counts = [String(waits.length), String(granted.length)];
-  if (granted.length === 0) return [...counts, "–", "–"];
-  const longestMs = granted.reduce((a, b) => Math.max(a, b));
-  return [...counts, formatSpan(longestMs), formatSpan(median(granted))];
+  const counts = [String(waits.length), String(grantedWaitsMs.length)];
+  if (grantedWaitsMs.length === 0) return [...counts, "–", "–"];
+  const longestMs = grantedWaitsMs.reduce((a, b) => Math.max(a, b));
+  return [...counts, formatSpan(longestMs), formatSpan(median(grantedWaitsMs))];
 }
 
 function median(values: readonly number[]): number {
