@@ -46,8 +46,8 @@ const LINKS_SCHEMA = new FileSchema<Field>({
 });
 
 /**
- * Loads a built-in topology or a topology file. A built-in name takes precedence; `./lan` is the
- * file.
+ * Loads a built-in topology or a topology file. A built-in name takes precedence: to load a file
+ * named `lan`, write `./lan`.
  *
  * @throws {SyntaxError} with file and line, if the file is malformed.
  * @throws {Error} if the file can't be read. If it doesn't exist, the message lists the built-in
@@ -123,12 +123,15 @@ function parseRegion(text: string): string {
 /**
  * Checks that other processes will be able to read the topology too.
  *
- * @throws {UsageError} if it is a pipe, or a descriptor that only this process has.
+ * @throws {UsageError} if the topology file is a pipe, or a file descriptor that only this process
+ * has.
  */
-export async function checkTopologyRereadable(name: string): Promise<void> {
-  if (BUILT_IN_TOPOLOGIES.has(name)) return;
-  const info = await Deno.stat(name).catch(() => null); // Loading the file will report any error.
-  if (info?.isFifo || /^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/)/.test(name)) {
-    throw new UsageError(`--topology: ${name}: several processes read it, so save it to a file`);
+export async function checkTopologyRereadable(nameOrFile: string): Promise<void> {
+  if (BUILT_IN_TOPOLOGIES.has(nameOrFile)) return;
+  const info = await Deno.stat(nameOrFile).catch(() => null); // Loading the file will report any error.
+  if (info?.isFifo || /^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/)/.test(nameOrFile)) {
+    throw new UsageError(
+      `--topology: ${nameOrFile}: several processes read it, so save it to a file`,
+    );
   }
 }

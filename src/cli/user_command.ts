@@ -14,8 +14,10 @@ export function findStrayArgument(
   command: readonly string[],
   args: readonly string[],
 ): string | undefined {
-  const separator = args.indexOf("--");
-  return separator >= 0 && command.length > args.length - separator - 1 ? command[0] : undefined;
+  const separatorIndex = args.indexOf("--");
+  return separatorIndex >= 0 && command.length > args.length - separatorIndex - 1
+    ? command[0]
+    : undefined;
 }
 
 /** @throws {UsageError} if an environment variable can't be passed on to the command. */

@@ -25,15 +25,15 @@ const COMMIT = COMMIT_STAMP.replace(DATE_PATTERN, "").trimStart();
 export const BUILD_DESCRIPTION: string = withNotes(VERSION, [describeCommit(COMMIT)]);
 
 /**
- * The version and commit as one token, such as `0.1.0+0123456789ab`. It identifies the build that a
- * seed belongs to.
+ * The version and commit as one token, such as `0.1.0+0123456789ab`. It identifies the build in
+ * which a seed reproduces its run.
  */
 export const SEED_VERSION: string = [VERSION, COMMIT.startsWith("@") ? "source" : COMMIT]
   .filter((part) => part !== "").join("+").replaceAll(" ", "-");
 
 /** Returns the output of `mpcomm --version`. */
-export function versionLine(commit = COMMIT, deno = Deno.version.deno): string {
-  return withNotes(`mpcomm ${VERSION}`, [describeCommit(commit), `Deno ${deno}`]);
+export function versionLine(commit = COMMIT, denoVersion = Deno.version.deno): string {
+  return withNotes(`mpcomm ${VERSION}`, [describeCommit(commit), `Deno ${denoVersion}`]);
 }
 
 function describeCommit(commit: string): string {

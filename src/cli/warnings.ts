@@ -21,18 +21,18 @@ import type { Terminal } from "./terminal/terminal.ts";
  * for example because `/etc/hosts` resolves its name to 127.0.1.1.
  */
 export function warnIfBoundToLoopback(
-  host: string,
+  boundHost: string,
   self: GroupMember,
   members: readonly GroupMember[],
   terminal: Terminal,
 ): void {
   const isRemote = ({ address }: GroupMember) =>
     address.host !== self.address.host && !isLoopback(address.host);
-  if (!isLoopback(host) || !members.some(isRemote)) return;
-  const ownHost = self.address.host;
-  const problem = ownHost === host
-    ? `no other machine can reach ${host}`
-    : `${ownHost} is ${host} here, which no other machine can reach`;
+  if (!isLoopback(boundHost) || !members.some(isRemote)) return;
+  const configuredHost = self.address.host;
+  const problem = configuredHost === boundHost
+    ? `no other machine can reach ${boundHost}`
+    : `${configuredHost} is ${boundHost} here, which no other machine can reach`;
   terminal.warn(`${problem}: in the file, give ${self.name} an address that everyone can reach`);
 }
 
@@ -40,10 +40,10 @@ export function warnIfBoundToLoopback(
 const HINT_AFTER_MS: Millis = 10_000;
 
 /**
- * Prints a hint, once, if no other member has appeared and the file lists only loopback addresses.
- * The file may have been copied to other machines unchanged.
+ * Prints a one-time hint if no other member has appeared and the members file lists only loopback
+ * addresses. The file may have been copied to other machines unchanged.
  *
- * @param isAlone Returns null while the answer isn't known.
+ * @param isAlone Returns whether no other member has appeared, or null if that isn't known yet.
  */
 export function hintIfAlone(
   members: readonly GroupMember[],
@@ -70,7 +70,9 @@ export function hintIfAlone(
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }
 
-/** Warns if this process listens on a loopback address although its manager's address isn't one. */
+/**
+ * Warns if this process listens on a loopback address while its manager has a non-loopback address.
+ */
 export function warnIfUnreachable(host: string, manager: Address, terminal: Terminal): void {
   if (!isLoopback(host) || isLoopback(manager.host)) return;
   terminal.warn(
@@ -81,7 +83,7 @@ export function warnIfUnreachable(host: string, manager: Address, terminal: Term
 
 /**
  * Warns about members that registered a loopback address although others are on other machines.
- * They should have connected to the manager's external address.
+ * Those members should have connected to the manager's external address.
  */
 export async function warnAboutLoopbackMembers(
   members: readonly { readonly name: string; readonly udp: Address }[],
@@ -94,17 +96,19 @@ export async function warnAboutLoopbackMembers(
   const managerHost = await resolveHost(manager.host).catch(() => manager.host);
   const isRemote = (host: string) => isIP(host) !== 0 && !isOwnHost(host);
   if (![managerHost, ...members.map(({ udp }) => udp.host)].some(isRemote)) return;
-  const host = isLoopback(managerHost) ? externalHosts()[0] ?? "ADDRESS" : managerHost;
+  const suggestedHost = isLoopback(managerHost) ? externalHosts()[0] ?? "ADDRESS" : managerHost;
   const { udp } = loopbackMembers[0]!;
   terminal.warn(
     `other machines can't reach ${udp.host}, where ${
       nameList(loopbackMembers.map(({ name }) => name))
     } ` +
-      `registered: use --manager ${formatAddress({ host, port: manager.port })} there`,
+      `registered: use --manager ${
+        formatAddress({ host: suggestedHost, port: manager.port })
+      } there`,
   );
 }
 
-/** Warns if an open group listens on an address that other machines can reach. */
+/** Warns if a group without a secret listens on an address that other machines can reach. */
 export function warnIfExposed(
   host: string,
   authenticator: Authenticator,
@@ -118,8 +122,8 @@ export function warnIfExposed(
 }
 
 /**
- * Prints who can reach a server at this address, and how to open it to others. The notice goes to
- * stderr, because scripts may parse stdout, and is omitted with `--json`.
+ * Prints who can reach a server at this address, and how to make it reachable from other machines.
+ * The notice goes to stderr, because scripts may parse stdout, and is omitted with `--json`.
  */
 export function printReachability(
   listenAddress: Address,
@@ -156,8 +160,8 @@ export function advertisedField(
 }
 
 /**
- * Prints how to open this process's page from another machine, if the user is likely to be on one:
- * the page listens on all addresses, or the process was started through ssh.
+ * Prints how to open this process's page from another machine, if the user is probably working
+ * remotely: the page listens on all addresses, or the process was started through ssh.
  */
 export function printViewerHint(
   { host, port }: Address,
@@ -184,11 +188,11 @@ function externalAddresses({ host, port }: Address): readonly string[] {
   return hosts.map((host) => formatAddress({ host, port }));
 }
 
-/** Returns a sentence, without a full stop, that counts the malformed datagrams. */
-export function describeMalformed(datagrams: number): string {
-  return datagrams === 1
+/** Returns a message, without a final period, that gives the number of malformed datagrams. */
+export function describeMalformed(datagramCount: number): string {
+  return datagramCount === 1
     ? "1 malformed datagram was dropped"
-    : `${datagrams} malformed datagrams were dropped`;
+    : `${datagramCount} malformed datagrams were dropped`;
 }
 
 /** A description of each reason for rejecting traffic. */
@@ -212,8 +216,8 @@ export function describeRefusals(refusals: Refusals = {}): string | null {
   return parts.length === 0 ? null : `rejected: ${parts.join(", ")}`;
 }
 
-export function warnAboutMalformed(connections: number, terminal: Terminal): void {
-  if (connections === 0) return;
-  const count = connections === 1 ? "1 connection" : `${connections} connections`;
-  terminal.warn(`${count} sent malformed data`);
+export function warnAboutMalformed(connectionCount: number, terminal: Terminal): void {
+  if (connectionCount === 0) return;
+  const subject = connectionCount === 1 ? "1 connection" : `${connectionCount} connections`;
+  terminal.warn(`${subject} sent malformed data`);
 }

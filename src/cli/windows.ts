@@ -2,7 +2,7 @@
 
 import { UsageError } from "./exit_codes.ts";
 
-/** Maps each form of a command to the facility that Windows doesn't have. */
+/** Maps each unsupported command to the facility that it needs and that Windows doesn't have. */
 export const UNSUPPORTED_ON_WINDOWS = {
   "lab --inventory": "ssh connection sharing",
   "deploy": "ssh connection sharing",
@@ -12,9 +12,9 @@ export const UNSUPPORTED_ON_WINDOWS = {
 } as const;
 
 /** @throws {UsageError} on Windows. */
-export function refuseOnWindows(form: keyof typeof UNSUPPORTED_ON_WINDOWS): void {
+export function refuseOnWindows(command: keyof typeof UNSUPPORTED_ON_WINDOWS): void {
   if (Deno.build.os !== "windows") return;
   throw new UsageError(
-    `'${form}' needs ${UNSUPPORTED_ON_WINDOWS[form]}, so it doesn't work on Windows: use WSL`,
+    `'${command}' needs ${UNSUPPORTED_ON_WINDOWS[command]}, so it doesn't work on Windows: use WSL`,
   );
 }

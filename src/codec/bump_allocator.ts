@@ -1,12 +1,15 @@
 /**
- * A bump allocator for datagrams. Allocating each one separately would cost more than most of its
- * processing.
+ * A bump allocator for datagrams. Allocating a separate buffer for each datagram would cost more
+ * than most of the work of processing it.
  */
 
 /** From about this size on, the cost of allocating a block is negligible. */
 const BLOCK_BYTES = 256 * 1024;
 
-/** Hands out memory that is never reused. A block is freed with its last slice. */
+/**
+ * Allocates memory that is never reused. A block is garbage-collected once none of its slices is
+ * referenced.
+ */
 export class BumpAllocator {
   #block = new Uint8Array(0);
   #usedBytes = 0;

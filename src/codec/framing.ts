@@ -19,9 +19,9 @@ import { SEALED_PROLOGUE } from "./encryption/envelope.ts";
 import { encodeValue } from "./msgpack.ts";
 
 /**
- * The default limit on a message, excluding its length field. Reading needs twice a message's size
- * in memory, so this bounds what an attacker can make a process allocate. Larger contents are split
- * into several messages.
+ * The default size limit of a message, excluding its length field. Reading needs twice a message's
+ * size in memory, so this bounds what an attacker can make a process allocate. Larger contents are
+ * split into several messages.
  */
 export const MAX_FRAME_BYTES = 1024 * 1024;
 
@@ -49,7 +49,7 @@ export function encodeFrame(value: unknown, maxFrameBytes = MAX_FRAME_BYTES): Ui
 }
 
 /**
- * Encodes many messages into one buffer, which costs much less than a buffer each.
+ * Encodes many messages into one buffer, which is much cheaper than one buffer per message.
  *
  * @throws Like {@linkcode encodeFrame}.
  */
@@ -85,7 +85,7 @@ export function frameBody(body: Uint8Array): Uint8Array {
   return frame;
 }
 
-/** Writes a frame's header at this offset; the message follows it. */
+/** Writes a frame's header at this offset; the message follows the header. */
 export function writeFrameLength(bytes: Uint8Array, length: number, offset = 0): void {
   bytes[offset] = length >>> 24;
   bytes[offset + 1] = length >>> 16;
@@ -93,14 +93,14 @@ export function writeFrameLength(bytes: Uint8Array, length: number, offset = 0):
   bytes[offset + 3] = length;
 }
 
-/** The length announced by the frame at this offset. */
+/** Returns the message length in the frame header at this offset. */
 export function readFrameLength(bytes: Uint8Array, offset = 0): number {
   const word = (bytes[offset]! << 24) | (bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) |
     bytes[offset + 3]!;
   return word >>> 0;
 }
 
-/** Splits complete frames into views of their messages. */
+/** Splits a sequence of complete frames into their messages, without copying. */
 export function splitFrames(frames: Uint8Array): Uint8Array[] {
   const bodies: Uint8Array[] = [];
   for (let offset = 0; offset < frames.length; offset += HEADER_BYTES + bodies.at(-1)!.length) {
@@ -128,14 +128,17 @@ export class FrameReader {
     this.#maxFrameBytes = maxFrameBytes;
   }
 
-  /** Bytes of an incomplete frame. Must be 0 at the end of a stream. */
+  /**
+   * The number of unread bytes. Must be 0 at the end of a stream, or else the last frame is
+   * incomplete.
+   */
   get pendingBytes(): number {
     return this.#end - this.#start;
   }
 
   /** Whether the next bytes are the prologue of an encrypted connection rather than a frame. */
   get isSealed(): boolean {
-    return this.pendingBytes >= HEADER_BYTES && this.#announcedLength() === PROLOGUE_AS_LENGTH;
+    return this.pendingBytes >= HEADER_BYTES && this.#nextMessageLength() === PROLOGUE_AS_LENGTH;
   }
 
   /** Appends a chunk of the stream. It is copied, so the caller may reuse its buffer. */
@@ -153,8 +156,8 @@ export class FrameReader {
    */
   read(): Uint8Array | undefined {
     if (!this.#hasFrame()) return undefined;
-    const from = this.#start + HEADER_BYTES;
-    return this.#take(from, from + this.#announcedLength());
+    const bodyStart = this.#start + HEADER_BYTES;
+    return this.#consume(bodyStart, bodyStart + this.#nextMessageLength());
   }
 
   /** Like {@linkcode read}, but returns all complete frames, with their headers. */
@@ -167,12 +170,12 @@ export class FrameReader {
       if (length === 0 || length > this.#maxFrameBytes || !isComplete) break;
       end += HEADER_BYTES + length;
     }
-    return this.#take(this.#start, end);
+    return this.#consume(this.#start, end);
   }
 
   #hasFrame(): boolean {
     if (this.pendingBytes < HEADER_BYTES) return false;
-    const length = this.#announcedLength();
+    const length = this.#nextMessageLength();
     if (length === 0) throw new RangeError("A frame announces 0 bytes");
     if (length > this.#maxFrameBytes) {
       throw new RangeError(
@@ -182,14 +185,14 @@ export class FrameReader {
     return this.pendingBytes >= HEADER_BYTES + length;
   }
 
-  #take(from: number, end: number): Uint8Array {
-    const bytes = this.#buffer.slice(from, end);
+  #consume(start: number, end: number): Uint8Array {
+    const bytes = this.#buffer.slice(start, end);
     this.#start = end;
     if (end === this.#end) this.#resetBuffer();
     return bytes;
   }
 
-  #announcedLength(): number {
+  #nextMessageLength(): number {
     return readFrameLength(this.#buffer, this.#start);
   }
 
@@ -202,11 +205,11 @@ export class FrameReader {
   /**
    * Moves pending bytes to the front of the buffer, or into a new buffer of twice the size. The
    * buffer is reused only if at least half of its contents has been read. That way each byte is
-   * copied a constant number of times, whatever the chunk size.
+   * copied a constant number of times, regardless of the chunk size.
    */
-  #makeRoom(bytes: number): void {
+  #makeRoom(extraBytes: number): void {
     const pendingBytes = this.pendingBytes;
-    const neededBytes = pendingBytes + bytes;
+    const neededBytes = pendingBytes + extraBytes;
     if (neededBytes <= this.#buffer.length && pendingBytes <= this.#start) {
       this.#buffer.copyWithin(0, this.#start, this.#end);
     } else {

@@ -12,7 +12,7 @@
 // @ts-types="msgpackr"
 import { Packr } from "msgpackr/index-no-eval";
 
-/** How deeply arrays and maps may be nested by default. Our own messages need 4. */
+/** How deeply arrays and maps may be nested by default. mpcomm's messages need a depth of 4. */
 const MAX_DEPTH = 16;
 
 const Kind = { Refused: 0, Scalar: 1, String: 2, Array: 3, Map: 4 } as const;
@@ -26,7 +26,7 @@ const KINDS = new Uint8Array(256).fill(Kind.Scalar, 0, 0x80).fill(Kind.Scalar, 0
 const FIXED_SIZES = new Uint8Array(256);
 const SIZE_FIELD_BYTES = new Uint8Array(256);
 for (
-  const [firstToken, kind, table, values] of [
+  const [firstFormatByte, kind, table, sizes] of [
     [0x80, Kind.Map, FIXED_SIZES, [...new Array(16).keys()]],
     [0x90, Kind.Array, FIXED_SIZES, [...new Array(16).keys()]],
     [0xa0, Kind.String, FIXED_SIZES, [...new Array(32).keys()]],
@@ -39,8 +39,8 @@ for (
     [0xde, Kind.Map, SIZE_FIELD_BYTES, [2, 4]],
   ] as const
 ) {
-  KINDS.fill(kind, firstToken, firstToken + values.length);
-  table.set(values, firstToken);
+  KINDS.fill(kind, firstFormatByte, firstFormatByte + sizes.length);
+  table.set(sizes, firstFormatByte);
 }
 
 const packr = new Packr({
@@ -90,19 +90,19 @@ function assertSupportedValue(bytes: Uint8Array, maxDepth: number): void {
   let offset = 0;
   while (remaining > 0) {
     if (offset >= length) throw truncatedError(length);
-    const token = bytes[offset]!;
-    const kind = KINDS[token]!;
+    const formatByte = bytes[offset]!;
+    const kind = KINDS[formatByte]!;
     if (kind === Kind.Refused) {
-      const reason = token === 0xc1 ? "0xc1 is never used" : "extension types are refused";
+      const reason = formatByte === 0xc1 ? "0xc1 is never used" : "extension types are refused";
       throw new SyntaxError(`Byte ${offset}: ${reason}`);
     }
-    let end = offset + 1 + SIZE_FIELD_BYTES[token]!;
-    let size = FIXED_SIZES[token]!;
+    let end = offset + 1 + SIZE_FIELD_BYTES[formatByte]!;
+    let size = FIXED_SIZES[formatByte]!;
     for (let at = offset + 1; at < end; at++) size = 256 * size + (bytes[at] ?? 0);
     const isContainer = kind === Kind.Array || kind === Kind.Map;
     if (!isContainer) end += size;
     if (end > length) throw truncatedError(length);
-    if (token === 0xcf || token === 0xd3) assertSafeInteger(bytes, offset);
+    if (formatByte === 0xcf || formatByte === 0xd3) assertSafeInteger(bytes, offset);
     if (isMap && remaining % 2 === 0 && kind !== Kind.String) {
       throw new SyntaxError(`Byte ${offset}: a map's key must be a string`);
     }

@@ -2,13 +2,13 @@
  * A msgpack cursor for hot paths that expect a fixed shape.
  *
  * It supports only the common formats. An unexpected or truncated value makes the cursor fail, and
- * the failure is sticky, so a caller can read a whole message and check `isDone` once. It then
- * drops the message or falls back to the library.
+ * the failure is sticky, so a caller can read a whole message and check `isDone` once. After a
+ * failure, the caller drops the message or falls back to the msgpackr library.
  */
 
-const FLOAT_SCRATCH = new DataView(new ArrayBuffer(8));
+const FLOAT_SCRATCH_VIEW = new DataView(new ArrayBuffer(8));
 
-/** A reusable cursor; see {@linkcode MsgpackReader.begin}. */
+/** A reusable cursor; see {@linkcode MsgpackReader.reset}. */
 export class MsgpackReader {
   #bytes: Uint8Array = new Uint8Array();
   /** The buffer and offset of `#bytes`, cached on first use because their getters are slow. */
@@ -23,13 +23,13 @@ export class MsgpackReader {
   /** A scratch array of character codes for each string length. */
   readonly #scratchByLength: number[][] = [];
 
-  /** Starts reading the message from `begin` to `end`. */
-  begin(bytes: Uint8Array, begin: number, end: number): this {
+  /** Starts reading the message from `start` to `end`. */
+  begin(bytes: Uint8Array, start: number, end: number): this {
     if (bytes !== this.#bytes) {
       this.#bytes = bytes;
       this.#buffer = null;
     }
-    this.#position = begin;
+    this.#position = start;
     this.#end = end;
     return this;
   }
@@ -49,7 +49,7 @@ export class MsgpackReader {
     return this.#position;
   }
 
-  /** Marks the message as invalid. Returns 0, like every read of a number that fails. */
+  /** Marks the message as invalid. Returns 0, which is the result of every failed numeric read. */
   fail(): 0 {
     this.#position = this.#end + 1;
     return 0;
@@ -60,7 +60,7 @@ export class MsgpackReader {
     if (this.isOk) this.#position = this.#end;
   }
 
-  /** Reads the header of a map with fewer than 16 entries, and returns their number. */
+  /** Reads the header of a map with fewer than 16 entries, and returns the number of entries. */
   map(): number {
     const token = this.#bytes[this.#position++]!;
     return token >> 4 === 0x8 ? token & 0x0f : this.fail();
@@ -74,7 +74,10 @@ export class MsgpackReader {
     return token === 0xdd ? this.#readUnsigned(4) : this.fail();
   }
 
-  /** Consumes the given string of fewer than 32 bytes if it is next, and returns whether it was. */
+  /**
+   * Consumes the next value if it is the given string, and returns whether it matched. The string
+   * must be shorter than 32 bytes.
+   */
   matchString(utf8: Uint8Array): boolean {
     const bytes = this.#bytes;
     const at = this.#position + 1;
@@ -88,7 +91,7 @@ export class MsgpackReader {
   /**
    * Reads a string of fewer than 256 printable ASCII characters, or returns null.
    *
-   * @param cached Returned if it equals the string, which saves an allocation.
+   * @param cached A string to return if it equals the one that is read, which saves an allocation.
    */
   ascii(cached: string | null = null): string | null {
     const bytes = this.#bytes;
@@ -107,7 +110,7 @@ export class MsgpackReader {
     return matchesCached ? cached : String.fromCharCode.apply(null, codes);
   }
 
-  /** Reads a binary as a view, or returns null. */
+  /** Reads a binary value without copying it, or returns null. */
   binary(): Uint8Array | null {
     const token = this.#bytes[this.#position++]!;
     if (!(token >= 0xc4 && token <= 0xc6)) return this.#failWithNull();
@@ -123,8 +126,8 @@ export class MsgpackReader {
   }
 
   /**
-   * Reads a non-negative safe integer as the library writes it: as an integer of up to 32 bits, or
-   * as a float.
+   * Reads a non-negative safe integer as msgpackr writes it: as an integer of up to 32 bits, or as
+   * a float.
    */
   count(): number {
     const token = this.#bytes[this.#position++]!;
@@ -151,14 +154,14 @@ export class MsgpackReader {
   }
 
   #readFloat64(): number {
-    FLOAT_SCRATCH.setUint32(0, this.#readUnsigned(4));
-    FLOAT_SCRATCH.setUint32(4, this.#readUnsigned(4));
-    return FLOAT_SCRATCH.getFloat64(0);
+    FLOAT_SCRATCH_VIEW.setUint32(0, this.#readUnsigned(4));
+    FLOAT_SCRATCH_VIEW.setUint32(4, this.#readUnsigned(4));
+    return FLOAT_SCRATCH_VIEW.getFloat64(0);
   }
 
   /**
-   * Reads a big-endian integer of 1, 2, 4 or 8 bytes. A DataView per message would cost more than
-   * reading all its numbers.
+   * Reads a big-endian integer of 1, 2, 4 or 8 bytes. Creating a DataView for each message would
+   * cost more than reading all of the message's numbers this way.
    */
   #readUnsigned(width: number): number {
     const bytes = this.#bytes;

@@ -1,6 +1,6 @@
 /**
- * Writes msgpack value by value, for hot paths. The library would first need an object that holds
- * all values.
+ * Writes msgpack value by value, for hot paths. The msgpackr library would first need an object
+ * that holds all values.
  */
 
 /** Up to this length, a loop copies bytes faster than `set`. */
@@ -16,8 +16,8 @@ export class MsgpackWriter {
   length = 0;
 
   /**
-   * The buffer never grows. Binaries and strings that don't fit throw a `RangeError`, but the
-   * caller must leave room for numbers.
+   * Allocates a buffer that never grows. Writing a binary or a string that doesn't fit throws a
+   * `RangeError`, but the caller must leave room for numbers.
    */
   constructor(size: number) {
     this.buffer = new Uint8Array(size);
@@ -44,7 +44,7 @@ export class MsgpackWriter {
     this.buffer[this.length++] = 0x80 | length;
   }
 
-  /** Writes a non-negative integer as the library does: as a float if it exceeds 32 bits. */
+  /** Writes a non-negative integer as msgpackr does: as a float if it exceeds 32 bits. */
   number(value: number): void {
     if (value > 0xffff_ffff) this.float(value);
     else this.uint(value);

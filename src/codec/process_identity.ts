@@ -5,12 +5,12 @@ import { type Check, integer, record, text } from "./validation.ts";
 /** Identifies one process across all machines; see `ownIdentity`. */
 export interface ProcessIdentity {
   /**
-   * An opaque string. It is equal for two processes only if they run under the same boot of one
-   * kernel, and see the same process IDs and start times.
+   * An opaque string. It is equal for two processes only if they run on the same kernel with no
+   * reboot in between, and see the same process IDs and start times.
    */
   readonly scope: string;
   readonly pid: number;
-  /** Its start time in clock ticks since boot; 0 if unknown. */
+  /** The process's start time in clock ticks since boot; 0 if unknown. */
   readonly startTicks: number;
 }
 

@@ -7,24 +7,24 @@ import { type Check, integer, optional, record } from "./validation.ts";
  * omitted. The field names are part of the wire format and are metric labels.
  */
 export interface Refusals {
-  /** Unencrypted traffic in a closed group. */
+  /** Unencrypted traffic in a group with a secret. */
   readonly open?: number | undefined;
-  /** Encrypted traffic in an open group. */
+  /** Encrypted traffic in a group without a secret. */
   readonly sealed?: number | undefined;
-  /** Traffic from an unknown sender that our secret doesn't decrypt. */
+  /** Traffic from an unknown sender that the group's secret doesn't decrypt. */
   readonly foreign?: number | undefined;
   /** Traffic that was modified in transit. */
   readonly changed?: number | undefined;
-  /** A replay. */
+  /** Replayed traffic. */
   readonly repeated?: number | undefined;
   /**
-   * A datagram from a session that hasn't proved its freshness. It is stale, unless either side has
-   * just started; a handshake follows.
+   * A datagram from a session that hasn't proved its freshness. The datagram is stale, unless the
+   * sender or the receiver has just started. The receiver then starts a handshake.
    */
   readonly unmet?: number | undefined;
-  /** One of this socket's own datagrams, reflected. */
+  /** A datagram that this socket sent and that was reflected back to it. */
   readonly returned?: number | undefined;
-  /** Over the rate limit for unknown senders. */
+  /** Traffic that exceeded the rate limit for unknown senders. */
   readonly flood?: number | undefined;
   /** A connection that stayed silent and was evicted. */
   readonly silent?: number | undefined;

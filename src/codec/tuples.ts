@@ -112,7 +112,10 @@ export type MessageFields<M extends { readonly type: string }> = {
   readonly [Type in M["type"]]: Fields<Omit<Extract<M, { readonly type: Type }>, "type">>;
 };
 
-/** A union of messages that differ in their field `type`, which is sent as a number. */
+/**
+ * Encodes a union of messages that differ in their field `type`. Each type is sent as a number, its
+ * kind.
+ */
 export class MessageTuples<M extends { readonly type: string }> {
   readonly #tupleByType = new Map<string, Tuple<object>>();
   readonly #typeByKind = new Map<unknown, string>();
@@ -129,7 +132,7 @@ export class MessageTuples<M extends { readonly type: string }> {
     return this.#tupleByType.get(message.type)!.write(message, elements);
   }
 
-  /** Whether the kind exists and its messages have this many elements. */
+  /** Whether the kind exists and its messages have `elementCount` elements. */
   hasLength(kind: unknown, elementCount: number): boolean {
     return this.#tupleByType.get(this.#typeByKind.get(kind) ?? "")?.length === elementCount;
   }

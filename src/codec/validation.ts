@@ -50,8 +50,8 @@ export function text(min: number, max: number): Check<string> {
 }
 
 /**
- * Also requires that a name arrived as valid UTF-8. The decoder replaces invalid bytes with U+FFFD,
- * which could make two names equal.
+ * Wraps a check so that it also requires valid UTF-8. The decoder replaces invalid bytes with
+ * U+FFFD, which could make two names equal.
  */
 export function requireUtf8(check: Check<string>): Check<string> {
   return (value, field) => {
@@ -87,7 +87,7 @@ export const boolean: Check<boolean> = (value, field) => {
   return value;
 };
 
-/** A binary of at most `max` bytes, as a view on its message. */
+/** A binary value of at most `max` bytes. The result shares its memory with the message. */
 export function bytes(max: number): Check<Uint8Array> {
   return (value, field) => {
     if (!(value instanceof Uint8Array) || value.length > max) {
@@ -110,7 +110,7 @@ export function nullable<T>(check: Check<T>): Check<T | null> {
   return (value, field) => value === undefined || value === null ? null : check(value, field);
 }
 
-/** Accepts a null or missing field, which the result omits. */
+/** Also accepts a null or missing field, and omits that field from the result. */
 export function optional<T>(check: Check<T>): Check<T | undefined> {
   return (value, field) => value === undefined || value === null ? undefined : check(value, field);
 }
@@ -125,7 +125,7 @@ export function array<T>(check: Check<T>, max: number): Check<readonly T[]> {
   };
 }
 
-/** A map with the fields of `shape`; others are dropped. */
+/** A map with the fields of `shape`; other fields are dropped. */
 export function record<T extends object>(shape: Shape<T>): Check<T> {
   return (value, field) => {
     if (!isMap(value)) throw invalidField(field, "a map");
@@ -158,8 +158,8 @@ export function messages<M extends { readonly type: string }>(
 }
 
 /**
- * A UDP or TCP endpoint that can be sent to, or an unspecified host with a port. The host is a
- * name or IP literal in ASCII (an international name in its encoded form).
+ * A UDP or TCP destination, or an unspecified host with a port. The host is a name or IP literal in
+ * ASCII (an international name in its encoded form).
  */
 export const address: Check<Address> = record<Address>({
   host: (value, field) => {
@@ -181,12 +181,12 @@ function isMap(value: unknown): value is object {
     !(value instanceof Uint8Array);
 }
 
-/** Reads the message's own field, never one inherited by every object. */
+/** Reads an own property of the message, ignoring those inherited from `Object.prototype`. */
 function getOwnField(value: object, key: string): unknown {
   return Object.hasOwn(value, key) ? (value as Record<string, unknown>)[key] : undefined;
 }
 
-/** Adds the fields of a shape to `result`. */
+/** Checks the fields of `shape` in `value`, and copies them to `result`. */
 function checkFields<T extends object>(
   value: object,
   shape: Shape<T>,

@@ -18,7 +18,10 @@ import { valueParser } from "./value_parser.ts";
 
 const MAX_PORT = 65_535;
 const HOST_AND_PORT = /^(\[[^\]]*\]|[^[\]]*):([^:]*)$/;
-/** Strips a scheme and a trailing slash, which users copy from a browser or a config file. */
+/**
+ * Matches an optional scheme and trailing slash, which users copy from a browser or a config file.
+ * The capture group is the text between them.
+ */
 const URL_PARTS = /^(?:(?:https?|tcp|udp):\/\/)?(.*?)\/?$/is;
 const MAX_HOSTNAME_LENGTH = 253;
 const HOSTNAME = /^(?!-)[A-Za-z0-9_-]{1,63}(?:\.[A-Za-z0-9_-]{1,63})*\.?$/;
@@ -70,14 +73,14 @@ export function parseLenientAddress(text: string, minPort = 1): Address {
  * @throws {SyntaxError} like {@linkcode parseAddress}.
  */
 export function parseLenientAddresses(text: string): Address[] {
-  const groups: string[][] = [[]];
+  const tokensPerAddress: string[][] = [[]];
   for (const token of text.split(/[\s,;]+/).filter((token) => token !== "")) {
-    const hasPort = /(?:^|:)\d+\/?$/.test(groups.at(-1)!.at(-1) ?? "");
-    if (hasPort && !/^:?\d*$/.test(token)) groups.push([]);
-    groups.at(-1)!.push(token);
+    const hasPort = /(?:^|:)\d+\/?$/.test(tokensPerAddress.at(-1)!.at(-1) ?? "");
+    if (hasPort && !/^:?\d*$/.test(token)) tokensPerAddress.push([]);
+    tokensPerAddress.at(-1)!.push(token);
   }
-  if (groups.length === 1) return [parseLenientAddress(text)];
-  return dedupeAddresses(groups.map((tokens) => parseLenientAddress(tokens.join(" "))));
+  if (tokensPerAddress.length === 1) return [parseLenientAddress(text)];
+  return dedupeAddresses(tokensPerAddress.map((tokens) => parseLenientAddress(tokens.join(" "))));
 }
 
 /** A value parser for comma-separated addresses to connect to. */

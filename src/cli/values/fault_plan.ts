@@ -36,8 +36,8 @@ export function pointFaults(): ValueParser<"sync", readonly PointFault[]> {
     metavar: "PROCESS@TIME,...",
     example: "2@3s",
     parse: parsePointFaults,
-    format: (moments) =>
-      moments.map(({ process, atMs }) => `${process}@${formatDuration(atMs)}`).join(","),
+    format: (faults) =>
+      faults.map(({ process, atMs }) => `${process}@${formatDuration(atMs)}`).join(","),
   });
 }
 
@@ -58,18 +58,20 @@ export function plannedPartitions(): ValueParser<"sync", readonly PlannedPartiti
     metavar: "PART/PART@FROM-UNTIL,...",
     example: "0,1/2,3,4@2s-8s",
     parse: parsePartitions,
-    format: (cuts) =>
-      cuts.map((cut) => `${cut.parts.map(String).join("/")}@${formatInterval(cut)}`).join(","),
+    format: (partitions) =>
+      partitions.map((partition) =>
+        `${partition.parts.map(String).join("/")}@${formatInterval(partition)}`
+      ).join(","),
   });
 }
 
 /** @throws {SyntaxError} quoting the text, if it is malformed. */
 export function parsePointFaults(text: string): readonly PointFault[] {
-  const moments = splitFaults(text, "2@3s").flatMap(([processText, timeText]) => {
+  const faults = splitFaults(text, "2@3s").flatMap(([processText, timeText]) => {
     const atMs = parseDuration(timeText);
     return parseProcessList(processText).map((process) => ({ process, atMs }));
   });
-  return moments.sort((a, b) => a.atMs - b.atMs);
+  return faults.sort((a, b) => a.atMs - b.atMs);
 }
 
 /** @throws {SyntaxError} quoting the text, if it is malformed. */
@@ -84,7 +86,7 @@ export function parseIntervalFaults(text: string): readonly IntervalFault[] {
 /** @throws {SyntaxError} quoting the text, if it is malformed or puts a process on two sides. */
 export function parsePartitions(text: string): readonly PlannedPartition[] {
   const example = "0,1/2,3,4@2s-8s";
-  const cuts = splitFaults(text, example).map(([processText, timeText]) => {
+  const partitions = splitFaults(text, example).map(([processText, timeText]) => {
     const parts = processText.split("/").map(parseProcessList);
     if (parts.length < 2) {
       throw new SyntaxError(
@@ -100,14 +102,14 @@ export function parsePartitions(text: string): readonly PlannedPartition[] {
     }
     return { parts, ...parseInterval(timeText) };
   });
-  return cuts.sort((a, b) => a.fromMs - b.fromMs);
+  return partitions.sort((a, b) => a.fromMs - b.fromMs);
 }
 
 /**
- * Checks that a group of this size can follow the plan.
+ * Checks that the fault plan is valid for a group of this size.
  *
  * @throws {RangeError} if a process doesn't exist, is killed or stopped while it is dead, or is
- * restarted while it is alive. The message starts with the option.
+ * restarted while it is alive. The message starts with the option's name.
  */
 export function checkPlan(plan: FaultPlan, groupSize: number): void {
   for (const [kind, option] of Object.entries(PLAN_OPTIONS)) {
@@ -120,8 +122,8 @@ export function checkPlan(plan: FaultPlan, groupSize: number): void {
     }
   }
   const steps = [
-    ...plan.crashes.map((moment) => ({ ...moment, option: PLAN_OPTIONS.crashes })),
-    ...plan.restarts.map((moment) => ({ ...moment, option: PLAN_OPTIONS.restarts })),
+    ...plan.crashes.map((fault) => ({ ...fault, option: PLAN_OPTIONS.crashes })),
+    ...plan.restarts.map((fault) => ({ ...fault, option: PLAN_OPTIONS.restarts })),
     ...plan.stops.map(({ process, fromMs }) => (
       { process, atMs: fromMs, option: PLAN_OPTIONS.stops }
     )),

@@ -21,7 +21,8 @@ export interface KeywordSet<Word extends string> {
 /**
  * Parses one of the known keywords.
  *
- * @throws {SyntaxError} if it is unknown. The message quotes it and suggests a similar one.
+ * @throws {SyntaxError} if the text isn't a known keyword. The message quotes the text and suggests
+ * a similar keyword.
  */
 export function parseKeyword<Word extends string>(
   text: string,
@@ -101,27 +102,29 @@ export function names(): ValueParser<"sync", readonly string[]> {
 }
 
 /**
- * Parses comma-separated items and rejects duplicates. `prefix` precedes the item in that error.
+ * Parses comma-separated items and rejects duplicates. `errorPrefix` precedes the item in the error
+ * message for a duplicate.
  */
 export function parseDistinct<Item extends string>(
   text: string,
   parse: (item: string) => Item,
-  prefix = "",
+  errorPrefix = "",
 ): readonly Item[] {
   const items: Item[] = [];
-  for (const word of text.split(",")) {
-    const item = parse(word);
-    if (items.includes(item)) throw new SyntaxError(`${prefix}${item} is given twice`);
+  for (const itemText of text.split(",")) {
+    const item = parse(itemText);
+    if (items.includes(item)) throw new SyntaxError(`${errorPrefix}${item} is given twice`);
     items.push(item);
   }
   return items;
 }
 
 /**
- * Completes a comma-separated list: yields it extended by each keyword that it doesn't contain yet.
+ * Completes a comma-separated list. Yields one completion for each keyword that the list doesn't
+ * contain yet.
  */
 export function* completeList(prefix: string, keywords: readonly string[]): Generator<string> {
   const typedItems = prefix.slice(0, prefix.lastIndexOf(",") + 1);
   const usedKeywords = new Set(typedItems.split(","));
-  for (const word of keywords) if (!usedKeywords.has(word)) yield typedItems + word;
+  for (const keyword of keywords) if (!usedKeywords.has(keyword)) yield typedItems + keyword;
 }

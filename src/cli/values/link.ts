@@ -23,7 +23,7 @@ export function linkOption(purpose: string, defaultNote = " (default: nothing)")
 
 const LINK_PARAMETERS = ["delay", "jitter", "loss", "duplicate", "reorder"];
 
-/** A value parser for a link's parameters. Omitted ones stay unset. */
+/** A value parser for a link's parameters. Omitted parameters stay unset. */
 export function link(): ValueParser<"sync", Partial<LinkSpec>> {
   return valueParser({
     metavar: "LINK",

@@ -1,4 +1,4 @@
-/** Parsers for paths. The command checks whether they exist. */
+/** Parsers for paths. Each command checks for itself whether a path exists. */
 
 import type { Suggestion } from "@optique/core/parser";
 import type { ValueParser } from "@optique/core/valueparser";
@@ -7,7 +7,7 @@ import { valueParser } from "./value_parser.ts";
 
 /**
  * Validates a path. A leading hyphen is rejected, because it usually means that the user forgot the
- * value and this is the next option.
+ * value and the text is the next option.
  *
  * @throws {SyntaxError} if the path is empty, starts with a hyphen, contains NUL or isn't valid
  * UTF-8.

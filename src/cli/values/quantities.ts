@@ -42,8 +42,8 @@ export function parseBoundedDuration(text: string, { minMs, maxMs }: DurationRan
 }
 
 /**
- * Parses an interval: either a fixed duration, `10ms`, or a range to draw from, `5-20ms` or
- * `5ms-1s`.
+ * Parses an interval: either a fixed duration (`10ms`), or a range from which durations are chosen
+ * at random (`5-20ms` or `5ms-1s`).
  *
  * @throws {SyntaxError} if the text is neither.
  * @throws {RangeError} if the interval can exceed `maxMs`.

@@ -1,4 +1,4 @@
-/** Adapts parse functions, which throw errors, to Optique's value parsers, which return them. */
+/** Adapts parse functions, which throw errors, to Optique's value parsers, which return errors. */
 
 import { text } from "@optique/core/message";
 import type { NonEmptyString } from "@optique/core/nonempty";

@@ -26,7 +26,8 @@ const CIPHER_OPTIONS = { authTagLength: TAG_BYTES };
  * Encrypts `plaintext` and authenticates it together with `header`.
  *
  * @param counter The nonce, from 0 to 2^53 - 1. It must never be reused with the same key: an
- * attacker who sees both results learns about both plaintexts and can forge messages.
+ * attacker who sees two ciphertexts with the same nonce learns about both plaintexts and can forge
+ * messages.
  */
 export function seal(
   key: Uint8Array,
@@ -64,12 +65,12 @@ export function open(
   header: Uint8Array,
   sealed: Uint8Array,
 ): Uint8Array | null {
-  const length = sealed.length - TAG_BYTES;
-  if (length < 0) return null;
+  const plaintextLength = sealed.length - TAG_BYTES;
+  if (plaintextLength < 0) return null;
   const decipher = createDecipheriv(ALGORITHM, key, encodeNonce(counter), CIPHER_OPTIONS);
-  decipher.setAAD(header, { plaintextLength: length });
-  decipher.setAuthTag(sealed.subarray(length));
-  const plaintext = decipher.update(sealed.subarray(0, length));
+  decipher.setAAD(header, { plaintextLength });
+  decipher.setAuthTag(sealed.subarray(plaintextLength));
+  const plaintext = decipher.update(sealed.subarray(0, plaintextLength));
   try {
     decipher.final();
   } catch {

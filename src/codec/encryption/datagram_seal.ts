@@ -28,15 +28,15 @@ import { ReplayWindow } from "./replay_window.ts";
 /** The length of a session ID. */
 export const SESSION_BYTES = 12;
 
-/** The types of datagrams. */
+/** The kinds of datagrams. The numbers are part of the wire format. */
 const DatagramKind = {
-  /** A protocol datagram, for one session or for all. */
+  /** An encrypted datagram of the protocol above, addressed to one session or to all. */
   text: 0,
-  /** An empty challenge, for any session. */
+  /** The first handshake message: a challenge without a payload, which any session may accept. */
   ask: 1,
-  /** Echoes the number of an `ask`. */
+  /** The reply to an `ask`, which echoes its sequence number. It is also a challenge in return. */
   answer: 2,
-  /** Echoes the number of an `answer`. */
+  /** The reply to an `answer`, which echoes its sequence number. */
   confirm: 3,
 } as const;
 type DatagramKind = typeof DatagramKind[keyof typeof DatagramKind];
@@ -55,12 +55,12 @@ const HKDF_INFO = "mpcomm datagrams 1";
 /** The receiver's session in a datagram that any session may accept. */
 const ANY_SESSION = new Uint8Array(SESSION_BYTES);
 
-/** The minimum interval between two `ask`s to an address that doesn't answer. */
+/** The minimum interval between two `ask`s to an address that doesn't reply. */
 const ASK_RETRY_MS: Millis = 100;
 
 /**
- * Datagrams that wait for a handshake are dropped after this time, or oldest first beyond
- * `MAX_QUEUED_DATAGRAMS`.
+ * Datagrams that wait for a handshake are dropped after this time. If more than
+ * `MAX_QUEUED_DATAGRAMS` are waiting, the oldest is dropped.
  */
 const QUEUE_TIMEOUT_MS: Millis = 1000;
 const MAX_QUEUED_DATAGRAMS = 64;
@@ -70,22 +70,22 @@ const MAX_QUEUED_DATAGRAMS = 64;
  * as many sessions as it has recorded.
  */
 const MAX_TABLE_ENTRIES = 4096;
-const MAX_UNVERIFIED = 512;
+const MAX_UNVERIFIED_ENTRIES = 512;
 
 /**
- * A token bucket for unknown sessions, because each costs a key derivation and an attacker can send
- * many.
+ * The size of the token bucket that rate-limits unknown sessions. Each unknown session costs a key
+ * derivation, and an attacker can make up many.
  */
 const MAX_TOKENS = 500;
 const TOKENS_PER_MS = 5;
 
-/** An answer that takes longer than this may come from a process that has since exited. */
+/** A reply to a challenge is ignored after this time, because its sender may have exited since. */
 const CHALLENGE_TIMEOUT_MS: Millis = 10_000;
 
 export interface DatagramCipherOptions<Address> {
   /** 32 bytes. */
   readonly secret: Uint8Array;
-  /** 12 random bytes, unique to this socket. */
+  /** The session ID: 12 random bytes, unique to this socket. */
   readonly session: Uint8Array;
   /** Returns a unique key for an address. */
   readonly addressKey: (address: Address) => string;
@@ -137,22 +137,22 @@ interface Destination<Address> {
 export class DatagramCipher<Address> {
   readonly #options: DatagramCipherOptions<Address>;
   readonly #key: Uint8Array;
-  readonly #ownSessionId: string;
+  readonly #ownSessionHex: string;
   #lastSeq = 0;
   /** Sessions that have proved their freshness, and sessions that may be replays. */
   readonly #verifiedSessions = new Map<string, PeerSession>();
   readonly #unverifiedSessions = new Map<string, PeerSession>();
   readonly #destinations = new Map<string, Destination<Address>>();
-  /** Addresses that we have only received from. */
+  /** Addresses that this socket has received from, but that aren't destinations. */
   readonly #sources = new Map<string, Destination<Address>>();
   /**
-   * Pending challenges by sequence number. An echo proves that its sender is live and receives at
-   * that address.
+   * Pending challenges by sequence number. A reply that echoes the number proves that the peer is
+   * alive and receives datagrams at the challenged address.
    */
   readonly #challenges = new Map<number, { readonly to: Address; readonly at: Millis }>();
   /**
    * Caches the ciphertext of broadcasts. It is cleared after each handshake, because a newly
-   * verified peer would reject older numbers.
+   * verified peer would reject older sequence numbers.
    */
   #broadcastCache = new WeakMap<Uint8Array, Uint8Array>();
   readonly #allocator = new BumpAllocator();
@@ -165,15 +165,16 @@ export class DatagramCipher<Address> {
     this.#defences = defences;
     this.#options = options;
     this.#key = deriveKey(options.secret, options.session);
-    this.#ownSessionId = options.session.toHex();
+    this.#ownSessionHex = options.session.toHex();
   }
 
   /**
-   * Seals a datagram for an address. If the session there isn't known yet, returns null and sends
-   * the datagram once the handshake completes. Its bytes must not change afterwards.
+   * Seals a datagram for an address. If the session at that address isn't known yet, returns null
+   * and sends the datagram once the handshake completes. The caller must not modify the datagram
+   * afterwards.
    *
-   * @param isBroadcast Whether the same bytes go to other peers too, so that they are sealed only
-   * once.
+   * @param isBroadcast Whether the same bytes go to other peers too. If so, the datagram is sealed
+   * only once.
    */
   seal(datagram: Uint8Array, to: Address, now: Millis, isBroadcast = false): Uint8Array | null {
     const destination = this.#getDestination(to);
@@ -183,7 +184,7 @@ export class DatagramCipher<Address> {
     }
     destination.queue.push({ datagram, isBroadcast, at: now });
     if (destination.queue.length > MAX_QUEUED_DATAGRAMS) destination.queue.shift();
-    this.#ask(destination, now);
+    this.#startHandshake(destination, now);
     return null;
   }
 
@@ -195,18 +196,19 @@ export class DatagramCipher<Address> {
     if (datagram[0] !== SEALED_MARKER) return "open";
     const kind = datagram[1] as DatagramKind;
     if (datagram.length < HEADER_BYTES + TAG_BYTES || kind > DatagramKind.confirm) return "changed";
-    const sessionId = datagram.subarray(2, SEQ_OFFSET).toHex();
-    if (sessionId === this.#ownSessionId && this.#defences.rejectsReflections) return "returned";
-    const existing = this.#verifiedSessions.get(sessionId) ??
-      this.#unverifiedSessions.get(sessionId);
-    if (existing === undefined && !this.#takeToken(now)) return "flood";
-    const sender = existing ?? newPeerSession(this.#options.secret, datagram.slice(2, SEQ_OFFSET));
+    const sessionHex = datagram.subarray(2, SEQ_OFFSET).toHex();
+    if (sessionHex === this.#ownSessionHex && this.#defences.rejectsReflections) return "returned";
+    const knownSession = this.#verifiedSessions.get(sessionHex) ??
+      this.#unverifiedSessions.get(sessionHex);
+    if (knownSession === undefined && !this.#takeToken(now)) return "flood";
+    const sender = knownSession ??
+      newPeerSession(this.#options.secret, datagram.slice(2, SEQ_OFFSET));
     const seq = readSeq(datagram, SEQ_OFFSET);
     const header = datagram.subarray(0, HEADER_BYTES);
     const plaintext = open(sender.key, seq, header, datagram.subarray(HEADER_BYTES));
-    if (plaintext === null) return existing === undefined ? "foreign" : "changed";
-    if (existing === undefined) {
-      putBounded(this.#unverifiedSessions, sessionId, sender, MAX_UNVERIFIED);
+    if (plaintext === null) return knownSession === undefined ? "foreign" : "changed";
+    if (knownSession === undefined) {
+      putBounded(this.#unverifiedSessions, sessionHex, sender, MAX_UNVERIFIED_ENTRIES);
     }
     if (!this.#defences.verifiesFreshness) sender.window ??= new ReplayWindow(0);
 
@@ -219,22 +221,22 @@ export class DatagramCipher<Address> {
         : "repeated";
     }
     if (sender.window === null || !isForMe) {
-      if (this.#takeToken(now)) this.#ask(this.#getSource(from), now);
+      if (this.#takeToken(now)) this.#startHandshake(this.#getSource(from), now);
       return "unmet";
     }
     return sender.window.accept(seq) ? plaintext : "repeated";
   }
 
   /** Starts a handshake with an address, unless one was started recently. */
-  #ask(destination: Destination<Address>, now: Millis): void {
+  #startHandshake(destination: Destination<Address>, now: Millis): void {
     if (now < destination.nextAskAt) return;
     destination.nextAskAt = now + ASK_RETRY_MS;
     this.#sendChallenge(this.#seal(DatagramKind.ask, ANY_SESSION, EMPTY), destination.address, now);
   }
 
   /**
-   * Handles an `ask`, `answer` or `confirm`, and replies to the first two. Returns whether it was
-   * fresh.
+   * Handles an `ask`, `answer` or `confirm`, and replies to the first two. Returns whether the
+   * message was fresh, rather than a replay.
    */
   #handleHandshake(
     { kind, sender, seq, text, from }: HandshakeMessage<Address>,
@@ -256,9 +258,9 @@ export class DatagramCipher<Address> {
     const address = challenge.to;
     if (sender.window === null) {
       sender.window = new ReplayWindow(seq);
-      const sessionId = sender.session.toHex();
-      this.#unverifiedSessions.delete(sessionId);
-      putBounded(this.#verifiedSessions, sessionId, sender);
+      const sessionHex = sender.session.toHex();
+      this.#unverifiedSessions.delete(sessionHex);
+      putBounded(this.#verifiedSessions, sessionHex, sender);
     }
     const { send } = this.#options;
     if (kind === DatagramKind.answer) {
@@ -284,15 +286,15 @@ export class DatagramCipher<Address> {
     this.#options.send(datagram, to);
   }
 
-  #seal(kind: DatagramKind, receiver: Uint8Array, text: Uint8Array): Uint8Array {
-    const sealed = this.#allocator.allocate(HEADER_BYTES + text.length + TAG_BYTES);
+  #seal(kind: DatagramKind, receiverSession: Uint8Array, plaintext: Uint8Array): Uint8Array {
+    const sealed = this.#allocator.allocate(HEADER_BYTES + plaintext.length + TAG_BYTES);
     sealed[0] = SEALED_MARKER;
     sealed[1] = kind;
     sealed.set(this.#options.session, 2);
     writeSeq(sealed, SEQ_OFFSET, ++this.#lastSeq);
-    sealed.set(receiver, RECEIVER_OFFSET);
+    sealed.set(receiverSession, RECEIVER_OFFSET);
     const header = sealed.subarray(0, HEADER_BYTES);
-    sealInto(sealed.subarray(HEADER_BYTES), this.#key, this.#lastSeq, header, text);
+    sealInto(sealed.subarray(HEADER_BYTES), this.#key, this.#lastSeq, header, plaintext);
     return sealed;
   }
 
@@ -316,15 +318,15 @@ export class DatagramCipher<Address> {
   }
 
   /**
-   * Source addresses can be spoofed, so they get a separate table and can't evict real
-   * destinations.
+   * Returns the handshake state for a source address. Source addresses can be spoofed, so they get
+   * a separate table and can't evict real destinations.
    */
   #getSource(address: Address): Destination<Address> {
     const key = this.#options.addressKey(address);
     const existing = this.#destinations.get(key) ?? this.#sources.get(key);
     if (existing !== undefined) return existing;
     const source = newDestination(address);
-    putBounded(this.#sources, key, source, MAX_UNVERIFIED);
+    putBounded(this.#sources, key, source, MAX_UNVERIFIED_ENTRIES);
     return source;
   }
 
@@ -357,10 +359,10 @@ function deriveKey(secret: Uint8Array, session: Uint8Array): Uint8Array {
   return new Uint8Array(hkdfSync("sha256", secret, session, HKDF_INFO, KEY_BYTES));
 }
 
-/** Little-endian, as in a nonce. */
-function writeSeq(bytes: Uint8Array, at: number, seq: number): void {
+/** Writes a sequence number in little-endian order, as in a nonce. */
+function writeSeq(bytes: Uint8Array, offset: number, seq: number): void {
   for (let i = 0, rest = seq; i < SEQ_BYTES; i++, rest = Math.floor(rest / 256)) {
-    bytes[at + i] = rest % 256;
+    bytes[offset + i] = rest % 256;
   }
 }
 
@@ -371,8 +373,8 @@ function matchesAt(bytes: Uint8Array, at: number, part: Uint8Array): boolean {
   return true;
 }
 
-function readSeq(bytes: Uint8Array, at: number): number {
+function readSeq(bytes: Uint8Array, offset: number): number {
   let seq = 0;
-  for (let i = at + SEQ_BYTES - 1; i >= at; i--) seq = seq * 256 + bytes[i]!;
+  for (let i = offset + SEQ_BYTES - 1; i >= offset; i--) seq = seq * 256 + bytes[i]!;
   return seq;
 }

@@ -1,17 +1,17 @@
 /**
- * The markers of encrypted connections and datagrams. Open groups import only this module to
- * recognize such traffic, so they don't load the ciphers.
+ * The markers of encrypted connections and datagrams. Groups without a secret import only this
+ * module to recognize encrypted traffic, so they don't load the ciphers.
  */
 
 /**
- * The first bytes from both sides of an encrypted connection. Read as a frame length, they exceed
- * every limit.
+ * The first bytes that each side of an encrypted connection sends. Interpreted as a frame length,
+ * they exceed every frame size limit.
  */
 export const SEALED_PROLOGUE = "mpcomm 1";
 
 /**
- * The first byte of an encrypted datagram. No other datagram starts with it, because msgpack never
- * uses it.
+ * The first byte of an encrypted datagram. No other datagram starts with this byte, because msgpack
+ * never uses it.
  */
 export const SEALED_MARKER = 0xc1;
 

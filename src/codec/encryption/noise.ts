@@ -43,7 +43,7 @@ export interface HandshakeOptions {
   readonly prologue?: Uint8Array;
   /** The ephemeral private key; random by default. */
   readonly ephemeral?: Uint8Array;
-  /** Encrypted into this side's message. */
+  /** Data that is sent encrypted in this side's handshake message. */
   readonly payload?: Uint8Array;
 }
 
@@ -62,11 +62,11 @@ export class Initiator {
   }
 
   /** Processes the responder's message. Returns null if the responder doesn't have the secret. */
-  finish(answer: Uint8Array): ConnectionKeys | null {
-    const peerPublicKey = answer.subarray(0, KEY_BYTES);
+  finish(reply: Uint8Array): ConnectionKeys | null {
+    const peerPublicKey = reply.subarray(0, KEY_BYTES);
     this.#state.mixPublic(peerPublicKey);
     if (!this.#state.agree(this.#ownKeyPair, peerPublicKey)) return null;
-    if (!this.#state.verify(answer.subarray(KEY_BYTES))) return null;
+    if (!this.#state.verify(reply.subarray(KEY_BYTES))) return null;
     const [sending, receiving] = this.#state.split();
     return { sending, receiving };
   }
@@ -174,11 +174,11 @@ interface KeyPair {
 /** The PKCS #8 prefix of an X25519 private key (RFC 8410). */
 const PKCS8_PREFIX = Uint8Array.fromHex("302e020100300506032b656e04220420");
 
-function createKeyPair(secret?: Uint8Array): KeyPair {
-  const privateKey = secret === undefined
+function createKeyPair(privateBytes?: Uint8Array): KeyPair {
+  const privateKey = privateBytes === undefined
     ? generateKeyPairSync("x25519").privateKey
     : createPrivateKey({
-      key: Buffer.from(concat(PKCS8_PREFIX, secret)),
+      key: Buffer.from(concat(PKCS8_PREFIX, privateBytes)),
       format: "der",
       type: "pkcs8",
     });

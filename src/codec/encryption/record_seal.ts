@@ -6,7 +6,10 @@
 import { open, sealInto, TAG_BYTES } from "./aead.ts";
 import type { ConnectionKeys } from "./noise.ts";
 
-/** The same limit as in TLS, so that a slow link shows progress. */
+/**
+ * The maximum plaintext of a record. It is the same as in TLS, so that the receiver sees progress
+ * even on a slow link.
+ */
 export const MAX_RECORD_TEXT_BYTES = 16_384;
 
 export const RECORD_HEADER_BYTES = 2;
@@ -22,8 +25,8 @@ export function recordLength(bytes: Uint8Array, offset: number): number {
 }
 
 /**
- * Seals and opens the records of one end. Their nonces are counters, so replayed or reordered
- * records are rejected.
+ * Seals and opens the records at one end of a connection. The nonces are counters, so replayed or
+ * reordered records are rejected.
  */
 export class RecordCipher {
   readonly #keys: ConnectionKeys;
@@ -46,8 +49,8 @@ export class RecordCipher {
   }
 
   /**
-   * Opens a record without its header. Returns null unless it is the peer's next record,
-   * unmodified.
+   * Decrypts a record whose header has been removed. Returns null if the record was modified or
+   * isn't the peer's next one.
    */
   open(record: Uint8Array): Uint8Array | null {
     const plaintext = open(this.#keys.receiving, this.#receiveNonce, EMPTY, record);

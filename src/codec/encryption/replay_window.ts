@@ -13,8 +13,9 @@
  */
 
 /**
- * A datagram that is overtaken by more datagrams than this counts as a replay. On the lab's
- * emulated 300 ms links, at 20,000 datagrams per second, up to 6,000 can overtake one.
+ * A datagram is treated as a replay if more than this number of later datagrams overtake it. On the
+ * lab's emulated 300 ms links, at 20,000 datagrams per second, a datagram can be overtaken by up to
+ * 6,000 others.
  */
 const WINDOW_BITS = 32_768;
 
@@ -25,23 +26,23 @@ const USABLE_BITS = WINDOW_BITS - 32;
 export class ReplayWindow {
   readonly #bits = new Uint32Array(WINDOW_BITS / 32);
   readonly #floor: number;
-  /** Invariant: the bits of higher numbers in its word are 0. */
+  /** The highest sequence number seen. Invariant: in its word, the bits of higher numbers are 0. */
   #highest: number;
 
-  /** @param floor Only higher numbers are accepted. */
+  /** @param floor Only sequence numbers above this one are accepted. */
   constructor(floor: number) {
     this.#floor = floor;
     this.#highest = floor;
   }
 
-  /** Returns whether the number is new, and marks it as seen. */
+  /** Returns whether the sequence number is new, and marks it as seen. */
   accept(seq: number): boolean {
     if (seq <= this.#floor || seq <= this.#highest - USABLE_BITS) return false;
     if (seq > this.#highest) this.#slideTo(seq);
-    const word = Math.floor(seq / 32) % this.#bits.length;
-    const bit = 1 << (seq % 32);
-    if ((this.#bits[word]! & bit) !== 0) return false;
-    this.#bits[word]! |= bit;
+    const wordIndex = Math.floor(seq / 32) % this.#bits.length;
+    const mask = 1 << (seq % 32);
+    if ((this.#bits[wordIndex]! & mask) !== 0) return false;
+    this.#bits[wordIndex]! |= mask;
     return true;
   }
 

@@ -52,7 +52,8 @@ const SCRYPT_COST = { N: 2 ** 17, r: 8, p: 1, maxmem: 2 ** 28 };
 
 /**
  * Derives a secret from a passphrase. Every member must get the same result, so the salt is fixed.
- * An attacker can therefore guess for all groups at once, and only a long passphrase helps.
+ * An attacker can therefore test each guess against all groups, and only a long passphrase protects
+ * against that.
  */
 export function stretchPassphrase(passphrase: string): Uint8Array {
   const normalized = passphrase.normalize("NFKC").trim().replace(/\s+/g, " ");

@@ -34,17 +34,17 @@ export const command: Command<CompareOptions> = {
     "compare --manager 127.0.0.1:5678 --messages 50 --live": "watch it happen, in a browser",
   },
   /**
-   * Rejects several orders for one set of logs, more senders than processes, and `--out` without
-   * logs.
+   * Rejects inconsistent options, such as several orders for one set of logs, more senders than
+   * processes, or `--out` with `--log none`.
    */
   check(options) {
     if (!("logs" in options)) {
       if (options.names !== undefined && options.peers !== undefined) {
         throw new UsageError("--peers: --names already sets the number of processes");
       }
-      const peers = options.names?.length ?? options.peers;
-      checkSenders(options.senders, peers);
-      checkFaults({ ...options, messages: options.messages ?? 0 }, peers);
+      const peerCount = options.names?.length ?? options.peers;
+      checkSenders(options.senders, peerCount);
+      checkFaults({ ...options, messages: options.messages ?? 0 }, peerCount);
       checkLog(options.log, options.out);
       checkLive(options);
     }

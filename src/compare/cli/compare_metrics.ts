@@ -7,7 +7,8 @@ export interface CompareStats {
   readonly registeredCount: number;
   readonly isRunning: boolean;
   /**
-   * `kept`: all promised properties held. `failed`: not fully checked. The keys are metric labels.
+   * The number of runs with each outcome. `kept`: all promised properties held. `failed`: the run
+   * couldn't be fully checked. The keys are metric labels.
    */
   readonly runsByOutcome: Readonly<Record<"kept" | "violated" | "failed", number>>;
 }

@@ -26,9 +26,9 @@ export function messageCount() {
 }
 
 /** @throws {UsageError} if there are more senders than processes. */
-export function checkSenders(senders: number | undefined, peers: number | undefined): void {
-  if (senders !== undefined && peers !== undefined && senders > peers) {
-    throw new UsageError(`--senders: there are only ${peers} processes, got ${senders}`);
+export function checkSenders(senderCount: number | undefined, peerCount: number | undefined): void {
+  if (senderCount !== undefined && peerCount !== undefined && senderCount > peerCount) {
+    throw new UsageError(`--senders: there are only ${peerCount} processes, got ${senderCount}`);
   }
 }
 
@@ -39,7 +39,7 @@ export function checkLog(log: typeof LOG_MODES[number], out: string | undefined)
   }
 }
 
-/** Returns the options of a run. Each parser needs its own instances. */
+/** Returns the options of a run. This is a function because each parser needs its own instances. */
 export function experimentOptions() {
   return {
     interval: defaulted(
@@ -109,7 +109,10 @@ export interface LiveOptions {
   readonly liveWaitMs: number;
 }
 
-/** Returns the options of the live page. Each parser needs its own instances. */
+/**
+ * Returns the options of the live page. This is a function because each parser needs its own
+ * instances.
+ */
 export function liveOptions() {
   return {
     live: toggle(

@@ -24,7 +24,7 @@ export interface Experiment extends
     | "log"
   > {
   readonly peers: number;
-  /** The names of the processes, if given. */
+  /** The names of the processes, if `--names` was given. */
   readonly names?: readonly string[] | undefined;
   readonly messages: number;
   /** Undefined until a random seed has been chosen. */
@@ -34,8 +34,8 @@ export interface Experiment extends
 }
 
 /**
- * Formats the options as command-line arguments. `--peers` is omitted if the number is null or
- * names are given.
+ * Formats the options as command-line arguments. `--peers` is omitted if `peers` is null or `names`
+ * is set.
  */
 export function experimentArgs(
   experiment: Omit<Experiment, "peers"> & { readonly peers: number | null },
@@ -83,9 +83,9 @@ export function experimentFacts(experiment: Experiment): (readonly [string, stri
     ...(warmUp > 0 ? [["Warm-up runs", String(warmUp)]] as const : []),
     ...(seed === undefined ? [] : [["Seed", String(seed)]] as const),
     ...(log === "full" ? [] : [["Logs", "none: checked by counts and fingerprints"]] as const),
-    ...Object.entries(FAULT_LABELS).flatMap(([option, name]) => {
+    ...Object.entries(FAULT_LABELS).flatMap(([option, label]) => {
       const value = faultOptionValues[option];
-      return value === undefined ? [] : [[name, value.replaceAll(",", ", ")]] as const;
+      return value === undefined ? [] : [[label, value.replaceAll(",", ", ")]] as const;
     }),
   ];
 }

@@ -56,7 +56,7 @@ export async function sendStartSignal(): Promise<void> {
 /** The environment variable that holds the {@linkcode LabProvenance}, as JSON. */
 export const PROVENANCE_VARIABLE = "MPCOMM_PROVENANCE";
 
-/** How the lab produced the run, for the report. */
+/** How the lab produced the run. The report shows this information. */
 export interface LabProvenance {
   /** The lab's command line. */
   readonly command: string;

@@ -16,7 +16,7 @@ import { LiveServer } from "../host/live_server.ts";
 import type { JournalSlice, RunViewer } from "../host/peer_link.ts";
 import type { LiveOptions } from "./experiment_options.ts";
 
-/** The maximum number of events per run on the live page. The report has more. */
+/** The maximum number of events per run on the live page. The report includes more events. */
 const MAX_EVENTS = 20_000;
 
 const PROGRESS_INTERVAL_MS = 250;
@@ -38,16 +38,16 @@ export interface LiveRun {
 export class LivePage {
   readonly #server: LiveServer;
   readonly #terminal: Terminal;
-  readonly #viewerTimeoutMs: number;
-  /** The IDs of the messages that new viewers get until the experiment ends. */
+  readonly #viewerWaitMs: number;
+  /** The IDs of the feed messages that are replayed to new viewers until the experiment ends. */
   #experimentMessageIds: number[] = [];
-  /** The IDs of the messages that new viewers get until the run ends. */
+  /** The IDs of the feed messages that are replayed to new viewers until the run ends. */
   #runMessageIds: number[] = [];
   #membersMessageId: number | null = null;
   #lastMembersJson = "";
   #progressMessageId: number | null = null;
   #nextProgressAt = 0;
-  #hasWaited = false;
+  #hasWaitedForViewer = false;
   #hasEnded = false;
 
   /**
@@ -80,7 +80,7 @@ export class LivePage {
   private constructor(server: LiveServer, terminal: Terminal, waitMs: number) {
     this.#server = server;
     this.#terminal = terminal;
-    this.#viewerTimeoutMs = waitMs;
+    this.#viewerWaitMs = waitMs;
   }
 
   /**
@@ -88,11 +88,13 @@ export class LivePage {
    * Enter. Only the first call waits.
    */
   async waitForViewer(stop: AbortSignal): Promise<void> {
-    if (this.#hasWaited || this.#viewerTimeoutMs === 0 || this.#server.feed.readerCount > 0) return;
-    this.#hasWaited = true;
+    if (this.#hasWaitedForViewer || this.#viewerWaitMs === 0 || this.#server.feed.readerCount > 0) {
+      return;
+    }
+    this.#hasWaitedForViewer = true;
     const isInteractive = this.#terminal.isStdinTerminal && !await isInBackground();
     const waitController = new AbortController();
-    const timeout = AbortSignal.timeout(this.#viewerTimeoutMs);
+    const timeout = AbortSignal.timeout(this.#viewerWaitMs);
     const waitSignal = AbortSignal.any([stop, timeout, waitController.signal]);
     const enterPressed = waitForLabEnter() ??
       (isInteractive ? untilEnter(this.#terminal, waitSignal) : null);
@@ -119,7 +121,7 @@ export class LivePage {
     readonly senders: number | null;
   }): void {
     this.#withdrawExperiment();
-    this.#retain({ type: "begin", ...experiment });
+    this.#publishForExperiment({ type: "begin", ...experiment });
   }
 
   /** Publishes the members that have registered so far. */
@@ -128,17 +130,17 @@ export class LivePage {
       type: "members",
       members: members.map(({ name, region }) => ({ name, region })),
     } as const;
-    const text = JSON.stringify(message);
-    if (this.#membersMessageId !== null && text === this.#lastMembersJson) return;
-    this.#lastMembersJson = text;
+    const membersJson = JSON.stringify(message);
+    if (this.#membersMessageId !== null && membersJson === this.#lastMembersJson) return;
+    this.#lastMembersJson = membersJson;
     this.#membersMessageId = this.#replace(this.#membersMessageId, message);
   }
 
-  /** Publishes the start of a run, and returns the receiver for its events. */
+  /** Publishes the start of a run, and returns the callbacks that publish its events. */
   startRun({ order, processes, messages, log }: LiveRun): RunViewer {
     this.#withdrawRun();
     const startAt = Date.now();
-    this.#retain({
+    this.#publishForExperiment({
       type: "order",
       order,
       processes: processes.map(({ name, region }) => ({ name, region })),
@@ -150,8 +152,10 @@ export class LivePage {
       maxEvents: MAX_EVENTS,
       onJoined: (process, region, machine) => {
         if (!machines.includes(machine)) machines.push(machine);
-        const clock = machines.indexOf(machine);
-        this.#runMessageIds.push(this.#publish({ type: "joined", process, region, clock }));
+        const clockIndex = machines.indexOf(machine);
+        this.#runMessageIds.push(
+          this.#publish({ type: "joined", process, region, clock: clockIndex }),
+        );
       },
       onRestarted: (process, previousIncarnation, { name, region }) => {
         this.#runMessageIds.push(
@@ -184,13 +188,13 @@ export class LivePage {
 
   /** Publishes the verdict of a finished run. */
   publishVerdict(run: RunSummary, problems: readonly string[]): void {
-    this.#retain({ type: "verdict", run, problems });
+    this.#publishForExperiment({ type: "verdict", run, problems });
   }
 
   /** Publishes the report of a finished experiment. The last report ends the feed. */
   publishReport(report: ReportData, isLast: boolean): void {
     this.#withdrawExperiment();
-    this.#retain({ type: "report", report });
+    this.#publishForExperiment({ type: "report", report });
     if (!isLast) return;
     this.#end();
     // New viewers get the report as a file that they can save.
@@ -201,7 +205,7 @@ export class LivePage {
   publishFailure(reason: string): void {
     if (this.#hasEnded) return;
     this.#withdrawExperiment();
-    this.#retain({ type: "failure", reason });
+    this.#publishForExperiment({ type: "failure", reason });
   }
 
   /** Keeps the page available until `stop` is aborted, if stderr is a terminal. */
@@ -212,8 +216,8 @@ export class LivePage {
   }
 
   /**
-   * Closes the page once all viewers have everything; sooner if the user has already pressed
-   * Ctrl-C.
+   * Closes the page once all viewers have received all messages, or after a timeout. The timeout is
+   * shorter if the user has already pressed Ctrl-C.
    */
   async close(stop: AbortSignal): Promise<void> {
     this.#end();
@@ -245,7 +249,7 @@ export class LivePage {
   }
 
   /** Publishes a message that is retained until the experiment ends. */
-  #retain(message: LiveMessage): void {
+  #publishForExperiment(message: LiveMessage): void {
     this.#experimentMessageIds.push(this.#publish(message));
   }
 
@@ -272,7 +276,10 @@ export class LivePage {
   }
 }
 
-/** Resolves when the user presses Enter, and otherwise never. */
+/**
+ * Resolves when the user presses Enter. Never resolves if the input ends or `stop` is aborted
+ * first.
+ */
 async function untilEnter(terminal: Terminal, stop: AbortSignal): Promise<void> {
   if (await terminal.nextLine(stop) === null) await new Promise(() => {});
 }

@@ -15,7 +15,7 @@ import { commandLine, optionArgs } from "../../os/shell_quote.ts";
 import type { MulticastRunReport, Provenance, ReportData } from "../../report/report_data.ts";
 import type { RunSummary } from "../../report/run_event.ts";
 
-/** The log folder, its order, and the path of the report. */
+/** The log folder, the order given with `--order`, and the path of the report. */
 export interface LogSource {
   readonly dir: string;
   readonly order?: string | undefined;
@@ -23,9 +23,9 @@ export interface LogSource {
 }
 
 /**
- * Rebuilds the report of the original run, as far as `run.json` has the data.
+ * Rebuilds the report of the original run, to the extent that `run.json` has the data.
  *
- * @param source The arguments with which `mpcomm report` would build it.
+ * @param source The arguments with which `mpcomm report` would build this report.
  * @param onUnreadable Called if a `network.json` can't be read and is omitted from the report.
  */
 export async function buildReportFromLogs(
@@ -35,7 +35,7 @@ export async function buildReportFromLogs(
   onUnreadable: () => void = () => {},
 ): Promise<ReportData> {
   const runReports: MulticastRunReport[] = [];
-  const origins: (string | null)[] = [];
+  const delayOrigins: (string | null)[] = [];
   for (const checkedLog of runs) {
     const { directory, run, damaged: damagedLogs, latencyOf, notes, uncheckableReason, logNames } =
       checkedLog.logged;
@@ -51,7 +51,7 @@ export async function buildReportFromLogs(
       return null;
     });
     const { delays, origin } = reportedLinks(run, latencyOf, notes.delaysMs);
-    origins.push(origin);
+    delayOrigins.push(origin);
     runReports.push(
       await buildRunReport({
         summary: summarizeLoggedRun(checkedLog),
@@ -75,7 +75,7 @@ export async function buildReportFromLogs(
   return buildMulticastReport(
     runReports,
     buildProvenance(runs, source),
-    origins.find((origin) => origin !== null) ?? null,
+    delayOrigins.find((origin) => origin !== null) ?? null,
     { isPlanned: runs.every(({ logged }) => logged.notes.messagesPerPeer !== null) },
   );
 }
@@ -96,8 +96,8 @@ function summarizeLoggedRun({ logged, checkResult, event }: CheckedLog): RunSumm
 const REPORT_OPTION_PATTERN = / --report ([\w@%+=:,./-]+|('[^']*'|\\')+)/g;
 
 /**
- * Returns how the report was made. It names the original command if rerunning that command would
- * produce exactly these runs, and otherwise `mpcomm report`.
+ * Returns the report's provenance. The provenance names the original command if rerunning that
+ * command would produce exactly these runs, and otherwise `mpcomm report`.
  */
 function buildProvenance(
   runs: readonly CheckedLog[],
@@ -112,12 +112,14 @@ function buildProvenance(
   const isReproducible = command !== null && command !== undefined && otherCommands.length === 0 &&
     producesSameOrders(command, runs);
   if (isReproducible) return { version, command, facts };
-  const origins = [command, ...otherCommands].flatMap((origin) => origin ?? [])
-    .map((origin) =>
-      ["The logs were made by", origin.replaceAll(REPORT_OPTION_PATTERN, "")] as const
+  const commandFacts = [command, ...otherCommands].flatMap((originalCommand) =>
+    originalCommand ?? []
+  )
+    .map((originalCommand) =>
+      ["The logs were made by", originalCommand.replaceAll(REPORT_OPTION_PATTERN, "")] as const
     );
   const args = ["mpcomm", "report", dir, ...optionArgs({ "--order": order, "--out": out })];
-  return { version, command: commandLine(args), facts: [...facts, ...origins] };
+  return { version, command: commandLine(args), facts: [...facts, ...commandFacts] };
 }
 
 /** Returns whether the command produces runs of exactly these orders. */

@@ -18,7 +18,7 @@ const POLL_INTERVAL_MS: Millis = 150;
  */
 const SETTLE_MS: Millis = 5000;
 
-/** Finds the registered processes that a comparison server should run. */
+/** Finds the registered processes that should take part in a comparison server's run. */
 export class PeerWaiter {
   readonly #options: CompareRunOptions;
   readonly #authenticator: Authenticator;
@@ -56,7 +56,7 @@ export class PeerWaiter {
   async wait(): Promise<readonly Member[] | null> {
     const deadline = performance.now() + this.#options.timeoutMs;
     const { expectedCount } = this;
-    let count = 0;
+    let eligibleCount = 0;
     // If members are already registered at the first poll, don't wait for more.
     let settledAt = 0;
     for (let isFirstPoll = true;; isFirstPoll = false) {
@@ -65,18 +65,18 @@ export class PeerWaiter {
       const members = this.#filterEligible(registered);
       this.#onMembers(members);
       const now = performance.now();
-      if (!isFirstPoll && members.length !== count) settledAt = now + SETTLE_MS;
-      count = members.length;
+      if (!isFirstPoll && members.length !== eligibleCount) settledAt = now + SETTLE_MS;
+      eligibleCount = members.length;
       const isSettled = expectedCount !== undefined ||
         now >= Math.min(settledAt, deadline);
-      if (count >= (expectedCount ?? 1) && isSettled) {
+      if (eligibleCount >= (expectedCount ?? 1) && isSettled) {
         this.#terminal.progress("");
         this.#reportExcluded(registered.filter((member) => !members.includes(member)));
         return members;
       }
       if (isFirstPoll) this.#terminal.print(describeWait(expectedCount));
       this.#terminal.progress(
-        `${count}${expectedCount === undefined ? "" : ` of ${expectedCount}`} registered`,
+        `${eligibleCount}${expectedCount === undefined ? "" : ` of ${expectedCount}`} registered`,
       );
       if (this.#stop.aborted) return null;
       if (now >= deadline) {

@@ -3,15 +3,15 @@
 import type { RunProgress } from "../host/comparison.ts";
 
 /**
- * Short waits are normal, so the line names awaited processes only after this long without
- * progress.
+ * The line names the awaited processes only after this long without progress, because short waits
+ * are normal.
  */
 const STALL_MS = 1000;
 
 const MAX_NAMED_PROCESSES = 5;
 
 export class ProgressLine {
-  readonly #order: string;
+  readonly #title: string;
   readonly #totalMulticasts: number;
   readonly #totalDeliveries: number;
   readonly #now: () => number;
@@ -19,18 +19,18 @@ export class ProgressLine {
   #lastProgressAt: number;
 
   /**
-   * @param messages The total number of multicasts in the run.
+   * @param multicastCount The total number of multicasts in the run.
    * @param now A clock in milliseconds.
    */
   constructor(
-    order: string,
-    processes: number,
-    messages: number,
+    title: string,
+    processCount: number,
+    multicastCount: number,
     now: () => number = () => performance.now(),
   ) {
-    this.#order = order;
-    this.#totalMulticasts = messages;
-    this.#totalDeliveries = processes * messages;
+    this.#title = title;
+    this.#totalMulticasts = multicastCount;
+    this.#totalDeliveries = processCount * multicastCount;
     this.#now = now;
     this.#lastProgressAt = now();
   }
@@ -43,7 +43,7 @@ export class ProgressLine {
       this.#lastProgressAt = this.#now();
     }
     const line =
-      `${this.#order}: ${multicast} of ${this.#totalMulticasts} multicast, ${delivered} of ` +
+      `${this.#title}: ${multicast} of ${this.#totalMulticasts} multicast, ${delivered} of ` +
       `${this.#totalDeliveries} delivered`;
     if (this.#now() - this.#lastProgressAt < STALL_MS || waiterCounts.size === 0) {
       return slowest === null ? line : `${line}, slowest: process ${slowest}`;

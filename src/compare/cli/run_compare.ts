@@ -1,6 +1,7 @@
 /**
- * Runs `mpcomm compare --manager`: runs the processes, checks their logs and prints the results.
- * Without `--messages`, it prompts for one round after another.
+ * Runs `mpcomm compare --manager`: starts a run on the processes, checks their logs and prints the
+ * results. Without `--messages`, it repeatedly prompts for a number of messages and runs an
+ * experiment.
  */
 
 import { EMPTY_FAULT_PLAN } from "../../base/fault_plan.ts";
@@ -99,8 +100,11 @@ class ComparisonServer {
   #registeredCount = 0;
   #isRunning = false;
   readonly #runsByOutcome = { kept: 0, violated: 0, failed: 0 };
-  /** The number of rounds with results. A round without results doesn't use up a number. */
-  #roundCount = 0;
+  /**
+   * The number of experiments that produced results, which numbers the `round-N` folders. An
+   * experiment without results doesn't use up a number.
+   */
+  #experimentCount = 0;
 
   constructor(
     options: CompareRunOptions,
@@ -135,8 +139,8 @@ class ComparisonServer {
   }
 
   /**
-   * Prompts for a number of messages and runs a round, repeatedly. The answer 0 also stops the
-   * peers; the end of input leaves them running.
+   * Repeatedly prompts for a number of messages and runs an experiment. Entering 0 quits and stops
+   * the peers; the end of input quits and leaves them running.
    */
   async runInteractively(): Promise<number> {
     let exitCode = 0;
@@ -156,7 +160,7 @@ class ComparisonServer {
       }
       try {
         exitCode = Math.max(exitCode, await this.runOnce(messages, { isLast: false }));
-      } catch (error) { // The manager may be back for the next round.
+      } catch (error) { // The manager may be reachable again for the next experiment.
         this.#terminal.error((error as Error).message);
         this.#live?.publishFailure((error as Error).message);
         exitCode = Math.max(exitCode, EXIT_FAILURE);
@@ -165,7 +169,9 @@ class ComparisonServer {
     return exitCode;
   }
 
-  /** Waits for the processes and runs each order. `isLast` means that no other runs follow. */
+  /**
+   * Waits for the processes and runs each order. `isLast` means that no further experiment follows.
+   */
   async runOnce(messages: number, { isLast }: { readonly isLast: boolean }): Promise<number> {
     this.#live?.startExperiment({
       orders: this.#options.order,
@@ -184,7 +190,7 @@ class ComparisonServer {
       return EXIT_FAILURE;
     }
     const { names, seed = crypto.getRandomValues(new Uint32Array(1))[0]! } = this.#options;
-    const paths = await roundPaths(this.#options, this.#roundCount + 1);
+    const paths = await roundPaths(this.#options, this.#experimentCount + 1);
     const expectedCount = this.#peerWaiter.expectedCount ?? members.length;
     const comparison = await Comparison.connect(
       members,
@@ -194,24 +200,24 @@ class ComparisonServer {
       this.#authenticator,
     );
     await this.#checkFaultPlan(comparison);
-    this.#announce(comparison.size, messages, seed);
+    this.#printExperimentSize(comparison.size, messages, seed);
     await warnAboutLoopbackMembers(comparison.members, this.#options.manager, this.#terminal);
     const savedRuns = this.#createSavedRuns(comparison, messages, seed, paths);
     const summaries: RunSummary[] = [];
     let exitCode = 0;
-    let interruption: string | null = null;
+    let interruptionNotice: string | null = null;
     try {
       for (const order of this.#options.order) {
         await this.#warmUp(comparison, order, messages, seed);
         if (this.#stop.aborted) {
-          interruption ??= `Interrupted before the run with ${order}`;
+          interruptionNotice ??= `Interrupted before the run with ${order}`;
           break;
         }
         const comparedRun = await this.#run(comparison, order, messages, seed);
-        const { judgement: checkResult, event } = this.#check(comparedRun, order, messages);
+        const { judgement: checkResult, event } = this.#checkAndPrint(comparedRun, order, messages);
         this.#warnIfOutdated(comparedRun, order, comparison);
         const isCutShort = this.#stop.aborted && comparedRun.run.incomplete.size > 0;
-        if (isCutShort) interruption = "Interrupted: the last run was cut short";
+        if (isCutShort) interruptionNotice = "Interrupted: the last run was cut short";
         try {
           await savedRuns.add({
             order,
@@ -230,15 +236,17 @@ class ComparisonServer {
           ...isCutShort ? [INTERRUPTED_PROBLEM] : [],
           ...problems,
         ]);
-        const outcome = runExitCode(order, comparedRun, checkResult);
-        this.#runsByOutcome[OUTCOME_BY_EXIT_CODE[outcome] ?? "failed"]++;
-        exitCode = Math.max(exitCode, outcome);
+        const orderExitCode = runExitCode(order, comparedRun, checkResult);
+        this.#runsByOutcome[OUTCOME_BY_EXIT_CODE[orderExitCode] ?? "failed"]++;
+        exitCode = Math.max(exitCode, orderExitCode);
       }
     } finally {
       await comparison.close();
     }
-    if (messages === 0 || summaries.some((event) => event.messages !== 0)) this.#roundCount++;
-    await this.#printResults(summaries, savedRuns, isLast, interruption);
+    if (messages === 0 || summaries.some((summary) => summary.messages !== 0)) {
+      this.#experimentCount++;
+    }
+    await this.#printResults(summaries, savedRuns, isLast, interruptionNotice);
     if (paths.out !== this.#options.out) this.#terminal.print(`Logs: ${paths.out}`);
     return exitCode;
   }
@@ -248,16 +256,16 @@ class ComparisonServer {
     summaries: readonly RunSummary[],
     savedRuns: SavedRuns,
     isLast: boolean,
-    interruption: string | null,
+    interruptionNotice: string | null,
   ): Promise<void> {
     if (summaries.length === 0) {
-      if (interruption !== null) this.#terminal.print(interruption);
+      if (interruptionNotice !== null) this.#terminal.print(interruptionNotice);
       this.#live?.publishFailure(INTERRUPTED_REASON);
       return;
     }
     this.#terminal.result(formatRuns(summaries, this.#terminal, this.#terminal.tableWidth));
-    if (interruption !== null) this.#terminal.print(interruption);
-    else for (const sentence of summarizeRuns(summaries)) this.#terminal.print(sentence);
+    if (interruptionNotice !== null) this.#terminal.print(interruptionNotice);
+    else for (const line of summarizeRuns(summaries)) this.#terminal.print(line);
     this.#live?.publishReport(savedRuns.buildReport(), isLast);
     await savedRuns.finish(this.#terminal);
   }
@@ -298,11 +306,11 @@ class ComparisonServer {
   }
 
   /** Prints the size of the experiment. */
-  #announce(size: number, messages: number, seed: number): void {
+  #printExperimentSize(groupSize: number, messages: number, seed: number): void {
     this.#terminal.print(
-      `${describeRunSize(size, messages, this.#countSenders(size))}, seed ${seed}`,
+      `${describeRunSize(groupSize, messages, this.#countSenders(groupSize))}, seed ${seed}`,
     );
-    if (size === 1 && this.#peerWaiter.expectedCount === undefined) {
+    if (groupSize === 1 && this.#peerWaiter.expectedCount === undefined) {
       this.#terminal.warn(
         "only one process takes part, which proves nothing: it has no others to disagree with. " +
           "Start more, or wait for them with --peers N",
@@ -311,12 +319,12 @@ class ComparisonServer {
   }
 
   /** Returns the number of processes that multicast. */
-  #countSenders(size: number): number {
-    return Math.min(this.#options.senders ?? size, size);
+  #countSenders(groupSize: number): number {
+    return Math.min(this.#options.senders ?? groupSize, groupSize);
   }
 
   /**
-   * Runs the warm-up rounds of an order without faults, and discards the results. Stops at the
+   * Performs the warm-up runs of an order without faults, and discards the results. Stops at the
    * first problem.
    */
   async #warmUp(
@@ -325,9 +333,9 @@ class ComparisonServer {
     messages: number,
     seed: number,
   ): Promise<void> {
-    const { warmUp } = this.#options;
-    for (let run = 1; run <= warmUp && !this.#stop.aborted; run++) {
-      const title = `${order}, warm-up ${run} of ${warmUp}`;
+    const { warmUp: warmUpCount } = this.#options;
+    for (let runNumber = 1; runNumber <= warmUpCount && !this.#stop.aborted; runNumber++) {
+      const title = `${order}, warm-up ${runNumber} of ${warmUpCount}`;
       const { problems } = await this.#run(comparison, order, messages, seed, title);
       if (problems.length === 0 || this.#stop.aborted) continue;
       for (const problem of problems) this.#terminal.warn(`${title}: ${describeProblem(problem)}`);
@@ -341,7 +349,7 @@ class ComparisonServer {
     messages: number,
     seed: number,
     /** The title of a warm-up run; null for a measured run. */
-    warmUp: string | null = null,
+    warmUpTitle: string | null = null,
   ): Promise<ComparedRun> {
     const { interval, payloadBytes, outstanding = null, log, timeoutMs, failureTimeoutMs } =
       this.#options;
@@ -358,12 +366,16 @@ class ComparisonServer {
       log: log === "full",
       timeoutMs,
       failureTimeoutMs,
-      plan: warmUp === null ? pickPlan(this.#options) : EMPTY_FAULT_PLAN,
+      plan: warmUpTitle === null ? pickPlan(this.#options) : EMPTY_FAULT_PLAN,
     };
-    const progress = new ProgressLine(warmUp ?? order, comparison.size, senders * messages);
-    const onProgress = (state: RunProgress) => {
-      this.#terminal.progress(progress.describe(state));
-      this.#live?.publishProgress(state);
+    const progressLine = new ProgressLine(
+      warmUpTitle ?? order,
+      comparison.size,
+      senders * messages,
+    );
+    const onProgress = (progress: RunProgress) => {
+      this.#terminal.progress(progressLine.describe(progress));
+      this.#live?.publishProgress(progress);
     };
     const printer = new RunEventPrinter(
       order,
@@ -381,7 +393,7 @@ class ComparisonServer {
       return await comparison.run(spec, {
         signal: this.#stop,
         onProgress,
-        ...(warmUp === null ? { onEvent: (event, atMs) => printer.print(event, atMs) } : {}),
+        ...(warmUpTitle === null ? { onEvent: (event, atMs) => printer.print(event, atMs) } : {}),
         viewer,
         listRegistered: () =>
           listMembers(this.#options.manager, {
@@ -405,7 +417,7 @@ class ComparisonServer {
   }
 
   /** Checks a run and prints the results. */
-  #check(
+  #checkAndPrint(
     comparedRun: ComparedRun,
     order: Order,
     messages: number,
@@ -414,8 +426,8 @@ class ComparisonServer {
     const { clockJumpMs, overflowDrops, paths, busyRates } = comparedRun;
     const senders = this.#countSenders(run.processes);
     const sendersField = senders === run.processes ? {} : { senders };
-    const checkResult = withCorruption(checkCompared(order, comparedRun), corrupted);
-    const event = buildRunSummary({
+    const checkResult = withCorruption(checkComparedRun(order, comparedRun), corrupted);
+    const summary = buildRunSummary({
       order,
       peers: run.processes,
       messagesPerPeer: messages,
@@ -429,7 +441,7 @@ class ComparisonServer {
       busyRates,
       measuresRate: this.#options.interval.maxMs === 0,
     }, checkResult);
-    this.#terminal.event({ ...event });
+    this.#terminal.event({ ...summary });
     for (const problem of problems) {
       const { process, name, reason, isCulprit } = problem;
       this.#terminal.event({ event: "problem", order, process, name, reason });
@@ -442,12 +454,12 @@ class ComparisonServer {
     }
     if ((digests ?? run.journals).size === 0) {
       this.#terminal.print(`${order}: nothing can be checked: no process handed over its log.`);
-    } else if (event.messages === 0 && messages > 0) {
+    } else if (summary.messages === 0 && messages > 0) {
       this.#terminal.print(
         `${order}: nothing can be checked: the run ended before anything was multicast.`,
       );
     } else explainVerdicts(order, checkResult, this.#terminal);
-    return { judgement: checkResult, event };
+    return { judgement: checkResult, event: summary };
   }
 
   async #quitAll(): Promise<void> {
@@ -469,8 +481,8 @@ function describeOutdated(outdatedName: string): string {
   return `${outdatedName} runs an older version of mpcomm, whose groups need all their members`;
 }
 
-/** Checks a run by its digests if it has them, and otherwise by its journals. */
-function checkCompared(
+/** Checks a run using its digests if it has any, and otherwise using its journals. */
+function checkComparedRun(
   order: Order,
   { run, digests, latencyOf, exitedProcesses }: ComparedRun,
 ): RunResult {

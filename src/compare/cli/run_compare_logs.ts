@@ -36,9 +36,9 @@ export async function runCompareLogs(
   let exitCode = 0;
   for (const loggedRun of runs) {
     reportSkipped(loggedRun, terminal);
-    const log = checkLoggedRun(loggedRun, check);
-    checkedLogs.push(log);
-    const { checkResult, event } = log;
+    const checkedLog = checkLoggedRun(loggedRun, check);
+    checkedLogs.push(checkedLog);
+    const { checkResult, event } = checkedLog;
     terminal.event({ ...event });
     const title = formatRunTitle(event);
     if (reportUncheckable(loggedRun, title, terminal)) exitCode = Math.max(exitCode, EXIT_FAILURE);
@@ -57,10 +57,10 @@ export async function runCompareLogs(
     const { buildReportFromLogs } = await import("./logged_report.ts");
     const { logs, order } = options;
     const source = { dir: logs, order: order?.[0], out: report };
-    const data = await buildReportFromLogs(checkedLogs, terminal, source, () => {
+    const reportData = await buildReportFromLogs(checkedLogs, terminal, source, () => {
       exitCode = Math.max(exitCode, EXIT_FAILURE);
     });
-    await writeReport(report, data, terminal);
+    await writeReport(report, reportData, terminal);
   }
   return exitCode;
 }

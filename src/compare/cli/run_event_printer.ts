@@ -24,7 +24,7 @@ export class RunEventPrinter {
   readonly #names: string[];
   readonly #terminal: Terminal;
 
-  /** @param names The processes' names, by number. */
+  /** @param names The processes' names, indexed by process number. */
   constructor(order: string, names: readonly string[], terminal: Terminal) {
     this.#order = order;
     this.#names = [...names];
@@ -43,12 +43,12 @@ export class RunEventPrinter {
       ...fields,
       ...name,
     });
-    const sentence = this.#describe(event);
-    if (sentence === null) return;
-    this.#terminal.print(`${this.#order}, ${(atMs / MS_PER_SECOND).toFixed(1)} s: ${sentence}`);
+    const description = this.#describe(event);
+    if (description === null) return;
+    this.#terminal.print(`${this.#order}, ${(atMs / MS_PER_SECOND).toFixed(1)} s: ${description}`);
   }
 
-  /** Returns a sentence for the event, or null if another event covers it. */
+  /** Describes the event, or returns null if another event reports the same thing. */
   #describe(event: GroupRunEvent): string | null {
     switch (event.type) {
       case "crash":
@@ -89,21 +89,21 @@ export class RunEventPrinter {
   }
 
   #describeView({ number, left, joined, pauseMs }: ViewChangeEvent): string {
-    const changes = (Object.keys(DEPARTURE_REASONS) as DepartureReason[]).flatMap((why) => {
-      const processes = left.filter((departure) => departure.why === why).map(({ process }) =>
+    const changes = (Object.keys(DEPARTURE_REASONS) as DepartureReason[]).flatMap((reason) => {
+      const processes = left.filter((departure) => departure.why === reason).map(({ process }) =>
         process
       );
       if (processes.length === 0) return [];
       return [
         `without ${this.#formatProcesses(processes)}, which ${
-          DEPARTURE_REASONS[why][processes.length === 1 ? 0 : 1]
+          DEPARTURE_REASONS[reason][processes.length === 1 ? 0 : 1]
         }`,
       ];
     });
     if (joined.length > 0) changes.push(`with ${this.#formatProcesses(joined)}`);
     if (changes.length === 0) changes.push("with the same members");
-    const pause = pauseMs === null ? "" : `; the change took ${Math.round(pauseMs)} ms`;
-    return `view ${number}: the group continues ${changes.join(", and ")}${pause}`;
+    const pauseNote = pauseMs === null ? "" : `; the change took ${Math.round(pauseMs)} ms`;
+    return `view ${number}: the group continues ${changes.join(", and ")}${pauseNote}`;
   }
 
   #formatProcess(process: ProcessId): string {

@@ -30,7 +30,7 @@ import type { Problem } from "../host/peer_link.ts";
 import { type Experiment, experimentArgs, experimentFacts } from "./format_experiment.ts";
 import { readLabProvenance } from "./lab_messages.ts";
 
-/** The output paths of a round. */
+/** The output paths of an experiment. */
 export interface OutputPaths {
   /** The folder for logs, if any. */
   readonly out: string | undefined;
@@ -56,10 +56,10 @@ export interface CheckedRun {
 }
 
 /**
- * Returns the output paths of a round, so that rounds don't overwrite each other: `logs` and
- * `r.html`, then `logs/round-2` and `r-2.html`.
+ * Returns the output paths of the experiment with this number, so that successive experiments don't
+ * overwrite each other: `logs` and `r.html`, then `logs/round-2` and `r-2.html`.
  *
- * @throws {UsageError} if a later report can't be written.
+ * @throws {UsageError} if the report of a later experiment can't be written.
  */
 export async function roundPaths(
   { out, report }: OutputPaths,
@@ -75,9 +75,9 @@ export async function roundPaths(
 async function roundReportPath(firstPath: string, round: number): Promise<string> {
   const info = await Deno.stat(firstPath).catch(() => null);
   if (info !== null && !info.isFile) return firstPath; // All reports go to the same pipe or device.
-  const file = firstPath.replace(/(?<=[^/])(\.[^./]*)?$/, `-${round}$1`);
-  await checkOutputFile(file);
-  return file;
+  const path = firstPath.replace(/(?<=[^/])(\.[^./]*)?$/, `-${round}$1`);
+  await checkOutputFile(path);
+  return path;
 }
 
 export class SavedRuns {
@@ -99,9 +99,9 @@ export class SavedRuns {
     if (report !== undefined || hasLivePage) await this.#addToReport(checkedRun, problems);
     if (out === undefined) return;
     const { processes, incomplete, cut, returns } = run;
-    const facts = { processes, incomplete, cut, returns, latencyOf };
+    const runInfo = { processes, incomplete, cut, returns, latencyOf };
     const metadata = { order, ...this.#buildSettings(), ...this.#buildNotes(compared), problems };
-    await writeLogs(out, order, run.journals.values(), { ...facts, metadata }, trace);
+    await writeLogs(out, order, run.journals.values(), { ...runInfo, metadata }, trace);
   }
 
   async #addToReport(
@@ -109,8 +109,8 @@ export class SavedRuns {
     problems: readonly string[],
   ): Promise<void> {
     const { run, names, latencyOf, regions, delays, trace } = compared;
-    const links = reportedLinks(run, latencyOf, delays);
-    this.#linksOrigin ??= links.origin;
+    const linkDelays = reportedLinks(run, latencyOf, delays);
+    this.#linksOrigin ??= linkDelays.origin;
     this.#runReports.push(
       await buildRunReport({
         summary,
@@ -119,7 +119,7 @@ export class SavedRuns {
         names,
         regions,
         problems,
-        delays: links.delays,
+        delays: linkDelays.delays,
         trace,
       }),
     );
@@ -145,7 +145,7 @@ export class SavedRuns {
     if (report !== undefined) await writeReport(report, this.buildReport(), terminal);
   }
 
-  /** Returns the run's options for its metadata. */
+  /** Returns the options that are stored in the run's metadata. */
   #buildSettings(): Record<string, unknown> {
     const { outstanding, seed } = this.#options.experiment;
     return { outstanding, seed };
@@ -212,14 +212,14 @@ async function writeLogs(
   out: string,
   order: Order,
   journals: Iterable<Journal>,
-  facts: RunInfo,
+  runInfo: RunInfo,
   trace: NetworkTrace | null = null,
 ): Promise<void> {
-  if (!isRelayed()) return void await writeRun(out, order, journals, facts, trace);
+  if (!isRelayed()) return void await writeRun(out, order, journals, runInfo, trace);
   const folder = makeTemporaryFolder();
   try {
     await sendFolderToLab(
-      await writeRun(folder, order, journals, facts, trace),
+      await writeRun(folder, order, journals, runInfo, trace),
       order,
       RUN_METADATA_FILE,
     );
@@ -228,7 +228,10 @@ async function writeLogs(
   }
 }
 
-/** Describes the problems of the processes that blocked the others. */
+/**
+ * Describes the problems of the processes that failed, leaving out those that only waited for
+ * others.
+ */
 function describeCulprits({ problems }: ComparedRun): string[] {
   return problems.filter(({ isCulprit }) => isCulprit).map(describeProblem);
 }

@@ -14,14 +14,14 @@ import type { GroupRun } from "./group_run.ts";
 import type { PeerLink, Problem } from "./peer_link.ts";
 
 export interface ComparedRun {
-  /** Has no journals if no logs were kept. */
+  /** The run. It has no journals if no logs were kept. */
   readonly run: Run;
-  /** The processes' names, by number. A restarted process keeps its name. */
+  /** The processes' names, indexed by process number. A restarted process keeps its name. */
   readonly names: readonly string[];
-  /** Digests replace the journals if no logs were kept; otherwise null. */
+  /** The digests that replace the journals if no logs were kept; otherwise null. */
   readonly digests: ReadonlyMap<ProcessId, DigestSummary> | null;
   readonly latencyOf: LatencyEndpoint;
-  /** The region each process reports, by number; null if it has none. */
+  /** The region that each process reports, indexed by process number; null if it has none. */
   readonly regions: readonly (string | null)[];
   /** The delays of emulated links; null if there are none. */
   readonly delays: LinkDelays | null;
@@ -32,9 +32,12 @@ export interface ComparedRun {
   readonly clockJumpMs: Millis;
   /** Datagrams dropped because a process was too busy to read them. */
   readonly overflowDrops: number;
-  /** The paths between the processes, as they measured them. */
+  /** The network paths between the processes, as measured by the processes. */
   readonly paths: readonly RunPath[];
-  /** The share of the run in which each process was busy, by number; null if unknown. */
+  /**
+   * The fraction of the run during which each process was busy, indexed by process number; null if
+   * unknown.
+   */
   readonly busyRates: readonly (number | null)[];
   /** The number of corrupted deliveries, for each process that had any. */
   readonly corrupted: ReadonlyMap<ProcessId, number>;
@@ -46,16 +49,16 @@ export interface ComparedRun {
   readonly problems: readonly Problem[];
 }
 
-/** Combines the results of a run. A crashed process contributes what it had reported. */
-export function collectRun(group: GroupRun, hasLogs: boolean): ComparedRun {
-  const { links, returns, faults } = group;
+/** Combines the results of a run. For a crashed process, uses what it reported before the crash. */
+export function collectRun(groupRun: GroupRun, hasLogs: boolean): ComparedRun {
+  const { links, returns, faults } = groupRun;
   const members = links.map(({ contact }) => contact.member);
   const finalReports = links.flatMap(({ process, finalReport }) =>
     finalReport === null ? [] : [{ process, ...finalReport }]
   );
-  const sum = (getCount: (end: EndReply) => number) => sumBy(finalReports, getCount);
+  const sum = (getCount: (report: EndReply) => number) => sumBy(finalReports, getCount);
   // A process that never took part has no clock to compare.
-  const machines = new Set(links.flatMap(({ machineId }) => machineId === "" ? [] : [machineId]));
+  const machineIds = new Set(links.flatMap(({ machineId }) => machineId === "" ? [] : [machineId]));
   // Finds the truncated journals. A process that crashes as planned sends its whole journal first.
   const truncatedLinks = links.filter(({ finalReport, hasJournal, isCrashPlanned }) =>
     hasLogs && finalReport === null && hasJournal && !isCrashPlanned
@@ -82,14 +85,14 @@ export function collectRun(group: GroupRun, hasLogs: boolean): ComparedRun {
         digest === null ? [] : [[process, digest] as const]
       ),
     ),
-    latencyOf: machines.size <= 1 ? "last-delivery" : "own-delivery",
+    latencyOf: machineIds.size <= 1 ? "last-delivery" : "own-delivery",
     regions: links.map((link, process) => link.region ?? members[process]!.region),
     delays: buildDelayMatrix(links),
     traffic: finalReports.length === 0
       ? null
-      : { datagrams: sum((end) => end.datagrams), bytes: sum((end) => end.bytes) },
-    malformed: sum((end) => end.malformed),
-    clockJumpMs: Math.max(0, ...finalReports.map((end) => end.clockJumpMs ?? 0)),
+      : { datagrams: sum((report) => report.datagrams), bytes: sum((end) => end.bytes) },
+    malformed: sum((report) => report.malformed),
+    clockJumpMs: Math.max(0, ...finalReports.map((report) => report.clockJumpMs ?? 0)),
     overflowDrops: sum(({ dropped = 0 }) => dropped),
     paths: combinePaths(finalReports, links.length),
     busyRates: links.map(({ finalReport }) => finalReport?.busyRate ?? null),
@@ -97,11 +100,11 @@ export function collectRun(group: GroupRun, hasLogs: boolean): ComparedRun {
       finalReports.filter(({ corrupted }) => corrupted > 0)
         .map(({ process, corrupted }) => [process, corrupted]),
     ),
-    retransmitted: sum((end) => end.retransmitted),
+    retransmitted: sum((report) => report.retransmitted),
     exitedProcesses: crashedProcesses(faults.recorded),
     trace: faultTrace(faults.recorded),
     problems: links.filter(({ process }) => !replacedProcesses.has(process))
-      .flatMap((link) => link.findProblem(members, group.isExcluded(link)) ?? []),
+      .flatMap((link) => link.findProblem(members, groupRun.isExcluded(link)) ?? []),
   };
 }
 

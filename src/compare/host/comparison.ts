@@ -21,16 +21,19 @@ const POLL_INTERVAL_MS: Millis = 150;
 
 /** The processes of a group, with a control connection to each. */
 export class Comparison {
-  #contacts: readonly MemberConnection[];
+  #memberConnections: readonly MemberConnection[];
   readonly #authenticator: Authenticator | undefined;
-  /** The names of the processes that crashed as planned, and are expected back for the next run. */
+  /**
+   * The names of the processes that crashed as planned, and are expected to restart before the next
+   * run.
+   */
   #awaitedNames: ReadonlySet<string> = new Set();
 
   private constructor(
-    contacts: readonly MemberConnection[],
+    memberConnections: readonly MemberConnection[],
     authenticator: Authenticator | undefined,
   ) {
-    this.#contacts = contacts;
+    this.#memberConnections = memberConnections;
     this.#authenticator = authenticator;
   }
 
@@ -53,38 +56,36 @@ export class Comparison {
         `${members.length} processes are registered, and a group has at most ${MAX_GROUP_SIZE}`,
       );
     }
-    const contacts = await Promise.all(
+    const memberConnections = await Promise.all(
       members.map((member) => connectToMember(member, signal, authenticator)),
     );
-    const reachableContacts = contacts.filter(({ connection }) => connection !== null);
-    const unreachableContacts = contacts.filter(({ connection }) => connection === null);
-    const chosenContacts = [...reachableContacts, ...unreachableContacts].slice(0, maxCount);
-    for (const { connection } of reachableContacts.slice(maxCount)) connection!.close();
+    const reachable = memberConnections.filter(({ connection }) => connection !== null);
+    const unreachable = memberConnections.filter(({ connection }) => connection === null);
+    const chosen = [...reachable, ...unreachable].slice(0, maxCount);
+    for (const { connection } of reachable.slice(maxCount)) connection!.close();
     const rank = ({ member }: MemberConnection) => names.indexOf(member.name);
-    chosenContacts.sort((a, b) =>
-      rank(a) - rank(b) || COLLATOR.compare(a.member.name, b.member.name)
-    );
-    return new Comparison(chosenContacts, authenticator);
+    chosen.sort((a, b) => rank(a) - rank(b) || COLLATOR.compare(a.member.name, b.member.name));
+    return new Comparison(chosen, authenticator);
   }
 
   get size(): number {
-    return this.#contacts.length;
+    return this.#memberConnections.length;
   }
 
-  /** The processes, by number. */
+  /** The processes, indexed by process number. */
   get members(): readonly Member[] {
-    return this.#contacts.map(({ member }) => member);
+    return this.#memberConnections.map(({ member }) => member);
   }
 
   /** Runs one order and collects the results. */
   async run(spec: RunSpec, observer: RunObserver): Promise<ComparedRun> {
     await this.#reconnect(spec.timeoutMs, observer);
-    const run = new GroupRun(this.#contacts, spec, {
+    const run = new GroupRun(this.#memberConnections, spec, {
       ...observer,
       authenticator: this.#authenticator,
     });
     await run.run();
-    this.#contacts = run.contacts;
+    this.#memberConnections = run.contacts;
     const crashedLinks = run.links.filter(({ isCrashPlanned }) => isCrashPlanned);
     this.#awaitedNames = new Set(crashedLinks.map((link) => link.contact.member.name));
     return collectRun(run, spec.log);
@@ -96,15 +97,18 @@ export class Comparison {
    */
   async #reconnect(timeoutMs: Millis, { listRegistered, signal }: RunObserver): Promise<void> {
     const deadline = performance.now() + timeoutMs;
-    while (listRegistered !== undefined && !signal.aborted && this.#contacts.some(isDisconnected)) {
+    while (
+      listRegistered !== undefined && !signal.aborted &&
+      this.#memberConnections.some(isDisconnected)
+    ) {
       const members = await listRegistered().catch(() => []);
-      this.#contacts = await Promise.all(this.#contacts.map(async (oldContact) => {
-        const member = members.find(({ name }) => name === oldContact.member.name);
-        if (!isDisconnected(oldContact) || member === undefined) return oldContact;
-        const newContact = await connectToMember(member, signal, this.#authenticator);
-        return newContact.connection === null ? oldContact : newContact;
+      this.#memberConnections = await Promise.all(this.#memberConnections.map(async (current) => {
+        const member = members.find(({ name }) => name === current.member.name);
+        if (!isDisconnected(current) || member === undefined) return current;
+        const reconnected = await connectToMember(member, signal, this.#authenticator);
+        return reconnected.connection === null ? current : reconnected;
       }));
-      const isAwaitingRestart = this.#contacts.some((candidate) =>
+      const isAwaitingRestart = this.#memberConnections.some((candidate) =>
         isDisconnected(candidate) && this.#awaitedNames.has(candidate.member.name)
       );
       if (!isAwaitingRestart || performance.now() >= deadline) return;
@@ -114,13 +118,13 @@ export class Comparison {
 
   /** Asks all processes to exit. */
   async quit(): Promise<void> {
-    for (const { connection } of this.#contacts) void connection?.send({ type: "quit" });
+    for (const { connection } of this.#memberConnections) void connection?.send({ type: "quit" });
     await this.close();
   }
 
   /** Disconnects, leaving the processes running. */
   async close(): Promise<void> {
-    await Promise.all(this.#contacts.map(({ connection }) => connection?.finish()));
+    await Promise.all(this.#memberConnections.map(({ connection }) => connection?.finish()));
   }
 }
 

@@ -27,10 +27,16 @@ import { PeerLink } from "./peer_link.ts";
 import { type GroupRunEvent, ViewTracker } from "./run_events.ts";
 import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";
 
-/** Once the remaining processes have finished, or can't finish, the others get this much longer. */
+/**
+ * The grace period before a run is aborted, once the remaining processes have finished or can't
+ * finish.
+ */
 const GRACE_MS: Millis = 2000;
 
-/** The longer grace period for a group without a quorum, since the others may be back soon. */
+/**
+ * The longer grace period for a group without a quorum, since unreachable members may become
+ * reachable again soon.
+ */
 const NO_QUORUM_GRACE_MS: Millis = 10_000;
 
 /** The interval of the comparison server's heartbeats to the processes. */
@@ -67,13 +73,19 @@ export function findOutdated(members: readonly Member[]): string | null {
 /** The interval for recomputing the slowest process. */
 const SLOWEST_INTERVAL_MS: Millis = 1000;
 
-/** A position in the group. When its process dies, a restarted process can take it over. */
+/**
+ * A position in the group. When the process in a slot dies, a restarted process can take over the
+ * slot.
+ */
 interface Slot {
-  /** The current occupant. */
+  /** The link to the process that currently occupies the slot. */
   link: PeerLink;
   /** The number of messages that the occupant multicasts. */
   messages: number;
-  /** Non-null if the occupant is dead and may be replaced; says whether that was planned. */
+  /**
+   * Whether the occupant's death was planned or unplanned; null unless the occupant is dead and may
+   * be replaced.
+   */
   vacancy: "planned" | "unplanned" | null;
   /** When to report that the planned replacement is overdue. */
   overdueAt: Millis;
@@ -85,7 +97,7 @@ export class GroupRun {
   readonly #hasViewChanges: boolean;
   readonly #startTemplate: Omit<StartRequest, "process" | "members" | "messages">;
   readonly #maxViewerEvents: number;
-  readonly #limits: { processes: number; maxEvents: number };
+  readonly #journalLimits: { processes: number; maxEvents: number };
   readonly #faultInjector: FaultInjector;
   readonly #views: ViewTracker;
   readonly #abortController = new AbortController();
@@ -106,60 +118,68 @@ export class GroupRun {
   /** The processes that were restarted with an outdated version. */
   readonly #outdatedProcesses = new Set<ProcessId>();
 
-  /** The processes, by number. */
+  /** The links to the processes, indexed by process number. */
   readonly links: PeerLink[];
   /** Maps the new number of each restarted process to its previous one. */
   readonly returns = new Map<ProcessId, ProcessId>();
   readonly faults = new FaultRecorder();
 
-  constructor(contacts: readonly MemberConnection[], spec: RunSpec, observer: RunObserver) {
-    const { timeoutMs: _, senders, messages, plan, failureTimeoutMs, ...load } = spec;
-    const processes = contacts.length;
+  constructor(
+    memberConnections: readonly MemberConnection[],
+    spec: RunSpec,
+    observer: RunObserver,
+  ) {
+    const { timeoutMs: _, senders, messages, plan, failureTimeoutMs, ...workload } = spec;
+    const processCount = memberConnections.length;
     this.#spec = spec;
     this.#observer = observer;
-    const members = contacts.map(({ member }) => member);
+    const members = memberConnections.map(({ member }) => member);
     this.#hasViewChanges = hasViewChanges(members, spec);
     this.#peersAwaitStop = this.#hasViewChanges && hasFaults(plan);
-    this.links = contacts.map((entry, process) => new PeerLink(process, entry));
-    this.#slots = this.links.map((link, slot) => ({
+    this.links = memberConnections.map((memberConnection, process) =>
+      new PeerLink(process, memberConnection)
+    );
+    this.#slots = this.links.map((link, slotIndex) => ({
       link,
-      messages: slot < senders ? messages : 0,
+      messages: slotIndex < senders ? messages : 0,
       vacancy: null,
       overdueAt: Infinity,
     }));
     this.#views = new ViewTracker([...this.links.keys()]);
     // Each message has one multicast or receive event, and one delivery.
-    const maxEvents = 2 * Math.min(senders, processes) * messages + 16;
-    this.#limits = { processes, maxEvents };
+    const maxEvents = 2 * Math.min(senders, processCount) * messages + 16;
+    this.#journalLimits = { processes: processCount, maxEvents };
     const { viewer = null } = observer;
     this.#maxViewerEvents = viewer === null
       ? 0
-      : Math.max(1, Math.floor(viewer.maxEvents / processes));
+      : Math.max(1, Math.floor(viewer.maxEvents / processCount));
     // Streamed events survive a crash of their process, but streaming would lower a measured rate.
-    const measuresRate = load.intervalMaxMs === 0 && !hasFaults(plan);
-    const streamedEvents = this.#hasViewChanges && !measuresRate
+    const measuresRate = workload.intervalMaxMs === 0 && !hasFaults(plan);
+    const maxStreamedEvents = this.#hasViewChanges && !measuresRate
       ? maxEvents
       : this.#maxViewerEvents;
     this.#startTemplate = {
       type: "start",
-      ...load,
-      ...(streamedEvents === 0 ? {} : { liveEvents: Math.min(streamedEvents, MAX_LIVE_EVENTS) }),
+      ...workload,
+      ...(maxStreamedEvents === 0
+        ? {}
+        : { liveEvents: Math.min(maxStreamedEvents, MAX_LIVE_EVENTS) }),
       silenceMs: SERVER_TIMEOUT_MS,
       run: createRunId(),
       // `patienceMs` is the wire name of the failure timeout.
       ...(this.#hasViewChanges
         ? { patienceMs: failureTimeoutMs }
-        : load.order !== "none" && findOutdated(members) === null
+        : workload.order !== "none" && findOutdated(members) === null
         ? { probes: true }
         : {}),
     };
     this.#faultInjector = new FaultInjector(plan, {
-      crash: (slot) => this.#crash(this.#slots[slot]!.link),
-      restart: (slot) => {
-        this.#slots[slot]!.vacancy = "planned";
-        this.#slots[slot]!.overdueAt = performance.now() + RESTART_OVERDUE_MS;
+      crash: (slotIndex) => this.#crash(this.#slots[slotIndex]!.link),
+      restart: (slotIndex) => {
+        this.#slots[slotIndex]!.vacancy = "planned";
+        this.#slots[slotIndex]!.overdueAt = performance.now() + RESTART_OVERDUE_MS;
       },
-      stop: (slot, ms) => this.#pause(this.#slots[slot]!.link, ms),
+      stop: (slotIndex, ms) => this.#pause(this.#slots[slotIndex]!.link, ms),
       cut: (parts, ms) => {
         const processParts = this.#partition(parts, ms);
         this.faults.recordPartition(processParts, ms);
@@ -168,7 +188,7 @@ export class GroupRun {
     });
   }
 
-  /** The current occupants of the slots. */
+  /** The connections to the current occupants of the slots. */
   get contacts(): readonly MemberConnection[] {
     return this.#slots.map(({ link }) => link.contact);
   }
@@ -205,18 +225,18 @@ export class GroupRun {
       udp,
       region,
     }));
-    const stays = this.#peersAwaitStop ? { stays: true } : {};
-    const start = {
+    const awaitStopField = this.#peersAwaitStop ? { stays: true } : {};
+    const startRequest = {
       ...this.#startTemplate,
       process: link.process,
       messages,
       members,
-      ...stays,
+      ...awaitStopField,
       ...joinOptions,
     };
-    link.run(start, {
+    link.run(startRequest, {
       abortSignal: this.#abortController.signal,
-      limits: this.#limits,
+      limits: this.#journalLimits,
       requiresFaultInjection: this.#peersAwaitStop,
       onChange: () => this.#update(),
       onView: (view) => this.#handleView(view),
@@ -296,7 +316,7 @@ export class GroupRun {
       );
   }
 
-  /** Returns the grace period if no process can finish any more; otherwise null. */
+  /** Returns how long to wait before aborting the run, or null if some process can still finish. */
   #gracePeriod(): Millis | null {
     if (!this.#hasViewChanges) {
       return this.links.some(({ hasFailed }) => hasFailed) ? GRACE_MS : null;
@@ -350,8 +370,8 @@ export class GroupRun {
   #reportQuorumLoss(): void {
     if (this.#hasReportedQuorumLoss) return;
     this.#hasReportedQuorumLoss = true;
-    const left = this.#views.members.filter((process) => this.links[process]!.isActive);
-    this.#emit({ type: "lost", processes: left });
+    const remaining = this.#views.members.filter((process) => this.links[process]!.isActive);
+    this.#emit({ type: "lost", processes: remaining });
   }
 
   // --- faults
@@ -372,13 +392,15 @@ export class GroupRun {
 
   /** Partitions the slots, and returns the parts with their current process numbers. */
   #partition(
-    slots: readonly (readonly ProcessId[])[],
+    slotParts: readonly (readonly ProcessId[])[],
     ms: Millis,
   ): readonly (readonly ProcessId[])[] {
-    const parts = slots.map((part) => part.map((slot) => this.#slots[slot]!.link.process));
+    const parts = slotParts.map((part) =>
+      part.map((slotIndex) => this.#slots[slotIndex]!.link.process)
+    );
     for (const part of parts) {
-      const from = parts.filter((otherPart) => otherPart !== part).flat();
-      for (const process of part) this.links[process]!.send({ type: "cut", from, ms });
+      const unreachable = parts.filter((otherPart) => otherPart !== part).flat();
+      for (const process of part) this.links[process]!.send({ type: "cut", from: unreachable, ms });
     }
     return parts;
   }
@@ -386,7 +408,8 @@ export class GroupRun {
   #handleView(view: ViewRecord): void {
     const event = this.#views.apply(view);
     if (event === null) return;
-    // The members may report a process as silent when this server knows that it has exited.
+    // The members may report a process as timed out (`silent`), although this server knows that the
+    // process has exited.
     const left = event.left.map(({ process, why }) => {
       const { isDisconnected, isCrashPlanned } = this.links[process]!;
       const hasExited = why === "silent" && (isDisconnected || isCrashPlanned);
@@ -405,11 +428,11 @@ export class GroupRun {
     this.#lastNoQuorumKey = key;
     clearTimeout(this.#noQuorumTimer);
     this.#noQuorumTimer = setTimeout(() => {
-      const without = new Set(
+      const unreachable = new Set(
         linksWithoutQuorum.flatMap(({ unreachableMembers }) => unreachableMembers),
       );
       const processes = linksWithoutQuorum.map(({ process }) => process);
-      this.#emit({ type: "halted", processes, without: [...without].sort((a, b) => a - b) });
+      this.#emit({ type: "halted", processes, without: [...unreachable].sort((a, b) => a - b) });
     }, NO_QUORUM_BATCH_MS);
   }
 
@@ -440,10 +463,14 @@ export class GroupRun {
           this.#reportOutdated(slot.link.process);
           continue;
         }
-        const newContact = await connectToMember(member, signal, this.#observer.authenticator);
-        if (newContact.connection === null) continue; // This is still the dead process's registration.
-        if (this.#mayJoin) this.#admit(slot, newContact);
-        else newContact.connection.close();
+        const memberConnection = await connectToMember(
+          member,
+          signal,
+          this.#observer.authenticator,
+        );
+        if (memberConnection.connection === null) continue; // This is still the dead process's registration.
+        if (this.#admitsJoiners) this.#admit(slot, memberConnection);
+        else memberConnection.connection.close();
       }
     }
   }
@@ -460,25 +487,25 @@ export class GroupRun {
     this.#emit({ type: "outdated", process });
   }
 
-  /** Whether the group admits joiners, which it does only until a process has finished. */
-  get #mayJoin(): boolean {
+  /** Whether the group admits joiners. It stops admitting them when the first process finishes. */
+  get #admitsJoiners(): boolean {
     return !this.#abortController.signal.aborted && this.links.length < MAX_GROUP_SIZE &&
       this.links.every(({ finalReport }) => finalReport === null);
   }
 
-  #admit(slot: Slot, newContact: MemberConnection): void {
+  #admit(slot: Slot, memberConnection: MemberConnection): void {
     const previousLink = slot.link;
-    const link = new PeerLink(this.links.length, newContact);
+    const link = new PeerLink(this.links.length, memberConnection);
     this.links.push(link);
     this.returns.set(link.process, previousLink.process);
     slot.link = link;
     slot.vacancy = null;
     slot.overdueAt = Infinity;
-    // The replacement multicasts the messages that its predecessor didn't.
+    // The replacement multicasts the messages that its predecessor had left to send.
     slot.messages = Math.max(0, slot.messages - previousLink.multicastCount);
-    this.#limits.processes++;
-    this.#limits.maxEvents += 2 * slot.messages;
-    this.#observer.viewer?.onRestarted(link.process, previousLink.process, newContact.member);
+    this.#journalLimits.processes++;
+    this.#journalLimits.maxEvents += 2 * slot.messages;
+    this.#observer.viewer?.onRestarted(link.process, previousLink.process, memberConnection.member);
     this.#emit({ type: "restart", process: link.process, formerly: previousLink.process });
     this.#startProcess(slot, { joins: true });
     for (const { parts, ms } of this.#faultInjector.activeCuts) this.#partition(parts, ms);
@@ -507,8 +534,8 @@ class FaultRecorder {
   }
 
   /**
-   * Records that a process has exited, no earlier than its last event. Further calls have no
-   * effect.
+   * Records that a process has exited, with a timestamp no earlier than its last event. Further
+   * calls for the same process have no effect.
    */
   recordCrash(process: ProcessId, lastEventAt: Millis): void {
     if (crashedProcesses(this.#recorded).has(process)) return;

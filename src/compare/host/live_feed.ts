@@ -62,7 +62,7 @@ export class LiveFeed {
     return id;
   }
 
-  /** Withdraws a message from all readers that haven't received it yet. */
+  /** Withdraws a message, so that readers that haven't received it yet will skip it. */
   withdraw(id: number): void {
     this.#messages[id] = null;
   }
@@ -74,8 +74,8 @@ export class LiveFeed {
   }
 
   /**
-   * Opens a reader. It resumes after `lastId` if that is from this feed, and otherwise starts at
-   * the beginning.
+   * Opens a reader. The reader resumes after `lastId` if that ID is from this feed, and otherwise
+   * starts at the beginning.
    */
   read(lastId: string | null): ReadableStream<Uint8Array<ArrayBuffer>> {
     const reader: Reader = {
@@ -113,8 +113,8 @@ export class LiveFeed {
   }
 
   /**
-   * Loads the reader's next message unless one is partly sent. Returns false if there is nothing to
-   * send.
+   * Loads the reader's next message, unless the current one is only partly sent. Returns false if
+   * there is nothing to send.
    */
   #loadNextMessage(reader: Reader): boolean {
     while (reader.unsentBytes.length === 0 && reader.position < this.#messages.length) {

@@ -50,7 +50,8 @@ export class LiveServer {
   /**
    * Serves the page at `address`; port 0 means any port.
    *
-   * @throws {Error} with a one-line message that names the address, if that fails.
+   * @throws {Error} with a one-line message that names the address, if the server can't listen
+   * there.
    */
   static async open(
     address: Address,
@@ -141,7 +142,7 @@ export class LiveServer {
 
   /**
    * Returns whether the Host header is an IP address, `localhost`, or the configured name. The port
-   * may differ, as it does through a tunnel.
+   * isn't checked, because it may differ when the page is reached through a tunnel.
    */
   #hasAllowedHost({ headers }: Request): boolean {
     const host = (headers.get("host") ?? "").replace(/:\d*$/, "").toLowerCase();

@@ -1,6 +1,6 @@
 /**
- * The comparison server's end of the connection to one process: starts it, tracks its progress, and
- * receives its results.
+ * The comparison server's end of the connection to one process. It starts the run on that process,
+ * tracks the progress, and receives the results.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -18,7 +18,7 @@ import {
 import { appendChunk, appendView, type JournalLimits } from "../../peer/host/journal_transfer.ts";
 import type { MemberConnection } from "./member_connection.ts";
 
-/** A process that was asked for its journal is abandoned after this much silence. */
+/** A process that was asked for its journal is abandoned if it sends nothing for this long. */
 const FINISH_TIMEOUT_MS: Millis = 5000;
 
 export interface Problem {
@@ -34,7 +34,7 @@ export interface Problem {
 export interface PeerRunOptions {
   /** Cuts the run short. */
   readonly abortSignal: AbortSignal;
-  /** The limits for the process's journal, which grow when others join. */
+  /** The limits for the process's journal. They grow when other processes join. */
   readonly limits: JournalLimits;
   /** Whether the process must support fault injection. */
   readonly requiresFaultInjection: boolean;
@@ -43,7 +43,7 @@ export interface PeerRunOptions {
   /** Called when the process reports a new view. */
   readonly onView: (view: ViewRecord) => void;
   readonly viewer: RunViewer | null;
-  /** The number of this process's events that the viewer gets. */
+  /** The maximum number of this process's events to pass to the viewer. */
   readonly maxViewerEvents: number;
 }
 
@@ -52,7 +52,10 @@ export class PeerLink {
   readonly process: ProcessId;
   readonly contact: MemberConnection;
 
-  /** Equal for processes that share a clock; empty until the process accepts the run. */
+  /**
+   * The machine's ID, which is equal for processes that share a clock; empty until the process
+   * accepts the run.
+   */
   machineId = "";
   /** The region that the process reports. */
   region: string | null = null;
@@ -70,9 +73,9 @@ export class PeerLink {
   #hasStarted = false;
   #expectsHeartbeats = false;
 
-  constructor(process: ProcessId, contact: MemberConnection) {
+  constructor(process: ProcessId, memberConnection: MemberConnection) {
     this.process = process;
-    this.contact = contact;
+    this.contact = memberConnection;
     this.journal = new Journal(process);
   }
 
@@ -91,7 +94,7 @@ export class PeerLink {
     return this.#failure;
   }
 
-  /** Whether the process is in a formed group. */
+  /** Whether the process has completed the handshake that forms the group. */
   get isReady(): boolean {
     return this.finalReport !== null ||
       (this.progress !== null && this.progress.state !== "handshake");
@@ -103,7 +106,7 @@ export class PeerLink {
   }
 
   /** The most recently reported paths. Not every progress report has them. */
-  get #lastPaths(): Pick<ProgressReply, "paths"> {
+  get #lastPathsField(): Pick<ProgressReply, "paths"> {
     const { paths } = this.progress ?? {};
     return paths === undefined ? {} : { paths };
   }
@@ -139,9 +142,9 @@ export class PeerLink {
   }
 
   /** Starts the run, and handles the process's replies until it ends. */
-  async run(start: StartRequest, options: PeerRunOptions): Promise<void> {
+  async run(startRequest: StartRequest, options: PeerRunOptions): Promise<void> {
     const { abortSignal, limits, onChange } = options;
-    this.journal = Journal.withCapacity(this.process, start.log ? limits.maxEvents : 0);
+    this.journal = Journal.withCapacity(this.process, startRequest.log ? limits.maxEvents : 0);
     const { connection, failure } = this.contact;
     if (connection === null) {
       this.#failure = `can't be reached: ${failure}`;
@@ -149,31 +152,31 @@ export class PeerLink {
       onChange();
       return;
     }
-    this.send(start);
+    this.send(startRequest);
     let silenceTimer: NodeJS.Timeout | undefined;
-    const finish = () => {
+    const requestFinish = () => {
       this.send({ type: "finish" });
       silenceTimer = setTimeout(() => {
         this.#failure ??= "does not answer";
         connection.close();
       }, FINISH_TIMEOUT_MS);
     };
-    abortSignal.addEventListener("abort", finish);
-    if (abortSignal.aborted) finish();
+    abortSignal.addEventListener("abort", requestFinish);
+    if (abortSignal.aborted) requestFinish();
     try {
       while (this.finalReport === null && this.#failure === null) {
         const message = await connection.receive();
         silenceTimer?.refresh();
-        this.#handleReply(message, start, options);
+        this.#handleReply(message, startRequest, options);
         onChange();
       }
     } finally {
       clearTimeout(silenceTimer);
-      abortSignal.removeEventListener("abort", finish);
+      abortSignal.removeEventListener("abort", requestFinish);
     }
   }
 
-  #handleReply(message: unknown, start: StartRequest, options: PeerRunOptions): void {
+  #handleReply(message: unknown, startRequest: StartRequest, options: PeerRunOptions): void {
     const { limits, viewer } = options;
     if (message === undefined) {
       this.#failure ??= `is gone (${this.contact.connection!.closeReason})`;
@@ -195,11 +198,11 @@ export class PeerLink {
           this.contact.connection!.close();
           return;
         case "progress":
-          this.progress = { ...this.#lastPaths, ...reply };
+          this.progress = { ...this.#lastPathsField, ...reply };
           return;
         case "log": {
           // Ignore leftovers from an earlier run.
-          if (!this.#hasStarted || !start.log) return;
+          if (!this.#hasStarted || !startRequest.log) return;
           const from = this.journal.length;
           appendChunk(this.journal, reply, limits);
           const to = Math.min(this.journal.length, options.maxViewerEvents);
@@ -209,7 +212,7 @@ export class PeerLink {
           return;
         }
         case "view":
-          if (!this.#hasStarted || !start.log) return;
+          if (!this.#hasStarted || !startRequest.log) return;
           appendView(this.journal, reply, limits);
           options.onView(reply);
           if (reply.after <= options.maxViewerEvents) viewer?.onView(this.process, reply);
@@ -217,7 +220,7 @@ export class PeerLink {
         case "end":
           // Ignore the end of an earlier run that was cut short and abandoned.
           if (!this.#hasStarted) return;
-          if (!start.log) checkDigest(reply, limits.processes);
+          if (!startRequest.log) checkDigest(reply, limits.processes);
           this.finalReport = reply;
           return;
         case "refused":
@@ -250,20 +253,23 @@ export class PeerLink {
         isCulprit: false,
       };
     }
-    const awaited = [...new Set([...this.finalReport.waitingFor, ...this.unreachableMembers])].map((
-      p,
-    ) => `process ${p} (${members[p]?.name ?? "?"})`);
-    const reason = awaited.length === 0 ? "did not finish" : `waits for ${awaited.join(", ")}`;
+    const awaitedLabels = [...new Set([...this.finalReport.waitingFor, ...this.unreachableMembers])]
+      .map((
+        p,
+      ) => `process ${p} (${members[p]?.name ?? "?"})`);
+    const reason = awaitedLabels.length === 0
+      ? "did not finish"
+      : `waits for ${awaitedLabels.join(", ")}`;
     return { process, name, reason, isCulprit: false };
   }
 }
 
 /** @throws {TypeError} if there is no digest, or it is for another number of processes. */
-function checkDigest({ digest }: EndReply, processes: number): void {
+function checkDigest({ digest }: EndReply, processCount: number): void {
   if (digest === null) throw new TypeError("In message end: missing digest; is the peer outdated?");
   const { senders, firstSkip, firstRepeat, firstEarly } = digest;
-  const matchesGroup = senders.length === processes &&
-    [firstSkip, firstRepeat, firstEarly].every((first) => (first?.sender ?? 0) < processes);
+  const matchesGroup = senders.length === processCount &&
+    [firstSkip, firstRepeat, firstEarly].every((first) => (first?.sender ?? 0) < processCount);
   if (!matchesGroup) throw new TypeError("In message end: the digest belongs to another group");
 }
 
@@ -296,8 +302,8 @@ export interface RunViewer {
 }
 
 /**
- * A slice of a process's journal columns; see `history/journal.ts`. The arrays are views, and must
- * not be retained.
+ * A slice of a process's journal columns; see `history/journal.ts`. The arrays share their memory
+ * with the journal, and must not be retained.
  */
 export type JournalSlice = Readonly<
   Pick<JournalColumns, "kind" | "sender" | "seq" | "time" | "at">

@@ -23,7 +23,10 @@ export type GroupRunEvent =
   | { readonly type: "crash"; readonly process: ProcessId }
   /** The process exited unexpectedly. */
   | { readonly type: "gone"; readonly process: ProcessId; readonly reason: string }
-  /** A restarted process takes over the slot of the dead process `formerly`, and asks to join. */
+  /**
+   * A restarted process takes over the slot of a dead process, and asks to join. `formerly` is the
+   * dead process's number.
+   */
   | { readonly type: "restart"; readonly process: ProcessId; readonly formerly: ProcessId }
   /** A planned restart is overdue. */
   | { readonly type: "awaited"; readonly process: ProcessId }
@@ -39,15 +42,18 @@ export type GroupRunEvent =
   }
   | ViewChangeEvent
   /**
-   * These processes have no quorum, because they can't reach those in `without`. An empty list
-   * means that all have their quorum back.
+   * `processes` have no quorum, because they can't reach the processes in `without`. If `processes`
+   * is empty, all have regained their quorum.
    */
   | {
     readonly type: "halted";
     readonly processes: readonly ProcessId[];
     readonly without: readonly ProcessId[];
   }
-  /** The run ends early for lack of a quorum. At most these processes remain. */
+  /**
+   * The run ends early because the group has lost its quorum. Only the listed processes may still
+   * be running.
+   */
   | { readonly type: "lost"; readonly processes: readonly ProcessId[] };
 
 /** Merges the members' view reports into one sequence of view changes. */

@@ -9,7 +9,7 @@ import type { RunViewer } from "./peer_link.ts";
 import type { GroupRunEvent } from "./run_events.ts";
 
 export interface RunSpec extends RunWorkload {
-  /** The number of senders, which are the first processes; the others only listen. */
+  /** The number of senders. The processes with the lowest numbers send; the others only receive. */
   readonly senders: number;
   /** The run is cut short after this time. */
   readonly timeoutMs: Millis;
@@ -21,11 +21,11 @@ export interface RunSpec extends RunWorkload {
 export interface RunProgress {
   readonly multicast: number;
   readonly delivered: number;
-  /** How many messages each process has multicast and delivered, by number. */
+  /** How many messages each process has multicast and delivered, indexed by process number. */
   readonly processes: readonly Readonly<Pick<ProgressReply, "multicast" | "delivered">>[];
   /** For each awaited process, the number of processes waiting for it. */
   readonly waiterCounts: ReadonlyMap<ProcessId, number>;
-  /** The process that limits all others, if any. */
+  /** The process that is the bottleneck for all others, if any. */
   readonly slowest: ProcessId | null;
 }
 

@@ -6,7 +6,7 @@ import { describeRange } from "../../persistent/protocol/messages.ts";
 import { affectedMembers, type CheckOutcome, type LostData } from "../host/repair/findings.ts";
 
 /** Prints the details, then the verdict. */
-export function reportCheck(terminal: Terminal, store: string, outcome: CheckOutcome): void {
+export function reportCheck(terminal: Terminal, storeName: string, outcome: CheckOutcome): void {
   const { result, findings, original } = outcome;
   const { problems, lost, state, messages, answers } = findings;
   for (const problem of problems) {
@@ -14,9 +14,9 @@ export function reportCheck(terminal: Terminal, store: string, outcome: CheckOut
     terminal.result(`Problem: ${oneLine(problem)}`);
   }
   for (const loss of lost) {
-    const members = affectedMembers(loss, state);
-    terminal.event({ event: "lost", ...loss, affected: members });
-    terminal.result(describeLoss(loss, members));
+    const affected = affectedMembers(loss, state);
+    terminal.event({ event: "lost", ...loss, affected });
+    terminal.result(describeLoss(loss, affected));
   }
   for (const { first, last } of state?.history.deletions ?? []) {
     const affected = affectedMembers({ what: "messages", first, last }, state);
@@ -35,21 +35,23 @@ export function reportCheck(terminal: Terminal, store: string, outcome: CheckOut
         "A copy made by mpcomm coordinator migrate has them.",
     );
   }
-  const members = state?.members.length ?? 0;
+  const memberCount = state?.members.length ?? 0;
   terminal.event({
     event: "check",
-    store,
+    store: storeName,
     result,
     whole: result === "whole",
     losses: lost.length,
-    members,
+    members: memberCount,
     messages,
     answers,
     lastSeq: state?.lastSeq ?? null,
     original: original ?? null,
   });
   terminal.result(
-    `${oneLine(store)} ${formatVerdict(outcome, `members: ${members}, messages: ${messages}`)}`,
+    `${oneLine(storeName)} ${
+      formatVerdict(outcome, `members: ${memberCount}, messages: ${messages}`)
+    }`,
   );
 }
 
@@ -63,11 +65,11 @@ function formatVerdict(
     return `is damaged (readable: ${counts}). Stop its coordinators, and run this command with ` +
       "--repair, or restore a backup";
   }
-  const lossSummary = lost.length === 0 ? "without any loss" : "with the losses above";
+  const lossNote = lost.length === 0 ? "without any loss" : "with the losses above";
   const originalNote = original === undefined
     ? ""
     : `. The damaged file is kept as ${oneLine(original)}`;
-  return `is repaired, ${lossSummary} (saved: ${counts})${originalNote}`;
+  return `is repaired, ${lossNote} (saved: ${counts})${originalNote}`;
 }
 
 function describeLoss(loss: LostData, affected: readonly string[]): string {

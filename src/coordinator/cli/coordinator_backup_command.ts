@@ -23,8 +23,8 @@ const parser = merge(
     coordinator: maybe(
       "--coordinator",
       connectAddresses(),
-      "Instead of --store: ask this coordinator where its store is (several are separated by " +
-        "commas)",
+      "Instead of --store: ask this coordinator where its store is (separate several addresses " +
+        "with commas)",
     ),
     fresh: toggle(["--fresh"], "Replace FILE even if it isn't a backup, instead of refusing"),
   }),

@@ -22,8 +22,8 @@ const parser = merge(
     coordinator: maybe(
       "--coordinator",
       connectAddresses(),
-      "Instead of --store: ask this coordinator where its store is (several are separated by " +
-        "commas)",
+      "Instead of --store: ask this coordinator where its store is (separate several addresses " +
+        "with commas)",
     ),
     repair: toggle(
       ["--repair"],

@@ -7,7 +7,10 @@ import type { CoordinatorStats } from "../host/coordinator_events.ts";
 
 const STATES = ["online", "offline"] as const;
 
-/** With a replicated store, only the leader reports the members and messages. */
+/**
+ * The coordinator's metrics. With a replicated store, only the leader reports the members and
+ * messages.
+ */
 export const COORDINATOR_METRICS: Metrics<CoordinatorStats> = {
   ...SERVER_METRICS,
   mpcomm_coordinator_leading: gauge(

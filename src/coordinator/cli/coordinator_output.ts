@@ -23,7 +23,10 @@ const MEMBERSHIP_CHANGES = {
   deregister: ["deregistered", "is no longer a member"],
 } as const;
 
-/** Prints a coordinator's event. `tdMs` is this coordinator's own td. */
+/**
+ * Prints a coordinator's event. `tdMs` is the td configured for this coordinator, which may differ
+ * from the leader's.
+ */
 export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Terminal): void {
   switch (event.type) {
     case "leading":
@@ -76,10 +79,10 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
   }
 }
 
-function describeRestore(id: string | null, { after, upTo }: Loss): string {
-  const cause = id === null
+function describeRestore(memberId: string | null, { after, upTo }: Loss): string {
+  const cause = memberId === null
     ? "was restored from a copy"
-    : `is an older copy, which lacks messages that ${id} has`;
+    : `is an older copy, which lacks messages that ${memberId} has`;
   const endPosition = after === 0 ? "before the first message" : `at message ${after}`;
   const lostRange = describeRange(after + 1, upTo);
   const lossSummary = upTo > after
@@ -94,27 +97,27 @@ function warn(reason: string, terminal: Terminal): void {
   terminal.warn(reason);
 }
 
-/** Describes the durability of acknowledgements, as a sentence that starts in lower case. */
+/** Describes the durability of acknowledged messages. The text starts in lower case. */
 export function describeAcknowledgement({ means, servers, why }: Acknowledgement): string {
   if (means === "memory") return "acknowledged messages are in the coordinator's memory only";
   if (servers === undefined) return "acknowledged messages are on disk";
-  const serverCount = servers.length === 1
+  const quorumText = servers.length === 1
     ? "the only server"
     : `${Math.floor(servers.length / 2) + 1} or more of ${servers.length} servers`;
   return means === "disk"
-    ? `acknowledged messages are on disk at ${serverCount}`
-    : `acknowledged messages are at ${serverCount}, where a power cut may lose them: ${why}`;
+    ? `acknowledged messages are on disk at ${quorumText}`
+    : `acknowledged messages are at ${quorumText}, where a power cut may lose them: ${why}`;
 }
 
 /** Prints the durability, as a warning unless messages are on disk. */
 export function reportAcknowledgement(acknowledgement: Acknowledgement, terminal: Terminal): void {
-  const sentence = describeAcknowledgement(acknowledgement);
-  if (acknowledgement.means === "disk") terminal.print(capitalize(sentence));
-  else terminal.warn(sentence);
+  const description = describeAcknowledgement(acknowledgement);
+  if (acknowledgement.means === "disk") terminal.print(capitalize(description));
+  else terminal.warn(description);
 }
 
-function capitalize(sentence: string): string {
-  return sentence[0]!.toUpperCase() + sentence.slice(1);
+function capitalize(text: string): string {
+  return text[0]!.toUpperCase() + text.slice(1);
 }
 
 /** Prints the status of the coordinator and its members. */

@@ -1,4 +1,4 @@
-/** `mpcomm coordinator remove`: removes a member that won't come back. */
+/** `mpcomm coordinator remove`: removes a member that has left permanently. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";

@@ -22,11 +22,11 @@ import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 export interface CopySource extends AsyncDisposable {
   /** The path, or the URL without credentials. */
   readonly name: string;
-  /** Null for a replicated store. */
+  /** The file's path; null for a replicated store. */
   readonly path: string | null;
   /**
-   * Null unless the source is a known older copy of its store, such as a backup. Then it is the
-   * highest sequence number that the original is known to have reached.
+   * The highest sequence number that the original store is known to have reached, if the source is
+   * known to be an older copy of that store, such as a backup; otherwise null.
    */
   readonly lostUpTo: number | null;
   readonly read: StoreSource;
@@ -46,28 +46,31 @@ const REPAIR_STREAM_HINT = "`mpcomm coordinator check --repair` with this URL";
 const IN_MEMORY_ERROR =
   "a store in memory can't be copied or checked: only a file or NATS JetStream can";
 
-/** Opens a store. `option` names it in errors, and is undefined for a positional argument. */
+/**
+ * Opens a store. `option` is the command-line option to name in errors; undefined for a positional
+ * argument.
+ */
 export async function openSource(
   option: string | undefined,
-  text: string,
+  pathOrUrl: string,
   options: SourceOptions,
 ): Promise<CopySource> {
-  const natsLocation = option === undefined ? null : parseNatsUrl(option, text);
+  const natsLocation = option === undefined ? null : parseNatsUrl(option, pathOrUrl);
   if (natsLocation !== null) return await openReplicated(option!, natsLocation, options);
   const wrapError = (error: Error) =>
     inputError(
       error,
       option,
       error instanceof DamagedSourceError
-        ? `${text}: ${error.message}; ${formatRepairCommand(text)} saves the rest`
+        ? `${pathOrUrl}: ${error.message}; ${formatRepairCommand(pathOrUrl)} saves the rest`
         : undefined,
     );
-  if (text === IN_MEMORY) throw wrapError(new Error(IN_MEMORY_ERROR));
+  if (pathOrUrl === IN_MEMORY) throw wrapError(new Error(IN_MEMORY_ERROR));
   try {
-    const file = FileSource.open(text, options.mayBeInUse);
+    const file = FileSource.open(pathOrUrl, options.mayBeInUse);
     return {
-      name: text,
-      path: text,
+      name: pathOrUrl,
+      path: pathOrUrl,
       lostUpTo: file.loss?.upTo ?? null,
       read: (sink) => file.copyTo(sink, options.signal),
       wrapError,
@@ -118,15 +121,18 @@ async function openReplicated(
   };
 }
 
-/** @throws {UnusableStoreError} with a transient cause if the store has a live leader. */
+/**
+ * @throws {UnusableStoreError} with a `TransientError` as its cause, if the store has a live
+ * leader.
+ */
 export async function refuseIfInUse(store: ReplicatedStore): Promise<void> {
   const reason = await describeIfInUse(store);
   if (reason !== null) throw new UnusableStoreError(reason, { cause: new TransientError(reason) });
 }
 
 /**
- * Asks a coordinator where its store is, and opens it directly. No message passes through the
- * coordinator, so a user who can't read the store gets no data.
+ * Asks a coordinator where its store is, and opens the store directly. No message passes through
+ * the coordinator, so a user who can't read the store gets no data.
  */
 export async function openSourceOfCoordinator(
   coordinators: readonly Address[],
@@ -140,7 +146,8 @@ export async function openSourceOfCoordinator(
   const source = await openSource("--coordinator", location, { mayBeInUse: true, signal, terminal })
     .catch((error: Error) => {
       const reason = error.message.replace(/^--coordinator: /, "");
-      // A NATS login problem can be fixed on this machine, as its error explains.
+      // A NATS login problem needs no further advice: the error explains how to fix it on this
+      // machine.
       const remedy = error.cause instanceof UnusableStoreError ? "" : `: ${advice}`;
       const message = `--coordinator: its store can't be read from here (${reason})${remedy}`;
       throw new (error instanceof UsageError ? UsageError : Error)(message, { cause: error });
@@ -158,7 +165,10 @@ export async function openSourceOfCoordinator(
   };
 }
 
-/** Returns the status of a coordinator whose store can be read by another process. */
+/**
+ * Fetches a coordinator's status, including its store's location. Throws unless another process can
+ * read that store.
+ */
 export async function fetchStoreLocation(
   coordinators: readonly Address[],
   secret: SecretOptions,
@@ -179,8 +189,8 @@ export async function fetchStoreLocation(
 }
 
 /**
- * Whether a store is the one that an earlier status describes, rather than a different one or an
- * older copy.
+ * Returns whether a store is the one that a previously fetched status describes, rather than a
+ * different store or an older copy.
  */
 export function matchesStatus(
   { store, lastSeq, history }: StoreHead,

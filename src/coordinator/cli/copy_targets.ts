@@ -53,20 +53,24 @@ const STORE_SUFFIXES = ["", "-wal", "-shm", "-journal", "-marker", "-reserve", "
 /** Opens the destination store that an option names. */
 export async function openTarget(
   option: string,
-  text: string,
+  pathOrUrl: string,
   options: TargetOptions,
 ): Promise<CopyTarget> {
-  const location = parseNatsUrl(option, text);
+  const location = parseNatsUrl(option, pathOrUrl);
   if (location !== null) return await openReplicated(option, location, options);
-  return openFile(option, text, options.source, false, (replaced) => {
-    replaced.requireStore();
-    if (!options.isFresh) throw storeExistsError(text);
+  return openFile(option, pathOrUrl, options.source, false, (existingFile) => {
+    existingFile.requireStore();
+    if (!options.isFresh) throw storeExistsError(pathOrUrl);
   });
 }
 
-export function openBackupTarget(path: string, source: CopySource, isFresh: boolean): CopyTarget {
-  return openFile(undefined, path, source, true, (replaced) => {
-    if (replaced.isBackup || isFresh) return;
+export function openBackupTarget(
+  path: string,
+  source: CopySource,
+  mayReplace: boolean,
+): CopyTarget {
+  return openFile(undefined, path, source, true, (existingFile) => {
+    if (existingFile.isBackup || mayReplace) return;
     throw new Error(`${path} already exists and isn't a backup; --fresh replaces it`);
   });
 }
@@ -81,14 +85,14 @@ function openFile(
 ): CopyTarget {
   const wrapError = (error: Error) => inputError(error, option);
   using resources = new DisposableStack();
-  let replaced: ReplacedFile;
+  let existingFile: ReplacedFile;
   try {
     if (path === IN_MEMORY) throw new Error("a copy in memory would be lost immediately");
     if (source.path !== null && isStoreFile(source.path, path)) {
       throw new Error(`${path} belongs to the store that is copied`);
     }
-    replaced = resources.use(new ReplacedFile(path));
-    if (replaced.hasContents) checkReplaceable(replaced);
+    existingFile = resources.use(new ReplacedFile(path));
+    if (existingFile.hasContents) checkReplaceable(existingFile);
   } catch (error) {
     throw wrapError(error as Error);
   }
@@ -97,12 +101,12 @@ function openFile(
   return {
     name: path,
     isIncomplete: false,
-    lostUpTo: (state) => replaced.lostUpTo(state),
+    lostUpTo: (state) => existingFile.lostUpTo(state),
     async write(read, options) {
       const copy = await writeStoreFile(path, read, {
         ...options,
         isBackup,
-        beforeChange: () => replaced.release(),
+        beforeChange: () => existingFile.release(),
         onTempFile: (discardTempFile) => discardCopy = discardTempFile,
       });
       // The new store's history now records the loss that the marker file showed.
@@ -111,18 +115,20 @@ function openFile(
     },
     abandon: () => discardCopy(),
     wrapError,
-    [Symbol.asyncDispose]: () => Promise.resolve(replaced[Symbol.dispose]()),
+    [Symbol.asyncDispose]: () => Promise.resolve(existingFile[Symbol.dispose]()),
   };
 }
 
 /** Whether `path` is one of the store's files, or a name reserved for one. */
-function isStoreFile(store: string, path: string): boolean {
-  const realStore = realpathSync(store);
+function isStoreFile(storePath: string, path: string): boolean {
+  const realStorePath = realpathSync(storePath);
   const hasFolder = fileIdentity(dirname(path)) !== null;
   const realPath = hasFolder ? join(realpathSync(dirname(path)), basename(path)) : null;
-  const file = fileIdentity(path);
-  return STORE_SUFFIXES.map((suffix) => realStore + suffix)
-    .some((part) => part === realPath || (file !== null && fileIdentity(part) === file));
+  const identity = fileIdentity(path);
+  return STORE_SUFFIXES.map((suffix) => realStorePath + suffix)
+    .some((storeFilePath) =>
+      storeFilePath === realPath || (identity !== null && fileIdentity(storeFilePath) === identity)
+    );
 }
 
 async function openReplicated(
@@ -140,7 +146,7 @@ async function openReplicated(
     await refuseIfInUse(store);
   };
   await withServerErrors(option, location, requireReplaceable);
-  const replaced = await withServerErrors(option, location, () => store.head());
+  const existingHead = await withServerErrors(option, location, () => store.head());
   cleanup.move();
   let isIncomplete = false;
   return {
@@ -148,7 +154,7 @@ async function openReplicated(
     get isIncomplete() {
       return isIncomplete;
     },
-    lostUpTo: (state) => lostUpTo(state, replaced),
+    lostUpTo: (state) => lostUpTo(state, existingHead),
     async write(read, options) {
       const copy = await writeReplicatedStore(jetStream, read, {
         ...options,
@@ -159,7 +165,7 @@ async function openReplicated(
       isIncomplete = false;
       return copy;
     },
-    abandon: () => {}, // An incomplete copy stays, so that no coordinator starts with an empty store.
+    abandon: () => {}, // An incomplete copy is left in place, so that no coordinator starts with an empty store.
     wrapError: (error) => toServerError(option, location, error),
     [Symbol.asyncDispose]: () => jetStream.close(),
   };

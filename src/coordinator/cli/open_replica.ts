@@ -33,7 +33,10 @@ import { ReplicaHost } from "../host/replication/replica_host.ts";
 import { describeFullStreamRisks } from "../host/replication/stream_config.ts";
 import { formatNatsUrl } from "./store_option.ts";
 
-/** The NATS manual uses port 8222 for the monitoring endpoint of a server at 4222. */
+/**
+ * The offset from a server's client port to its monitoring port. The NATS manual uses 4222 and
+ * 8222.
+ */
 const MONITOR_PORT_OFFSET = 4000;
 
 const RETRY_MS: Millis = 250;
@@ -97,18 +100,19 @@ export async function openReplica(
     return detected;
   };
 
-  const isNew = await withRetries(() => validateStore(jetStream, options.fresh));
-  if (isNew === null) return null;
-  // Every stream guarantees at least `majority`, so only `disk` needs a prediction.
+  const isNewStream = await withRetries(() => validateStore(jetStream, options.fresh));
+  if (isNewStream === null) return null;
+  // Every stream guarantees at least `majority`, so the durability of a new stream needs to be
+  // predicted only if `disk` is required.
   let acknowledgement: Acknowledgement | null = { means: "majority" };
-  if (!isNew) acknowledgement = await detectAndCheckDurability(detectDurability);
+  if (!isNewStream) acknowledgement = await detectAndCheckDurability(detectDurability);
   else if (needsDisk) acknowledgement = await detectAndCheckDurability(predictDurability);
   if (acknowledgement === null) return null;
-  const isLocal = location.servers.every(({ host }) => isLoopback(host));
-  if (authenticator.cipher !== null && !jetStream.isEncrypted && !isLocal) {
+  const areServersLocal = location.servers.every(({ host }) => isLoopback(host));
+  if (authenticator.cipher !== null && !jetStream.isEncrypted && !areServersLocal) {
     terminal.warn("the secret doesn't encrypt the traffic to the NATS servers: give them TLS");
   }
-  const advertise = (listening: Address) =>
+  const getAdvertisedAddress = (listening: Address) =>
     chooseAdvertisedAddress(listening, options.advertise, jetStream.server?.client_ip);
   const host = await ReplicaHost.listen(config.listen, {
     tdMs: config.tdMs,
@@ -116,7 +120,7 @@ export async function openReplica(
     location: formatNatsUrl(location),
     monitors,
     acknowledgement,
-    advertise,
+    advertise: getAdvertisedAddress,
     authenticator,
     onEvent,
   });
@@ -126,7 +130,7 @@ export async function openReplica(
     await withRetries(() => refuseIfInUse(jetStream).then(() => jetStream.destroy()));
   }
   await withRetries(() => jetStream.create());
-  if (isNew) acknowledgement = await detectAndCheckDurability(detectDurability);
+  if (isNewStream) acknowledgement = await detectAndCheckDurability(detectDurability);
   const stream = await withRetries(() => jetStream.describe());
   if (acknowledgement === null || stop.aborted) return null;
   for (const warning of fullStoreWarnings(stream, acknowledgement)) terminal.warn(warning);
@@ -136,8 +140,8 @@ export async function openReplica(
 }
 
 /**
- * Throws if the store is unusable, without changing it. Returns whether a new stream will be
- * created.
+ * Checks the store without changing it, and throws if it is unusable. Returns whether a new stream
+ * will be created.
  */
 async function validateStore(jetStream: JetStream, isFresh: boolean): Promise<boolean> {
   const { stream } = await jetStream.admin.inspect();
@@ -186,7 +190,7 @@ export function toServerError(option: string, location: NatsLocation, error: Err
     : new Error(message, { cause: error });
 }
 
-/** Returns why the store must not be touched if a coordinator is serving it, otherwise null. */
+/** Returns an error message if a coordinator is using the store, and otherwise null. */
 export async function describeIfInUse(store: ReplicatedStore): Promise<string | null> {
   const leader = await store.leader();
   if (leader === null) return null;
@@ -196,7 +200,8 @@ export async function describeIfInUse(store: ReplicatedStore): Promise<string | 
 
 async function refuseIfInUse(jetStream: JetStream): Promise<void> {
   const reason = await describeIfInUse(new ReplicatedStore(jetStream));
-  // Not transient: a service manager that retried would erase the store at the next failover.
+  // The error isn't marked as transient, because a service manager that retried the command would
+  // erase the store at the next failover.
   if (reason !== null) throw new UsageError(`--fresh: ${reason}`);
 }
 

@@ -49,19 +49,21 @@ export async function runCheck(
     const status = coordinator &&
       await fetchStoreLocation(coordinator, options, terminal, signals.stop);
     const option = status ? "--coordinator" : store === undefined ? "STORE" : "--store";
-    const text = status?.location ?? argument ?? store ?? DEFAULT_STORE;
-    if (text === IN_MEMORY) throw new UsageError(`${option}: a store in memory can't be checked`);
-    const location = parseNatsUrl(option, text);
-    const outcome = location === null
-      ? await checkFileStore(text, repair, copyOptions)
-      : await checkNatsStore(option, location, repair, copyOptions);
+    const pathOrUrl = status?.location ?? argument ?? store ?? DEFAULT_STORE;
+    if (pathOrUrl === IN_MEMORY) {
+      throw new UsageError(`${option}: a store in memory can't be checked`);
+    }
+    const natsLocation = parseNatsUrl(option, pathOrUrl);
+    const outcome = natsLocation === null
+      ? await checkFileStore(pathOrUrl, repair, copyOptions)
+      : await checkNatsStore(option, natsLocation, repair, copyOptions);
     const { state } = outcome.findings;
     if (status && outcome.result === "whole" && !matchesStatus(state!, status)) {
       throw new UsageError(
-        `--coordinator: here, ${text} isn't the store that it uses: run this on the coordinator's machine`,
+        `--coordinator: here, ${pathOrUrl} isn't the store that it uses: run this on the coordinator's machine`,
       );
     }
-    reportCheck(terminal, location === null ? text : formatNatsUrl(location), outcome);
+    reportCheck(terminal, natsLocation === null ? pathOrUrl : formatNatsUrl(natsLocation), outcome);
     return toExitCode(outcome);
   } catch (error) {
     if (!signals.stop.aborted) throw error;

@@ -61,7 +61,7 @@ export async function runCoordinator(
   terminal: Terminal,
 ): Promise<number> {
   using signals = catchSignals({ terminal });
-  using _fileSizeLimit = ignoreSigxfsz();
+  using _ignoredSigxfsz = ignoreSigxfsz();
   const config = await resolveConfig(options);
   const natsLocation = parseNatsUrl("--store", options.store);
   const authenticator = await createAuthenticator(options, terminal);
@@ -90,8 +90,8 @@ export async function runCoordinator(
     warnIfExposed(host.address.host, authenticator, terminal);
     if (!(host instanceof CoordinatorHost)) host.start();
     serve(terminal, authenticator, COORDINATOR_METRICS, () => host.stats);
-    const quit = runCommands(host, authenticator, terminal, signals.stop);
-    await Promise.race([signals.untilStopped(), quit, host.failed, fatalError.promise]);
+    const quitRequested = runCommands(host, authenticator, terminal, signals.stop);
+    await Promise.race([signals.untilStopped(), quitRequested, host.failed, fatalError.promise]);
   } finally {
     await host.close();
   }
@@ -101,7 +101,7 @@ export async function runCoordinator(
   return signals.exitCode(1);
 }
 
-/** Options override the config file. */
+/** Merges the config file and the command-line options. The options take precedence. */
 async function resolveConfig(
   { config, listen, td }: CoordinatorOptions,
 ): Promise<CoordinatorConfig> {
@@ -223,7 +223,10 @@ async function runCommands(
   await new Promise(() => {});
 }
 
-/** A replicated coordinator sends a request like any client, so that the leader answers. */
+/**
+ * Fetches the status. A replicated coordinator sends the request like any client, so that the
+ * leader replies.
+ */
 async function fetchStatus(
   host: RunningCoordinator,
   authenticator: Authenticator,
@@ -240,7 +243,7 @@ function localAddress({ host, port }: Address): Address {
   return { host: host.includes(":") ? "::1" : "127.0.0.1", port };
 }
 
-/** Returns null at the end of stdin, or if stdin can't be read. */
+/** Reads a line from stdin. Returns null at the end of stdin, or if stdin can't be read. */
 async function nextLine(terminal: Terminal, stop: AbortSignal): Promise<string | null> {
   try {
     return await terminal.nextLine(stop);

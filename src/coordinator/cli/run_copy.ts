@@ -101,13 +101,13 @@ function requireFile(path: string): void {
 async function runPlan(plan: CopyPlan, terminal: Terminal): Promise<number> {
   let target: CopyTarget | undefined;
   using signals = catchSignals({ terminal, onForcedExit: () => target?.abandon() });
-  using _fileSizeLimit = ignoreSigxfsz();
+  using _ignoredSigxfsz = ignoreSigxfsz();
   await using resources = new AsyncDisposableStack();
   try {
     const source = resources.use(await plan.openSource(signals.stop));
     target = resources.use(await plan.openTarget(source, signals.stop));
-    const copy = await copyBetween(source, target, plan, signals.stop, terminal);
-    reportCopy(plan, source, target, copy, terminal);
+    const outcome = await copyBetween(source, target, plan, signals.stop, terminal);
+    reportCopy(plan, source, target, outcome, terminal);
     return 0;
   } catch (error) {
     if (target?.isIncomplete) {
