@@ -14,12 +14,15 @@ export interface Address {
   readonly port: number;
 }
 
-/** `HOST:PORT`, with brackets around an IPv6 literal. */
+/** Formats an address as `HOST:PORT`, with brackets around an IPv6 literal. */
 export function formatAddress({ host, port }: Address): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** An IPv6 literal in brackets, or a name or IPv4 literal; then a nonzero port. */
+/**
+ * Matches a host (an IPv6 literal in brackets, a name or an IPv4 literal), a colon and a nonzero
+ * port.
+ */
 const ADDRESS_PATTERN = /^(?:\[([0-9A-Fa-f:.]{2,45})\]|([A-Za-z0-9._-]{1,253})):([1-9]\d{0,4})$/;
 const MAX_PORT = 65_535;
 
@@ -40,8 +43,8 @@ export function isUnspecified(host: string): boolean {
 }
 
 /**
- * Returns the address at which others reach a socket bound to `listening`, given `--advertise`. An
- * advertised port 0 stands for the socket's port.
+ * Returns the address at which other processes reach a socket bound to `listenAddress`. `advertise`
+ * is the value of `--advertise`; its port 0 stands for the socket's port.
  */
 export function advertisedAddress(listenAddress: Address, advertise: Address | undefined): Address {
   if (advertise === undefined) return listenAddress;
@@ -53,7 +56,7 @@ export function wildcardHostFor(host: string): string {
   return host.includes(":") ? "::" : "0.0.0.0";
 }
 
-/** Whether the host is only locally reachable. */
+/** Whether the host is a loopback address, which only this machine can reach. */
 export function isLoopback(host: string): boolean {
   return host.toLowerCase() === "localhost" || host === "::1" || host.startsWith("127.");
 }

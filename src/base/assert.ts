@@ -11,7 +11,9 @@
  * ```
  */
 
-/** An invariant of this program does not hold. Only the test runner catches it. */
+/**
+ * Thrown when an invariant of this program is violated. Only the test runner catches this error.
+ */
 export class BrokenInvariant extends Error {
   override readonly name = "BrokenInvariant";
 }
@@ -19,7 +21,7 @@ export class BrokenInvariant extends Error {
 /**
  * Throws unless the condition holds.
  *
- * @param message The invariant as a statement: "acknowledgements never go back".
+ * @param message States the invariant, such as "acknowledgements never decrease".
  * @throws {BrokenInvariant} if the condition is false.
  */
 export function assert(condition: unknown, message: string): asserts condition {

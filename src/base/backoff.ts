@@ -19,7 +19,7 @@ export class Backoff {
     return this.#delayMs;
   }
 
-  /** Returns the current delay and doubles the following one. */
+  /** Returns the current delay, and doubles the delay for the next call. */
   next(): Millis {
     const delayMs = this.#delayMs;
     this.#delayMs = Math.min(2 * delayMs, this.#maxMs);

@@ -15,7 +15,7 @@
  */
 
 export class CoveragePoint {
-  /** Describes the event in the past tense, without a full stop. */
+  /** A description of the event, in the past tense and without a full stop. */
   readonly what: string;
   #hits = 0;
 

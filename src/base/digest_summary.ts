@@ -15,20 +15,23 @@ export interface DigestDelivery {
 
 /** The deliveries of one sender's messages. */
 export interface SenderSummary {
-  /** Includes duplicates. */
+  /** The number of deliveries, including duplicates. */
   readonly delivered: number;
   /** The highest sequence number delivered; 0 if none. */
   readonly highest: number;
-  /** Deliveries that skipped over undelivered numbers. Each violated FIFO order. */
+  /** The number of deliveries that skipped a sequence number. Each one is a FIFO violation. */
   readonly skips: number;
-  /** Duplicate deliveries. */
+  /** The number of duplicate deliveries. */
   readonly repeated: number;
-  /** Deliveries so far behind `highest` that the digest can't tell late from duplicate. */
+  /**
+   * The number of deliveries outside the deduplication window: too far behind `highest` to classify
+   * as either late or duplicate.
+   */
   readonly unplaced: number;
 }
 
 export interface DigestSummary {
-  /** How many messages the process multicast, numbered from 1. */
+  /** The number of messages that the process multicast. Their sequence numbers start at 1. */
   readonly multicast: number;
   /** Indexed by process number. */
   readonly senders: readonly SenderSummary[];
@@ -40,8 +43,9 @@ export interface DigestSummary {
   readonly firstAt: Millis | null;
   readonly lastAt: Millis | null;
   /**
-   * The first delivery that skipped numbers, the first duplicate, and the first delivery of an own
-   * message before it was multicast; null if none.
+   * The first delivery that skipped a sequence number, the first duplicate, and the first time that
+   * the process delivered one of its own messages before multicasting it. Each is null if there was
+   * none.
    */
   readonly firstSkip: DigestDelivery | null;
   readonly firstRepeat: DigestDelivery | null;

@@ -21,8 +21,8 @@ interface Entry<Item> {
 }
 
 /**
- * A binary heap ordered by (due, rank). `pop` takes logarithmic time. `push` usually takes constant
- * time, because new items tend to be due last.
+ * A binary heap ordered by (`dueAt`, `rank`). `pop` takes logarithmic time. `push` usually takes
+ * constant time, because new items tend to be due last.
  */
 export class DueQueue<Item> {
   // Invariant: no entry precedes its parent, which is at (index - 1) >> 1.

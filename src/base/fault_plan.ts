@@ -21,8 +21,8 @@ export interface IntervalFault {
 /** A temporary network partition. */
 export interface PlannedPartition {
   /**
-   * At least two disjoint sides, each cut off from the others. A process on no side can reach every
-   * process.
+   * The sides of the partition: at least two disjoint sets, each cut off from the others. A process
+   * that isn't listed can reach every process.
    */
   readonly parts: readonly (readonly ProcessId[])[];
   readonly fromMs: Millis;
@@ -31,12 +31,12 @@ export interface PlannedPartition {
 
 export type PlannedFault = PointFault | IntervalFault | PlannedPartition;
 
-/** Each list is sorted by time. */
+/** The faults of a run. Each list is sorted by time. */
 export interface FaultPlan {
   readonly crashes: readonly PointFault[];
   /** A crashed process restarts as a new process. */
   readonly restarts: readonly PointFault[];
-  /** Pauses, as by SIGSTOP. */
+  /** Process pauses, as caused by SIGSTOP. */
   readonly stops: readonly IntervalFault[];
   readonly cuts: readonly PlannedPartition[];
 }

@@ -10,7 +10,8 @@
  */
 
 /**
- * Returns canonical JSON, which is the same for equal values whatever the order of their fields.
+ * Returns canonical JSON: equal values produce the same text, regardless of the order of their
+ * fields.
  */
 export function canonicalJson(value: unknown): string {
   if (typeof value !== "object") return JSON.stringify(value) ?? "null";

@@ -3,9 +3,12 @@
 import type { Millis, ProcessId } from "./process.ts";
 
 /**
- * What limits a stream's throughput. `sender`: it has nothing more to send, or its machine is busy.
- * `start`: the stream ended before it found the path's capacity. `path`: the network is saturated.
- * `receiver`: the receiver can't keep up.
+ * What limits a stream's throughput:
+ *
+ * - `sender`: the sender has nothing more to send, or its machine is busy.
+ * - `start`: the stream ended before reaching the path's capacity.
+ * - `path`: the network is saturated.
+ * - `receiver`: the receiver can't keep up.
  */
 export const PATH_LIMITS = ["sender", "start", "path", "receiver"] as const;
 
@@ -30,8 +33,9 @@ export function isThrottled({ limitedBy }: PathState): boolean {
 }
 
 /**
- * A process that is busy for this fraction of the time counts as CPU-bound. Three processes that
- * send flat out on two cores reach 65 to 82 %, because they wait for each other.
+ * A process that is busy for this fraction of the time counts as CPU-bound. For comparison, three
+ * processes sending at full speed on two cores are only 65 to 82 % busy, because they wait for each
+ * other.
  */
 export const CPU_BOUND_THRESHOLD = 0.6;
 
@@ -54,13 +58,13 @@ export function roundPath<P extends PathState>(path: P): P {
 
 /**
  * Finds the member that limits all other senders. Each stream goes to every member, so one slow
- * receiver throttles them all. That member's outgoing paths may be throttled too.
+ * receiver throttles all streams. That member's outgoing paths may be throttled too.
  *
- * @returns Null unless exactly one member fits.
+ * @returns The member, or null if there is no candidate or more than one.
  */
 export function findBottleneck(paths: readonly RunPath[]): ProcessId | null {
   const throttledPaths = paths.filter(isThrottled);
-  const senders = new Set(paths.filter(isUsed).map(({ from }) => from));
+  const senders = new Set(paths.filter(hasTraffic).map(({ from }) => from));
   const candidates = [...new Set(throttledPaths.map(({ to }) => to))].filter((process) =>
     throttledPaths.every(({ from, to }) => from === process || to === process) &&
     [...senders].every((sender) =>
@@ -70,6 +74,6 @@ export function findBottleneck(paths: readonly RunPath[]): ProcessId | null {
   return candidates.length === 1 ? candidates[0]! : null;
 }
 
-function isUsed({ bytesPerSecond }: RunPath): boolean {
+function hasTraffic({ bytesPerSecond }: RunPath): boolean {
   return bytesPerSecond > 0;
 }

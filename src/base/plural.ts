@@ -1,4 +1,4 @@
-/** Counts in English messages. */
+/** Formats counts for English messages. */
 
 /** Formats an integer with thousands separators, such as `12,345`, whatever the locale. */
 export function formatInteger(value: number): string {

@@ -4,8 +4,8 @@
 export type ProcessId = number;
 
 /**
- * The most processes that the logs of a folder may mention. Some checks take time proportional to
- * processes times deliveries.
+ * The maximum number of processes that may appear in one folder of logs. Some checks take time
+ * proportional to the number of processes times the number of deliveries.
  */
 export const MAX_LOGGED_PROCESSES = 5000;
 
@@ -18,7 +18,7 @@ export type Millis = number;
 /** Names of the multicast orders on the command line and in logs. */
 export const ORDERS = ["none", "fifo", "causal", "lamport", "sequencer"] as const;
 
-/** The order in which a group delivers. */
+/** The order in which a group delivers messages. */
 export type Order = (typeof ORDERS)[number];
 
 /**

@@ -24,7 +24,10 @@ export type GeneratorFactory = (words: readonly number[]) => Xoshiro128;
 
 /** A stream of random numbers fully determined by its seed words. Not for secrets. */
 export class Random {
-  /** Forks start from these words, so earlier draws don't affect them. */
+  /**
+   * The seed. Forks are derived from it rather than from the generator's state, so earlier draws
+   * don't affect them.
+   */
   readonly #seedWords: readonly number[];
   readonly #makeGenerator: GeneratorFactory;
   readonly #generator: Xoshiro128;
@@ -143,8 +146,8 @@ export function seededGenerator(words: readonly number[]): Xoshiro128 {
 }
 
 /**
- * Combines all words into one 64-bit seed. A single word is its own seed. Each further word is
- * XORed with the scrambled seed so far, which is a bijection in every word.
+ * Combines all words into one 64-bit seed. A single word is used unchanged. Each further word is
+ * XORed with the scrambled result so far, so changing any one word changes the seed.
  */
 function mixSeedWords(words: readonly number[]): bigint {
   let seed: bigint | undefined;

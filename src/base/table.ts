@@ -67,20 +67,20 @@ export function formatTable(
   ).join("\n\n");
 }
 
-/** Splits the columns into parts that fit. Each part starts with column 0. */
+/** Splits the columns into groups that each fit in `maxWidth`. Each group starts with column 0. */
 function splitColumns(widths: readonly number[], maxWidth: number): number[][] {
-  const parts = [[0]];
+  const groups = [[0]];
   let usedWidth = widths[0]!;
   for (let column = 1; column < widths.length; column++) {
     const neededWidth = COLUMN_GAP.length + widths[column]!;
-    if (usedWidth + neededWidth > maxWidth && parts.at(-1)!.length > 1) {
-      parts.push([0]);
+    if (usedWidth + neededWidth > maxWidth && groups.at(-1)!.length > 1) {
+      groups.push([0]);
       usedWidth = widths[0]!;
     }
-    parts.at(-1)!.push(column);
+    groups.at(-1)!.push(column);
     usedWidth += neededWidth;
   }
-  return parts;
+  return groups;
 }
 
 function displayWidth(cell: string): number {

@@ -1,4 +1,4 @@
-/** A view as a journal records it. */
+/** The record of an installed view in a journal. */
 
 import type { Millis, ProcessId } from "./process.ts";
 
@@ -7,8 +7,8 @@ export interface ViewRecord {
   /** The number of events in the journal when the view was installed. */
   readonly after: number;
   /**
-   * How many of those events, at the end, are deliveries that this process missed and received by
-   * state transfer. Their times are unknown.
+   * How many of the last events before the view are deliveries that this process missed and
+   * received by state transfer. The times of these deliveries are unknown.
    */
   readonly restored: number;
   /** The group's views are numbered from 1. */

@@ -30,8 +30,9 @@ export class Xoshiro128 {
   }
 
   /**
-   * A generator whose state is the first two outputs of SplitMix64, as its authors recommend.
-   * Different seeds (64 bits) give different states, because SplitMix64 steps are bijective.
+   * Creates a generator whose state is the first two outputs of SplitMix64, as xoshiro's authors
+   * recommend. Different 64-bit seeds give different states, because SplitMix64 steps are
+   * bijective.
    */
   static seeded(seed: bigint): Xoshiro128 {
     const low = splitMix64(seed);
@@ -67,8 +68,8 @@ export class Xoshiro128 {
 }
 
 /**
- * The first output of SplitMix64 from state `seed`: a bijection of 64-bit integers in which every
- * bit of the seed changes about half of the result's.
+ * Returns the first output of SplitMix64 from state `seed`. This is a bijection of 64-bit integers
+ * in which flipping any bit of the seed flips about half of the output bits.
  */
 export function splitMix64(seed: bigint): bigint {
   let z = BigInt.asUintN(64, seed + GAMMA);

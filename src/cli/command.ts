@@ -16,11 +16,14 @@ export interface Command<Options extends OutputOptions = OutputOptions> {
   readonly usage: readonly string[];
   /** The paragraphs of the help. */
   readonly description: readonly string[];
-  /** The tests check that every example parses. */
+  /** The examples of the help. The tests check that every example parses. */
   readonly examples: Examples;
   /** Whether the command writes its own data to stdout. */
   readonly takesStdout?: boolean;
-  /** Hints for options that users may know from other programs, keyed by those options. */
+  /**
+   * Error hints for options that other programs have but this command doesn't, keyed by option
+   * name.
+   */
   readonly foreignOptions?: Readonly<Record<string, string>>;
   readonly parser: Parser<"sync", Options, unknown>;
   /**
@@ -34,7 +37,7 @@ export interface Command<Options extends OutputOptions = OutputOptions> {
 export interface CommandEntry {
   /** One line for the list of all commands. */
   readonly brief: string;
-  /** Commands are loaded lazily to keep startup fast. */
+  /** Loads the command. Commands are loaded lazily to keep startup fast. */
   readonly load: () => Promise<{ readonly command: Command }>;
 }
 

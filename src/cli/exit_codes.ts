@@ -6,8 +6,8 @@ export const EXIT_SUCCESS = 0;
 /** A failure that a retry may fix; in a simulation, also an injected bug that wasn't caught. */
 export const EXIT_FAILURE = 1;
 /**
- * Incorrect usage or a bad file. Use it only for what a retry can't fix: the systemd units don't
- * restart a command after it.
+ * Incorrect usage or a bad file. Use this code only for errors that a retry can't fix, because the
+ * systemd units don't restart a command that exits with it.
  */
 export const EXIT_USAGE = 2;
 /** A guaranteed property was violated. */

@@ -4,7 +4,7 @@ import type { CommandTable, Examples } from "./command.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 
 export interface HelpLayout {
-  /** In columns. */
+  /** The available width in columns. */
   readonly width: number;
   /** Whether to use ANSI styles. */
   readonly colors: boolean;
@@ -65,7 +65,7 @@ export function formatSeeAlso(commandLines: readonly string[], layout: HelpLayou
   return `${heading(title, layout)} ${rows.join(`,\n${" ".repeat(indent)}`)}`;
 }
 
-/** Joins blocks with blank lines, without trailing blanks. */
+/** Joins blocks with blank lines between them, and removes trailing spaces. */
 export function joinBlocks(blocks: readonly string[]): string {
   return blocks
     .map((block) => block.replace(/^\n+|\n+$/g, ""))
@@ -74,7 +74,7 @@ export function joinBlocks(blocks: readonly string[]): string {
     .replace(/ +$/gm, "");
 }
 
-/** JSON output must not depend on the terminal. */
+/** A fixed layout, because JSON output must not depend on the terminal. */
 const JSON_LAYOUT: HelpLayout = { width: 80, colors: false };
 
 /** Prints a page on stdout, even with `--quiet`, since the user asked for it. */

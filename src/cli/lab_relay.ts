@@ -21,7 +21,7 @@ export interface LabTerminal {
 
 /** Control messages to the lab. */
 export type RelayMessage =
-  /** The lab may start the processes. The value "ring" is part of the wire format. */
+  /** Tells the lab that it may start the processes. The value "ring" is part of the wire format. */
   | { readonly type: "ring" }
   /** The live page is being served. */
   | { readonly type: "live" }
@@ -72,17 +72,20 @@ export function sendReportToLab(html: string): void {
   sendToLab({ type: "end" });
 }
 
-/** Sends the files of a folder to the lab, in a folder called `name`, with `lastFile` last. */
+/**
+ * Sends a folder's files to the lab, which stores them in a folder called `name`. `lastFile` is
+ * sent last.
+ */
 export async function sendFolderToLab(
   folder: string,
   name: string,
   lastFile: string,
 ): Promise<void> {
-  const files = Array.from(Deno.readDirSync(folder)).filter(({ isFile }) => isFile)
+  const fileNames = Array.from(Deno.readDirSync(folder)).filter(({ isFile }) => isFile)
     .map((entry) => entry.name).filter((file) => file !== lastFile);
-  for (const entry of [...files.toSorted(), lastFile]) {
-    sendToLab({ type: "file", name: `${name}/${entry}` });
-    using file = await Deno.open(`${folder}/${entry}`);
+  for (const fileName of [...fileNames.toSorted(), lastFile]) {
+    sendToLab({ type: "file", name: `${name}/${fileName}` });
+    using file = await Deno.open(`${folder}/${fileName}`);
     for await (const bytes of file.readable) sendFrames("data", bytes);
     sendToLab({ type: "end" });
   }

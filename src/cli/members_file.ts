@@ -60,7 +60,7 @@ const MEMBERS_SCHEMA = new FileSchema({
 
 type MemberEntry = Entry<"name" | "address" | "host" | "port">;
 
-/** Matches text that must be an address rather than a name. */
+/** Matches text that can only be an address, not a name. */
 const ADDRESS_PATTERN = /^(?:localhost|\d+(?:\.\d+){3}|\[.*\]|.*:\d+)$/;
 
 /**
@@ -132,23 +132,30 @@ function parseRawMember(entry: MemberEntry): RawMember {
   const address = entry.find("address");
   const host = entry.find("host");
   const port = entry.find("port");
-  const location = address ?? host ?? entry.get("address");
+  const addressText = address ?? host ?? entry.get("address");
   const name = entry.find("name") ?? (address && host) ?? entry.get("name");
   const { line } = entry;
-  if (port !== undefined) return { name, address: `${location} ${port}`, isNameFirst: true, line };
-  if (/^\d+$/.test(location)) {
+  if (port !== undefined) {
+    return { name, address: `${addressText} ${port}`, isNameFirst: true, line };
+  }
+  if (/^\d+$/.test(addressText)) {
     throw new SyntaxError(`expected ${MEMBERS_SCHEMA.expected}, found ${quote(entry.text)}`);
   }
-  const parts = location.split(/[\s,;]+/);
-  const [candidateName, ...extraWords] = parts.filter((word) => !/^\d+$/.test(word));
+  const words = addressText.split(/[\s,;]+/);
+  const [candidateName, ...extraWords] = words.filter((word) => !/^\d+$/.test(word));
   if (
     !ADDRESS_PATTERN.test(name) || candidateName === undefined || extraWords.length > 0 ||
     ADDRESS_PATTERN.test(candidateName)
   ) {
-    return { name, address: location, isNameFirst: true, line };
+    return { name, address: addressText, isNameFirst: true, line };
   }
-  const rest = parts.filter((word) => word !== candidateName);
-  return { name: candidateName, address: [name, ...rest].join(" "), isNameFirst: false, line };
+  const otherWords = words.filter((word) => word !== candidateName);
+  return {
+    name: candidateName,
+    address: [name, ...otherWords].join(" "),
+    isNameFirst: false,
+    line,
+  };
 }
 
 /** Validates a member and adds it to `seenMembers`. Throws on a duplicate name or address. */
@@ -167,16 +174,16 @@ function validateMember(
   if (nameOwner !== undefined) {
     throw new SyntaxError(`${name} is already on line ${nameOwner.line}`);
   }
-  const formatted = formatAddress(address);
-  const addressKey = ` ${formatted.toLowerCase().replace(/^localhost:/, "127.0.0.1:")}`;
+  const formattedAddress = formatAddress(address);
+  const addressKey = ` ${formattedAddress.toLowerCase().replace(/^localhost:/, "127.0.0.1:")}`;
   const addressOwner = seenMembers.get(addressKey);
   if (addressOwner !== undefined) {
     const earlierAddress = formatAddress(addressOwner.address);
-    const aliasNote = earlierAddress.toLowerCase() === formatted.toLowerCase()
+    const aliasNote = earlierAddress.toLowerCase() === formattedAddress.toLowerCase()
       ? ""
       : `the same as ${earlierAddress}, `;
     throw new SyntaxError(
-      `${formatted} is ${aliasNote}the address of ${addressOwner.name} on line ${addressOwner.line}`,
+      `${formattedAddress} is ${aliasNote}the address of ${addressOwner.name} on line ${addressOwner.line}`,
     );
   }
   const member = { name, address };

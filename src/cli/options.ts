@@ -19,14 +19,14 @@ export interface RenamedOption {
 export type DeclaredName = OptionName | RenamedOption;
 
 /**
- * Names an option that earlier releases knew by other names. The aliases stay accepted, but the help,
- * the man page and completions show only `name`.
+ * Names an option that had other names in earlier releases. The old names are still accepted as
+ * aliases, but the help, the man page and completions show only `name`.
  */
 export function renamed(name: OptionName, ...aliases: OptionName[]): RenamedOption {
   return { name, aliases };
 }
 
-/** Declares a mandatory option. */
+/** Declares a required option. */
 export function required<T>(
   declaredName: DeclaredName,
   value: ValueParser<"sync", T>,
@@ -48,13 +48,13 @@ export function maybe<T>(name: DeclaredName, value: ValueParser<"sync", T>, desc
 export function defaulted<T>(
   name: DeclaredName,
   value: ValueParser<"sync", T>,
-  fallback: NoInfer<T>,
+  defaultValue: NoInfer<T>,
   description: string,
-  defaultText = value.format(fallback),
+  defaultText = value.format(defaultValue),
 ) {
   return withDefault<"sync", T, unknown, T>(
     valueOption(name, value, description),
-    () => fallback,
+    () => defaultValue,
     { message: [text(defaultText)] },
   );
 }
@@ -85,7 +85,7 @@ export interface OutputOptions {
   readonly noColor: boolean;
 }
 
-/** Declares a Boolean flag. If it gets a list of names, the help shows all of them. */
+/** Declares a Boolean flag. If several names are given, the help shows all of them. */
 export function toggle(
   declaredName: readonly [OptionName, ...OptionName[]] | RenamedOption,
   description: string,

@@ -12,7 +12,7 @@ import { oneLine, quote } from "./quote.ts";
 /**
  * Parses and checks a command's options.
  *
- * @param subcommands Suggestions for an argument that isn't an option.
+ * @param subcommands The command's subcommands, to suggest for an unexpected argument.
  * @throws {UsageError} naming the invalid option.
  */
 export function parseOptions<Options extends OutputOptions>(
@@ -35,7 +35,7 @@ export function didYouMean(word: string, knownNames: Iterable<string>): string {
   return suggestion === undefined ? "" : ` (did you mean ${quote(suggestion)}?)`;
 }
 
-/** Returns the names to suggest for a typo, which excludes the aliases of renamed options. */
+/** Returns the names to suggest for a typo. The aliases of renamed options are left out. */
 function documentedNames({ parser }: Pick<Command, "parser">): string[] {
   const options = extractOptionNames(parser.usage, true);
   return [...parser.leadingNames].filter((name) => !name.startsWith("-") || options.has(name));

@@ -9,7 +9,7 @@ import { BUILD_DESCRIPTION } from "./version.ts";
 
 const US_PER_S = 1e6;
 
-/** The names follow Prometheus's conventions. */
+/** The metric names follow Prometheus's conventions. */
 export const PROCESS_METRICS: Metrics<unknown> = {
   process_cpu_seconds_total: counter("Processor time used, in seconds", () => {
     const { user, system } = process.cpuUsage();

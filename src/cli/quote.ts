@@ -11,13 +11,14 @@ const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
 const INVISIBLE = /[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/g;
 
 /**
- * A group's secret. It can reach a message if the secret file is passed as another kind of file.
+ * Matches a group's secret, which can end up in an error message if the secret file is passed where
+ * another file is expected.
  */
 const SECRET_PATTERN = /(mpcomm-secret-)[\w-]+/g;
 
 /**
- * Credentials in a NATS URL. They can reach a message if a mistyped or misplaced URL is parsed as a
- * file or an option.
+ * Matches the credentials in a NATS URL, which can end up in an error message if a mistyped or
+ * misplaced URL is parsed as a file name or an option.
  */
 const CREDENTIALS_IN_ARGUMENT = /\b((?:nats|tls)[:/]{2,}).*@/gis;
 const CREDENTIALS_IN_MESSAGE = /\b((?:nats|tls)[:/]{2,})\S*@/gi;

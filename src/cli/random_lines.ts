@@ -19,8 +19,8 @@ const MIN_WORDS = 1;
 const MAX_WORDS = 5;
 
 /**
- * Lines that are overdue by more than this, as after a suspend, are skipped rather than sent in a
- * burst.
+ * If a line is overdue by more than this, as after a suspend, the schedule restarts from the
+ * current time instead of catching up in a burst.
  */
 const MAX_LATENESS_MS: Millis = 1000;
 
@@ -32,7 +32,7 @@ export class ChatGenerator {
   readonly #generate: (random: Random) => string;
   #meanIntervalMs: Millis = Infinity;
   #dueAt: Millis = 0;
-  /** Invariant: set exactly while the generator is running. */
+  /** Invariant: defined if and only if the generator is running. */
   #timer: LinkTimer | undefined;
 
   /**
@@ -86,6 +86,6 @@ export class ChatGenerator {
 }
 
 function randomLine(random: Random): string {
-  const count = MIN_WORDS + random.below(MAX_WORDS - MIN_WORDS + 1);
-  return Array.from({ length: count }, () => WORDS[random.below(WORDS.length)]).join(" ");
+  const wordCount = MIN_WORDS + random.below(MAX_WORDS - MIN_WORDS + 1);
+  return Array.from({ length: wordCount }, () => WORDS[random.below(WORDS.length)]).join(" ");
 }

@@ -12,15 +12,16 @@ import type { Terminal } from "./terminal/terminal.ts";
 const undoActions = new WeakMap<Terminal, (() => void)[]>();
 
 /**
- * Calls `undo` if the command throws, or exits with code 1 or 2. That may happen long after
- * startup, so `undo` must not delete anything that holds data by then. It must not throw.
+ * Calls `undo` if the command throws, or exits with code 1 or 2. The failure may come long after
+ * startup, so `undo` must not delete anything that holds data by then. `undo` must not throw.
  */
 export function undoOnFailure(terminal: Terminal, undo: () => void): void {
   undoActions.getOrInsert(terminal, []).push(undo);
 }
 
 /**
- * Runs a command and returns its exit code. If it fails, runs its undo actions in reverse order.
+ * Runs a command and returns its exit code. If the command fails, its undo actions run in reverse
+ * order.
  */
 export async function withRollback(
   terminal: Terminal,

@@ -51,9 +51,9 @@ export const command: Command<SecretCommandOptions> = {
 };
 
 /**
- * Reads the passphrase, with a confirmation if it is typed.
+ * Reads the passphrase. On a terminal, asks for it twice.
  *
- * @throws {UsageError} if it is missing or too short.
+ * @throws {UsageError} if the passphrase is missing or too short, or the two entries differ.
  */
 async function askPassphrase(terminal: Terminal): Promise<string> {
   const passphrase = await promptHidden("Passphrase: ", terminal);

@@ -1,4 +1,4 @@
-/** The `--secret-file` option, with which a command takes part in a closed group. */
+/** The `--secret-file` option, which lets a command take part in a closed group. */
 
 import { object } from "@optique/core/constructs";
 import { Authenticator } from "../net/authenticator.ts";
@@ -12,17 +12,18 @@ import { file } from "./values/path.ts";
 export const SECRET_VARIABLE = "MPCOMM_SECRET_FILE";
 
 /**
- * A lab passes the secret itself to its local processes in this variable, because they couldn't
- * read its file again if that was a pipe.
+ * The variable in which a lab passes the secret itself to its local processes. The secret file may
+ * be a pipe, which those processes couldn't read a second time.
  */
 export const LAB_SECRET_VARIABLE = "MPCOMM_LAB_SECRET";
 
 export const secretOptions = object("Closed group", secretOption());
 
 /**
- * The bare option, for commands that accept it in only one of their forms.
+ * Declares the option without its help section, for commands that accept it in only one of their
+ * forms.
  *
- * @param accessWithoutSecret Help text on who can take part without a secret.
+ * @param accessWithoutSecret Help text that says who can take part without a secret.
  */
 export function secretOption(accessWithoutSecret = "anybody can") {
   return {
@@ -57,10 +58,10 @@ export async function createAuthenticator(
   const labSecret = options.secretFile === undefined
     ? Deno.env.get(LAB_SECRET_VARIABLE)
     : undefined;
-  const seal = labSecret === undefined
+  const cipher = labSecret === undefined
     ? await loadSecret(options, terminal, ({ readSecretFile }) => readSecretFile)
     : (await import("../net/secret_file.ts")).cipherFromSecretLine(labSecret);
-  return new Authenticator(seal, (reason) => {
+  return new Authenticator(cipher, (reason) => {
     terminal.event({ event: "warning", reason });
     terminal.warn(reason);
   });
@@ -79,7 +80,10 @@ export async function loadSecretLine(
   return await loadSecret(options, terminal, ({ readSecretLine }) => readSecretLine);
 }
 
-/** Reads the file once, since it may be a pipe. */
+/**
+ * Loads the secret, or returns null if the group is open. Reads the file only once, since it may be
+ * a pipe.
+ */
 async function loadSecret<Secret>(
   options: SecretOptions,
   terminal: Terminal,

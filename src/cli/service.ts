@@ -27,7 +27,10 @@ import { word } from "./values/keywords.ts";
 
 export const serviceOptions = object("Operation", serviceOptionFields());
 
-/** The options without their help section, for commands that accept them in only one form. */
+/**
+ * Declares the options without their help section, for commands that accept them in only one of
+ * their forms.
+ */
 export function serviceOptionFields() {
   return {
     metrics: maybe(
@@ -88,8 +91,8 @@ export async function runAsService(
 }
 
 /**
- * Registers a command's metrics and reports it as ready, to systemd too. `getState` is called on
- * each scrape.
+ * Registers a command's metrics, and reports readiness to systemd and at `/ready`. `getState` is
+ * called on each scrape.
  */
 export function serve<State>(
   terminal: Terminal,
@@ -102,7 +105,7 @@ export function serve<State>(
   reportReadiness(terminal, { isReady: true, status: "" });
 }
 
-/** Adds metrics to those that the command serves, if it serves any. */
+/** Adds metrics to the command's metrics server. Does nothing without `--metrics`. */
 export function serveMetrics<State>(
   terminal: Terminal,
   metrics: Metrics<State>,

@@ -14,8 +14,8 @@ export type StopSignal = keyof typeof SIGNAL_NUMBERS;
 
 export interface SignalOptions {
   /**
-   * If this terminal's output is closed, that counts as SIGPIPE, which Deno never delivers. A
-   * closed window counts as SIGHUP.
+   * The terminal to watch. If its output loses its reader, that is treated as SIGPIPE, which Deno
+   * never delivers. If its window is closed, that is treated as SIGHUP.
    */
   readonly terminal?: Terminal;
   /**
@@ -78,7 +78,7 @@ export class Signals implements Disposable {
     await untilAborted(this.stop);
   }
 
-  /** Handles Ctrl-C if it arrives as a key and not as a signal. */
+  /** Handles a Ctrl-C that arrived as a keypress rather than as a signal. */
   interrupt(): void {
     this.#handleSignal("SIGINT");
   }

@@ -1,4 +1,7 @@
-/** Formats a command's help page. The options come from its parser, the rest from its module. */
+/**
+ * Formats a command's help page. The option list comes from the command's parser; the usage,
+ * description and examples come from its module.
+ */
 
 import { type DocSection, formatDocPage } from "@optique/core/doc";
 import { formatMessage, text } from "@optique/core/message";
@@ -46,7 +49,7 @@ function formatOptionList({ parser }: Command, maxWidth: number, { colors }: Hel
   });
 }
 
-/** Sorts the options that all commands share after the command's own. */
+/** Sorts the section of common options after the command-specific sections. */
 function compareSections(a: DocSection, b: DocSection): number {
   return Number(a.title === "Output") - Number(b.title === "Output");
 }

@@ -76,8 +76,9 @@ export const command: Command<CompletionOptions> = {
     "completion fish": "in config.fish: mpcomm completion fish | source",
   },
   check({ words: [marker, firstWord] }) {
-    const isStray = marker !== undefined && (marker !== SUGGEST_MARKER || firstWord === undefined);
-    if (isStray) throw new UsageError(`unexpected argument ${quote(marker)}`);
+    const isUnexpected = marker !== undefined &&
+      (marker !== SUGGEST_MARKER || firstWord === undefined);
+    if (isUnexpected) throw new UsageError(`unexpected argument ${quote(marker)}`);
   },
   async run(options, terminal, table) {
     const shell = SHELLS.get(options.shell);
@@ -109,42 +110,45 @@ export async function suggestNext(
   words: readonly string[],
   table: CommandTable,
 ): Promise<readonly Suggestion[]> {
-  const [first = "", ...laterWords] = words;
-  if (laterWords.length > 0 && !Object.hasOwn(table, first)) return [];
-  return suggest(await programParser(table, words), [first, ...laterWords]);
+  const [firstWord = "", ...laterWords] = words;
+  if (laterWords.length > 0 && !Object.hasOwn(table, firstWord)) return [];
+  return suggest(await buildProgramParser(table, words), [firstWord, ...laterWords]);
 }
 
 type AnyParser = Parser<"sync", unknown, unknown>;
 
 /**
- * Builds a parser for the whole program. To keep completion fast, it loads only the commands that
- * `words` name.
+ * Builds a parser for the whole program. To keep completion fast, only the commands named in
+ * `words` are loaded.
  */
-async function programParser(table: CommandTable, words: readonly string[]): Promise<AnyParser> {
-  const [first, second] = words;
+async function buildProgramParser(
+  table: CommandTable,
+  words: readonly string[],
+): Promise<AnyParser> {
+  const [firstWord, secondWord] = words;
   const parsers = await Promise.all(
     Object.entries(table).filter(([name]) => !name.includes(" ")).map(async ([name, entry]) => {
-      const children = findSubcommands(name, table);
-      const argsParser = name !== first || words.length < 2
+      const subcommands = findSubcommands(name, table);
+      const argsParser = name !== firstWord || words.length < 2
         ? EMPTY_PARSER
         : name === "help"
-        ? helpParser(table)
-        : await commandParser(entry, children, words.length > 2 ? second : undefined);
-      return describedCommand(name, argsParser, entry.brief);
+        ? buildHelpParser(table)
+        : await buildCommandParser(entry, subcommands, words.length > 2 ? secondWord : undefined);
+      return commandWithBrief(name, argsParser, entry.brief);
     }),
   );
   return anyOf([...parsers, option("-h", "--help"), option("--version")]);
 }
 
 /** Builds the parser for a command's arguments: its own options, or a subcommand. */
-async function commandParser(
+async function buildCommandParser(
   { load }: CommandEntry,
-  children: CommandTable,
+  subcommands: CommandTable,
   chosenSubcommand: string | undefined,
 ): Promise<AnyParser> {
   const parsers = await Promise.all(
-    Object.entries(children).map(async ([word, entry]) =>
-      describedCommand(
+    Object.entries(subcommands).map(async ([word, entry]) =>
+      commandWithBrief(
         word,
         word === chosenSubcommand ? (await entry.load()).command.parser : EMPTY_PARSER,
         entry.brief,
@@ -157,27 +161,27 @@ async function commandParser(
 /**
  * Builds the parser for the arguments of `help`: a command with an optional subcommand, or a topic.
  */
-function helpParser(table: CommandTable): AnyParser {
+function buildHelpParser(table: CommandTable): AnyParser {
   const topics = Object.entries(TOPICS)
-    .map(([name, { brief }]) => describedCommand(name, EMPTY_PARSER, brief));
+    .map(([name, { brief }]) => commandWithBrief(name, EMPTY_PARSER, brief));
   const commands = Object.entries(table).filter(([name]) => !name.includes(" "))
     .map(([name, { brief }]) => {
-      const children = Object.entries(findSubcommands(name, table))
-        .map(([word, entry]) => describedCommand(word, EMPTY_PARSER, entry.brief));
-      return describedCommand(name, anyOf([...children, EMPTY_PARSER]), brief);
+      const subcommandParsers = Object.entries(findSubcommands(name, table))
+        .map(([word, entry]) => commandWithBrief(word, EMPTY_PARSER, entry.brief));
+      return commandWithBrief(name, anyOf([...subcommandParsers, EMPTY_PARSER]), brief);
     });
   return anyOf([...topics, ...commands]);
 }
 
 /** Returns a command's subcommands, keyed by their second word. */
 function findSubcommands(name: string, table: CommandTable): CommandTable {
-  const children = Object.entries(table).filter(([child]) => child.startsWith(`${name} `));
+  const subcommandEntries = Object.entries(table).filter(([child]) => child.startsWith(`${name} `));
   return Object.fromEntries(
-    children.map(([child, entry]) => [child.slice(name.length + 1), entry]),
+    subcommandEntries.map(([child, entry]) => [child.slice(name.length + 1), entry]),
   );
 }
 
-function describedCommand(name: string, argsParser: AnyParser, brief: string): AnyParser {
+function commandWithBrief(name: string, argsParser: AnyParser, brief: string): AnyParser {
   return subcommand(name, argsParser, { description: [text(brief)] });
 }
 

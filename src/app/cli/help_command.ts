@@ -36,12 +36,12 @@ export const command: Command<HelpOptions> = {
   },
   /** `help COMMAND` never gets here: `runProgram` rewrites it to `COMMAND --help`. */
   async run({ topic }, terminal, table) {
-    printHelp(terminal, await loadPage(topic, table));
+    printHelp(terminal, await loadPageFormatter(topic, table));
     return 0;
   },
 };
 
-async function loadPage(
+async function loadPageFormatter(
   topic: string | undefined,
   table: CommandTable,
 ): Promise<(layout: HelpLayout) => string> {

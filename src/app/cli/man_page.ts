@@ -111,7 +111,7 @@ const FILES: readonly TermDefinition[] = [
   ],
 ];
 
-/** The build that the page describes. */
+/** The mpcomm build that the man page describes. */
 export interface BuildInfo {
   readonly version: string;
   /** In ISO 8601, or empty if unknown. */
@@ -136,10 +136,10 @@ export async function renderManPage(
       source: `mpcomm ${version}`,
       manual: "User Commands",
     }),
-    ...overview(commands),
+    ...overviewParts(commands),
     section("Commands"),
     ...loadedCommands.flatMap(({ name, command }) => commandParts(name, command)),
-    ...commonOptions(loadedCommands[0]?.command),
+    ...commonOptionParts(loadedCommands[0]?.command),
     ...(await Promise.all(
       Object.entries(TOPICS).map(([name, entry]) => topicParts(name, entry)),
     )).flat(),
@@ -157,7 +157,7 @@ export async function renderManPage(
   return joinParts(parts);
 }
 
-function overview(commands: CommandTable): readonly string[] {
+function overviewParts(commands: CommandTable): readonly string[] {
   const names = Object.keys(commands);
   return [
     section("Name"),
@@ -188,7 +188,7 @@ function commandParts(name: string, command: Command): readonly string[] {
       optionParts,
     ),
     rawParagraph([`${bold("Examples")}:`]),
-    exampleLines(command.examples),
+    examplesPart(command.examples),
     ...(topics.length === 0 ? [] : [paragraph(`See also the topics below: ${topics.join(", ")}.`)]),
   ];
 }
@@ -204,17 +204,17 @@ function optionParts({ title, entries }: DocSection): readonly string[] {
 }
 
 /** Formats an option and its description. Returns null for a hidden option. */
-function optionPart({ term, description, default: fallback }: DocEntry): string | null {
+function optionPart({ term, description, default: defaultValue }: DocEntry): string | null {
   const termText = formatUsageTerm(term, { optionsSeparator: ", ", context: "doc" }).trim();
   if (termText === "") return null;
   const text = formatMessage(description ?? [], { quotes: false });
-  const defaultNote = fallback === undefined
+  const defaultNote = defaultValue === undefined
     ? ""
-    : ` (default: ${formatMessage(fallback, { quotes: false })})`;
+    : ` (default: ${formatMessage(defaultValue, { quotes: false })})`;
   return taggedParagraph(synopsis(termText), `${text}${defaultNote}.`);
 }
 
-function commonOptions(command: Command | undefined): readonly string[] {
+function commonOptionParts(command: Command | undefined): readonly string[] {
   const commonSections = command === undefined
     ? []
     : optionSections(command).filter(({ title }) => title === OUTPUT_SECTION_TITLE);
@@ -227,7 +227,7 @@ function commonOptions(command: Command | undefined): readonly string[] {
   ];
 }
 
-function exampleLines(examples: Examples): string {
+function examplesPart(examples: Examples): string {
   return verbatim(
     Object.entries(examples).flatMap((
       [args, description],
@@ -259,7 +259,7 @@ function blockParts(block: Block): readonly string[] {
     case "lines":
       return [verbatim(block.lines)];
     case "examples":
-      return [exampleLines(block.examples)];
+      return [examplesPart(block.examples)];
   }
 }
 

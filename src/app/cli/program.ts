@@ -18,10 +18,13 @@ import { exitWith } from "./start_up.ts";
 const HELP_OPTIONS = ["-h", "--help"];
 const OUTPUT_OPTIONS = ["--json", "--quiet", "--no-color"];
 
-/** How long a stopped or failed command waits for a stalled reader of its output. */
+/** How long a stopped or failed command waits for its output to be read if the reader stalls. */
 const DRAIN_TIMEOUT_MS = 2000;
 
-/** Output is nearly always read within this time. */
+/**
+ * How long to wait for the output to be read before installing signal handlers. This is nearly
+ * always long enough.
+ */
 const QUICK_DRAIN_MS = 50;
 
 /**
@@ -30,30 +33,31 @@ const QUICK_DRAIN_MS = 50;
  */
 export async function runToExit(table: CommandTable, args: readonly string[]): Promise<never> {
   let hasFailed = false;
-  const fail = async (error: unknown) => {
+  const exitWithError = async (error: unknown) => {
     if (hasFailed) return;
     hasFailed = true;
     const terminalOptions = { command: "mpcomm", logFormat: findLogFormat(args) };
     try {
       Deno.exit(await drainOutput(reportError(error, terminalOptions), DRAIN_TIMEOUT_MS));
     } catch {
-      // Reporting failed too. Rethrowing would not help, because `fail` ignores a second error.
+      // Reporting the error failed too. Rethrowing would not help, because `exitWithError` ignores
+      // a second error.
       exitWith(EXIT_FAILURE, error instanceof Error ? error.message : String(error));
     }
   };
   globalThis.addEventListener("unhandledrejection", (event) => {
     event.preventDefault();
-    void fail(event.reason);
+    void exitWithError(event.reason);
   });
   globalThis.addEventListener("error", (event) => {
     event.preventDefault();
-    void fail(event.error);
+    void exitWithError(event.error);
   });
-  // Deno replaces invalid UTF-8, so such an argument would name a different file or reach a child
-  // process altered.
+  // Deno replaces invalid UTF-8 in arguments. The altered argument would name a different file, or
+  // be passed on to a child process.
   const invalidArgument = findInvalidArgument();
   if (invalidArgument !== undefined) {
-    await fail(new UsageError(`${quote(invalidArgument)} isn't valid UTF-8`));
+    await exitWithError(new UsageError(`${quote(invalidArgument)} isn't valid UTF-8`));
   }
   const code = await runProgram(table, args);
   // Deno writes its code cache in the first iteration of the event loop. If the process exited
@@ -74,12 +78,12 @@ export async function runProgram(
   streams?: Streams,
 ): Promise<number> {
   const namedCommand = findCommand(table, argv);
-  const title = Deno.env.get(TITLE_VARIABLE) ??
+  const messagePrefix = Deno.env.get(TITLE_VARIABLE) ??
     (namedCommand === undefined ? "mpcomm" : `mpcomm ${namedCommand.name}`);
   const color = !Deno.noColor && !argsBeforeSeparator(argv).includes("--no-color");
   const logFormat = findLogFormat(argv);
   const terminalOptions: TerminalOptions = {
-    command: title,
+    command: messagePrefix,
     color,
     logFormat,
     ...streams && { streams },
@@ -109,12 +113,12 @@ async function drainOutput(code: number, timeoutMs: number, streams?: Streams): 
 }
 
 /**
- * Prints an error on one line, and its stack too if MPCOMM_DEBUG is 1 in the environment.
+ * Prints an error on one line, followed by its stack trace if MPCOMM_DEBUG is 1.
  *
- * @returns The exit code: 2 for a {@linkcode UsageError}, 1 for any other.
+ * @returns The exit code: 2 for a {@linkcode UsageError}, 1 for any other error.
  */
 function reportError(error: unknown, terminalOptions: TerminalOptions): number {
-  // JSON mode sends human-readable text to stderr, where the stack belongs.
+  // In JSON mode, `print` writes to stderr, which is where the stack trace should go.
   const terminal = new Terminal({ ...terminalOptions, json: true, color: !Deno.noColor });
   terminal.error(error instanceof Error ? error.message || error.name : String(error));
   if (isDebugEnabled() && error instanceof Error) terminal.print(error.stack ?? "");
@@ -218,15 +222,15 @@ async function runWithoutCommand(
   throw new UsageError(`unknown command ${quote(arg)}${hint}`);
 }
 
-/** Returns the second words of a command's subcommands. */
+/** Returns the names of a command's subcommands, without the parent's name. */
 function subcommandNames(table: CommandTable, name: string): string[] {
   return Object.keys(table).filter((candidate) => candidate.startsWith(`${name} `))
     .map((candidate) => candidate.slice(name.length + 1));
 }
 
 /**
- * Whether `--help` is anywhere before `--`. It takes precedence over everything else, valid or
- * not.
+ * Whether `-h` or `--help` appears before `--`. Help takes precedence over all other arguments,
+ * even invalid ones.
  */
 function asksForHelp(args: readonly string[]): boolean {
   return argsBeforeSeparator(args).some((arg) => HELP_OPTIONS.includes(arg));
@@ -248,13 +252,16 @@ function findLogFormat(args: readonly string[]): LogFormat {
   return isJson ? "json" : "text";
 }
 
-/** Returns the arguments before `--`. The rest belong to a child command. */
+/** Returns the arguments before `--`. The arguments after it are for a child process. */
 function argsBeforeSeparator(args: readonly string[]): readonly string[] {
   const end = args.indexOf("--");
   return args.slice(0, end < 0 ? args.length : end);
 }
 
-/** Checks the permission first, since reading the variable without it would prompt the user. */
+/**
+ * Whether MPCOMM_DEBUG is 1. Checks the permission first, because Deno would otherwise prompt the
+ * user for it.
+ */
 function isDebugEnabled(): boolean {
   const { state } = Deno.permissions.querySync({ name: "env", variable: "MPCOMM_DEBUG" });
   return state === "granted" && Deno.env.get("MPCOMM_DEBUG") === "1";

@@ -1,4 +1,7 @@
-/** The program's help page. To print quickly, it doesn't load the option parser. */
+/**
+ * The program's help page. This module doesn't load the option parser, so that the page prints
+ * quickly.
+ */
 
 import type { CommandTable } from "../../cli/command.ts";
 import { EXIT_CODES } from "../../cli/exit_codes.ts";

@@ -22,8 +22,8 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Escapes text within a line. Characters outside ASCII are written as numbers, which don't depend
- * on the page's encoding.
+ * Escapes text within a line. Non-ASCII characters are written as Unicode escapes, which don't
+ * depend on the page's encoding.
  */
 export function escapeRoff(text: string): string {
   return [...text].map((character) => {
@@ -32,7 +32,10 @@ export function escapeRoff(text: string): string {
   }).join("");
 }
 
-/** Escapes a whole line of text: a leading dot would be a request. */
+/**
+ * Escapes a whole line of text, including a leading dot, which would otherwise start a roff
+ * request.
+ */
 function escapeLine(text: string): string {
   const escaped = escapeRoff(text);
   return /^[.\s]|^$/.test(escaped) ? `\\&${escaped}` : escaped;
@@ -59,11 +62,14 @@ export function synopsis(text: string): string {
 }
 
 /**
- * Joins the parts of a page. Drops `.PP` after a title, where formatters warn that it is redundant.
+ * Joins the parts of a page. Drops a `.PP` that follows a heading, because formatters warn that it
+ * is redundant.
  */
 export function joinParts(parts: readonly string[]): string {
-  const isTitle = (part: string | undefined) => /^\.S[HS] /.test(part ?? "");
-  return parts.map((part, index) => isTitle(parts[index - 1]) ? part.replace(/^\.PP\n/, "") : part)
+  const isHeading = (part: string | undefined) => /^\.S[HS] /.test(part ?? "");
+  return parts.map((part, index) =>
+    isHeading(parts[index - 1]) ? part.replace(/^\.PP\n/, "") : part
+  )
     .map((part) => `${part}\n`).join("");
 }
 

@@ -23,7 +23,7 @@ import { describeFileError, overwrite } from "../../os/files.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { formatRunTitle } from "../../report/run_event.ts";
 
-const SHIVIZ_FILE = { prefix: SHIVIZ_HEADER, name: "a file for ShiViz" };
+const SHIVIZ_FILE_TYPE = { prefix: SHIVIZ_HEADER, name: "a file for ShiViz" };
 
 export interface ReportOptions extends OutputOptions {
   readonly dir: string;
@@ -37,19 +37,19 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
   const { dir, shiviz } = options;
   const loggedRuns = await readLoggedRuns(options);
   const folder = dir.replace(/(?<=.)\/+$/, "");
-  const out = options.out ?? (shiviz === undefined ? `${folder}/report.html` : undefined);
-  const folders = loggedRuns.map(({ directory }) => directory);
-  if (out !== undefined) {
-    await checkNotInputLog(out, "--out", folders);
-    await checkOutputFile(out, "--out");
+  const htmlPath = options.out ?? (shiviz === undefined ? `${folder}/report.html` : undefined);
+  const runFolders = loggedRuns.map(({ directory }) => directory);
+  if (htmlPath !== undefined) {
+    await checkNotInputLog(htmlPath, "--out", runFolders);
+    await checkOutputFile(htmlPath, "--out");
   }
   if (shiviz !== undefined) {
-    await checkNotInputLog(shiviz, "--shiviz", folders);
-    await checkOutputFile(shiviz, "--shiviz", SHIVIZ_FILE);
+    await checkNotInputLog(shiviz, "--shiviz", runFolders);
+    await checkOutputFile(shiviz, "--shiviz", SHIVIZ_FILE_TYPE);
   }
   if (
-    out !== undefined && shiviz !== undefined &&
-    await resolvePath(out) === await resolvePath(shiviz)
+    htmlPath !== undefined && shiviz !== undefined &&
+    await resolvePath(htmlPath) === await resolvePath(shiviz)
   ) {
     throw new UsageError(`--shiviz: ${shiviz} is already the file for the page`);
   }
@@ -58,7 +58,7 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
   // The ShiViz export may reject the logs, so run it before writing anything.
   const shivizExport = shiviz === undefined ? null : { file: shiviz, ...toShiviz(runs) };
   let isComplete = runs.every(isFullyRead);
-  if (out !== undefined) {
+  if (htmlPath !== undefined) {
     const checkedLogs: CheckedLog[] = [];
     for (const [i, run] of runs.entries()) {
       terminal.progress(`Checking ${run.order}: ${i + 1} of ${runs.length}`);
@@ -73,7 +73,7 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
       options,
       () => isComplete = false,
     );
-    await writeReport(out, data, terminal);
+    await writeReport(htmlPath, data, terminal);
   }
   if (shivizExport !== null) await writeShiviz(shivizExport, terminal);
   if (isComplete) return 0;
@@ -82,8 +82,8 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
 }
 
 /**
- * Whether the run has events to check and no input was skipped. A run that ended early still
- * counts.
+ * Whether the run has events to check and no input was skipped. This can be true even if the run
+ * ended early.
  */
 function isFullyRead(run: LoggedRun): boolean {
   return !isUnusable(run) && run.damaged.size === 0 && run.unobservedReason === null;
@@ -125,7 +125,7 @@ function toShiviz(runs: readonly LoggedRun[]): ShivizExport {
 }
 
 async function writeShiviz(
-  { file, text, runs: parts }: ShivizExport & { readonly file: string },
+  { file, text, runs: exportedRuns }: ShivizExport & { readonly file: string },
   terminal: Terminal,
 ): Promise<void> {
   try {
@@ -133,9 +133,9 @@ async function writeShiviz(
   } catch (error) {
     throw new Error(`Cannot write ${file}: ${describeFileError(error)}`, { cause: error });
   }
-  terminal.event({ event: "shiviz", file, runs: parts });
+  terminal.event({ event: "shiviz", file, runs: exportedRuns });
   terminal.print(`For ShiViz: ${file}`);
-  const truncatedRuns = parts.filter(({ events, total }) => events < total);
+  const truncatedRuns = exportedRuns.filter(({ events, total }) => events < total);
   for (const { title, events, total } of truncatedRuns) {
     const includedCount = formatInteger(events);
     const totalCount = formatInteger(total);
@@ -143,7 +143,7 @@ async function writeShiviz(
       `${title}: only the first ${includedCount} of ${totalCount} events are included.`,
     );
   }
-  if (truncatedRuns.length > 0 && parts.length > 1) {
+  if (truncatedRuns.length > 0 && exportedRuns.length > 1) {
     terminal.print("Use --order to include only one run, and more of its events.");
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The first thing that every mpcomm process runs: it checks how Deno was started and overrides
+ * Startup code that every mpcomm process runs first: it checks how Deno was started and overrides
  * Deno's defaults. This module has few imports, so that it runs early and needs no permissions or
  * packages.
  */
@@ -15,7 +15,7 @@ const PERMISSIONS = ["read", "write", "net", "env", "sys", "run", "ffi", "import
 
 /** Prepares this process, or exits with a one-line error. */
 export async function startUp(): Promise<void> {
-  // A successful run always sets its exit code explicitly.
+  // Default to failure: a successful run always sets its exit code explicitly.
   Deno.exitCode = EXIT_FAILURE;
   const flagError = describeMissingFlag();
   if (flagError !== null) exitWith(EXIT_USAGE, flagError);
@@ -30,7 +30,9 @@ export async function startUp(): Promise<void> {
   }
 }
 
-/** Describes the flag missing from Deno's command line, or returns null. */
+/**
+ * Returns an error message if a required flag is missing from Deno's command line, or else null.
+ */
 function describeMissingFlag(): string | null {
   const hasAllPermissions = PERMISSIONS.every((name) => {
     const { state, partial } = Deno.permissions.querySync({ name });

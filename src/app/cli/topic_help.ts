@@ -24,19 +24,19 @@ export function formatTopicHelp(
   const title = wrapWords(topic.title, 0, pageWidth(layout));
   return joinBlocks([
     layout.colors ? `\x1b[1m${title}\x1b[22m` : title,
-    ...joinHeadings(topic.blocks).map((blocks) =>
+    ...groupHeadings(topic.blocks).map((blocks) =>
       blocks.map((block) => formatBlock(block, layout)).join("\n")
     ),
     formatSeeAlso(commands.map((command) => `mpcomm ${command} --help`), layout),
   ]);
 }
 
-/** Joins headings with the block that follows, so that no blank line separates them. */
-function joinHeadings(blocks: readonly Block[]): readonly (readonly Block[])[] {
+/** Groups each heading with the block that follows it, so that no blank line separates the two. */
+function groupHeadings(blocks: readonly Block[]): readonly (readonly Block[])[] {
   const groups: Block[][] = [];
   for (const block of blocks) {
-    const previous = groups.at(-1);
-    if (previous?.at(-1)?.type === "heading") previous.push(block);
+    const lastGroup = groups.at(-1);
+    if (lastGroup?.at(-1)?.type === "heading") lastGroup.push(block);
     else groups.push([block]);
   }
   return groups;

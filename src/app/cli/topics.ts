@@ -7,11 +7,11 @@ export interface TopicEntry {
   readonly brief: string;
   /** The commands whose help refers to the topic. */
   readonly commands: readonly string[];
-  /** Topics are loaded lazily to keep startup fast. */
+  /** Loads the topic. Topics are loaded lazily to keep startup fast. */
   readonly load: () => Promise<Topic>;
 }
 
-/** All topics by name. The names must differ from those of commands. */
+/** All topics by name. A topic must not have the same name as a command. */
 export const TOPICS: Readonly<Record<string, TopicEntry>> = {
   "order": {
     brief: "What each order guarantees and costs, and what it doesn't guarantee",

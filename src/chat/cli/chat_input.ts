@@ -36,7 +36,7 @@ export type ChatInput =
 
 /**
  * Parses an input line. Surrounding whitespace is kept in text and ignored around a command. A
- * leading `//` escapes a slash.
+ * leading `//` stands for a literal slash.
  */
 export function parseChatInput(line: string): ChatInput {
   if (line.trim() === "") return { type: "empty" };

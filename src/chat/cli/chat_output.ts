@@ -13,19 +13,19 @@ import type { ChatEvent } from "../host/chat_host.ts";
 const TIME_COLUMNS = 9;
 
 /**
- * The minimum interval between "Waiting for" notices. The list changes constantly while a large
- * group starts.
+ * The minimum interval between "Waiting for" notices. The list of missing members changes
+ * constantly while a large group starts.
  */
 const WAITING_THROTTLE_MS = 1000;
 
 /** Prints chat lines as results and all other events as notices. */
 export class ChatOutput extends SessionOutput implements Disposable {
-  /** Whether the user has been notified of joining the chat. */
-  #hasStarted = false;
+  /** Whether the notice "You are in the chat" has been printed or suppressed. */
+  #hasAnnouncedJoin = false;
   readonly #seenMembers = new Set<string>();
   #missingNames: readonly string[] = [];
   #lastMissingNotice = "";
-  #missingTimer: ReturnType<typeof setTimeout> | undefined;
+  #missingNoticeTimer: ReturnType<typeof setTimeout> | undefined;
 
   report(event: ChatEvent): void {
     switch (event.type) {
@@ -56,18 +56,18 @@ export class ChatOutput extends SessionOutput implements Disposable {
         return this.notice(`Earlier, ${escapeControls(sender)}: ${escapeControls(text)}`);
       }
       case "silent":
-      case "heard": // No notice: the `view` or `blocked` event that follows prints one.
+      case "heard": // Print no notice here, because the `view` or `blocked` event that follows prints one.
         return this.event({ event: event.type, name: event.name });
       case "blocked":
         this.event({ event: "blocked", for: event.names });
         if (event.names.length > 0) {
           const otherNames = nameList(event.names);
           this.notice(`You are cut off from ${otherNames}; your lines are kept, and sent later`);
-        } else if (this.#hasStarted) this.notice("Lines appear again");
+        } else if (this.#hasAnnouncedJoin) this.notice("Lines appear again");
         return;
       case "outside":
         this.event({ event: "outside" });
-        this.#hasStarted = false;
+        this.#hasAnnouncedJoin = false;
         return this.notice("You were removed from the chat; trying to rejoin");
       case "warning":
         this.event({ event: "warning", reason: event.reason });
@@ -86,15 +86,15 @@ export class ChatOutput extends SessionOutput implements Disposable {
    * starts after this call, the start is not announced.
    */
   reportLeaving(inFlight: number): void {
-    this.#hasStarted = true;
+    this.#hasAnnouncedJoin = true;
     const pendingNote = inFlight === 0 ? "" : `; lines still to be delivered: ${inFlight}`;
     this.notice(`Saying goodbye${pendingNote}`);
   }
 
-  /** Reports how many of the user's lines no other member has seen. */
-  reportUndelivered(lines: number): void {
-    this.event({ event: "undelivered", lines });
-    const subject = lines === 1 ? "your last line was" : `your last ${lines} lines were`;
+  /** Reports how many of the user's lines no other member has received. */
+  reportUndelivered(lineCount: number): void {
+    this.event({ event: "undelivered", lines: lineCount });
+    const subject = lineCount === 1 ? "your last line was" : `your last ${lineCount} lines were`;
     this.complain(`${subject} not delivered to anybody else`);
   }
 
@@ -136,7 +136,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
 
   /** Cancels the pending notice. */
   [Symbol.dispose](): void {
-    clearTimeout(this.#missingTimer);
+    clearTimeout(this.#missingNoticeTimer);
   }
 
   #withMarker(marker: string, text: string): string {
@@ -148,12 +148,15 @@ export class ChatOutput extends SessionOutput implements Disposable {
     return `${this.terminal.dim(time)} ${text}`;
   }
 
-  /** Prints the first notice immediately and throttles later ones. */
+  /**
+   * Prints which members are missing. The first notice appears immediately, and later ones are
+   * throttled.
+   */
   #reportMissing(names: readonly string[]): void {
     this.#missingNames = names;
-    if (this.#missingTimer !== undefined) return;
-    this.#missingTimer = setTimeout(() => {
-      this.#missingTimer = undefined;
+    if (this.#missingNoticeTimer !== undefined) return;
+    this.#missingNoticeTimer = setTimeout(() => {
+      this.#missingNoticeTimer = undefined;
       if (this.#missingNames !== names) this.#reportMissing(this.#missingNames);
     }, WAITING_THROTTLE_MS);
     const notice = `Waiting for ${nameList(names)}`;
@@ -165,12 +168,12 @@ export class ChatOutput extends SessionOutput implements Disposable {
   #reportView({ number, members, joined, departed }: Extract<ChatEvent, { type: "view" }>): void {
     const left = departed.map(({ name }) => name);
     this.event({ event: "view", number, members, joined, left, departed });
-    clearTimeout(this.#missingTimer);
-    this.#missingTimer = undefined;
+    clearTimeout(this.#missingNoticeTimer);
+    this.#missingNoticeTimer = undefined;
     this.#lastMissingNotice = "";
     this.colors.assign(members);
     const wasSeen = (name: string) => this.#seenMembers.has(name);
-    if (this.#hasStarted) {
+    if (this.#hasAnnouncedJoin) {
       this.#reportDeparted(departed);
       this.#announce(joined.filter(wasSeen), "is back", "are back");
       this.#announce(joined.filter((name) => !wasSeen(name)), "has joined", "have joined");
@@ -182,20 +185,20 @@ export class ChatOutput extends SessionOutput implements Disposable {
       const hint = wasSeen(this.self) ? "" : "; /help lists the commands";
       this.notice(`You are ${wasSeen(this.self) ? "back " : ""}in the chat${withOthers}${hint}`);
     }
-    this.#hasStarted = true;
+    this.#hasAnnouncedJoin = true;
     for (const name of members) this.#seenMembers.add(name);
   }
 
   #reportDeparted(departed: readonly FormerMember[]): void {
-    const namesByReason = (why: FormerMember["why"]) =>
-      departed.filter((member) => member.why === why).map(({ name }) => name);
-    this.#announce(namesByReason("left"), "has left", "have left");
+    const namesWithReason = (reason: FormerMember["why"]) =>
+      departed.filter((member) => member.why === reason).map(({ name }) => name);
+    this.#announce(namesWithReason("left"), "has left", "have left");
     this.#announce(
-      namesByReason("ended"),
+      namesWithReason("ended"),
       "has gone without a goodbye",
       "have gone without a goodbye",
     );
-    this.#announce(namesByReason("silent"), "can't be heard any more", "can't be heard any more");
+    this.#announce(namesWithReason("silent"), "can't be heard any more", "can't be heard any more");
   }
 
   #announce(names: readonly string[], singular: string, pluralForm: string): void {

@@ -9,7 +9,7 @@ import type { ChatOutput } from "./chat_output.ts";
 /** The part of a chat member that a session uses. */
 export type ChatMember = Pick<ChatHost, "sendLine" | "memberStatuses" | "inFlight">;
 
-/** The maximum length of a line in UTF-8. */
+/** The maximum length of a line, in UTF-8 bytes. */
 const MAX_LINE_BYTES = 65_536;
 
 /** The delay before retrying a line while the send queue is full. */
@@ -21,7 +21,7 @@ export interface ChatSessionOptions {
   readonly isWitness?: boolean;
   /** The initial rate of generated lines; 0 means off. */
   readonly generatePerSecond: number;
-  /** Creates a line generator that sends through the callback. */
+  /** Creates a line generator that passes its lines to `sendLine`. */
   readonly createGenerator: (sendLine: (line: string) => void) => ChatGenerator;
 }
 
@@ -34,14 +34,14 @@ export class ChatSession {
   readonly #generator: ChatGenerator;
   readonly #isWitness: boolean;
   readonly #encoder = new TextEncoder();
-  readonly #quit = Promise.withResolvers<void>();
+  readonly #quitRequest = Promise.withResolvers<void>();
   readonly #linesPerSecond: number;
   /** Whether line generation is on. The generator starts only once the group has formed. */
   #isGenerating: boolean;
-  #hasStarted = false;
+  #hasChatStarted = false;
   #rejectionReason: string | null = null;
   #hasEnded = false;
-  /** Typed or pasted lines that wait for room in the send queue. */
+  /** Typed or pasted lines that are waiting for room in the send queue. */
   readonly #backlog: string[] = [];
   #member: ChatMember | null = null;
 
@@ -53,13 +53,13 @@ export class ChatSession {
     this.#linesPerSecond = generatePerSecond || DEFAULT_LINES_PER_SECOND;
     this.#generator = createGenerator((line) => {
       // A generated line is dropped if the send queue is full.
-      this.#multicast(line);
+      this.#tryMulticast(line);
     });
   }
 
-  /** Resolves on `/quit` or an equivalent. */
+  /** Resolves when the session ends, for example on `/quit`. */
   get quit(): Promise<void> {
-    return this.#quit.promise;
+    return this.#quitRequest.promise;
   }
 
   /** The reason why the chat rejected this member, if it did. */
@@ -77,7 +77,7 @@ export class ChatSession {
       this.#rejectionReason = event.reason;
       return this.end();
     }
-    if (event.type === "view") this.#hasStarted = true;
+    if (event.type === "view") this.#hasChatStarted = true;
     const isLine = event.type === "deliver" || event.type === "earlier";
     if (!(isLine && this.#isWitness)) this.output.report(event);
     this.#maybeStartGenerator();
@@ -90,9 +90,9 @@ export class ChatSession {
   handleTypedLine(line: string): void {
     const inFlightBefore = this.#inFlight;
     const mustWait = this.#backlog.length > 0 && parseChatInput(line).type === "text";
-    if (mustWait || !this.#handleLine(line)) {
+    if (mustWait || !this.#tryHandleLine(line)) {
       if (this.#backlog.push(line) === 1) void this.#drainBacklog();
-    } else if (!this.#hasStarted && this.#inFlight > inFlightBefore) {
+    } else if (!this.#hasChatStarted && this.#inFlight > inFlightBefore) {
       this.output.notice("The line will be sent when the chat starts");
     }
   }
@@ -110,8 +110,8 @@ export class ChatSession {
     const { type, command } = { command: null, ...parseChatInput(line) };
     const isQuit = type === "command" && command === "quit";
     for (;;) {
-      const mustDelayQuit = isQuit && !this.#hasStarted && this.#inFlight > 0;
-      if (this.#hasEnded || stop.aborted || !mustDelayQuit && this.#handleLine(line)) return;
+      const mustDelayQuit = isQuit && !this.#hasChatStarted && this.#inFlight > 0;
+      if (this.#hasEnded || stop.aborted || !mustDelayQuit && this.#tryHandleLine(line)) return;
       await pause(RETRY_MS, stop);
     }
   }
@@ -133,12 +133,12 @@ export class ChatSession {
     this.#hasEnded = true;
     this.#isGenerating = false;
     this.#generator.stop();
-    this.#quit.resolve();
+    this.#quitRequest.resolve();
   }
 
   async #drainBacklog(): Promise<void> {
     while (this.#backlog.length > 0 && !this.#hasEnded) {
-      if (this.#handleLine(this.#backlog[0]!)) this.#backlog.shift();
+      if (this.#tryHandleLine(this.#backlog[0]!)) this.#backlog.shift();
       else await pause(RETRY_MS);
     }
   }
@@ -147,8 +147,11 @@ export class ChatSession {
     return this.#member?.inFlight ?? 0;
   }
 
-  /** Returns false if the send queue is full. */
-  #handleLine(line: string): boolean {
+  /**
+   * Handles one input line. Returns false if the line must be retried because the send queue is
+   * full.
+   */
+  #tryHandleLine(line: string): boolean {
     if (this.#hasEnded) return true;
     const input = parseChatInput(line);
     switch (input.type) {
@@ -161,11 +164,11 @@ export class ChatSession {
         void CHAT_COMMANDS.find(input.command)!.run(this, "");
         return true;
       case "text":
-        return this.#sendText(input.text);
+        return this.#trySendText(input.text);
     }
   }
 
-  #sendText(text: string): boolean {
+  #trySendText(text: string): boolean {
     if (this.#isWitness) {
       this.output.complain("a witness can't send lines; not sent");
       return true;
@@ -174,17 +177,17 @@ export class ChatSession {
       this.output.complain(`a line must not exceed ${MAX_LINE_BYTES} bytes; not sent`);
       return true;
     }
-    return this.#multicast(text);
+    return this.#tryMulticast(text);
   }
 
   #maybeStartGenerator(): void {
-    if (this.#isGenerating && this.#hasStarted && this.#member !== null) {
+    if (this.#isGenerating && this.#hasChatStarted && this.#member !== null) {
       this.#generator.start(this.#linesPerSecond);
     }
   }
 
-  /** Returns false if the send queue is full. */
-  #multicast(text: string): boolean {
+  /** Multicasts text. Returns false if the send queue is full or no member is attached yet. */
+  #tryMulticast(text: string): boolean {
     if (this.#member === null) return false;
     try {
       this.#member.sendLine(text);

@@ -45,7 +45,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
   const warn = (text: string) => terminal.warn(text);
-  const group = "peers" in options
+  const groupSource = "peers" in options
     ? await loadStaticSource("--peers", options.peers, options.name, warn, options.advertise)
     : createManagerSource(options);
   const authenticator = await createAuthenticator(options, terminal);
@@ -58,14 +58,22 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
     generatePerSecond: witness ? 0 : options.generate ?? 0,
     createGenerator: (sendLine) => new ChatGenerator(random, sendLine),
   });
-  const host = await openHost(options, group, authenticator, (event) => {
+  const host = await openHost(options, groupSource, authenticator, (event) => {
     session.handleEvent(event);
     if (event.type !== "listening") return;
-    warnAboutAddress(event.address.host, { name, group, authenticator, listen }, terminal);
+    warnAboutAddress(
+      event.address.host,
+      { name, group: groupSource, authenticator, listen },
+      terminal,
+    );
   });
   const isAlone = () =>
     !host.memberStatuses.some(({ state, self }) => state !== "missing" && !self);
-  using _hint = hintIfAlone(group.kind === "static" ? group.members : [], isAlone, terminal);
+  using _hint = hintIfAlone(
+    groupSource.kind === "static" ? groupSource.members : [],
+    isAlone,
+    terminal,
+  );
   try {
     session.attach(host);
     serve(terminal, authenticator, GROUP_METRICS, () => host.stats);
@@ -95,8 +103,8 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
 }
 
 /**
- * Opens the chat member. Events are buffered until that succeeds, so a failed start prints only its
- * error.
+ * Opens the chat host. Events are buffered until the host is open, so that a failed start prints
+ * only its error.
  */
 async function openHost(
   { name, listen, link }: ChatOptions,
@@ -127,8 +135,9 @@ function createRandom(
 }
 
 /**
- * Leaves the chat gracefully. If the user typed `/quit`, one SIGINT or SIGTERM cuts the wait short;
- * otherwise that takes a second signal. SIGHUP (a closed terminal window) never does.
+ * Leaves the chat gracefully. After `/quit`, one SIGINT or SIGTERM ends the wait for the other
+ * members. If a signal stopped the chat, a second signal is needed. SIGHUP (a closed terminal
+ * window) never ends the wait.
  */
 async function leaveChat(host: ChatHost, signals: Signals, output: ChatOutput): Promise<void> {
   output.reportLeaving(host.inFlight);

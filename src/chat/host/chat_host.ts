@@ -90,7 +90,7 @@ export class ChatHost {
     return this.#host.group.inFlightCount;
   }
 
-  /** The number of this member's latest lines that no other member is known to have seen. */
+  /** The number of this member's latest lines that no other member is known to have received. */
   get unreplicatedCount(): number {
     return this.#host.group.unreplicatedCount;
   }
@@ -119,16 +119,25 @@ export class ChatHost {
   #start(contacts: readonly Contact[], host: NamedGroupHost<ChatGroup>): void {
     this.#host = host;
     for (const contact of contacts) {
-      // Legacy peers reply to this greeting, and otherwise ignore it.
+      // Legacy peers reply to this greeting, but it has no other effect on them.
       if (contact.name !== host.group.self.name) this.#sendLegacyGreeting(contact, this.#listHash);
     }
   }
 
-  #sendLegacyGreeting(to: Address, group: number): void {
+  #sendLegacyGreeting(to: Address, listHash: number): void {
     const { name, id, host, port } = this.#host.group.self;
     this.#host.send(
       to,
-      encodeLegacyGreeting({ group, state: "gone", name, id, host, port, chat: 0, size: 0 }),
+      encodeLegacyGreeting({
+        group: listHash,
+        state: "gone",
+        name,
+        id,
+        host,
+        port,
+        chat: 0,
+        size: 0,
+      }),
     );
   }
 
@@ -139,11 +148,11 @@ export class ChatHost {
       this.#host.countMalformed();
       return true;
     }
-    const { state, name, group }: LegacyGreeting = greeting;
+    const { state, name, group: listHash }: LegacyGreeting = greeting;
     // Current versions send the `gone` greeting too, so it doesn't indicate a legacy peer.
     if (state === "gone") return true;
-    // A greeting with a different group number makes a legacy peer warn its user.
-    this.#sendLegacyGreeting(greeting, (group ^ 1) >>> 0 || 2);
+    // Reply with a different list hash, which makes the legacy peer warn its user.
+    this.#sendLegacyGreeting(greeting, (listHash ^ 1) >>> 0 || 2);
     if (this.#legacyPeers.has(name) || this.#legacyPeers.size >= MAX_LEGACY_PEERS) return true;
     this.#legacyPeers.add(name);
     const reason = `${name} has an older mpcomm, which can't be in the same chat as this one`;

@@ -12,9 +12,10 @@ import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { ChatCodec, ChatGroupEvent, ChatState, SentLine } from "./chat_messages.ts";
 
 /**
- * The limits of a transcript.
+ * The size limits of a transcript.
  *
- * Trade-off: higher limits cover a longer absence, and lower ones send less to each joiner.
+ * Higher limits let a member catch up after a longer absence, but make the state transfer to each
+ * joiner larger.
  */
 const MAX_TRANSCRIPT_LINES = 1000;
 const MAX_TRANSCRIPT_CHARACTERS = 256 * 1024;
@@ -22,7 +23,7 @@ const MAX_TRANSCRIPT_CHARACTERS = 256 * 1024;
 /** How long a joiner waits for the next part of the transcript. */
 const STATE_TIMEOUT_MS: Millis = 5000;
 
-/** The number of earlier lines that a joiner shows. */
+/** The maximum number of lines from before the join that a joiner displays. */
 const MAX_EARLIER_LINES = 30;
 
 const MAX_QUEUED_LINES = 1000;
@@ -37,7 +38,7 @@ export interface ChatOutbox extends NamedGroupOutbox {
   onEvent(event: ChatGroupEvent): void;
 }
 
-/** One process's part in a chat. */
+/** One process's protocol state in a chat. */
 export class ChatGroup extends NamedGroup {
   readonly #codec: ChatCodec;
 
@@ -71,7 +72,7 @@ export class ChatGroup extends NamedGroup {
 
 /** The chat's replicated state: its transcript. */
 class ChatApplication implements Application {
-  readonly #self: number;
+  readonly #selfId: number;
   readonly #codec: ChatCodec;
   readonly #outbox: Pick<ChatOutbox, "onEvent">;
   readonly #transcript = new Transcript();
@@ -84,8 +85,8 @@ class ChatApplication implements Application {
    */
   readonly hasHistory = false;
 
-  constructor(self: number, codec: ChatCodec, outbox: Pick<ChatOutbox, "onEvent">) {
-    this.#self = self;
+  constructor(selfId: number, codec: ChatCodec, outbox: Pick<ChatOutbox, "onEvent">) {
+    this.#selfId = selfId;
     this.#codec = codec;
     this.#outbox = outbox;
   }
@@ -105,8 +106,8 @@ class ChatApplication implements Application {
   restoreState(bytes: Uint8Array): RestoreResult | null {
     const state = this.#codec.decodeState(bytes);
     if (state === null) return null;
-    const ownMessageCount = state.counts.get(this.#self) ?? 0;
-    const toResend = this.#transcript.linesAfter(this.#self, ownMessageCount)
+    const ownMessageCount = state.counts.get(this.#selfId) ?? 0;
+    const toResend = this.#transcript.linesAfter(this.#selfId, ownMessageCount)
       .map((line) => this.#codec.encodeLine(line));
     const { lines, lostCount } = this.#transcript.restore(state);
     if (!this.#hasJoined) {
@@ -131,25 +132,28 @@ class ChatApplication implements Application {
     this.#outbox.onEvent(event);
     if (event.type !== "view") return;
     this.#hasJoined = true;
-    const missed = this.#missedEvents;
+    const missedEvents = this.#missedEvents;
     this.#missedEvents = [];
-    for (const missedEvent of missed) this.#outbox.onEvent(missedEvent);
+    for (const missedEvent of missedEvents) this.#outbox.onEvent(missedEvent);
   }
 }
 
 interface MissedLines {
   readonly lines: readonly SentLine[];
-  /** The number of earlier missed lines that are no longer kept. */
+  /** The number of older missed lines that the transcript no longer retains. */
   readonly lostCount: number;
 }
 
-/** The recent lines of a chat, for joiners and rejoining members, with a count per sender. */
+/**
+ * The recent lines of a chat, kept for joiners and rejoining members, and the number of lines
+ * delivered from each sender.
+ */
 class Transcript {
   #lines: SentLine[] = [];
   #characterCount = 0;
   /**
-   * Entries are never removed: a rejoining member learns from its entry which of its lines the
-   * others have.
+   * The number of delivered lines, by sender ID. Entries are never removed, because a rejoining
+   * member needs its entry to learn which of its lines the other members have delivered.
    */
   readonly #deliveredCounts = new Map<number, number>();
 
@@ -160,7 +164,7 @@ class Transcript {
 
   /**
    * Appends a line. Returns false for a duplicate, which occurs if a group ended before the sender
-   * learned of the delivery.
+   * learned that its line had been delivered.
    */
   append(line: SentLine): boolean {
     if (line.seq <= this.deliveredCount(line.sender)) return false;
@@ -175,9 +179,9 @@ class Transcript {
     return true;
   }
 
-  /** Returns the sender's retained lines after its first `count`. */
-  linesAfter(sender: number, count: number): readonly SentLine[] {
-    return this.#lines.filter((line) => line.sender === sender && line.seq > count);
+  /** Returns the sender's retained lines whose sequence numbers are greater than `afterSeq`. */
+  linesAfter(sender: number, afterSeq: number): readonly SentLine[] {
+    return this.#lines.filter((line) => line.sender === sender && line.seq > afterSeq);
   }
 
   get state(): ChatState {
@@ -186,15 +190,15 @@ class Transcript {
 
   /** Merges a transferred state, and returns the lines that were new. */
   restore({ lines, counts }: ChatState): MissedLines {
-    let count = 0;
+    let missedCount = 0;
     for (const [sender, sentCount] of counts) {
-      count += Math.max(0, sentCount - this.deliveredCount(sender));
+      missedCount += Math.max(0, sentCount - this.deliveredCount(sender));
     }
-    const missed = lines.filter((line) => this.append(line));
+    const newLines = lines.filter((line) => this.append(line));
     for (const [sender, sentCount] of counts) {
       this.#deliveredCounts.set(sender, Math.max(sentCount, this.deliveredCount(sender)));
     }
-    return { lines: missed, lostCount: Math.max(0, count - missed.length) };
+    return { lines: newLines, lostCount: Math.max(0, missedCount - newLines.length) };
   }
 }
 

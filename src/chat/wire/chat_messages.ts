@@ -10,7 +10,7 @@ import { type Check, integer, invalidField, requireUtf8, text } from "../../code
 import { MAX_SEQ } from "../../multicast/protocol/frame.ts";
 import type { ChatCodec, ChatLine, ChatState, SentLine } from "../protocol/chat_messages.ts";
 
-/** The maximum length of a line in UTF-8. */
+/** The maximum length of a line, in UTF-8 bytes. */
 export const MAX_LINE_BYTES = 65_536;
 
 /** The maximum length of a member's name, in UTF-16 code units. */
@@ -19,7 +19,7 @@ export const MAX_CHAT_NAME_LENGTH = 64;
 /** The type tag, which is the first element of an encoded line. */
 const LINE_KIND = 0;
 
-/** A limit for decoded tables, far above what any member sends. */
+/** The maximum number of rows in a decoded table. Members send far fewer. */
 const MAX_ROWS = 1_000_000;
 
 const positiveInteger = integer(1, MAX_SEQ);
@@ -30,8 +30,8 @@ const lineText: Check<string> = (value, field) => {
   throw invalidField(field, `a string of at most ${MAX_LINE_BYTES} bytes`);
 };
 
-const line = new Tuple<ChatLine>({ seq: positiveInteger, text: lineText });
-const sentLines = table(
+const lineTuple = new Tuple<ChatLine>({ seq: positiveInteger, text: lineText });
+const sentLineTable = table(
   new Tuple<SentLine>({
     sender: positiveInteger,
     name: requireUtf8(text(1, MAX_CHAT_NAME_LENGTH)),
@@ -40,7 +40,7 @@ const sentLines = table(
   }),
   MAX_ROWS,
 );
-const counts = table(
+const countTable = table(
   new Tuple<{ readonly sender: number; readonly count: number }>({
     sender: positiveInteger,
     count: positiveInteger,
@@ -51,32 +51,32 @@ const counts = table(
 export const chatCodec: ChatCodec = {
   encodeLine({ seq, text }) {
     const wellFormed = text.toWellFormed();
-    const bytes = encoder.encode(wellFormed).length;
-    if (bytes > MAX_LINE_BYTES) {
-      throw new RangeError(`A line must not exceed ${MAX_LINE_BYTES} bytes, got ${bytes}`);
+    const byteCount = encoder.encode(wellFormed).length;
+    if (byteCount > MAX_LINE_BYTES) {
+      throw new RangeError(`A line must not exceed ${MAX_LINE_BYTES} bytes, got ${byteCount}`);
     }
-    return encode([LINE_KIND, ...line.write({ seq, text: wellFormed })]);
+    return encode([LINE_KIND, ...lineTuple.write({ seq, text: wellFormed })]);
   },
   decodeLine: (bytes) =>
     tryDecode(() => {
-      const [kind, ...fields] = decodeArray(bytes, 1 + line.length);
-      return kind === LINE_KIND ? line.read(fields) : null;
+      const [kind, ...fields] = decodeArray(bytes, 1 + lineTuple.length);
+      return kind === LINE_KIND ? lineTuple.read(fields) : null;
     }),
   encodeState({ lines, counts: sentCounts }) {
     const rows = [...sentCounts].map(([sender, count]) => ({ sender, count }));
-    return encode([sentLines.write(lines), counts.write(rows)]);
+    return encode([sentLineTable.write(lines), countTable.write(rows)]);
   },
   decodeState: (bytes) =>
     tryDecode((): ChatState => {
       const [lines, rows] = decodeArray(bytes, 2);
-      const sentCounts = counts.read(rows, "counts").map(({ sender, count }) =>
+      const sentCounts = countTable.read(rows, "counts").map(({ sender, count }) =>
         [sender, count] as const
       );
-      return { lines: sentLines.read(lines, "lines"), counts: new Map(sentCounts) };
+      return { lines: sentLineTable.read(lines, "lines"), counts: new Map(sentCounts) };
     }),
 };
 
-/** Returns null if decoding throws, because the bytes are malformed. */
+/** Returns the result of `decode`, or null if it throws because the bytes are malformed. */
 function tryDecode<T>(decode: () => T): T | null {
   try {
     return decode();
@@ -91,7 +91,7 @@ function decodeArray(bytes: Uint8Array, length: number): readonly unknown[] {
   throw new TypeError(`Expected an array of ${length} elements`);
 }
 
-/** Copies the result, because the library reuses its buffer. */
+/** Encodes a value as msgpack. Returns a copy, because the library reuses its buffer. */
 function encode(value: unknown[]): Uint8Array {
   return encodeValue(value).slice();
 }

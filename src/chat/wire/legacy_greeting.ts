@@ -1,6 +1,7 @@
 /**
- * The greeting of chat releases without view changes. Those releases and current ones can't share a
- * chat, and the greeting lets both sides detect that. The format is in docs/PROTOCOL.md.
+ * The greeting used by older chat releases, which had no view changes. Those releases and current
+ * ones can't share a chat, and the greeting lets both sides detect the incompatibility. The format
+ * is in docs/PROTOCOL.md.
  */
 
 import { MAX_GROUP_SIZE } from "../../base/process.ts";
@@ -38,7 +39,7 @@ const greetingTuple = new Tuple<LegacyGreeting>({
   size: integer(0, MAX_GROUP_SIZE),
 });
 
-/** The fields follow the format version and the kind. */
+/** The index of the first field, after the format version and the kind. */
 const FIRST_FIELD_INDEX = 2;
 
 export function isLegacyGreeting(bytes: Uint8Array): boolean {
@@ -49,7 +50,7 @@ export function encodeLegacyGreeting(greeting: LegacyGreeting): Uint8Array {
   return encodeValue(greetingTuple.write(greeting, [DATAGRAM_VERSION, GREETING_KIND])).slice();
 }
 
-/** Decodes a datagram for which {@linkcode isOldGreeting} holds; null if it is malformed. */
+/** Decodes a datagram accepted by {@linkcode isLegacyGreeting}. Returns null if it is malformed. */
 export function decodeLegacyGreeting(bytes: Uint8Array): LegacyGreeting | null {
   try {
     return greetingTuple.read(decodeValue(bytes) as unknown[], FIRST_FIELD_INDEX);

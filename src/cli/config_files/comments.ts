@@ -25,13 +25,19 @@ import {
   trim,
 } from "./rows.ts";
 
-/** Reports ignored input, as a one-line message that starts with the file name and line. */
+/**
+ * Reports a warning about ignored input. The message is one line, and starts with the file name and
+ * line number.
+ */
 export type Warn = (message: string) => void;
 
 export interface TableLayout {
   readonly separator: Separator;
   readonly columnNames: readonly string[];
-  /** Whether a header line gives the separator and the names. Otherwise they are guessed. */
+  /**
+   * Whether a header line determines the separator and the column names. Otherwise they are
+   * guessed.
+   */
   readonly hasHeader: boolean;
   /** Whether the file's other rows, if any, use this separator too. */
   readonly isSeparatorShared: boolean;
@@ -44,7 +50,10 @@ export interface StrippedLine {
   readonly isAmbiguous: boolean;
 }
 
-/** Limits how many `#` in a line are tried as data, because each costs one parse of the line. */
+/**
+ * The maximum number of `#` characters in a line that are tried as data. Each one costs another
+ * parse of the line.
+ */
 const MAX_HASHES = 8;
 
 /**
@@ -78,7 +87,7 @@ export function stripComment<Field extends string>(
     )
     .map((end) => parseRow(rawLine, line, end));
   const row = rows.length === 1 ? rows[0]! : rows.find(layout.isEntry) ?? rows[0]!;
-  return { row, isAmbiguous: mayTruncateData(row, layout, schema) };
+  return { row, isAmbiguous: commentMayBeData(row, layout, schema) };
 }
 
 /** Returns the warning for a comment that may have been meant as data. */
@@ -90,7 +99,8 @@ export function describeAmbiguousComment({ line, comment }: Row, fileName: strin
 }
 
 /**
- * Returns the warning for free text that ends in a separator, which may or may not belong to it.
+ * Returns the warning for free text that ends in a separator, which may or may not be part of the
+ * value.
  */
 export function describeTrailingSeparator(text: string, line: number, fileName: string): string {
   return `${fileName}:${line}: the "${text.at(-1)}" at the end is treated as part of the value: ` +
@@ -103,8 +113,8 @@ export function lacksSpaceAfterHash(comment: string): boolean {
 }
 
 /**
- * Matches `#` and an integer, unless the next comma or semicolon is followed by a space, as in
- * prose.
+ * Matches a line that starts with `#` and an integer, such as `#42,echo`. It doesn't match if the
+ * next comma or semicolon is followed by a space, because that suggests prose.
  */
 const NUMBERED_ROW = /^#\d+\b(?![^,;|\t]*[,;] )/;
 
@@ -115,16 +125,19 @@ const NUMBERED_ROW = /^#\d+\b(?![^,;|\t]*[,;] )/;
 function hashStartsEntry<Field extends string>(
   rawLine: string,
   line: number,
-  { 1: before }: RegExpExecArray,
+  { 1: leadingText }: RegExpExecArray,
   layout: TableLayout,
   schema: FileSchema<Field>,
 ): boolean {
-  if (before === undefined || !schema.allowsLeadingHash) return false;
-  if (!layout.isSeparatorShared || !NUMBERED_ROW.test(rawLine.slice(before.length))) return false;
-  if (!isNumberSignInText(rawLine, before.length, layout, schema)) return false;
-  const laterHashes = findHashes(rawLine, layout.separator).filter((at) => at > before.length).take(
-    MAX_HASHES,
-  );
+  if (leadingText === undefined || !schema.allowsLeadingHash) return false;
+  if (!layout.isSeparatorShared || !NUMBERED_ROW.test(rawLine.slice(leadingText.length))) {
+    return false;
+  }
+  if (!isNumberSignInText(rawLine, leadingText.length, layout, schema)) return false;
+  const laterHashes = findHashes(rawLine, layout.separator).filter((at) => at > leadingText.length)
+    .take(
+      MAX_HASHES,
+    );
   return [...laterHashes, rawLine.length].some((end) =>
     layout.isEntry(parseRow(rawLine, line, end))
   );
@@ -137,16 +150,16 @@ function hashStartsEntry<Field extends string>(
 function mayBeEntry<Field extends string>(
   rawLine: string,
   line: number,
-  { 0: start, 1: before = "" }: RegExpExecArray,
+  { 0: commentPrefix, 1: leadingText = "" }: RegExpExecArray,
   { separator, hasHeader, isEntry }: TableLayout,
   schema: FileSchema<Field>,
 ): boolean {
-  const rest = rawLine.slice(start.length);
+  const rest = rawLine.slice(commentPrefix.length);
   const isDelimited = separator !== " ";
   const { allowsLeadingHash } = schema;
   // A row with a typo isn't a valid entry, but a leading number still suggests data.
   if (allowsLeadingHash && /^[\s#]*\d/.test(rest)) return true;
-  const isEntryWithoutMarker = () => isEntry(parseRow(before + rest.replace(/^#+/, ""), line));
+  const isEntryWithoutMarker = () => isEntry(parseRow(leadingText + rest.replace(/^#+/, ""), line));
   if (!/^[^\s#]/.test(rest)) {
     return allowsLeadingHash && hasHeader && isDelimited && isEntryWithoutMarker();
   }
@@ -158,8 +171,11 @@ function mayBeEntry<Field extends string>(
   return (allowsLeadingHash || isDelimited || /^\d/.test(rest)) && isEntryWithoutMarker();
 }
 
-/** Whether a row's comment may really be the end of a value, or the row's last cells. */
-function mayTruncateData<Field extends string>(
+/**
+ * Whether the text that was parsed as a row's comment may really be the end of a value, or the
+ * row's last cells.
+ */
+function commentMayBeData<Field extends string>(
   { untrimmed, comment }: Row,
   layout: TableLayout,
   schema: FileSchema<Field>,
@@ -193,8 +209,8 @@ function columnAt(
   position: number,
   { separator, columnNames }: TableLayout,
 ): string {
-  const before = rawLine.slice(0, position + 1);
+  const textUpToPosition = rawLine.slice(0, position + 1);
   return columnNames[
-    splitCells(separator === "\t" ? before : trim(before), separator).length - 1
+    splitCells(separator === "\t" ? textUpToPosition : trim(textUpToPosition), separator).length - 1
   ] ?? "";
 }

@@ -34,8 +34,8 @@ export type { Warn };
 
 export interface ListOptions<Field extends string> {
   /**
-   * Validates one entry on its own, throwing a `SyntaxError` or a `RangeError`. It is called for
-   * lines that may or may not be data, and its result is ignored.
+   * Validates a single entry, and throws a `SyntaxError` or a `RangeError` if it is invalid. It is
+   * used to decide whether an ambiguous line is data. Its return value is ignored.
    */
   readonly check?: (entry: Entry<Field>) => unknown;
   /** Called for ignored text that may have been meant as data. */
@@ -72,8 +72,8 @@ export async function readEntries<Field extends string>(
 
 /**
  * Parses settings: `NAME=VALUE`, `NAME: VALUE` or `NAME VALUE` in any order, a JSON object, or bare
- * values in the order of the schema's columns. Any setting may be missing; the entry's line is the
- * one after the last setting.
+ * values in the order of the schema's columns. Any setting may be missing. The entry's `line` is
+ * the number of the line after the last setting.
  *
  * @throws {SyntaxError} with file and line, if a setting is unknown or repeated.
  */
@@ -102,10 +102,13 @@ export async function readSettings<Field extends string>(
   return schema.entry(rawEntry, fileName);
 }
 
-/** Whitespace and comments. */
+/** Matches leading whitespace and comments. */
 const LEADING_TRIVIA = /(?:\s+|#.*|\/\/.*|\/\*[^]*?\*\/)*/y;
 
-/** Returns the text with its leading comments blanked out, or null if it isn't JSON. */
+/**
+ * If the text is JSON, returns it with its leading comments replaced by spaces. Otherwise returns
+ * null.
+ */
 function detectJson(text: string): string | null {
   LEADING_TRIVIA.lastIndex = 0;
   const trivia = LEADING_TRIVIA.exec(text)![0];

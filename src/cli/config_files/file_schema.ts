@@ -24,24 +24,24 @@ export interface FileSchemaOptions<Field extends string> {
    */
   readonly fields: Readonly<Record<Field, readonly string[]>>;
   /**
-   * The order of the fields in a file without a header. The last one takes the rest of the line.
+   * The order of the fields in a file without a header. The last field takes the rest of the line.
    */
   readonly columns: readonly NoInfer<Field>[];
   /**
-   * Whether the last column is kept verbatim, with quotes and separators, as a command line must
-   * be.
+   * Whether the last column is kept verbatim, including quotes and separators. This is needed for
+   * command lines.
    */
   readonly isLastColumnVerbatim?: boolean;
   /** The free-text fields, in which `#` may be data: `Team #3`. */
   readonly freeTextFields?: readonly NoInfer<Field>[];
   /**
-   * Whether free text may start a line with `#`. In other files names are often numbers, so
-   * `#3,10.0.0.3:5000` is a commented-out entry.
+   * Whether a `#` at the start of a line may be data. Leave this off where names are often numbers,
+   * so that `#3,10.0.0.3:5000` is a commented-out entry.
    */
   readonly allowsLeadingHash?: boolean;
   /**
-   * Whether unknown fields are ignored. Use it only if no field is optional, because a misspelled
-   * one would go unnoticed.
+   * Whether unknown fields are ignored. Set this only if all fields are required, because a
+   * misspelled optional field would go unnoticed.
    */
   readonly allowsUnknownFields?: boolean;
   /** Accepted names for the whole list, in lower case. */
@@ -83,7 +83,7 @@ export interface Entry<Field extends string> {
   lineOf(field: Field): number;
 }
 
-/** Columns for notes, which any file may have and which are ignored. */
+/** The names of columns that hold notes. Any file may have these columns, and they are ignored. */
 const COMMENT_COLUMNS = new Set([
   "",
   "note",
@@ -103,11 +103,11 @@ export class FileSchema<Field extends string> {
   readonly isLastColumnVerbatim: boolean;
   readonly freeTextFields: readonly Field[];
   readonly allowsLeadingHash: boolean;
-  readonly #fieldList: string;
+  readonly #fieldNamesText: string;
   readonly #allowsUnknownFields: boolean;
   readonly #listNames: ReadonlySet<string>;
-  /** Keyed by each normalized name and alias. */
-  readonly #fields = new Map<string, { readonly field: Field; readonly rank: number }>();
+  /** The field and the alias's precedence (lower wins), keyed by normalized name or alias. */
+  readonly #fieldsByAlias = new Map<string, { readonly field: Field; readonly rank: number }>();
 
   constructor(options: FileSchemaOptions<Field>) {
     const { fields, columns, lists, expected, allowsUnknownFields = false } = options;
@@ -116,19 +116,19 @@ export class FileSchema<Field extends string> {
     this.isLastColumnVerbatim = options.isLastColumnVerbatim ?? false;
     this.freeTextFields = options.freeTextFields ?? [];
     this.allowsLeadingHash = options.allowsLeadingHash ?? false;
-    this.#fieldList = Object.keys(fields).join(", ");
+    this.#fieldNamesText = Object.keys(fields).join(", ");
     this.#allowsUnknownFields = allowsUnknownFields;
     this.#listNames = new Set(lists);
     for (const field of Object.keys(fields) as Field[]) {
       [field, ...fields[field]].forEach((alias, rank) => {
-        this.#fields.set(normalizeName(alias), { field, rank });
+        this.#fieldsByAlias.set(normalizeName(alias), { field, rank });
       });
     }
   }
 
   /** Returns the field with this name or alias, if any. */
   findField(alias: string): Field | undefined {
-    return this.#fields.get(normalizeName(alias))?.field;
+    return this.#fieldsByAlias.get(normalizeName(alias))?.field;
   }
 
   /** Whether this name or alias refers to a free-text field. */
@@ -152,7 +152,7 @@ export class FileSchema<Field extends string> {
     let unknownField: RawField | undefined;
     for (const rawField of fields) {
       if (rawField.value === "") continue;
-      const match = this.#fields.get(normalizeName(rawField.name));
+      const match = this.#fieldsByAlias.get(normalizeName(rawField.name));
       if (match === undefined) {
         if (!COMMENT_COLUMNS.has(normalizeName(rawField.name))) unknownField ??= rawField;
         continue;
@@ -166,7 +166,7 @@ export class FileSchema<Field extends string> {
       }
     }
     const unknownFieldError = unknownField &&
-      `unknown field ${quote(unknownField.name)}: use ${this.#fieldList}`;
+      `unknown field ${quote(unknownField.name)}: use ${this.#fieldNamesText}`;
     if (unknownField !== undefined && !this.#allowsUnknownFields) {
       throw new SyntaxError(`${fileName}:${unknownField.line}: ${unknownFieldError}`);
     }

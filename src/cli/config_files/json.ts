@@ -10,7 +10,7 @@ import type { FileSchema, RawEntry, RawField } from "./file_schema.ts";
 import { trim } from "./rows.ts";
 import { parseHeaderlessRow, withKey } from "./table.ts";
 
-/** The maximum nesting of an entry's fields. */
+/** The maximum nesting depth of objects within an entry. */
 const MAX_DEPTH = 4;
 
 /**
@@ -61,7 +61,7 @@ class JsonFile {
   /** @param joinArray Converts an array of values to one string. */
   constructor(text: string, fileName: string, joinArray = (values: string[]) => values.join(",")) {
     this.#joinArray = joinArray;
-    // Word processors make all quotes curly.
+    // Word processors replace all straight quotes with curly ones.
     const withStraightQuotes = text.includes('"') ? text : text.replace(/[“”„]/g, '"');
     this.#lines = withStraightQuotes.split("\n");
     this.#fileName = fileName;
@@ -89,17 +89,20 @@ class JsonFile {
   findList<Field extends string>(root: ValueNode, schema: FileSchema<Field>): ValueNode {
     if (root.type === "Array") return root;
     if (root.type !== "Object") throw this.error(root, `expected ${schema.expected}`);
-    // The wrapper may also have a title or a version, but nothing that looks like an entry.
+    // Besides the list, the wrapper may have a title or a version, but nothing that looks like an
+    // entry.
     const entryLikeMembers = root.members.filter(({ value }) =>
       isContainer(value) || /^\S+:\d+\/?$/.test(scalarText(value) ?? "")
     );
-    const list = entryLikeMembers.find(({ name }) => schema.isListName(scalarText(name) ?? ""));
-    if (list === undefined || !isContainer(list.value)) return root;
-    const extraMember = entryLikeMembers.find((member) => member !== list);
-    if (extraMember === undefined) return list.value;
+    const listMember = entryLikeMembers.find(({ name }) =>
+      schema.isListName(scalarText(name) ?? "")
+    );
+    if (listMember === undefined || !isContainer(listMember.value)) return root;
+    const extraMember = entryLikeMembers.find((member) => member !== listMember);
+    if (extraMember === undefined) return listMember.value;
     throw this.error(
       extraMember,
-      `expected nothing else beside ${quote(scalarText(list.name) ?? "")}`,
+      `expected nothing else beside ${quote(scalarText(listMember.name) ?? "")}`,
     );
   }
 

@@ -31,9 +31,9 @@ export const SEPARATORS = ["|", ";", ",", "\t", " "] as const;
 export type Separator = (typeof SEPARATORS)[number];
 
 /**
- * Matches a quoted value. As in spreadsheets, a doubled quote is an escaped one. No other quote may
- * occur inside: each would be tried as a new start, and backtracking on a long line would take
- * minutes.
+ * Matches a quoted value. As in spreadsheets, a doubled quote is an escaped quote. The value must
+ * not contain any other quote, because the regex would try each one as a new opening quote, and
+ * backtracking on a long line would take minutes.
  */
 const QUOTED_VALUE = "(?<![^\\s,;:=])" +
   `(?:["“”„](?:[^"“”„]|"")*["“”]|['‘’‚][^'‘’‚]*['‘’])` + "(?![^\\s,;:=])";
@@ -60,7 +60,10 @@ export function parseRows(text: string): readonly Row[] {
   );
 }
 
-/** Creates a row from a line up to `end`, which defaults to its first comment. */
+/**
+ * Creates a row from the part of a line before `end`, which defaults to the start of the first
+ * comment.
+ */
 export function parseRow(
   rawLine: string,
   line: number,
@@ -95,7 +98,7 @@ export function splitCells(row: string, separator: Separator): readonly string[]
   return cells.map((cell) => unquote(trim(cell)));
 }
 
-/** Splits a row into `count` cells. The last one holds the rest of the line verbatim. */
+/** Splits a row into `count` cells. The last cell holds the rest of the line verbatim. */
 export function splitFirstCells(
   row: string,
   separator: Separator,
@@ -125,14 +128,14 @@ export function unquote(text: string): string {
 }
 
 /**
- * Whitespace, and invisible characters that come along with copied text: byte order marks, soft
- * breaks and bidirectional marks.
+ * Matches whitespace, and invisible characters that are often found in pasted text: byte order
+ * marks, soft breaks and bidirectional marks.
  */
 const BLANK_CHARACTER = /[\s\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069]/;
 
 /**
- * Trims whitespace and invisible characters. A regular expression for the end would take quadratic
- * time on a long run of spaces.
+ * Trims whitespace and invisible characters. Uses loops, because a regular expression anchored at
+ * the end would take quadratic time on a long run of spaces.
  */
 export function trim(text: string): string {
   let start = 0;
@@ -151,10 +154,10 @@ const KEY_AND_DELIMITER = new RegExp(`^(${QUOTED_VALUE}|[^\\s=,;]+)\\s*(=|:(?!:)
 export function splitPair(text: string): readonly [left: string, right: string] | null {
   const [prefix, key, delimiter] = KEY_AND_DELIMITER.exec(text) ?? [];
   if (prefix === undefined || key === undefined) return null;
-  const right = text.slice(prefix.length, /[,;]$/.test(text) ? -1 : undefined);
-  if (delimiter !== undefined) return right === "" ? null : [unquote(key), unquote(right)];
-  if (right !== "") return /[^:]:$/.test(key) ? [key.slice(0, -1), unquote(right)] : null;
-  const colon = key.indexOf(":");
-  const isPair = colon > 0 && key.lastIndexOf(":") > colon;
-  return isPair ? [key.slice(0, colon), key.slice(colon + 1)] : null;
+  const value = text.slice(prefix.length, /[,;]$/.test(text) ? -1 : undefined);
+  if (delimiter !== undefined) return value === "" ? null : [unquote(key), unquote(value)];
+  if (value !== "") return /[^:]:$/.test(key) ? [key.slice(0, -1), unquote(value)] : null;
+  const colonIndex = key.indexOf(":");
+  const isPair = colonIndex > 0 && key.lastIndexOf(":") > colonIndex;
+  return isPair ? [key.slice(0, colonIndex), key.slice(colonIndex + 1)] : null;
 }

@@ -10,12 +10,13 @@ import type { FileSchema, RawEntry, RawField } from "./file_schema.ts";
 import { findHashes, nonEmptyCells, parseRow, type Row, splitLines, unquote } from "./rows.ts";
 import { NAMED_LINE, parseHeaderlessRow, parseNamedField } from "./table.ts";
 
-/** The comments of INI and properties files, other than `#`. */
+/** Matches the comments of INI and properties files that don't start with `#`. */
 const INI_COMMENT = /^(?:;|!|\/\/)\s/;
 const INI_SECTION = /^\[[^\]]*\]$/;
 
 /**
- * Parses settings into one entry, whose line is the one after the last setting.
+ * Parses settings into one entry. The entry's `line` is the number of the line after the last
+ * setting.
  *
  * @throws {SyntaxError} with file and line, if there are too many bare values.
  */
@@ -26,17 +27,20 @@ export function parseSettings<Field extends string>(
   warn: Warn,
 ): RawEntry {
   const allRows = splitLines(text).map((raw, i) => parseRow(raw, i + 1));
-  const rows = flattenColumns(allRows.filter(({ text }) => text !== "" && !INI_COMMENT.test(text)));
+  const rows = separateWithSpaces(
+    allRows.filter(({ text }) => text !== "" && !INI_COMMENT.test(text)),
+  );
   const line = (rows.at(-1)?.line ?? 0) + 1;
   const namedFields = parseNamedSettings(rows, schema);
   const fields = namedFields ?? parsePositionalSettings(rows, fileName, schema);
-  const textLines = new Set(
+  const freeTextLines = new Set(
     fields.filter(({ name }) => schema.isFreeText(name)).map(({ line }) => line),
   );
   const truncatedRows = rows.filter(({ line, comment }) =>
-    textLines.has(line) && lacksSpaceAfterHash(comment)
+    freeTextLines.has(line) && lacksSpaceAfterHash(comment)
   );
-  // Among bare values, `#42` may be a value. Skipping it would shift all later ones.
+  // Among bare values, `#42` may be meant as a value. Skipping it would shift all later values to
+  // the wrong settings.
   const commentedOutValues = namedFields !== null || schema.freeTextFields.length === 0
     ? []
     : allRows.filter(({ text, comment }) => text === "" && /^#\d\S*\s*$/.test(comment));
@@ -44,7 +48,7 @@ export function parseSettings<Field extends string>(
     warn(describeAmbiguousComment(row, fileName));
   }
   for (const { line, text } of rows) {
-    if (textLines.has(line) && /[,;]$/.test(text)) {
+    if (freeTextLines.has(line) && /[,;]$/.test(text)) {
       warn(describeTrailingSeparator(text, line, fileName));
     }
   }
@@ -58,7 +62,7 @@ function parseNamedSettings<Field extends string>(
 ): readonly RawField[] | null {
   const rows = allRows.filter(({ text }) => !INI_SECTION.test(text));
   const settings = rows.map((row) => parseSetting(row, schema));
-  // A bare value may look like a setting too: `member:1` is an ID.
+  // A bare value can look like a named setting, for example the ID `member:1`.
   const isNamed = !settings.includes(null) || rows.every(({ text }) => /=|:(?:\s|$)/.test(text));
   if (rows.length === 0 || !isNamed) return null;
   return rows.map(({ text, line }, i) =>
@@ -86,7 +90,7 @@ function parsePositionalSettings<Field extends string>(
   }));
 }
 
-/** Returns null if the line doesn't start with a known name. */
+/** Parses a named setting. Returns null if the line doesn't start with a known name. */
 function parseSetting<Field extends string>(
   { text, line }: Row,
   schema: FileSchema<Field>,
@@ -98,19 +102,22 @@ function parseSetting<Field extends string>(
   return null;
 }
 
-/** Java writes `C:\logs` into a properties file as `C\:\\logs`. */
+/** Removes the escapes of a Java properties file, where `C:\logs` is written as `C\:\\logs`. */
 function unescapeProperty(value: string): string {
   return value.includes("\\:") ? value.replace(/\\(.)/g, "$1") : value;
 }
 
-/** Converts a spreadsheet's rows, which all contain a separator, to space-separated ones. */
-function flattenColumns(rows: readonly Row[]): readonly Row[] {
+/**
+ * If every row contains the same separator, as in a spreadsheet export, replaces that separator
+ * with spaces.
+ */
+function separateWithSpaces(rows: readonly Row[]): readonly Row[] {
   const separator = ([";", ","] as const)
     .find((separator) => rows.every(({ text }) => text.includes(separator)));
   if (separator === undefined) return rows;
   return rows.map(({ untrimmed, comment, line }) => {
-    const raw = untrimmed + comment;
-    const row = parseRow(raw, line, findHashes(raw, separator).next().value);
+    const rawLine = untrimmed + comment;
+    const row = parseRow(rawLine, line, findHashes(rawLine, separator).next().value);
     return { ...row, text: nonEmptyCells(row.text, separator).join(" ") };
   }).filter(({ text }) => text !== "");
 }

@@ -21,7 +21,7 @@ import {
   unquote,
 } from "./rows.ts";
 
-/** The most lines that may precede the header. */
+/** The maximum number of lines that may precede the header. */
 const MAX_LINES_ABOVE_HEADER = 5;
 
 /** The line that names the columns. */
@@ -33,12 +33,12 @@ interface Header {
 }
 
 export interface TableCallbacks {
-  /** Whether an entry is valid on its own. This resolves lines that can be parsed in two ways. */
+  /** Whether a single entry is valid. Used to choose between two possible parses of a line. */
   readonly isValid: (entry: RawEntry) => boolean;
   readonly warn: Warn;
 }
 
-/** In UTF-16 code units. No real entry is nearly as long. */
+/** The maximum length of a row, in UTF-16 code units. Real entries are far shorter. */
 const MAX_ROW_LENGTH = 10_000;
 
 /**
@@ -93,7 +93,7 @@ export function* parseTable<Field extends string>(
   yield* parseBlocks(hasHeading ? rows.slice(1) : rows, schema);
 }
 
-/** Doesn't match table borders such as `|---|---|`. */
+/** Matches text with a letter or digit, which excludes table borders such as `|---|---|`. */
 const HAS_CONTENT = /[\p{L}\p{N}]/u;
 
 /** Returns the line, dropping its comment if the line is too long with it. */
@@ -119,7 +119,7 @@ function guessSeparator<Field extends string>(
 }
 
 /**
- * Returns the separators of the lines that certainly aren't comments, in a file without a header.
+ * Returns the separators used in a file without a header, ignoring any line that may be a comment.
  */
 function detectSeparators<Field extends string>(
   lines: readonly string[],
@@ -129,7 +129,7 @@ function detectSeparators<Field extends string>(
   return new Set(rows.map((text) => detectSeparator(text, schema.columns.length)));
 }
 
-/** Whether the part of a line before any `#` is a row. */
+/** Whether the text of a line, up to any `#`, has content and isn't a `//` comment. */
 function isRowText(text: string): boolean {
   return HAS_CONTENT.test(text) && !text.startsWith("//");
 }
@@ -171,19 +171,19 @@ function* parseBlocks<Field extends string>(
 }
 
 /**
- * Uses an entry's key as its name, unless it has a `name` field: `{"ada": {"id": 3}}` is called
- * ada.
+ * Uses an entry's key as its name, unless the entry has a `name` field. For example, the entry in
+ * `{"ada": {"id": 3}}` is named ada.
  */
 export function withKey<Field extends string>(
   { key, line, text, fields }: RawEntry & { readonly key: string },
   schema: FileSchema<Field>,
 ): RawEntry {
-  const name = schema.columns[0]!;
-  if (key === "" || fields.some((field) => field.name.toLowerCase() === name)) {
+  const nameField = schema.columns[0]!;
+  if (key === "" || fields.some((field) => field.name.toLowerCase() === nameField)) {
     return { line, text, fields };
   }
-  const otherFields = fields.filter((field) => schema.findField(field.name) !== name);
-  return { line, text, fields: [{ name, value: key, line }, ...otherFields] };
+  const otherFields = fields.filter((field) => schema.findField(field.name) !== nameField);
+  return { line, text, fields: [{ name: nameField, value: key, line }, ...otherFields] };
 }
 
 /** Matches a cell such as `port=5000`. A whole line may also have the form `port: 5000`. */
@@ -210,12 +210,13 @@ function findHeader<Field extends string>(
   for (const [i, rawLine] of lines.entries()) {
     const { text } = parseRow(rawLine, i + 1);
     const isRow = isRowText(text);
-    const header = isRow || isAboveRowNumbers(lines, i)
+    const header = isRow || isHeaderWithRowNumbers(lines, i)
       ? parseHeader(rawLine, i + 1, schema)
       : null;
     if (header !== null && (linesAbove === 0 || header.separator !== " ")) return header;
     if (!isRow) continue;
-    // A spreadsheet may have a heading above its header, but an entry must not be mistaken for one.
+    // A spreadsheet may have a title above its header, but an entry must not be mistaken for a
+    // title.
     const hasValues = (separator: Separator) =>
       nonEmptyCells(text.slice(0, findHashes(text, separator).next().value), separator).length > 1;
     if (hasValues(";") || hasValues(",")) break;
@@ -225,18 +226,19 @@ function findHeader<Field extends string>(
 }
 
 /**
- * Whether a line starts with `#` as the header of a column of row numbers, as in `#,name,address`.
+ * Whether line `i` is a header whose first cell is `#` and labels a column of row numbers, as in
+ * `#,name,address`.
  */
-function isAboveRowNumbers(lines: readonly string[], i: number): boolean {
+function isHeaderWithRowNumbers(lines: readonly string[], i: number): boolean {
   const [, separator] = /^[ |]*# *([,;|\t])/.exec(lines[i]!) ?? [];
   if (separator === undefined) return false;
-  const next =
+  const nextLine =
     lines.slice(i + 1, i + 1 + MAX_LINES_ABOVE_HEADER).find((rawLine) =>
       HAS_CONTENT.test(rawLine)
     ) ?? "";
-  const header = splitCells(trim(lines[i]!), separator as Separator);
-  const cells = splitCells(trim(next), separator as Separator);
-  return /^\d+$/.test(cells[0]!) && cells.length >= header.length;
+  const headerCells = splitCells(trim(lines[i]!), separator as Separator);
+  const cells = splitCells(trim(nextLine), separator as Separator);
+  return /^\d+$/.test(cells[0]!) && cells.length >= headerCells.length;
 }
 
 function parseHeader<Field extends string>(
@@ -258,7 +260,8 @@ function parseHeader<Field extends string>(
     const names = end < 0 ? cells : cells.slice(0, end);
     const knownFields = new Set(names.map((name) => schema.findField(name)));
     knownFields.delete(undefined);
-    // "peer host 5000", "name: ada, host: lab1" and "team ./run" are entries.
+    // Lines such as "peer host 5000", "name: ada, host: lab1" and "team ./run" are entries, not
+    // headers.
     const isEntry = names.some((name) => /^\d|:$|^\.{0,2}\/|^--?\w/.test(name));
     if (knownFields.size >= schema.columns.length && !isEntry) return { names, separator, line };
   }
@@ -271,15 +274,15 @@ function parseRowUnderHeader<Field extends string>(
   schema: FileSchema<Field>,
 ): readonly RawField[] {
   const cells = rowCells(row, separator);
-  const headings = names.filter((name) => name !== "");
+  const nonEmptyNames = names.filter((name) => name !== "");
   const values = cells.filter((cell) => cell !== "");
   if ((schema.isLastColumnVerbatim ? cells : values).length < 2) {
     return parseHeaderlessRow(row, schema);
   }
   // Repeated tabs may only be there to align the columns.
   const isAligned = separator === "\t" && cells.length !== names.length &&
-    values.length === headings.length;
-  const [columns, columnValues] = isAligned ? [headings, values] : [names, cells];
+    values.length === nonEmptyNames.length;
+  const [columns, columnValues] = isAligned ? [nonEmptyNames, values] : [names, cells];
   if (schema.isLastColumnVerbatim && !isAligned) {
     const text = separator === "\t" ? row.untrimmed : row.text;
     return verbatimFields(names, splitFirstCells(text, separator, names.length), row.line);
@@ -303,7 +306,8 @@ export function parseHeaderlessRow<Field extends string>(
   const { columns } = schema;
   const separator = detectSeparator(text, columns.length);
   if (schema.isLastColumnVerbatim) {
-    // If all cells are quoted, a spreadsheet added the last cell's quotes too.
+    // If all cells are quoted, the quotes around the last cell come from a spreadsheet too, and
+    // aren't part of the value.
     const cellSeparator = /^"[^\t]*"(?:\t"[^\t]*")+$/.test(text) ? "\t" : separator;
     return verbatimFields(columns, splitFirstCells(text, cellSeparator, columns.length), line);
   }
@@ -347,8 +351,8 @@ function appendExtraCells<Field extends string>(
 }
 
 /**
- * Detects the separator: a bar, a comma or a semicolon, unless it occurs inside a value of a
- * space-separated row.
+ * Detects a row's separator: a vertical bar, a comma or a semicolon. Returns " " if none of them
+ * separates the columns, for example because it only occurs inside a value.
  */
 function detectSeparator(text: string, columnCount: number): Separator {
   const separatesColumns = (separator: Separator) => {

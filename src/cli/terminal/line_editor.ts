@@ -48,7 +48,7 @@ export class LineEditor implements Footer {
   readonly #options: LineEditorOptions;
   readonly #readline: Interface;
   readonly #onKeypress = (sequence: string | undefined, key: Key) => this.#handleKey(sequence, key);
-  readonly #updateResizeListener = () => this.#scheduleRefresh();
+  readonly #onResize = () => this.#scheduleRefresh();
   readonly #onInputEnd = () => this.#readline.close();
   /**
    * Printable characters not yet passed to readline. Pasted text is batched, because readline
@@ -85,7 +85,7 @@ export class LineEditor implements Footer {
     input.resume();
     input.on("end", this.#onInputEnd);
     input.on("error", this.#onInputEnd);
-    updateResizeListener("add", this.#updateResizeListener);
+    updateResizeListener("add", this.#onResize);
     terminal.setFooter(this);
   }
 
@@ -117,7 +117,7 @@ export class LineEditor implements Footer {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    updateResizeListener("remove", this.#updateResizeListener);
+    updateResizeListener("remove", this.#onResize);
     this.#terminal.setFooter(null);
     this.#readline.close();
     this.#terminal.runInOrder(() => {
@@ -137,30 +137,31 @@ export class LineEditor implements Footer {
     }
     if (isPrintable(sequence, key)) {
       // All characters of one read arrive before the next microtask runs.
-      if (this.#pendingText === "") queueMicrotask(() => this.#flush());
+      if (this.#pendingText === "") queueMicrotask(() => this.#flushPendingText());
       this.#pendingText += sequence;
     } else {
-      this.#flush();
-      this.#write(sequence, key);
+      this.#flushPendingText();
+      this.#writeToReadline(sequence, key);
     }
   }
 
-  #flush(): void {
+  #flushPendingText(): void {
     const text = this.#pendingText;
     this.#pendingText = "";
-    if (text !== "") this.#write(text);
+    if (text !== "") this.#writeToReadline(text);
   }
 
   /** Passes text or a key to readline. */
-  #write(text: string | undefined, key?: Key): void {
+  #writeToReadline(text: string | undefined, key?: Key): void {
     if (this.#isClosed || this.#isReadlineClosed) return;
     this.#readline.write(text as string, key);
     this.#scheduleRefresh();
   }
 
   /**
-   * Call this in order with the output, because it blocks the whole program until the terminal has
-   * consumed pending writes. If the program exits first, Deno restores the mode.
+   * Sets the terminal's mode. Call this through `runInOrder`, because it blocks the whole program
+   * until the terminal has consumed all pending writes. If the program exits first, Deno restores
+   * the mode.
    */
   #setRawMode(isRaw: boolean): void {
     try {
@@ -172,7 +173,7 @@ export class LineEditor implements Footer {
 
   #submitLine(line: string): void {
     if (this.#isClosed) return;
-    // The line has left the editor, so the screen is out of date.
+    // readline has cleared its input line, so redraw the footer.
     this.#terminal.refreshFooter();
     this.#options.onLine(line);
   }
@@ -188,8 +189,9 @@ export class LineEditor implements Footer {
   }
 
   /**
-   * Handles Ctrl-Z by returning the terminal to the shell. The timer fires after `fg`, or right
-   * away if the signal is ignored because no shell could resume the program.
+   * Handles Ctrl-Z by returning the terminal to the shell. The timer that restores the editor fires
+   * after `fg`, or almost immediately if SIGTSTP is ignored because there is no shell to resume the
+   * program.
    */
   #suspend(): void {
     if (Deno.build.os === "windows") return;

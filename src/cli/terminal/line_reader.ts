@@ -21,8 +21,8 @@ export const BYTE_DECODER: StreamDecoder = {
 };
 
 /**
- * The default maximum line length in UTF-16 code units; the excess is dropped. It fits a command
- * with a text of 1 MiB plus a few characters, so that an oversized text can be detected.
+ * The default maximum line length in UTF-16 code units; longer lines are truncated. The limit fits
+ * a command with 1 MiB of text plus a few characters, so that oversized text can be detected.
  */
 export const MAX_LINE_LENGTH = 2 ** 20 + 16;
 
@@ -40,7 +40,7 @@ export class LineReader {
   #line = "";
   #isAtEnd = false;
   /** Whether the input may use a bare CR as its line ending, because no LF has been seen yet. */
-  #mayEndInCr: boolean;
+  #mayUseCrLineEndings: boolean;
   #pendingRead: Promise<number | null> | undefined;
 
   /** The reader must be the source's only consumer. */
@@ -49,18 +49,18 @@ export class LineReader {
     maxLength = MAX_LINE_LENGTH,
     decoder: StreamDecoder = new TextDecoder(),
   ) {
-    this.#mayEndInCr = decoder !== BYTE_DECODER; // Raw bytes are passed on unchanged.
+    this.#mayUseCrLineEndings = decoder !== BYTE_DECODER; // Raw bytes are passed on unchanged.
     this.#source = source;
     this.#decoder = decoder;
     this.#maxLength = maxLength;
   }
 
   /**
-   * Returns the next line without its `\n` or `\r\n`, which the last line may omit. Input without
-   * any `\n` is split at `\r`. Calls must not overlap.
+   * Returns the next line without its `\n` or `\r\n`; the last line may have no line ending. Input
+   * without any `\n` is split at `\r`. Calls must not overlap.
    *
-   * @returns Null at the end, or if the signal is aborted; the next call then continues the
-   * unfinished line.
+   * @returns Null at the end of the input, or if the signal is aborted. After an abort, the next
+   * call continues the unfinished line.
    */
   async next(signal?: AbortSignal): Promise<string | null> {
     for (;;) {
@@ -68,19 +68,19 @@ export class LineReader {
       this.#appendToLine(end < 0 ? this.#unreadText : this.#unreadText.slice(0, end));
       this.#unreadText = end < 0 ? "" : this.#unreadText.slice(end + 1);
       if (end >= 0) return this.#takeLine();
-      if (this.#isAtEnd && this.#mayEndInCr && this.#line.length < this.#maxLength) {
-        this.#mayEndInCr = false;
+      if (this.#isAtEnd && this.#mayUseCrLineEndings && this.#line.length < this.#maxLength) {
+        this.#mayUseCrLineEndings = false;
         this.#unreadText = this.#line.replaceAll("\r", "\n");
         this.#line = "";
         continue;
       }
       if (this.#isAtEnd) return this.#line === "" ? null : this.#takeLine();
-      if (!await this.#fill(signal)) return null;
+      if (!await this.#readMore(signal)) return null;
     }
   }
 
   /** Waits for more input or its end. Returns false if the signal is aborted first. */
-  async #fill(signal: AbortSignal | undefined): Promise<boolean> {
+  async #readMore(signal: AbortSignal | undefined): Promise<boolean> {
     if (signal?.aborted) return false;
     this.#pendingRead ??= this.#source.read(this.#buffer);
     const bytesRead = await unlessAborted(this.#pendingRead, signal);
@@ -104,7 +104,7 @@ export class LineReader {
   #takeLine(): string {
     const line = this.#line.replace(/\r$/, "");
     this.#line = "";
-    this.#mayEndInCr = false;
+    this.#mayUseCrLineEndings = false;
     return line;
   }
 }
@@ -117,7 +117,7 @@ export async function unlessAborted<T>(
   if (signal === undefined) return await promise;
   const { promise: aborted, resolve } = Promise.withResolvers<undefined>();
   const onAbort = () => {
-    promise.catch(() => {}); // The next reader will get the error.
+    promise.catch(() => {}); // The error is reported to the next caller that awaits this promise.
     resolve(undefined);
   };
   signal.addEventListener("abort", onAbort, { once: true });

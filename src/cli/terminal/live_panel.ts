@@ -46,7 +46,7 @@ export class LivePanel implements Footer {
   draw(): string {
     if (this.#text === "") return "";
     const lines = this.#text.split("\n");
-    // Rows that scroll off the screen couldn't be erased.
+    // Truncate to the screen height, because rows that scroll off the screen can't be erased.
     const maxRows = Math.max(2, terminalHeight() - 1);
     if (lines.length > maxRows) {
       lines.splice(maxRows - 1, Infinity, `and ${lines.length - maxRows + 1} more lines`);
@@ -58,7 +58,7 @@ export class LivePanel implements Footer {
 
 /** Returns the text that `print` would write to a terminal with the given colors and width. */
 export function captureOutput(
-  print: (page: Terminal) => void,
+  print: (terminal: Terminal) => void,
   { colors, width }: Terminal,
 ): string {
   const decoder = new TextDecoder();

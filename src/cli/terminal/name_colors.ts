@@ -21,7 +21,7 @@ const COLORS = [
   "cyanBright",
 ] as const;
 
-/** If two names hash to one color, the later name gets the next free one. */
+/** If two names hash to the same color, the later name gets the next free color. */
 export class NameColors {
   readonly #colorIndexByName = new Map<string, number>();
 

@@ -1,10 +1,10 @@
 /**
- * A process's stdout and stderr. All its terminals write through this class, in order and without
- * waiting for the reader.
+ * A process's stdout and stderr. All `Terminal` objects write through this class, in order and
+ * without waiting for the reader.
  *
- * A synchronous write to a full pipe or an unread terminal would block the event loop. So writes
- * are asynchronous, one at a time, and run on another of Deno's threads. A write that hangs there
- * doesn't keep the program from working or exiting.
+ * A synchronous write to a full pipe or a stalled terminal would block the event loop. So writes
+ * are asynchronous, one at a time, and run on another of Deno's threads. A write that hangs on that
+ * thread doesn't keep the program from working or exiting.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -26,13 +26,16 @@ export class Output {
   readonly #closeController = new AbortController();
   #isCloseWatched = false;
   readonly #encoder = new TextEncoder();
-  /** Sinks whose reader has gone. Further output to them is dropped. */
+  /** Sinks whose reader has closed them. Further output to these sinks is dropped. */
   readonly #closedSinks = new Set<ByteSink>();
-  /** Streams that were terminals at the start. A closed terminal doesn't report itself as one. */
-  readonly #terminals: ReadonlySet<ByteSource | ByteSink>;
+  /**
+   * The streams that were terminals at startup. They are recorded because `isTerminal()` returns
+   * false once a terminal is closed.
+   */
+  readonly #terminalStreams: ReadonlySet<ByteSource | ByteSink>;
   readonly #queues = new Map<ByteSink, OutputQueue>();
   /** Whether stdout and stderr have the same destination; undefined if unknown. */
-  readonly #isMerged: boolean | undefined;
+  readonly #hasSharedDestination: boolean | undefined;
   /** A write error that hasn't been thrown yet. */
   #pendingError: { readonly error: unknown } | null = null;
 
@@ -46,8 +49,11 @@ export class Output {
   private constructor(streams: Streams) {
     this.#streams = streams;
     const { stdin, stdout, stderr } = streams;
-    this.#terminals = new Set([stdin, stdout, stderr].filter((stream) => stream.isTerminal()));
-    this.#isMerged = this.isTerminal(stdout) === this.isTerminal(stderr) && streams.isMerged?.();
+    this.#terminalStreams = new Set(
+      [stdin, stdout, stderr].filter((stream) => stream.isTerminal()),
+    );
+    this.#hasSharedDestination = this.isTerminal(stdout) === this.isTerminal(stderr) &&
+      streams.isMerged?.();
   }
 
   /**
@@ -71,7 +77,7 @@ export class Output {
 
   /** Whether the stream was a terminal at startup. */
   isTerminal(stream: ByteSource | ByteSink): boolean {
-    return this.#terminals.has(stream);
+    return this.#terminalStreams.has(stream);
   }
 
   /** Records that the terminal was closed. */
@@ -90,7 +96,8 @@ export class Output {
   /**
    * Queues text, or writes it immediately if the sink is synchronous.
    *
-   * @throws The sink's current or earlier error, unless that error means that the reader has gone.
+   * @throws The error of this write or of an earlier one, unless the error means that the reader
+   * has closed the sink.
    */
   write(sink: ByteSink, text: string | Uint8Array): void {
     if (text.length === 0 || this.#closedSinks.has(sink)) return;
@@ -98,10 +105,13 @@ export class Output {
     const bytes = typeof text === "string" ? this.#encoder.encode(text) : text;
     if (sink.write !== undefined) {
       // With a common destination, writes to both streams can be batched together.
-      return this.#getQueue(sink).enqueue(this.#isMerged ? this.#streams.stdout : sink, bytes);
+      return this.#getQueue(sink).enqueue(
+        this.#hasSharedDestination ? this.#streams.stdout : sink,
+        bytes,
+      );
     }
     try {
-      if (!writeFully(sink, bytes)) this.#closeSink(sink);
+      if (!writeFully(sink, bytes)) this.#markClosed(sink);
     } catch (error) {
       this.#handleWriteError(sink, error);
       this.#throwPendingError();
@@ -120,9 +130,9 @@ export class Output {
     return this.#queues.get(sink)?.size ?? 0;
   }
 
-  /** Resolves once at most `bytes` are queued for the sink. */
-  async drainTo(bytes: number, sink: ByteSink): Promise<void> {
-    await this.#queues.get(sink)?.drainTo(bytes);
+  /** Resolves once at most `maxBytes` are queued for the sink. */
+  async drainTo(maxBytes: number, sink: ByteSink): Promise<void> {
+    await this.#queues.get(sink)?.drainTo(maxBytes);
   }
 
   /**
@@ -143,30 +153,30 @@ export class Output {
     if (existingQueue !== undefined) return existingQueue;
     const [otherSinkQueue] = this.#queues.values();
     // Share one queue if a reader may see both streams, to preserve their order.
-    const queue = otherSinkQueue !== undefined && this.#isMerged !== false
+    const queue = otherSinkQueue !== undefined && this.#hasSharedDestination !== false
       ? otherSinkQueue
-      : new OutputQueue((sink, bytes) => this.#deliver(sink, bytes));
+      : new OutputQueue((sink, bytes) => this.#writeToSink(sink, bytes));
     this.#queues.set(sink, queue);
     return queue;
   }
 
-  async #deliver(sink: ByteSink, bytes: Uint8Array): Promise<void> {
+  async #writeToSink(sink: ByteSink, bytes: Uint8Array): Promise<void> {
     if (this.#closedSinks.has(sink)) return;
     try {
-      if (!await writeFullyAsync(sink, bytes)) this.#closeSink(sink);
+      if (!await writeFullyAsync(sink, bytes)) this.#markClosed(sink);
     } catch (error) {
       this.#handleWriteError(sink, error);
     }
   }
 
-  /** Records that the sink's reader has gone. */
-  #closeSink(sink: ByteSink, reason?: unknown): void {
+  /** Records that the sink's reader has closed it. */
+  #markClosed(sink: ByteSink, reason?: unknown): void {
     this.#closedSinks.add(sink);
     if (sink === this.#streams.stdout) this.#closeController.abort(reason);
   }
 
   #handleWriteError(sink: ByteSink, error: unknown): void {
-    if (this.isHangUp(sink, error)) this.#closeSink(sink, HANG_UP);
+    if (this.isHangUp(sink, error)) this.#markClosed(sink, HANG_UP);
     else this.#pendingError = { error };
   }
 

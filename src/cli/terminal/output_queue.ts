@@ -5,21 +5,21 @@ import { waitAtMost } from "../../os/pause.ts";
 import type { ByteSink } from "./write_fully.ts";
 
 /**
- * Short writes are batched up to PIPE_BUF. Linux writes that many bytes to a pipe atomically, so
- * lines stay whole even if several processes share it.
+ * Short writes are batched up to PIPE_BUF bytes. Linux writes that many bytes to a pipe atomically,
+ * so lines stay whole even if several processes share the pipe.
  */
 const CHUNK_BYTES = 4096;
 
 /**
- * Waking the writer thread costs more than most writes, so rapid writes are batched for up to this
- * long.
+ * Rapid writes are batched for up to this long, because waking the writer thread usually costs more
+ * than the write itself.
  */
 const MAX_BATCH_DELAY_MS = 8;
 /**
- * After this many writes, the queue tests whether a delay improves batching. A delay doesn't help
- * if the program waits for each write before it prints again.
+ * The number of writes between tests of whether a delay improves batching. A delay doesn't help if
+ * the program waits for each write before it prints again.
  */
-const PROBE_AFTER_WRITES = 100;
+const WRITES_PER_PROBE = 100;
 
 /** Bytes for one sink that go out in a single write. */
 interface Chunk {
@@ -38,7 +38,7 @@ export class OutputQueue {
   /** The total bytes queued so far, and how many of them have been written or dropped. */
   #enqueuedBytes = 0;
   #completedBytes = 0;
-  #progress = Promise.withResolvers<void>();
+  #nextCompletion = Promise.withResolvers<void>();
   /** How long to delay the next write, for batching. */
   #batchDelayMs = 0;
   /**
@@ -94,23 +94,23 @@ export class OutputQueue {
     const targetBytes = this.#enqueuedBytes;
     while (this.#completedBytes < targetBytes) {
       const completedBefore = this.#completedBytes;
-      const progress = this.#progress.promise;
-      await (timeoutMs === Infinity ? progress : waitAtMost(timeoutMs, progress));
+      const nextCompletion = this.#nextCompletion.promise;
+      await (timeoutMs === Infinity ? nextCompletion : waitAtMost(timeoutMs, nextCompletion));
       if (this.#completedBytes === completedBefore) return false;
     }
     return true;
   }
 
-  /** Resolves once at most `bytes` are queued. */
-  async drainTo(bytes: number): Promise<void> {
+  /** Resolves once the queue holds at most `maxBytes`. */
+  async drainTo(maxBytes: number): Promise<void> {
     this.#cancelDelay();
-    while (this.size > bytes) await this.#progress.promise;
+    while (this.size > maxBytes) await this.#nextCompletion.promise;
   }
 
   async #writeLoop(): Promise<void> {
     this.#isWriting = true;
     while (this.#entries.length > 0) {
-      if (++this.#writeCount % PROBE_AFTER_WRITES === 0) this.#batchDelayMs ||= 1;
+      if (++this.#writeCount % WRITES_PER_PROBE === 0) this.#batchDelayMs ||= 1;
       if (this.#batchDelayMs > 0) await this.#waitForBatch();
       // Swap the array, because shifting entries off a long one takes quadratic time.
       const entries = this.#entries;
@@ -123,8 +123,8 @@ export class OutputQueue {
         const { sink, bytes, length } = entry;
         await this.#write(sink, bytes.subarray(0, length));
         this.#completedBytes += length;
-        this.#progress.resolve();
-        this.#progress = Promise.withResolvers();
+        this.#nextCompletion.resolve();
+        this.#nextCompletion = Promise.withResolvers();
       }
     }
     this.#isWriting = false;

@@ -12,19 +12,22 @@ import { isInBackground, LAB_VARIABLE } from "./standard_input.ts";
 import type { Terminal } from "./terminal.ts";
 
 export interface PromptOptions {
-  /** The node's output. Its name is used as the prompt. */
+  /** The node's output. The node's name is used as the prompt. */
   readonly output: SessionOutput;
-  /** Executes a line. The next line of a script waits until it is done. */
+  /** Executes a line. The next line of a script isn't read until this call has finished. */
   readonly feed: (line: string) => void | Promise<void>;
   /** Replaces `feed` for lines that the user types. It is responsible for echoing them. */
   readonly onTypedLine?: (line: string) => void;
-  /** Called when the user or the parent lab closes the input. Defaults to the command `quit`. */
+  /**
+   * Called when the user or the parent lab closes the input. By default, the command `quit` is
+   * executed.
+   */
   readonly onQuit?: () => void;
-  /** Called at the end of a script, which doesn't make the node quit. */
+  /** Called at the end of a script. The node keeps running. */
   readonly onScriptEnd?: () => void;
   /**
-   * If true, a node started in the background is suspended until it gets the terminal. Otherwise it
-   * keeps running and reads nothing.
+   * If true, a node started in the background is suspended until it is brought to the foreground.
+   * If false, such a node keeps running and doesn't read its input.
    */
   readonly needsTerminal?: boolean;
 }
@@ -44,18 +47,18 @@ export class Prompt implements Disposable {
   }
 
   /**
-   * Asks until an answer is accepted.
+   * Repeats a question until the answer is valid.
    *
-   * @param accept Converts an answer, or throws a UsageError or a RangeError that explains what is
-   * expected.
+   * @param parseAnswer Converts an answer, or throws a UsageError or a RangeError that explains
+   * what is expected.
    * @returns Null if the input ends or a signal arrives first.
    */
-  async ask<T>(question: string, accept: (answer: string) => T): Promise<T | null> {
+  async ask<T>(question: string, parseAnswer: (answer: string) => T): Promise<T | null> {
     for (;;) {
       const answer = (await this.#terminal.ask(question, this.signals.stop))?.trim();
       if (answer === undefined) return null;
       try {
-        return accept(answer);
+        return parseAnswer(answer);
       } catch (error) {
         if (!(error instanceof UsageError || error instanceof RangeError)) throw error;
         this.#terminal.error(error.message);
@@ -91,7 +94,7 @@ export class Prompt implements Disposable {
       paint: () => output.paint(prompt, output.self),
       onLine: (line) => {
         if (onTypedLine !== undefined) return onTypedLine(line);
-        // The editor has erased the line, so echo it above its answer.
+        // The editor has erased the line, so echo it above the command's reply.
         if (line.trim() !== "") terminal.print(terminal.dim(`${prompt}${escapeControls(line)}`));
         void feed(line);
       },
@@ -100,7 +103,10 @@ export class Prompt implements Disposable {
     });
   }
 
-  /** The end of the input means quit only on a terminal or under a lab. */
+  /**
+   * Executes the lines of stdin. At the end of the input, the node quits only if stdin is a
+   * terminal or a lab started the node.
+   */
   async #readScript(options: PromptOptions): Promise<void> {
     const { feed, onQuit = () => feed("quit"), onScriptEnd } = options;
     const { stop } = this.signals;

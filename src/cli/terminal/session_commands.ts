@@ -14,8 +14,8 @@ export interface SessionCommand<Session> {
   /** The description in the help. */
   readonly description?: string;
   /**
-   * Runs the command with everything after its name, including spaces. Throws a UsageError to
-   * reject it.
+   * Runs the command. `rest` is everything after the command's name, including spaces. Throws a
+   * UsageError to reject the command.
    */
   readonly run: (session: Session, rest: string) => void | Promise<void>;
 }
@@ -45,10 +45,10 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
   /** One line of help for each command. */
   get help(): readonly string[] {
     const { usages } = this;
-    const columns = Math.max(...usages.map((usage) => usage.length)) + 2;
+    const usageWidth = Math.max(...usages.map((usage) => usage.length)) + 2;
     return Array.from(
       this.#commands.values(),
-      ({ description }, i) => usages[i]!.padEnd(columns) + description,
+      ({ description }, i) => usages[i]!.padEnd(usageWidth) + description,
     );
   }
 
@@ -56,7 +56,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
     return this.#commands.get(word);
   }
 
-  /** Returns the closest command to a misspelt name, if any. */
+  /** Returns the command name that is most similar to a misspelled one, if any. */
   findSimilarName(word: string): string | undefined {
     return findSimilar(word, [...this.#commands.keys()], { maxDistance: 2 })[0];
   }

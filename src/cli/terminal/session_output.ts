@@ -14,9 +14,11 @@ export class SessionOutput {
   /** Whether a user is typing and reading at a terminal. */
   protected readonly interactive: boolean;
   protected readonly colors = new NameColors();
-  /** Buffers frequent lines, to avoid one write for each. Any event flushes them first. */
+  /**
+   * Buffers frequent lines, to avoid one write per line. The buffer is flushed before each event.
+   */
   protected readonly lines = new LineBuffer();
-  #refusedCount = 0;
+  #rejectedCount = 0;
 
   constructor(terminal: Terminal, self: string) {
     this.terminal = terminal;
@@ -26,7 +28,7 @@ export class SessionOutput {
 
   /** The number of rejected commands. */
   get refused(): number {
-    return this.#refusedCount;
+    return this.#rejectedCount;
   }
 
   /** Reports a successful command. With an empty summary, only the JSON event is printed. */
@@ -38,7 +40,7 @@ export class SessionOutput {
 
   /** Reports a rejected command. */
   refuse(command: string, reason: string): void {
-    this.#refusedCount++;
+    this.#rejectedCount++;
     this.event({ event: "error", command, reason });
     this.terminal.error(`${escapeControls(command)}: ${reason}`);
   }

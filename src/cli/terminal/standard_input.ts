@@ -1,8 +1,9 @@
 /**
  * Standard input as a lab's control channel, and the check for running in the background.
  *
- * When a lab exits, for whatever reason, the pipe to each of its processes closes. Until then, the
- * lab forwards Enter and Ctrl-C through that pipe, since signals don't reach other machines.
+ * A lab has a pipe to the stdin of each of its processes, which closes when the lab exits for any
+ * reason. The lab forwards Enter and Ctrl-C through that pipe, since signals don't reach other
+ * machines.
  */
 
 import { ownVariable } from "../../os/environment.ts";
@@ -49,7 +50,7 @@ export async function waitForEndOfLabInput(onInterrupt = () => {}): Promise<void
 
 /**
  * Resolves when Enter is pressed at the parent lab. Returns null if no lab forwards Enter. Requires
- * a pending call of {@linkcode stopAtEndOfInput}.
+ * a pending call of {@linkcode waitForEndOfLabInput}.
  */
 export function waitForLabEnter(): Promise<void> | null {
   return Deno.env.get(LAB_VARIABLE) === LAB_FORWARDS_ENTER ? enterPressed.promise : null;

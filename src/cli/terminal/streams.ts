@@ -11,8 +11,8 @@ export interface MaybeTerminal {
 }
 
 /**
- * A process's standard streams: its own by default, or those of the lab that started it from
- * another machine.
+ * The standard streams that a process uses. By default they are its own; if a lab started the
+ * process from another machine, they are relayed to that lab.
  */
 export interface Streams {
   readonly stdin: ByteSource & MaybeTerminal;
@@ -42,9 +42,9 @@ export const STANDARD_STREAMS: Streams = {
   },
   isMerged() {
     try {
-      const out = Deno.statSync("/dev/fd/1");
-      const err = Deno.statSync("/dev/fd/2");
-      return out.dev === err.dev && out.ino === err.ino;
+      const stdoutInfo = Deno.statSync("/dev/fd/1");
+      const stderrInfo = Deno.statSync("/dev/fd/2");
+      return stdoutInfo.dev === stderrInfo.dev && stdoutInfo.ino === stderrInfo.ino;
     } catch {
       return undefined; // Windows has no /dev/fd.
     }

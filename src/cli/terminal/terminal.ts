@@ -42,7 +42,7 @@ export interface TerminalOptions {
   readonly isStdoutTaken?: boolean | undefined;
   /** Print only results and errors. */
   readonly quiet?: boolean;
-  /** Whether to use colors. They are used on terminals only. */
+  /** Whether to use colors. Even if true, only output to a terminal is colored. */
   readonly color?: boolean;
   /** `text` by default. */
   readonly logFormat?: LogFormat;
@@ -56,12 +56,14 @@ type Level = "info" | "warn" | "error";
 
 const ERASE_LINE = "\r\x1b[K";
 
-/** The most output that is queued for a reader. Further lines are dropped and counted. */
+/**
+ * The maximum amount of output that is queued for a reader. Further lines are dropped and counted.
+ */
 export const MAX_QUEUED_BYTES = 16 * 2 ** 20;
 
 /**
- * While more than this is queued, commands that support backpressure wait, and progress isn't
- * shown.
+ * While more than this many bytes are queued, commands that support backpressure wait, and progress
+ * isn't shown.
  */
 const HIGH_WATER_BYTES = 16_384;
 
@@ -103,7 +105,7 @@ export class Terminal {
   #lineReader: LineReader | undefined;
   #footer: Footer | null = null;
   /** The progress text on the screen. It has a line to itself. */
-  #progress = "";
+  #progressText = "";
 
   constructor(options: TerminalOptions) {
     this.#command = options.command;
@@ -177,7 +179,10 @@ export class Terminal {
     return this.#output.isTerminal(this.#streams.stderr);
   }
 
-  /** Checks whether stdin's terminal was closed, which counts as {@linkcode HANG_UP}. */
+  /**
+   * Checks whether stdin's terminal was closed, and if so records a hang-up (see {@linkcode
+   * HANG_UP}).
+   */
   checkInput(): void {
     if (this.isStdinTerminal && !this.#streams.stdin.isTerminal()) this.#output.hangUp();
   }
@@ -188,7 +193,10 @@ export class Terminal {
     return this.#streams.columns?.() || DEFAULT_WIDTH;
   }
 
-  /** The maximum width of a table: that of the terminal, or unlimited for a file. */
+  /**
+   * The maximum width of a table: the terminal's width, or Infinity if text doesn't go to a
+   * terminal.
+   */
   get tableWidth(): number {
     return this.#textStream.isTerminal() ? this.width : Infinity;
   }
@@ -205,8 +213,8 @@ export class Terminal {
   }
 
   /**
-   * Prints a line that asks the user to act. It appears only on a terminal, but even with
-   * `--quiet`.
+   * Prints a line that asks the user to act. The line appears only on a terminal, and `--quiet`
+   * doesn't suppress it.
    */
   request(text: string): void {
     if (this.isStderrTerminal) this.#printLine(this.#streams.stderr, text);
@@ -253,16 +261,16 @@ export class Terminal {
   progress(text: string): void {
     const { stderr } = this.#streams;
     if (this.quiet || !stderr.isTerminal() || this.#isJsonLog(stderr)) return;
-    if (text === this.#progress) return;
+    if (text === this.#progressText) return;
     this.#clearProgress();
     if (text === "" || this.#output.queuedBytes(stderr) > HIGH_WATER_BYTES) return;
     const maxWidth = this.width - 1;
-    const line = [...oneLine(text)];
-    const truncated = line.length <= maxWidth
-      ? line.join("")
-      : `${line.slice(0, maxWidth - 1).join("")}…`;
+    const characters = [...oneLine(text)];
+    const truncated = characters.length <= maxWidth
+      ? characters.join("")
+      : `${characters.slice(0, maxWidth - 1).join("")}…`;
     this.#emit(stderr, truncated);
-    this.#progress = text;
+    this.#progressText = text;
   }
 
   /**
@@ -311,16 +319,16 @@ export class Terminal {
 
   /** Replaces the footer, which stays below all further output. Null removes it. */
   setFooter(footer: Footer | null): void {
-    const erased = this.#footer?.erase() ?? "";
+    const eraseSequence = this.#footer?.erase() ?? "";
     this.#footer = footer;
-    this.#output.write(this.#streams.stdout, erased + (footer?.draw() ?? ""));
+    this.#output.write(this.#streams.stdout, eraseSequence + (footer?.draw() ?? ""));
   }
 
   refreshFooter(): void {
     this.#emit(this.#streams.stdout, "");
   }
 
-  /** These return the text unchanged if colors are disabled. */
+  /** The style functions return the text unchanged if colors are disabled. */
   readonly bold = (text: string): string => this.#style(this.#textStream, "bold", text);
   readonly dim = (text: string): string => this.#style(this.#textStream, "dim", text);
   readonly red = (text: string): string => this.#style(this.#textStream, "red", text);
@@ -339,8 +347,8 @@ export class Terminal {
     const { stderr } = this.#streams;
     const line = redactCredentials(oneLine(text));
     if (this.#isJsonLog(stderr)) return this.#printLine(stderr, line, level);
-    const name = this.#style(stderr, level === "warn" ? "yellow" : "red", `${this.#command}:`);
-    this.#printLine(stderr, `${name} ${level === "warn" ? "warning: " : ""}${line}`);
+    const prefix = this.#style(stderr, level === "warn" ? "yellow" : "red", `${this.#command}:`);
+    this.#printLine(stderr, `${prefix} ${level === "warn" ? "warning: " : ""}${line}`);
   }
 
   /** Prints a line, as a JSON record if the stream is a log. */
@@ -367,14 +375,14 @@ export class Terminal {
   }
 
   #clearProgress(): void {
-    if (this.#progress === "") return;
-    this.#progress = "";
+    if (this.#progressText === "") return;
+    this.#progressText = "";
     this.#emit(this.#streams.stderr, ERASE_LINE);
   }
 
   #emit(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): void {
     this.#clearProgress();
-    if (!this.#tryAdmit(stream, text)) return;
+    if (!this.#admitOrDrop(stream, text)) return;
     const footer = this.#footer !== null && stream.isTerminal() ? this.#footer : null;
     if (footer !== null) {
       const decoded = typeof text === "string" ? text : new TextDecoder().decode(text);
@@ -384,7 +392,7 @@ export class Terminal {
   }
 
   /** Returns whether the queue has room for the text. If not, counts its lines as dropped. */
-  #tryAdmit(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): boolean {
+  #admitOrDrop(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): boolean {
     const droppedLines = this.#droppedLines.get(stream);
     if (droppedLines === undefined && this.#output.queuedBytes(stream) <= MAX_QUEUED_BYTES) {
       return true;
@@ -397,21 +405,22 @@ export class Terminal {
   /** Reports the number of dropped lines once the queue is half empty. */
   async #reportDroppedLines(stream: ByteSink & MaybeTerminal): Promise<void> {
     await this.#output.drainTo(MAX_QUEUED_BYTES / 2, stream);
-    const lines = this.#droppedLines.get(stream)!;
+    const lineCount = this.#droppedLines.get(stream)!;
     this.#droppedLines.delete(stream);
-    if (lines === 0) return this.#emit(stream, "");
-    const note = `[${lines} ${
-      lines === 1 ? "line" : "lines"
+    if (lineCount === 0) return this.#emit(stream, "");
+    const note = `[${lineCount} ${
+      lineCount === 1 ? "line" : "lines"
     } dropped: the output wasn't being read]`;
     const isJsonOutput = this.json && stream === this.#streams.stdout;
-    if (isJsonOutput) this.#emit(stream, `${JSON.stringify({ event: "omitted", lines })}\n`);
-    else this.#printLine(stream, note, "warn");
+    if (isJsonOutput) {
+      this.#emit(stream, `${JSON.stringify({ event: "omitted", lines: lineCount })}\n`);
+    } else this.#printLine(stream, note, "warn");
   }
 }
 
 function countLines(text: string | Uint8Array): number {
-  let lines = 0;
+  let lineCount = 0;
   const newline = typeof text === "string" ? "\n" : 10;
-  for (let at = -1; (at = text.indexOf(newline as never, at + 1)) >= 0;) lines++;
-  return lines;
+  for (let at = -1; (at = text.indexOf(newline as never, at + 1)) >= 0;) lineCount++;
+  return lineCount;
 }

@@ -14,7 +14,7 @@ const ASCII_END = "\x7f";
 /** On narrower terminals, wrapping would leave about one word per line. */
 const MIN_WRAP_COLUMNS = 40;
 
-/** The most rows of a long input line that are shown, around the cursor. */
+/** The maximum number of rows shown for a long input line. The rows around the cursor are shown. */
 const MAX_INPUT_ROWS = 6;
 
 // deno-lint-ignore no-control-regex
@@ -38,7 +38,7 @@ function characterWidth(character: string): number {
  * Wraps printable text between words. A word longer than a line stays whole, so that it can still
  * be copied.
  *
- * @param indent The indentation of each line. The caller prints that of the first line.
+ * @param indent The indentation of each line. The caller must indent the first line itself.
  */
 export function wrapWords(text: string, indent: number, columns: number): string {
   if (columns < MIN_WRAP_COLUMNS || indent + displayWidth(text) <= columns) return text;

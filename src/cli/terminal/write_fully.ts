@@ -6,7 +6,7 @@ import { pause } from "../../os/pause.ts";
 export interface ByteSink {
   /** Returns the number of bytes written, which may be fewer than given. */
   writeSync(bytes: Uint8Array): number;
-  /** The asynchronous variant; absent if unsupported. */
+  /** The asynchronous variant of `writeSync`; absent if unsupported. */
   write?(bytes: Uint8Array): Promise<number>;
 }
 

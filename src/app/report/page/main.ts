@@ -6,7 +6,10 @@ import { isLive, pageRoot, readReportJson } from "../../../report/page/page_data
 import type { ReportData } from "../../../report/report_data.ts";
 import { showReport } from "./show_report.ts";
 
-/** The path of the event stream. It is relative, because the page may have a secret path. */
+/**
+ * The URL path of the event stream. It is relative, because the page's URL may contain a secret
+ * path.
+ */
 const EVENTS_PATH = "events";
 
 /** Shows the embedded report, or the live view until a report is ready. */
@@ -47,7 +50,10 @@ function showLivePage(): void {
   };
 }
 
-/** The browser reconnects automatically, unless the server has refused the connection. */
+/**
+ * Returns the message for a connection error. The browser reconnects automatically, unless the
+ * server has refused the connection.
+ */
 function describeConnectionError({ readyState }: EventSource): string {
   return readyState === EventSource.CLOSED
     ? "The server refused the connection, maybe because too many people are watching. Reload the page later."

@@ -69,6 +69,6 @@ function renderHeader({ title, provenance }: ReportData, main: HTMLElement): HTM
 }
 
 function renderSectionLink(section: HTMLElement): Child {
-  const headline = section.querySelector("h2")?.textContent ?? section.id;
-  return h("a", { href: `#${section.id}` }, headline);
+  const heading = section.querySelector("h2")?.textContent ?? section.id;
+  return h("a", { href: `#${section.id}` }, heading);
 }
