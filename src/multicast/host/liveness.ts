@@ -1,15 +1,17 @@
 /**
  * Liveness connections: TCP connections that detect a crash faster than heartbeats do.
  *
- * Each process listens on TCP at the number of its UDP port, and connects to the next few members
- * of its view. A member never closes these connections or stops listening. When a process exits,
- * its kernel does both; a paused process keeps both. There are two results:
+ * Each process listens on the TCP port that has the same number as its UDP port, and connects to
+ * the next few members of its view. A member never closes these connections or stops listening.
+ * When a process exits, its kernel closes the connections and the port; while a process is paused,
+ * they stay open. A watcher can reach two conclusions:
  *
  * - **Suspicion**: the connection was closed, and the port then refuses a new one. A firewall or a
- *   proxy can do the same to a live member, so this only speeds up the decision of a majority.
- * - **Proof**: the connection has ended, and the process's kernel confirms that it has exited. A
- *   member on the same machine asks that kernel directly; others get the answer from a process
- *   restarted there.
+ *   proxy can cause the same symptoms for a live member, so this only speeds up the majority's
+ *   decision.
+ * - **Proof**: the connection has ended, and the process's kernel confirms that the process has
+ *   exited. A member on the same machine asks that kernel directly; other members get the
+ *   confirmation from a process restarted on that machine.
  *
  * A machine that vanishes closes nothing, and its connections stay half open for hours. Windows
  * resets the connections of a process that exits. In both cases only heartbeats detect the failure.
@@ -50,9 +52,9 @@ const INITIAL_BACKOFF_MS: Millis = 1;
 const MAX_BACKOFF_MS: Millis = 1000;
 
 /**
- * The kernel closes a process's files before it reports the exit. So a local process isn't
- * suspected until the proof has had this long to arrive. Otherwise the survivor in a group of two
- * would briefly report that it has no quorum.
+ * How long to wait for proof of a local process's exit before suspecting the process. The kernel
+ * closes a process's files before it reports the exit. Without this wait, the survivor in a group
+ * of two would briefly report that it has no quorum.
  */
 const PROOF_WAIT_MS: Millis = 100;
 
@@ -63,7 +65,8 @@ export interface LivenessOptions {
   readonly onExit: (member: Member) => void;
   readonly authenticator?: Authenticator | undefined;
   /**
-   * The number of members to watch. Each costs a connection; unwatched members get no proof.
+   * The number of members to watch. Each costs one connection. This process can't prove the exit of
+   * a member that it doesn't watch.
    *
    * @default {3}
    */
@@ -79,7 +82,7 @@ export interface LivenessOptions {
 /** The incoming and outgoing liveness connections of one process. */
 export class LivenessMonitor {
   readonly #options: LivenessOptions;
-  /** Null if another program has the port. */
+  /** Null while not listening, for example because another program uses the port. */
   #server: TcpServer | null = null;
   /** The incoming connections, each with its `watch` request. */
   readonly #watchers = new Map<TcpConnection, WatchRequest>();
@@ -92,10 +95,10 @@ export class LivenessMonitor {
 
   /**
    * Opens a UDP socket, and listens on TCP at the same port number. If the TCP port is taken and
-   * any port will do, tries another one. Without a TCP port, others detect this process's exit only
-   * by heartbeats.
+   * `udp.port` is 0, tries another port. Without a TCP port, other members detect this process's
+   * exit only by heartbeats.
    *
-   * @throws {Error} like `DatagramSocket.open`.
+   * @throws {Error} in the same cases as `DatagramSocket.open`.
    */
   async open(udp: Address, handler: DatagramHandler): Promise<DatagramSocket> {
     for (let attempt = 1;; attempt++) {
@@ -135,11 +138,11 @@ export class LivenessMonitor {
     for (const [connection, watch] of this.#watchers) this.#confirmIdentity(connection, watch);
     const selfIndex = members.findIndex((member) => isSameMember(member, self));
     const { watchedCount = 3 } = this.#options;
-    const successors = [
+    const followingMembers = [
       ...members.slice(selfIndex + 1),
       ...members.slice(0, Math.max(selfIndex, 0)),
     ];
-    const membersToWatch = successors.slice(0, watchedCount);
+    const membersToWatch = followingMembers.slice(0, watchedCount);
     const previousConnections = this.#outgoing;
     this.#outgoing = membersToWatch.map((member) =>
       previousConnections.find((connection) =>
@@ -160,8 +163,8 @@ export class LivenessMonitor {
   }
 
   /**
-   * Holds a watcher's connection open, and replies once this process is the member named in
-   * `watch`.
+   * Holds a watcher's connection open, and replies as soon as this process has become the member
+   * that the request names.
    */
   async acceptWatcher(connection: TcpConnection, watch: WatchRequest): Promise<void> {
     if (watch.identity !== undefined && hasExited(watch.identity)) {
@@ -169,7 +172,7 @@ export class LivenessMonitor {
     }
     this.#watchers.set(connection, watch);
     this.#confirmIdentity(connection, watch);
-    // Drain the input, or closing would send a reset.
+    // Drain the input. Closing a connection with unread data would send a TCP reset.
     while (await connection.receive() !== undefined);
     this.#watchers.delete(connection);
   }
@@ -207,8 +210,9 @@ class LivenessConnection {
   readonly #options: LivenessOptions;
   readonly #closeController = new AbortController();
   /**
-   * The member's identity, if the local kernel has shown that process running. An equal boot ID
-   * isn't enough, because virtual machines restored from one snapshot share it.
+   * The member's identity, if the local kernel has confirmed that the process runs on this machine.
+   * A matching boot ID isn't enough, because virtual machines restored from the same snapshot share
+   * their boot ID.
    */
   #localIdentity: ProcessIdentity | null = null;
   /** The member's identity, on whichever machine it runs. */
@@ -255,7 +259,7 @@ class LivenessConnection {
     }
   }
 
-  /** Polls the kernel until the process has exited or answers on a new connection. */
+  /** Polls the kernel until the process has exited or replies on a new connection. */
   async #pollForExit(identity: ProcessIdentity): Promise<void> {
     const { signal } = this.#pollController = new AbortController();
     const backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS);
@@ -276,8 +280,9 @@ class LivenessConnection {
   }
 
   /**
-   * Connects and waits for the connection to end. Returns `refused` if the port refused it,
-   * `closed` or `broken` if the member had confirmed its identity, and otherwise `unknown`.
+   * Connects and waits for the connection to end. Returns `refused` if the port refused the
+   * connection, `closed` or `broken` if the connection ended after the member had confirmed its
+   * identity, and otherwise `unknown`.
    */
   async #connect(): Promise<"refused" | "closed" | "broken" | "unknown"> {
     const { signal } = this.#closeController;
@@ -297,12 +302,12 @@ class LivenessConnection {
     try {
       const identityField = this.#identity && { identity: this.#identity };
       void connection.send({ type: "watch", group, id, ...identityField } satisfies WatchRequest);
-      const answer = decodeWatchReply(await connection.receive());
-      if (answer.type === "exited") {
+      const reply = decodeWatchReply(await connection.receive());
+      if (reply.type === "exited") {
         if (identityField !== undefined) this.#reportExit();
         return "unknown";
       }
-      const identity = this.#identity = answer.identity;
+      const identity = this.#identity = reply.identity;
       this.#stopPolling();
       const isLocal = identity !== undefined && processState(identity) === "running";
       this.#localIdentity = isLocal ? identity : null;

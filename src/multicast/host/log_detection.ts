@@ -6,7 +6,7 @@ import { asUtf8 } from "../../os/text_source.ts";
 import { unlessTransient } from "../../os/transient_error.ts";
 
 const SNIFF_BYTES = 65_536;
-/** Hidden files, and documents, which may quote events. */
+/** Matches hidden files and documents. A document may quote events without being a log. */
 const NON_LOG_PATTERN = /^\.|^readme\b|\.(md|rst|html?)$/i;
 /** Logs in a compression format that can't be read. */
 const COMPRESSED_LOG_PATTERN =
@@ -35,9 +35,9 @@ async function readHead(file: string): Promise<Uint8Array<ArrayBuffer>[]> {
   return chunks;
 }
 
-/** Returns whether the text starts as JSON with events, in any layout. */
+/** Returns whether the text looks like the start of a JSON document with events, in any layout. */
 function isJsonWithEvents(text: string): boolean {
   if (!/^\s*(\[\s*)?\{/.test(text) || !/"seq"\s*:/.test(text)) return false;
-  const isList = text.trimStart().startsWith("[");
-  return /"event"\s*:\s*"(deliver|multicast)"/.test(text) || (isList && /"sender"\s*:/.test(text));
+  const isArray = text.trimStart().startsWith("[");
+  return /"event"\s*:\s*"(deliver|multicast)"/.test(text) || (isArray && /"sender"\s*:/.test(text));
 }

@@ -23,7 +23,7 @@ export type { LoggedRun, RunNotes };
 
 /** The metadata of a run, stored next to its logs. */
 export const RUN_METADATA_FILE = "run.json";
-/** mpcomm never writes a larger `run.json`. */
+/** The size limit of `run.json`. mpcomm never writes a larger one. */
 export const MAX_METADATA_BYTES = 1_048_576;
 export const TRACE_FILE = "network.json";
 const MAX_TRACE_BYTES = 64 * 1_048_576;
@@ -36,7 +36,7 @@ const MAX_TRACE_BYTES = 64 * 1_048_576;
  */
 export async function readTrace(
   directory: string,
-  processes: number,
+  processCount: number,
 ): Promise<NetworkTrace | null> {
   const file = `${directory}/${TRACE_FILE}`;
   try {
@@ -44,7 +44,7 @@ export async function readTrace(
     if (!isFile || size > MAX_TRACE_BYTES) {
       throw new RangeError(`Not a file of at most ${MAX_TRACE_BYTES} bytes`);
     }
-    return readNetworkTrace(decodeText(await Deno.readFile(file)), processes);
+    return readNetworkTrace(decodeText(await Deno.readFile(file)), processCount);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
     if (!(error instanceof SyntaxError || error instanceof RangeError)) {
@@ -55,22 +55,22 @@ export async function readTrace(
 }
 
 /**
- * Reads the runs of a folder. If the folder has logs of its own, those are read. Otherwise each
- * subfolder is a run of the order that it is named after; the folders `round-2`, `round-3`... have
- * such subfolders too.
+ * Reads the runs in a folder. If the folder directly contains logs, those are read. Otherwise each
+ * subfolder holds a run of the order that the subfolder is named after; the folders `round-2`,
+ * `round-3`... have such subfolders too.
  *
  * Runs are sorted by round, then with known orders first, and then by name.
  *
- * @param order The order to check the folder's own logs against. Defaults to the one that they
- * name, or else `lamport`.
+ * @param order The order to check against, for logs directly in the folder. Defaults to the order
+ * that the logs specify, or else `lamport`.
  * @throws {Error} with a one-line message that names the path, if the folder is missing or
- * unreadable, has no logs, or has a log whose process is unclear.
+ * unreadable, has no logs, or has a log that can't be attributed to a process.
  */
 export async function readRuns(dir: string, order: string | null = null): Promise<LoggedRun[]> {
   const files = await listFiles(dir);
-  const logFiles = files.filter(isLog);
+  const logFiles = files.filter(isLogName);
   if (logFiles.length > 0) {
-    return withShadowedFolders(dir, numberRuns(await readFolder(dir, order, logFiles)));
+    return withSkippedFolderProblems(dir, numberRuns(await readFolder(dir, order, logFiles)));
   }
   const runs = await readOrderFolders(dir);
   for (const { name, round } of await listRounds(dir)) {
@@ -80,18 +80,18 @@ export async function readRuns(dir: string, order: string | null = null): Promis
   }
   if (runs.length > 0) return numberRuns(runs);
   const fallbackLogs = files.filter((name) => FALLBACK_LOG_PATTERN.test(name));
-  if (fallbackLogs.length === 0) throw new Error(await describeMissing(dir, files));
+  if (fallbackLogs.length === 0) throw new Error(await describeMissingLogs(dir, files));
   return numberRuns(await readFolder(dir, order, fallbackLogs));
 }
 
-/** Reports the subfolders that are skipped because the folder has its own logs. */
-async function withShadowedFolders(dir: string, runs: LoggedRun[]): Promise<LoggedRun[]> {
+/** Adds a problem for each subfolder that is skipped because the folder directly contains logs. */
+async function withSkippedFolderProblems(dir: string, runs: LoggedRun[]): Promise<LoggedRun[]> {
   const folders = await listEntries(dir, ({ isDirectory }) => isDirectory);
-  const shadowedFolders = folders.filter((name) =>
+  const skippedFolders = folders.filter((name) =>
     ROUND_FOLDER_PATTERN.test(name) || ORDER_NAMES.includes(name)
   );
   const reason = `Not checked, because ${dir} has logs of its own: give the path of those you want`;
-  const problems = shadowedFolders.map((name) => ({ file: `${dir}/${name}`, line: 0, reason }));
+  const problems = skippedFolders.map((name) => ({ file: `${dir}/${name}`, line: 0, reason }));
   return withProblems(runs, problems);
 }
 
@@ -107,7 +107,7 @@ function withProblems(runs: readonly LoggedRun[], problems: readonly Problem[]):
 }
 
 /** Describes what a folder contains instead of logs. */
-async function describeMissing(dir: string, files: readonly string[]): Promise<string> {
+async function describeMissingLogs(dir: string, files: readonly string[]): Promise<string> {
   const folders = await listEntries(dir, ({ isDirectory }) => isDirectory);
   const entryNames = [...folders.map((name) => `${name}/`), ...files];
   const nameSample = entryNames.slice(0, MAX_NAMES_SHOWN).join(", ") +
@@ -122,13 +122,13 @@ async function readOrderFolders(dir: string): Promise<LoggedRun[]> {
   for (const name of await listOrderFolders(dir)) {
     const directory = `${dir}/${name}`;
     const files = await listFiles(directory);
-    const logs = files.filter(isLog);
+    const logs = files.filter(isLogName);
     if (logs.length === 0 && ORDER_NAMES.includes(name)) {
       for (const file of files.filter((file) => FALLBACK_LOG_PATTERN.test(file))) {
-        if (await isLogLike(directory, file)) logs.push(file);
+        if (await isUnrecognizedLog(directory, file)) logs.push(file);
       }
       for (const file of logs.length === 0 ? files : []) {
-        if (await isLogLike(directory, file)) {
+        if (await isUnrecognizedLog(directory, file)) {
           throw new Error(`${directory}/${file}: ${SKIPPED_LOG_REASON}`);
         }
       }
@@ -139,7 +139,7 @@ async function readOrderFolders(dir: string): Promise<LoggedRun[]> {
   return runs;
 }
 
-/** Numbers the runs of each order that has several. */
+/** Assigns a number to each run whose order has more than one run. */
 function numberRuns(runs: readonly LoggedRun[]): LoggedRun[] {
   const byOrder = Map.groupBy(runs, ({ order }) => order);
   const counts = new Map<string, number>();
@@ -169,9 +169,9 @@ async function readFolder(
     processNumbering,
     runFile: await readRunMetadata(directory),
   });
-  const { problems, unseen } = await findSkipped(directory, new Set(names));
+  const { problems, skipReason } = await findSkippedLogs(directory, new Set(names));
   return withProblems(
-    runs.map((run) => ({ ...run, unobservedReason: run.unobservedReason ?? unseen })),
+    runs.map((run) => ({ ...run, unobservedReason: run.unobservedReason ?? skipReason })),
     problems,
   );
 }
@@ -185,43 +185,43 @@ const SKIPPED_LOG_REASON =
   "per line, or as .csv";
 
 /**
- * Finds files that look like logs but weren't read. `unseen` then says why the run may be
- * incomplete. It stays null if such a file only repeats logs that were read, like the raw output
- * that a log was filtered from.
+ * Finds files that look like logs but weren't read. `skipReason` then says why the run may
+ * be incomplete. It stays null for a file that only duplicates logs that were read, such as
+ * the raw output that a log was filtered from.
  */
-async function findSkipped(
+async function findSkippedLogs(
   directory: string,
   readNames: ReadonlySet<string>,
-): Promise<{ readonly problems: readonly Problem[]; readonly unseen: string | null }> {
+): Promise<{ readonly problems: readonly Problem[]; readonly skipReason: string | null }> {
   const problems: Problem[] = [];
-  let unseen: string | null = null;
+  let skipReason: string | null = null;
   let readDigests: ReadonlySet<string> | undefined;
   const entries = await withFileContext(directory, () => Array.fromAsync(Deno.readDir(directory)));
   for (const name of entries.map(({ name }) => name).sort()) {
     if (readNames.has(name)) continue;
     const file = `${directory}/${name}`;
     const info = await withFileContext(file, () => Deno.stat(file).catch(unlessTransient(null)));
-    if (isLog(name) && !info?.isDirectory) {
+    if (isLogName(name) && !info?.isDirectory) {
       problems.push({
         file,
         line: 0,
         reason: "Not checked: it is a broken link, or not a regular file",
       });
-      unseen ??= `${file} can't be read`;
+      skipReason ??= `${file} can't be read`;
     }
-    if (!info?.isFile || !await isLogLike(directory, name)) continue;
+    if (!info?.isFile || !await isUnrecognizedLog(directory, name)) continue;
     problems.push({ file, line: 0, reason: SKIPPED_LOG_REASON });
-    if (unseen !== null) continue;
+    if (skipReason !== null) continue;
     const digests = await hashLogs(directory, [name]).catch(unlessTransient(new Set<string>()));
     const isCopy = digests.size > 0 &&
       digests.isSubsetOf(readDigests ??= await hashLogs(directory, readNames));
-    if (!isCopy) unseen = `${file} wasn't read`;
+    if (!isCopy) skipReason = `${file} wasn't read`;
   }
-  return { problems, unseen };
+  return { problems, skipReason };
 }
 
 /** Returns whether a regular file that isn't part of the run looks like a log. */
-async function isLogLike(directory: string, name: string): Promise<boolean> {
+async function isUnrecognizedLog(directory: string, name: string): Promise<boolean> {
   const file = `${directory}/${name}`;
   return !isRunFile(name) && await withFileContext(file, () => looksLikeLog(file, name));
 }
@@ -274,16 +274,16 @@ async function readRunMetadata(directory: string): Promise<LogFolder["runFile"]>
 
 /** Returns whether a file of this name in a run's folder is read as part of the run. */
 export function isRunFile(name: string): boolean {
-  return isLog(name) || name === RUN_METADATA_FILE || name === TRACE_FILE;
+  return isLogName(name) || name === RUN_METADATA_FILE || name === TRACE_FILE;
 }
 
 const MAX_NAMES_SHOWN = 5;
 
 const LOG_NAME_PATTERN = /\.(jsonl|ndjson|csv|tsv)(\.gz)?$/i;
-/** Extensions that count as logs only if there are no others. */
+/** Matches files that count as logs only if the folder has no other logs. */
 const FALLBACK_LOG_PATTERN = /^[^.].*\.(log|txt)(\.gz)?$/i;
 
-function isLog(name: string): boolean {
+function isLogName(name: string): boolean {
   return LOG_NAME_PATTERN.test(name) && !name.startsWith(".");
 }
 
@@ -315,11 +315,11 @@ async function listRounds(directory: string): Promise<{ name: string; round: num
 async function listOrderFolders(directory: string): Promise<string[]> {
   const names = (await listEntries(directory, ({ isDirectory }) => isDirectory))
     .filter((name) => !ROUND_FOLDER_PATTERN.test(name));
-  const rank = (name: string) => {
+  const rankOf = (name: string) => {
     const index = ORDER_NAMES.indexOf(name);
     return index < 0 ? ORDER_NAMES.length : index;
   };
-  return names.sort((a, b) => rank(a) - rank(b));
+  return names.sort((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** Returns the sorted names of the entries that match `predicate`, following symbolic links. */

@@ -18,8 +18,8 @@ export type GroupSource =
     readonly kind: "static";
     readonly members: readonly ListedMember[];
     /**
-     * The address for members that don't list this one, if it differs from the listed address. Port
-     * 0 means the socket's port.
+     * The address advertised to members whose files don't list this member, if it differs from the
+     * listed address. Port 0 means the socket's port.
      */
     readonly advertise?: Address;
   }
@@ -35,8 +35,8 @@ export interface AddressOptions {
   readonly name: string;
   readonly group: GroupSource;
   /**
-   * The UDP listen address. Defaults to the member's address in a static list, or to any port of
-   * the address from which the manager is reached.
+   * The UDP listen address. Defaults to the member's address in a static list, or to an ephemeral
+   * port on the local interface that reaches the manager.
    */
   readonly listen?: Address | undefined;
   /** Authenticates other processes. By default all are accepted. */
@@ -73,8 +73,9 @@ export function advertisedAddress(
 }
 
 /**
- * Returns whether others reach a member through a host name, NAT or a proxy. If not, its bound
- * socket proves that no earlier process still has its address.
+ * Returns whether other processes reach a member through a host name, NAT or a proxy. If they reach
+ * it directly, the fact that the member could bind its socket proves that no earlier process still
+ * has that address.
  */
 export function isAddressForwarded(options: AddressOptions, bound: Address): boolean {
   const { name, group } = options;

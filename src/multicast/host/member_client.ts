@@ -16,19 +16,19 @@ export type { MemberRequest };
 
 export interface MemberRequestOptions {
   readonly authenticator: Authenticator | undefined;
-  /** The timeout for connecting, and again for the reply. */
+  /** The timeout for connecting. The same timeout then applies to the reply. */
   readonly timeoutMs: Millis;
   readonly signal?: AbortSignal;
 }
 
 /**
- * A reply, or the reason for its absence. An `error` proves that a process is running at the
+ * A reply, or the reason why none arrived. An `error` proves that a process is running at the
  * address.
  */
 export type MemberResult = MemberReply | { readonly type: "unreachable"; readonly reason: string };
 
-/** The error with which a release that only supports `watch` refuses these requests. */
-const OLD_RELEASE_REFUSAL = "Field type must be one of watch";
+/** The error that an older release returns for these requests, because it supports only `watch`. */
+const OLD_RELEASE_ERROR = "Field type must be one of watch";
 
 /** Sends one request to a member. Never throws. */
 export async function askMember(
@@ -53,8 +53,8 @@ export async function askMember(
     const message = await connection.receive();
     if (message === undefined) return { type: "unreachable", reason: "no answer" };
     const reply = decodeMemberReply(message);
-    const isOutdated = reply.type === "error" && reply.reason === OLD_RELEASE_REFUSAL;
-    return isOutdated ? { type: "error", reason: "it runs an older mpcomm" } : reply;
+    const isOldRelease = reply.type === "error" && reply.reason === OLD_RELEASE_ERROR;
+    return isOldRelease ? { type: "error", reason: "it runs an older mpcomm" } : reply;
   } catch (error) {
     return { type: "error", reason: `its reply is invalid: ${shortReason(error)}` };
   } finally {

@@ -1,4 +1,4 @@
-/** Answers the requests of operators and joiners at a member's TCP port. */
+/** Handles the requests that operators and joiners send to a member's TCP port. */
 
 import type { Millis } from "../../base/process.ts";
 import type { NamedGroup } from "../protocol/discovery/named_group.ts";

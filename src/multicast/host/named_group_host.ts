@@ -52,18 +52,23 @@ import { answerRequest } from "./member_server.ts";
 
 export type { FormerMember, GroupSource, ListedMember, MemberStatus };
 
-/** The timeout for a graceful leave, not counting a state transfer that the member must finish. */
+/**
+ * The timeout for a graceful leave. Time spent transferring the state to a joiner doesn't count.
+ */
 const LEAVE_TIMEOUT_MS: Millis = 60_000;
 
 /** How often a leaving member checks whether a state transfer is in progress. */
 const LEAVE_POLL_INTERVAL_MS: Millis = 1000;
 
-/** How often a joiner with `replace` checks whether it is waiting for its predecessor. */
+/**
+ * How often a joiner with `replace` checks whether it is blocked by an earlier process with its
+ * name.
+ */
 const REPLACE_POLL_INTERVAL_MS: Millis = 250;
 
 /**
  * The number of members to watch if split brain must be prevented. The last survivor on a machine
- * can only continue with proof about all the others.
+ * can continue only if it has proof that all other members have exited.
  */
 const SPLIT_BRAIN_WATCH_COUNT = 15;
 
@@ -92,7 +97,7 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
   /** The emulated link to each other member. */
   readonly link?: Partial<LinkSpec> | undefined;
   /**
-   * Whether all members support datagrams above the default size.
+   * Whether all members support datagrams larger than the default size.
    *
    * @default {false}
    */
@@ -105,7 +110,7 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
    */
   readonly preventsSplitBrain?: boolean;
   /**
-   * Whether to declare an unreachable process of the same name dead, instead of waiting for it.
+   * Whether to declare an unreachable process with the same name dead, instead of waiting for it.
    *
    * @default {false}
    */
@@ -119,19 +124,20 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
   readonly onWarning: (reason: string) => void;
   /** Called once this process starts to request admission. */
   readonly onStart?: (contacts: readonly Contact[], host: NamedGroupHost<Group>) => void;
-  /** Called when another process that was waiting to join starts the group with an empty state. */
+  /** Called when another process that was waiting to join creates the group with an empty state. */
   readonly onPeerBootstrap?: () => void;
   /** Called at the end of each event loop turn. */
   readonly onTurn?: (group: Group) => void;
   /**
-   * Offered each datagram first, for legacy protocols. Returns true if it consumed the datagram.
+   * A hook for legacy protocols, called with each datagram before the group sees it. Returns true
+   * if it consumed the datagram.
    */
   readonly receiveLegacy?: (bytes: Uint8Array) => boolean;
 }
 
 export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler {
   readonly #options: NamedGroupHostOptions<Group>;
-  readonly #hasLeft = Promise.withResolvers<void>();
+  readonly #leaveCompletion = Promise.withResolvers<void>();
   #socket!: DatagramSocket;
   #sender!: EmulatedSender;
   #network!: GroupNetwork;
@@ -153,11 +159,11 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   #replacementTask: Promise<void> | undefined;
   readonly #closeController = new AbortController();
   #closePromise: Promise<void> | undefined;
-  #hasGroupExisted = false;
+  #didGroupExistEarlier = false;
   /** The IDs of the processes that asked to join while this one wasn't in a group yet. */
   readonly #otherJoinerIds = new Set<number>();
-  /** The ID of the other joiner that started the group; 0 if none did. */
-  #founderId = 0;
+  /** The ID of the other joiner that created the group; 0 if none did. */
+  #creatorId = 0;
 
   /**
    * Opens the socket, registers with the manager if there is one, and starts the member.
@@ -219,9 +225,9 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     return this.#network.malformed;
   }
 
-  /** Whether this group is known to have run before this process joined or bootstrapped it. */
+  /** Whether the group is known to have existed before this process joined or recreated it. */
   get hasGroupExisted(): boolean {
-    return this.#hasGroupExisted;
+    return this.#didGroupExistEarlier;
   }
 
   get isClosed(): boolean {
@@ -257,23 +263,23 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   }
 
   /**
-   * Leaves gracefully. Resolves when the others can continue without this member, or after a
-   * timeout; the group's `leaveFailure` then describes any loss. A joiner's state transfer may take
-   * as long as it needs. The sockets stay open until {@linkcode close}.
+   * Leaves gracefully. Resolves when the other members can continue without this one, or after a
+   * timeout; the group's `leaveFailure` then describes any loss. The timeout is extended while this
+   * member transfers the state to a joiner. The sockets stay open until {@linkcode close}.
    */
   async leave(): Promise<void> {
     const group = this.#group;
     if (this.#closePromise !== undefined || group === null) return;
     this.act(() => group.leave());
-    let isFlushed = false;
-    // The final messages may still be queued in the link emulator; without them the others would
-    // wait for a timeout.
-    const flushed = this.#hasLeft.promise.then(() => this.#sender.drained()).then(() =>
-      isFlushed = true
+    let isDrained = false;
+    // The final messages may still be queued in the link emulator. If they weren't sent, the other
+    // members would have to wait for a timeout.
+    const drained = this.#leaveCompletion.promise.then(() => this.#sender.drained()).then(() =>
+      isDrained = true
     );
     let deadline = performance.now() + LEAVE_TIMEOUT_MS;
-    while (!isFlushed && performance.now() < deadline) {
-      await waitAtMost(LEAVE_POLL_INTERVAL_MS, flushed);
+    while (!isDrained && performance.now() < deadline) {
+      await waitAtMost(LEAVE_POLL_INTERVAL_MS, drained);
       if (group.isHandingOverState) deadline = performance.now() + LEAVE_TIMEOUT_MS;
     }
     if (!group.hasLeft) group.abandon();
@@ -287,12 +293,12 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   // --- DatagramHandler
 
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
-    // The others send larger datagrams only after a probe of that size is answered. Don't answer
-    // the small probes that this process sends to itself: the resulting pacing slows members on a
-    // busy machine.
+    // Other members send larger datagrams only after a probe of that size gets a reply. Don't reply
+    // to the small probes that this process sends to itself: the resulting pacing slows members on
+    // a busy machine.
     const isLarge = bytes.length > this.#socket.payloadCapacity(SAFE_DATAGRAM_BYTES);
-    const answer = isLarge && bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
-    if (answer !== null) return this.#socket.send(answer, from);
+    const reply = isLarge && bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
+    if (reply !== null) return this.#socket.send(reply, from);
     if (this.#group === null || this.#options.receiveLegacy?.(bytes)) return;
     this.#datagramSource = from;
     this.#network.receive(bytes, this.#group, performance.now());
@@ -303,15 +309,15 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     if (group === null || this.#closePromise !== undefined) return;
     const now = performance.now();
     group.tick(now);
-    if (group.hasLeft) this.#hasLeft.resolve();
+    if (group.hasLeft) this.#leaveCompletion.resolve();
     this.#handleViewChange(group);
     this.#options.onTurn?.(group);
-    this.#schedule(group.deadline);
+    this.#scheduleTurn(group.deadline);
   }
 
   /**
-   * The retry options for a manager that is down. A chat doesn't retry, because its user prefers an
-   * immediate error.
+   * The options for retrying while the manager is down. A chat, which has no title, doesn't retry,
+   * because its user prefers an immediate error.
    */
   get #retryOptions(): RetryOptions | undefined {
     const { title, signal, onWarning } = this.#options;
@@ -337,7 +343,10 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     if (replace) this.#replacementTask = this.#replacePredecessor();
   }
 
-  /** Registers, and takes this member's public address from the list. */
+  /**
+   * Registers with the manager and joins the group, using the public address that the manager lists
+   * for this member.
+   */
   async #register(manager: Address): Promise<void> {
     const { name, title, authenticator, signal, onWarning } = this.#options;
     const id = this.#id;
@@ -363,7 +372,8 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       ? selfEntry.host
       : await resolveHost(selfEntry.host);
     const self = { name, host, port: selfEntry.port, id, incarnation: 0 };
-    // For a wildcard, the manager lists the host that it sees, which may be a NAT router's.
+    // If the socket is bound to a wildcard address, the manager lists the source address that it
+    // sees, which may belong to a NAT router.
     await this.#join(self, "open", list, isForwarded || !isBoundTo(selfEntry, this.address));
     const group = this.#group!;
     registration.watch(
@@ -383,7 +393,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const { contacts } = list;
     const staticContacts = kind === "static" ? contacts : [];
     const routes = new MemberRoutes(staticContacts);
-    // Only processes on this machine reach a loopback address.
+    // Only processes on this machine can reach a loopback address.
     const isLocal = largerDatagrams && link === undefined && isLoopback(self.host);
     const payloadCapacity = (bytes: number) => this.#socket.payloadCapacity(bytes);
     const datagramBytes = payloadCapacity(
@@ -394,7 +404,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const largerSizes = largerDatagrams && !isLocal
       ? largerDatagramBytes(self.host).map(payloadCapacity)
       : [];
-    const listHash = hashMemberList([
+    const listId = hashMemberList([
       ...staticContacts.map(({ name }) => name),
       ...prefixedSettings(this.#options),
     ]);
@@ -405,7 +415,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
         this.#sender.send(routes.addressOf(to), datagram, isForAll);
       },
       accepts: (_from, message) => {
-        if (message !== null) this.#observe(message, listHash);
+        if (message !== null) this.#inspectViewMessage(message, listId);
         return true;
       },
     });
@@ -414,7 +424,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const context: GroupContext = {
       self,
       kind,
-      listId: listHash,
+      listId,
       settingsHash: this.#settingsHash,
       isAddressForwarded,
       fragmentBytes: network.fragmentBytes,
@@ -427,7 +437,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     };
     this.#group = makeGroup(context, {
       open: (...channel) => network.open(...channel),
-      close: (run) => network.close(run),
+      close: (channelId) => network.close(channelId),
       sendViewMessage: (to, message) => this.#sendViewMessage(to, message),
     }, performance.now());
     this.#applyList(list);
@@ -435,23 +445,25 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   }
 
   /**
-   * Passes the list of possible members to the group, and forwards the proofs of death that came
-   * with it.
+   * Passes the list of possible members to the group, and forwards the list's proofs of death to
+   * the other contacts.
    */
   #applyList({ contacts, isComplete, hasExisted, dead }: GroupList): void {
     const { name } = this.#options;
-    this.#hasGroupExisted ||= hasExisted;
+    this.#didGroupExistEarlier ||= hasExisted;
     this.#contacts = contacts.filter((contact) => contact.name !== name);
     this.act((group) => {
       for (const contact of dead) group.markContactDead(contact);
       group.setContacts(contacts, isComplete);
-      // Once this process is a member, the others don't need the proofs.
+      // Once this process is a member, the other processes no longer need the proofs.
       if (group.status(performance.now()).state === "member") return;
       this.#deathNotices.sendProofs(dead, this.#contacts);
     });
   }
 
-  /** Declares the earlier process of this name dead, whenever this one has to wait for it. */
+  /**
+   * Declares the earlier process with this name dead whenever it keeps this process from joining.
+   */
   async #replacePredecessor(): Promise<void> {
     const { name } = this.#options;
     const { signal } = this.#closeController;
@@ -462,7 +474,8 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       if (state === "joining" && isBlocked) {
         this.act((group) => group.remove(name, performance.now()));
         this.#deathNotices.sendRemoval(name, this.#contacts);
-        // The registration reports a manager that is down, and the next iteration retries.
+        // If the manager is down, the registration prints a warning, and the next iteration
+        // retries.
         await this.#registration?.forget(name).catch(() => {});
       }
       await pause(REPLACE_POLL_INTERVAL_MS, signal);
@@ -484,7 +497,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
    * Inspects a view message before the group handles it, to learn routes and whether the group
    * existed before.
    */
-  #observe(message: ViewMessage, list: number): void {
+  #inspectViewMessage(message: ViewMessage, listId: number): void {
     const { group, body } = message;
     const { hostname, port } = this.#datagramSource;
     this.#routes.recordSource(message, { host: unmapHost(hostname), port }, this.#view);
@@ -492,15 +505,15 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     if (body.type === "join" && isWaiting) this.#otherJoinerIds.add(message.from.id);
     const isOurGroup = body.type === "terms"
       ? body.terms === this.#settingsHash
-      : body.type === "inside" && new GroupNumbers(list).includes(group);
+      : body.type === "inside" && new GroupNumbers(listId).includes(group);
     if (!isOurGroup || !("members" in body)) return;
-    const isLoneFounder = message.view === 1 && body.members.length === 1;
-    if (isLoneFounder && this.#otherJoinerIds.delete(message.from.id)) {
+    const isSoleCreator = message.view === 1 && body.members.length === 1;
+    if (isSoleCreator && this.#otherJoinerIds.delete(message.from.id)) {
       this.#options.onPeerBootstrap?.();
-      this.#founderId = message.from.id;
+      this.#creatorId = message.from.id;
     }
-    if (message.from.id === this.#founderId && message.view <= 1) return; // The founder may still refuse to start.
-    this.#hasGroupExisted ||= body.members.every(({ id }) => id !== this.#id);
+    if (message.from.id === this.#creatorId && message.view <= 1) return; // The creator may still refuse to start.
+    this.#didGroupExistEarlier ||= body.members.every(({ id }) => id !== this.#id);
   }
 
   #sendViewMessage(to: Member, message: ViewMessage): void {
@@ -512,7 +525,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   /** Reports a new view to the manager, and opens liveness connections to its members. */
   #handleViewChange({ view, self }: NamedGroup): void {
     if (view === this.#view) return;
-    this.#hasGroupExisted ||= view === null;
+    this.#didGroupExistEarlier ||= view === null;
     this.#view = view;
     this.#registration?.reportView(view);
     if (view === null) return this.#liveness.unwatch();
@@ -523,7 +536,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     this.#liveness.watch(view.group, self, members);
   }
 
-  #schedule(at: Millis): void {
+  #scheduleTurn(at: Millis): void {
     const now = performance.now();
     if (at <= now) this.#socket.scheduleTurn();
     else this.#timer.set(at, now);
@@ -532,7 +545,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   async #close(): Promise<void> {
     this.#timer.stop();
     this.#closeController.abort();
-    this.#hasLeft.resolve();
+    this.#leaveCompletion.resolve();
     this.#group?.abandon();
     this.#sender?.close();
     await Promise.all([
@@ -560,7 +573,7 @@ function prefixedSettings(
 
 /**
  * Hashes a member list to 24 bits, regardless of order. Addresses are excluded, because each
- * member's file may write them differently.
+ * member's file may list different addresses for the same members.
  */
 function hashMemberList(names: readonly string[]): number {
   return (hashNames(names) >>> 8) || 1;

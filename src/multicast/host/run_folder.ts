@@ -4,10 +4,11 @@
  * The user may keep other files in the folder. So a run is only replaced if its `run.json` lists
  * its files and they still have the recorded sizes; no other file is ever removed or overwritten.
  *
- * A run is first written to a draft subfolder, `run.json` last, and replaces the older run only
- * once it is complete. If the process is killed during the replacement, the next command that
- * writes there finishes it. At every moment, `run.json` lists all logs next to it. A run without
- * events (for example, because its processes were busy) replaces nothing.
+ * A run is first written to a draft subfolder, with `run.json` as the last file, and replaces the
+ * older run only once the draft is complete. If the process is killed during the replacement, the
+ * next command that writes to the folder finishes the replacement. At every moment, `run.json`
+ * lists all logs in its folder. A run without events (for example, because its processes were busy)
+ * doesn't replace an older run.
  */
 
 import type { Millis, Order } from "../../base/process.ts";
@@ -54,18 +55,18 @@ export function roundFolder(dir: string, round: number): string {
  * foreign file that would be read as part of the run.
  */
 export async function checkRunFolder(dir: string, orders: readonly string[]): Promise<void> {
-  for (const round of await listRoundFolders(dir)) {
-    const subfolders = await listEntries(round, ({ isDirectory }) => isDirectory);
+  for (const roundDir of await listRoundFolders(dir)) {
+    const subfolders = await listEntries(roundDir, ({ isDirectory }) => isDirectory);
     for (const order of orders.filter((order) => subfolders.includes(order))) {
-      const directory = `${round}/${order}`;
+      const directory = `${roundDir}/${order}`;
       await withFolderLock(directory, () => checkNoForeignFiles(directory));
     }
   }
 }
 
 /**
- * Writes a run to `DIR/<order>`, and returns that folder. Replaces the run there, and those of the
- * same order in later rounds.
+ * Writes a run to `DIR/<order>`, and returns that folder. Replaces the older run in that folder,
+ * and removes the runs of the same order in later rounds.
  *
  * @param trace The network trace, if there is one.
  * @throws {Error} naming the path, if a file can't be written, or if the run has no events and
@@ -75,7 +76,7 @@ export async function writeRun(
   dir: string,
   order: Order,
   journals: Iterable<Journal>,
-  facts: RunInfo,
+  runInfo: RunInfo,
   trace: NetworkTrace | null = null,
 ): Promise<string> {
   const directory = `${dir}/${order}`;
@@ -83,7 +84,7 @@ export async function writeRun(
   return await withFolderLock(directory, async () => {
     const draft = await createDraft(dir, order);
     try {
-      await writeFiles(draft, journals, facts, trace);
+      await writeFiles(draft, journals, runInfo, trace);
     } catch (error) {
       await removeDraft(draft).catch(() => {}); // The disk may be full.
       throw error;
@@ -112,26 +113,26 @@ async function withFolderLock<T>(directory: string, work: () => Promise<T>): Pro
 async function writeFiles(
   draft: string,
   journals: Iterable<Journal>,
-  facts: RunInfo,
+  runInfo: RunInfo,
   trace: NetworkTrace | null,
 ): Promise<void> {
-  const events: (number | null)[] = Array(facts.processes).fill(null);
-  const files: Record<string, number> = {};
-  const write = async (name: string, texts: Iterable<string>) => {
+  const eventCounts: (number | null)[] = Array(runInfo.processes).fill(null);
+  const fileSizes: Record<string, number> = {};
+  const write = async (name: string, chunks: Iterable<string>) => {
     const file = `${draft}/${name}`;
-    await withFileContext(file, () => writeChunks(file, texts));
-    files[name] = (await Deno.stat(file)).size;
+    await withFileContext(file, () => writeChunks(file, chunks));
+    fileSizes[name] = (await Deno.stat(file)).size;
   };
   const journalList = [...journals];
-  const hasViews = hasMembershipChanged(journalList, facts.processes);
+  const hasViews = hasMembershipChanged(journalList, runInfo.processes);
   for (const journal of journalList) {
     const { process, length, views } = journal;
-    events[process] = length;
+    eventCounts[process] = length;
     await write(`${process}.jsonl`, formatJournal(journal, 0, length, hasViews ? views : []));
   }
   if (trace !== null) await write(TRACE_FILE, formatNetworkTrace(trace));
-  const metadata = { ...facts.metadata, files };
-  await write(RUN_METADATA_FILE, [formatRunInfo({ ...facts, events, metadata })]);
+  const metadata = { ...runInfo.metadata, files: fileSizes };
+  await write(RUN_METADATA_FILE, [formatRunInfo({ ...runInfo, events: eventCounts, metadata })]);
 }
 
 /**
@@ -141,8 +142,8 @@ async function writeFiles(
  */
 export async function createDraft(dir: string, order: string): Promise<string> {
   const draft = `${dir}/${order}/${DRAFT_FOLDER}`;
-  // First finish an interrupted replacement. If that fails, the new run replaces both older ones,
-  // or `commitRun` reports the same error.
+  // First finish any interrupted replacement. If that fails, the new run replaces both the older
+  // run and its draft, or `commitRun` reports the same error.
   await commitDraft(`${dir}/${order}`).catch(() => {});
   await withFileContext(draft, async () => {
     await removeDraft(draft);
@@ -162,11 +163,11 @@ export async function commitRun(dir: string, order: string): Promise<string> {
   if (!await commitDraft(directory)) {
     throw new Error(`The run left no events, so ${directory} keeps the earlier one`);
   }
-  for (const round of (await listRoundFolders(dir)).slice(1)) {
-    if (!(await listEntries(round, ({ isDirectory }) => isDirectory)).includes(order)) continue;
-    await removeRun(`${round}/${order}`);
-    await removeDraft(`${round}/${order}/${DRAFT_FOLDER}`);
-    for (const folder of [`${round}/${order}`, round]) {
+  for (const roundDir of (await listRoundFolders(dir)).slice(1)) {
+    if (!(await listEntries(roundDir, ({ isDirectory }) => isDirectory)).includes(order)) continue;
+    await removeRun(`${roundDir}/${order}`);
+    await removeDraft(`${roundDir}/${order}/${DRAFT_FOLDER}`);
+    for (const folder of [`${roundDir}/${order}`, roundDir]) {
       await Deno.remove(folder).catch(() => {}); // Fails, as intended, if the folder isn't empty.
     }
   }
@@ -186,21 +187,21 @@ async function listRoundFolders(dir: string): Promise<string[]> {
 }
 
 /**
- * Moves a draft's files into the run's folder, replacing the older run. Does nothing without a
- * complete draft, and resumes an interrupted replacement. Returns false if the older run is kept
- * because the new one has no events.
+ * Moves a draft's files into the run's folder, replacing the older run. Also resumes an interrupted
+ * replacement. An incomplete draft is discarded. Returns false if the older run is kept because the
+ * new one has no events.
  */
 async function commitDraft(directory: string): Promise<boolean> {
   const draft = `${directory}/${DRAFT_FOLDER}`;
-  const facts = await readMetadataText(draft);
-  const olderFacts = await readMetadataText(directory);
-  const keepsOlder = facts !== null && !hasResults(facts) &&
-    olderFacts !== null && hasResults(olderFacts);
-  if (facts !== null && !keepsOlder) {
+  const draftMetadata = await readMetadataText(draft);
+  const olderMetadata = await readMetadataText(directory);
+  const keepsOlderRun = draftMetadata !== null && !hasResults(draftMetadata) &&
+    olderMetadata !== null && hasResults(olderMetadata);
+  if (draftMetadata !== null && !keepsOlderRun) {
     await checkNoForeignFiles(directory, `; the new logs are in ${draft}`);
-    if (facts !== olderFacts) await removeRun(directory);
+    if (draftMetadata !== olderMetadata) await removeRun(directory);
     await withFileContext(directory, async () => {
-      await Deno.writeTextFile(`${draft}/copy`, facts);
+      await Deno.writeTextFile(`${draft}/copy`, draftMetadata);
       await Deno.rename(`${draft}/copy`, `${directory}/${RUN_METADATA_FILE}`);
       for (const name of (await listFiles(draft)).filter(isWrittenFile)) {
         if (name !== RUN_METADATA_FILE) {
@@ -210,12 +211,14 @@ async function commitDraft(directory: string): Promise<boolean> {
     });
   }
   await removeDraft(draft);
-  return !keepsOlder;
+  return !keepsOlderRun;
 }
 
-/** Returns whether a run has events, or all its processes finished without any. */
-function hasResults(facts: string): boolean {
-  const { events, incomplete } = parseObject(facts);
+/**
+ * Returns whether a run has events, or all its processes finished normally without recording any.
+ */
+function hasResults(metadataText: string): boolean {
+  const { events, incomplete } = parseObject(metadataText);
   const hasIncomplete = Array.isArray(incomplete) && incomplete.length > 0;
   return !hasIncomplete || !Array.isArray(events) || events.some(Boolean);
 }
@@ -248,29 +251,31 @@ async function removeRun(directory: string): Promise<void> {
 }
 
 /**
- * Lists the unmodified files that mpcomm wrote in a run's folder. `run.json` proves their origin,
- * so it comes last.
+ * Lists the unmodified files that mpcomm wrote in a run's folder. `run.json` comes last, so that it
+ * is removed last: it is the proof that mpcomm wrote the other files.
  */
 async function listOwnFiles(directory: string): Promise<string[]> {
-  const facts = parseObject(await readMetadataText(directory) ?? "{}");
-  const { files, events, version } = facts;
+  const metadata = parseObject(await readMetadataText(directory) ?? "{}");
+  const { files, events, version } = metadata;
   // A hand-written run.json doesn't have these fields.
   if (!isObject(files) && !(Array.isArray(events) && typeof version === "string")) return [];
   const ownNames: string[] = [];
   for (const name of await listFiles(directory)) {
-    if (name !== RUN_METADATA_FILE && await isOwnFile(directory, name, facts)) ownNames.push(name);
+    if (name !== RUN_METADATA_FILE && await isOwnFile(directory, name, metadata)) {
+      ownNames.push(name);
+    }
   }
   return [...ownNames, RUN_METADATA_FILE];
 }
 
-async function isOwnFile(directory: string, name: string, facts: JsonObject): Promise<boolean> {
+async function isOwnFile(directory: string, name: string, metadata: JsonObject): Promise<boolean> {
   const file = `${directory}/${name}`;
-  if (isObject(facts.files)) return facts.files[name] === (await Deno.stat(file)).size;
+  if (isObject(metadata.files)) return metadata.files[name] === (await Deno.stat(file)).size;
   // Release b6ae84b records event counts instead of file sizes.
-  if (name === TRACE_FILE) return facts.traceHash !== undefined;
+  if (name === TRACE_FILE) return metadata.traceHash !== undefined;
   const process = parseProcessNumber(name);
   return process !== undefined &&
-    (facts.events as readonly unknown[])[process] === await countLines(file);
+    (metadata.events as readonly unknown[])[process] === await countLines(file);
 }
 
 async function countLines(file: string): Promise<number> {

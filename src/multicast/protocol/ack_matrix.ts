@@ -14,13 +14,15 @@ export class AckMatrix {
   /** `#rows[q][p]`: q is known to have all of p's segments up to this one. Never decreases. */
   readonly #rows: Uint32Array[];
   /**
-   * All of q's multicasts with a timestamp up to `#completeTimes[q]` have been received, and its
-   * later ones will have higher timestamps. Never decreases.
+   * For each process q, the time up to which q's stream is complete: all of q's multicasts with a
+   * timestamp up to `#completeTimes[q]` have been received, and q's later ones will have higher
+   * timestamps. Never decreases.
    */
   readonly #completeTimes: Float64Array;
   /**
-   * A clock of q that can't be applied to `#completeTimes` yet, because some of q's segments up to
-   * `#pendingSeq[q]` are missing. The total order relies on FIFO channels.
+   * For each process q, a clock value that can't be applied to `#completeTimes` yet, because some
+   * of q's segments up to `#pendingSeq[q]` are missing. The value has to wait because the total
+   * order relies on FIFO channels.
    */
   readonly #pendingSeq: Float64Array;
   readonly #pendingClock: Float64Array;
@@ -41,7 +43,8 @@ export class AckMatrix {
   }
 
   /**
-   * Records that `sender`'s segments up to `seq`, which has timestamp `time`, have been received.
+   * Records that `sender`'s segments up to `seq` have been received. `time` is the timestamp of
+   * segment `seq`.
    */
   accept(sender: ProcessId, seq: number, time: number): void {
     this.#rows[this.#self]![sender] = seq;
@@ -55,8 +58,8 @@ export class AckMatrix {
   }
 
   /**
-   * Merges a frame's acknowledgements, latest segment number and clock. Returns whether any of them
-   * is new.
+   * Merges a frame's acknowledgements, latest sequence number and clock value. Returns whether the
+   * frame carried new information.
    */
   merge(from: ProcessId, acks: Uint32Array, sentSeq: number, clock: number): boolean {
     const row = this.#rows[from]!;
@@ -75,7 +78,10 @@ export class AckMatrix {
     return isNew;
   }
 
-  /** Applies the pending clock of `from` once all segments sent before it have arrived. */
+  /**
+   * Applies the pending clock value of `from`, if all segments that were sent before that value
+   * have arrived.
+   */
   applyPendingClock(from: ProcessId): void {
     const clock = this.#pendingClock[from]!;
     if (clock > this.#completeTimes[from]! && this.#pendingSeq[from]! <= this.ownRow[from]!) {
@@ -88,7 +94,10 @@ export class AckMatrix {
     return q === p || this.#rows[q]![p]! >= seq;
   }
 
-  /** Returns p's last stable segment: every member is known to have it and all before it. */
+  /**
+   * Returns p's last stable segment: every member is known to have this segment and all earlier
+   * ones.
+   */
   lastStableSeq(p: ProcessId): number {
     let lowestSeq = Infinity;
     for (let q = 0; q < this.#groupSize; q++) {
@@ -98,8 +107,8 @@ export class AckMatrix {
   }
 
   /**
-   * Returns p's last safe segment: every quorum contains a member that has it. In a group of two,
-   * either member may continue alone, so both must have it.
+   * Returns p's last safe segment: every quorum contains a member that has this segment. In a group
+   * of two, either member may continue alone, so both must have it.
    */
   lastSafeSeq(p: ProcessId): number {
     const sortedSeqs = Uint32Array.from(this.#rows, (row) => row[p]!).sort();

@@ -30,14 +30,14 @@ export const TRANSPORT_COVERAGE = {
   dataAsHello: new CoveragePoint("data arrived from a process whose hello was lost"),
 } as const satisfies Readonly<Record<string, CoveragePoint>>;
 
-/** Limits of a receiver's buffers. */
+/** Points at which a receiver's buffers reach their limits. */
 export const BUFFER_COVERAGE = {
   reorderLimitExceeded: new CoveragePoint("a segment was too far ahead to be buffered"),
   bufferFull: new CoveragePoint("a receiver's buffer was full, and the sender had to wait"),
   resumed: new CoveragePoint("a full receiver resumed"),
 } as const satisfies Readonly<Record<string, CoveragePoint>>;
 
-/** Points in the individual orders. */
+/** Points that are specific to one order. */
 export const ORDER_COVERAGE = {
   causal: {
     clockSplit: new CoveragePoint("a vector clock took several segments"),

@@ -19,22 +19,22 @@ export function* splitIntoFragments(
 
 /** Reassembles one sender's messages from its segments in FIFO order. */
 export class Reassembler {
-  #parts: Uint8Array[] = [];
+  #fragments: Uint8Array[] = [];
   #sizeBytes = 0;
 
   /**
-   * Adds the next segment, and returns the message that it completes, or null. An oversized message
-   * is truncated, identically at every process.
+   * Adds the next segment. Returns the message if the segment completes one, and otherwise null. An
+   * oversized message is truncated, identically at every process.
    */
   add(kind: number, payload: Uint8Array): Uint8Array | null {
-    if (kind === SegmentKind.last && this.#parts.length === 0) return payload;
+    if (kind === SegmentKind.last && this.#fragments.length === 0) return payload;
     if (payload.length > 0 && this.#sizeBytes + payload.length <= MAX_MESSAGE_BYTES) {
-      this.#parts.push(payload);
+      this.#fragments.push(payload);
       this.#sizeBytes += payload.length;
     }
     if (kind === SegmentKind.more) return null;
-    const message = concatBytes(this.#parts, this.#sizeBytes);
-    this.#parts = [];
+    const message = concatBytes(this.#fragments, this.#sizeBytes);
+    this.#fragments = [];
     this.#sizeBytes = 0;
     return message;
   }

@@ -36,8 +36,8 @@ export const FrameFlag = {
   /** The receiver must reply immediately with a frame of the same kind. */
   replyRequested: 1,
   /**
-   * In a hello: the sender has heard from every member. In a data frame: the sender has delivered
-   * every stop marker.
+   * In a hello: the sender has received a hello from every member. In a data frame: the sender has
+   * delivered every stop marker.
    */
   done: 2,
 } as const;
@@ -53,7 +53,7 @@ export const SegmentKind = {
   /** The sender's stop marker; its payload is its number of messages, 4 bytes, big-endian. */
   stop: 2,
   /**
-   * Ordering metadata as a list of stream positions, not a message. Only in `causal` and
+   * Ordering metadata: a list of stream positions rather than a message. Used only in `causal` and
    * `sequencer` order.
    */
   order: 3,
@@ -94,8 +94,9 @@ export function isValidPayload(kind: number, payload: Uint8Array, groupSize: num
 export const MAX_LOGICAL_TIME = 2 ** 48 - 1;
 
 /**
- * A clock this far ahead of the local one is rejected. No process gets four billion ticks ahead of
- * idle ones, and the limit stops a forged clock from using up all timestamps in one step.
+ * A received clock value that is further ahead of the local clock than this is rejected. No process
+ * gets four billion ticks ahead of idle processes, and the limit stops a forged clock value from
+ * using up all timestamps in one step.
  */
 export const MAX_LOGICAL_TIME_JUMP = 2 ** 32;
 
@@ -108,8 +109,8 @@ export const PROCESS_PHASES = ["handshake", "running", "waiting", "finished"] as
 
 /**
  * A process's progress in a run. `handshake`: not all members are known to be ready; `running`:
- * still multicasting; `waiting`: for the others' messages or acknowledgements; `finished`:
- * everything is delivered everywhere.
+ * still multicasting; `waiting`: waiting for the other processes' messages or acknowledgements;
+ * `finished`: all processes have delivered all messages.
  */
 export type ProcessPhase = (typeof PROCESS_PHASES)[number];
 
@@ -119,7 +120,7 @@ export const MAX_FRAGMENTS = 16_384;
 /** The maximum number of data datagrams, and of parity datagrams, in one FEC stripe. */
 export const MAX_STRIPE_DATAGRAMS = 32;
 
-/** Further gaps go into the next frame. */
+/** The maximum number of gaps that one frame reports. Further gaps go into the next frame. */
 export const MAX_GAPS_PER_FRAME = 64;
 
 /** A reusable frame. The comment on each field starts with the frame kind that uses it. */
@@ -130,20 +131,23 @@ export class Frame {
 
   /** hello: the sender's clock, to be echoed. */
   sentAt: Millis = 0;
-  /** hello: the `sentAt` of the hello being answered, or -1. */
+  /** hello: the `sentAt` of the hello that this one replies to, or -1. */
   echoedSentAt: Millis = -1;
 
   /** data: the logical clock when the frame was sent. The sender's later timestamps are higher. */
   clock = 0;
-  /** data: the sender's latest segment, which reveals tail loss. */
+  /** data: the sequence number of the sender's latest segment, which reveals tail loss. */
   lastSentSeq = 0;
   /**
    * data: cumulative acknowledgements. The sender has all segments of process p up to `acks[p]`.
    */
   readonly acks: Uint32Array;
-  /** data: the segments missing from the addressee's stream, as pairs of first and last. */
+  /**
+   * data: the segments of the addressee's stream that the sender is missing, as pairs of first and
+   * last sequence numbers.
+   */
   readonly gaps: number[] = [];
-  /** data: number of the first segment; the others follow consecutively. */
+  /** data: the sequence number of the first segment; the other segments follow consecutively. */
   firstSeq = 0;
   /** data: the segments' Lamport timestamps. */
   readonly timestamps: number[] = [];
@@ -152,8 +156,8 @@ export class Frame {
   /** data: the segments' payloads. best-effort: the single payload. */
   readonly payloads: Uint8Array[] = [];
   /**
-   * data: the FEC stripe of the frame's datagrams, or 0 if no parities follow. Outgoing parity: the
-   * stripe that it protects.
+   * data: the FEC stripe of the frame's datagrams, or 0 if no parity datagrams follow. Outgoing
+   * parity: the stripe that the parity datagram protects.
    */
   stripe = 0;
 
@@ -168,13 +172,13 @@ export class Frame {
   probeTarget: ProcessId = 0;
   probeBytes = 0;
 
-  /** rateLimit: the limit. */
+  /** rateLimit: the maximum rate at which each member may send to the frame's sender. */
   bytesPerSecond = 0;
 
   /** lossReport: the fraction of datagrams lost. */
   lossRate = 0;
 
-  /** parity: its index within the stripe. */
+  /** parity: the index of the parity datagram within its stripe. */
   parityIndex = 0;
   /** Incoming parity: the number of segments in each datagram of the stripe, from `firstSeq` on. */
   readonly segmentCounts: number[] = [];
@@ -191,7 +195,8 @@ export class Frame {
   /** Removes all segments and gaps. */
   clear(): void {
     this.firstSeq = 0;
-    // Most frames carry neither, and setting `length` is no cheaper for an empty array.
+    // Most frames carry neither segments nor gaps, and setting `length` is slow even for an empty
+    // array.
     if (this.gaps.length > 0) this.gaps.length = 0;
     if (this.payloads.length === 0) return;
     this.timestamps.length = 0;
@@ -220,8 +225,8 @@ export interface FrameOutbox {
 }
 
 /**
- * The network below and the application above. `time` is the logical clock at the event, NaN if
- * the order has none.
+ * A protocol's output to the network and to the application. `time` is the logical clock at the
+ * event, or NaN if the order has no clock.
  */
 export interface GroupOutbox extends FrameOutbox {
   /** This process has multicast its message `seq`, counted from 1. */

@@ -7,9 +7,9 @@
 
 import { MAX_GAPS_PER_FRAME, MAX_POSITIONS_PER_SEGMENT } from "./frame.ts";
 
-/** Limits that count segments or messages are powers of two. */
+/** The buffer limits of a process. Limits that count segments or messages are powers of two. */
 export interface GroupLimits {
-  /** At most this many segments of one process are held back. */
+  /** The maximum number of held-back segments per sender. */
   readonly holdbackLimit: number;
   /**
    * The maximum number of out-of-order segments buffered per sender. Later ones are dropped and
@@ -44,7 +44,7 @@ export const GROUP_LIMITS: GroupLimits = Object.freeze({
 
 /**
  * Overrides for a group on one machine, where datagrams are large. Large datagrams use a receive
- * buffer more efficiently: the kernel charges nearly twice the size for small ones.
+ * buffer more efficiently: a small datagram takes up nearly twice its size in the kernel's buffer.
  */
 export const LOCAL_LIMITS: Partial<GroupLimits> = Object.freeze({
   sharedBufferBytes: 1.25 * GROUP_LIMITS.sharedBufferBytes,

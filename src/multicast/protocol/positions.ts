@@ -33,7 +33,7 @@ export function processAt(payload: Uint8Array, i: number): ProcessId {
   return readUint32(payload, i * POSITION_BYTES);
 }
 
-/** The segment number of position `i`. */
+/** The sequence number of position `i`. */
 export function seqAt(payload: Uint8Array, i: number): number {
   return readUint32(payload, i * POSITION_BYTES + 4);
 }

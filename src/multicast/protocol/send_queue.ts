@@ -1,7 +1,8 @@
 /**
- * The queue of a process's own messages. A message is *waiting* until it is handed to the layer below,
- * then *in flight* until the group is known to have it, and then *settled*. When a view or a group ends,
- * the messages in flight go back to waiting, so that they are multicast again in the next one.
+ * The queue of the messages that this process sends. A message is *waiting* until it is handed to
+ * the layer below, then *in flight* until the group is known to have it, and then *settled*. When a
+ * view or a group ends, the messages in flight go back to waiting, so that they are multicast again
+ * in the next view or group.
  */
 
 /** Replaces a settled payload, so that its memory is freed before the array is compacted. */
@@ -10,8 +11,8 @@ const SETTLED_PLACEHOLDER = new Uint8Array(0);
 /** Messages are numbered from 1. Invariant: `#removedCount <= settledCount <= #takenCount <= count`. */
 export class SendQueue {
   /**
-   * The messages from number `#removedCount + 1` on. Settled messages are removed in batches, because a
-   * removal moves all the others.
+   * The messages starting at number `#removedCount + 1`. Settled messages are removed in batches,
+   * because each removal shifts all remaining elements.
    */
   #payloads: Uint8Array[] = [];
   #removedCount = 0;

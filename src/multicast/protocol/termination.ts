@@ -8,14 +8,14 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import type { BestEffortMulticast } from "./ordering/best_effort.ts";
 
 /**
- * A stop marker may overtake best-effort messages. The process waits for the missing ones until
- * none has arrived for this long, or for three retransmission timeouts.
+ * A stop marker may overtake best-effort messages. The process waits for the missing messages until
+ * none has arrived for this long or for three retransmission timeouts, whichever is longer.
  */
 const MIN_DRAIN_MS = 1000;
 
 /**
  * Caps the wait for missing messages. A process that was paused during the handshake looks slow
- * until it is measured again, which may never happen in best-effort mode.
+ * until its round-trip time is measured again, which may never happen in best-effort mode.
  */
 const MAX_DRAIN_MS = 10_000;
 
@@ -24,9 +24,9 @@ export class TerminationDetector {
   /** Null with a reliable order, in which no message can arrive after its sender's stop marker. */
   readonly #bestEffort: BestEffortMulticast | null;
   readonly #timeoutMs: (p: ProcessId) => Millis;
-  /** Each process's message count, from its stop marker; -1 until that is delivered. */
+  /** Each process's message count, from its stop marker; -1 until the marker is delivered. */
   readonly #announcedCounts: number[];
-  readonly #stoppedAt: Millis[];
+  readonly #stopMarkerDeliveredAt: Millis[];
   /** Whether each process has reported that it is finished. */
   readonly #isPeerFinished: boolean[];
 
@@ -43,7 +43,7 @@ export class TerminationDetector {
     this.#bestEffort = bestEffort;
     this.#timeoutMs = timeoutMs;
     this.#announcedCounts = new Array(groupSize).fill(-1);
-    this.#stoppedAt = new Array(groupSize).fill(Infinity);
+    this.#stopMarkerDeliveredAt = new Array(groupSize).fill(Infinity);
     this.#isPeerFinished = new Array(groupSize).fill(false);
   }
 
@@ -73,7 +73,7 @@ export class TerminationDetector {
   /** Records the delivery of p's stop marker, with its message count. */
   onStopMarker(p: ProcessId, count: number, now: Millis): void {
     this.#announcedCounts[p] = count;
-    this.#stoppedAt[p] = now;
+    this.#stopMarkerDeliveredAt[p] = now;
   }
 
   /** Records that p has reported being finished. */
@@ -95,7 +95,10 @@ export class TerminationDetector {
     ) {
       return -Infinity;
     }
-    const lastActivityAt = Math.max(this.#stoppedAt[p]!, this.#bestEffort.lastArrivalAt(p));
+    const lastActivityAt = Math.max(
+      this.#stopMarkerDeliveredAt[p]!,
+      this.#bestEffort.lastArrivalAt(p),
+    );
     return lastActivityAt + Math.min(MAX_DRAIN_MS, Math.max(MIN_DRAIN_MS, 3 * this.#timeoutMs(p)));
   }
 

@@ -1,19 +1,19 @@
 /**
- * The interface between a named group and its application, which receives the messages and has a
- * state that joiners need.
+ * The interface between a named group and its application. The group delivers messages to the
+ * application, and transfers the application's state to joiners.
  */
 
 import type { Member } from "../views/view.ts";
 import type { NamedGroupEvent } from "./named_group_events.ts";
 
-/**
- * The result of restoring the state of a group that has continued, or started, without this
- * process.
- */
+/** The result of restoring the state of a group that has been running without this process. */
 export interface RestoreResult {
   /** The number of this process's messages that the state includes. */
   readonly ownMessageCount: number;
-  /** This process's latest messages that its former group delivered and the new one is missing. */
+  /**
+   * This process's latest messages, if its former group delivered them and the new group is missing
+   * them.
+   */
   readonly toResend: readonly Uint8Array[];
   /**
    * A one-line description, set if the state contradicts what this process has delivered. The
@@ -27,8 +27,9 @@ export interface Application {
   /** Whether the application has delivered messages that would be lost with its state. */
   readonly hasHistory: boolean;
   /**
-   * Handles a message and returns its number among its sender's messages. Returns 0 for a malformed
-   * message, a decision that must depend on the bytes alone. May read `payload` but not keep it.
+   * Handles a message and returns its per-sender sequence number. Returns 0 for a malformed
+   * message; whether a message is malformed must depend only on its bytes. May read `payload` but
+   * not keep it.
    */
   deliver(sender: Member, payload: Uint8Array): number;
   /** Returns the current state, for a joiner. */
@@ -41,7 +42,7 @@ export interface Application {
   restoreState(state: Uint8Array, isMerge: boolean): RestoreResult | null;
   /**
    * Describes in one line what may be lost if this process stops during a merge, before it has
-   * compared its history with the winning group's. Only called if `hasHistory`.
+   * compared its history with the winning group's. Called only if `hasHistory` is true.
    */
   describeUnmerged(): string;
   onEvent(event: NamedGroupEvent): void;

@@ -2,13 +2,13 @@
  * Bootstrap: decides which process creates a group that doesn't exist yet, and when.
  *
  * With a members file, the process with the lowest name creates the group once all listed processes
- * request to join, and all are in the first view. With a manager, one process creates the group
- * alone, and the others join. The same happens when former members recreate a group: the process
+ * request to join, and the first view contains all of them. With a manager, one process creates the
+ * group alone, and the others join it. Former members recreate a group in the same way: the process
  * with the latest view has the newest state, so it creates the group, and the others receive that
  * state.
  *
  * A program group (see `NamedGroupOptions.preventsSplitBrain`) is created only if no contact can be
- * in another one: each contact is requesting to join, is proven dead, or was removed by an
+ * in another group: each contact is requesting to join, is proven dead, or was removed by an
  * operator.
  */
 
@@ -16,12 +16,12 @@ import type { Millis } from "../../../base/process.ts";
 import { hasSameAddress, type Member } from "../views/view.ts";
 import type { AwaitedMembers, Contact } from "./named_group_events.ts";
 
-/** If a group exists, one of its members answers a join request within this time. */
-const ANSWER_TIMEOUT_MS: Millis = 1000;
+/** If a group exists, one of its members replies to a join request within this time. */
+const REPLY_TIMEOUT_MS: Millis = 1000;
 
 /**
- * A group that answers a joiner should admit it within this time. After that, the user is notified
- * which members the joiner is waiting for.
+ * A group that replies to a joiner should admit the joiner within this time. After that, the user
+ * is notified of the members that the joiner is waiting for.
  */
 const ADMISSION_TIMEOUT_MS: Millis = 2000;
 
@@ -29,14 +29,14 @@ const ADMISSION_TIMEOUT_MS: Millis = 2000;
 const RECREATE_TIMEOUT_MS: Millis = 2000;
 
 /**
- * The maximum number of processes whose last view is remembered. A dropped entry comes back,
+ * The maximum number of processes whose last view is remembered. Dropping an entry is harmless,
  * because a waiting joiner repeats its request.
  */
 const MAX_TRACKED_PROCESSES = 1000;
 
 /**
- * Within this time, a running group with a different members file reaches the processes in that
- * file, which then withdraw their join requests.
+ * The time that a running group needs to announce itself to the processes in its members file, if
+ * their files differ from the group's. Those processes then withdraw their join requests.
  */
 const ANNOUNCE_TIMEOUT_MS: Millis = 400;
 
@@ -48,7 +48,10 @@ const CONTACT_LIST_TTL_MS: Millis = 1500;
 
 const NONE_AWAITED: AwaitedMembers = { names: [] };
 
-/** What a process knows about the other candidates, while it looks for a group or has no quorum. */
+/**
+ * What a process knows about the other possible members, while it looks for a group or has no
+ * quorum.
+ */
 export class Bootstrap {
   readonly #isStatic: boolean;
   readonly #preventsSplitBrain: boolean;
@@ -56,25 +59,26 @@ export class Bootstrap {
   /** Whether the contacts include every process that can be in a group. */
   #isListComplete = true;
   /** When the contacts were last set; null until the next `tick`. */
-  #listedAt: Millis | null = null;
+  #contactsSetAt: Millis | null = null;
   #searchStartedAt: Millis;
-  /** Since when all listed processes have been requesting to join. */
-  #completeSince: Millis = Infinity;
+  /** Since when all listed processes have been requesting to join; Infinity while any is absent. */
+  #allPresentSince: Millis = Infinity;
   /** The members of an existing group, from its latest message, and that message's arrival time. */
   #groupMembers: readonly Member[] = [];
-  #answeredAt: Millis = -Infinity;
-  /** When each of those members last answered this process, by name. */
-  readonly #answerTimes = new Map<string, Millis>();
+  #lastReplyAt: Millis = -Infinity;
+  /** When each of those members last replied to this process, by name. */
+  readonly #replyTimes = new Map<string, Millis>();
   /**
-   * The number of each process's last view, by ID, in order of their latest reports; 0 for none.
+   * The number of each process's last view (0 for none), by process ID. The least recently updated
+   * entry comes first.
    */
   readonly #lastViews = new Map<number, number>();
   /** The contacts known to be dead. Cleared when this process is in a view again. */
   #deadContacts: readonly Contact[] = [];
 
   /**
-   * `isStatic`: the contacts are the only members there will ever be. `preventsSplitBrain`: no
-   * group is created while a contact may be in another one.
+   * `isStatic`: only the contacts can ever be members. `preventsSplitBrain`: no group is created
+   * while a contact may be in another group.
    */
   constructor(
     { isStatic, preventsSplitBrain }: { isStatic: boolean; preventsSplitBrain: boolean },
@@ -100,7 +104,7 @@ export class Bootstrap {
 
   /** Replaces the contacts, and returns whether they have changed. */
   setContacts(contacts: readonly Contact[], isComplete: boolean): boolean {
-    this.#listedAt = null;
+    this.#contactsSetAt = null;
     const previousJson = JSON.stringify(this.#contacts);
     this.#isListComplete = isComplete;
     this.#contacts = contacts;
@@ -109,31 +113,31 @@ export class Bootstrap {
 
   /** Call this once per event loop turn. */
   tick(now: Millis): void {
-    this.#listedAt ??= now;
+    this.#contactsSetAt ??= now;
   }
 
   /** Restarts the timers when this process has left its group. */
   restart(now: Millis): void {
     this.#searchStartedAt = now;
-    this.#answeredAt = -Infinity;
+    this.#lastReplyAt = -Infinity;
   }
 
   /**
    * Records the member list that a member of an existing group has sent.
    *
-   * @param isAnswer Whether it answers a request from this process.
+   * @param isReply Whether the list is a reply to a request from this process.
    */
-  recordGroup(from: Member, members: readonly Member[], isAnswer: boolean, now: Millis): void {
+  recordGroup(from: Member, members: readonly Member[], isReply: boolean, now: Millis): void {
     this.#markAlive(from);
     this.#groupMembers = members;
-    this.#answeredAt = now;
-    if (isAnswer) this.#answerTimes.set(from.name, now);
-    for (const name of this.#answerTimes.keys()) {
-      if (!members.some((member) => member.name === name)) this.#answerTimes.delete(name);
+    this.#lastReplyAt = now;
+    if (isReply) this.#replyTimes.set(from.name, now);
+    for (const name of this.#replyTimes.keys()) {
+      if (!members.some((member) => member.name === name)) this.#replyTimes.delete(name);
     }
   }
 
-  /** Records that `member` is in no group, and the number of its last view; 0 for none. */
+  /** Records that `member` is not in a group. `view` is the number of its last view; 0 for none. */
   recordLastView(member: Member, view: number): void {
     const { id } = member;
     this.#markAlive(member);
@@ -144,16 +148,16 @@ export class Bootstrap {
     }
   }
 
-  /** Returns the members of an existing group that have answered recently. */
+  /** Returns the members of an existing group that have replied recently. */
   answeringMembers(now: Millis): readonly Member[] {
     return this.#groupMembers.filter(({ name }) =>
-      now - (this.#answerTimes.get(name) ?? -Infinity) < ADMISSION_TIMEOUT_MS
+      now - (this.#replyTimes.get(name) ?? -Infinity) < ADMISSION_TIMEOUT_MS
     );
   }
 
-  /** Whether an existing group has answered recently. */
+  /** Whether an existing group has replied recently. */
   hasRecentAnswer(now: Millis): boolean {
-    return now - this.#answeredAt < ADMISSION_TIMEOUT_MS;
+    return now - this.#lastReplyAt < ADMISSION_TIMEOUT_MS;
   }
 
   markDead(contacts: readonly Contact[]): void {
@@ -178,12 +182,15 @@ export class Bootstrap {
       (this.#isListComplete && this.absentContacts(present, dead).length === 0);
   }
 
-  /** Whether the manager has recently listed this process. Other processes then wait for it. */
+  /**
+   * Whether a recent list from the manager includes this process. If so, other processes wait for
+   * this one.
+   */
   isListed(self: Member, now: Millis): boolean {
     if (this.#isStatic) return true;
     const isSelf = ({ id, name }: Contact) =>
       id === undefined ? name === self.name : id === self.id;
-    return now - (this.#listedAt ?? now) < CONTACT_LIST_TTL_MS && this.#contacts.some(isSelf);
+    return now - (this.#contactsSetAt ?? now) < CONTACT_LIST_TTL_MS && this.#contacts.some(isSelf);
   }
 
   /** Whether one of the joiners was in a view with a higher number than `view`. */
@@ -203,16 +210,18 @@ export class Bootstrap {
     isFirstJoin: boolean,
     now: Millis,
   ): readonly Member[] | null {
-    if (now - this.#answeredAt < ANSWER_TIMEOUT_MS) return null;
-    if (this.#isStatic && isFirstJoin) return this.#staticFounders(self, joiners, now);
+    if (now - this.#lastReplyAt < REPLY_TIMEOUT_MS) return null;
+    if (this.#isStatic && isFirstJoin) return this.#staticInitialMembers(self, joiners, now);
     if (!this.areAllAccountedFor([self, ...joiners])) return null;
     if (this.#preventsSplitBrain && !this.isListed(self, now)) return null;
     const isAlone = isFirstJoin && this.#contacts.every(({ name }) => name === self.name);
-    if (!isAlone && now - this.#searchStartedAt < ANSWER_TIMEOUT_MS) return null;
+    if (!isAlone && now - this.#searchStartedAt < REPLY_TIMEOUT_MS) return null;
     return joiners.some((other) => this.#hasPrecedence(other, self)) ? null : [self];
   }
 
-  /** Returns the processes that a joiner is waiting for, and the members that answer it. */
+  /**
+   * Returns the processes that a joiner is waiting for, and the members that reply to the joiner.
+   */
   awaitedMembers(self: Member, joiners: readonly Member[], now: Millis): AwaitedMembers {
     if (this.hasRecentAnswer(now)) {
       return now - this.#searchStartedAt < ADMISSION_TIMEOUT_MS
@@ -240,30 +249,36 @@ export class Bootstrap {
 
   #awaitedGroupMembers(self: Member, now: Millis): AwaitedMembers {
     const memberNames = this.#groupMembers.map(({ name }) => name);
-    const answered = this.answeringMembers(now).map(({ name }) => name);
+    const responderNames = this.answeringMembers(now).map(({ name }) => name);
     if (this.#groupMembers.some(({ id, name }) => name === self.name && id !== self.id)) {
-      return { names: [self.name], answered, reason: "name-conflict" };
+      return { names: [self.name], answered: responderNames, reason: "name-conflict" };
     }
-    const silentNames = memberNames.filter((name) => !answered.includes(name));
-    if (silentNames.length > 0) return { names: silentNames, answered, reason: "unreachable" };
-    return { names: memberNames, answered, reason: "admission" };
+    const unreachableNames = memberNames.filter((name) => !responderNames.includes(name));
+    if (unreachableNames.length > 0) {
+      return { names: unreachableNames, answered: responderNames, reason: "unreachable" };
+    }
+    return { names: memberNames, answered: responderNames, reason: "admission" };
   }
 
   /**
-   * Returns all listed processes if they are present and `self` has the lowest name. Names decide,
-   * because the members files may list the processes in different orders.
+   * Returns all listed processes if they are present and `self` has the lowest name. The creator is
+   * chosen by name, because the members files may list the processes in different orders.
    */
-  #staticFounders(self: Member, joiners: readonly Member[], now: Millis): readonly Member[] | null {
+  #staticInitialMembers(
+    self: Member,
+    joiners: readonly Member[],
+    now: Millis,
+  ): readonly Member[] | null {
     const liveContacts = this.#contacts.filter((contact) => !this.#isDead(contact, []));
     const members = liveContacts.flatMap(({ name }) =>
       name === self.name ? [self] : joiners.findLast((other) => other.name === name) ?? []
     );
-    const isComplete = members.length === liveContacts.length;
-    this.#completeSince = isComplete ? Math.min(this.#completeSince, now) : Infinity;
-    const hasFormerMember = members.some((member) => this.#isFormerMember(member)) &&
-      (this.#preventsSplitBrain || now - this.#completeSince < RECREATE_TIMEOUT_MS);
-    if (!isComplete || hasFormerMember) return null;
-    if (this.#preventsSplitBrain && now - this.#completeSince < ANNOUNCE_TIMEOUT_MS) return null;
+    const areAllPresent = members.length === liveContacts.length;
+    this.#allPresentSince = areAllPresent ? Math.min(this.#allPresentSince, now) : Infinity;
+    const mustWaitForFormerMember = members.some((member) => this.#isFormerMember(member)) &&
+      (this.#preventsSplitBrain || now - this.#allPresentSince < RECREATE_TIMEOUT_MS);
+    if (!areAllPresent || mustWaitForFormerMember) return null;
+    if (this.#preventsSplitBrain && now - this.#allPresentSince < ANNOUNCE_TIMEOUT_MS) return null;
     return members.every(({ name }) => self.name <= name) ? members : null;
   }
 
@@ -296,8 +311,9 @@ export class Bootstrap {
   }
 
   /**
-   * A members file has one entry per name, but may write the address differently. In an open group,
-   * another process with the same name may be in a second group.
+   * Compares IDs if both are known. Otherwise, a static group compares only names: a members file
+   * has one entry per name, but the addresses may differ between files. An open group also compares
+   * addresses, because another process with the same name may be in a second group.
    */
   #isSameProcess(a: Contact, b: Contact): boolean {
     if (a.id !== undefined && b.id !== undefined) return a.id === b.id;
@@ -310,8 +326,9 @@ export class Bootstrap {
     }
     const viewDifference = this.#lastView(candidate.id) - this.#lastView(other.id);
     if (viewDifference !== 0) return viewDifference > 0;
-    // Prefer IDs: the list's order changes when a process registers again, so two processes might
-    // each find themselves first. Older releases have no IDs, and use the list's order.
+    // Compare IDs if possible: the list's order changes when a process registers again, so two
+    // processes might each find themselves first. Older releases have no IDs, and use the list's
+    // order.
     if (this.#contacts.every(({ id }) => id !== undefined)) return candidate.id < other.id;
     const [a, b] = [candidate, other].map(({ name }) => {
       const index = this.#contacts.findIndex((contact) => contact.name === name);
@@ -321,8 +338,8 @@ export class Bootstrap {
   }
 
   /**
-   * Whether the process may hold the group's state. A later incarnation has been in a group, but
-   * may not have received the state there.
+   * Whether the process may hold the group's state. A process with an incarnation above 0 has been
+   * in a group, but may not have received the state there.
    */
   #isFormerMember({ id, incarnation }: Member): boolean {
     return this.#preventsSplitBrain ? this.#lastView(id) > 0 : incarnation > 0;

@@ -8,7 +8,8 @@ import type { Application } from "./application.ts";
 import type { AwaitedMembers, NamedGroupEvent } from "./named_group_events.ts";
 
 /**
- * A process that reaches the others again learns within this time whether they have excluded it.
+ * A process that reconnects to the other members learns within this time whether they have excluded
+ * it.
  */
 const EXCLUSION_NOTICE_MS: Millis = 1000;
 
@@ -20,8 +21,11 @@ export class EventNotifier {
   #lastWaitingKey = "";
   #lastNoQuorumKey = "";
   #hasReportedNoQuorum = false;
-  /** Whether the others are reachable again but that hasn't been reported yet, and since when. */
-  #isRestorePending = false;
+  /**
+   * Whether the other members are reachable again, but the restored quorum hasn't been reported
+   * yet.
+   */
+  #isQuorumReportPending = false;
   #reachableSince: Millis = Infinity;
 
   /** Suppresses all events. Set while the process stays in the group only in order to leave. */
@@ -33,7 +37,7 @@ export class EventNotifier {
 
   /** Whether `tick` has to be called regularly. */
   get needsPolling(): boolean {
-    return this.#isRestorePending;
+    return this.#isQuorumReportPending;
   }
 
   emit(...events: readonly NamedGroupEvent[]): void {
@@ -51,15 +55,16 @@ export class EventNotifier {
 
   /**
    * Reports that this process has no quorum. Empty `names` means that all members are reachable
-   * again. `tick` reports that later, in case this process was excluded meanwhile.
+   * again; `tick` reports the restored quorum after a delay, because this process may have been
+   * excluded in the meantime.
    */
   reportNoQuorum({ names, reason = "unreachable" }: AwaitedMembers): void {
     const key = names.length === 0 ? "" : JSON.stringify([names, reason]);
     if (key === this.#lastNoQuorumKey) return;
     this.#lastNoQuorumKey = key;
-    this.#isRestorePending = names.length === 0;
+    this.#isQuorumReportPending = names.length === 0;
     this.#reachableSince = Infinity;
-    if (this.#isRestorePending) return;
+    if (this.#isQuorumReportPending) return;
     this.#hasReportedNoQuorum = true;
     this.emit({ type: "blocked", names, reason });
   }
@@ -67,14 +72,14 @@ export class EventNotifier {
   /** Reports that this process is in a view with a quorum. */
   reportQuorumRestored(): void {
     this.#lastNoQuorumKey = "";
-    this.#isRestorePending = false;
+    this.#isQuorumReportPending = false;
     if (this.#hasReportedNoQuorum) this.emit({ type: "blocked", names: [] });
     this.#hasReportedNoQuorum = false;
   }
 
   /** Reports the restored quorum once enough time has passed without an exclusion. */
   tick(now: Millis, isNonMember: boolean): void {
-    if (!this.#isRestorePending || isNonMember) return;
+    if (!this.#isQuorumReportPending || isNonMember) return;
     this.#reachableSince = Math.min(this.#reachableSince, now);
     if (now - this.#reachableSince >= EXCLUSION_NOTICE_MS) this.reportQuorumRestored();
   }

@@ -2,7 +2,7 @@
 
 import type { Millis } from "../../../base/process.ts";
 
-/** How long a leave may be stuck on members that are possibly dead. */
+/** How long a leave may be blocked by members that are possibly dead. */
 const LEAVE_TIMEOUT_MS: Millis = 5000;
 
 export interface LeaveConditions {
@@ -29,8 +29,9 @@ export class GracefulLeave {
   }
 
   /**
-   * Decides the next step. The leave request is sent once leaving can't lose a message. If the
-   * request or the messages don't get through, the member eventually abandons the group.
+   * Decides the next step. The leave request is sent as soon as leaving can no longer lose a
+   * message. If the request or the messages don't reach the other members, this member eventually
+   * abandons the group.
    */
   decide(
     { areMessagesDelivered, cannotRequestLeave, isProvidingState }: LeaveConditions,
@@ -46,18 +47,18 @@ export class GracefulLeave {
 
 /** What may be lost when a process exits. */
 export interface LeaveLosses {
-  /** The number of its messages that haven't been delivered. */
+  /** The number of the process's messages that haven't been delivered. */
   readonly undeliveredCount: number;
   /** Whether the process has delivered some of its own messages that the others may be missing. */
   readonly hasUnconfirmedMessages: boolean;
   /**
-   * Whether a second group of the same name continues, possibly without the messages delivered
-   * here.
+   * Whether a second group with the same name is still running, possibly without the messages that
+   * this process has delivered.
    */
   readonly isUnmerged: boolean;
   /** The joiners that were waiting for the state, of which this process has the only copy. */
   readonly joiners: readonly string[];
-  /** The members that didn't confirm that they keep the state. */
+  /** The members that didn't confirm that they have the state. */
   readonly unreachable: readonly string[];
 }
 
@@ -76,7 +77,7 @@ export function describeLosses(losses: LeaveLosses): string | null {
     parts.push(`its last ${subject} not delivered, and may be lost`);
   } else if (hasUnconfirmedMessages) parts.push("the other members may lack its last messages");
   if (isUnmerged) {
-    parts.push("a second group of this name goes on, and may lack the messages of this one");
+    parts.push("a second group with this name is running, and may lack this group's messages");
   }
   if (joiners.length > 0) {
     parts.push(

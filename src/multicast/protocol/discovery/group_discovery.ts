@@ -34,12 +34,16 @@ import { Recovery } from "./recovery.ts";
 import type { Roster } from "./roster.ts";
 import { isSmaller, type RivalGroup, yieldDelayMs } from "./split_brain.ts";
 
-/** How often a group's first member announces the group, so that duplicates find each other. */
+/**
+ * How often a group's first member announces the group, so that groups with the same name find each
+ * other.
+ */
 const ANNOUNCE_INTERVAL_MS: Millis = 1000;
 
 /**
  * The announcement interval of a program group with a members file. A member may restart with a
- * file that lists no running member, and must learn of the group before it creates an empty one.
+ * file that lists none of the running members, and must learn of the running group before it
+ * creates an empty one.
  */
 const FAST_ANNOUNCE_INTERVAL_MS: Millis = 150;
 
@@ -50,14 +54,14 @@ const FAST_ANNOUNCE_INTERVAL_MS: Millis = 150;
 const MERGE_TIMEOUT_MS: Millis = 2500;
 
 /**
- * A process with a different members file adopts this process's list within this time, if their
- * other settings agree.
+ * A process with a different members file adopts this process's list ID within this time, if the
+ * other settings of the two processes match.
  */
 const ADOPT_TIMEOUT_MS: Millis = 1000;
 
 /**
  * A joiner abandons its view if the state providers have been unreachable for this long. Any joiner
- * that has received the state has taken over by then.
+ * that has received the state has become a provider by then.
  */
 const PROVIDER_TIMEOUT_MS: Millis = 3000;
 
@@ -68,7 +72,10 @@ export interface DiscoveryContext {
   readonly roster: Roster;
   /** Receives the output of whichever group the process is in. */
   readonly callbacks: Pick<ViewSyncOutbox, "deliver" | "saveState" | "restoreState" | "onEvent">;
-  /** Called when the process abandons a group. Its messages in flight have to be sent again. */
+  /**
+   * Called when the process abandons a group. The process's in-flight messages have to be sent
+   * again.
+   */
   onGroupDiscarded(): void;
   /** Whether the process wants to leave, and has nothing more to send. */
   isReadyToLeave(): boolean;
@@ -90,7 +97,7 @@ export class GroupDiscovery {
   readonly #announceTimer: RetryTimer;
   readonly #relayTimer = new RetryTimer(ANNOUNCE_INTERVAL_MS / 2, ANNOUNCE_INTERVAL_MS / 2);
   /**
-   * Rate-limits join requests to groups with a different list of members, whose answers may look
+   * Rate-limits join requests to groups with a different list of members, whose replies may look
    * like announcements and trigger further requests.
    */
   readonly #joinRequestTimer = new RetryTimer(
@@ -101,17 +108,17 @@ export class GroupDiscovery {
   /** This process's message counts in earlier groups. */
   #earlierGroupCounts: GroupCounts = EMPTY_GROUP_STATS;
   /** The number of the group that this process was last in; 0 if none. */
-  #formerGroup = 0;
+  #formerGroupNumber = 0;
   /**
    * In a program group, the number of this process's last view: the process with the highest one
    * recreates the group. Always 0 in a chat, whose members resend the messages that the others are
    * missing.
    */
-  #lastView = 0;
+  #lastViewNumber = 0;
   #isNonMember = true;
   /** Whether a program group has just excluded this process. */
   #wasExcluded = false;
-  readonly #openRunNumbers = new Set<number>();
+  readonly #openChannelIds = new Set<number>();
   /** Whether this process may create a group even though no other process requests to join. */
   #mayCreateAlone = true;
   /** Tracks joiners that use a member's name. This process may be one of them. */
@@ -120,18 +127,21 @@ export class GroupDiscovery {
   readonly #settingsMismatches = new ConditionTimers();
   /** The other groups with this name, by group number. */
   readonly #rivalGroups = new ConditionTimers();
-  /** When this process last wasn't stuck in a state transfer, or received a part of the state. */
+  /**
+   * When the state transfer last made progress. Updated on every tick while there is no transfer.
+   */
   #lastProgressAt: Millis = -Infinity;
   #statePartCount = 0;
   /** Since when this process has waited for a state that no reachable member has. */
   #orphanedSince: Millis = Infinity;
-  /** Since when the winning group has answered this process without admitting it. */
+  /** Since when the winning group has been replying to this process without admitting it. */
   #mergingSince: Millis = Infinity;
   #isNameRefused = false;
   #now: Millis;
 
   /**
-   * Whether this process has left another group of the same name, and hasn't been in a view since.
+   * Whether this process has left another group with the same name, and hasn't been in a view
+   * since.
    */
   isMerging = false;
   /** Whether the others may be missing messages that this process sent before it was excluded. */
@@ -158,14 +168,14 @@ export class GroupDiscovery {
     this.#groupNumbers = new GroupNumbers(options.listId);
     this.#groupOutbox = {
       ...context.callbacks,
-      open: (run, members, index) => {
+      open: (channelId, members, index) => {
         this.#isNonMember = false;
-        this.#openRunNumbers.add(run);
-        return outbox.open(run, members, index);
+        this.#openChannelIds.add(channelId);
+        return outbox.open(channelId, members, index);
       },
-      close: (run) => {
-        this.#openRunNumbers.delete(run);
-        outbox.close(run);
+      close: (channelId) => {
+        this.#openChannelIds.delete(channelId);
+        outbox.close(channelId);
       },
       sendViewMessage: (to, message) => this.#send(to, message),
       onMulticast: () => {},
@@ -189,7 +199,7 @@ export class GroupDiscovery {
     return this.#isNameRefused;
   }
 
-  /** Whether this process has recently seen a second group with its name. */
+  /** Whether this process has recently seen another group with the same group name. */
   get isSplit(): boolean {
     return this.#rivalGroups.isAnyRunning(this.#now);
   }
@@ -209,7 +219,9 @@ export class GroupDiscovery {
     return this.#bootstrap.contacts;
   }
 
-  /** Returns the processes that this one waits for, while it is no member or has no quorum. */
+  /**
+   * Returns the processes that this one is waiting for, while it is not a member or has no quorum.
+   */
   awaitedMembers(now: Millis): AwaitedMembers {
     const { self, minority } = this.#group;
     const joiners = this.#group.pendingJoiners(now);
@@ -228,8 +240,8 @@ export class GroupDiscovery {
   }
 
   /**
-   * Handles an operator's declaration that the unreachable process of this name is dead. Messages
-   * that only that process has delivered are lost.
+   * Handles an operator's declaration that the unreachable process with this name is dead. Messages
+   * delivered only by that process are lost.
    */
   remove(name: string, now: Millis): RemovalResult {
     const { self, suspectedMembers, minority, isNonMember } = this.#group;
@@ -239,15 +251,15 @@ export class GroupDiscovery {
       ...minority?.survivors ?? this.#bootstrap.answeringMembers(now),
       ...joiners,
     ];
-    const members = suspectedMembers.filter((member) => member.name === name);
-    // If a process of this name was replaced, the request refers to the old one.
+    const suspectsWithName = suspectedMembers.filter((member) => member.name === name);
+    // If a process with this name was replaced, the request refers to the old process.
     const isReplaced = this.contacts.some((other) => other.name === name && other.isSuperseded);
     const contacts = this.#bootstrap.absentContacts(present)
       .filter((contact) => contact.name === name && (contact.isSuperseded || !isReplaced));
-    for (const member of members) this.#group.markDead(member);
+    for (const member of suspectsWithName) this.#group.markDead(member);
     this.#bootstrap.markDead(contacts);
-    const wasAwaited = this.#recovery.remove(name, members, present);
-    if (members.length === 0 && contacts.length === 0 && !wasAwaited) {
+    const wasAwaited = this.#recovery.remove(name, suspectsWithName, present);
+    if (suspectsWithName.length === 0 && contacts.length === 0 && !wasAwaited) {
       return present.some((member) => member.name === name) ? "reachable" : "unknown";
     }
     if (isNonMember) this.#mayCreateAlone = true;
@@ -259,7 +271,7 @@ export class GroupDiscovery {
     const matches = (other: Contact) =>
       other.name === contact.name && hasSameAddress(other, contact) &&
       (other.id === undefined || contact.id === undefined || other.id === contact.id);
-    // The proof may be late, and concern an earlier process at a live member's address.
+    // The proof may have been delayed, and refer to an earlier process at a live member's address.
     for (const member of this.#group.suspectedMembers.filter(matches)) this.#group.markDead(member);
     this.#bootstrap.markDead(this.contacts.filter(matches));
   }
@@ -270,15 +282,15 @@ export class GroupDiscovery {
     else if (this.isAnnouncer) this.#announce();
   }
 
-  /** Handles a membership message. Returns false if no process of this group can have sent it. */
+  /** Handles a membership message. Returns false if the message is invalid for this group. */
   receive(message: ViewMessage, now: Millis): boolean {
     const { group, from, body } = message;
     if (from.id === this.#group.self.id) return true;
-    if (body.type === "terms") this.#receiveTerms(message, body, now);
+    if (body.type === "terms") this.#receiveSettings(message, body, now);
     else if (!this.#groupNumbers.includes(group)) this.#receiveFromOtherList(message, now);
     if (body.type === "terms" || !this.#groupNumbers.includes(group)) return true;
-    // Only a process that has the state confirms an adopted list. Stateless joiners would otherwise
-    // keep each other on the list of a group that no longer exists.
+    // Only a process that has the state confirms an adopted list ID. Otherwise joiners without
+    // state would keep confirming a dead group's list ID to each other.
     if (body.type !== "join" || message.view > 0) this.#groupNumbers.confirm(now);
     if (body.type === "join") return this.#receiveJoin(message, isForwarded(from, body.heard), now);
     if (body.type === "inside" && !this.#receiveMemberList(message, body.members, now)) return true;
@@ -298,9 +310,9 @@ export class GroupDiscovery {
    */
   tick(now: Millis): void {
     this.#group.tick(now);
-    this.#formerGroup = this.#group.view?.group ?? this.#formerGroup;
+    this.#formerGroupNumber = this.#group.view?.group ?? this.#formerGroupNumber;
     if (this.#options.preventsSplitBrain) {
-      this.#lastView = this.#group.view?.number ?? this.#lastView;
+      this.#lastViewNumber = this.#group.view?.number ?? this.#lastViewNumber;
     }
     if (this.#mustAbandonGroup(now)) this.#switchGroup(this.#joinersWithLaterView(now), now);
     if (this.#wasExcluded) this.#rejoin();
@@ -314,16 +326,16 @@ export class GroupDiscovery {
   }
 
   /** Whether this process is in a program group that has no quorum. */
-  get #lacksQuorum(): boolean {
+  get #hasNoQuorum(): boolean {
     return this.#options.preventsSplitBrain && this.#roster.unreachable.length > 0;
   }
 
   /**
-   * The members that this process announces to another group. Without a quorum it names only
-   * itself, so that a working group doesn't yield to one that merely has a larger view.
+   * The members that this process announces to another group. Without a quorum, the process lists
+   * only itself, so that a working group doesn't yield to a group that merely has a larger view.
    */
   get #announcedMembers(): readonly Member[] {
-    return this.#lacksQuorum && this.#members.length > 0 ? [this.#group.self] : this.#members;
+    return this.#hasNoQuorum && this.#members.length > 0 ? [this.#group.self] : this.#members;
   }
 
   #onEvent(event: ViewSyncEvent): void {
@@ -336,13 +348,15 @@ export class GroupDiscovery {
       this.#isNonMember = true;
       this.#wasExcluded = this.#options.preventsSplitBrain;
       this.isMerging ||= this.isSplit;
-      this.#recordSuccessors(this.#group.successors);
+      this.#recordLaterViewMembers(this.#group.successors);
     }
     this.#context.callbacks.onEvent(event);
     if (event.type !== "view") return;
     // Two processes with the same name may have been admitted at the same time.
-    const first = event.members.findIndex(({ name }) => name === this.#group.self.name);
-    if (first < positionOf(this.#group.self, event.members)) this.#reportNameTaken();
+    const firstIndexWithName = event.members.findIndex(({ name }) =>
+      name === this.#group.self.name
+    );
+    if (firstIndexWithName < positionOf(this.#group.self, event.members)) this.#reportNameTaken();
   }
 
   #makeGroup(self: Member): ViewSyncGroup {
@@ -363,7 +377,7 @@ export class GroupDiscovery {
         preventsSplitBrain &&
         this.#recovery.mayContinue(
           minority,
-          this.#lastView,
+          this.#lastViewNumber,
           this.#group.pendingJoiners(this.#now),
           this.#now,
         ),
@@ -375,15 +389,15 @@ export class GroupDiscovery {
    * Records that these members are in a later view, so that this process's state, if any, is
    * outdated.
    */
-  #recordSuccessors(members: readonly Member[]): void {
-    if (this.#lastView > 0) this.#recovery.recordSuccessors(this.#group.self, members);
+  #recordLaterViewMembers(members: readonly Member[]): void {
+    if (this.#lastViewNumber > 0) this.#recovery.recordSuccessors(this.#group.self, members);
   }
 
-  /** Discards the current group, and replaces it by one that hasn't joined yet. */
+  /** Discards the current `ViewSyncGroup`, and replaces it with a new one that has no view yet. */
   #discardGroup(self: Member): void {
-    for (const run of this.#openRunNumbers) this.#groupOutbox.close(run);
+    for (const channelId of this.#openChannelIds) this.#groupOutbox.close(channelId);
     this.#isNonMember = true;
-    this.#formerGroup = 0;
+    this.#formerGroupNumber = 0;
     this.#roster.unreachable = [];
     this.hasUnconfirmedMessages ||= !this.#group.isSettled;
     this.#context.onGroupDiscarded();
@@ -416,13 +430,13 @@ export class GroupDiscovery {
     if (now - this.#lastProgressAt >= this.#options.stateTimeoutMs) return true;
     if (!this.#options.preventsSplitBrain) return this.#group.hasLostQuorumPermanently;
     return this.#roster.unreachable.length > 0 &&
-      this.#bootstrap.isOutdated(this.#lastView, this.#group.pendingJoiners(now));
+      this.#bootstrap.isOutdated(this.#lastViewNumber, this.#group.pendingJoiners(now));
   }
 
   /** Returns the joiners that were in a later view than this process. */
   #joinersWithLaterView(now: Millis): Member[] {
     return this.#group.pendingJoiners(now).filter((other) =>
-      this.#bootstrap.isOutdated(this.#lastView, [other])
+      this.#bootstrap.isOutdated(this.#lastViewNumber, [other])
     );
   }
 
@@ -438,7 +452,7 @@ export class GroupDiscovery {
 
   /** Abandons the group, and joins another one as a new incarnation. */
   #switchGroup(members: readonly Member[], now: Millis): void {
-    if (members.length > 0) this.#recordSuccessors(members);
+    if (members.length > 0) this.#recordLaterViewMembers(members);
     this.isMerging ||= this.isSplit;
     this.#discardGroup({ ...this.#group.self, incarnation: this.#group.self.incarnation + 1 });
     this.#mayCreateAlone = true;
@@ -448,8 +462,8 @@ export class GroupDiscovery {
 
   /**
    * Sends this group's members to the contacts that may be in another group. View 0 marks the
-   * message as an announcement. An answer would imply that this process can receive from the
-   * contact, which may not be so.
+   * message as an announcement. A nonzero view would mark it as a reply, implying that this process
+   * can receive from the contact, which may not be true.
    */
   #announce(): void {
     const members = this.#announcedMembers;
@@ -469,37 +483,39 @@ export class GroupDiscovery {
   /** Creates a group if the bootstrap rules select this process. */
   #tryBootstrap(now: Millis): void {
     const { self } = this.#group;
-    const isAnnouncer = !this.#roster.hasJoined;
+    const isFirstJoin = !this.#roster.hasJoined;
     const joiners = this.#group.pendingJoiners(now);
-    const isLeaving = isAnnouncer && this.#context.isReadyToLeave();
+    const isLeaving = isFirstJoin && this.#context.isReadyToLeave();
     const mayCreate = !isLeaving && (this.#mayCreateAlone || joiners.length > 0) &&
       this.#recovery.awaitedByNonMember(joiners).names.length === 0;
-    if (this.#lastView === 0) this.#groupNumbers.expire(now);
-    this.#bootstrap.recordLastView(self, this.#lastView);
-    const founders = mayCreate ? this.#bootstrap.founders(self, joiners, isAnnouncer, now) : null;
-    if (founders !== null) {
-      this.#createGroup(this.#groupNumbers.draw(this.#options.random), founders, now);
+    if (this.#lastViewNumber === 0) this.#groupNumbers.expire(now);
+    this.#bootstrap.recordLastView(self, this.#lastViewNumber);
+    const initialMembers = mayCreate
+      ? this.#bootstrap.founders(self, joiners, isFirstJoin, now)
+      : null;
+    if (initialMembers !== null) {
+      this.#createGroup(this.#groupNumbers.draw(this.#options.random), initialMembers, now);
       this.#sendMemberList(joiners);
-      if (isAnnouncer) this.#reportUnanswered([self, ...founders, ...joiners]);
-    } else if (isAnnouncer || this.#options.preventsSplitBrain) {
+      if (isFirstJoin) this.#reportUnresponsiveContacts([self, ...initialMembers, ...joiners]);
+    } else if (isFirstJoin || this.#options.preventsSplitBrain) {
       this.#notifier.reportWaiting(this.awaitedMembers(now));
     }
   }
 
-  #createGroup(number: number, members: readonly Member[], now: Millis): void {
-    if (this.#formerGroup !== 0) this.#discardGroup(this.#group.self);
-    if (this.#options.preventsSplitBrain && this.#lastView === 0) {
+  #createGroup(groupNumber: number, members: readonly Member[], now: Millis): void {
+    if (this.#formerGroupNumber !== 0) this.#discardGroup(this.#group.self);
+    if (this.#options.preventsSplitBrain && this.#lastViewNumber === 0) {
       this.#notifier.emit({ type: "bootstrap" });
     }
-    this.#group.create(number, members, now, this.#lastView + 1);
+    this.#group.create(groupNumber, members, now, this.#lastViewNumber + 1);
   }
 
   /**
-   * Reports the contacts that didn't answer, since they may be in a group that this process can't
+   * Reports the contacts that didn't reply, since they may be in a group that this process can't
    * reach.
    */
-  #reportUnanswered(heardIds: readonly Member[]): void {
-    const names = this.#bootstrap.otherContacts(heardIds).map(({ name }) => name);
+  #reportUnresponsiveContacts(responders: readonly Member[]): void {
+    const names = this.#bootstrap.otherContacts(responders).map(({ name }) => name);
     if (names.length > 0) this.#notifier.emit({ type: "unanswered", names });
   }
 
@@ -515,7 +531,7 @@ export class GroupDiscovery {
       return true;
     }
     const nameHolder = this.#nameConflicts.findNameHolder(from, isForwarded, this.#members);
-    if (nameHolder !== undefined && !this.#releaseName(nameHolder)) {
+    if (nameHolder !== undefined && !this.#tryReleaseName(nameHolder)) {
       return this.#rejectJoin(from, nameHolder, now);
     }
     group.receive({ ...message, group: isAnyGroup ? 0 : requestedGroup }, now);
@@ -527,7 +543,7 @@ export class GroupDiscovery {
    * Returns whether a joiner may take this member's name. A chat drops an unreachable member, since
    * two chats can merge. A program group needs proof that the member is dead.
    */
-  #releaseName(nameHolder: Member): boolean {
+  #tryReleaseName(nameHolder: Member): boolean {
     if (this.#options.preventsSplitBrain) return this.#group.minority!.dead.includes(nameHolder);
     const isUnreachable = this.#roster.unreachable.includes(nameHolder);
     if (isUnreachable) this.#group.suspect(nameHolder);
@@ -536,7 +552,7 @@ export class GroupDiscovery {
 
   /** Rejects a joiner whose name is taken. */
   #rejectJoin(from: Member, nameHolder: Member, now: Millis): boolean {
-    this.#sendMemberList([{ ...from, name: "" }]); // Without the name, the reply isn't routed to the holder's listed address.
+    this.#sendMemberList([{ ...from, name: "" }]); // With an empty name, the reply isn't routed to the name holder's listed address.
     if (this.#nameConflicts.recordRejection(from, nameHolder, this.#group.self, now)) {
       this.#notifier.warn(`another process called ${from.name} tried to join, and was refused`);
     }
@@ -555,7 +571,7 @@ export class GroupDiscovery {
     this.#group.withdrawJoinRequest(from);
     if (body.type === "join") this.#sendMemberList([from]); // The reply makes the sender print a warning too.
     const isAnnouncement = body.type === "inside" && view === 0;
-    if (body.type === "join" || isAnnouncement) this.#sendTerms([from], 0);
+    if (body.type === "join" || isAnnouncement) this.#sendSettings([from], 0);
     // The sender's members file lists this process. A join request makes the sender reply with its
     // group's settings hash.
     if (isAnnouncement && this.#isNonMember && this.#joinRequestTimer.fireIfDue(now)) {
@@ -564,36 +580,37 @@ export class GroupDiscovery {
   }
 
   /**
-   * Handles the member list of a group with a different members file. If the settings hashes
-   * (`terms`) agree, that group counts as this process's own.
+   * Handles a `terms` message: the settings hash and member list of a group with a different
+   * members file. If the hash matches the local one, this process treats that group as its own.
    */
-  #receiveTerms(
+  #receiveSettings(
     message: ViewMessage,
     body: ViewMessageBody & { type: "terms" },
     now: Millis,
   ): void {
     const { group, view, from } = message;
-    const { terms, members } = body;
-    if (terms !== this.#options.settingsHash || this.#groupNumbers.includes(group)) return;
+    const { terms: settingsHash, members } = body;
+    if (settingsHash !== this.#options.settingsHash || this.#groupNumbers.includes(group)) return;
     this.#settingsMismatches.reset(from.id);
     const currentView = this.#group.view;
     if (GroupNumbers.isWildcard(group)) {
-      // The sender is in no group either. The process with the later view will create one.
-      const isAhead = (view - this.#lastView || this.#groupNumbers.wildcard - group) > 0;
-      if (this.#isNonMember && isAhead && !this.#bootstrap.hasRecentAnswer(now)) {
+      // The sender isn't in a group either. The process with the later view will create one.
+      const isSenderAhead =
+        (view - this.#lastViewNumber || this.#groupNumbers.wildcard - group) > 0;
+      if (this.#isNonMember && isSenderAhead && !this.#bootstrap.hasRecentAnswer(now)) {
         this.#groupNumbers.adopt(group, now);
         this.#discardGroup(this.#group.self);
         this.#requestJoin([]);
       }
     } else if (currentView !== null) {
-      if (view === 0) this.#sendTerms(members, currentView.number);
+      if (view === 0) this.#sendSettings(members, currentView.number);
       this.#relayAnnouncement(message, now);
       this.#resolveSplitBrain(currentView, { group, members }, now);
     } else if (this.#isNonMember && !this.#bootstrap.hasRecentAnswer(now)) {
-      this.isMerging ||= this.#lastView > 0;
+      this.isMerging ||= this.#lastViewNumber > 0;
       this.#groupNumbers.adopt(group, now);
       this.#bootstrap.recordGroup(from, members, false, now);
-      this.#recordSuccessors(members);
+      this.#recordLaterViewMembers(members);
       this.#discardGroup(this.#group.self);
       this.#requestJoin(members);
     }
@@ -609,20 +626,21 @@ export class GroupDiscovery {
     const currentView = this.#group.view;
     if (currentView === null) return true;
     const isSameGroup = group === currentView.group;
-    const isOwnMember = ({ id }: Member) => currentView.members.some((member) => member.id === id);
+    const isInCurrentView = ({ id }: Member) =>
+      currentView.members.some((member) => member.id === id);
     const listsSelf = members.some(({ id }) => id === this.#group.self.id);
     // A group may have split into two branches, which can share a joiner that both admitted.
-    if (isSameGroup && (isOwnMember(from) || listsSelf)) return true;
+    if (isSameGroup && (isInCurrentView(from) || listsSelf)) return true;
     // A group has two branches if an operator has removed live members. Usually a lower view number
     // only means that a member has missed the later views. Either way, the side with the lower view
     // number yields.
     if (isSameGroup && view > currentView.number) {
-      this.isMerging ||= !this.#lacksQuorum && !members.some(isOwnMember);
+      this.isMerging ||= !this.#hasNoQuorum && !members.some(isInCurrentView);
       return true;
     }
-    // Only announcements are answered, or two groups would answer each other forever.
-    const mayAnswer = !isSameGroup || !this.#lacksQuorum;
-    if (view === 0 && mayAnswer) {
+    // Reply only to announcements. Otherwise two groups would reply to each other forever.
+    const mayReply = !isSameGroup || !this.#hasNoQuorum;
+    if (view === 0 && mayReply) {
       for (const other of this.#options.preventsSplitBrain ? members : [from]) {
         this.#sendBody(other, currentView.number, {
           type: "inside",
@@ -630,13 +648,13 @@ export class GroupDiscovery {
         });
       }
     }
-    if (isSameGroup && view < currentView.number && !this.#lacksQuorum) return true;
+    if (isSameGroup && view < currentView.number && !this.#hasNoQuorum) return true;
     if (this.#options.preventsSplitBrain && !isSameGroup) this.#relayAnnouncement(message, now);
     this.#resolveSplitBrain(currentView, { group, members }, now);
     return false;
   }
 
-  /** Like `#receiveMemberList`, while this process is in no view. */
+  /** Like `#receiveMemberList`, but for a process that is not in a view. */
   #receiveMemberListAsNonMember(
     { group, view, from }: ViewMessage,
     members: readonly Member[],
@@ -644,29 +662,31 @@ export class GroupDiscovery {
   ): boolean {
     const { self } = this.#group;
     const { preventsSplitBrain, isAddressForwarded = false } = this.#options;
-    // The announcement of a group without a quorum lists fewer members than its answers do.
-    const isAnswering = this.#bootstrap.answeringMembers(now).some(({ id }) => id === from.id);
-    if (preventsSplitBrain && view === 0 && isAnswering) return true;
+    // The announcement of a group without a quorum lists fewer members than the group's replies do.
+    const isSenderResponding = this.#bootstrap.answeringMembers(now).some(({ id }) =>
+      id === from.id
+    );
+    if (preventsSplitBrain && view === 0 && isSenderResponding) return true;
     this.#bootstrap.recordGroup(from, members, view > 0, now);
-    if (view >= this.#lastView) this.#recordSuccessors(members);
+    if (view >= this.#lastViewNumber) this.#recordLaterViewMembers(members);
     const nameHolder = this.#nameConflicts.findNameHolder(self, isAddressForwarded, members);
     if (nameHolder === undefined) this.#nameConflicts.clear(self);
     else {
       if (this.#nameConflicts.recordRejection(self, nameHolder, from, now)) this.#reportNameTaken();
       // A rejection is sent to the request's source address, so it doesn't prove that frames would
-      // reach this process. View 0 keeps it from counting as an answer.
+      // reach this process. Pass it on with view 0, so that it doesn't count as a reply.
       if (preventsSplitBrain) {
         this.#group.receive({ group, view: 0, from, body: { type: "inside", members } }, now);
       }
       return false;
     }
     if (positionOf(self, members) !== -1) {
-      // This process is already a member. Later views are installed by a `decided` message, but the
-      // first has none.
+      // This process is already a member. Later views are installed by a `decided` message, but
+      // there is no such message for the first view.
       if (view === 1) this.#createGroup(group, members, now);
       return false;
     }
-    if (this.#formerGroup !== 0 && group !== this.#formerGroup) {
+    if (this.#formerGroupNumber !== 0 && group !== this.#formerGroupNumber) {
       this.#discardGroup(self);
       this.#requestJoin(members);
     }
@@ -676,8 +696,8 @@ export class GroupDiscovery {
   /**
    * Forwards another group's announcement to this group's members. The announcement may have
    * reached only this process, because the other members' host names can resolve to members of the
-   * other group. All members must yield together, or the rest would lose their quorum, or readmit
-   * this process.
+   * other group. All members must yield together; otherwise the remaining members would lose their
+   * quorum, or readmit this process.
    */
   #relayAnnouncement({ group, from, body }: ViewMessage, now: Millis): void {
     const { self, view } = this.#group;
@@ -697,16 +717,16 @@ export class GroupDiscovery {
     }
     const names = other.members.map(({ name }) => name).join(", ");
     this.#notifier.warn(
-      `${names} formed a second group of this name; one of the two will give way`,
+      `${names} formed a second group with the same name; one will merge into the other`,
     );
     const hasHistory = this.#context.hasHistory();
-    const rank = this.#lacksQuorum ? "no quorum" : isSmaller(ownView, other) ? "smaller" : "larger";
+    const rank = this.#hasNoQuorum ? "no quorum" : isSmaller(ownView, other) ? "smaller" : "larger";
     const delayMs = yieldDelayMs(rank, hasHistory);
     // The group sizes change as members yield. Restart the delay while this side is winning, so
     // that it doesn't yield as soon as the sizes flip.
     if (delayMs === Infinity) this.#rivalGroups.reset(other.group);
     if (this.#rivalGroups.observe(other.group, now) < delayMs) return;
-    if (!hasHistory) this.#lastView = 0;
+    if (!hasHistory) this.#lastViewNumber = 0;
     this.isMerging = true;
     this.#groupNumbers.adopt(other.group, now);
     this.#switchGroup(other.members, now);
@@ -718,32 +738,33 @@ export class GroupDiscovery {
     const { preventsSplitBrain, kind } = this.#options;
     if (!preventsSplitBrain) return "has a different list of members, or a different manager";
     const list = kind === "static" ? "a different list of members, " : "a different ";
-    return `has ${list}--order or --from-now-on: they must be the same for all`;
+    return `has ${list}--order or --from-now-on setting; these must match on all members`;
   }
 
   #reportNameTaken(): void {
     this.#isNameRefused = true;
     const { noun } = this.#options;
     const advice = this.#context.hasHistory()
-      ? "it replaced this process during a partition, and may lack what this one delivered there"
+      ? "another process took this name during a partition, and may lack messages delivered here"
       : "choose another name";
     this.#notifier.warn(`${this.#group.self.name} is already in the ${noun}; ${advice}`, true);
   }
 
   /**
-   * Sends this group's settings hash and members to processes with a different members file. They
-   * answer if `view` is 0. A former member that is in no view sends only itself and its last view.
+   * Sends this group's settings hash and members to processes with a different members file. The
+   * recipients reply if `view` is 0. A former member that is not in a view lists only itself, and
+   * sends the number of its last view.
    */
-  #sendTerms(to: readonly Member[], view: number): void {
+  #sendSettings(to: readonly Member[], view: number): void {
     const { settingsHash, kind } = this.#options;
-    if (settingsHash === undefined || kind !== "static" || this.#lastView === 0) return;
+    if (settingsHash === undefined || kind !== "static" || this.#lastViewNumber === 0) return;
     const isMember = this.#members.length > 0;
     const body = {
       type: "terms",
       terms: settingsHash,
       members: isMember ? this.#announcedMembers : [this.#group.self],
     } as const;
-    for (const other of to) this.#sendBody(other, isMember ? view : this.#lastView, body);
+    for (const other of to) this.#sendBody(other, isMember ? view : this.#lastViewNumber, body);
   }
 
   #sendMemberList(to: readonly Member[]): void {
@@ -754,8 +775,8 @@ export class GroupDiscovery {
   }
 
   #sendJoin(to: Member): void {
-    const heardIds = this.#options.isAddressForwarded ? [this.#group.self.id] : [];
-    this.#sendBody(to, 0, { type: "join", heard: heardIds });
+    const responderIds = this.#options.isAddressForwarded ? [this.#group.self.id] : [];
+    this.#sendBody(to, 0, { type: "join", heard: responderIds });
   }
 
   #sendBody(to: Member, view: number, body: ViewMessageBody): void {
@@ -768,14 +789,14 @@ export class GroupDiscovery {
   }
 
   /**
-   * Sends a message. Replaces group 0 by the wildcard of the current list, and adds the last view's
-   * number to a join request.
+   * Sends a message. Replaces group number 0 with the wildcard of the current list ID, and adds the
+   * last view's number to a join request.
    */
   #send(to: Member, message: ViewMessage): void {
     this.#context.outbox.sendViewMessage(to, {
       ...message,
       group: message.group || this.#groupNumbers.wildcard,
-      view: message.body.type === "join" ? this.#lastView : message.view,
+      view: message.body.type === "join" ? this.#lastViewNumber : message.view,
     });
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Group numbers. The high 24 bits identify the list of members, so that only processes with the
- * same list share a group. A group keeps its number when its members file changes, so a joiner may
- * adopt another list.
+ * Group numbers. The high 24 bits are the list ID, which identifies the list of members, so that
+ * only processes with the same list share a group. A group keeps its number when its members file
+ * changes, so a joiner may adopt the group's list ID in place of its own.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -9,7 +9,7 @@ import type { Random } from "../../../base/random.ts";
 
 const GROUPS_PER_LIST = 2 ** 24;
 
-/** An adopted list is dropped once it hasn't been confirmed for this long. */
+/** An adopted list ID is dropped once it hasn't been confirmed for this long. */
 const ADOPTION_TTL_MS: Millis = 2000;
 
 export class GroupNumbers {
@@ -22,33 +22,33 @@ export class GroupNumbers {
     this.#ownListId = this.#listId = listId;
   }
 
-  /** Whether this number is the wildcard for any group of its list. */
+  /** Whether this group number is a wildcard, which stands for any group with the same list ID. */
   static isWildcard(group: number): boolean {
     return group % GROUPS_PER_LIST === 0;
   }
 
-  /** The wildcard for any group of the current list. */
+  /** The wildcard that stands for any group with the current list ID. */
   get wildcard(): number {
     return this.#listId * GROUPS_PER_LIST;
   }
 
-  /** Whether the group belongs to the current list. */
+  /** Whether the group number has the current list ID. */
   includes(group: number): boolean {
     return Math.floor(group / GROUPS_PER_LIST) === this.#listId;
   }
 
-  /** Switches to this group's list. */
+  /** Switches to this group's list ID. */
   adopt(group: number, now: Millis): void {
     this.confirm(now);
     this.#listId = Math.floor(group / GROUPS_PER_LIST);
   }
 
-  /** Records that a process with the group's state uses the current list. */
+  /** Records that a process with the group's state uses the current list ID. */
   confirm(now: Millis): void {
     this.#confirmedAt = now;
   }
 
-  /** Returns to the process's own list if the adopted one isn't confirmed any more. */
+  /** Reverts to this process's own list ID if the adopted one hasn't been confirmed recently. */
   expire(now: Millis): void {
     if (now - this.#confirmedAt >= ADOPTION_TTL_MS) this.#listId = this.#ownListId;
   }

@@ -5,10 +5,10 @@ import type { Member } from "../views/view.ts";
 /**
  * Why a process can't make progress.
  *
- * - `unreachable`: the processes that it waits for don't answer, and may be alive.
- * - `name-conflict`: an earlier process with its name is still a member.
- * - `outdated`: the processes that it waits for may have delivered messages that it is missing.
- * - `admission`: they answer, but haven't admitted it yet.
+ * - `unreachable`: the awaited processes don't reply, and may be alive.
+ * - `name-conflict`: an earlier process with the same name is still a member.
+ * - `outdated`: the awaited processes may have delivered messages that this process is missing.
+ * - `admission`: the awaited processes reply, but haven't admitted this process yet.
  */
 export type WaitReason = "unreachable" | "name-conflict" | "outdated" | "admission";
 
@@ -20,7 +20,7 @@ export interface GroupStatus {
     readonly number: number;
     readonly members: readonly Member[];
   } | null;
-  /** The names of the processes that it waits for. */
+  /** The names of the processes that this process is waiting for. */
   readonly waitingFor: readonly string[];
   /** Null if the process isn't waiting. */
   readonly reason: WaitReason | null;
@@ -29,7 +29,8 @@ export interface GroupStatus {
 }
 
 /**
- * The result of an operator's request to remove a member: the member was declared dead, it is still
- * reachable, or this process doesn't wait for a member of that name.
+ * The result of an operator's request to remove a member. `removed`: the member was declared dead.
+ * `reachable`: the member is still reachable. `unknown`: this process isn't waiting for a member
+ * with that name.
  */
 export type RemovalResult = "removed" | "reachable" | "unknown";

@@ -1,17 +1,18 @@
 /**
  * Chooses the address at which to reach another process of a named group.
  *
- * Each site may write the addresses in its members file differently, so a process uses its own
+ * The members files at different sites may list different addresses, so each process uses its own
  * file. Processes that the file doesn't list are reached at their advertised addresses. The source
  * addresses of datagrams override the file in three cases:
  *
- * - A joiner that sends from exactly the address that it advertises has moved there, and the file
- *   is stale.
- * - A member that doesn't answer a joiner at its listed address is also asked at its advertised
- *   one. If it answers from there, it hasn't moved to the listed address yet.
- * - A host name may resolve to a process's predecessor, or to nothing. A copy of each answer goes
- *   to the source address, so that a joiner learns why it waits, and a second group learns of the
- *   first.
+ * - If a joiner sends from exactly the address that it advertises, it has moved to that address,
+ *   and the file is stale.
+ * - If a member doesn't reply to a joiner at its listed address, the joiner also tries the member's
+ *   advertised address. A reply from there means that the member hasn't moved to the listed address
+ *   yet.
+ * - A host name may resolve to a process's predecessor, or not resolve at all. A copy of each reply
+ *   goes to the source address, so that a joiner learns why it has to wait, and a second group
+ *   learns of the first.
  */
 
 import type { Address } from "../../../base/address.ts";
@@ -19,12 +20,15 @@ import { hasSameAddress, isIpAddress, type Member, type View } from "../views/vi
 import { isForwarded, type ViewMessage } from "../views/view_messages.ts";
 import type { Contact } from "./named_group_events.ts";
 
-/** The maximum number of remembered sources outside the view. The oldest are dropped. */
+/**
+ * The maximum number of source addresses remembered for processes outside the view. The oldest are
+ * dropped.
+ */
 const MAX_SOURCES = 100;
 
 /**
- * After this many unanswered join requests (about a second), a member is also asked at its
- * advertised address.
+ * After this many join requests without a reply (about a second), the requests are also sent to the
+ * member's advertised address.
  */
 const MAX_UNANSWERED_JOINS = 6;
 
@@ -45,8 +49,8 @@ export class MemberRoutes {
   readonly #unansweredCounts = new Map<number, number>();
 
   /** @param listedContacts The entries of the members file; empty with a manager. */
-  constructor(listedAddress: readonly Contact[]) {
-    this.#listedAddresses = new Map(listedAddress.map((contact) => [contact.name, contact]));
+  constructor(listedContacts: readonly Contact[]) {
+    this.#listedAddresses = new Map(listedContacts.map((contact) => [contact.name, contact]));
   }
 
   addressOf(member: Member): Address {
@@ -63,14 +67,14 @@ export class MemberRoutes {
     view: View | null,
   ): void {
     const isJoiner = body.type === "join";
-    const answersFromAdvertised = body.type === "inside" && hasSameAddress(address, from) &&
+    const isReplyFromAdvertised = body.type === "inside" && hasSameAddress(address, from) &&
       (this.#unansweredCounts.get(from.id) ?? 0) > MAX_UNANSWERED_JOINS;
-    if (!isJoiner && !answersFromAdvertised && !(body.type === "inside" && viewNumber === 0)) {
+    if (!isJoiner && !isReplyFromAdvertised && !(body.type === "inside" && viewNumber === 0)) {
       return;
     }
     const isAdvertised = isJoiner
       ? hasSameAddress(address, from) && !isForwarded(from, body.heard)
-      : answersFromAdvertised || (this.#sources.get(from.id)?.isAdvertised ?? false);
+      : isReplyFromAdvertised || (this.#sources.get(from.id)?.isAdvertised ?? false);
     this.#sources.delete(from.id);
     this.#sources.set(from.id, { address, isJoiner, isAdvertised });
     const nonMemberIds = [...this.#sources.keys()].filter((id) => !isInView(id, view));
@@ -87,14 +91,15 @@ export class MemberRoutes {
     view: View | null,
   ): { readonly message: ViewMessage; readonly address: Address } | null {
     if (message.body.type === "join") {
-      return this.#isSilentAtListedAddress(to, message.body.heard)
+      return this.#countJoinAndCheckTimeout(to, message.body.heard)
         ? { message, address: to }
         : null;
     }
     const source = this.#sources.get(to.id);
     if (message.body.type !== "inside" || source === undefined) return null;
     if (isIpAddress(this.addressOf(to).host) || isInView(to.id, view)) return null;
-    // View 0 doesn't count as an answer, so a joiner isn't admitted while frames wouldn't reach it.
+    // A message with view 0 doesn't count as a reply, so a joiner isn't admitted while frames can't
+    // reach it.
     return {
       message: source.isJoiner ? { ...message, view: 0 } : message,
       address: source.address,
@@ -102,11 +107,11 @@ export class MemberRoutes {
   }
 
   /**
-   * Counts a join request, and returns whether the member has ignored too many at its listed
-   * address.
+   * Counts a join request, and returns whether too many requests to the member's listed address
+   * have gone without a reply.
    */
-  #isSilentAtListedAddress(member: Member, answeredIds: readonly number[]): boolean {
-    if (answeredIds.includes(member.id) || hasSameAddress(this.addressOf(member), member)) {
+  #countJoinAndCheckTimeout(member: Member, responderIds: readonly number[]): boolean {
+    if (responderIds.includes(member.id) || hasSameAddress(this.addressOf(member), member)) {
       this.#unansweredCounts.delete(member.id);
       return false;
     }

@@ -8,8 +8,8 @@ import { hasSameAddress, hasTakenPort, type Member } from "../views/view.ts";
 import { ConditionTimers } from "./condition_timers.ts";
 
 /**
- * A name is taken if its holder is still a member after another process has requested it for this
- * long.
+ * A name counts as taken if its holder is still a member after another process has been requesting
+ * the name for this long.
  */
 const NAME_TAKEN_AFTER_MS: Millis = 3000;
 
@@ -48,8 +48,8 @@ export class NameConflicts {
    * In a program group only the holder's own rejection counts, because a dead member stays in a
    * view that has no quorum.
    */
-  recordRejection(joiner: Member, findNameHolder: Member, rejecter: Member, now: Millis): boolean {
-    if (this.#preventsSplitBrain && rejecter.id !== findNameHolder.id) return false;
+  recordRejection(joiner: Member, nameHolder: Member, rejecter: Member, now: Millis): boolean {
+    if (this.#preventsSplitBrain && rejecter.id !== nameHolder.id) return false;
     return this.#conflictDurations.observe(joiner.id, now) >= NAME_TAKEN_AFTER_MS;
   }
 

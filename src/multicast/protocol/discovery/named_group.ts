@@ -7,7 +7,8 @@
  *
  * Methods by role:
  *
- * - input: `receive`, `receiveFrame`, and `suspect`, `markDead` and `markContactDead` for crashes;
+ * - input: `receive` and `receiveFrame` for messages; `suspect`, `markDead` and `markContactDead`
+ *   for crashes;
  * - commands: `setContacts`, `multicast`, `remove`, `leave` and `abandon`;
  * - time: `tick` does the work that is due, and `deadline` says when to call it next;
  * - getters: `hasLeft`, `view`, `inFlightCount`, `unreplicatedCount`, `stats`, `isSearching`.
@@ -46,7 +47,7 @@ export class NamedGroup {
   readonly #discovery: GroupDiscovery;
   readonly #notifier: EventNotifier;
   readonly #queue = new SendQueue();
-  /** The number of own messages that another member is known to have. */
+  /** The number of this process's messages that another member is known to have. */
   #replicatedCount = 0;
   readonly #roster = new Roster();
   #pollAt: Millis = -Infinity;
@@ -103,8 +104,8 @@ export class NamedGroup {
   }
 
   /**
-   * Describes in one line what was lost by leaving; null if nothing was, or if the process hasn't
-   * left.
+   * Describes in one line what was lost by leaving; null if nothing was lost, or if the process
+   * hasn't left.
    */
   get leaveFailure(): string | null {
     if (!this.hasLeft || this.#historyConflict !== null) return null;
@@ -149,7 +150,9 @@ export class NamedGroup {
     return this.#queue.waitingBytes;
   }
 
-  /** The number of own messages that haven't been delivered yet, including unsent ones. */
+  /**
+   * The number of this process's messages that haven't been delivered yet, including unsent ones.
+   */
   get inFlightCount(): number {
     return this.#queue.unsettledCount;
   }
@@ -159,7 +162,7 @@ export class NamedGroup {
     return this.inFlightCount;
   }
 
-  /** The number of own messages that no other member is known to have. */
+  /** The number of this process's messages that no other member is known to have. */
   get unreplicatedCount(): number {
     return this.#queue.count - this.#replicatedCount;
   }
@@ -173,7 +176,10 @@ export class NamedGroup {
     return { ...stats, undeliveredCount: stats.undeliveredCount + this.#queue.waitingCount };
   }
 
-  /** Whether this process must look for others. Otherwise joiners will find it. */
+  /**
+   * Whether this process must look for other processes. If false, it relies on joiners to contact
+   * it.
+   */
   get isSearching(): boolean {
     return this.members.length <= 1 || this.#roster.unreachable.length > 0;
   }
@@ -192,8 +198,8 @@ export class NamedGroup {
 
   /** Returns the members in view order, followed by the known processes that aren't members. */
   memberStatuses(now: Millis): MemberStatus[] {
-    const isComplete = this.members.length > 1 && this.#options.kind === "open";
-    const contacts = isComplete ? [] : this.#discovery.contacts;
+    const omitsContacts = this.members.length > 1 && this.#options.kind === "open";
+    const contacts = omitsContacts ? [] : this.#discovery.contacts;
     const { paths } = this.#group;
     return this.#roster.memberStatuses(this.self, contacts, this.#group.pendingJoiners(now), paths);
   }
@@ -213,8 +219,8 @@ export class NamedGroup {
   }
 
   /**
-   * Handles an operator's declaration that the unreachable process of this name is dead. Messages
-   * that only that process has delivered are lost. A newer process of that name that is requesting
+   * Handles an operator's declaration that the unreachable process with this name is dead. Messages
+   * delivered only by that process are lost. A newer process with the same name that is requesting
    * to join isn't affected.
    */
   remove(name: string, now: Millis): RemovalResult {
@@ -260,8 +266,8 @@ export class NamedGroup {
   }
 
   /**
-   * Starts a graceful leave, which waits until all own messages have been delivered. `hasLeft`
-   * becomes true when the others can continue without this process.
+   * Starts a graceful leave, which waits until all of this process's messages have been delivered.
+   * `hasLeft` becomes true when the other members can continue without this process.
    */
   leave(): void {
     this.#gracefulLeave.start();
@@ -294,9 +300,9 @@ export class NamedGroup {
     return this.hasLeft || this.#discovery.receive(message, now);
   }
 
-  /** Handles a frame with this run number. Returns false if the frame is invalid. */
-  receiveFrame(run: number, frame: Frame, now: Millis): boolean {
-    return this.hasLeft || this.#group.receiveFrame(run, frame, now);
+  /** Handles a frame that arrived on the given channel. Returns false if the frame is invalid. */
+  receiveFrame(channelId: number, frame: Frame, now: Millis): boolean {
+    return this.hasLeft || this.#group.receiveFrame(channelId, frame, now);
   }
 
   /** Delivers the deliverable messages and sends the datagrams that are due. */
@@ -369,7 +375,7 @@ export class NamedGroup {
     this.#group.tick(now);
   }
 
-  /** Keeps track of the joiners until one of them has the state. */
+  /** Keeps track of the joiners until one of them has received the state. */
   #trackStateReceivers(): void {
     const { view, isProvidingState, hasProvidedState } = this.#group;
     if (view === null) return;
@@ -377,7 +383,8 @@ export class NamedGroup {
       .filter(({ id }) => id !== this.self.id).map(({ name }) => name);
     const hasState = ({ name }: Member) =>
       this.#stateReceivers.includes(name) && !joiners.includes(name);
-    // Only the provider sees a transfer end. The others learn of it from the next view.
+    // Only the provider knows when a transfer ends. The other members learn that from the next
+    // view.
     const isProvider = view.members[0]!.id === this.self.id;
     if (isProvidingState || (!isProvider && joiners.length > 0)) this.#stateReceivers = joiners;
     else if ((hasProvidedState && joiners.length > 0) || view.members.some(hasState)) {
@@ -397,11 +404,11 @@ export class NamedGroup {
       now - this.#startedAt < DISCOVERY_TIMEOUT_MS;
   }
 
-  #deliver(sender: number, payload: Uint8Array): void {
-    const member = this.#roster.members.find(({ id }) => id === sender);
+  #deliver(senderId: number, payload: Uint8Array): void {
+    const member = this.#roster.members.find(({ id }) => id === senderId);
     if (member === undefined) return; // A malformed message, which all members ignore.
     const seq = this.#application.deliver(member, payload);
-    if (sender === this.self.id) this.#settle(seq);
+    if (senderId === this.self.id) this.#settle(seq);
   }
 
   /** Restores the state that the group has reached without this process. */
@@ -440,8 +447,8 @@ export class NamedGroup {
     const lostNames = departures.filter(({ why }) => why !== "left").map(({ member }) =>
       member.name
     );
-    // Losing exactly half of the members loses nothing with Lamport ordering, where every member
-    // has a message before it is delivered. The same holds in a group of two.
+    // With Lamport ordering, losing exactly half of the members loses no messages, because every
+    // member has a message before it is delivered. The same holds in a group of two.
     const { preventsSplitBrain, order } = this.#options;
     const previousSize = this.#roster.members.length;
     const isLosingHalfSafe = order === "lamport" || previousSize === 2;
@@ -450,7 +457,8 @@ export class NamedGroup {
       (2 * lostNames.length > previousSize ||
         (2 * lostNames.length === previousSize && previousSize > 0 && !isLosingHalfSafe))
     ) {
-      const reason = `the group goes on without a majority: if ${lostNames.join(", ")} delivered ` +
+      const reason =
+        `the group continues without a majority: if ${lostNames.join(", ")} delivered ` +
         "messages while out of contact, those are lost";
       this.#notifier.emit({ type: "warning", reason, isMinority: true });
     }

@@ -7,7 +7,7 @@ import type { WaitReason } from "./group_status.ts";
 /** The processes that a process is waiting for, and why. */
 export interface AwaitedMembers {
   readonly names: readonly string[];
-  /** The members that answer this process; undefined if no group is known to exist. */
+  /** The members that reply to this process; undefined if no group is known to exist. */
   readonly answered?: readonly string[];
   /** Undefined if the process isn't waiting. */
   readonly reason?: WaitReason;
@@ -21,7 +21,10 @@ export interface Contact {
   readonly port: number;
   /** The member ID. Members files and the registrations of older releases don't have it. */
   readonly id?: number | undefined;
-  /** Whether another process has since registered under this name. This one may still be alive. */
+  /**
+   * Whether another process has since registered under this name. The superseded process may still
+   * be alive.
+   */
   readonly isSuperseded?: boolean | undefined;
 }
 
@@ -33,17 +36,17 @@ export interface FormerMember {
 
 export type NamedGroupEvent =
   /**
-   * This process isn't a member yet, and waits for these processes. The list is empty when the wait
-   * is over.
+   * This process isn't a member yet, and is waiting for the named processes. The list is empty when
+   * the wait is over.
    */
   | { readonly type: "waiting" } & AwaitedMembers
-  /** These contacts didn't answer, so this process has created a group without them. */
+  /** These contacts didn't reply, so this process has created a group without them. */
   | { readonly type: "unanswered"; readonly names: readonly string[] }
   /** The next view is the first of a program group, which starts with an empty state. */
   | { readonly type: "bootstrap" }
   /**
-   * A new view. `joined` and `departed` are the changes since the last view, and are empty in a
-   * process's first.
+   * A new view. `joined` and `departed` are the changes since the previous view, and are empty in a
+   * process's first view.
    */
   | {
     readonly type: "view";
@@ -57,19 +60,22 @@ export type NamedGroupEvent =
   | { readonly type: "heard"; readonly name: string }
   /**
    * This process has no quorum, because these members are unreachable. The list is empty when the
-   * quorum is back.
+   * quorum is restored.
    */
   | { readonly type: "blocked"; readonly names: readonly string[]; readonly reason?: WaitReason }
-  /** The others have excluded this process, which is now rejoining. */
+  /**
+   * The other members have excluded this process, which is now rejoining. The name `outside` is
+   * part of the JSON output.
+   */
   | { readonly type: "outside" }
   /** This process has left, because it had delivered messages that the group is missing. */
   | { readonly type: "failed"; readonly reason: string }
   | {
     readonly type: "warning";
     readonly reason: string;
-    /** Another process already has this process's name, so it can't join. */
+    /** True if another process already has this process's name, so that this process can't join. */
     readonly isNameTaken?: boolean;
-    /** The next view doesn't include a majority of the previous one. */
+    /** True if the next view doesn't include a majority of the previous view's members. */
     readonly isMinority?: boolean;
   };
 
@@ -77,8 +83,8 @@ export type NamedGroupEvent =
 export interface MemberStatus {
   readonly name: string;
   /**
-   * `silent`: unreachable. `left`: left gracefully. `missing`: known, but not in the group. Before
-   * the group is created, all processes that request to join are `here`.
+   * `here`: present. `silent`: unreachable. `left`: left gracefully. `missing`: known, but not in
+   * the group. Before the group is created, all processes that request to join are `here`.
    */
   readonly state: "here" | "silent" | "left" | "missing";
   readonly self: boolean;

@@ -6,7 +6,7 @@ import type { Member } from "../views/view.ts";
 import type { ViewOptions } from "../views/view_options.ts";
 import type { ViewSyncOutbox } from "../views/view_sync_group.ts";
 
-/** The properties of the network that a host may know. */
+/** The properties of the network paths, as far as the host knows them. */
 export type PathHints = Pick<
   ViewOptions,
   "limits" | "datagramBytes" | "largerDatagramSizes" | "isLocal"
@@ -18,23 +18,23 @@ export interface NamedGroupOptions
   /** The word for the group in messages to the user. */
   readonly noun: "chat" | "group";
   /**
-   * Identifies the list of members: 1 to 2^24 - 1. Only processes with the same value share a
-   * group.
+   * A hash of the members' names and the shared settings: 1 to 2^24 - 1. Only processes with the
+   * same value share a group.
    */
   readonly listId: number;
   /**
-   * A 32-bit hash of the settings that `listId` covers besides the members' names. A joiner with
-   * the same hash is admitted even if its members file differs. If undefined, the files must match.
+   * A 32-bit hash of the shared settings only, without the members' names. A joiner with the same
+   * hash is admitted even if its members file differs. If undefined, the files must match.
    */
   readonly settingsHash?: number | undefined;
   /**
-   * `static`: the group is created when all contacts are running. `open`: it is created with those
-   * that are.
+   * `static`: the group is created when all contacts are running. `open`: the group is created with
+   * whichever contacts are running.
    */
   readonly kind: "static" | "open";
   /**
    * Whether to prevent split brain, by not creating a group while any process may be in an existing
-   * one. True for a *program group* (`mpcomm member`), and false for a chat.
+   * group. True for a *program group* (`mpcomm member`), and false for a chat.
    */
   readonly preventsSplitBrain: boolean;
   /**
@@ -48,9 +48,9 @@ export interface NamedGroupOptions
   readonly stateTimeoutMs: Millis;
   /** The maximum number of messages that may wait to be multicast. */
   readonly maxQueuedMessages: number;
-  /** Draws group numbers. */
+  /** The source of random group numbers. */
   readonly random: Random;
 }
 
-/** The network below. Datagrams may be lost, duplicated and reordered. */
+/** The underlying network. Datagrams may be lost, duplicated and reordered. */
 export type NamedGroupOutbox = Pick<ViewSyncOutbox, "open" | "close" | "sendViewMessage">;

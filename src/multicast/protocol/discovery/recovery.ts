@@ -2,9 +2,10 @@
  * Decides whether a program group may continue after it has lost its majority.
  *
  * Proof that all other members are dead is not enough. A majority may have continued, delivered
- * messages and died afterwards, and the survivors' state would then undo those messages. So the
- * survivors continue automatically only if they were in contact with the others until those died.
- * Otherwise an operator has to accept the loss by removing the dead members.
+ * messages and died afterwards, and continuing from the survivors' state would then undo those
+ * messages. So the survivors continue automatically only if they were in contact with the other
+ * members until those members died. Otherwise an operator has to accept the loss by removing the
+ * dead members.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -20,7 +21,7 @@ import type { AwaitedMembers } from "./named_group_events.ts";
 export class Recovery {
   readonly #bootstrap: Bootstrap;
   /** The members of the latest view that is known to have followed this process's last one. */
-  #successors: readonly Member[] = [];
+  #laterViewMembers: readonly Member[] = [];
   /** The IDs of the processes that an operator has removed. */
   readonly #removedIds = new Set<number>();
 
@@ -30,31 +31,31 @@ export class Recovery {
 
   /** Call this when the process is in a new view, with the latest state. */
   reset(): void {
-    this.#successors = [];
+    this.#laterViewMembers = [];
     this.#removedIds.clear();
   }
 
   /** Records the members of a view that followed the last view of `self`. */
   recordSuccessors(self: Member, members: readonly Member[]): void {
-    this.#successors = members.filter(({ id }) => id !== self.id);
+    this.#laterViewMembers = members.filter(({ id }) => id !== self.id);
   }
 
   /**
-   * Records an operator's removal of the unreachable processes of this name. Returns whether one of
-   * them was in a later view.
+   * Records that an operator has removed the unreachable processes with this name. Returns whether
+   * one of them was in a later view.
    *
    * @param members The removed members of the current view.
-   * @param alive The processes that are reachable.
+   * @param reachable The processes that are reachable.
    */
-  remove(name: string, members: readonly Member[], alive: readonly Member[]): boolean {
-    const successors = this.#successors.filter((successor) =>
-      successor.name === name && !includesProcess(alive, successor)
+  remove(name: string, members: readonly Member[], reachable: readonly Member[]): boolean {
+    const removedLaterMembers = this.#laterViewMembers.filter((member) =>
+      member.name === name && !includesProcess(reachable, member)
     );
-    for (const { id } of [...members, ...successors]) this.#removedIds.add(id);
-    return successors.length > 0;
+    for (const { id } of [...members, ...removedLaterMembers]) this.#removedIds.add(id);
+    return removedLaterMembers.length > 0;
   }
 
-  /** Whether the survivors of a view may decide the next one when all other members are dead. */
+  /** Whether the survivors of a view may decide the next view when all other members are dead. */
   mayContinue(
     minority: Minority,
     viewNumber: number,
@@ -94,11 +95,12 @@ export class Recovery {
 
   /**
    * Returns the processes that a former member waits for before it recreates the group from its own
-   * state. A joiner isn't awaited, since its request carries its last view.
+   * state. There is no need to wait for a joiner, since a join request carries the joiner's last
+   * view number.
    */
   awaitedByNonMember(joiners: readonly Member[]): AwaitedMembers {
-    const membersAhead = this.#successors.filter((successor) =>
-      !this.#removedIds.has(successor.id) && !includesProcess(joiners, successor)
+    const membersAhead = this.#laterViewMembers.filter((member) =>
+      !this.#removedIds.has(member.id) && !includesProcess(joiners, member)
     );
     return membersAhead.length === 0
       ? { names: [] }
@@ -115,7 +117,7 @@ export class Recovery {
     const wereMajority = 2 * deadAfterContactLoss.length > survivors.length + dead.length;
     const isLossAccepted = deadAfterContactLoss.some(({ id }) => this.#removedIds.has(id));
     return wereMajority && !isLossAccepted
-      ? deadAfterContactLoss.filter((successor) => !includesProcess(joiners, successor))
+      ? deadAfterContactLoss.filter((member) => !includesProcess(joiners, member))
       : [];
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The roster of a named group: its members, the former members and why they left, and the
- * unreachable ones.
+ * The roster of a named group: its members, which of them are unreachable, and its former members
+ * with their reasons for leaving.
  */
 
 import type { Member, MemberPath } from "../views/view.ts";
@@ -38,12 +38,12 @@ export class Roster {
 
   /** Records a new view and returns the changes. `departures` has the known reasons for leaving. */
   installView(members: readonly Member[], departures: readonly DepartedMember[]): ViewChanges {
-    const previous = this.members;
+    const previousMembers = this.members;
     this.members = members;
-    const joined = previous.length === 0
+    const joined = previousMembers.length === 0
       ? []
-      : subtractMembers(members, previous).map(({ name }) => name);
-    const departed = subtractMembers(previous, members).map(({ id, name }) => {
+      : subtractMembers(members, previousMembers).map(({ name }) => name);
+    const departed = subtractMembers(previousMembers, members).map(({ id, name }) => {
       const why = departures.find(({ member }) => member.id === id)?.why ??
         (this.#crashedIds.has(id) ? "ended" : "silent");
       return { name, why };
@@ -65,11 +65,13 @@ export class Roster {
       ...timedOutNames,
       ...this.unreachable.map(({ name }) => name),
     ]);
-    const previous = this.#reportedUnreachable;
+    const previouslyUnreachable = this.#reportedUnreachable;
     this.#reportedUnreachable = unreachableNames;
     const isMember = (name: string) => this.members.some((member) => member.name === name);
-    const newlyUnreachable = [...unreachableNames].filter((name) => !previous.has(name));
-    const reachableAgain = [...previous].filter((name) =>
+    const newlyUnreachable = [...unreachableNames].filter((name) =>
+      !previouslyUnreachable.has(name)
+    );
+    const reachableAgain = [...previouslyUnreachable].filter((name) =>
       !unreachableNames.has(name) && isMember(name)
     );
     return [
@@ -89,16 +91,16 @@ export class Roster {
     joiners: readonly Member[],
     paths: readonly MemberPath[],
   ): MemberStatus[] {
-    const hasName = (name: string, processes: readonly Member[]) =>
+    const isNameAmong = (name: string, processes: readonly Member[]) =>
       processes.some((process) => process.name === name);
     const memberState = (name: string): MemberStatus["state"] => {
       if (this.#reportedUnreachable.has(name)) return "silent";
-      if (name === self.name || hasName(name, this.members) || hasName(name, joiners)) {
+      if (name === self.name || isNameAmong(name, this.members) || isNameAmong(name, joiners)) {
         return "here";
       }
       return this.#departureReasons.get(name) === "left" ? "left" : "missing";
     };
-    const nonMembers = contacts.filter(({ name }) => !hasName(name, this.members));
+    const nonMembers = contacts.filter(({ name }) => !isNameAmong(name, this.members));
     return [...this.members, ...nonMembers].map(({ name }) => {
       const path = paths.find(({ to }) => to.name === name)?.path;
       const status = { name, state: memberState(name), self: name === self.name };

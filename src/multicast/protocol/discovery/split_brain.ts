@@ -1,11 +1,11 @@
 /**
- * Split-brain resolution: which of two groups with the same name yields. Each member decides alone,
- * from facts that both sides know.
+ * Split-brain resolution: which of two groups with the same name yields. Each member decides
+ * independently, from facts that both sides know.
  *
- * The smaller group yields; with equal sizes, the one with the higher number. A chat loses nothing
- * by yielding. A program group loses the messages that only the yielding side has delivered, so a
- * side that has delivered nothing should yield first. Older releases can't report whether they have
- * delivered anything, so the sides yield after staggered delays:
+ * The smaller group yields; if the sizes are equal, the group with the higher number yields. A chat
+ * loses nothing by yielding. A program group loses the messages that only the yielding side has
+ * delivered, so a side that has delivered nothing should yield first. Older releases can't report
+ * whether they have delivered anything, so the sides yield after staggered delays:
  *
  * | this side             | has no quorum | is the smaller one | is the larger one |
  * | --------------------- | ------------- | ------------------ | ----------------- |
@@ -35,12 +35,12 @@ export function isSmaller(ownGroup: RivalGroup, otherGroup: RivalGroup): boolean
   return difference > 0;
 }
 
-/** Returns how long a program group must have seen the other one before it yields. */
+/** Returns how long a program group waits, after first seeing the rival group, before it yields. */
 export function yieldDelayMs(
   rank: "no quorum" | "smaller" | "larger",
-  hasDelivered: boolean,
+  hasHistory: boolean,
 ): Millis {
-  if (rank === "larger") return hasDelivered ? Infinity : LARGER_EMPTY_DELAY_MS;
-  if (!hasDelivered) return 0;
+  if (rank === "larger") return hasHistory ? Infinity : LARGER_EMPTY_DELAY_MS;
+  if (!hasHistory) return 0;
   return rank === "smaller" ? SMALLER_DELAY_MS : NO_QUORUM_DELAY_MS;
 }

@@ -26,8 +26,8 @@ export class BestEffortMulticast {
   readonly #streams: BestEffortStream[];
 
   /**
-   * @param dedupWindow Duplicates are detected among this many of a sender's latest messages. A
-   * multiple of 8.
+   * @param dedupWindow The number of a sender's latest messages among which duplicates are
+   * detected. A multiple of 8.
    */
   constructor(
     self: ProcessId,

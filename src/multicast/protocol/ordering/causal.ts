@@ -80,8 +80,9 @@ export class CausalOrdering implements Ordering {
       if (queue.count === 0 || queue.kind !== SegmentKind.order) continue;
       for (let i = 0; i < positionCount(queue.payload); i++) {
         const q = processAt(queue.payload, i);
-        if (q === this.#context.self || this.#covers(queue.payload, i)) continue;
-        // If segments from q are held back too, then q itself is waiting for another process.
+        if (q === this.#context.self || this.#isPositionDelivered(queue.payload, i)) continue;
+        // If segments from q are held back too, then q's stream is itself blocked by another
+        // process.
         if (this.#holdback[q]!.count === 0 && !awaited.includes(q)) awaited.push(q);
       }
     }
@@ -105,15 +106,15 @@ export class CausalOrdering implements Ordering {
   }
 
   /**
-   * Delivers p's segments up to the first with a missing predecessor. Returns whether it delivered
-   * any.
+   * Delivers p's segments, stopping at the first one that has a missing causal predecessor. Returns
+   * whether any segment was delivered.
    */
   #deliverFrom(p: ProcessId): boolean {
     const queue = this.#holdback[p]!;
     const countBefore = queue.count;
     while (queue.count > 0 && !this.#context.sink.isBudgetSpent) {
       const { seq, kind, payload } = queue;
-      if (kind === SegmentKind.order && !this.#coversAll(payload)) {
+      if (kind === SegmentKind.order && !this.#areAllPositionsDelivered(payload)) {
         ORDER_COVERAGE.causal.waitedForPredecessor.hit();
         break;
       }
@@ -124,14 +125,14 @@ export class CausalOrdering implements Ordering {
     return queue.count < countBefore;
   }
 
-  #coversAll(payload: Uint8Array): boolean {
+  #areAllPositionsDelivered(payload: Uint8Array): boolean {
     for (let i = 0; i < positionCount(payload); i++) {
-      if (!this.#covers(payload, i)) return false;
+      if (!this.#isPositionDelivered(payload, i)) return false;
     }
     return true;
   }
 
-  #covers(payload: Uint8Array, i: number): boolean {
+  #isPositionDelivered(payload: Uint8Array, i: number): boolean {
     return this.#clock.covers(processAt(payload, i), seqAt(payload, i));
   }
 }

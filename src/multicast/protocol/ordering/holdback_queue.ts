@@ -1,9 +1,9 @@
 /**
  * Hold-back queues for segments that are received but not yet delivered: a FIFO queue per sender,
- * and their merge by Lamport timestamp.
+ * and a queue that merges them by Lamport timestamp.
  *
  * Each sender's segments arrive in FIFO order with increasing timestamps. So the merged queue needs
- * no heap: its head is the lowest of the senders' heads, and an insertion takes constant time.
+ * no heap: its head is the earliest of the per-sender heads, and an insertion takes constant time.
  */
 
 import type { ProcessId } from "../../../base/process.ts";
@@ -38,15 +38,15 @@ export class HoldbackQueue {
    * ties.
    */
   head(): ProcessId {
-    let head = -1;
+    let headSender = -1;
     let lowestTime = Infinity;
     for (let p = 0; p < this.#headTimes.length; p++) {
       if (this.#headTimes[p]! < lowestTime) {
         lowestTime = this.#headTimes[p]!;
-        head = p;
+        headSender = p;
       }
     }
-    return head;
+    return headSender;
   }
 
   /** Returns the timestamp of `sender`'s first segment, or Infinity if its queue is empty. */
@@ -63,17 +63,18 @@ export class HoldbackQueue {
 }
 
 /**
- * The hard capacity. It is never reached, even when a flush adds a view's last segments in one
- * batch.
+ * The capacity of the underlying buffer. It is never reached, even when a flush adds a view's last
+ * segments in one batch.
  */
 const MAX_HELD_SEGMENTS = 2 ** 20;
 
 /**
- * A FIFO queue that allocates no object per segment. The head's getters require a non-empty queue.
+ * A FIFO queue that doesn't allocate an object per segment. The getters that describe the head
+ * require a non-empty queue.
  */
 export class SegmentQueue {
   readonly #limit: number;
-  readonly #ring: SegmentBuffer;
+  readonly #buffer: SegmentBuffer;
   /** The queue holds the segments `#firstSeq` to `#firstSeq + #count - 1`. */
   #firstSeq = 1;
   #count = 0;
@@ -81,7 +82,7 @@ export class SegmentQueue {
   /** @param limit The capacity, in segments. */
   constructor(limit: number) {
     this.#limit = limit;
-    this.#ring = new SegmentBuffer(MAX_HELD_SEGMENTS);
+    this.#buffer = new SegmentBuffer(MAX_HELD_SEGMENTS);
   }
 
   get count(): number {
@@ -103,26 +104,26 @@ export class SegmentQueue {
 
   /** The head's Lamport timestamp. */
   get time(): number {
-    return this.#ring.timeAt(this.#firstSeq);
+    return this.#buffer.timeAt(this.#firstSeq);
   }
 
   get kind(): number {
-    return this.#ring.kindAt(this.#firstSeq);
+    return this.#buffer.kindAt(this.#firstSeq);
   }
 
   get payload(): Uint8Array {
-    return this.#ring.payloadAt(this.#firstSeq);
+    return this.#buffer.payloadAt(this.#firstSeq);
   }
 
   /** Appends a segment: `seq` is one more than the previous one's. The queue must not be full. */
   push(seq: number, time: number, kind: number, payload: Uint8Array): void {
     if (this.#count === 0) this.#firstSeq = seq;
-    this.#ring.put(this.#firstSeq, seq, time, kind, payload);
+    this.#buffer.put(this.#firstSeq, seq, time, kind, payload);
     this.#count++;
   }
 
   pop(): void {
-    this.#ring.drop(this.#firstSeq);
+    this.#buffer.drop(this.#firstSeq);
     this.#firstSeq++;
     this.#count--;
   }

@@ -21,8 +21,8 @@ export interface OrderingContext {
   readonly size: number;
   /**
    * The maximum number of held-back segments per sender; a power of two. Beyond the limit, the
-   * sender gets no acknowledgements and stops. This can't deadlock: the next segment to deliver is
-   * its sender's oldest, so it always has a slot.
+   * sender gets no acknowledgements and stops sending. This can't deadlock: the next segment to
+   * deliver is the oldest one from its sender, so that segment always has a slot.
    */
   readonly holdbackLimit: number;
   /** The maximum number of positions in one `order` segment. */
@@ -43,21 +43,22 @@ export interface Ordering extends SegmentHandler {
   /** Whether the application may multicast now. */
   readonly isWritable: boolean;
   /**
-   * Whether every survivor delivers each message that any process has delivered, even one that then
-   * fails.
+   * Whether every survivor delivers each message that any process has delivered, even if that
+   * process then fails.
    */
   readonly isUniform: boolean;
-  /** The free slots for own segments in the hold-back queue. */
+  /** The number of free slots for this process's segments in the hold-back queue. */
   readonly freeSlots: number;
   /**
-   * Multicasts a segment; there must be room. An order without a clock may deliver it immediately.
+   * Multicasts a segment. Requires a free slot. An order without a clock may deliver the segment
+   * immediately.
    */
   multicast(kind: number, payload: Uint8Array): void;
   /** Delivers the deliverable segments, until the sink's budget is spent. */
   advance(): void;
   /**
-   * Ends a view: delivers each process's remaining segments up to `cut`, all of which have been
-   * received. No method is called afterwards.
+   * Ends a view: delivers each process's remaining segments up to `cut`. All of those segments have
+   * been received. No method is called afterwards.
    */
   flush(cut: readonly number[]): void;
   /** Appends to `awaited` the processes that block the head of the hold-back queue. */

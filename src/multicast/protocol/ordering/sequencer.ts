@@ -101,8 +101,9 @@ export class SequencerOrdering implements Ordering {
   }
 
   /**
-   * All survivors have the same segments at this point, so they deliver the same sequence: the
-   * sequenced segments up to the first that no survivor has, and then the rest, sender by sender.
+   * All survivors have the same segments at this point, so they deliver the same sequence: first
+   * the sequenced segments, stopping at the first one that no survivor has, and then the rest,
+   * sender by sender.
    */
   flush(): void {
     this.#lastSafeSeqs.fill(Infinity);
@@ -117,7 +118,7 @@ export class SequencerOrdering implements Ordering {
     const { transport, positionLimit } = this.#context;
     for (let positions = this.#unsequencedPositions(); positions.length > 0;) {
       const batch = positions.slice(0, positionLimit);
-      if (transport.freeSlots <= 0) return; // The send queue is full, because a member doesn't acknowledge.
+      if (transport.freeSlots <= 0) return; // The send queue is full, because a member isn't sending acknowledgements.
       this.multicast(SegmentKind.order, writePositions(batch));
       for (const [p, seq] of batch) this.#lastSequencedSeqs[p] = seq;
       positions = positions.slice(positionLimit);
@@ -153,19 +154,19 @@ export class SequencerOrdering implements Ordering {
   }
 
   /**
-   * Delivers the segments that the positions refer to, in order. Returns whether it could deliver
-   * all.
+   * Delivers the segments that the positions refer to, in order. Returns whether all of them were
+   * delivered.
    */
   #deliverPositions(payload: Uint8Array): boolean {
     for (let i = 0; i < positionCount(payload); i++) {
       const p = processAt(payload, i);
-      // The sequencer's own messages need no position; only forged segments give them one.
+      // The sequencer's own messages need no position; only a forged segment assigns one to them.
       if (p !== SEQUENCER && !this.#deliverUpTo(p, seqAt(payload, i))) return false;
     }
     return true;
   }
 
-  /** Delivers p's held-back segments up to `seq`. Returns whether it could deliver all. */
+  /** Delivers p's held-back segments up to `seq`. Returns whether all of them were delivered. */
   #deliverUpTo(p: ProcessId, seq: number): boolean {
     const queue = this.#holdback[p]!;
     while (queue.count > 0 && queue.seq <= seq) {

@@ -1,15 +1,15 @@
 /**
  * Delay-based congestion control: the congestion window and the pacing rate of the network path to
- * one member. A *round* is one round trip's worth of data.
+ * one member. In this file, a *round* is one round trip's worth of data.
  *
- * The window grows while datagrams see no queueing delay. When they do, the window shrinks to the
- * amount that the path carries without a queue. If the queue persists after repeated reductions,
- * competing flows are filling it, and the window then behaves like theirs. The design follows
- * YeAH-TCP (Baiocchi, Castellani and Vacirca 2007), with the delay signal of HyStart++ (RFC 9406),
- * pacing as in BBR, and CUBIC (RFC 9438) against competing flows.
+ * The window grows while datagrams see no queueing delay. When a delay appears, the window shrinks
+ * to the amount that the path carries without a queue. If the queue persists after repeated
+ * reductions, competing flows are filling it, and the window then behaves like a TCP window. The
+ * design follows YeAH-TCP (Baiocchi, Castellani and Vacirca 2007), with the delay signal of
+ * HyStart++ (RFC 9406), pacing as in BBR, and CUBIC (RFC 9438) against competing flows.
  *
  * Loss without queueing delay doesn't count as congestion unless the loss rate is high, which means
- * that a device on the path drops the excess.
+ * that a device on the path drops the excess traffic.
  */
 
 import type { PathLimit } from "../../../base/path_state.ts";
@@ -20,7 +20,10 @@ import { MIN_RATE_LIMIT, RATE_LIMIT_TTL_MS } from "./flow_control.ts";
 import { MIN_QUEUE_DELAY_MS, QueueDelaySamples } from "./queue_delay.ts";
 import { WindowedMin } from "./windowed_min.ts";
 
-/** A stream saturates a path if the path limits it for more consecutive rounds than this. */
+/**
+ * A path counts as saturated after it has limited the stream for more than this many consecutive
+ * rounds.
+ */
 const SATURATED_ROUNDS = 8;
 
 /** Counts the rounds by the factor that limited the stream. */
@@ -35,10 +38,10 @@ class LimitingFactorCounts {
    *
    * @param isSlowStart Whether the window was still doubling. Such a round doesn't show saturation.
    */
-  add(limit: PathLimit, isSlowStart: boolean): void {
+  add(factor: PathLimit, isSlowStart: boolean): void {
     this.roundCount++;
-    this.#counts[limit]++;
-    this.#consecutiveBusyRounds = limit === "sender" || isSlowStart
+    this.#counts[factor]++;
+    this.#consecutiveBusyRounds = factor === "sender" || isSlowStart
       ? 0
       : this.#consecutiveBusyRounds + 1;
   }
@@ -68,13 +71,14 @@ const MIN_BYTES_PER_SAMPLE = 4000;
 /** The precision of time differences. */
 const EPSILON_MS: Millis = 0.001;
 
-/** The initial window, unless the receiver's buffer share is smaller; and the minimum window. */
+/** The initial window, unless the receiver's buffer share is smaller. */
 const INITIAL_WINDOW_BYTES = 64 * 1024;
 const MIN_WINDOW_BYTES = 6 * 1024;
 
 /**
  * After congestion, the window grows by a few datagrams in the first round. The step then doubles
- * each round, up to a fraction of the window, because an overshoot shows only a round later.
+ * each round. It is capped at a fraction of the window, because an overshoot is detected only a
+ * round later.
  */
 const STEP_BYTES = 5000;
 const INITIAL_STEP_FRACTION = 1 / 32;
@@ -87,7 +91,8 @@ const PACING_GAIN = 1.2;
 const MIN_PACING_FRACTION = 1 / 4;
 
 /**
- * Caps the round-trip time used for pacing. A longer one was measured while a process was paused.
+ * Caps the round-trip time used for pacing. A longer time is assumed to have been measured while a
+ * process was paused.
  */
 const MAX_PACING_RTT_MS: Millis = 1000;
 
@@ -95,19 +100,25 @@ const MAX_PACING_RTT_MS: Millis = 1000;
 const BACKGROUND_LOSS_RATE = 0.04;
 const MAX_RANDOM_LOSSES = 3;
 
-/** Losing this fraction of the window in slow start means that it has overshot. */
+/**
+ * If this fraction of the window is lost in slow start, the window has overshot the path's
+ * capacity.
+ */
 const OVERSHOOT_LOSS_FRACTION = 1 / 8;
 
 /** One reduction keeps at least this fraction of the window. */
 const MIN_DECREASE_FACTOR = 0.7;
 
-/** The rounds to wait after a reduction: one for the queue to drain, and one to observe that. */
+/**
+ * The number of rounds to wait after a reduction: one for the queue to drain, and one to observe
+ * the result.
+ */
 const RECOVERY_ROUNDS = 2;
 
-/** A queue that returns more often than this is caused by competing flows. */
+/** A queue that recurs more than this many times is attributed to competing flows. */
 const MAX_QUEUE_RECURRENCES = 3;
 
-/** The competing flows are gone after more than this many rounds without a queue. */
+/** The competing flows are considered gone after more than this many rounds without a queue. */
 const QUEUE_FREE_ROUNDS = 1;
 /** Replaces `QUEUE_FREE_ROUNDS` after a loss, from which competing flows need time to recover. */
 const QUEUE_FREE_ROUNDS_AFTER_LOSS = 12;
@@ -120,13 +131,16 @@ const QUEUE_RECURRENCE_DECAY = 1 / 4;
 
 /**
  * Against competing flows, the window grows by this fraction per round trip until two losses have
- * shown the path's capacity. The fast growth is fair: the competing flows filled the path in the
+ * revealed the path's capacity. The fast growth is fair: the competing flows filled the path in the
  * same way, and hold most of its capacity.
  */
 const CATCH_UP_FRACTION = 1 / 8;
 const LOSSES_BEFORE_CUBIC = 2;
 
-/** A window this small always shrinks rather than competes. */
+/**
+ * At or below this size, the window always shrinks in response to a queue, instead of competing
+ * with other flows.
+ */
 const SMALL_WINDOW_BYTES = 16 * 1024;
 
 /**
@@ -141,13 +155,13 @@ const MIN_CAPACITY_FRACTION = 0.6;
 const FILTER_WINDOW_MS: Millis = 10_000;
 
 /**
- * The queue was the stream's own if halving the window keeps this fraction of the throughput, and
- * cuts the queueing delay to this fraction.
+ * A queue is attributed to this stream if halving the window keeps the throughput above the first
+ * fraction, and cuts the queueing delay below the second.
  */
 const OWN_QUEUE_RATE_FRACTION = 0.9;
 const OWN_QUEUE_DELAY_FRACTION = 0.8;
 
-/** A round trip below this is spent in the hosts, not on a network. */
+/** A round-trip time below this is processing time in the hosts, not network delay. */
 const LOCAL_RTT_MS: Millis = 1;
 
 /**
@@ -157,8 +171,9 @@ const LOCAL_RTT_MS: Millis = 1;
 const BUSY_REPLY_DELAY_MS: Millis = 60;
 
 /**
- * On a path shorter than this, and without competing flows, the window is at most a multiple of the
- * bandwidth-delay product. More would only overflow a slow receiver's buffer.
+ * On a path with a round-trip time below this, and without competing flows, the window is at most a
+ * multiple of the bandwidth-delay product. A larger window would only overflow a slow receiver's
+ * buffer.
  */
 const SHORT_PATH_MS: Millis = 30;
 const MAX_BDP_MULTIPLE = 8;
@@ -180,30 +195,36 @@ export class CongestionWindow {
   readonly #bufferShareBytes: number;
   readonly #isNetworkPath: boolean;
   readonly #minRtt = new WindowedMin(FILTER_WINDOW_MS);
-  readonly #minOneWay = new WindowedMin(FILTER_WINDOW_MS);
+  readonly #minOneWayDelay = new WindowedMin(FILTER_WINDOW_MS);
   readonly #pendingSamples: PendingSample[] = [];
   #nextSampleAt: Millis = -Infinity;
-  #sampledBytes = -Infinity;
+  #sentBytesAtLastSample = -Infinity;
 
   #windowBytes: number;
   #phase: Phase = "slow-start";
   #stepBytes = 0;
   /** The growth function against competing flows. */
   #cubic: Cubic | null = null;
-  /** The delivery rate in bytes per millisecond: smoothed, and of the latest round. */
+  /**
+   * The smoothed delivery rate, and the delivery rate of the latest round, in bytes per
+   * millisecond.
+   */
   #deliveryRate = 0;
   #roundDeliveryRate = 0;
 
-  /** How often a queue has returned after a reduction. */
+  /** How many times a queue has recurred after a reduction. */
   #queueRecurrences = 0;
   /** The number of consecutive rounds without a queue while competing. */
   #queueFreeRounds = 0;
   /** The number of losses since competing flows were detected. */
   #competingLossCount = 0;
-  /** The recent maximum of the queue-free capacity, as the minimum of its negation. */
+  /**
+   * The recent maximum of the queue-free capacity. Values are stored negated, so that a minimum
+   * filter can track it.
+   */
   readonly #negatedMaxCapacity = new WindowedMin(FILTER_WINDOW_MS);
   /** The number of rounds until the window is adjusted again. */
-  #recoveryRounds = 0;
+  #remainingRecoveryRounds = 0;
   /** When to probe the queue-free round-trip time again, and the state before that probe. */
   #probeRttAt: Millis = Infinity;
   #beforeProbeRtt: { windowBytes: number; queueDelayMs: Millis; rate: number } | null = null;
@@ -215,10 +236,10 @@ export class CongestionWindow {
   #roundEndBytes = 0;
   #roundStartedAt: Millis = 0;
   #arrivedBytesAtRoundStart = 0;
-  readonly #delays = new QueueDelaySamples();
+  readonly #delaySamples = new QueueDelaySamples();
   #lostBytes = 0;
   #lostDatagrams = 0;
-  #lossyRounds = 0;
+  #consecutiveLossyRounds = 0;
   /**
    * Whether the path has limited the stream in this round, and whether the limit was the window
    * rather than the pacing rate.
@@ -233,7 +254,7 @@ export class CongestionWindow {
 
   /** The receiver's rate limit in bytes per millisecond, and when it expires. */
   #receiverRate = Infinity;
-  #receiverRateUntil: Millis = -Infinity;
+  #receiverRateExpiresAt: Millis = -Infinity;
 
   /** The total bytes that are no longer in flight, because they have arrived or are lost. */
   arrivedBytes = 0;
@@ -266,10 +287,12 @@ export class CongestionWindow {
   applyRateLimit(rate: number, now: Millis): void {
     // With a lower limit, the receiver might get too little traffic to ever raise it.
     this.#receiverRate = Math.max(rate, MIN_RATE_LIMIT);
-    this.#receiverRateUntil = now + RATE_LIMIT_TTL_MS;
+    this.#receiverRateExpiresAt = now + RATE_LIMIT_TTL_MS;
   }
 
-  /** Traffic within one machine isn't paced. */
+  /**
+   * The pacing rate before the receiver's limit is applied. Traffic within one machine isn't paced.
+   */
   get #pathPacingRate(): number {
     if (this.#mayBeLocal || this.minRoundTripMs <= 2 * LOCAL_RTT_MS) return Infinity;
     const roundTripMs = Math.min(this.minRoundTripMs, MAX_PACING_RTT_MS);
@@ -292,7 +315,8 @@ export class CongestionWindow {
   }
 
   /**
-   * Whether the receiver may be on the same machine, so that all bytes in flight are in its buffer.
+   * Whether the receiver may be on the same machine, so that all bytes in flight are in the
+   * receiver's buffer.
    */
   get #mayBeLocal(): boolean {
     const { value, count } = this.#minRtt;
@@ -300,7 +324,7 @@ export class CongestionWindow {
       value <= LOCAL_RTT_MS + BUSY_REPLY_DELAY_MS / count;
   }
 
-  /** Whether this path has limited the stream in this round or the last. */
+  /** Whether this path has limited the stream in this round or the previous one. */
   get isPathLimited(): boolean {
     return this.#isPathLimited || this.#wasPathLimited;
   }
@@ -321,18 +345,20 @@ export class CongestionWindow {
    * @param sentBytes The total bytes sent so far.
    */
   startSample(sentBytes: number, now: Millis): boolean {
-    // In slow start, sample only if the window is full. A smaller stream is completely sent before
-    // samples could help.
-    const isInUse = this.#phase === "slow-start" ? this.#isWindowLimited : this.#isPathLimited;
-    if (!isInUse || now < this.#nextSampleAt) return false;
+    // In slow start, sample only if the window is full. A stream that doesn't fill the window is
+    // completely sent before samples could help.
+    const isWindowInUse = this.#phase === "slow-start"
+      ? this.#isWindowLimited
+      : this.#isPathLimited;
+    if (!isWindowInUse || now < this.#nextSampleAt) return false;
     // A measurement costs two datagrams, so slow streams are sampled rarely.
     if (
-      sentBytes < this.#sampledBytes + MIN_BYTES_PER_SAMPLE &&
+      sentBytes < this.#sentBytesAtLastSample + MIN_BYTES_PER_SAMPLE &&
       now < this.#nextSampleAt + MAX_SAMPLE_INTERVAL_MS
     ) {
       return false;
     }
-    this.#sampledBytes = sentBytes;
+    this.#sentBytesAtLastSample = sentBytes;
     const roundTripMs = this.#minRtt.value;
     const intervalMs = roundTripMs <= 2 * LOCAL_RTT_MS
       ? MAX_SAMPLE_INTERVAL_MS
@@ -347,8 +373,8 @@ export class CongestionWindow {
   }
 
   /**
-   * Records a round-trip sample. All bytes sent before the probe have arrived or are lost, which
-   * cumulative acknowledgements can't show until every gap is closed.
+   * Records a round-trip sample. The sample also shows that all bytes sent before the probe have
+   * arrived or are lost, which cumulative acknowledgements can't show until every gap is closed.
    *
    * @param oneWayMs The forward delay, plus the offset between the two clocks. Only this direction
    * matters: the return path may be congested by other senders.
@@ -356,7 +382,7 @@ export class CongestionWindow {
    */
   sample(roundTripMs: Millis, oneWayMs: Millis, sentBytes: number, now: Millis): void {
     this.#minRtt.add(roundTripMs, now);
-    this.#minOneWay.add(oneWayMs, now);
+    this.#minOneWayDelay.add(oneWayMs, now);
     if (this.#limitingFactors.roundCount === 0) {
       this.#windowBytes = Math.min(this.#bufferShareBytes, INITIAL_WINDOW_BYTES);
     }
@@ -370,12 +396,16 @@ export class CongestionWindow {
     if (pending === null || this.#mayBeLocal) return;
     this.onAcked(pending.sentBytes, sentBytes, now);
     const minRoundTripMs = this.#minRtt.value;
-    this.#delays.add(oneWayMs - this.#minOneWay.value, pending.inFlightBytes, minRoundTripMs);
+    this.#delaySamples.add(
+      oneWayMs - this.#minOneWayDelay.value,
+      pending.inFlightBytes,
+      minRoundTripMs,
+    );
     // Slow start overshoots quickly, so react to the latest samples instead of waiting for the
     // round's minimum.
-    if (this.#phase !== "slow-start" || !this.#delays.isBatchComplete) return;
-    if (this.#isQueueing && this.#recoveryRounds === 0) this.#reactToQueue(now);
-    this.#delays.resetDelays();
+    if (this.#phase !== "slow-start" || !this.#delaySamples.isBatchComplete) return;
+    if (this.#isQueueing && this.#remainingRecoveryRounds === 0) this.#reactToQueue(now);
+    this.#delaySamples.resetDelays();
   }
 
   /** Records repeated retransmission timeouts, after which the path's state is unknown. */
@@ -390,19 +420,22 @@ export class CongestionWindow {
     const hasOvershot = this.#lostDatagrams > MAX_RANDOM_LOSSES &&
       this.#lostBytes > OVERSHOOT_LOSS_FRACTION * this.#windowBytes;
     if (
-      this.#phase !== "slow-start" || this.#recoveryRounds > 0 || !hasOvershot ||
+      this.#phase !== "slow-start" || this.#remainingRecoveryRounds > 0 || !hasOvershot ||
       !this.#isWindowLimited
     ) {
       return;
     }
     // React within the round, but not to the first burst of losses: the receiver may only have
     // paused.
-    if (this.#lossyRounds > 0) return this.#shrink(this.#windowBytes / 2);
-    this.#lossyRounds = 1;
-    this.#recoveryRounds = 1;
+    if (this.#consecutiveLossyRounds > 0) return this.#shrink(this.#windowBytes / 2);
+    this.#consecutiveLossyRounds = 1;
+    this.#remainingRecoveryRounds = 1;
   }
 
-  /** Records that bytes counted as lost were only late. Undoes a reduction that they caused. */
+  /**
+   * Records that bytes counted as lost were only late. Undoes the window reduction that the
+   * supposed loss caused, if any.
+   */
   onSpuriousLoss(bytes: number): void {
     this.#lostBytes = Math.max(0, this.#lostBytes - bytes);
     const savedState = this.#beforeLoss;
@@ -413,16 +446,20 @@ export class CongestionWindow {
   }
 
   /**
-   * Records that the first `bytes` have arrived or are lost. On one machine a loss means that the
-   * receiver's buffer is full, so the window stays closed until the repair arrives.
+   * Records that the first `bytes` bytes of the stream have arrived or are lost. Within one
+   * machine, a loss means that the receiver's buffer is full, so the window stays closed until the
+   * retransmission arrives.
    */
   onAckedOrLost(bytes: number, sentBytes: number, now: Millis): void {
     if (!this.#mayBeLocal) this.onAcked(bytes, sentBytes, now);
   }
 
-  /** Records that the first `bytes` of `sentBytes` have arrived. */
+  /**
+   * Records that the first `bytes` bytes of the stream have arrived, out of `sentBytes` sent so
+   * far.
+   */
   onAcked(bytes: number, sentBytes: number, now: Millis): void {
-    if (now > this.#receiverRateUntil) this.#receiverRate = Infinity;
+    if (now > this.#receiverRateExpiresAt) this.#receiverRate = Infinity;
     const newBytes = bytes - this.arrivedBytes;
     if (newBytes <= 0) return;
     this.arrivedBytes = bytes;
@@ -436,7 +473,7 @@ export class CongestionWindow {
   /** Whether all samples of this round show queueing delay. */
   get #isQueueing(): boolean {
     const roundTripMs = this.#minRtt.value;
-    return this.#delays.indicatesQueue(
+    return this.#delaySamples.indicatesQueue(
       roundTripMs,
       this.#bufferShareBytes * roundTripMs / this.#windowBytes,
       this.#deliveryRate,
@@ -444,7 +481,7 @@ export class CongestionWindow {
   }
 
   #grow(arrivedBytes: number, now: Millis): void {
-    if (this.#recoveryRounds > 0) return;
+    if (this.#remainingRecoveryRounds > 0) return;
     if (this.#cubic !== null) this.#setWindow(this.#cubic.bytesAt(now, this.#minRtt.value));
     else if (this.#phase === "slow-start") this.#setWindow(this.#windowBytes + arrivedBytes);
     else if (this.#phase === "competing") {
@@ -470,16 +507,20 @@ export class CongestionWindow {
     this.#beforeLoss = null;
     this.#adjustWindow(this.#lostBytes / (this.#lostBytes + arrivedBytes), now);
     if (this.#probeRttAt === Infinity) this.#probeRttAt = now + FILTER_WINDOW_MS;
-    else if (now >= this.#probeRttAt && this.#isWindowLimited && this.#recoveryRounds === 0) {
+    else if (
+      now >= this.#probeRttAt && this.#isWindowLimited && this.#remainingRecoveryRounds === 0
+    ) {
       this.#startProbeRtt();
     }
 
     this.#limitingFactors.add(this.#roundLimitingFactor, this.#phase === "slow-start");
-    if (this.#delays.minDelayMs < Infinity) this.#queueDelayMs = this.#delays.minDelayMs;
+    if (this.#delaySamples.minDelayMs < Infinity) {
+      this.#queueDelayMs = this.#delaySamples.minDelayMs;
+    }
     this.#roundEndBytes = sentBytes;
     this.#roundStartedAt = now;
     this.#arrivedBytesAtRoundStart = this.arrivedBytes;
-    this.#delays.startRound();
+    this.#delaySamples.startRound();
     this.#lostBytes = this.#lostDatagrams = 0;
     this.#wasPathLimited = this.#isPathLimited;
     this.#isPathLimited = this.#isWindowLimited = false;
@@ -492,11 +533,11 @@ export class CongestionWindow {
   }
 
   #adjustWindow(lossRate: number, now: Millis): void {
-    if (this.#hasTimedOut) this.#restart();
+    if (this.#hasTimedOut) this.#restartSlowStart();
     else if (this.#mayBeLocal) return;
-    else if (this.#recoveryRounds > 0) this.#continueRecovery(now);
-    else if (this.#phase === "competing") this.#compete(now);
-    else if (this.#isLossy(lossRate)) {
+    else if (this.#remainingRecoveryRounds > 0) this.#continueRecovery(now);
+    else if (this.#phase === "competing") this.#adjustWhileCompeting(now);
+    else if (this.#checkPersistentLoss(lossRate)) {
       this.#saveForUndo();
       this.#shrink(this.#windowBytes * Math.max(1 - lossRate, MIN_DECREASE_FACTOR));
     } else if (this.#isQueueing) this.#reactToQueue(now);
@@ -507,21 +548,22 @@ export class CongestionWindow {
   }
 
   /**
-   * Whether the loss rate has been high for two rounds. A single round may be a paused receiver.
+   * Records a round's loss rate, and returns whether the rate has been high for two consecutive
+   * rounds. A single lossy round may be caused by a paused receiver.
    */
-  #isLossy(lossRate: number): boolean {
+  #checkPersistentLoss(lossRate: number): boolean {
     const isLossy = lossRate > BACKGROUND_LOSS_RATE && this.#lostDatagrams > MAX_RANDOM_LOSSES;
-    this.#lossyRounds = isLossy ? this.#lossyRounds + 1 : 0;
-    return this.#lossyRounds > 1;
+    this.#consecutiveLossyRounds = isLossy ? this.#consecutiveLossyRounds + 1 : 0;
+    return this.#consecutiveLossyRounds > 1;
   }
 
   /** Returns to slow start. */
-  #restart(): void {
+  #restartSlowStart(): void {
     this.#hasTimedOut = false;
     this.#cubic = null;
     this.#phase = "slow-start";
     this.#beforeProbeRtt = null;
-    this.#queueRecurrences = this.#recoveryRounds = 0;
+    this.#queueRecurrences = this.#remainingRecoveryRounds = 0;
     this.#setWindow(Math.max(INITIAL_WINDOW_BYTES, this.#windowBytes / 4));
   }
 
@@ -530,27 +572,27 @@ export class CongestionWindow {
    * minimum delay. (BBR's ProbeRTT state, draft-ietf-ccwg-bbr.)
    */
   #startProbeRtt(): void {
-    const queueDelayMs = this.#delays.minDelayMs;
+    const queueDelayMs = this.#delaySamples.minDelayMs;
     this.#beforeProbeRtt = {
       windowBytes: this.#windowBytes,
       queueDelayMs,
       rate: this.#roundDeliveryRate,
     };
-    this.#recoveryRounds = RECOVERY_ROUNDS;
+    this.#remainingRecoveryRounds = RECOVERY_ROUNDS;
     this.#setWindow(this.#windowBytes / 2);
   }
 
   #continueRecovery(now: Millis): void {
-    if (--this.#recoveryRounds > 0 || this.#beforeProbeRtt === null) return;
+    if (--this.#remainingRecoveryRounds > 0 || this.#beforeProbeRtt === null) return;
     const { windowBytes, queueDelayMs, rate } = this.#beforeProbeRtt;
     this.#beforeProbeRtt = null;
     this.#probeRttAt = now + FILTER_WINDOW_MS;
     const isOwnQueue = this.#roundDeliveryRate > OWN_QUEUE_RATE_FRACTION * rate &&
-      this.#delays.minDelayMs < OWN_QUEUE_DELAY_FRACTION * queueDelayMs;
+      this.#delaySamples.minDelayMs < OWN_QUEUE_DELAY_FRACTION * queueDelayMs;
     const areCompetitorsGone = this.#phase === "competing" && (isOwnQueue || !this.#isQueueing);
     if (!areCompetitorsGone) return this.#setWindow(windowBytes);
     this.#cubic = null;
-    if (this.#isQueueing) this.#shrink(this.#delays.capacityBytes);
+    if (this.#isQueueing) this.#shrink(this.#delaySamples.capacityBytes);
     else this.#enterAvoidance();
   }
 
@@ -560,12 +602,12 @@ export class CongestionWindow {
    * starve this stream.
    */
   #reactToQueue(now: Millis): void {
-    // Both estimates are rough: a round that started with a smaller window delivers too little, and
-    // the bytes in flight are approximate.
+    // Both capacity estimates are rough: the arrived bytes are too low if the round started with a
+    // smaller window, and the sampled bytes in flight are approximate.
     const minRoundTripMs = this.#minRtt.value;
     const fraction = minRoundTripMs / Math.max(1, minRoundTripMs, now - this.#roundStartedAt);
     const arrivedBytes = fraction * (this.arrivedBytes - this.#arrivedBytesAtRoundStart);
-    const { capacityBytes: sampledCapacityBytes } = this.#delays;
+    const { capacityBytes: sampledCapacityBytes } = this.#delaySamples;
     const capacityBytes = Math.min(this.#windowBytes, Math.max(sampledCapacityBytes, arrivedBytes));
     this.#negatedMaxCapacity.add(-Math.min(sampledCapacityBytes, capacityBytes), now);
     const maxCapacityBytes = -this.#negatedMaxCapacity.value;
@@ -579,8 +621,8 @@ export class CongestionWindow {
     this.#setWindow(Math.max(capacityBytes, MIN_DECREASE_FACTOR * maxCapacityBytes));
   }
 
-  #compete(now: Millis): void {
-    this.#queueFreeRounds = this.#delays.minDelayMs < MIN_QUEUE_DELAY_MS
+  #adjustWhileCompeting(now: Millis): void {
+    this.#queueFreeRounds = this.#delaySamples.minDelayMs < MIN_QUEUE_DELAY_MS
       ? this.#queueFreeRounds + 1
       : 0;
     if (
@@ -588,7 +630,7 @@ export class CongestionWindow {
         (this.#cubic === null ? QUEUE_FREE_ROUNDS : QUEUE_FREE_ROUNDS_AFTER_LOSS)
     ) {
       this.#cubic = null;
-      // If the queue returns soon, the competing flows have returned too.
+      // If a queue recurs soon, attribute it to competing flows immediately.
       this.#queueRecurrences = MAX_QUEUE_RECURRENCES;
       return this.#enterAvoidance();
     }
@@ -610,7 +652,7 @@ export class CongestionWindow {
 
   #shrink(bytes: number): void {
     if (this.#windowBytes > this.#bufferShareBytes) TRANSPORT_COVERAGE.windowShrunk.hit();
-    this.#recoveryRounds = RECOVERY_ROUNDS;
+    this.#remainingRecoveryRounds = RECOVERY_ROUNDS;
     this.#enterAvoidance();
     this.#setWindow(bytes);
   }

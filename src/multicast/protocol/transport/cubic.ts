@@ -29,7 +29,7 @@ export class Cubic {
 
   /**
    * Starts from a loss at this window size. Fast convergence (section 4.7) is omitted, because a
-   * flow that starts late has a smaller window than the others anyway.
+   * flow that starts late has a smaller window than the other flows anyway.
    */
   constructor(windowBytes: number, now: Millis) {
     this.#maxWindow = windowBytes / SEGMENT_BYTES;

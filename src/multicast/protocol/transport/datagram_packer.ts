@@ -1,7 +1,7 @@
 /**
- * Datagram packing: a message that doesn't fit into the rest of a datagram is split there, if the
- * rest is large. Otherwise, with messages of 1000 bytes, a third of each Ethernet datagram would
- * stay empty, and a datagram costs the same however full it is.
+ * Datagram packing: if a message doesn't fit into a datagram's free space and that space is large,
+ * the message is split to fill the datagram. Otherwise, with messages of 1000 bytes, a third of
+ * each Ethernet datagram would stay empty, and a datagram costs the same however full it is.
  */
 
 /** The minimum size of a segment on the wire, without its payload. */

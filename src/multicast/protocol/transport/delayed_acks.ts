@@ -2,9 +2,10 @@
  * Delayed acknowledgements: when a receiver sends them, and when a sender requests an immediate
  * one.
  *
- * If deliveries depend on acknowledgements, these go to all members, and are delayed by only a
- * small fraction of the slowest round trip, to be batched or piggybacked on data. Otherwise they
- * are delayed for longer, and go only to the senders that need them to open their windows.
+ * If deliveries depend on acknowledgements, each acknowledgement goes to all members. It is delayed
+ * by only a small fraction of the slowest round trip, so that it can be batched or piggybacked on
+ * data. Otherwise acknowledgements are delayed for longer, and go only to the senders that need
+ * them to open their windows.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -17,18 +18,25 @@ const DELAY_FRACTION = 1 / 32;
 
 const MAX_DELAY_MS: Millis = 10;
 
-/** A shorter delay is skipped: timers are no finer, and a short path needs prompt replies. */
+/**
+ * Delays shorter than this are skipped: timers have no finer resolution, and a short path needs
+ * prompt replies.
+ */
 const MIN_DELAY_MS: Millis = 1;
 
 /**
- * The maximum delay of an acknowledgement that no delivery depends on. It waits for data to
- * piggyback on, unless a sender requests it earlier. (QUIC's max_ack_delay, RFC 9000, 18.2.)
+ * The maximum delay of an acknowledgement that no delivery depends on. Such an acknowledgement
+ * waits for data to piggyback on, unless a sender requests it earlier. (QUIC's max_ack_delay, RFC
+ * 9000, 18.2.)
  */
 export const MAX_ACK_DELAY_MS: Millis = 25;
 
 /** The receiver's acknowledgement timer. */
 export class AckTimer {
-  /** The same at all members; 0 if deliveries depend on acknowledgements. */
+  /**
+   * The maximum delay of an acknowledgement, which is the same at all members; 0 if deliveries
+   * depend on acknowledgements.
+   */
   readonly maxAckDelayMs: Millis;
   #deadline: Millis = Infinity;
 
@@ -76,9 +84,9 @@ const REQUESTS_PER_WINDOW = 4;
 /**
  * Decides when a sender requests an immediate acknowledgement instead of a delayed one.
  *
- * It does so when its window is nearly full, when it measures a round trip, and for the first
- * segment after an idle period, whose loss no later segment would reveal. If a requested
- * acknowledgement doesn't arrive within a round trip, a datagram was lost.
+ * The sender requests one when its window is nearly full, when it measures a round trip, and for
+ * the first segment after an idle period, because no later segment would reveal the loss of that
+ * segment. If a requested acknowledgement doesn't arrive within a round trip, a datagram was lost.
  */
 export class ImmediateAckPolicy {
   readonly #idleMs: Millis;
@@ -98,20 +106,22 @@ export class ImmediateAckPolicy {
     now: Millis,
     lastSeq: number,
     stableSeq: number,
-    isNearlyFull: boolean,
-    isTimed: boolean,
+    isWindowNearlyFull: boolean,
+    isMeasuringRoundTrip: boolean,
   ): boolean {
     const isAfterIdle = now >= this.#lastSentAt + this.#idleMs;
     this.#lastSentAt = now;
     const isRequestDue =
       (lastSeq - this.#lastRequestedSeq) * REQUESTS_PER_WINDOW >= lastSeq - stableSeq;
-    if (!isTimed && !isAfterIdle && !(isNearlyFull && isRequestDue)) return false;
+    if (!isMeasuringRoundTrip && !isAfterIdle && !(isWindowNearlyFull && isRequestDue)) {
+      return false;
+    }
     this.#lastRequestedSeq = lastSeq;
     return true;
   }
 
   /**
-   * Whether the latest request is still unanswered by a member that has acknowledged `ackedSeq`.
+   * Whether a member that has acknowledged up to `ackedSeq` has yet to reply to the latest request.
    */
   isPending(ackedSeq: number): boolean {
     return ackedSeq < this.#lastRequestedSeq;

@@ -1,20 +1,23 @@
 /**
- * Forward error correction (FEC). On long paths with random loss, a sender adds parity datagrams to
- * each stripe of data datagrams, so that a receiver can reconstruct lost ones without waiting for a
- * retransmission. Parities go only to receivers that report losses, and only while the stream
- * doesn't saturate a path.
+ * Forward error correction (FEC). On long paths with random loss, a sender adds parity datagrams
+ * ("parities") to each stripe of data datagrams, so that a receiver can reconstruct lost datagrams
+ * without waiting for a retransmission. Parities go only to receivers that report losses, and only
+ * while the stream doesn't saturate a path.
  */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import { Frame, FrameKind, type FrameOutbox, MAX_STRIPE_DATAGRAMS } from "../frame.ts";
 
-/** On shorter paths, retransmissions are good enough. */
+/** The minimum round-trip time for FEC. On shorter paths, retransmissions are fast enough. */
 const MIN_RTT_MS: Millis = 20;
 
-/** Lower loss rates aren't reported. */
+/** Loss rates below this aren't reported. */
 const MIN_LOSS_RATE = 1 / 5000;
 
-/** Damps the estimate from the first losses, as if this many more datagrams had arrived. */
+/**
+ * Keeps the first few losses from inflating the estimate: it is computed as if this many more
+ * datagrams had arrived.
+ */
 const PRIOR_DATAGRAMS = 50;
 
 /** Caps the count of received datagrams while none is lost. */
@@ -80,7 +83,7 @@ export class LossReporter {
   }
 
   /**
-   * Sends q a report if one is due and q has sent anything since the last one.
+   * Sends q a report if one is due and q has sent anything since the previous report.
    *
    * @param roundTripMs The minimum round-trip time to q.
    */
@@ -111,7 +114,7 @@ export class LossReporter {
     return this.#lostCounts[q]! + this.#previousRecoveredCounts[q]! + this.#recoveredCounts[q]! > 0;
   }
 
-  /** Takes back the loss of a datagram that has arrived late. */
+  /** Removes a datagram from the loss counts, because it has arrived late. */
   #undoLoss(q: ProcessId): void {
     const counts = [this.#recoveredCounts, this.#previousRecoveredCounts, this.#lostCounts].find((
       counts,
@@ -134,7 +137,7 @@ const MAX_FAILURE_PROBABILITY = 5e-5;
 /** Returns the number of parities that a stripe needs at this loss rate. */
 export function parityCount(datagramCount: number, lossRate: number): number {
   for (let count = 1; count < datagramCount; count++) {
-    // The probability that more than `count` datagrams are lost.
+    // Compute the probability that more than `count` datagrams are lost.
     const totalCount = datagramCount + count;
     let probability = (1 - lossRate) ** totalCount;
     let failureProbability = 1 - probability;
@@ -148,8 +151,8 @@ export function parityCount(datagramCount: number, lossRate: number): number {
 }
 
 /**
- * Schedules the parities of this process's stream. They are spread evenly among the next stripe's
- * datagrams, because a burst could overflow a receive buffer.
+ * Schedules the parities of this process's stream. A stripe's parities are spread evenly among the
+ * next stripe's datagrams, because a burst could overflow a receive buffer.
  */
 export class FecSender {
   readonly #outbox: FrameOutbox;
@@ -168,7 +171,7 @@ export class FecSender {
   #stripeEndsAt: Millis = Infinity;
 
   /** The unsent parities of the previous stripe, their spacing, and when the next is due. */
-  #unsentParities = 0;
+  #unsentParityCount = 0;
   #paritySpacingMs: Millis = 0;
   #nextParityAt: Millis = Infinity;
 
@@ -229,30 +232,30 @@ export class FecSender {
     );
     const isStripeOver = now >= this.#stripeEndsAt;
     // When a stripe ends, the previous stripe's remaining parities are sent first.
-    while (this.#unsentParities > 0 && (isStripeOver || now >= this.#nextParityAt)) {
+    while (this.#unsentParityCount > 0 && (isStripeOver || now >= this.#nextParityAt)) {
       this.#sendParity(receivers);
     }
     if (isStripeOver) {
       const lossRate = Math.max(0, ...receivers.map((q) => this.#lossRates[q]!));
-      this.#unsentParities = parityCount(
+      this.#unsentParityCount = parityCount(
         Math.min(this.#stripeDatagramCount, MAX_STRIPE_DATAGRAMS),
         lossRate,
       );
       this.#paritySpacingMs = Math.max(now - this.#stripeStartedAt, MIN_STRIPE_MS) /
-        this.#unsentParities;
+        this.#unsentParityCount;
       this.#nextParityAt = now;
       this.#stripeEndsAt = Infinity;
       this.#frame.stripe = this.#stripeNumber;
       this.#frame.parityIndex = 0;
       this.#sendParity(receivers);
     }
-    if (this.#unsentParities === 0) this.#nextParityAt = Infinity;
+    if (this.#unsentParityCount === 0) this.#nextParityAt = Infinity;
   }
 
   #sendParity(receivers: readonly ProcessId[]): void {
     for (const q of receivers) this.#outbox.send(q, this.#frame);
     this.#frame.parityIndex++;
-    this.#unsentParities--;
+    this.#unsentParityCount--;
     this.#nextParityAt += this.#paritySpacingMs;
   }
 }

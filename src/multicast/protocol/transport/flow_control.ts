@@ -15,13 +15,16 @@ const PROBE_INTERVAL_MS: Millis = 25;
 const MIN_BYTES_PER_PROBE = 20_000;
 const PROBE_TIMEOUT_MS: Millis = 500;
 
-/** The probe's size, which is large enough for its text. */
+/** The probe's size, which is large enough to hold the encoded probe. */
 const PROBE_BYTES = 64;
 
-/** Scheduling causes short delays. Below this delay, no limit is advertised. */
+/**
+ * No limit is advertised below this queueing delay, because OS scheduling alone causes short
+ * delays.
+ */
 const BUSY_DELAY_MS: Millis = 4;
 
-/** The limit, as a multiple of the average sender's rate. */
+/** The rate limit, as a multiple of the average rate per sender. */
 const LIMIT_FACTOR = 1.5;
 
 /**
@@ -30,7 +33,7 @@ const LIMIT_FACTOR = 1.5;
  */
 export const MIN_RATE_LIMIT = 100;
 
-/** Senders below this fraction of the fastest one's rate are left out of the average. */
+/** Senders below this fraction of the fastest sender's rate are left out of the average. */
 const ACTIVE_SENDER_FRACTION = 1 / 10;
 
 /** The approximate number of samples in the moving averages. */
@@ -44,11 +47,12 @@ export class ReceiveRateLimiter {
   readonly #outbox: FrameOutbox;
   readonly #frame = new Frame(0);
   /**
-   * For each sender, the bytes since the latest measurement, and the average bytes per millisecond.
+   * For each sender, the bytes received since the latest measurement, and the average rate in bytes
+   * per millisecond.
    */
   readonly #recentBytes: Float64Array;
   readonly #rates: Float64Array;
-  #totalBytes = 0;
+  #recentTotalBytes = 0;
   #measuredAt: Millis = 0;
   #probedAt: Millis | null = null;
   #queueDelayMs: Millis = 0;
@@ -69,12 +73,12 @@ export class ReceiveRateLimiter {
     let bytes = 0;
     for (let i = 0; i < payloads.length; i++) bytes += payloads[i]!.length + SEGMENT_OVERHEAD_BYTES;
     this.#recentBytes[q]! += bytes;
-    this.#totalBytes += bytes;
+    this.#recentTotalBytes += bytes;
   }
 
   /** Sends a probe and advertises the limit, if they are due. */
   tick(now: Millis): void {
-    const isProbeDue = this.#totalBytes >= MIN_BYTES_PER_PROBE &&
+    const isProbeDue = this.#recentTotalBytes >= MIN_BYTES_PER_PROBE &&
       now >= this.#measuredAt + PROBE_INTERVAL_MS;
     const isProbePending = this.#probedAt !== null && now < this.#probedAt + PROBE_TIMEOUT_MS;
     if (isProbeDue && !isProbePending) {
@@ -99,14 +103,17 @@ export class ReceiveRateLimiter {
     const elapsedMs = now - this.#measuredAt;
     const averageRate = this.#updateAverageRate(elapsedMs);
     this.#measuredAt = now;
-    this.#totalBytes = 0;
+    this.#recentTotalBytes = 0;
     this.#recentBytes.fill(0);
     // After a pause, the measured rates are too low.
     const isBusy = this.#queueDelayMs >= BUSY_DELAY_MS && elapsedMs <= RATE_LIMIT_TTL_MS;
     this.#rateLimit = isBusy ? Math.max(MIN_RATE_LIMIT, LIMIT_FACTOR * averageRate) : Infinity;
   }
 
-  /** Updates the rates with the recently received bytes, and returns the average sender's rate. */
+  /**
+   * Updates the rates with the recently received bytes, and returns the average rate of the active
+   * senders.
+   */
   #updateAverageRate(elapsedMs: Millis): number {
     const rates = this.#rates;
     for (let q = 0; q < rates.length; q++) {

@@ -13,7 +13,7 @@ import { SegmentBuffer } from "./segment_buffer.ts";
 /** Receives each sender's segments in FIFO order, exactly once. */
 export interface SegmentHandler {
   /**
-   * Whether the sender's next segment can be accepted. Until it can, the sender gets no
+   * Whether the sender's next segment can be accepted. While this is false, the sender gets no
    * acknowledgement, and its window fills up.
    */
   hasRoom(sender: ProcessId): boolean;
@@ -27,12 +27,14 @@ export interface SegmentConsumer {
 }
 
 /**
- * Limits the buffered segments that are handed over in one turn, while the socket isn't being read.
+ * The maximum number of buffered segments passed to the consumer in one turn. The socket isn't read
+ * during that time.
  */
 const MAX_SEGMENTS_PER_TURN = 512;
 
 /**
- * A range of segments that were missing when a later one became known. Some may have arrived since.
+ * A range of segments that were missing when a later segment was found to exist. Some of them may
+ * have arrived since.
  */
 interface Gap {
   readonly first: number;
@@ -47,8 +49,8 @@ interface Gap {
 }
 
 /**
- * Reorders one sender's segments. A gap is requested after a short delay, since its segments may
- * only have been reordered, and again if nothing arrives within a round trip.
+ * Reorders one sender's segments. A gap is requested only after a short delay, since its segments
+ * may merely have been reordered. The request is repeated if nothing arrives within a round trip.
  */
 export class IncomingStream {
   readonly #reorderLimit: number;
@@ -61,16 +63,19 @@ export class IncomingStream {
   #lastInOrderSeq = 0;
   /** The highest segment known to exist. Every segment up to it has arrived or is in a gap. */
   #highestSeq = 0;
-  /** In sequence order. */
+  /** The gaps, in sequence order. */
   #gaps: Gap[] = [];
   /** Whether the consumer had no room for the next segment, so that segments have been dropped. */
   #isConsumerFull = false;
-  /** Whether more buffered segments are ready than one turn hands over. */
+  /** Whether more buffered segments are ready than can be passed to the consumer in one turn. */
   #hasBacklog = false;
   /** The number of repeated requests since a new segment arrived. */
   #nackRetries = 0;
 
-  /** @param duplicatesNacks Whether a gap's first request is sent twice when that is worthwhile. */
+  /**
+   * @param duplicatesNacks Whether to send a gap's first request twice if `isWorthDuplicating` says
+   * so.
+   */
   constructor(
     { reorderLimit, gapLimit }: GroupLimits,
     roundTrip: RttEstimator,
@@ -96,10 +101,10 @@ export class IncomingStream {
       this.#highestSeq = seq;
     } else this.#classifyLateArrival(seq, now);
     if (seq > this.#lastInOrderSeq + 1) {
-      this.#buffer(seq, time, kind, payload, now);
+      this.#bufferSegment(seq, time, kind, payload, now);
     } else if (this.#hasRoom()) {
       this.#reorderBuffer.drop(seq); // It may have been buffered while the consumer was full.
-      this.#handOver(seq, time, kind, payload);
+      this.#passToConsumer(seq, time, kind, payload);
       this.#drainBuffer();
     }
     return true;
@@ -117,8 +122,8 @@ export class IncomingStream {
   }
 
   /**
-   * Continues after the consumer was full or the per-turn limit was reached. Returns whether it
-   * could.
+   * Resumes passing segments to the consumer, after the consumer was full or the per-turn limit was
+   * reached. Returns whether the stream has resumed.
    */
   resume(now: Millis): boolean {
     if (this.#hasBacklog) {
@@ -131,9 +136,9 @@ export class IncomingStream {
     BUFFER_COVERAGE.resumed.hit();
     this.#drainBuffer();
     this.#gaps = [];
-    const last = this.#highestSeq;
+    const highestSeq = this.#highestSeq;
     this.#highestSeq = this.#lastInOrderSeq;
-    this.recordHighestSeq(last, now);
+    this.recordHighestSeq(highestSeq, now);
     return true;
   }
 
@@ -148,8 +153,8 @@ export class IncomingStream {
   }
 
   /**
-   * Appends the ranges to request now to `ranges`, as pairs of first and last. Returns how many of
-   * them are requested for the first time.
+   * Appends the ranges that are due to be requested to `ranges`, as pairs of first and last
+   * sequence numbers. Returns how many of the ranges are requested for the first time.
    */
   collectNacks(now: Millis, ranges: number[]): number {
     let firstRequestCount = 0;
@@ -216,8 +221,8 @@ export class IncomingStream {
   }
 
   /**
-   * Classifies a missing segment that has arrived as reordered or repaired, to tune the reordering
-   * window.
+   * Decides whether a missing segment that has now arrived was reordered or retransmitted. The
+   * result tunes the reordering window.
    */
   #classifyLateArrival(seq: number, now: Millis): void {
     const gap = this.#gaps.find(({ first, last }) => first <= seq && seq <= last);
@@ -228,7 +233,7 @@ export class IncomingStream {
     this.#roundTrip.onGapFilled(isRepair ? 0 : now - gap.detectedAt, isSpurious, now);
   }
 
-  #buffer(seq: number, time: number, kind: number, payload: Uint8Array, now: Millis): void {
+  #bufferSegment(seq: number, time: number, kind: number, payload: Uint8Array, now: Millis): void {
     if (seq > this.#lastInOrderSeq + this.#reorderLimit) {
       BUFFER_COVERAGE.reorderLimitExceeded.hit();
       // The dropped segment will be requested once it fits into the buffer.
@@ -243,23 +248,23 @@ export class IncomingStream {
     this.#reorderBuffer.put(this.#lastInOrderSeq + 1, seq, time, kind, payload);
   }
 
-  /** Hands over the buffered segments that are now in sequence. */
+  /** Passes the buffered segments that are now in sequence to the consumer. */
   #drainBuffer(): void {
     const reorderBuffer = this.#reorderBuffer;
-    const end = this.#lastInOrderSeq + MAX_SEGMENTS_PER_TURN;
+    const lastSeqOfTurn = this.#lastInOrderSeq + MAX_SEGMENTS_PER_TURN;
     this.#hasBacklog = false;
     for (let seq = this.#lastInOrderSeq + 1; reorderBuffer.has(seq) && this.#hasRoom(); seq++) {
-      if (seq > end) {
+      if (seq > lastSeqOfTurn) {
         this.#hasBacklog = true;
         return;
       }
       const payload = reorderBuffer.payloadAt(seq);
       reorderBuffer.drop(seq);
-      this.#handOver(seq, reorderBuffer.timeAt(seq), reorderBuffer.kindAt(seq), payload);
+      this.#passToConsumer(seq, reorderBuffer.timeAt(seq), reorderBuffer.kindAt(seq), payload);
     }
   }
 
-  #handOver(seq: number, time: number, kind: number, payload: Uint8Array): void {
+  #passToConsumer(seq: number, time: number, kind: number, payload: Uint8Array): void {
     this.#lastInOrderSeq = seq;
     this.#nackRetries = 0;
     this.#consumer.accept(seq, time, kind, payload);

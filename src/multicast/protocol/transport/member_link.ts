@@ -5,7 +5,7 @@ import type { IncomingStream } from "./incoming_stream.ts";
 import { RecentRepairs } from "./recent_repairs.ts";
 import type { RttEstimator } from "./rtt_estimator.ts";
 
-/** A first round-trip sample above this is measured again. */
+/** If the first round-trip sample is above this, the round trip is measured again. */
 const SLOW_FIRST_SAMPLE_MS: Millis = 1000;
 
 /** The number of hellos in a handshake. */
@@ -13,8 +13,8 @@ const HANDSHAKE_SAMPLES = 4;
 
 /**
  * The timers and counters of the link to one member. Each unsuccessful attempt doubles the delay
- * before the next, so a member that replies without the needed data isn't asked again as fast as it
- * replies.
+ * before the next attempt. So if a member replies without the needed data, its reply doesn't
+ * immediately trigger another request.
  */
 export class MemberLink {
   readonly roundTrip: RttEstimator;
@@ -25,7 +25,7 @@ export class MemberLink {
   isReplyOwed = false;
   /** Whether the member has sent segments that haven't been acknowledged to it. */
   isAckPending = false;
-  /** The segments that the member has requested, as pairs of first and last. */
+  /** The segments that the member has requested, as pairs of first and last sequence numbers. */
   requestedRanges: number[] = [];
 
   /** The highest segment that the member has ever requested. */
@@ -50,8 +50,8 @@ export class MemberLink {
   /** The number of timeouts since the member's acknowledgement last advanced. */
   timeoutCount = 0;
   /**
-   * Whether the acknowledgement of the timed segment will be a valid sample: nothing has been
-   * retransmitted to the member since (Karn's rule).
+   * Whether the acknowledgement of the timed segment will be a valid sample. It is valid if nothing
+   * has been retransmitted to the member since that segment was sent (Karn's rule).
    */
   isTimed = false;
   /**
@@ -65,11 +65,12 @@ export class MemberLink {
   /** Whether the latest reply was so late that the round trip has to be measured again. */
   needsRemeasuring = false;
 
-  /** The send time of the latest hello that the member has answered. */
+  /** The send time of the latest hello that the member has replied to. */
   helloSentAt: Millis = -Infinity;
 
   /**
-   * When an unusually slow hello was answered, until a later hello confirms it; otherwise Infinity.
+   * When an unusually slow reply to a hello arrived; Infinity if there was none, or once a later
+   * hello has checked the measurement.
    */
   slowSampleAt: Millis = Infinity;
 
@@ -88,8 +89,8 @@ export class MemberLink {
   }
 
   /**
-   * Records a round-trip time measured by a hello, unless a later hello has already been answered.
-   * Delayed hellos and their replies can be reordered.
+   * Records a round-trip time measured by a hello, unless the reply to a later hello has already
+   * arrived. Delayed hellos and their replies can be reordered.
    */
   sample(roundTripMs: Millis, now: Millis): void {
     if (now - roundTripMs < this.helloSentAt) return;
@@ -97,8 +98,8 @@ export class MemberLink {
     const { roundTrip } = this;
     const { isMeasured } = roundTrip;
     const isSlow = roundTripMs > (isMeasured ? roundTrip.timeoutMs() : SLOW_FIRST_SAMPLE_MS);
-    // A process may have been paused. Only a new hello shows whether the path is that slow; those
-    // already in flight don't.
+    // A slow reply may be caused by a paused process. Only a new hello shows whether the path is
+    // really that slow; hellos already in flight don't.
     const isUnconfirmed = isSlow && this.helloSentAt < this.slowSampleAt;
     this.needsRemeasuring = isUnconfirmed && this.slowSampleAt === Infinity;
     this.slowSampleAt = isUnconfirmed ? Math.min(this.slowSampleAt, now) : Infinity;
@@ -120,7 +121,7 @@ export class MemberLink {
 
   /**
    * Returns and clears `needsRemeasuring`. A late reply can mean a longer round trip, a lost
-   * earlier reply or a paused process, and another hello distinguishes them.
+   * earlier reply or a paused process, and another hello distinguishes these cases.
    */
   takeRemeasureRequest(): boolean {
     const { needsRemeasuring } = this;
