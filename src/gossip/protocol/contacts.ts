@@ -1,7 +1,8 @@
 /**
- * The contacts (seed nodes) to which join requests are sent until they answer. A contact named by
- * the user is retried after it has gone down, since it may restart without knowing any member. It
- * is tried at the user's address, and also where it was last seen if it has moved.
+ * The contacts (seed nodes) to which join requests are sent until they reply. A contact named by
+ * the user is retried after it has gone down, since it may restart without knowing any member. The
+ * retries go to the address that the user gave and, if the contact has moved, also to the address
+ * where it was last seen.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -21,25 +22,26 @@ export interface Contact {
 interface JoinRequest {
   readonly name: NodeName;
   readonly address: string;
-  /** Where a node of that name was last up. */
+  /** The address at which a node with this name was last up. */
   lastSeenAddress: string;
   dueAt: Millis;
   backoffMs: Millis;
   attemptsLeft: number;
 }
 
-/** The unanswered join requests, and the user's contacts. */
+/** Tracks the unanswered join requests and the contacts that the user named. */
 export class Contacts {
   /**
-   * Keyed by name and address, so that another process with a contact's name doesn't replace it.
+   * Keyed by name and address, so that another process with a contact's name doesn't replace that
+   * contact's entry.
    */
   readonly #requests = new Map<string, JoinRequest>();
 
   /** When the next request is due. */
   get deadline(): Millis {
-    let at = Infinity;
-    for (const request of this.#requests.values()) at = Math.min(at, request.dueAt);
-    return at;
+    let earliestAt = Infinity;
+    for (const request of this.#requests.values()) earliestAt = Math.min(earliestAt, request.dueAt);
+    return earliestAt;
   }
 
   /** Whether any contact has a limited number of attempts. */
@@ -47,7 +49,7 @@ export class Contacts {
     return [...this.#requests.values()].some(({ attemptsLeft }) => attemptsLeft < Infinity);
   }
 
-  /** The contacts named by the user that haven't answered yet, or have gone down. */
+  /** The contacts named by the user that haven't replied yet, or have gone down. */
   get unanswered(): Contact[] {
     return this.#requests.values()
       .filter(({ attemptsLeft, dueAt }) => attemptsLeft === Infinity && dueAt < Infinity)
@@ -55,15 +57,15 @@ export class Contacts {
   }
 
   /**
-   * Starts sending join requests to a contact. An address from the user replaces the user's earlier
-   * one.
+   * Starts sending join requests to a contact. If the user named the contact, this address replaces
+   * all earlier addresses for that name.
    *
-   * @param attempts The maximum number of requests; Infinity for a contact named by the user.
+   * @param maxAttempts The maximum number of requests; Infinity for a contact named by the user.
    */
-  add({ name, address }: Contact, attempts: number, now: Millis): void {
+  add({ name, address }: Contact, maxAttempts: number, now: Millis): void {
     const key = `${name}\n${address}`;
-    if (attempts === Infinity) this.#forgetOtherAddresses(name, address);
-    const attemptsLeft = Math.max(attempts, this.#requests.get(key)?.attemptsLeft ?? 0);
+    if (maxAttempts === Infinity) this.#forgetOtherAddresses(name, address);
+    const attemptsLeft = Math.max(maxAttempts, this.#requests.get(key)?.attemptsLeft ?? 0);
     if (this.#requests.size >= MAX_MEMBERS && !this.#requests.has(key)) return;
     this.#requests.set(key, {
       name,
@@ -105,9 +107,9 @@ export class Contacts {
     const dueContacts: Contact[] = [];
     for (const [key, request] of this.#requests) {
       if (request.dueAt > now) continue;
-      const { name, address, lastSeenAddress: recordAddress } = request;
+      const { name, address, lastSeenAddress } = request;
       dueContacts.push({ name, address });
-      if (recordAddress !== address) dueContacts.push({ name, address: recordAddress });
+      if (lastSeenAddress !== address) dueContacts.push({ name, address: lastSeenAddress });
       request.dueAt = now + request.backoffMs;
       request.backoffMs = Math.min(2 * request.backoffMs, MAX_BACKOFF_MS);
       if (--request.attemptsLeft <= 0) this.#requests.delete(key);

@@ -4,17 +4,19 @@ import { CoveragePoint } from "../../base/coverage.ts";
 
 export const GOSSIP_COVERAGE_POINTS = {
   gapSkipped: new CoveragePoint("a node skipped the oldest gap in the rumors that it had seen"),
-  storeFull: new CoveragePoint("a node dropped a rumor because its list was full"),
-  supplyTruncated: new CoveragePoint("a node was missing more than fits into one supply"),
-  exchangeRetried: new CoveragePoint("no supply arrived, and another node was asked"),
+  storeFull: new CoveragePoint("a node dropped a rumor because its store was full"),
+  supplyTruncated: new CoveragePoint(
+    "a node was missing more rumors than fit into one supply message",
+  ),
+  exchangeRetried: new CoveragePoint("no supply message arrived, so another node was asked"),
   digestReturned: new CoveragePoint("a node that received a digest was missing rumors itself"),
   hotTooLong: new CoveragePoint("a rumor was hot for the longest time allowed"),
   requestedAgain: new CoveragePoint("a large rumor didn't arrive, and was requested again"),
   leftUnconfirmed: new CoveragePoint("a node left although its last rumors were unconfirmed"),
   leftUnacknowledged: new CoveragePoint(
-    "a node left although too few had acknowledged its departure",
+    "a node left although too few members had acknowledged its departure",
   ),
-  refuted: new CoveragePoint("a node refuted that it was suspect or dead"),
+  refuted: new CoveragePoint("a node refuted a report that it was suspect or dead"),
   nameReclaimed: new CoveragePoint("a node took its name back from a process that was gone"),
   deathDisputed: new CoveragePoint("nodes disagreed on whether another was dead"),
   contactRetried: new CoveragePoint("a node retried a contact that had gone down"),
@@ -23,8 +25,12 @@ export const GOSSIP_COVERAGE_POINTS = {
     "a node evicted a member that was down, to make room for another",
   ),
   refusalConfirmed: new CoveragePoint("a confirmed refusal ended a suspicion early"),
-  refusalDisproved: new CoveragePoint("a node whose port had refused was reached after all"),
-  pingRelayed: new CoveragePoint("a node answered a ping that was sent for another"),
+  refusalDisproved: new CoveragePoint(
+    "a node whose port had refused a connection was later reached",
+  ),
+  pingRelayed: new CoveragePoint(
+    "a node relayed the ack for a ping that it had sent on behalf of another node",
+  ),
   updateDropped: new CoveragePoint("the queue of membership updates overflowed"),
   receiptRequested: new CoveragePoint("a missing receipt was requested"),
   pulledBack: new CoveragePoint("a node in push mode was pulled, and pulled back"),

@@ -2,15 +2,16 @@
  * The SWIM failure detector (Das, Gupta and Motivala, SWIM: Scalable Weakly-consistent
  * Infection-style Process Group Membership Protocol, 2002, sections 3.1 and 4.2).
  *
- * Each protocol period probes one member. If the member doesn't answer a ping in time, other
- * members are asked to ping it, and the host tries its TCP port. The ping is also repeated, because
- * a lost datagram is likelier than a crash. A member that is still silent at the end of the period
- * becomes a suspect, and a suspect that doesn't refute this in time is dead. If its port refuses
- * connections and no other member reaches it either, it is declared dead sooner (`refusals.ts`). So
- * a killed process is detected quickly, while a slow one gets plenty of time.
+ * Each protocol period probes one member. If the member doesn't reply to a ping in time, other
+ * members are asked to ping it, and the host tries to connect to its TCP port. The ping is also
+ * repeated, because a lost datagram is likelier than a crash. A member that is still silent at the
+ * end of the period becomes a suspect, and a suspect that doesn't refute the suspicion in time is
+ * declared dead. If its port refuses connections and no other member reaches it either, it is
+ * declared dead sooner (`refusals.ts`). So a killed process is detected quickly, while a slow one
+ * gets plenty of time.
  *
- * Findings go to the outbox's `reportFailure`. Every change of a member's record, from any source, must be
- * passed to `changed`.
+ * Suspicions and deaths are reported to the outbox's `reportFailure`. Every change of a member's
+ * record, from any source, must be passed to `memberChanged`.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -83,16 +84,20 @@ export class FailureDetector {
     this.#probeOrder = new ProbeOrder(table, random);
     this.#suspicions = new Suspicions(options.suspicionMs, options.probeTimeoutMs);
     this.#refusals = new RefusalVerifier(table, outbox, options.probeTimeoutMs);
-    // Keeps nodes that start together from probing in step.
+    // A random offset keeps nodes that start together from probing at the same time.
     this.#periodEndsAt = now + random.float() * options.probeIntervalMs;
   }
 
   /** When `tick` must be called next. */
   get deadline(): Millis {
-    const at = Math.min(this.#periodEndsAt, this.#suspicions.deadline, this.#refusals.deadline);
+    const earliestAt = Math.min(
+      this.#periodEndsAt,
+      this.#suspicions.deadline,
+      this.#refusals.deadline,
+    );
     const probe = this.#probe;
-    if (probe === null || probe.isAnswered) return at;
-    return Math.min(at, probe.pingAt, probe.isIndirectSent ? Infinity : probe.indirectAt);
+    if (probe === null || probe.isAnswered) return earliestAt;
+    return Math.min(earliestAt, probe.pingAt, probe.isIndirectSent ? Infinity : probe.indirectAt);
   }
 
   /** Handles a change of a member's record. */
@@ -106,28 +111,31 @@ export class FailureDetector {
 
   /**
    * Handles another node's report that this suspect is dead. The suspect is probed directly, unless
-   * its port has refused this node too.
+   * its port has refused a connection from this node too.
    */
   reportedDead(name: NodeName, now: Millis): void {
     if (!this.#refusals.recordDeathReport(name, now)) this.#suspicions.startNotifying(name, now);
   }
 
-  /** Any message from a member answers its probe. */
+  /**
+   * Records a message from a member. Any message counts as a reply to the current probe of that
+   * member.
+   */
   receivedFrom(name: NodeName): void {
     if (this.#probe?.target === name) this.#probe.isAnswered = true;
     this.#refusals.markReached(name);
   }
 
-  /** Pings the target for the node at `address`. */
-  receivePingRequest(message: PingRequest, address: string): void {
+  /** Pings the target on behalf of the requesting node. */
+  receivePingRequest(message: PingRequest, requesterAddress: string): void {
     const { target } = message;
     const probeId = ++this.#lastProbeId;
     const record = this.#table.get(target);
-    this.#relays.add(probeId, message, address);
+    this.#relays.add(probeId, message, requesterAddress);
     if (record?.state === "suspect") this.#outbox.piggyback(record);
     this.#outbox.send(message.address, { type: "ping", target, probe: probeId });
     if (message.probe === PORT_CHECK_PROBE && record?.address === message.address) {
-      this.#refusals.checkPortFor(record, address);
+      this.#refusals.checkPortFor(record, requesterAddress);
     }
   }
 
@@ -135,18 +143,20 @@ export class FailureDetector {
   receiveAck({ target, probe: probeId }: Ack): void {
     const probe = this.#probe;
     if (probe?.target === target && probe.id === probeId) this.receivedFrom(target);
-    // The ack may mean only that the target's TCP port accepted, so it stays a suspect.
+    // The ack may mean only that the target's TCP port accepted a connection, so the target stays a
+    // suspect.
     if (probeId === PORT_CHECK_PROBE) this.#refusals.markReached(target);
     const relay = this.#relays.take(probeId, target);
     if (relay === undefined) return;
     GOSSIP_COVERAGE_POINTS.pingRelayed.hit();
-    // If the target has just refuted a suspicion, this informs the requester.
+    // If the target has just refuted a suspicion, its record passes the refutation on to the
+    // requester.
     const record = this.#table.get(target);
     if (record !== undefined) this.#outbox.piggyback(record);
     this.#outbox.send(relay.address, { type: "ack", target, probe: relay.probe });
   }
 
-  /** Records that the target's port has refused another member too. */
+  /** Records that the target's port has refused a connection from another member too. */
   receiveNack({ target }: Nack, from: NodeName, now: Millis): void {
     this.#refusals.receiveNack(target, from, now);
   }
@@ -160,9 +170,9 @@ export class FailureDetector {
   refused(address: string, now: Millis): void {
     const probe = this.#probe;
     const isSilent = probe !== null && probe.isIndirectSent && !probe.isAnswered;
-    const names = new Set(this.#suspicions.names);
-    if (isSilent) names.add(probe.target);
-    const silentMembers = [...names].filter((name) => this.#table.isUp(name))
+    const silentNames = new Set(this.#suspicions.names);
+    if (isSilent) silentNames.add(probe.target);
+    const silentMembers = [...silentNames].filter((name) => this.#table.isUp(name))
       .map((name) => this.#table.get(name)!)
       .filter((record) => record.address === address);
     this.#refusals.refused(address, silentMembers, now);
@@ -212,11 +222,11 @@ export class FailureDetector {
     if (record !== undefined) this.#refusals.recheck(record.address);
   }
 
-  /** Repeats the ping and starts the indirect probes, as they are due. */
+  /** Repeats the ping and starts the indirect probes, each when it is due. */
   #advanceProbe(probe: Probe, now: Millis): void {
     const record = this.#table.get(probe.target);
     if (record === undefined || !this.#table.isUp(probe.target)) {
-      this.#probe = null; // The target has been declared dead or has left meanwhile.
+      this.#probe = null; // The target has since been declared dead or has left.
       return;
     }
     if (now >= probe.pingAt) {
@@ -269,7 +279,7 @@ export class FailureDetector {
 class ProbeOrder {
   readonly #table: MemberTable;
   readonly #random: Random;
-  /** The members left to probe in this round, the next one last. */
+  /** The members left to probe in this round, in reverse order. */
   #remaining: NodeName[] = [];
 
   constructor(table: MemberTable, random: Random) {
@@ -311,21 +321,24 @@ interface Relay {
   readonly target: NodeName;
   /** The requester's address. */
   readonly address: string;
-  /** The requester's probe number. */
+  /** The requester's probe ID. */
   readonly probe: number;
 }
 
-/** The unanswered pings sent for other nodes (SWIM, section 3.1), by this node's probe ID. */
+/**
+ * The unanswered pings sent on behalf of other nodes (SWIM, section 3.1), keyed by this node's
+ * probe ID.
+ */
 class PingRelays {
   readonly #relays = new Map<number, Relay>();
 
-  /** Records that ping `probeId` was sent for the node at this address. */
+  /** Records that ping `probeId` was sent on behalf of the node at this address. */
   add(probeId: number, { target, probe }: PingRequest, address: string): void {
     this.#relays.set(probeId, { target, address, probe });
     if (this.#relays.size > MAX_RELAYS) this.#relays.delete(this.#relays.keys().next().value!);
   }
 
-  /** Removes and returns the relay for an answered ping, if it is still pending. */
+  /** Removes and returns the relay for an acknowledged ping, if the relay is still pending. */
   take(probeId: number, target: NodeName): Relay | undefined {
     const relay = this.#relays.get(probeId);
     if (relay?.target !== target) return undefined;

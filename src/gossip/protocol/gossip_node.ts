@@ -3,12 +3,12 @@
  * Swinehart and Terry, Epidemic Algorithms for Replicated Database Maintenance, 1987.
  *
  * A new rumor is hot, and the node sends it to random partners until most of them already know it
- * (`rumor_mongering.ts`). Nodes that this misses get it by anti-entropy (`anti_entropy.ts`).
- * Partners are chosen from the SWIM membership list (`membership.ts`).
+ * (`rumor_mongering.ts`). Nodes that rumor mongering misses get the rumor by anti-entropy
+ * (`anti_entropy.ts`). Partners are chosen from the SWIM membership list (`membership.ts`).
  *
  * - Getters: `deadline`, `status`, `members`, `rumors`.
  * - Network events: `receive`, `accepted`, `refused`.
- * - User actions: `say`, `join`, `leave`.
+ * - User actions: `say` (creates a rumor), `join`, `leave`.
  * - Time: `tick` when the deadline is reached.
  *
  * Times are in milliseconds on the node's own monotonic clock.
@@ -56,7 +56,7 @@ export interface GossipStatus extends GossipCounts {
   readonly seenCount: number;
   readonly storedCount: number;
   readonly hot: number;
-  /** The node's own rumors that no other node has confirmed. */
+  /** The number of rumors created by this node that no other node has confirmed. */
   readonly unconfirmedCount: number;
   /** The mean and the maximum hop count of the rumors received from other nodes. */
   readonly meanHops: number;
@@ -76,7 +76,7 @@ export class GossipNode {
   readonly #store: RumorStore;
   readonly #packer = new RumorPacker();
   readonly #requestedRumors = new RequestedRumors();
-  readonly #tracker = new RumorTracker();
+  readonly #receiptTracker = new RumorTracker();
   readonly #arrivals = new ArrivalLog();
   readonly #counts: GossipCounts = { rumorsSent: 0, duplicates: 0, supplied: 0, messagesSent: 0 };
   #lastSeq = 0;
@@ -86,10 +86,10 @@ export class GossipNode {
   readonly #unconfirmed = new UnconfirmedRumors();
   readonly #pullLimiter = new PullLimiter();
   /**
-   * Whether this node answers pushes with feedback. False while all nodes appear to be in blind
+   * Whether this node replies to pushes with feedback. False while all nodes appear to be in blind
    * mode.
    */
-  #givesFeedback: boolean;
+  #sendsFeedback: boolean;
   /** Whether `join` has been called. */
   #hasContact = false;
   #isLeaving = false;
@@ -104,7 +104,7 @@ export class GossipNode {
   ) {
     const { keepRumors, keepBytes, antiEntropyMs, maxRanges, maxSupplyRumors } = options;
     this.#options = options;
-    this.#givesFeedback = options.reaction === "feedback";
+    this.#sendsFeedback = options.reaction === "feedback";
     this.#outbox = outbox;
     this.#rules = rules;
     this.#now = now;
@@ -114,11 +114,11 @@ export class GossipNode {
     this.#hotRumors = new HotRumors(options, rules, random.fork(1), firstRoundAt, () => {
       this.#antiEntropy.scheduleEarly(this.#now);
     });
-    const intervalMs = rules.hasAntiEntropy ? antiEntropyMs : null;
+    const exchangeIntervalMs = rules.hasAntiEntropy ? antiEntropyMs : null;
     this.#antiEntropy = new AntiEntropy(
       this.#seen,
       this.#store,
-      intervalMs,
+      exchangeIntervalMs,
       random.fork(2),
       now,
       maxSupplyRumors,
@@ -139,10 +139,15 @@ export class GossipNode {
 
   /** When `tick` must be called next; Infinity if never. */
   get deadline(): Millis {
-    const deadline = this.#membership.deadline;
-    if (this.#isLeaving) return Math.min(deadline, this.#unconfirmed.deadline);
-    const { deadline: inquiryAt } = this.#tracker;
-    return Math.min(deadline, this.#antiEntropy.deadline, this.#hotRumors.deadline, inquiryAt);
+    const membershipDeadline = this.#membership.deadline;
+    if (this.#isLeaving) return Math.min(membershipDeadline, this.#unconfirmed.deadline);
+    const { deadline: inquiryAt } = this.#receiptTracker;
+    return Math.min(
+      membershipDeadline,
+      this.#antiEntropy.deadline,
+      this.#hotRumors.deadline,
+      inquiryAt,
+    );
   }
 
   get status(): GossipStatus {
@@ -159,7 +164,7 @@ export class GossipNode {
       unconfirmedCount: this.#unconfirmed.count,
       meanHops: receivedCount === 0 ? 0 : this.#hopsSum / receivedCount,
       maxHops: this.#maxHops,
-      spreadStats: this.#tracker.spreadStats,
+      spreadStats: this.#receiptTracker.spreadStats,
     };
   }
 
@@ -173,7 +178,7 @@ export class GossipNode {
     return this.#hotRumors.count;
   }
 
-  /** The contacts named by the user that don't answer. */
+  /** The contacts named by the user that don't reply. */
   get unansweredContacts(): readonly Contact[] {
     return this.#membership.unansweredContacts;
   }
@@ -197,11 +202,12 @@ export class GossipNode {
     const { name: origin, run, wantsReceipts: wantsReceipt } = this.#options;
     const rumor: Rumor = { origin, run, seq: ++this.#lastSeq, text, wantsReceipt, hops: 0 };
     this.#now = now;
-    if (wantsReceipt) this.#tracker.track(rumor.seq, this.#livePeerNames(), now);
+    if (wantsReceipt) this.#receiptTracker.track(rumor.seq, this.#livePeerNames(), now);
     this.#seen.add(rumor);
     this.#storeAndDeliver(rumor);
     const isLarge = this.#packer.isLarge(rumor);
-    // Only track a rumor that receivers will answer. They always answer the offer of a large rumor.
+    // Track a rumor only if its receivers will reply. They always reply to the offer of a large
+    // rumor.
     if (wantsReceipt || this.#options.reaction === "feedback" || isLarge) {
       this.#unconfirmed.add(toRumorKey(rumor), isLarge);
     }
@@ -209,7 +215,7 @@ export class GossipNode {
     return rumor;
   }
 
-  /** Joins the contact's network, retrying until the contact answers. */
+  /** Joins the contact's network, retrying until the contact replies. */
   join(contact: { readonly name: NodeName; readonly address: string }, now: Millis): void {
     this.#now = now;
     this.#hasContact = true;
@@ -217,13 +223,13 @@ export class GossipNode {
   }
 
   /**
-   * Leaves gracefully. Rumors that have just arrived are still forwarded, and the node's own are
-   * repeated until another node confirms them or a timeout expires.
+   * Leaves gracefully. Rumors that have just arrived are still forwarded. Rumors that this node
+   * created are resent until another node confirms them or a timeout expires.
    */
   leave(now: Millis): void {
     if (this.#isLeaving) return;
     this.#now = now;
-    this.#pushFresh();
+    this.#pushNewRumors();
     this.#isLeaving = true;
     this.#unconfirmed.startFlush(now);
     this.#flushUnconfirmed();
@@ -237,7 +243,7 @@ export class GossipNode {
     const rumors = this.#unconfirmed.nextBatch((key) => this.#store.get(key) !== undefined)
       .map((key) => ({ ...this.#store.get(key)!, hops: 1 }));
     for (const { address } of this.#membership.sample(this.#options.fanout)) {
-      this.#sendAll(rumors, address);
+      this.#packAndSend(rumors, address);
     }
   }
 
@@ -296,9 +302,9 @@ export class GossipNode {
     if (this.#isLeaving) return this.#flushUnconfirmed();
     const partner = this.#antiEntropy.takeDuePartner(now);
     if (partner !== null) this.#startExchange(partner);
-    if (this.#hotRumors.isFreshDue(now)) this.#pushFresh();
+    if (this.#hotRumors.isFreshDue(now)) this.#pushNewRumors();
     if (this.#hotRumors.isRoundDue(now)) this.#runRound();
-    if (now >= this.#tracker.deadline) this.#requestMissingReceipts();
+    if (now >= this.#receiptTracker.deadline) this.#requestMissingReceipts();
   }
 
   // --- sending rumors
@@ -308,16 +314,18 @@ export class GossipNode {
     if (this.#store.get(key) !== undefined) this.#hotRumors.learn(key, this.#now);
   }
 
-  /** Pushes the rumors that have just arrived. */
-  #pushFresh(): void {
-    const fresh = this.#hotRumors.takeFresh(this.#now);
-    if (fresh.length === 0) return;
+  /** Pushes the new rumors that haven't been pushed yet. */
+  #pushNewRumors(): void {
+    const newKeys = this.#hotRumors.takeFresh(this.#now);
+    if (newKeys.length === 0) return;
     for (const { address } of this.#membership.sample(this.#options.fanout)) {
-      this.#sendRumors(fresh, address);
+      this.#sendRumors(newKeys, address);
     }
   }
 
-  /** Pushes hot rumors to random partners, or pulls theirs, depending on the mode. */
+  /**
+   * Pushes hot rumors to random partners, or pulls the partners' hot rumors, depending on the mode.
+   */
   #runRound(): void {
     this.#hotRumors.startRound(this.#now);
     for (const { address } of this.#membership.sample(this.#options.fanout)) {
@@ -336,10 +344,10 @@ export class GossipNode {
       rumors.push({ ...rumor, hops: rumor.hops + 1 });
       this.#hotRumors.recordSent(key);
     }
-    this.#sendAll(rumors, address);
+    this.#packAndSend(rumors, address);
   }
 
-  #sendAll(rumors: readonly Rumor[], address: string): void {
+  #packAndSend(rumors: readonly Rumor[], address: string): void {
     for (const message of this.#packer.pack(rumors)) {
       if (message.type === "push") this.#counts.rumorsSent += message.rumors.length;
       this.#send(address, message);
@@ -352,21 +360,21 @@ export class GossipNode {
     const known: RumorId[] = [];
     const fresh: RumorId[] = [];
     for (const rumor of rumors) {
-      const isNew = this.#accept(rumor, true);
+      const isNew = this.#acceptRumor(rumor, true);
       if (!isNew) this.#counts.duplicates++;
       if (isNew) this.#makeHot(toRumorKey(rumor));
-      // A large rumor got its feedback when it was offered.
+      // Feedback for a large rumor was already sent in reply to its offer.
       if (!this.#packer.isLarge(rumor)) (isNew ? fresh : known).push(toRumorId(rumor));
     }
     this.#sendReceipts();
-    if (this.#givesFeedback && known.length + fresh.length > 0) {
+    if (this.#sendsFeedback && known.length + fresh.length > 0) {
       this.#send(address, { type: "feedback", known, fresh });
     }
   }
 
   /**
-   * Answers a pull with the hot rumors. A sender in `pull` mode never pushes its own rumors, so a
-   * node in `push` mode pulls back to get them.
+   * Replies to a pull with the hot rumors. A sender in `pull` mode never pushes its rumors, so a
+   * node in `push` mode sends a pull in return to get them.
    */
   #receivePull(address: string): void {
     this.#sendRumors(this.#hotRumors.batch, address);
@@ -389,9 +397,9 @@ export class GossipNode {
   }
 
   #receiveFeedback({ known, fresh }: Feedback, address: string): void {
-    // A node that answers a push wants feedback too. An answer to an offer proves nothing, since
-    // all nodes send those.
-    this.#givesFeedback ||= [...known, ...fresh].some((id) => {
+    // A node that sends feedback for a push expects feedback too. Feedback for an offer doesn't
+    // show this, since nodes send it in every mode.
+    this.#sendsFeedback ||= [...known, ...fresh].some((id) => {
       const rumor = this.#store.get(toRumorKey(id));
       return rumor !== undefined && !this.#packer.isLarge(rumor);
     });
@@ -416,14 +424,14 @@ export class GossipNode {
     if (origin !== this.#options.name || run !== this.#options.run) return;
     for (const arrival of arrivals) {
       this.#unconfirmed.confirm(toRumorKey({ origin, run, seq: arrival.seq }), this.#now);
-      this.#tracker.recordReceipt(from, arrival, this.#now);
+      this.#receiptTracker.recordReceipt(from, arrival, this.#now);
     }
   }
 
   #receiveSupply(message: SupplyMessage, address: string): void {
     let isAnyNew = false;
     for (const rumor of message.rumors) {
-      if (!this.#accept(rumor, false)) continue;
+      if (!this.#acceptRumor(rumor, false)) continue;
       this.#counts.supplied++;
       isAnyNew = true;
     }
@@ -433,7 +441,7 @@ export class GossipNode {
   }
 
   /** Stores a received rumor. Returns whether it was new. */
-  #accept(rumor: Rumor, isByMongering: boolean): boolean {
+  #acceptRumor(rumor: Rumor, isByMongering: boolean): boolean {
     const isNew = this.#seen.add(rumor);
     if (!isNew && this.#rules.remembersSeen) {
       if (isByMongering) this.#arrivals.recordDuplicate(rumor, this.#now);
@@ -453,15 +461,16 @@ export class GossipNode {
     this.#outbox.deliver(rumor);
   }
 
-  /** Sends the receipts for new arrivals to those origins that are up. */
+  /**
+   * Sends the receipts for newly arrived rumors to their origins, skipping origins that are down.
+   */
   #sendReceipts(): void {
     for (const receipt of this.#arrivals.takeReceipts()) this.#sendIfUp(receipt.origin, receipt);
   }
 
-  /** Requests missing receipts. */
   #requestMissingReceipts(): void {
     const { run } = this.#options;
-    for (const [name, seqs] of this.#tracker.takeInquiries(this.#now)) {
+    for (const [name, seqs] of this.#receiptTracker.takeInquiries(this.#now)) {
       this.#sendIfUp(name, { type: "inquiry", run, seqs });
     }
   }
@@ -509,26 +518,27 @@ function toRumorId({ origin, run, seq }: RumorId): RumorId {
   return { origin, run, seq };
 }
 
-/** The minimum time between pulls of one node; longer than a round trip. */
+/** The minimum time between two pulls to the same node; longer than a round trip. */
 const MIN_PULL_INTERVAL_MS: Millis = 1000;
 
 /**
- * The maximum number of nodes that `PullLimiter` remembers. Beyond it, no pulls are sent for a
- * while.
+ * The maximum number of nodes that `PullLimiter` remembers. At this limit, it allows no pulls until
+ * an entry expires.
  */
 const MAX_PULLED_NODES = 1000;
 
 /**
  * Rate-limits the pulls that a node in `push` mode sends in reply to a pull.
  *
- * Nodes in that mode never pull on their own. But a node that was restarted in another mode may get
- * the reply to its earlier process's pull, and two such nodes would then pull each other forever.
+ * Nodes in that mode never initiate a pull. But a node that was restarted in `push` mode may
+ * receive a pull in reply to one that its previous process sent, and two such nodes would then pull
+ * from each other forever.
  */
 export class PullLimiter {
-  /** When each address was last pulled, oldest first. */
+  /** When a pull was last sent to each address, oldest first. */
   readonly #pulledAt = new Map<string, Millis>();
 
-  /** Returns whether this node may be pulled now, and if so records the pull. */
+  /** Returns whether a pull may be sent to this address now, and if so records the pull. */
   tryPull(address: string, now: Millis): boolean {
     for (const [pulledAddress, at] of this.#pulledAt) {
       if (now - at < MIN_PULL_INTERVAL_MS) break;

@@ -3,7 +3,10 @@
 import type { Millis } from "../../base/process.ts";
 import type { GossipMessage, NodeName, Rumor } from "./messages.ts";
 
-/** Which side starts a contact: the nodes that have a rumor, the nodes that want one, or both. */
+/**
+ * Which side initiates a contact: the nodes that have a rumor (push), the nodes that want one
+ * (pull), or both.
+ */
 export const GOSSIP_MODES = ["push", "pull", "push-pull"] as const;
 
 export type GossipMode = (typeof GOSSIP_MODES)[number];
@@ -15,13 +18,16 @@ export type GossipMode = (typeof GOSSIP_MODES)[number];
 export interface MongeringOptions {
   readonly mode: GossipMode;
   /**
-   * Whether only contacts with nodes that already know the rumor count towards stopping, or all
-   * contacts.
+   * Which contacts count towards stopping: only those with nodes that already know the rumor
+   * (`feedback`), or all contacts (`blind`).
    */
   readonly reaction: "feedback" | "blind";
-  /** Whether a node stops after `k` such contacts in a row, or at each with probability 1/`k`. */
+  /**
+   * Whether a node stops after `k` such contacts in a row (`counter`), or with probability 1/`k`
+   * after each one (`coin`).
+   */
   readonly stop: "counter" | "coin";
-  /** At least 1. A larger value misses fewer nodes and sends more. */
+  /** At least 1. With a larger value, a rumor misses fewer nodes but causes more traffic. */
   readonly k: number;
 }
 
@@ -29,7 +35,7 @@ export interface MongeringOptions {
 export interface MembershipOptions {
   /** SWIM's protocol period: the time between a node's probes. */
   readonly probeIntervalMs: Millis;
-  /** A probed node must answer within this time, or it is probed indirectly. */
+  /** A probed node must reply within this time, or it is probed indirectly. */
   readonly probeTimeoutMs: Millis;
   /** How many members are asked for an indirect probe. */
   readonly indirectProbes: number;
@@ -41,15 +47,15 @@ export interface MembershipOptions {
  * Settings that suit networks of up to a thousand nodes, on one machine or many.
  *
  * - `probeIntervalMs`: a crashed node is first probed after one interval on average, and within t
- *   intervals in all but e^-t of cases. An idle node sends two datagrams per interval, however many
- *   nodes there are.
+ *   intervals with probability 1 - e^-t. An idle node sends two datagrams per interval, regardless
+ *   of the number of nodes.
  * - `probeTimeoutMs`: longer than a round trip, and at most half an interval, so that an indirect
  *   probe returns within the interval.
  * - `indirectProbes`: with datagram loss p, a live node is suspected in about (1 - (1-p)²)⁴ (1 -
- *   (1-p)⁴)^indirectProbes of its probes: 3 in 1000 at 20 %.
- * - `suspicionMs`: how long a node may be paused or cut off without being declared dead, less the
- *   second or so that its refutation takes to spread. A killed node is declared dead sooner, if its
- *   machine refuses all nodes' connections (`refusals.ts`).
+ *   (1-p)⁴)^indirectProbes of its probes: 3 in 1000 at 20 % loss.
+ * - `suspicionMs`: a node may be paused or cut off for this long, minus about a second for its
+ *   refutation to spread, without being declared dead. A killed node is declared dead sooner, if
+ *   its machine refuses connections from all nodes (`refusals.ts`).
  */
 export const DEFAULT_MEMBERSHIP: MembershipOptions = {
   probeIntervalMs: 500,
@@ -69,13 +75,13 @@ export interface NodeLimits {
   readonly maxPeers?: number;
   /** See `MAX_QUEUED` in `update_queue.ts`. */
   readonly maxQueuedUpdates?: number;
-  /** See `MAX_BATCH` in `hot_rumors.ts`. */
+  /** See `MAX_BATCH_RUMORS` in `hot_rumors.ts`. */
   readonly maxBatchRumors?: number;
   /** See `MAX_HOT_MS` in `hot_rumors.ts`. */
   readonly maxHotMs?: Millis;
   /** See `MAX_SUPPLY_RUMORS` in `anti_entropy.ts`. */
   readonly maxSupplyRumors?: number;
-  /** See `DEFAULT_DEAD_RETRY_MS` in `dead_member_retries.ts`. */
+  /** See `RETRY_MS` in `dead_member_retries.ts`. */
   readonly deadRetryMs?: Millis;
   /** See `MAX_SYNC_MS` in `membership.ts`. */
   readonly maxSyncMs?: Millis;
@@ -86,11 +92,14 @@ export interface GossipOptions extends MongeringOptions, MembershipOptions, Node
   /** Where other nodes reach this one: `HOST:PORT`. */
   readonly address: string;
   /**
-   * Identifies this process of the node; no earlier process has used the number. It is part of its
-   * rumors' IDs.
+   * Identifies this process of the node, and must differ from the values of all its earlier
+   * processes. It is part of the ID of each rumor that the process creates.
    */
   readonly run: number;
-  /** Higher than in earlier processes of the node, such as the time of day in milliseconds. */
+  /**
+   * Must be higher than in the node's earlier processes; for example, the wall-clock time in
+   * milliseconds.
+   */
   readonly incarnation: number;
   /** How many partners to contact per round. */
   readonly fanout: number;
@@ -99,8 +108,8 @@ export interface GossipOptions extends MongeringOptions, MembershipOptions, Node
   /** The mean time between anti-entropy exchanges; null to disable them. */
   readonly antiEntropyMs: Millis | null;
   /**
-   * Whether other nodes send receipts for this node's rumors. Each is one small message, and the
-   * spread statistics depend on them.
+   * Whether other nodes send receipts for this node's rumors. Each receipt is one small message.
+   * The spread statistics are computed from the receipts.
    */
   readonly wantsReceipts: boolean;
   /** How many bytes of rumors to keep for other nodes. The oldest are evicted first. */
@@ -111,7 +120,7 @@ export interface GossipOptions extends MongeringOptions, MembershipOptions, Node
 
 /** The rules that correctness depends on. The simulator plants bugs by replacing them. */
 export interface GossipRules {
-  /** Whether known rumors are ignored. */
+  /** Whether nodes remember the rumors that they have seen, and ignore duplicates. */
   readonly remembersSeen: boolean;
   /** Whether nodes run anti-entropy. */
   readonly hasAntiEntropy: boolean;
@@ -127,23 +136,23 @@ export const GOSSIP_RULES: GossipRules = {
 };
 
 /**
- * The outputs of a gossip node. The host queues them, and never calls back into the node from these
- * methods.
+ * The outputs of a gossip node. The host queues the outputs, and never calls back into the node
+ * from these methods.
  */
 export interface GossipOutbox {
   /**
-   * Sends a message to this address (`HOST:PORT`). It may be lost, duplicated, delayed or
-   * reordered. It may be larger than a datagram.
+   * Sends a message to this address (`HOST:PORT`). The message may be lost, duplicated, delayed or
+   * reordered, and may be larger than a datagram.
    */
   send(address: string, message: GossipMessage): void;
   /**
-   * Tries a TCP connection to this address. The host then calls `accepted` or `refused`, or neither
-   * if there is no answer.
+   * Tries to open a TCP connection to this address. The host then calls `accepted` or `refused`, or
+   * neither if there is no response.
    */
   checkPort(address: string): void;
   /**
-   * Delivers a rumor that is new to this node. Called once for each, including the node's own (with
-   * 0 hops).
+   * Delivers a rumor that is new to this node. Called once per rumor, including those that the node
+   * creates (with 0 hops).
    */
   deliver(rumor: Rumor): void;
   /** A node has come up or gone down. */

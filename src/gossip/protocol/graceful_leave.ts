@@ -1,7 +1,7 @@
 /**
- * Graceful leave. A node first repeats those of its own rumors that no other node has confirmed.
- * Then it announces its departure to several members, and exits when they have acknowledged it or
- * after a few attempts.
+ * Graceful leave. A node first resends the rumors that it created and that no other node has
+ * confirmed. Then it announces its departure to several members, and exits when they have
+ * acknowledged the announcement or after a few attempts.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -11,7 +11,7 @@ import type { MemberRecord, NodeName } from "./messages.ts";
 import { REQUEST_TIMEOUT_MS } from "./rumor_packer.ts";
 import type { RumorKey } from "./rumor_store.ts";
 
-/** How many members must acknowledge the departure. They spread it to the others. */
+/** How many members must acknowledge the departure. They spread the news to the other members. */
 const ACKS_NEEDED = 5;
 
 /** The maximum number of rounds of announcements. */
@@ -45,7 +45,6 @@ export class GracefulLeave {
     return hasTimedOut || this.#ackedMembers.size >= this.#acksNeeded;
   }
 
-  /** Records a member's acknowledgement. */
   acknowledged(name: NodeName): void {
     this.#ackedMembers.add(name);
   }
@@ -61,52 +60,52 @@ export class GracefulLeave {
 }
 
 /**
- * A leaving node repeats its unconfirmed rumors until no node has answered for this time, or longer
- * if one of them is large.
+ * A leaving node resends its unconfirmed rumors until it has received no reply for this long. It
+ * waits longer if one of the rumors is large.
  */
 const FLUSH_TIMEOUT_MS: Millis = 2000;
-const REPEAT_INTERVAL_MS: Millis = 200;
-const MAX_BATCH = 500;
+const RESEND_INTERVAL_MS: Millis = 200;
+const MAX_BATCH_RUMORS = 500;
 
-/** How often a leaving node repeats a rumor if no node answers. */
+/** How many times a leaving node sends a rumor if no node replies. */
 export const REPEATS_ON_LEAVING: number = 1 +
-  (REQUEST_TIMEOUT_MS + FLUSH_TIMEOUT_MS) / REPEAT_INTERVAL_MS;
+  (REQUEST_TIMEOUT_MS + FLUSH_TIMEOUT_MS) / RESEND_INTERVAL_MS;
 
-/** The maximum number of rumors tracked. The latest are kept. */
+/** The maximum number of unconfirmed rumors to track. Beyond this, the oldest is forgotten. */
 const MAX_UNCONFIRMED = 100_000;
 
 /**
- * A node's own rumors that no other node has confirmed. A leaving node repeats them until they are
- * confirmed.
+ * The rumors that this node created and that no other node has confirmed. A leaving node resends
+ * them until they are confirmed.
  */
 export class UnconfirmedRumors {
   /** In order of creation. */
   readonly #unconfirmed = new Set<RumorKey>();
-  /** The large ones, which are only sent on request. */
+  /** The keys of the large rumors, which are only sent on request. */
   readonly #largeKeys = new Set<RumorKey>();
   #timeoutAt: Millis = Infinity;
-  #repeatAt: Millis = Infinity;
+  #resendAt: Millis = Infinity;
 
   get count(): number {
     return this.#unconfirmed.size;
   }
 
   /**
-   * Returns the next batch to repeat: the unconfirmed rumors that are still stored, oldest first.
+   * Returns the next batch to resend: the unconfirmed rumors that are still stored, oldest first.
    */
   nextBatch(isStored: (key: RumorKey) => boolean): readonly RumorKey[] {
-    return [...this.#unconfirmed.values().filter(isStored).take(MAX_BATCH)];
+    return [...this.#unconfirmed.values().filter(isStored).take(MAX_BATCH_RUMORS)];
   }
 
-  /** The next repetition or the timeout; Infinity unless the node is flushing. */
+  /** When the next resend or the timeout is due; Infinity unless the node is flushing. */
   get deadline(): Millis {
-    return Math.min(this.#repeatAt, this.#timeoutAt);
+    return Math.min(this.#resendAt, this.#timeoutAt);
   }
 
   /**
-   * Tracks a new rumor that other nodes will answer.
+   * Tracks a new rumor that its receivers will confirm.
    *
-   * @param isLarge Whether it is offered first.
+   * @param isLarge Whether the rumor is offered before it is sent.
    */
   add(key: RumorKey, isLarge: boolean): void {
     this.#unconfirmed.add(key);
@@ -121,7 +120,7 @@ export class UnconfirmedRumors {
     if (this.#forget(key)) this.extendTimeout(now);
   }
 
-  /** Restarts the timeout, because a node is answering. */
+  /** Restarts the timeout, because a node has replied. */
   extendTimeout(now: Millis): void {
     if (this.#timeoutAt < Infinity) this.#timeoutAt = now + this.#timeoutMs;
   }
@@ -129,13 +128,13 @@ export class UnconfirmedRumors {
   /** Starts the flush, because the node is leaving. */
   startFlush(now: Millis): void {
     this.#timeoutAt = now + this.#timeoutMs;
-    this.#repeatAt = now;
+    this.#resendAt = now;
   }
 
   /**
-   * Returns what to do now: repeat the rumors, leave (returned once), or nothing.
+   * Returns what to do now: resend the rumors (`repeat`), leave (returned only once), or nothing.
    *
-   * @param isAlone Whether the node has no other member and no contact.
+   * @param isAlone Whether the node knows no other member and has no contact.
    */
   nextAction(now: Millis, isAlone: boolean): "repeat" | "leave" | "nothing" {
     if (this.#timeoutAt === Infinity) return "nothing";
@@ -144,12 +143,15 @@ export class UnconfirmedRumors {
       GOSSIP_COVERAGE_POINTS.leftUnconfirmed.hit();
       return this.#finishFlush();
     }
-    if (now < this.#repeatAt) return "nothing";
-    this.#repeatAt = now + REPEAT_INTERVAL_MS;
+    if (now < this.#resendAt) return "nothing";
+    this.#resendAt = now + RESEND_INTERVAL_MS;
     return "repeat";
   }
 
-  /** A node that has requested a large rumor stays silent until its request times out. */
+  /**
+   * The flush timeout. It is longer with large rumors, because a node that has requested one stays
+   * silent until its request times out.
+   */
   get #timeoutMs(): Millis {
     return this.#largeKeys.size === 0 ? FLUSH_TIMEOUT_MS : REQUEST_TIMEOUT_MS + FLUSH_TIMEOUT_MS;
   }
@@ -161,7 +163,7 @@ export class UnconfirmedRumors {
 
   #finishFlush(): "leave" {
     this.#timeoutAt = Infinity;
-    this.#repeatAt = Infinity;
+    this.#resendAt = Infinity;
     return "leave";
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Schedules a node's rumor mongering: new rumors are pushed immediately, and all hot ones in each
- * round.
+ * Schedules a node's rumor mongering: new rumors are pushed immediately, and all hot rumors are
+ * pushed in each round.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -17,10 +17,10 @@ const BATCH_DELAY_MS: Millis = 10;
 const MAX_HOT_MS: Millis = 60_000;
 
 /**
- * The maximum number of rumors sent to a partner per round, newest preferred. The others are sent
- * when these have cooled, or spread by anti-entropy.
+ * The maximum number of rumors sent to a partner per round. The newest are sent first. Older rumors
+ * wait until the newer ones have cooled, or spread by anti-entropy.
  */
-const MAX_BATCH = 200;
+const MAX_BATCH_RUMORS = 200;
 
 export interface HotRumorsOptions
   extends MongeringOptions, Pick<NodeLimits, "maxBatchRumors" | "maxHotMs"> {
@@ -33,17 +33,17 @@ export class HotRumors {
   readonly #rules: GossipRules;
   readonly #mongering: RumorMongering<RumorKey>;
   readonly #onAllCooled: () => void;
-  readonly #maxBatch: number;
+  readonly #maxBatchRumors: number;
   readonly #maxHotMs: Millis;
-  /** The time at which each rumor cools, at the latest. */
+  /** The latest time at which each rumor may cool. */
   readonly #expiresAt = new Map<RumorKey, Millis>();
   /** The rumors that have arrived and haven't been pushed yet. */
   #unpushed: RumorKey[] = [];
-  #pushAt: Millis = Infinity;
+  #nextPushAt: Millis = Infinity;
   #lastPushAt: Millis = -Infinity;
-  #roundAt: Millis;
+  #nextRoundAt: Millis;
 
-  /** @param firstRoundAt The time of the first round, in the modes that pull. */
+  /** @param firstRoundAt The time of the first round; used only in `pull` and `push-pull` mode. */
   constructor(
     options: HotRumorsOptions,
     rules: GossipRules,
@@ -55,9 +55,9 @@ export class HotRumors {
     this.#rules = rules;
     this.#mongering = new RumorMongering<RumorKey>(options, random, rules);
     this.#onAllCooled = onAllCooled;
-    this.#maxBatch = options.maxBatchRumors ?? MAX_BATCH;
+    this.#maxBatchRumors = options.maxBatchRumors ?? MAX_BATCH_RUMORS;
     this.#maxHotMs = options.maxHotMs ?? MAX_HOT_MS;
-    this.#roundAt = this.pulls ? firstRoundAt : Infinity;
+    this.#nextRoundAt = this.pulls ? firstRoundAt : Infinity;
   }
 
   get pulls(): boolean {
@@ -74,12 +74,12 @@ export class HotRumors {
 
   /** When the next push or round is due; Infinity if never. */
   get deadline(): Millis {
-    return Math.min(this.#pushAt, this.#roundAt);
+    return Math.min(this.#nextPushAt, this.#nextRoundAt);
   }
 
   /** The rumors to send to a partner now, in order of arrival. */
   get batch(): readonly RumorKey[] {
-    return [...this.#mongering.hot].slice(-this.#maxBatch);
+    return [...this.#mongering.hot].slice(-this.#maxBatchRumors);
   }
 
   /** Makes a new rumor hot. */
@@ -88,25 +88,25 @@ export class HotRumors {
     this.#expiresAt.set(key, this.#rules.losesInterest ? now + this.#maxHotMs : Infinity);
     if (!this.pushes) return;
     this.#unpushed.push(key);
-    this.#pushAt = Math.min(this.#pushAt, Math.max(now, this.#lastPushAt + BATCH_DELAY_MS));
-    this.#roundAt = Math.min(this.#roundAt, now + this.#options.intervalMs);
+    this.#nextPushAt = Math.min(this.#nextPushAt, Math.max(now, this.#lastPushAt + BATCH_DELAY_MS));
+    this.#nextRoundAt = Math.min(this.#nextRoundAt, now + this.#options.intervalMs);
   }
 
   /** Returns and clears the rumors that haven't been pushed yet. */
   takeFresh(now: Millis): readonly RumorKey[] {
-    const fresh = this.#unpushed.filter((key) => this.#mongering.isHot(key));
+    const stillHotKeys = this.#unpushed.filter((key) => this.#mongering.isHot(key));
     this.#unpushed = [];
-    this.#pushAt = Infinity;
+    this.#nextPushAt = Infinity;
     this.#lastPushAt = now;
-    return fresh.slice(-this.#maxBatch);
+    return stillHotKeys.slice(-this.#maxBatchRumors);
   }
 
   isFreshDue(now: Millis): boolean {
-    return now >= this.#pushAt;
+    return now >= this.#nextPushAt;
   }
 
   isRoundDue(now: Millis): boolean {
-    return now >= this.#roundAt;
+    return now >= this.#nextRoundAt;
   }
 
   /** Starts a round by cooling the rumors that have been hot for too long. */
@@ -121,7 +121,7 @@ export class HotRumors {
   /** Schedules the next round. */
   endRound(now: Millis): void {
     const isIdle = !this.pulls && this.#mongering.isIdle;
-    this.#roundAt = isIdle ? Infinity : now + this.#options.intervalMs;
+    this.#nextRoundAt = isIdle ? Infinity : now + this.#options.intervalMs;
   }
 
   /** Records that the rumor was sent to one partner. */

@@ -1,8 +1,8 @@
 /**
- * The membership list: the newest record of each other node, and which nodes are up.
+ * The membership list: the newest record of every other node, and which nodes are up.
  *
- * The table is bounded. A new member evicts the one that has been down longest, and is ignored if
- * all are up.
+ * The table is bounded. When it is full, a new member evicts the member that has been down longest;
+ * if all members are up, the new member is ignored.
  */
 
 import type { Random } from "../../base/random.ts";
@@ -10,7 +10,8 @@ import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import { MAX_MEMBERS, type MemberRecord, type MemberState, type NodeName } from "./messages.ts";
 
 /**
- * The effect of a record: no change, the member came up, it went down, or only its record changed.
+ * The effect of storing a record: no change, the member came up, it went down, or only its record
+ * changed.
  */
 export type MemberChange = "nothing" | "up" | "down" | "changed";
 
@@ -28,7 +29,7 @@ interface Entry {
   upIndex: number;
 }
 
-/** Returns whether this state counts as up. Suspects do. */
+/** Returns whether this state counts as up. A suspect counts as up. */
 export function isUpState(state: MemberState): boolean {
   return state === "alive" || state === "suspect";
 }
@@ -47,10 +48,10 @@ export class MemberTable {
   readonly #random: Random;
   readonly #capacity: number;
   readonly #entries = new Map<NodeName, Entry>();
-  /** The members that are up, in any order. Invariant: `#up[entry.upIndex] === entry`. */
-  readonly #up: Entry[] = [];
+  /** The members that are up, in any order. Invariant: `#upEntries[entry.upIndex] === entry`. */
+  readonly #upEntries: Entry[] = [];
   /** The members that are dead or have left, in the order in which they went down. */
-  readonly #down = new Map<NodeName, Entry>();
+  readonly #downEntries = new Map<NodeName, Entry>();
 
   constructor(random: Random, capacity: number = MAX_MEMBERS - 1) {
     this.#random = random;
@@ -58,7 +59,7 @@ export class MemberTable {
   }
 
   get upCount(): number {
-    return this.#up.length;
+    return this.#upEntries.length;
   }
 
   get records(): MemberRecord[] {
@@ -66,13 +67,13 @@ export class MemberTable {
   }
 
   get upNames(): NodeName[] {
-    return this.#up.map(({ record }) => record.name);
+    return this.#upEntries.map(({ record }) => record.name);
   }
 
-  /** The dead members, most recent last. Excludes members that have left. */
+  /** The dead members, in the order in which they went down. Excludes members that have left. */
   get dead(): MemberRecord[] {
-    const down = [...this.#down.values()].map(({ record }) => record);
-    return down.filter(({ state }) => state === "dead");
+    const downRecords = [...this.#downEntries.values()].map(({ record }) => record);
+    return downRecords.filter(({ state }) => state === "dead");
   }
 
   get(name: NodeName): MemberRecord | undefined {
@@ -102,9 +103,9 @@ export class MemberTable {
   sample(count: number, excludedName?: NodeName): MemberRecord[] {
     const sampled: MemberRecord[] = [];
     // A partial Fisher-Yates shuffle, which is uniform for any initial order.
-    for (let i = 0; i < this.#up.length && sampled.length < count; i++) {
-      this.#swap(i, i + this.#random.below(this.#up.length - i));
-      const { record } = this.#up[i]!;
+    for (let i = 0; i < this.#upEntries.length && sampled.length < count; i++) {
+      this.#swap(i, i + this.#random.below(this.#upEntries.length - i));
+      const { record } = this.#upEntries[i]!;
       if (record.name !== excludedName) sampled.push(record);
     }
     return sampled;
@@ -112,42 +113,44 @@ export class MemberTable {
 
   #add(record: MemberRecord): MemberChange {
     const isUp = isUpState(record.state);
-    if (this.#entries.size >= this.#capacity && !(isUp && this.#evictOne())) return "nothing";
+    if (this.#entries.size >= this.#capacity && !(isUp && this.#evictLongestDown())) {
+      return "nothing";
+    }
     const entry = { record, upIndex: -1 };
     this.#entries.set(record.name, entry);
     if (isUp) this.#markUp(entry);
-    else this.#down.set(record.name, entry);
+    else this.#downEntries.set(record.name, entry);
     return isUp ? "up" : "changed";
   }
 
   /** Evicts the member that has been down longest. Returns whether there was one. */
-  #evictOne(): boolean {
-    for (const name of this.#down.keys()) {
+  #evictLongestDown(): boolean {
+    for (const name of this.#downEntries.keys()) {
       GOSSIP_COVERAGE_POINTS.memberEvicted.hit();
-      this.#down.delete(name);
+      this.#downEntries.delete(name);
       return this.#entries.delete(name);
     }
     return false;
   }
 
   #markUp(entry: Entry): void {
-    this.#down.delete(entry.record.name);
-    entry.upIndex = this.#up.length;
-    this.#up.push(entry);
+    this.#downEntries.delete(entry.record.name);
+    entry.upIndex = this.#upEntries.length;
+    this.#upEntries.push(entry);
   }
 
   #markDown(entry: Entry): void {
-    this.#swap(entry.upIndex, this.#up.length - 1);
-    this.#up.pop();
+    this.#swap(entry.upIndex, this.#upEntries.length - 1);
+    this.#upEntries.pop();
     entry.upIndex = -1;
-    this.#down.set(entry.record.name, entry);
+    this.#downEntries.set(entry.record.name, entry);
   }
 
   #swap(i: number, j: number): void {
-    const a = this.#up[i]!;
-    const b = this.#up[j]!;
-    this.#up[i] = b;
-    this.#up[j] = a;
+    const a = this.#upEntries[i]!;
+    const b = this.#upEntries[j]!;
+    this.#upEntries[i] = b;
+    this.#upEntries[j] = a;
     a.upIndex = j;
     b.upIndex = i;
   }

@@ -4,14 +4,15 @@
  *
  * - A failure detector probes the members for crashes (`failure_detector.ts`).
  * - Updates about joins, crashes and departures are piggybacked on every message
- *   (`update_queue.ts`). Fresh updates are also pushed to a few members without waiting for other
+ *   (`update_queue.ts`). New updates are also pushed to a few members without waiting for other
  *   traffic.
  * - A report that a member is dead only counts as a suspicion, since the reporter may be the node
  *   that was cut off.
- * - Only a node itself can refute a suspicion, with a higher incarnation (`own_record.ts`). So a
- *   suspect or dead node that sends a message is sent its own record in reply.
+ * - Only the suspected node can refute a suspicion, by raising its incarnation (`own_record.ts`).
+ *   So when a suspect or dead node sends a message, the receiver replies with its record of that
+ *   node.
  * - Dead members are retried (`dead_member_retries.ts`), and a periodic state sync fetches a random
- *   member's whole list. This heals partitions and recovers lost updates.
+ *   member's full membership list. Both heal partitions and recover lost updates.
  *
  * All timeouts use lag-free time (`lag_free_clock.ts`), so a pause of this process extends them.
  */
@@ -43,7 +44,9 @@ import type {
 import { NameClaimant, OwnRecord } from "./own_record.ts";
 import { UpdateQueue } from "./update_queue.ts";
 
-/** How many members fresh updates are pushed to, and how often per probe interval. */
+/**
+ * How many members receive each push of new updates, and the number of pushes per probe interval.
+ */
 const PUSH_FANOUT = 2;
 const PUSHES_PER_INTERVAL = 5;
 
@@ -52,10 +55,13 @@ const PUSHES_PER_INTERVAL = 5;
  */
 const UPDATE_LIFETIME_IN_INTERVALS = 3;
 
-/** A process that claims our name must answer within this many probe intervals. */
+/** A process that claims our name must reply within this many probe intervals. */
 const CLAIMANT_TIMEOUT_IN_INTERVALS = 3;
 
-/** How many join requests are sent to a contact that the user didn't name. */
+/**
+ * How many join requests are sent to fetch the membership list from a contact that the user didn't
+ * name.
+ */
 const SYNC_ATTEMPTS = 4;
 
 /**
@@ -67,7 +73,7 @@ const MAX_SYNC_MS: Millis = 30_000;
 
 /**
  * The outputs of the membership protocol. `send` must take the piggybacked updates synchronously,
- * because some are meant for that receiver.
+ * because some of them are meant only for that message's receiver.
  */
 export interface MembershipOutbox
   extends Pick<GossipOutbox, "checkPort" | "peerChanged" | "displaced" | "left"> {
@@ -91,8 +97,8 @@ export class Membership {
   /** Another process that reportedly has our name, if any. */
   #claimant: NameClaimant | null = null;
   /** When each node was last sent our record of it. Old entries are pruned. */
-  readonly #correctedAt = new Map<NodeName, Millis>();
-  /** When to push fresh updates; Infinity if no update is urgent. */
+  readonly #correctionSentAt = new Map<NodeName, Millis>();
+  /** When to push new updates; Infinity if no update is urgent. */
   #pushAt: Millis = Infinity;
   #syncAt: Millis;
   readonly #syncBackoff: Backoff;
@@ -155,14 +161,14 @@ export class Membership {
     if (this.#gracefulLeave !== null) return this.#clock.toHostTime(this.#gracefulLeave.deadline);
     // This getter runs after every message, so avoid allocating an array.
     const claimantAt = this.#claimant?.deadline ?? Infinity;
-    const timersAt = Math.min(this.#pushAt, this.#syncAt, claimantAt);
+    const earliestTimerAt = Math.min(this.#pushAt, this.#syncAt, claimantAt);
     const { deadline: detectorAt } = this.#detector;
     return this.#clock.toHostTime(
-      Math.min(timersAt, detectorAt, this.#contacts.deadline, this.#deadRetries.deadline),
+      Math.min(earliestTimerAt, detectorAt, this.#contacts.deadline, this.#deadRetries.deadline),
     );
   }
 
-  /** The contacts named by the user that don't answer. */
+  /** The contacts named by the user that don't reply. */
   get unansweredContacts(): readonly Contact[] {
     return this.#contacts.unanswered;
   }
@@ -182,27 +188,27 @@ export class Membership {
   }
 
   /** Returns up to `count` random other members that are alive or suspect. */
-  sample(count: number, except?: NodeName): MemberRecord[] {
-    return this.#table.sample(count, except);
+  sample(count: number, excludedName?: NodeName): MemberRecord[] {
+    return this.#table.sample(count, excludedName);
   }
 
   /** Returns the updates to piggyback on one message, and counts the transmission. */
   takeUpdates(): MemberRecord[] {
-    return this.#updates.take(this.#liveCount, this.#lagFreeNow);
+    return this.#updates.take(this.#upCountWithSelf, this.#lagFreeNow);
   }
 
   // --- user actions
 
-  /** Joins the contact's network, retrying until the contact answers. */
+  /** Joins the contact's network, retrying until the contact replies. */
   join(contact: Contact, now: Millis): void {
     const { name, address } = this.self;
     if (contact.name === name || contact.address === address) return;
-    this.#step(now, (time) => this.#contacts.add(contact, Infinity, time));
+    this.#runInLagFreeTime(now, (time) => this.#contacts.add(contact, Infinity, time));
   }
 
   /** Announces the departure to several members, and then calls the outbox's `left`. */
   leave(now: Millis): void {
-    this.#step(now, (time) => {
+    this.#runInLagFreeTime(now, (time) => {
       if (this.#gracefulLeave !== null) return;
       this.#ownRecord.leave();
       this.#gracefulLeave = new GracefulLeave(this.#table, this.#resendIntervalMs, time);
@@ -214,7 +220,7 @@ export class Membership {
 
   /** Processes the envelope of any message: its sender and the piggybacked updates. */
   receiveEnvelope(envelope: Envelope, now: Millis): void {
-    this.#step(now, (time) => {
+    this.#runInLagFreeTime(now, (time) => {
       this.#processSender(envelope.from, time);
       for (const record of envelope.updates) this.#receiveUpdate(record, envelope.from, time);
     });
@@ -222,17 +228,17 @@ export class Membership {
 
   /** Handles a message whose envelope has already been processed. */
   receive(message: MembershipMessage & Envelope, now: Millis): void {
-    this.#step(now, (time) => this.#handle(message, time));
+    this.#runInLagFreeTime(now, (time) => this.#handleMessage(message, time));
   }
 
   /** A connection to this address was accepted. */
   accepted(address: string, now: Millis): void {
-    this.#step(now, () => this.#detector.accepted(address));
+    this.#runInLagFreeTime(now, () => this.#detector.accepted(address));
   }
 
   /** A connection to this address was refused. */
   refused(address: string, now: Millis): void {
-    this.#step(now, (time) => {
+    this.#runInLagFreeTime(now, (time) => {
       this.#detector.refused(address, time);
       if (this.#claimant?.record.address === address) {
         this.#claimant.shortenTimeout(time + this.#probeTimeoutMs);
@@ -241,7 +247,7 @@ export class Membership {
   }
 
   tick(now: Millis): void {
-    this.#step(now, (time) => {
+    this.#runInLagFreeTime(now, (time) => {
       if (this.#clock.isCatchingUp(now)) return;
       if (this.#gracefulLeave !== null) return this.#advanceLeave(time);
       this.#detector.tick(time);
@@ -256,18 +262,18 @@ export class Membership {
   // --- internals, in lag-free time
 
   /** The number of members that are up, including this node. */
-  get #liveCount(): number {
+  get #upCountWithSelf(): number {
     return this.#table.upCount + 1;
   }
 
-  #step(now: Millis, action: (time: Millis) => void): void {
+  #runInLagFreeTime(now: Millis, action: (time: Millis) => void): void {
     if (this.#isStopped) return;
     this.#lagFreeNow = this.#clock.toLagFreeTime(now);
     action(this.#lagFreeNow);
     this.#clock.expectCallAt(this.deadline);
   }
 
-  #handle(message: MembershipMessage & Envelope, now: Millis): void {
+  #handleMessage(message: MembershipMessage & Envelope, now: Millis): void {
     const { address, name } = message.from;
     switch (message.type) {
       case "join":
@@ -298,23 +304,25 @@ export class Membership {
 
   #receiveUpdate(record: MemberRecord, sender: MemberRecord, now: Millis): void {
     const { name, state } = record;
-    const isDeath = state === "dead" && this.#table.isUp(name) &&
+    const isNewDeathReport = state === "dead" && this.#table.isUp(name) &&
       isNewer(record, this.#table.get(name)!);
-    if (!isDeath) return this.#applyRecord(record, now, sender);
+    if (!isNewDeathReport) return this.#applyRecord(record, now, sender);
     this.#applyRecord({ ...record, state: "suspect" }, now, sender);
     this.#detector.reportedDead(name, now);
   }
 
-  /** Merges another member's full list. */
+  /** Merges another member's full membership list. */
   #receiveWelcome(members: readonly MemberRecord[], from: MemberRecord, now: Millis): void {
-    // If the sender has left since, keep asking: it may restart with an empty list.
+    // If the sender has since left, keep sending it join requests: it may restart with an empty
+    // membership list.
     if (this.#table.isUp(from.name)) this.#contacts.markAnswered(from.name);
-    // A joiner's first list isn't new to the others, so it isn't disseminated.
+    // The first list that a joiner receives is already known to the other members, so it isn't
+    // disseminated.
     const isJoiner = this.#table.sample(1, from.name).length === 0;
     const { upCount } = this.#table;
     for (const record of members) {
       const { name, state } = record;
-      // Perhaps only the sender was cut off from that member, so give it a chance to refute.
+      // Perhaps only the sender was cut off from that member, so let the member refute the report.
       const isUnconfirmedDeath = state === "dead" && this.#table.isUp(name);
       this.#applyRecord(
         isUnconfirmedDeath ? { ...record, state: "suspect" } : record,
@@ -338,31 +346,31 @@ export class Membership {
     this.#applyRecord(from, now);
     const storedRecord = this.#table.get(from.name);
     if (storedRecord === undefined) return; // The table is full.
-    const isThisProcess = storedRecord.incarnation === from.incarnation &&
+    const isStoredProcess = storedRecord.incarnation === from.incarnation &&
       storedRecord.address === from.address;
-    if (isThisProcess) this.#detector.receivedFrom(from.name);
-    if (!isThisProcess || storedRecord.state !== from.state) {
+    if (isStoredProcess) this.#detector.receivedFrom(from.name);
+    if (!isStoredProcess || storedRecord.state !== from.state) {
       return this.#sendCorrection(from, storedRecord, now);
     }
-    // Sync with a node that was away, or with our first peer: it may know members that we don't.
+    // Sync with a node that was down, or with our first peer: it may know members that we don't.
     const needsSync = !wasUp && (wasKnown || this.#table.upCount === 1);
     if (needsSync && this.#table.isUp(from.name)) this.#requestSync(from, now);
   }
 
   /** Sends a node our record of it, so that it can refute the record. */
   #sendCorrection(from: MemberRecord, storedRecord: MemberRecord, now: Millis): void {
-    const correctedAt = this.#correctedAt.get(from.name) ?? -Infinity;
+    const lastSentAt = this.#correctionSentAt.get(from.name) ?? -Infinity;
     // A node that has left is silent, but its earlier messages may still arrive.
     const hasLeft = storedRecord.state === "left" && storedRecord.incarnation === from.incarnation;
-    if (now < correctedAt + this.#resendIntervalMs || hasLeft || this.#gracefulLeave !== null) {
+    if (now < lastSentAt + this.#resendIntervalMs || hasLeft || this.#gracefulLeave !== null) {
       return;
     }
-    for (const [name, at] of this.#correctedAt) {
+    for (const [name, at] of this.#correctionSentAt) {
       if (now < at + this.#resendIntervalMs) break;
-      this.#correctedAt.delete(name);
+      this.#correctionSentAt.delete(name);
     }
-    this.#correctedAt.delete(from.name);
-    this.#correctedAt.set(from.name, now);
+    this.#correctionSentAt.delete(from.name);
+    this.#correctionSentAt.set(from.name, now);
     this.#updates.addToNextMessage(storedRecord);
     this.#outbox.send(from.address, { type: "ping", target: from.name, probe: 0 });
   }
@@ -370,7 +378,7 @@ export class Membership {
   /**
    * Applies a record, and disseminates it if it is new.
    *
-   * @param source The node that sent it; undefined for this node's own findings.
+   * @param source The node that sent the record; undefined if the record originates at this node.
    */
   #applyRecord(
     record: MemberRecord,
@@ -392,7 +400,9 @@ export class Membership {
     }
   }
 
-  /** Handles a message from another process that has our name, or had it when sending. */
+  /**
+   * Handles a message from another process that has our name, or had it when it sent the message.
+   */
   #handleNameConflict(from: MemberRecord, now: Millis): void {
     if (this.#ownRecord.reconcile(from) !== "displaced") return this.#applyOwnRecord(from, now);
     this.#isStopped = true;
@@ -408,16 +418,17 @@ export class Membership {
       this.#sendCorrection(reported, this.self, now);
     } else if (outcome === "renewed") {
       this.#disseminate(this.self, now);
-      // While considered dead, this node missed the others' updates.
+      // While it was considered dead, this node missed the other members' updates.
       if (reported.state === "dead" && source !== undefined) this.#requestSync(source, now);
     }
   }
 
   /** Starts probing a process that reportedly has a better claim to our name. */
   #challengeClaimant(reported: MemberRecord, now: Millis): void {
-    const storedRecord = this.#claimant?.record;
+    const claimantRecord = this.#claimant?.record;
     if (
-      storedRecord?.address === reported.address && storedRecord.incarnation >= reported.incarnation
+      claimantRecord?.address === reported.address &&
+      claimantRecord.incarnation >= reported.incarnation
     ) return;
     this.#claimant = new NameClaimant(
       reported,
@@ -435,7 +446,7 @@ export class Membership {
     this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
   }
 
-  /** Takes our name back from a claimant that doesn't answer. */
+  /** Takes our name back from a claimant that doesn't reply. */
   #reclaimName({ record }: NameClaimant, now: Millis): void {
     this.#claimant = null;
     if (this.#ownRecord.reconcile(record) === "displaced" && this.#ownRecord.supersede(record)) {
@@ -449,16 +460,20 @@ export class Membership {
     if (this.#pushAt === Infinity) this.#pushAt = now + this.#random.float() * this.#pushIntervalMs;
   }
 
-  /** Pushes fresh updates to a few members, whose acks carry their own updates. */
+  /** Pushes new updates to a few members, whose acks piggyback updates in return. */
   #pushUpdates(now: Millis): void {
     for (const { name, address } of this.#table.sample(PUSH_FANOUT)) {
       this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
     }
-    const hasUrgentUpdates = this.#table.upCount > 0 && this.#updates.isUrgent(this.#liveCount);
+    const hasUrgentUpdates = this.#table.upCount > 0 &&
+      this.#updates.isUrgent(this.#upCountWithSelf);
     this.#pushAt = hasUrgentUpdates ? now + this.#pushIntervalMs : Infinity;
   }
 
-  /** Requests a random member's full list. This may be the only way to recover a lost update. */
+  /**
+   * Requests a random member's full membership list. This may be the only way to recover a lost
+   * update.
+   */
   #sync(now: Millis): void {
     for (const record of this.#table.sample(1)) {
       this.#sendJoin(record);
@@ -480,7 +495,10 @@ export class Membership {
     this.#outbox.send(address, { type: "join" });
   }
 
-  /** Requests a member's full list. One request at a time is enough. */
+  /**
+   * Requests a member's full membership list, unless such a request is pending or this node is
+   * leaving.
+   */
   #requestSync(contact: Contact, now: Millis): void {
     if (this.#contacts.hasLimitedRequest || this.#gracefulLeave !== null) return;
     this.#contacts.add(contact, SYNC_ATTEMPTS, now);

@@ -23,9 +23,12 @@ export const MAX_MEMBERS = 1000;
 /** Identifies a rumor by its origin, the origin's process, and a sequence number. */
 export interface RumorId {
   readonly origin: NodeName;
-  /** Identifies the process; differs after each restart. */
+  /**
+   * Identifies the origin's process, and differs after each restart. The name is part of the wire
+   * format.
+   */
   readonly run: number;
-  /** Counts the process's rumors, from 1. */
+  /** The rumor's sequence number within that process, starting at 1. */
   readonly seq: number;
 }
 
@@ -33,7 +36,7 @@ export interface Rumor extends RumorId {
   readonly text: string;
   /** Whether the origin wants a receipt from each node that gets the rumor. */
   readonly wantsReceipt: boolean;
-  /** The number of transmissions including this one: 1 when sent by the origin. */
+  /** The number of hops, including this transmission: 1 when sent by the origin. */
   readonly hops: number;
 }
 
@@ -41,8 +44,9 @@ export interface Rumor extends RumorId {
 export type MemberState = "alive" | "suspect" | "dead" | "left";
 
 /**
- * A node's entry in the membership list. Of two records of one node, the one with the higher
- * incarnation is newer; if equal, the one whose state comes later in {@linkcode MemberState}.
+ * A node's entry in the membership list. Of two records for the same node, the one with the higher
+ * incarnation is newer. If the incarnations are equal, the newer record is the one whose state
+ * comes later in {@linkcode MemberState}.
  */
 export interface MemberRecord {
   readonly name: NodeName;
@@ -63,21 +67,22 @@ export interface Envelope {
 
 // --- rumor mongering
 
-/** Hot rumors. */
+/** Carries the sender's hot rumors. */
 export interface Push {
   readonly type: "push";
   readonly rumors: readonly Rumor[];
 }
 
-/** The IDs of rumors that are too large to send unless the receiver needs them. */
+/** Announces the IDs of large rumors, which are sent only if the receiver requests them. */
 export interface Offer {
   readonly type: "offer";
   readonly rumors: readonly RumorId[];
 }
 
 /**
- * The answer to a push or an offer: which rumors were already known. For an offer, `fresh` requests
- * the rumors.
+ * The reply to a push or an offer: which rumors the sender already knew (`known`), and which were
+ * new to it (`fresh`). In reply to an offer, `fresh` also requests those rumors. The names are part
+ * of the wire format.
  */
 export interface Feedback {
   readonly type: "feedback";
@@ -91,7 +96,7 @@ export interface Arrival {
   readonly hops: number;
   /** Whether it arrived by rumor mongering rather than by anti-entropy. */
   readonly isByMongering: boolean;
-  /** The time since its arrival, in whole milliseconds. */
+  /** The time since the rumor arrived, in whole milliseconds. */
   readonly ageMs: Millis;
 }
 
@@ -103,7 +108,7 @@ export interface Receipt {
   readonly arrivals: readonly Arrival[];
 }
 
-/** An origin's request for receipts for these rumors. */
+/** A request from an origin for the receipts for its rumors with these sequence numbers. */
 export interface Inquiry {
   readonly type: "inquiry";
   readonly run: number;
@@ -112,7 +117,7 @@ export interface Inquiry {
 
 // --- anti-entropy
 
-/** All the rumors of one process that a node has seen. */
+/** The rumors that a node has seen from one origin process. */
 export interface DigestEntry {
   readonly origin: NodeName;
   readonly run: number;
@@ -124,32 +129,38 @@ export interface DigestEntry {
 export interface Digest {
   readonly type: "digest";
   readonly entries: readonly DigestEntry[];
-  /** Whether this digest opens an exchange, so that the receiver may answer with its own. */
+  /** Whether this digest opens an exchange, so that the receiver may reply with its own digest. */
   readonly isOpening: boolean;
 }
 
-/** The rumors that were missing from the receiver's digest. */
+/**
+ * The reply to a digest: the rumors that were missing from it. The name `supply` is part of the
+ * wire format.
+ */
 export interface SupplyMessage {
   readonly type: "supply";
   readonly rumors: readonly Rumor[];
-  /** Whether more are missing, which another digest would fetch. */
+  /**
+   * Whether the receiver is missing more rumors, which it can fetch with another digest. The name
+   * is part of the wire format.
+   */
   readonly isMore: boolean;
 }
 
 // --- membership (SWIM: Das, Gupta and Motivala, 2002)
 
-/** A direct probe. Only the named target answers it, with `ack`. */
+/** A direct probe. Only the named target replies to it, with `ack`. */
 export interface Ping {
   readonly type: "ping";
   readonly target: NodeName;
-  /** The probe's number, which the answer echoes. */
+  /** The probe ID, which the ack echoes. */
   readonly probe: number;
 }
 
 /**
- * A special `probe` value in a ping request: the target's TCP port has refused the sender, so the
- * receiver should try the port too. The value also shows that the sender understands `nack`.
- * Ordinary probe numbers never get this high.
+ * A special `probe` value in a ping request: the target's TCP port has refused a connection from
+ * the sender, so the receiver should try the port too. The value also shows that the sender
+ * understands `nack`. Ordinary probe IDs never get this high.
  */
 export const PORT_CHECK_PROBE = Number.MAX_SAFE_INTEGER;
 
@@ -162,23 +173,26 @@ export interface PingRequest {
   readonly probe: number;
 }
 
-/** The target of this probe is alive. */
+/** The reply to a ping or ping request: the target of this probe is alive. */
 export interface Ack {
   readonly type: "ack";
   readonly target: NodeName;
   readonly probe: number;
 }
 
-/** Answers a ping request with {@linkcode REFUSAL_PROBE}: the target's port refuses the sender too. */
+/**
+ * The reply to a ping request with {@linkcode PORT_CHECK_PROBE}: the target's port has refused a
+ * connection from the replying node too.
+ */
 export interface Nack {
   readonly type: "nack";
   readonly target: NodeName;
 }
 
 export type MembershipMessage =
-  /** Asks to become a member, and for the membership list. */
+  /** Requests membership and the receiver's membership list. */
   | { readonly type: "join" }
-  /** Answers a join with the sender's full membership list. */
+  /** The reply to a join: the sender's full membership list. */
   | { readonly type: "welcome"; readonly members: readonly MemberRecord[] }
   | Ping
   | PingRequest

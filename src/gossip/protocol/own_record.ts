@@ -56,9 +56,9 @@ export class OwnRecord {
 }
 
 /**
- * Another process that reportedly has our name and a better claim to it. It may be dead by now,
- * such as our previous process whose clock was ahead. So it is probed, and this node keeps the name
- * if it doesn't answer.
+ * Another process that reportedly has our name and a better claim to it. The claimant may be dead
+ * by now; for example, it may be our previous process, whose clock was ahead. So the claimant is
+ * probed, and this node keeps the name if there is no reply.
  */
 export class NameClaimant {
   readonly record: MemberRecord;
@@ -68,7 +68,7 @@ export class NameClaimant {
 
   /**
    * @param intervalMs The time between probes.
-   * @param timeoutMs How long the claimant has to answer.
+   * @param timeoutMs How long the claimant has to reply.
    */
   constructor(record: MemberRecord, intervalMs: Millis, timeoutMs: Millis, now: Millis) {
     this.record = record;
@@ -77,7 +77,7 @@ export class NameClaimant {
     this.#timeoutAt = now + timeoutMs;
   }
 
-  /** The next probe or the timeout. */
+  /** When the next probe or the timeout is due. */
   get deadline(): Millis {
     return Math.min(this.#probeAt, this.#timeoutAt);
   }
@@ -86,7 +86,7 @@ export class NameClaimant {
     return now >= this.#timeoutAt;
   }
 
-  /** Brings the timeout forward to `timeoutAt`. */
+  /** Moves the timeout to `timeoutAt`, if that is earlier. */
   shortenTimeout(timeoutAt: Millis): void {
     this.#timeoutAt = Math.min(this.#timeoutAt, timeoutAt);
   }

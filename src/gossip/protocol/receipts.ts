@@ -2,7 +2,8 @@
  * Measures how far and how fast rumors spread, from receipts that nodes send to the origin. The
  * measures are those of Demers et al. 1987, section 1.4: residue, traffic and delay.
  *
- * Receipts can be lost. So an origin asks again, and each node remembers how each rumor reached it.
+ * Receipts can be lost. So an origin requests missing receipts with an inquiry, and each node
+ * remembers how each rumor reached it.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -10,22 +11,23 @@ import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { Arrival, Inquiry, NodeName, Receipt, Rumor, RumorId } from "./messages.ts";
 import { type RumorKey, toRumorKey } from "./rumor_store.ts";
 
-/** The spread of one of this node's own rumors. */
+/** The spread of a rumor that this node created. */
 export interface RumorSpreadStats {
   /** How many other nodes were up when the rumor was created. */
   readonly peerCount: number;
-  /** How many of them have it. */
+  /** How many of those nodes have received the rumor. */
   readonly reached: number;
   /**
-   * How many got it only by anti-entropy, or not yet. As a share of the peers, this is the residue.
+   * How many of those nodes received the rumor only by anti-entropy, or haven't received it yet. As
+   * a share of the peers, this is the residue.
    */
   readonly missed: number;
   /**
-   * The delay until the last node so far got it; null if no node has. This is an upper bound, since
-   * it includes the receipt's latency.
+   * The longest delay so far until a node received the rumor; null if no node has. This is an upper
+   * bound, since it includes the receipt's latency.
    */
   readonly lastMs: Millis | null;
-  /** The most hops it took to any node; 0 if no node has it. */
+  /** The rumor's highest hop count at any node; 0 if no node has received it. */
   readonly lastHops: number;
 }
 
@@ -36,7 +38,7 @@ export interface GossipCounts {
   duplicates: number;
   /** Rumors first received by anti-entropy. */
   supplied: number;
-  /** Messages of all kinds. */
+  /** The number of messages sent, of all types. */
   messagesSent: number;
 }
 
@@ -47,7 +49,7 @@ interface TrackedRumor {
   readonly reachedByAntiEntropy: Set<NodeName>;
   lastMs: Millis | null;
   lastHops: number;
-  /** When to ask for missing receipts next. */
+  /** When to send the next inquiry for missing receipts. */
   nextInquiryAt: Millis;
   inquiryCount: number;
 }
@@ -62,13 +64,13 @@ const MAX_INQUIRIES = 8;
 /** How many of its latest rumors a node tracks. */
 const MAX_TRACKED = 100;
 
-/** Tracks the receipts for a node's own rumors. */
+/** Tracks the receipts for the rumors that this node created. */
 export class RumorTracker {
   /** By sequence number, oldest first. */
   readonly #tracked = new Map<number, TrackedRumor>();
   #deadline: Millis = Infinity;
 
-  /** When an inquiry may be due next; Infinity if never. */
+  /** The earliest time at which an inquiry may be due; Infinity if never. */
   get deadline(): Millis {
     return this.#deadline;
   }
@@ -156,7 +158,7 @@ type StoredArrival = Omit<Arrival, "ageMs"> & { readonly at: Millis };
 export class ArrivalLog {
   /** Oldest first. */
   readonly #arrivals = new Map<RumorKey, StoredArrival>();
-  /** By origin and process. */
+  /** Keyed by origin process. */
   readonly #pendingReceipts = new Map<string, Receipt & { readonly arrivals: Arrival[] }>();
 
   /** Records a rumor's first arrival. */
@@ -198,7 +200,9 @@ export class ArrivalLog {
     return receipts;
   }
 
-  /** Returns the answer to an inquiry, or null if none of the rumors is remembered. */
+  /**
+   * Returns the receipt that replies to an inquiry, or null if none of the rumors is remembered.
+   */
   answerInquiry(origin: NodeName, { run, seqs }: Inquiry, now: Millis): Receipt | null {
     const arrivals = seqs.flatMap((seq): Arrival[] => {
       const storedArrival = this.#arrivals.get(toRumorKey({ origin, run, seq }));

@@ -1,21 +1,21 @@
 /**
  * Decides when a refused TCP connection may shorten the suspicion of a silent member.
  *
- * The machine of a killed process refuses connections, but so does a firewall. So the refused node
- * starts a verification: it asks all other members to try both of the member's ports. A node that
- * gets through answers `ack`, and the suspicion then takes its full time. A node that is refused
- * too answers `nack`, as in Lifeguard (Dadgar, Phillips and Currey, 2018). The member is dead if,
- * after one probe timeout,
+ * The machine of a killed process refuses connections, but so does a firewall. So a node whose
+ * connection is refused starts a verification: it asks all other members to try both of the silent
+ * member's ports. A node that gets through replies with `ack`, and the suspicion then runs for its
+ * full time. A node whose connection is also refused replies with `nack`, as in Lifeguard (Dadgar,
+ * Phillips and Currey, 2018). The member is declared dead if, after one probe timeout,
  *
  * - no node has reached it,
- * - all other nodes have answered, or have had a second timeout to do so, and
- * - another node confirms the refusal, by a `nack` or by reporting the death, or all other members'
- *   ports refuse too.
+ * - all other nodes have replied, or have had a second probe timeout to do so, and
+ * - another node confirms the refusal, by a `nack` or by reporting the death, or the ports of all
+ *   other members refuse connections too.
  *
- * The other nodes have then been refused themselves, so they accept the report without verifying it
- * again.
+ * By then, the other nodes have had their own connections refused, so they accept the death report
+ * without verifying it again.
  *
- * After one verification, further refusals at that address are ignored until it accepts a
+ * After one verification, further refusals at that address are ignored until the address accepts a
  * connection. A permanent firewall therefore causes at most one false report per node.
  */
 
@@ -32,8 +32,8 @@ import {
 } from "./messages.ts";
 
 /**
- * A verification pings its member this many times per probe timeout, and repeats its requests with
- * every second ping.
+ * A verification pings the silent member this many times per probe timeout, and resends the ping
+ * requests to the other members with every second ping.
  */
 const PINGS_PER_TIMEOUT = 4;
 
@@ -44,17 +44,20 @@ export interface RefusalOutbox extends Pick<GossipOutbox, "checkPort"> {
   send(address: string, body: MembershipMessage): void;
 }
 
-/** The state for a member whose port has refused, and that hasn't been reached since. */
+/**
+ * The state for a member whose port has refused a connection, and that hasn't been reached since.
+ */
 interface Verification {
   readonly record: MemberRecord;
   readonly refusedAt: Millis;
   /**
-   * The members that were asked and haven't answered; null if another node leads the verification.
+   * The members that were asked to try the port and haven't replied; null if another node leads the
+   * verification.
    */
   readonly pendingMembers: Set<NodeName> | null;
   hasNack: boolean;
   pings: number;
-  /** When to ping or decide next; Infinity if only an answer can change anything. */
+  /** When to send the next ping or decide; Infinity if only a reply can change the outcome. */
   dueAt: Millis;
 }
 
@@ -69,11 +72,11 @@ export class RefusalVerifier {
   readonly #table: MemberTable;
   readonly #outbox: RefusalOutbox;
   readonly #timeoutMs: Millis;
-  /** Only for members that are up. */
+  /** The verifications in progress. Only members that are up have one. */
   readonly #verifications = new Map<NodeName, Verification>();
-  readonly #requests = new Map<NodeName, PortCheckRequest>();
+  readonly #portCheckRequests = new Map<NodeName, PortCheckRequest>();
   /** Suspects that another node has reported dead. */
-  readonly #recordDeathReport = new Set<NodeName>();
+  readonly #reportedDeadNames = new Set<NodeName>();
   /** Addresses whose refusals are ignored, oldest first. */
   readonly #distrustedAddresses = new Set<string>();
 
@@ -86,27 +89,27 @@ export class RefusalVerifier {
 
   /** When `tick` must be called next. */
   get deadline(): Millis {
-    let at = Infinity;
+    let earliestAt = Infinity;
     // This getter runs after every message, and the map is nearly always empty.
-    if (this.#verifications.size === 0) return at;
-    for (const { dueAt } of this.#verifications.values()) at = Math.min(at, dueAt);
-    return at;
+    if (this.#verifications.size === 0) return earliestAt;
+    for (const { dueAt } of this.#verifications.values()) earliestAt = Math.min(earliestAt, dueAt);
+    return earliestAt;
   }
 
   /**
    * Handles a refused connection.
    *
-   * @param silentMembers The members at this address that are suspects, or haven't answered the
+   * @param silentMembers The members at this address that are suspects, or haven't replied to the
    * current probe.
    */
   refused(address: string, silentMembers: readonly MemberRecord[], now: Millis): void {
     const isTrusted = !this.#distrustedAddresses.has(address);
     const requests = this.#takeRequests(address);
-    if (silentMembers.length + requests.length === 0) return this.#distrustIfUnexplained(address);
+    if (silentMembers.length + requests.length === 0) return this.#distrustUnlessVerifying(address);
     for (const { record, requesters } of requests) {
       const isUp = this.#table.isUp(record.name);
       if (isUp && !isTrusted) continue;
-      this.#answer(requesters, { type: "nack", target: record.name });
+      this.#replyToRequesters(requesters, { type: "nack", target: record.name });
       if (isUp && !this.#verifications.has(record.name)) this.#startVerification(record, null, now);
     }
     if (!isTrusted) return;
@@ -117,10 +120,16 @@ export class RefusalVerifier {
     }
   }
 
-  /** Handles an accepted connection: a process is listening there, though it may be stopped. */
+  /**
+   * Handles an accepted connection: a process is listening at the address, though it may be paused.
+   */
   accepted(address: string): void {
     for (const { record, requesters } of this.#takeRequests(address)) {
-      this.#answer(requesters, { type: "ack", target: record.name, probe: PORT_CHECK_PROBE });
+      this.#replyToRequesters(requesters, {
+        type: "ack",
+        target: record.name,
+        probe: PORT_CHECK_PROBE,
+      });
     }
     for (const [name, { record }] of this.#verifications) {
       if (record.address === address) this.#verifications.delete(name);
@@ -130,33 +139,35 @@ export class RefusalVerifier {
 
   /** Tries a member's port on behalf of `requester`, whose own connection was refused. */
   checkPortFor(record: MemberRecord, requester: string): void {
-    const existing = this.#requests.get(record.name);
-    const requesters = existing?.record.address === record.address
-      ? existing.requesters
+    const existingRequest = this.#portCheckRequests.get(record.name);
+    const requesters = existingRequest?.record.address === record.address
+      ? existingRequest.requesters
       : new Set<string>();
     if (requesters.size < MAX_MEMBERS) requesters.add(requester);
-    this.#requests.set(record.name, { record, requesters });
+    this.#portCheckRequests.set(record.name, { record, requesters });
     this.#outbox.checkPort(record.address);
   }
 
-  /** Records that another member was refused by the target too. */
+  /** Records that the target's port has refused a connection from another member too. */
   receiveNack(target: NodeName, from: NodeName, now: Millis): void {
     const verification = this.#verifications.get(target);
-    if (!verification?.pendingMembers?.delete(from) || !this.#isFresh(verification, now)) return;
+    if (!verification?.pendingMembers?.delete(from) || !this.#isRefusalRecent(verification, now)) {
+      return;
+    }
     verification.hasNack = true;
     if (verification.dueAt === Infinity) verification.dueAt = now;
   }
 
   /**
-   * Records another node's report that this suspect is dead. Returns whether the suspect has
-   * recently refused this node too.
+   * Records another node's report that this suspect is dead. Returns whether the suspect's port has
+   * recently refused a connection from this node too.
    */
   recordDeathReport(name: NodeName, now: Millis): boolean {
     const verification = this.#verifications.get(name);
-    if (verification !== undefined && !this.#isFresh(verification, now)) {
+    if (verification !== undefined && !this.#isRefusalRecent(verification, now)) {
       this.#verifications.delete(name);
     }
-    this.#recordDeathReport.add(name);
+    this.#reportedDeadNames.add(name);
     if (verification === undefined || !this.#verifications.has(name)) return false;
     if (verification.dueAt === Infinity) {
       verification.dueAt = Math.max(now, verification.refusedAt + this.#timeoutMs);
@@ -164,21 +175,22 @@ export class RefusalVerifier {
     return true;
   }
 
-  /** Records that the member has answered this node or another. */
+  /** Records that the member has replied to this node or to another node. */
   markReached(name: NodeName): void {
-    this.#requests.delete(name);
-    this.#recordDeathReport.delete(name);
+    this.#portCheckRequests.delete(name);
+    this.#reportedDeadNames.delete(name);
     if (this.#endVerification(name)) GOSSIP_COVERAGE_POINTS.refusalDisproved.hit();
   }
 
   /** Handles a change of a member's record. */
   memberChanged({ name, address, incarnation, state }: MemberRecord): void {
-    this.#recordDeathReport.delete(name);
-    const existing = this.#verifications.get(name)?.record;
-    const isSameProcess = existing?.incarnation === incarnation && existing.address === address;
+    this.#reportedDeadNames.delete(name);
+    const recordBeingVerified = this.#verifications.get(name)?.record;
+    const isSameProcess = recordBeingVerified?.incarnation === incarnation &&
+      recordBeingVerified.address === address;
     if (state !== "suspect" || !isSameProcess) this.#endVerification(name);
     if (state === "alive") this.recheck(address);
-    if (state === "dead" || state === "left") this.#requests.delete(name);
+    if (state === "dead" || state === "left") this.#portCheckRequests.delete(name);
   }
 
   /** Retries a distrusted address: the firewall may be gone, or a new process may be listening. */
@@ -190,13 +202,13 @@ export class RefusalVerifier {
   tick(now: Millis): NodeName[] {
     if (now < this.deadline) return [];
     const verifications = [...this.#verifications.values()];
-    const doAllRefuse =
+    const allPortsRefuse =
       verifications.filter(({ pendingMembers }) => pendingMembers !== null).length ===
         this.#table.upCount;
     const deadNames: NodeName[] = [];
     for (const verification of verifications) {
-      if (this.#isDead(verification, doAllRefuse, now)) deadNames.push(verification.record.name);
-      else if (now >= verification.dueAt) this.#advance(verification, now);
+      if (this.#isDead(verification, allPortsRefuse, now)) deadNames.push(verification.record.name);
+      else if (now >= verification.dueAt) this.#advanceVerification(verification, now);
     }
     return deadNames;
   }
@@ -206,7 +218,7 @@ export class RefusalVerifier {
     pendingMembers: Set<NodeName> | null,
     now: Millis,
   ): void {
-    const verification = {
+    const verification: Verification = {
       record,
       refusedAt: now,
       pendingMembers,
@@ -215,7 +227,7 @@ export class RefusalVerifier {
       dueAt: now,
     };
     this.#verifications.set(record.name, verification);
-    this.#advance(verification, now);
+    this.#advanceVerification(verification, now);
   }
 
   /** Ends a verification and distrusts the address. Returns whether one was in progress. */
@@ -227,17 +239,20 @@ export class RefusalVerifier {
     return true;
   }
 
-  #advance(verification: Verification, now: Millis): void {
+  #advanceVerification(verification: Verification, now: Millis): void {
     const { record: { name: target, address }, pendingMembers, refusedAt } = verification;
     const endsAt = refusedAt + 2 * this.#timeoutMs;
     if (pendingMembers === null || now >= endsAt) {
       verification.dueAt = Infinity;
       return;
     }
-    const pings = ++verification.pings;
-    verification.dueAt = Math.max(now, refusedAt + this.#timeoutMs * (pings / PINGS_PER_TIMEOUT));
+    const pingCount = ++verification.pings;
+    verification.dueAt = Math.max(
+      now,
+      refusedAt + this.#timeoutMs * (pingCount / PINGS_PER_TIMEOUT),
+    );
     this.#outbox.send(address, { type: "ping", target, probe: 0 });
-    if (pings % 2 === 0) return;
+    if (pingCount % 2 === 0) return;
     for (const name of pendingMembers) {
       if (!this.#table.isUp(name)) pendingMembers.delete(name);
       else {
@@ -248,34 +263,34 @@ export class RefusalVerifier {
   }
 
   /** Applies the rule at the top of this file. */
-  #isDead(verification: Verification, doAllRefuse: boolean, now: Millis): boolean {
+  #isDead(verification: Verification, allPortsRefuse: boolean, now: Millis): boolean {
     const { record, refusedAt, pendingMembers, hasNack } = verification;
-    const timeouts = pendingMembers === null || pendingMembers.size === 0 ? 1 : 2;
-    const isConfirmed = hasNack || this.#recordDeathReport.has(record.name) || doAllRefuse;
-    return isConfirmed && now >= refusedAt + timeouts * this.#timeoutMs;
+    const timeoutsToWait = pendingMembers === null || pendingMembers.size === 0 ? 1 : 2;
+    const isConfirmed = hasNack || this.#reportedDeadNames.has(record.name) || allPortsRefuse;
+    return isConfirmed && now >= refusedAt + timeoutsToWait * this.#timeoutMs;
   }
 
-  #isFresh({ refusedAt }: Verification, now: Millis): boolean {
+  #isRefusalRecent({ refusedAt }: Verification, now: Millis): boolean {
     return now < refusedAt + REFUSAL_VALIDITY_IN_TIMEOUTS * this.#timeoutMs;
   }
 
   #takeRequests(address: string): PortCheckRequest[] {
-    const requests = [...this.#requests.values()].filter(({ record }) =>
+    const requests = [...this.#portCheckRequests.values()].filter(({ record }) =>
       record.address === address
     );
-    for (const { record } of requests) this.#requests.delete(record.name);
+    for (const { record } of requests) this.#portCheckRequests.delete(record.name);
     return requests;
   }
 
-  #answer(requesters: ReadonlySet<string>, body: MembershipMessage): void {
+  #replyToRequesters(requesters: ReadonlySet<string>, body: MembershipMessage): void {
     for (const requester of requesters) this.#outbox.send(requester, body);
   }
 
   /**
-   * Distrusts an address that refused outside a verification, because its member has answered
-   * meanwhile.
+   * Distrusts an address that has refused a connection, unless it is being verified. Its member has
+   * replied in the meantime, so the refusal doesn't indicate a crash.
    */
-  #distrustIfUnexplained(address: string): void {
+  #distrustUnlessVerifying(address: string): void {
     const isBeingVerified = this.#verifications.values().some(({ record }) =>
       record.address === address
     );

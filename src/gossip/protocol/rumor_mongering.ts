@@ -2,10 +2,10 @@
  * Rumor mongering (Demers et al., Epidemic Algorithms for Replicated Database Maintenance, 1987,
  * section 1.4): which rumors a node spreads, and when it loses interest in them.
  *
- * A rumor that is new to a node is hot: the node pushes it, or sends it to nodes that pull. Some
- * contacts count towards stopping: with feedback, contacts with partners that already knew the
- * rumor; when blind, all contacts. So a rumor can die out before it has reached every node. A
- * larger `k` misses fewer nodes and sends more.
+ * A rumor that is new to a node is hot: the node pushes it, or sends it to nodes that pull. The
+ * node stops after enough contacts. In feedback mode, only contacts with partners that already knew
+ * the rumor count; in blind mode, all contacts count. So a rumor can die out before it has reached
+ * every node. With a larger `k`, a rumor misses fewer nodes but causes more traffic.
  *
  * ```ts
  * import { Random } from "../../base/random.ts";
@@ -34,15 +34,15 @@ const NO_RUMORS: ReadonlyMap<never, number> = new Map<never, number>();
 /**
  * One node's hot rumors. Rumors are compared like the keys of a `Map`.
  *
- * Rumors that have cooled are forgotten, so callers must call `learn` only once for each.
+ * Rumors that have cooled are forgotten, so callers must call `learn` only once per rumor.
  */
 export class RumorMongering<Rumor> {
   readonly #options: MongeringOptions;
   readonly #random: Random;
   readonly #rules: MongeringRules;
   /**
-   * The hot rumors, each with its consecutive contacts that counted towards stopping. Null while no
-   * rumor is hot, so that the many idle nodes of a simulation use little memory.
+   * For each hot rumor, the number of consecutive contacts that counted towards stopping. Null
+   * while no rumor is hot, so that the many idle nodes of a simulation use little memory.
    */
   #contactCounts: Map<Rumor, number> | null = null;
 
@@ -95,7 +95,7 @@ export class RumorMongering<Rumor> {
     else if (this.isHot(rumor)) this.#contactCounts!.set(rumor, 0);
   }
 
-  /** Stops spreading the rumor, whatever the count. */
+  /** Stops spreading the rumor, regardless of its contact count. */
   forget(rumor: Rumor): void {
     if (this.#contactCounts === null) return;
     this.#contactCounts.delete(rumor);
@@ -104,9 +104,9 @@ export class RumorMongering<Rumor> {
 
   /** Counts a contact towards stopping. Feedback may arrive after the rumor has cooled. */
   #countContact(rumor: Rumor): void {
-    const previous = this.#contactCounts?.get(rumor);
-    if (previous === undefined) return;
-    const count = previous + 1;
+    const previousCount = this.#contactCounts?.get(rumor);
+    if (previousCount === undefined) return;
+    const count = previousCount + 1;
     if (this.#rules.losesInterest && this.#shouldStop(count)) this.forget(rumor);
     else this.#contactCounts!.set(rumor, count);
   }

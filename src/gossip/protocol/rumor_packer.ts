@@ -9,15 +9,18 @@ import type { Offer, Push, Rumor, RumorId } from "./messages.ts";
 import type { RumorKey } from "./rumor_store.ts";
 
 /**
- * The size of a batch in UTF-16 units, including overhead. With plain text, this is about what fits
- * into a datagram beside the envelope.
+ * The maximum length of a batch in UTF-16 code units, including overhead. With plain text, this is
+ * about what fits into a datagram alongside the envelope.
  */
 const MAX_BATCH_LENGTH = 700;
 
-/** The overhead of a rumor, not counting its origin's name. */
+/** The overhead of a rumor in UTF-16 code units, not counting its origin's name. */
 const RUMOR_OVERHEAD_LENGTH = 24;
 
-/** Longer texts, in UTF-16 units, are offered first, since an offer costs little in comparison. */
+/**
+ * A text of more UTF-16 code units than this is offered before it is sent, since an offer is much
+ * cheaper than the text.
+ */
 const MAX_SMALL_TEXT_LENGTH = 4096;
 
 export class RumorPacker {
@@ -53,7 +56,10 @@ function overheadLength({ origin }: RumorId): number {
   return RUMOR_OVERHEAD_LENGTH + origin.length;
 }
 
-/** Splits rumors into batches of at most {@linkcode BATCH_UNITS}, or of a single larger rumor. */
+/**
+ * Splits rumors into batches of at most {@linkcode MAX_BATCH_LENGTH}. A longer rumor gets a batch
+ * of its own.
+ */
 function splitIntoBatches(rumors: readonly Rumor[], measure: (rumor: Rumor) => number): Rumor[][] {
   const batches: Rumor[][] = [];
   let batchLength = Infinity;
@@ -80,7 +86,7 @@ const MAX_REQUESTS = 1000;
 
 /** The large rumors that were requested and haven't arrived yet. */
 export class RequestedRumors {
-  /** The timeout of each request, oldest first. */
+  /** When each request times out, oldest first. */
   readonly #timeoutAt = new Map<RumorKey, Millis>();
 
   /** Returns whether to request an offered rumor, and if so records the request. */

@@ -9,8 +9,8 @@ const OVERHEAD_BYTES = 200;
 
 /**
  * The maximum number of origin processes whose rumors are kept. Beyond this, all rumors of the
- * least recently active one are evicted. The limit is far below `MAX_RUNS`, so that nodes don't
- * resupply rumors that others have seen and forgotten.
+ * least recently active process are evicted. The limit is far below `MAX_RUNS`, so that
+ * anti-entropy doesn't resend rumors that other nodes have seen and forgotten.
  */
 export const MAX_KEPT_RUNS = MAX_RUNS / 2;
 
@@ -27,14 +27,14 @@ export class RumorStore {
   /** In order of arrival. */
   readonly #rumors = new Map<RumorKey, Rumor>();
   /** The rumors of each origin process, least recently active first. */
-  readonly #runs = new Map<string, Set<RumorKey>>();
-  readonly #maxRuns: number;
+  readonly #keysByProcess = new Map<string, Set<RumorKey>>();
+  readonly #maxProcesses: number;
   #bytes = 0;
 
-  constructor(maxRumors: number, maxBytes: number, maxRuns = MAX_KEPT_RUNS) {
+  constructor(maxRumors: number, maxBytes: number, maxProcesses = MAX_KEPT_RUNS) {
     this.#maxRumors = maxRumors;
     this.#maxBytes = maxBytes;
-    this.#maxRuns = maxRuns;
+    this.#maxProcesses = maxProcesses;
   }
 
   get size(): number {
@@ -50,19 +50,19 @@ export class RumorStore {
     return this.#rumors.get(key);
   }
 
-  /** Stores a new rumor. Returns the keys of the rumors that were evicted for it. */
+  /** Stores a new rumor. Returns the keys of the rumors that were evicted to make room. */
   add(rumor: Rumor): RumorKey[] {
     const newKey = toRumorKey(rumor);
     this.#rumors.set(newKey, rumor);
     this.#bytes += estimateBytes(rumor);
-    const run = runKey(rumor);
-    const runKeys = this.#runs.get(run) ?? new Set();
-    this.#runs.delete(run);
-    this.#runs.set(run, runKeys.add(newKey));
+    const originKey = processKey(rumor);
+    const rumorKeys = this.#keysByProcess.get(originKey) ?? new Set();
+    this.#keysByProcess.delete(originKey);
+    this.#keysByProcess.set(originKey, rumorKeys.add(newKey));
     const evictedKeys: RumorKey[] = [];
-    if (this.#runs.size > this.#maxRuns) {
-      const [oldestRun] = this.#runs.values();
-      for (const key of oldestRun!) evictedKeys.push(this.#evict(key));
+    if (this.#keysByProcess.size > this.#maxProcesses) {
+      const [oldestProcessKeys] = this.#keysByProcess.values();
+      for (const key of oldestProcessKeys!) evictedKeys.push(this.#evict(key));
     }
     for (const key of this.#rumors.keys()) {
       if (this.#rumors.size <= this.#maxRumors && this.#bytes <= this.#maxBytes) break;
@@ -76,15 +76,15 @@ export class RumorStore {
     const rumor = this.#rumors.get(key)!;
     this.#rumors.delete(key);
     this.#bytes -= estimateBytes(rumor);
-    const runKeys = this.#runs.get(runKey(rumor))!;
-    runKeys.delete(key);
-    if (runKeys.size === 0) this.#runs.delete(runKey(rumor));
+    const rumorKeys = this.#keysByProcess.get(processKey(rumor))!;
+    rumorKeys.delete(key);
+    if (rumorKeys.size === 0) this.#keysByProcess.delete(processKey(rumor));
     return key;
   }
 }
 
 /** Returns the key of a rumor's origin process. */
-function runKey({ origin, run }: RumorId): string {
+function processKey({ origin, run }: RumorId): string {
   return `${origin}\n${run}`;
 }
 

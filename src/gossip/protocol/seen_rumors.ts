@@ -21,8 +21,7 @@ export const MAX_RANGES = 1000;
 /** An inclusive range of sequence numbers. */
 type SeqRange = readonly [first: number, last: number];
 
-/** The rumors seen from one process. */
-interface SeenRun {
+interface SeenFromProcess {
   readonly origin: NodeName;
   readonly run: number;
   /** Ascending, and not adjacent. */
@@ -30,33 +29,33 @@ interface SeenRun {
 }
 
 export class SeenRumors {
-  readonly #maxRuns: number;
+  readonly #maxProcesses: number;
   readonly #maxRanges: number;
   /** Least recently active first. */
-  readonly #runs = new Map<string, SeenRun>();
+  readonly #seenByProcess = new Map<string, SeenFromProcess>();
 
-  constructor(maxRuns = MAX_RUNS, maxRanges = MAX_RANGES) {
-    this.#maxRuns = maxRuns;
+  constructor(maxProcesses = MAX_RUNS, maxRanges = MAX_RANGES) {
+    this.#maxProcesses = maxProcesses;
     this.#maxRanges = maxRanges;
   }
 
   has({ origin, run, seq }: RumorId): boolean {
-    const seen = this.#runs.get(runKey(origin, run));
+    const seen = this.#seenByProcess.get(processKey(origin, run));
     return seen !== undefined && contains(seen.ranges, seq);
   }
 
   /** Adds a rumor. Returns whether it is new. */
   add({ origin, run, seq }: RumorId): boolean {
-    const key = runKey(origin, run);
-    const seen = this.#runs.get(key) ?? { origin, run, ranges: [] };
-    this.#runs.delete(key);
-    this.#runs.set(key, seen);
-    if (this.#runs.size > this.#maxRuns) this.#forgetOldest();
+    const key = processKey(origin, run);
+    const seen = this.#seenByProcess.get(key) ?? { origin, run, ranges: [] };
+    this.#seenByProcess.delete(key);
+    this.#seenByProcess.set(key, seen);
+    if (this.#seenByProcess.size > this.#maxProcesses) this.#forgetOldest();
     return insert(seen.ranges, seq, this.#maxRanges);
   }
 
   digest(): DigestEntry[] {
-    return Array.from(this.#runs.values(), ({ origin, run, ranges }) => ({
+    return Array.from(this.#seenByProcess.values(), ({ origin, run, ranges }) => ({
       origin,
       run,
       ranges: ranges.map(([first, last]): SeqRange => [first, last]),
@@ -66,14 +65,14 @@ export class SeenRumors {
   /** Returns whether this digest has any rumor that this node hasn't seen. */
   isMissingAnyOf(entries: readonly DigestEntry[]): boolean {
     return entries.some(({ origin, run, ranges }) => {
-      const seen = this.#runs.get(runKey(origin, run))?.ranges ?? [];
-      return ranges.some((range) => !covers(seen, range));
+      const seenRanges = this.#seenByProcess.get(processKey(origin, run))?.ranges ?? [];
+      return ranges.some((range) => !covers(seenRanges, range));
     });
   }
 
   #forgetOldest(): void {
-    const [oldest] = this.#runs.keys();
-    this.#runs.delete(oldest!);
+    const [oldestKey] = this.#seenByProcess.keys();
+    this.#seenByProcess.delete(oldestKey!);
   }
 }
 
@@ -83,18 +82,21 @@ export class DigestIndex {
 
   constructor(entries: readonly DigestEntry[]) {
     for (const { origin, run, ranges } of entries) {
-      this.#ranges.set(runKey(origin, run), ranges);
+      this.#ranges.set(processKey(origin, run), ranges);
     }
   }
 
   has({ origin, run, seq }: RumorId): boolean {
-    const ranges = this.#ranges.get(runKey(origin, run));
+    const ranges = this.#ranges.get(processKey(origin, run));
     return ranges !== undefined && contains(ranges, seq);
   }
 }
 
-/** Returns a map key, which is unambiguous because names contain no control characters. */
-function runKey(origin: NodeName, run: number): string {
+/**
+ * Returns the map key of an origin process. It is unambiguous because names contain no control
+ * characters.
+ */
+function processKey(origin: NodeName, run: number): string {
   return `${origin}\n${run}`;
 }
 
@@ -123,14 +125,17 @@ function findRange(ranges: readonly SeqRange[], seq: number): number {
 /** Adds `seq` to the ranges. Returns whether it was missing. */
 function insert(ranges: SeqRange[], seq: number, maxRanges: number): boolean {
   const index = findRange(ranges, seq);
-  const after = ranges[index];
-  if (after !== undefined && after[0] <= seq) return false;
-  const before = ranges[index - 1];
-  const joinsBefore = before?.[1] === seq - 1;
-  const joinsAfter = after?.[0] === seq + 1;
-  const startIndex = joinsBefore ? index - 1 : index;
-  const mergedRange: SeqRange = [joinsBefore ? before![0] : seq, joinsAfter ? after![1] : seq];
-  ranges.splice(startIndex, Number(joinsBefore) + Number(joinsAfter), mergedRange);
+  const nextRange = ranges[index];
+  if (nextRange !== undefined && nextRange[0] <= seq) return false;
+  const previousRange = ranges[index - 1];
+  const touchesPrevious = previousRange?.[1] === seq - 1;
+  const touchesNext = nextRange?.[0] === seq + 1;
+  const startIndex = touchesPrevious ? index - 1 : index;
+  const mergedRange: SeqRange = [
+    touchesPrevious ? previousRange![0] : seq,
+    touchesNext ? nextRange![1] : seq,
+  ];
+  ranges.splice(startIndex, Number(touchesPrevious) + Number(touchesNext), mergedRange);
   if (ranges.length > maxRanges) {
     GOSSIP_COVERAGE_POINTS.gapSkipped.hit();
     ranges.splice(0, 2, [ranges[0]![0], ranges[1]![1]]);

@@ -1,11 +1,12 @@
 /**
  * The suspicion timers of SWIM (section 4.2): which members may have crashed, and how long they
- * have to refute it.
+ * have to refute the suspicion.
  *
  * Each node that learns of a suspicion runs its own timer. A node whose own probe has failed also
  * keeps notifying the suspect, which might not learn of the suspicion otherwise (Lifeguard's buddy
- * system). Halfway through, it also asks other members to notify the suspect and relay the answer:
- * if only a few members can reach both, piggybacked updates alone may be too slow.
+ * system). Halfway through the suspicion, that node also asks other members to notify the suspect
+ * and relay the reply: if only a few members can reach both the node and the suspect, piggybacked
+ * updates alone may be too slow.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -17,8 +18,8 @@ interface Suspicion {
   /** When to notify the suspect next; Infinity if that is left to other nodes. */
   notifyAt: Millis;
   /**
-   * When to ask other members; null until this node's own probe has failed, and Infinity after
-   * asking.
+   * When to ask other members to probe the suspect; null until this node's own probe has failed,
+   * and Infinity once they have been asked.
    */
   indirectProbeAt: Millis | null;
 }
@@ -36,11 +37,11 @@ export class Suspicions {
 
   /** When the next timer is due. */
   get deadline(): Millis {
-    let at = Infinity;
+    let earliestAt = Infinity;
     for (const { expiresAt, notifyAt, indirectProbeAt } of this.#suspects.values()) {
-      at = Math.min(at, expiresAt, notifyAt, indirectProbeAt ?? Infinity);
+      earliestAt = Math.min(earliestAt, expiresAt, notifyAt, indirectProbeAt ?? Infinity);
     }
-    return at;
+    return earliestAt;
   }
 
   get names(): IterableIterator<NodeName> {
@@ -62,7 +63,7 @@ export class Suspicions {
     this.#suspects.delete(name);
   }
 
-  /** Records that the suspect hasn't answered this node's own probe. */
+  /** Records that the suspect hasn't replied to this node's own probe. */
   confirm(name: NodeName, now: Millis): void {
     const suspicion = this.#suspects.get(name);
     if (suspicion === undefined) return;
@@ -77,26 +78,26 @@ export class Suspicions {
 
   /** Returns the suspects whose timeout has expired. */
   expired(now: Millis): NodeName[] {
-    return this.#select(({ expiresAt }) => expiresAt <= now);
+    return this.#namesWhere(({ expiresAt }) => expiresAt <= now);
   }
 
   /** Returns the suspects to notify now, and schedules their next notification. */
   takeDueNotifications(now: Millis): NodeName[] {
-    const names = this.#select(({ notifyAt }) => notifyAt <= now);
+    const names = this.#namesWhere(({ notifyAt }) => notifyAt <= now);
     for (const name of names) this.#suspects.get(name)!.notifyAt = now + this.#notifyIntervalMs;
     return names;
   }
 
   /** Returns the suspects to probe through other members now. Each is returned once. */
   takeDueIndirectProbes(now: Millis): NodeName[] {
-    const names = this.#select(({ indirectProbeAt }) =>
+    const names = this.#namesWhere(({ indirectProbeAt }) =>
       indirectProbeAt !== null && indirectProbeAt <= now
     );
     for (const name of names) this.#suspects.get(name)!.indirectProbeAt = Infinity;
     return names;
   }
 
-  #select(predicate: (suspicion: Suspicion) => boolean): NodeName[] {
+  #namesWhere(predicate: (suspicion: Suspicion) => boolean): NodeName[] {
     return [...this.#suspects].flatMap(([name, suspicion]) => predicate(suspicion) ? [name] : []);
   }
 }

@@ -1,11 +1,11 @@
 /**
  * The dissemination queue of SWIM (sections 3.2 and 4.1). Membership updates are piggybacked on
- * every message that a node sends. Each is transmitted a limited number of times, and the least
- * transmitted go first.
+ * every message that a node sends. Each update is transmitted a limited number of times, and the
+ * least transmitted updates go first.
  *
  * An epidemic among n members needs about log2 n transmissions from each informed node. Half of the
  * transmissions are replies to a node that already has the update, so an update is urgent for twice
- * that many. A few more make up for lost messages.
+ * that many transmissions. A few more make up for lost messages.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -16,21 +16,21 @@ import type { MemberRecord, NodeName } from "./messages.ts";
 export const MAX_UPDATES_PER_MESSAGE = 8;
 
 /**
- * The maximum number of queued updates. When very many arrive together, a full state sync is
- * quicker, and later updates must not wait behind them.
+ * The maximum number of queued updates. When a large burst arrives, a full state sync is quicker,
+ * and later updates must not wait behind the burst.
  */
 export const MAX_QUEUED = 128;
 
 /**
- * Multiples of `epidemicRounds`: for how many transmissions an update is urgent, and how many it
- * gets in all.
+ * Multiples of `epidemicRounds`: the number of transmissions for which an update is urgent, and its
+ * total number of transmissions.
  */
 const URGENT_FACTOR = 2;
 const RETRANSMIT_FACTOR = 3;
 
 /**
- * Returns how often each member must transmit an update to reach this many members: ceil(log2(n +
- * 1)).
+ * Returns how many times each member must transmit an update for it to reach all members:
+ * `ceil(log2(memberCount + 1))`.
  */
 export function epidemicRounds(memberCount: number): number {
   return 32 - Math.clz32(memberCount); // The bit length; `Math.log2` may differ between engines.
@@ -38,7 +38,7 @@ export function epidemicRounds(memberCount: number): number {
 
 interface Update {
   readonly record: MemberRecord;
-  /** The update stays queued until then, however often it has been transmitted. */
+  /** The update stays queued until this time, regardless of its transmission count. */
   readonly keepUntil: Millis;
 }
 
@@ -46,16 +46,20 @@ interface Update {
 export class UpdateQueue {
   readonly #minLifetimeMs: Millis;
   readonly #maxQueued: number;
-  /** How often each update has been transmitted. */
-  readonly #transmits = new Map<NodeName, number>();
+  /** How many times each update has been transmitted. */
+  readonly #transmitCounts = new Map<NodeName, number>();
   /** The updates, indexed by transmission count; oldest first within each count. */
-  readonly #byTransmits: Map<NodeName, Update>[] = [];
-  /** Records for the next message only. They go first, and aren't counted. */
+  readonly #updatesByTransmitCount: Map<NodeName, Update>[] = [];
+  /**
+   * Records for the next message only. They precede the updates, and their transmissions aren't
+   * counted.
+   */
   #nextMessageRecords: MemberRecord[] = [];
 
   /**
-   * @param minLifetimeMs The minimum time for which an update stays queued. Otherwise a burst could
-   * use up its transmissions before it reaches a node that only gets updates in replies.
+   * @param minLifetimeMs The minimum time for which an update stays queued. Without this minimum, a
+   * burst of messages could use up the update's transmissions before the update reaches a node that
+   * only gets updates in replies.
    */
   constructor(minLifetimeMs: Millis, maxQueued = MAX_QUEUED) {
     this.#minLifetimeMs = minLifetimeMs;
@@ -63,13 +67,13 @@ export class UpdateQueue {
   }
 
   get size(): number {
-    return this.#transmits.size;
+    return this.#transmitCounts.size;
   }
 
   /** Queues an update, replacing any older one about the same node. */
   add(record: MemberRecord, now: Millis): void {
     this.#remove(record.name);
-    if (this.#transmits.size >= this.#maxQueued) this.#dropMostTransmitted();
+    if (this.#transmitCounts.size >= this.#maxQueued) this.#dropMostTransmitted();
     this.#put({ record, keepUntil: now + this.#minLifetimeMs }, 0);
   }
 
@@ -83,7 +87,7 @@ export class UpdateQueue {
   /** Returns whether any update has been transmitted too few times for a network of this size. */
   isUrgent(memberCount: number): boolean {
     const urgentTransmits = URGENT_FACTOR * epidemicRounds(memberCount);
-    return this.#byTransmits.some((updates, transmits) =>
+    return this.#updatesByTransmitCount.some((updates, transmits) =>
       transmits < urgentTransmits && updates.size > 0
     );
   }
@@ -95,12 +99,12 @@ export class UpdateQueue {
   take(memberCount: number, now: Millis): MemberRecord[] {
     const records = this.#nextMessageRecords;
     this.#nextMessageRecords = [];
-    const limit = RETRANSMIT_FACTOR * epidemicRounds(memberCount);
+    const maxTransmits = RETRANSMIT_FACTOR * epidemicRounds(memberCount);
     for (const update of this.#leastTransmitted(MAX_UPDATES_PER_MESSAGE - records.length)) {
       records.push(update.record);
       const transmits = this.#remove(update.record.name) + 1;
-      if (transmits < limit || now < update.keepUntil) {
-        this.#put(update, Math.min(transmits, limit));
+      if (transmits < maxTransmits || now < update.keepUntil) {
+        this.#put(update, Math.min(transmits, maxTransmits));
       }
     }
     return records;
@@ -108,7 +112,7 @@ export class UpdateQueue {
 
   #leastTransmitted(count: number): Update[] {
     const updates: Update[] = [];
-    for (const group of this.#byTransmits) {
+    for (const group of this.#updatesByTransmitCount) {
       for (const update of group.values()) {
         if (updates.length >= count) return updates;
         updates.push(update);
@@ -118,7 +122,9 @@ export class UpdateQueue {
   }
 
   #dropMostTransmitted(): void {
-    for (const name of this.#byTransmits.findLast((group) => group.size > 0)?.keys() ?? []) {
+    for (
+      const name of this.#updatesByTransmitCount.findLast((group) => group.size > 0)?.keys() ?? []
+    ) {
       GOSSIP_COVERAGE_POINTS.updateDropped.hit();
       this.#remove(name);
       return;
@@ -127,16 +133,18 @@ export class UpdateQueue {
 
   #put(update: Update, transmits: number): void {
     const { name } = update.record;
-    while (this.#byTransmits.length <= transmits) this.#byTransmits.push(new Map());
-    this.#byTransmits[transmits]!.set(name, update);
-    this.#transmits.set(name, transmits);
+    while (this.#updatesByTransmitCount.length <= transmits) {
+      this.#updatesByTransmitCount.push(new Map());
+    }
+    this.#updatesByTransmitCount[transmits]!.set(name, update);
+    this.#transmitCounts.set(name, transmits);
   }
 
   /** Removes an update, and returns its transmission count. */
   #remove(name: NodeName): number {
-    const transmits = this.#transmits.get(name) ?? 0;
-    this.#transmits.delete(name);
-    this.#byTransmits[transmits]?.delete(name);
+    const transmits = this.#transmitCounts.get(name) ?? 0;
+    this.#transmitCounts.delete(name);
+    this.#updatesByTransmitCount[transmits]?.delete(name);
     return transmits;
   }
 }

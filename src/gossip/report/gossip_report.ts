@@ -56,7 +56,10 @@ export interface PaperComparison {
 export interface EpidemicCurves {
   /** The number of trials that the curves cover. */
   readonly trials: number;
-  /** Nodes that had heard the rumor: the mean, and the 5th and 95th percentiles over the trials. */
+  /**
+   * The fraction of nodes that had received the rumor: the mean (`heard`), and the 5th (`low`) and
+   * 95th (`high`) percentiles over the trials. The names are part of the report's JSON.
+   */
   readonly heard: readonly number[];
   readonly low: readonly number[];
   readonly high: readonly number[];
@@ -70,22 +73,24 @@ export interface CyclePoint {
   readonly spreading: number;
 }
 
-/** Six decimals are enough to resolve one node in a million. */
+/** Rounds to six decimals, which is enough to resolve one node in a million. */
 const ROUNDING_FACTOR = 1e6;
 
 /** Converts node counts to fractions of all nodes. */
 export function epidemicCurves(
   points: readonly CyclePoint[],
-  nodes: number,
+  nodeCount: number,
   trials: number,
 ): EpidemicCurves {
-  const shares = (select: (point: CyclePoint) => number) =>
-    points.map((point) => Math.round(ROUNDING_FACTOR * select(point) / nodes) / ROUNDING_FACTOR);
+  const toFractions = (select: (point: CyclePoint) => number) =>
+    points.map((point) =>
+      Math.round(ROUNDING_FACTOR * select(point) / nodeCount) / ROUNDING_FACTOR
+    );
   return {
     trials,
-    heard: shares(({ heard }) => heard.mean),
-    low: shares(({ heard }) => heard.low),
-    high: shares(({ heard }) => heard.high),
-    spreading: shares(({ spreading }) => spreading),
+    heard: toFractions(({ heard }) => heard.mean),
+    low: toFractions(({ heard }) => heard.low),
+    high: toFractions(({ heard }) => heard.high),
+    spreading: toFractions(({ spreading }) => spreading),
   };
 }

@@ -18,10 +18,13 @@ import {
   rumorKey,
 } from "../history/gossip_history.ts";
 
-/** A run of a gossip network. Times are in milliseconds since its start. */
+/**
+ * A run of a gossip network. Here "swarm" means the network of nodes, not a campaign. Times are in
+ * milliseconds since the start of the run.
+ */
 export interface GossipSwarmReport extends SimulatedRunReport {
   readonly nodes: readonly string[];
-  /** When the nodes had discovered each other; null if they never did. */
+  /** When all nodes had discovered each other; null if they never did. */
   readonly settledAt: Millis | null;
   /** When all nodes had every rumor and the network went quiet; null if that never happened. */
   readonly quietAt: Millis | null;
@@ -54,21 +57,24 @@ export interface RumorSpread {
   readonly text: string;
   readonly startedAt: Millis;
   /**
-   * One entry per change: the time, the running processes that had heard the rumor, and all running
-   * processes.
+   * One entry per change: the time, the number of running processes that had received the rumor,
+   * and the number of all running processes.
    */
   readonly steps: readonly (readonly [at: Millis, heard: number, up: number])[];
-  /** When each process (including the origin) received the rumor, and whether by anti-entropy. */
+  /**
+   * When each process (including the origin) received the rumor, and whether it came by
+   * anti-entropy.
+   */
   readonly deliveries: readonly (readonly [node: ProcessId, at: Millis, isSupplied?: true])[];
   /**
-   * When the rumor first reached half of the running processes, and all of them; null if it never
-   * did.
+   * When the rumor first reached half of the running processes, and when it reached all of them;
+   * null if it never did.
    */
   readonly halfAt: Millis | null;
   readonly allAt: Millis | null;
 }
 
-/** The maximum total of `steps` and `hearings` entries over all rumors. */
+/** The maximum total number of `steps` and `deliveries` entries over all rumors. */
 export const MAX_SPREAD_STEPS = 20_000;
 
 export const MAX_PEER_UPDATES = 2000;
@@ -129,20 +135,20 @@ type MutableSpread =
 function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
   const runningProcesses = new Set<number>();
   const rumors = new Map<string, MutableSpread>();
-  const record = (rumor: MutableSpread, at: Millis) =>
+  const recordStepAt = (rumor: MutableSpread, at: Millis) =>
     recordStep(rumor, roundToMicros(at), runningProcesses.size);
   for (const event of events) {
     const { node, run, at } = event;
     switch (event.event) {
       case "began":
         runningProcesses.add(run);
-        for (const rumor of rumors.values()) record(rumor, at);
+        for (const rumor of rumors.values()) recordStepAt(rumor, at);
         break;
       case "ended":
         runningProcesses.delete(run);
         for (const rumor of rumors.values()) {
           rumor.heardBy.delete(run);
-          record(rumor, at);
+          recordStepAt(rumor, at);
         }
         break;
       case "said":
@@ -166,28 +172,28 @@ function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
           event.by === "supply" ? [node, roundToMicros(at), true] : [node, roundToMicros(at)],
         );
         if (runningProcesses.has(run)) rumor.heardBy.add(run);
-        record(rumor, at);
+        recordStepAt(rumor, at);
         break;
       }
       case "peer":
-        break; // A node's opinion of a peer doesn't change which nodes are running.
+        break; // A node's membership update about a peer doesn't change which nodes are running.
     }
   }
   return [...rumors.values()].map(({ heardBy: _, ...spread }) => spread);
 }
 
 function recordStep(rumor: MutableSpread, at: Millis, runningCount: number): void {
-  const heard = rumor.heardBy.size;
-  const last = rumor.steps.at(-1);
-  if (last?.[1] === heard && last[2] === runningCount) return;
+  const receiverCount = rumor.heardBy.size;
+  const lastStep = rumor.steps.at(-1);
+  if (lastStep?.[1] === receiverCount && lastStep[2] === runningCount) return;
   // Only the final state at each time is visible.
-  if (last?.[0] === at) rumor.steps.pop();
-  rumor.steps.push([at, heard, runningCount]);
-  if (heard > 0 && 2 * heard >= runningCount) rumor.halfAt ??= at;
-  if (heard > 0 && heard === runningCount) rumor.allAt ??= at;
+  if (lastStep?.[0] === at) rumor.steps.pop();
+  rumor.steps.push([at, receiverCount, runningCount]);
+  if (receiverCount > 0 && 2 * receiverCount >= runningCount) rumor.halfAt ??= at;
+  if (receiverCount > 0 && receiverCount === runningCount) rumor.allAt ??= at;
 }
 
-/** Keeps every Nth rumor, with N as small as `MAX_SPREAD_STEPS` allows. */
+/** Keeps every `stride`-th rumor, with the smallest stride that `MAX_SPREAD_STEPS` allows. */
 function sampleToFit(rumors: readonly RumorSpread[]): RumorSpread[] {
   const countEntries = (sample: readonly RumorSpread[]) =>
     sumBy(sample, ({ steps, deliveries }) => steps.length + deliveries.length);

@@ -5,10 +5,11 @@
  * The paper's average delays are omitted, because they aren't the mean time at which nodes received
  * the rumor.
  *
- * Two of the paper's values come from few or widely scattered trials, so a large number of trials
- * here necessarily differs from them. Pull with k = 3 misses 3.5 nodes in a million, not 4.0. In
- * the blind variant with a coin and k = 1, one node at a time has the rumor until it reaches a node
- * that knows it, on average in cycle 39.3, not 38, with a standard deviation of 21 cycles.
+ * Two of the paper's values come from few or widely scattered trials, so the mean of many trials
+ * necessarily differs from them. Pull with k = 3 misses 3.5 nodes in a million, not 4.0. In the
+ * blind variant with a coin and k = 1, only one node at a time spreads the rumor, until the rumor
+ * reaches a node that already knows it. On average that happens in cycle 39.3, not 38, with a
+ * standard deviation of 21 cycles.
  */
 
 import type { EpidemicResult, MongeringOptions } from "./epidemic.ts";
@@ -71,7 +72,7 @@ export const PAPER_TABLES: readonly PaperTable[] = [
 ];
 
 const MIN_TRIALS = 1000;
-/** Run enough trials to miss about this many nodes in total. */
+/** Each row gets enough trials for the rumor to miss about this many nodes in total. */
 const MIN_MISSED_NODES = 30;
 
 /** Returns the number of trials needed to check a row. */
@@ -80,8 +81,8 @@ export function requiredTrials({ residue }: PaperRow): number {
 }
 
 /**
- * Returns how far a measure may deviate: as a share of the paper's residue or traffic, or in
- * cycles.
+ * Returns how far a measure may deviate from the paper's value: as a share of that value for
+ * residue and traffic, and in cycles for `tLast`.
  */
 export function tolerance(
   { reaction, stop }: PaperTable,
@@ -94,14 +95,14 @@ export function tolerance(
 }
 
 /**
- * Whether a deviation is within its tolerance. `undecided`: it exceeds the tolerance by less than
- * two standard errors, so it may be chance.
+ * Whether a deviation is within its tolerance. `undecided` means that it exceeds the tolerance by
+ * less than two standard errors, so it may be due to chance.
  */
 export type DeviationVerdict = "within" | "beyond" | "undecided";
 
 /** The deviation of a simulated value from the paper's. */
 export interface Deviation {
-  /** As a share of the paper's residue or traffic, or in cycles. */
+  /** A share of the paper's value for residue and traffic; in cycles for `tLast`. */
   readonly deviation: number;
   readonly verdict: DeviationVerdict;
 }

@@ -1,20 +1,21 @@
 /**
  * Simulates the spread of one rumor under the synchronous rules behind the tables of Demers et al.
- * 1987 (section 1.4). Each node is the same {@linkcode RumorMongering} that runs over sockets.
+ * 1987 (section 1.4). Each node uses the same {@linkcode RumorMongering} class as a real node on
+ * the network.
  *
  * Time is counted in cycles. In each cycle:
  *
  * - Push: a node that spreads the rumor sends it to its partners. Pull: every node asks its
- *   partners, and each partner that spreads the rumor sends it back. Push-pull: both, with the same
- *   partners.
+ *   partners, and each partner that spreads the rumor replies with it. Push-pull: both, with the
+ *   same partners.
  * - A node that receives the rumor spreads it from the next cycle on.
  * - Feedback arrives at the end of the cycle, and reports whether the partner knew the rumor when
- *   the cycle started. A node's pushes count individually. All its answers to pulls count as one
- *   contact, which is useful if any of them was.
+ *   the cycle started. A node's pushes count individually. All its replies to pulls count as one
+ *   contact, which is useful if the rumor was new to any of the receivers.
  * - Blind nodes count each send immediately, and may stop in the middle of a cycle.
  *
  * The rule about pulls matters: if each pull counted separately, k = 1 would miss 7.1 % of the
- * nodes instead of 3.2 %, and k = 3 a hundred times as many as in the paper.
+ * nodes instead of 3.2 %, and k = 3 would miss a hundred times as many nodes as in the paper.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -26,7 +27,7 @@ export { GOSSIP_MODES } from "../protocol/gossip_options.ts";
 export type { MongeringOptions };
 
 export interface EpidemicOptions extends MongeringOptions {
-  /** From 2 to 2^20. */
+  /** The number of nodes, from 2 to 2^20. */
   readonly nodes: number;
   /** Partners per cycle; less than `nodes`. */
   readonly fanout: number;
@@ -37,13 +38,13 @@ export interface EpidemicOptions extends MongeringOptions {
 export interface EpidemicResult {
   /** The share of nodes that never received the rumor. */
   readonly residue: number;
-  /** How often the rumor was sent, per node. Pull requests don't count. */
+  /** How many times the rumor was sent, per node. Pull requests don't count. */
   readonly traffic: number;
   /** The cycle in which the last node received the rumor. */
   readonly tLast: number;
   /**
-   * The mean cycle of reception, over the nodes that were reached. The first node counts as cycle
-   * 0.
+   * The mean cycle in which a node received the rumor, over the nodes that were reached. The origin
+   * counts as cycle 0.
    */
   readonly tAverage: number;
 }
@@ -53,7 +54,7 @@ const RUMOR = 0;
 /** The reception cycle of a node that hasn't received the rumor. */
 const NEVER = 0x7fffffff;
 
-/** Flags for the outcome of a node's answers to pulls. */
+/** Flags for the outcome of a node's replies to pulls. */
 const PULL_REDUNDANT = 1;
 const PULL_USEFUL = 2;
 
@@ -63,7 +64,7 @@ export class Epidemic {
   readonly #sampler: PartnerSampler;
   readonly #isPushing: boolean;
   readonly #isPulling: boolean;
-  readonly #receivedAt: Int32Array;
+  readonly #receivedInCycle: Int32Array;
   /** The nodes that spread the rumor at the start of the cycle. */
   #hotNodes: number[] = [0];
   /** The nodes that received the rumor in this cycle. */
@@ -73,8 +74,8 @@ export class Epidemic {
    * the rumor.
    */
   #pushFeedback: number[] = [];
-  /** The nodes that answered pulls with the rumor. `#pullOutcomes` has their flags. */
-  #pulledNodes: number[] = [];
+  /** The nodes that replied to pulls with the rumor. `#pullOutcomes` holds their outcome flags. */
+  #pullResponders: number[] = [];
   readonly #pullOutcomes: Uint8Array;
   #cycle = 0;
   #reachedCount = 1;
@@ -89,9 +90,9 @@ export class Epidemic {
     this.#sampler = new PartnerSampler(nodes, fanout, random);
     this.#isPushing = mode !== "pull";
     this.#isPulling = mode !== "push";
-    this.#receivedAt = new Int32Array(nodes).fill(NEVER);
+    this.#receivedInCycle = new Int32Array(nodes).fill(NEVER);
     this.#pullOutcomes = new Uint8Array(nodes);
-    this.#receivedAt[0] = 0;
+    this.#receivedInCycle[0] = 0;
     this.#nodes[0]!.learn(RUMOR);
   }
 
@@ -127,20 +128,20 @@ export class Epidemic {
 
   /** Returns the result so far. */
   result(): EpidemicResult {
-    const nodes = this.#nodes.length;
+    const nodeCount = this.#nodes.length;
     let tLast = 0;
-    let sum = 0;
-    for (const receivedAt of this.#receivedAt) {
-      if (receivedAt === NEVER) continue;
-      sum += receivedAt;
-      if (receivedAt > tLast) tLast = receivedAt;
+    let cycleSum = 0;
+    for (const receivedInCycle of this.#receivedInCycle) {
+      if (receivedInCycle === NEVER) continue;
+      cycleSum += receivedInCycle;
+      if (receivedInCycle > tLast) tLast = receivedInCycle;
     }
     const reached = this.#reachedCount;
     return {
-      residue: (nodes - reached) / nodes,
-      traffic: this.#sendCount / nodes,
+      residue: (nodeCount - reached) / nodeCount,
+      traffic: this.#sendCount / nodeCount,
       tLast,
-      tAverage: sum / reached,
+      tAverage: cycleSum / reached,
     };
   }
 
@@ -150,7 +151,7 @@ export class Epidemic {
     for (let i = 0; i < partners.length; i++) {
       const partner = partners[i]!;
       if (this.#isPushing && !this.#nodes[node]!.isIdle) this.#push(node, partner);
-      if (this.#isPulling && !this.#nodes[partner]!.isIdle) this.#answerPull(partner, node);
+      if (this.#isPulling && !this.#nodes[partner]!.isIdle) this.#replyToPull(partner, node);
     }
   }
 
@@ -159,9 +160,9 @@ export class Epidemic {
     this.#pushFeedback.push(2 * from + (wasKnown ? 1 : 0));
   }
 
-  #answerPull(from: number, to: number): void {
+  #replyToPull(from: number, to: number): void {
     const wasKnown = this.#send(from, to);
-    if (this.#pullOutcomes[from] === 0) this.#pulledNodes.push(from);
+    if (this.#pullOutcomes[from] === 0) this.#pullResponders.push(from);
     this.#pullOutcomes[from]! |= wasKnown ? PULL_REDUNDANT : PULL_USEFUL;
   }
 
@@ -169,12 +170,12 @@ export class Epidemic {
   #send(from: number, to: number): boolean {
     this.#sendCount++;
     this.#nodes[from]!.recordSent(RUMOR);
-    const receivedAt = this.#receivedAt[to]!;
-    if (receivedAt === NEVER) {
-      this.#receivedAt[to] = this.#cycle;
+    const receivedInCycle = this.#receivedInCycle[to]!;
+    if (receivedInCycle === NEVER) {
+      this.#receivedInCycle[to] = this.#cycle;
       this.#newlyReached.push(to);
     }
-    return receivedAt < this.#cycle;
+    return receivedInCycle < this.#cycle;
   }
 
   #deliverPushFeedback(): void {
@@ -185,11 +186,11 @@ export class Epidemic {
   }
 
   #deliverPullFeedback(): void {
-    for (const node of this.#pulledNodes) {
+    for (const node of this.#pullResponders) {
       this.#nodes[node]!.recordFeedback(RUMOR, this.#pullOutcomes[node] === PULL_REDUNDANT);
       this.#pullOutcomes[node] = 0;
     }
-    this.#pulledNodes = [];
+    this.#pullResponders = [];
   }
 
   #activateNewlyReached(): void {
@@ -204,35 +205,36 @@ export class Epidemic {
 
 const TWO_POW_32 = 2 ** 32;
 
-/** Up to this node count, multiplying it by a 32-bit number gives an exact integer. */
+/** The largest supported node count: its product with a 32-bit number is still an exact integer. */
 const MAX_NODES = 2 ** 20;
 
 /** Draws a node's partners uniformly, without repetition, and never the node itself. */
 export class PartnerSampler {
-  readonly #nodes: number;
+  readonly #nodeCount: number;
   readonly #random: Random;
-  /** The latest draw in which each node was drawn. */
+  /** For each node, the number of the latest draw that selected it. */
   readonly #lastDrawnIn: Uint32Array;
   #drawCount = 0;
   /** The result of the last draw, with one entry for each partner. */
   readonly partners: Uint32Array;
 
-  constructor(nodes: number, fanout: number, random: Random) {
-    assert(nodes <= MAX_NODES, "the number of nodes allows exact draws");
-    assert(fanout >= 1 && fanout < nodes, "the fanout is less than the number of nodes");
-    this.#nodes = nodes;
+  constructor(nodeCount: number, fanout: number, random: Random) {
+    assert(nodeCount <= MAX_NODES, "the number of nodes allows exact draws");
+    assert(fanout >= 1 && fanout < nodeCount, "the fanout is less than the number of nodes");
+    this.#nodeCount = nodeCount;
     this.#random = random;
-    this.#lastDrawnIn = new Uint32Array(fanout === 1 ? 0 : nodes);
+    this.#lastDrawnIn = new Uint32Array(fanout === 1 ? 0 : nodeCount);
     this.partners = new Uint32Array(fanout);
   }
 
   /** Draws the partners of a node into {@linkcode PartnerSampler.partners}. */
   draw(self: number): void {
-    const otherCount = this.#nodes - 1;
+    const otherCount = this.#nodeCount - 1;
     const fanout = this.partners.length;
     if (fanout === 1) this.partners[0] = this.#below(otherCount);
     else this.#drawDistinct(otherCount, fanout);
-    // The draw excluded the last node, so use that node wherever `self` was drawn.
+    // The draw excluded the highest-numbered node, so substitute that node wherever `self` was
+    // drawn.
     for (let i = 0; i < fanout; i++) if (this.partners[i] === self) this.partners[i] = otherCount;
   }
 
@@ -241,19 +243,20 @@ export class PartnerSampler {
    * number per partner.
    */
   #drawDistinct(otherCount: number, fanout: number): void {
-    const draw = ++this.#drawCount;
+    const drawNumber = ++this.#drawCount;
     for (let i = 0; i < fanout; i++) {
       const last = otherCount - fanout + i;
       const candidate = this.#below(last + 1);
-      const partner = this.#lastDrawnIn[candidate] === draw ? last : candidate;
-      this.#lastDrawnIn[partner] = draw;
+      const partner = this.#lastDrawnIn[candidate] === drawNumber ? last : candidate;
+      this.#lastDrawnIn[partner] = drawNumber;
       this.partners[i] = partner;
     }
   }
 
   /**
    * Like `Random.below`, but several times as fast, because it multiplies instead of dividing
-   * (Lemire, Fast Random Integer Generation in an Interval, 2019). It redraws to avoid bias.
+   * (Lemire, Fast Random Integer Generation in an Interval, 2019). Uses rejection sampling to avoid
+   * bias.
    */
   #below(bound: number): number {
     for (;;) {

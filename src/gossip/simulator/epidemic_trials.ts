@@ -22,7 +22,7 @@ export class RunningMean {
     this.#sumOfSquares += delta * (value - this.#mean);
   }
 
-  /** The mean; 0 without values. */
+  /** The mean; 0 if no value has been added. */
   get mean(): number {
     return this.#mean;
   }
@@ -42,14 +42,14 @@ export class EpidemicStatistics {
     tLast: new RunningMean(),
     tAverage: new RunningMean(),
   };
-  #trials = 0;
+  #trialCount = 0;
 
   get trials(): number {
-    return this.#trials;
+    return this.#trialCount;
   }
 
   add(result: EpidemicResult): void {
-    this.#trials++;
+    this.#trialCount++;
     for (const measure of EPIDEMIC_MEASURES) this.#means[measure].add(result[measure]);
   }
 
@@ -77,8 +77,8 @@ export class EpidemicStatistics {
 export const MAX_CURVE_TRIALS = 1000;
 
 /**
- * The curve keeps at most this many cycles per trial, because nodes that never lose interest run
- * very long.
+ * The curve keeps at most this many cycles per trial, because a trial is very long if nodes never
+ * lose interest.
  */
 export const MAX_CURVE_CYCLES = 500;
 
@@ -101,7 +101,7 @@ interface TrialCurve {
 /** Records the spread in each trial, cycle by cycle. */
 export class EpidemicCurve {
   readonly #trials: TrialCurve[] = [];
-  #current: TrialCurve | null = null;
+  #currentTrial: TrialCurve | null = null;
 
   /** The number of recorded trials, including the current one. */
   get trials(): number {
@@ -109,21 +109,23 @@ export class EpidemicCurve {
   }
 
   startTrial(): void {
-    this.#current = this.#trials.length < MAX_CURVE_TRIALS ? { heard: [], spreading: [] } : null;
-    if (this.#current !== null) this.#trials.push(this.#current);
+    this.#currentTrial = this.#trials.length < MAX_CURVE_TRIALS
+      ? { heard: [], spreading: [] }
+      : null;
+    if (this.#currentTrial !== null) this.#trials.push(this.#currentTrial);
   }
 
   /** Adds the next cycle of the current trial. */
-  add(heard: number, spreading: number): void {
-    if (this.#current === null || this.#current.heard.length > MAX_CURVE_CYCLES) return;
-    this.#current.heard.push(heard);
-    this.#current.spreading.push(spreading);
+  add(reachedCount: number, spreadingCount: number): void {
+    if (this.#currentTrial === null || this.#currentTrial.heard.length > MAX_CURVE_CYCLES) return;
+    this.#currentTrial.heard.push(reachedCount);
+    this.#currentTrial.spreading.push(spreadingCount);
   }
 
   /** Returns one point for each cycle, up to the last cycle of any trial. */
   points(): CurvePoint[] {
-    const cycles = Math.max(0, ...this.#trials.map(({ heard }) => heard.length));
-    return Array.from({ length: cycles }, (_, cycle) => {
+    const cycleCount = Math.max(0, ...this.#trials.map(({ heard }) => heard.length));
+    return Array.from({ length: cycleCount }, (_, cycle) => {
       const heard = this.#trials.map((trial) => trial.heard[cycle] ?? trial.heard.at(-1) ?? 0);
       const spreading = this.#trials.map((trial) => trial.spreading[cycle] ?? 0);
       heard.sort((a, b) => a - b);
@@ -143,26 +145,26 @@ function quantile(sorted: readonly number[], share: number): number {
   return sorted[Math.round(share * (sorted.length - 1))]!;
 }
 
-/** The trials of one epidemic. Each is determined by the seed, `k` and its number. */
+/** The trials of one epidemic. Each trial is determined by the seed, `k` and the trial's number. */
 export class EpidemicTrials {
   /** The statistics of the finished trials. */
   readonly statistics = new EpidemicStatistics();
   /** The spread over time in all trials, including the current one. */
   readonly curve = new EpidemicCurve();
   readonly #options: EpidemicOptions;
-  readonly #trials: number;
+  readonly #plannedTrialCount: number;
   readonly #seed: number;
-  #current: Epidemic | null = null;
+  #currentEpidemic: Epidemic | null = null;
 
   constructor(options: EpidemicOptions, trials: number, seed: number) {
     this.#options = options;
-    this.#trials = trials;
+    this.#plannedTrialCount = trials;
     this.#seed = seed;
   }
 
   /** The cycle of the current trial; 0 between trials. */
   get cycle(): number {
-    return this.#current?.cycle ?? 0;
+    return this.#currentEpidemic?.cycle ?? 0;
   }
 
   /**
@@ -173,20 +175,20 @@ export class EpidemicTrials {
   advance(maxContacts: number): boolean {
     const { nodes, fanout } = this.#options;
     let contacts = 0;
-    while (this.statistics.trials < this.#trials && contacts < maxContacts) {
+    while (this.statistics.trials < this.#plannedTrialCount && contacts < maxContacts) {
       this.#step();
       contacts += nodes * fanout;
     }
-    return this.statistics.trials === this.#trials;
+    return this.statistics.trials === this.#plannedTrialCount;
   }
 
   #step(): void {
-    this.#current ??= this.#startTrial();
-    this.#current.step();
-    this.curve.add(this.#current.reached, this.#current.spreading);
-    if (!this.#current.isOver) return;
-    this.statistics.add(this.#current.result());
-    this.#current = null;
+    this.#currentEpidemic ??= this.#startTrial();
+    this.#currentEpidemic.step();
+    this.curve.add(this.#currentEpidemic.reached, this.#currentEpidemic.spreading);
+    if (!this.#currentEpidemic.isOver) return;
+    this.statistics.add(this.#currentEpidemic.result());
+    this.#currentEpidemic = null;
   }
 
   #startTrial(): Epidemic {

@@ -1,4 +1,7 @@
-/** Draws a firewall that stays for several probe rounds in an otherwise healthy network. */
+/**
+ * Draws a random firewall that stays in place for several probe rounds in an otherwise healthy
+ * network.
+ */
 
 import type { ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
@@ -23,8 +26,8 @@ const BLOCKING_DESCRIPTIONS: Readonly<Record<BlockingMode, string>> = {
 };
 
 /**
- * Draws a firewall among at least two nodes. It separates a node from one other, from all but one,
- * or from all, in one direction or in both.
+ * Draws a random firewall for a network of at least two nodes. The firewall separates a node from
+ * one other node, from all but one, or from all, in one direction or in both.
  */
 export function drawFirewall(nodes: readonly ProcessId[], random: Random): Firewall {
   const oneOf = <T>(choices: readonly T[]) => choices[random.below(choices.length)]!;

@@ -13,11 +13,12 @@ import { MAX_CONNECTION_OUTAGE_MS } from "./gossip_network.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
 /**
- * The protocol's defaults: the longest time that a rumor is spread, the longest interval between
- * two exchanges of the member list, and the interval between retries of a dead node.
+ * The protocol's defaults: the longest time for which a rumor stays hot, the longest interval
+ * between two state syncs (exchanges of the membership list), and the interval between retries of a
+ * dead node.
  */
 const DEFAULT_MAX_HOT_MS: Millis = 60_000;
-const DEFAULT_LIST_EXCHANGE_MS: Millis = 30_000;
+const DEFAULT_MAX_SYNC_MS: Millis = 30_000;
 export const DEFAULT_DEAD_RETRY_MS: Millis = 3000;
 
 /** The longest interval between two join requests to a contact. */
@@ -27,36 +28,37 @@ const MAX_JOIN_RETRY_MS: Millis = 5000;
 const FAILURE_EXPONENT = 25;
 
 /**
- * How many retries reunite separated nodes, and how many member list exchanges spread any node's
- * record.
+ * How many retries it takes to reunite separated nodes, and how many state syncs it takes to spread
+ * any node's record.
  */
 const RETRIES_TO_REUNITE = 8;
-const EXCHANGES_TO_SPREAD = 12;
+const SYNCS_TO_SPREAD = 12;
 
 /** An upper bound on the ratio between a clock's rate and true time. */
-const CLOCK_MARGIN = 1.02;
+const MAX_CLOCK_RATE = 1.02;
 
-type Run = GossipSimulationOptions;
+type RunOptions = GossipSimulationOptions;
 
 /**
  * Returns the longest one-way delay of a datagram. An exponential delay exceeds twenty times its
  * mean once in half a billion draws.
  */
-function maxDelayMs({ faults }: Run): Millis {
+function maxDelayMs({ faults }: RunOptions): Millis {
   const { delayMinMs, delayMeanMs, timerDelayMaxMs } = faults;
   return delayMinMs + 20 * (delayMeanMs - delayMinMs) + timerDelayMaxMs;
 }
 
 /**
- * Returns the time from healing until every node's live members are exactly the nodes that are up.
+ * Returns a bound on the time from healing until every node's live members are exactly the nodes
+ * that are up.
  *
  * A departed node is suspected when any node probes it. Each probe round visits every node once, so
- * n nodes together can't miss it for many periods. It is declared dead when the suspicion expires.
- * All nodes retry the nodes that were wrongly declared dead. Nodes that left gracefully rejoin
- * through their contacts, whatever the retry interval. Probes and exchanges make up for lost
- * membership updates.
+ * n nodes together can't miss the departed node for many periods. It is declared dead when the
+ * suspicion expires. All nodes retry the nodes that were wrongly declared dead. Nodes that left
+ * gracefully rejoin through their contacts, regardless of the retry interval. Probes and state
+ * syncs make up for lost membership updates.
  */
-export function recoveryBoundMs(run: Run): Millis {
+export function recoveryBoundMs(run: RunOptions): Millis {
   const { nodes, probeIntervalMs, suspicionMs, deadRetryMs = DEFAULT_DEAD_RETRY_MS, maxPeers } =
     run;
   const probeCount = Math.min(2 * nodes, FAILURE_EXPONENT) + 5;
@@ -64,55 +66,54 @@ export function recoveryBoundMs(run: Run): Millis {
     RETRIES_TO_REUNITE * 1.25 * Math.max(deadRetryMs, DEFAULT_DEAD_RETRY_MS),
     joinBoundMs(run),
   );
-  // A node that didn't fit into a full table is learned again at the next exchange of the member
-  // list.
-  const exchangeMs = maxPeers === undefined
-    ? 0
-    : 1.25 * (run.maxSyncMs ?? DEFAULT_LIST_EXCHANGE_MS);
-  const rediscoveryMs = retriesMs + EXCHANGES_TO_SPREAD * exchangeMs;
-  return CLOCK_MARGIN * (suspicionMs + probeCount * probeIntervalMs + rediscoveryMs) +
+  // A node that didn't fit into a full table is rediscovered at the next state sync.
+  const syncIntervalMs = maxPeers === undefined ? 0 : 1.25 * (run.maxSyncMs ?? DEFAULT_MAX_SYNC_MS);
+  const rediscoveryMs = retriesMs + SYNCS_TO_SPREAD * syncIntervalMs;
+  return MAX_CLOCK_RATE * (suspicionMs + probeCount * probeIntervalMs + rediscoveryMs) +
     6 * maxDelayMs(run);
 }
 
 /**
- * Returns the time from the last rumor until all nodes have all rumors.
+ * Returns a bound on the time from the creation of the last rumor until all nodes have all rumors.
  *
  * The bound relies on anti-entropy alone: each node starts an exchange within one and a half
  * intervals. In that exchange, a node gets any rumor that all others have, and passes on any rumor
- * that only it has. Between these extremes, the number of holders grows by half in most intervals.
- * If rumor lists drop old entries, a rumor may survive at a single node, which must then contact
- * every other node itself.
+ * that no other node has. Between these extremes, the number of nodes with the rumor grows by half
+ * in most intervals. If rumor stores evict old entries, a rumor may survive at a single node, which
+ * must then contact every other node itself.
  */
-export function spreadBoundMs(run: Run): Millis {
+export function spreadBoundMs(run: RunOptions): Millis {
   const { nodes, antiEntropyMs } = run;
   const spreadIntervals = 10 + 2 * Math.ceil(Math.log2(nodes)) + FAILURE_EXPONENT / 2;
   const intervals = mayDropRumors(run) ? FAILURE_EXPONENT * nodes : spreadIntervals;
-  const exchangesMs = CLOCK_MARGIN * 1.5 * intervals * (antiEntropyMs ?? 10_000);
-  const brokenMs = maxConsecutiveFailures(run.faults.brokenConnectionRate) *
+  const exchangesMs = MAX_CLOCK_RATE * 1.5 * intervals * (antiEntropyMs ?? 10_000);
+  const outageMs = maxConsecutiveFailures(run.faults.brokenConnectionRate) *
     MAX_CONNECTION_OUTAGE_MS;
-  return exchangesMs + brokenMs + 12 * maxDelayMs(run) + 1000;
+  return exchangesMs + outageMs + 12 * maxDelayMs(run) + 1000;
 }
 
 /**
  * Returns how long a healed network may take until all nodes know of a rumor, of a departed node,
  * and of a new node.
  *
- * A departed node is detected as during recovery; if its machine refuses connections, its suspicion
- * ends early. A new node sends a join request to its contact, repeats it if it is lost, and has
- * been probed by all nodes after one round.
+ * A departed node is detected in the same way as in `recoveryBoundMs`; if its machine refuses
+ * connections, the suspicion ends early. A new node sends a join request to its contact, resends
+ * the request if it is lost, and has been probed by all nodes after one round.
  */
-export function propagationBoundsMs(run: Run): Readonly<Record<"rumor" | "down" | "up", Millis>> {
+export function propagationBoundsMs(
+  run: RunOptions,
+): Readonly<Record<"rumor" | "down" | "up", Millis>> {
   const { nodes, probeIntervalMs, suspicionMs, faults, hasFounder } = run;
   const roundMs = (Math.min(2 * nodes, FAILURE_EXPONENT) + 3) * probeIntervalMs;
   const suspectedMs = faults.silentRate === 0 ? 0 : suspicionMs;
   return {
-    // A list may drop a rumor before all nodes have it. A founder may start a rumor while it knows
-    // no other node.
+    // A store may evict a rumor before all nodes have it. A founder (the node through which the
+    // others join) may start a rumor before it knows any other node.
     rumor: mayDropRumors(run) || run.antiEntropyMs === null
       ? Infinity
       : spreadBoundMs(run) + (hasFounder ? joinBoundMs(run) : 0),
-    down: CLOCK_MARGIN * (roundMs + suspectedMs) + 6 * maxDelayMs(run),
-    up: CLOCK_MARGIN * (roundMs + joinBoundMs(run)) + 6 * maxDelayMs(run),
+    down: MAX_CLOCK_RATE * (roundMs + suspectedMs) + 6 * maxDelayMs(run),
+    up: MAX_CLOCK_RATE * (roundMs + joinBoundMs(run)) + 6 * maxDelayMs(run),
   };
 }
 
@@ -120,7 +121,9 @@ export function propagationBoundsMs(run: Run): Readonly<Record<"rumor" | "down" 
  * Returns the limits that anti-entropy must respect. The numbers aren't imported from the protocol,
  * so that the checkers notice if they change.
  */
-export function exchangeLimits({ antiEntropyMs, maxSupplyRumors, faults }: Run): ExchangeLimits {
+export function exchangeLimits(
+  { antiEntropyMs, maxSupplyRumors, faults }: RunOptions,
+): ExchangeLimits {
   return {
     intervalMs: antiEntropyMs,
     maxSupplyRumors: maxSupplyRumors ?? 500,
@@ -133,10 +136,10 @@ export function exchangeLimits({ antiEntropyMs, maxSupplyRumors, faults }: Run):
 }
 
 /**
- * Returns how long a node may have to repeat its join request until it is answered. A restarted
- * founder knows no other node, and waits for the others' periodic join requests.
+ * Returns how long a node may have to resend its join request until it gets a reply. A restarted
+ * founder knows no other node, and waits for the other nodes' periodic join requests.
  */
-function joinBoundMs({ hasFounder, faults }: Run): Millis {
+function joinBoundMs({ hasFounder, faults }: RunOptions): Millis {
   const unansweredJoins = maxConsecutiveFailures(1 - (1 - faults.residualLossRate) ** 2);
   if (hasFounder) return (1 + unansweredJoins) * MAX_JOIN_RETRY_MS;
   let retryingMs = 0;
@@ -149,58 +152,62 @@ function maxConsecutiveFailures(rate: number): number {
   return rate === 0 ? 0 : Math.ceil(FAILURE_EXPONENT / -Math.log(rate));
 }
 
-/** Returns whether rumor lists are so short that they may have to drop rumors. */
-export function mayDropRumors({ keepRumors, keepBytes, maxRanges = Infinity }: Run): boolean {
+/** Returns whether the rumor stores are so small that nodes may have to drop rumors. */
+export function mayDropRumors(
+  { keepRumors, keepBytes, maxRanges = Infinity }: RunOptions,
+): boolean {
   return keepRumors < 10_000 || keepBytes < 32 * 1024 * 1024 || maxRanges < Infinity;
 }
 
 /**
- * Returns the time from when all nodes have all rumors until no node sends any.
+ * Returns a bound on the time from when all nodes have all rumors until all nodes stop sending
+ * them.
  *
- * From then on, every contact is unnecessary. With a counter, a node stops after `k` such contacts;
- * with a coin, each contact is the last with a probability of 1 in `k`.
+ * Once all nodes have a rumor, every contact is unnecessary. With a counter, a node stops after `k`
+ * such contacts; with a coin, each contact is the last with a probability of 1 in `k`.
  */
-export function quiescenceBoundMs(run: Run): Millis {
+export function quiescenceBoundMs(run: RunOptions): Millis {
   const { k, fanout, intervalMs, mixedRate, maxBatchRumors, maxHotMs = DEFAULT_MAX_HOT_MS } = run;
-  // In a mixed network, blind nodes send no feedback until they learn that others use it. With a
-  // limit per message, excess rumors are queued. Either way, the rounds are unbounded.
+  // In a mixed network, blind nodes send no feedback until they learn that other nodes use
+  // feedback. With a limit on the rumors per message, excess rumors are queued. In both cases, the
+  // number of rounds is unbounded.
   const rounds = mixedRate > 0 || maxBatchRumors !== undefined
     ? Infinity
     : 40 + (FAILURE_EXPONENT * k) / fanout;
   const hotMs = Math.min(maxHotMs + 2 * intervalMs, rounds * intervalMs);
-  return CLOCK_MARGIN * hotMs + 4 * maxDelayMs(run) + 1000;
+  return MAX_CLOCK_RATE * hotMs + 4 * maxDelayMs(run) + 1000;
 }
 
 /**
- * Returns how often one process may send one rumor: to all partners in each round while the rumor
- * is hot, in answer to each pull, and while the process leaves.
+ * Returns how many times one process may send one rumor: to all partners in each round while the
+ * rumor is hot, in reply to each pull, and while the process is leaving.
  */
-export function maxSendsPerNode(run: Run): number {
+export function maxSendsPerNode(run: RunOptions): number {
   const { nodes, mode, mixedRate, fanout, intervalMs, faults, maxHotMs = DEFAULT_MAX_HOT_MS } = run;
   const { pauseMaxMs, clogMaxMs, timerDelayMaxMs } = faults;
   const maxSpreadingMs = maxHotMs + pauseMaxMs + clogMaxMs + timerDelayMaxMs;
-  const rounds = 2 + (CLOCK_MARGIN * maxSpreadingMs) / intervalMs;
+  const rounds = 2 + (MAX_CLOCK_RATE * maxSpreadingMs) / intervalMs;
   const pulls = mode === "push" && mixedRate === 0 ? 0 : 2 * (nodes - 1); // Pull requests may be duplicated.
   return Math.ceil(fanout * (rounds * (1 + pulls) + REPEATS_ON_LEAVING));
 }
 
 /**
- * Returns how often all processes together may send a rumor that is started after healing.
+ * Returns how many times all processes together may send a rumor that is started after healing.
  *
- * With a counter, each of `n` nodes stops after `k` unnecessary contacts, and each of `n` useful
- * contacts may reset `k` of them. With a coin, a node stops after `k` contacts on average, and the
- * sum over `n` nodes is almost surely less than 2n + 30 times `k`. Lost messages also lose
- * feedback, which adds at most half, plus a constant. Messages in flight when a node stops are
- * added.
+ * With a counter, each of `n` nodes stops after `k` unnecessary contacts, and each of the `n`
+ * useful contacts may reset a count of up to `k`. With a coin, a node stops after `k` contacts on
+ * average, and the sum over `n` nodes is almost surely less than `(2n + 30) * k`. When a message is
+ * lost, its feedback is lost too, which raises the total by at most half, plus a constant. The
+ * bound also includes the messages that are in flight when a node stops.
  */
-export function maxSendsPerRumor(run: Run): number {
+export function maxSendsPerRumor(run: RunOptions): number {
   const { nodes: n, mode, mixedRate, reaction, stop, k, fanout, intervalMs, faults } = run;
   if (mixedRate > 0) return n * maxSendsPerNode(run);
   const unnecessarySends = stop === "counter" ? n * k : (2 * n + 30) * k;
   const usefulSends = reaction === "blind" ? 0 : stop === "counter" ? n * k : n;
   const sendsPerRound = mode === "push" ? fanout : fanout * n;
   const inFlight = n * sendsPerRound * (1 + Math.ceil((2 * maxDelayMs(run)) / intervalMs));
-  // While a large rumor is in flight, offers of it aren't answered.
+  // While a large rumor is in flight, further offers of that rumor get no reply.
   const offeredMs = maxConsecutiveFailures(faults.brokenConnectionRate) * REQUEST_TIMEOUT_MS;
   const offerSends = Math.ceil(n * sendsPerRound * (offeredMs / intervalMs));
   const totalSends = unnecessarySends + usefulSends + offerSends;

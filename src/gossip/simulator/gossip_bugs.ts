@@ -67,10 +67,10 @@ const BUGS: readonly GossipBug[] = [
       "a rumor that is too long for a datagram is truncated, so other nodes receive only its " +
       "beginning",
     caughtBy: "intact",
-    makeNode: withModifiedSends(withShortRumors),
+    makeNode: withModifiedSends(withTruncatedRumors),
   },
   {
-    // correct: a full list drops its oldest rumor.
+    // correct: a full store evicts its oldest rumor.
     name: "keeps-everything",
     explanation:
       "the list of rumors has no limit, so a node that runs for long enough fills its memory",
@@ -97,7 +97,8 @@ const BUGS: readonly GossipBug[] = [
     makeNode: (...args) => new ReportsEveryWelcome(...args),
   },
   {
-    // correct: a node that is reported as suspect or dead refutes that with a higher incarnation.
+    // correct: a node that is reported as suspect or dead refutes the report with a higher
+    // incarnation.
     name: "no-refutation",
     explanation:
       "a node doesn't refute reports of its death, so a node that was slow or cut off for a " +
@@ -140,7 +141,7 @@ const BUGS: readonly GossipBug[] = [
     makeNode: (...args) => withFilteredJoins(({ state }) => state !== "left", ...args),
   },
   {
-    // correct: a node that doesn't answer a probe is suspected, and may refute that.
+    // correct: a node that doesn't reply to a probe is suspected, and may refute the suspicion.
     name: "dead-at-once",
     explanation:
       "a node that doesn't answer a probe is declared dead immediately, without indirect probes, " +
@@ -153,7 +154,7 @@ const BUGS: readonly GossipBug[] = [
     },
   },
   {
-    // correct: a suspect that doesn't refute in time is declared dead.
+    // correct: a suspect that doesn't refute the suspicion in time is declared dead.
     name: "waits-for-ever",
     explanation:
       "a silent node is suspected forever, but never declared dead, so nodes that crashed " +
@@ -182,7 +183,7 @@ const BUGS: readonly GossipBug[] = [
   },
   {
     // correct: after a misleading refusal, a port must accept a connection before its refusals
-    // count again. With the bug, any message from the node is enough.
+    // count again. With the bug, any message from the node makes them count again.
     name: "forgets-firewall",
     explanation:
       "nodes forget that a live node's port refuses connections, so a slow node behind a " +
@@ -191,7 +192,7 @@ const BUGS: readonly GossipBug[] = [
     makeNode: (...args) => new ForgetsFirewall(...args),
   },
   {
-    // correct: halfway through a suspicion, a node asks the others to fetch the suspect's answer.
+    // correct: halfway through a suspicion, a node asks other nodes to relay the suspect's reply.
     name: "suspects-alone",
     explanation:
       "a node doesn't ask others about its suspect, so if only one node reaches both, the " +
@@ -268,17 +269,19 @@ function withDroppedSends(isDropped: (message: GossipMessage) => boolean): Gossi
   };
 }
 
-/** Creates a real node that sends join requests to only some of its known members. */
+/**
+ * Creates a real node that sends a join request to a known member only if `shouldRetry` allows it.
+ */
 function withFilteredJoins(
-  isRetried: (member: MemberRecord) => boolean,
+  shouldRetry: (member: MemberRecord) => boolean,
   options: GossipOptions,
   outbox: GossipOutbox,
   ...rest: [random: Random, now: Millis]
 ): GossipNode {
   const send: GossipOutbox["send"] = (address, message) => {
     const member = node.members.find((member) => member.address === address);
-    const isJoinRequest = message.type === "join" && member !== undefined;
-    if (!isJoinRequest || isRetried(member)) outbox.send(address, message);
+    const isJoinToKnownMember = message.type === "join" && member !== undefined;
+    if (!isJoinToKnownMember || shouldRetry(member)) outbox.send(address, message);
   };
   const node = new GossipNode(options, { ...outbox, send }, ...rest);
   return node;
@@ -293,7 +296,7 @@ function withoutGaps(message: GossipMessage): GossipMessage {
   return { ...message, entries };
 }
 
-function withShortRumors(message: GossipMessage): GossipMessage {
+function withTruncatedRumors(message: GossipMessage): GossipMessage {
   if (message.type !== "push" && message.type !== "supply") return message;
   const rumors = message.rumors.map((rumor) => ({
     ...rumor,
@@ -336,7 +339,6 @@ class NeverRefutes extends GossipNode {
   }
 }
 
-/** Ignores refused connections. */
 class IgnoresRefusals extends GossipNode {
   override refused(): void {
     // Deliberately ignored.
@@ -344,7 +346,8 @@ class IgnoresRefusals extends GossipNode {
 }
 
 /**
- * Returns a message in which a member declares itself dead, which a node accepts without a check.
+ * Returns a message in which a member declares itself dead. A node accepts such a message without
+ * verification.
  */
 function createDeathNotice(member: MemberRecord): GossipMessage {
   const from = { ...member, state: "dead" } as const;
@@ -394,9 +397,9 @@ class ForgetsSeedMove extends GossipNode {
   ) {
     const configuredAddresses = new Set<string>();
     const send: GossipOutbox["send"] = (address, message) => {
-      const isRetried = message.type === "join" &&
+      const isRetryOfLeftMember = message.type === "join" &&
         this.members.some((member) => member.address === address && member.state === "left");
-      if (!isRetried || configuredAddresses.has(address)) outbox.send(address, message);
+      if (!isRetryOfLeftMember || configuredAddresses.has(address)) outbox.send(address, message);
     };
     super(options, { ...outbox, send }, ...rest);
     this.#configuredAddresses = configuredAddresses;

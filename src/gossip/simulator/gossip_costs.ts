@@ -6,24 +6,28 @@ import { measurePropagation, type Propagation } from "../history/propagation.ts"
 import { mayDropRumors } from "./gossip_bounds.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
-/** The description of each cost. The keys are cost names in the JSON output. */
+/**
+ * The description of each cost. The keys are cost names in the JSON output, so they can't change.
+ */
 export const GOSSIP_COSTS = {
   spread: "median time until a rumor reached all nodes, in rounds",
-  repair: "mean time until anti-entropy delivered what mongering had missed, in its intervals",
+  repair:
+    "mean time until anti-entropy delivered a rumor that mongering had missed, in anti-entropy " +
+    "intervals",
   told: "sends per node and rumor",
   messages: "messages per node and probe",
   bytes: "bytes per node and probe",
   recovery: "time from the end of the faults until all nodes knew one another, in probes",
-  down: "time until all knew that a process had crashed, in probes",
-  silentDown: "the same, if its whole machine crashed",
-  goodbye: "time until all knew that a process had left, in probes",
-  up: "time until all knew that a node had returned, in probes",
+  down: "time until all nodes knew that a process had crashed, in probes",
+  silentDown: "time until all nodes knew that a whole machine had crashed, in probes",
+  goodbye: "time until all nodes knew that a process had left, in probes",
+  up: "time until all nodes knew that a node had returned, in probes",
   falseAlarms: "nodes wrongly reported down, per node",
 } as const;
 
 /** The counters of a run. */
 export interface GossipTraffic {
-  /** The messages and bytes sent since the network settled. */
+  /** The numbers of messages and bytes sent since the network settled. */
   readonly messages: number;
   readonly bytes: number;
   readonly falseAlarms: number;
@@ -48,7 +52,7 @@ export function gossipCosts(
   const downMs = lastPropagationMs(propagations, "down");
   const recoveryMs = recoveredAt - faultPeriodMs - suspicionMs;
   return omitUnmeasured({
-    spread: mayDropRumors(run) ? null : divide(medianSpreadMs(propagations), intervalMs),
+    spread: mayDropRumors(run) ? null : divideOrNull(medianSpreadMs(propagations), intervalMs),
     repair: meanRepairTime(run, history),
     told: sendsPerNode(history, upCount),
     messages: messages / probeCount,
@@ -56,13 +60,13 @@ export function gossipCosts(
     recovery: recoveryMs / probeIntervalMs,
     // A graceful leave is announced, so it needs no detection.
     down: silentRate === 0 && downMs !== 0 && !isGracefulLeave
-      ? divide(downMs, probeIntervalMs)
+      ? divideOrNull(downMs, probeIntervalMs)
       : null,
     silentDown: silentRate === 1 && downMs !== 0 && !isGracefulLeave
-      ? divide(downMs, probeIntervalMs)
+      ? divideOrNull(downMs, probeIntervalMs)
       : null,
-    goodbye: isGracefulLeave ? divide(downMs, probeIntervalMs) : null,
-    up: divide(lastPropagationMs(propagations, "up"), probeIntervalMs),
+    goodbye: isGracefulLeave ? divideOrNull(downMs, probeIntervalMs) : null,
+    up: divideOrNull(lastPropagationMs(propagations, "up"), probeIntervalMs),
     falseAlarms: falseAlarms / nodes,
   });
 }
@@ -78,8 +82,8 @@ function lastPropagationMs(
   propagations: readonly Propagation[],
   kind: Propagation["kind"],
 ): number | null {
-  const last = propagations.findLast((propagation) => propagation.kind === kind);
-  return last === undefined ? null : last.knownAt - last.at;
+  const lastPropagation = propagations.findLast((propagation) => propagation.kind === kind);
+  return lastPropagation === undefined ? null : lastPropagation.knownAt - lastPropagation.at;
 }
 
 /**
@@ -90,19 +94,21 @@ function meanRepairTime(
   { antiEntropyMs }: GossipSimulationOptions,
   { events, settledAt }: GossipHistory,
 ): number | null {
-  const createdAt = new Map<string, number>();
+  const createdAtByRumor = new Map<string, number>();
   let totalDelayMs = 0;
-  let count = 0;
+  let repairCount = 0;
   for (const event of events) {
     if (event.at < settledAt) continue;
-    if (event.event === "said") createdAt.set(`${event.run}.${event.seq}`, event.at);
+    if (event.event === "said") createdAtByRumor.set(`${event.run}.${event.seq}`, event.at);
     if (event.event !== "heard" || event.by !== "supply") continue;
-    const at = createdAt.get(`${event.rumor.run}.${event.rumor.seq}`);
-    if (at === undefined) continue;
-    totalDelayMs += event.at - at;
-    count++;
+    const createdAt = createdAtByRumor.get(`${event.rumor.run}.${event.rumor.seq}`);
+    if (createdAt === undefined) continue;
+    totalDelayMs += event.at - createdAt;
+    repairCount++;
   }
-  return count === 0 || antiEntropyMs === null ? null : totalDelayMs / count / antiEntropyMs;
+  return repairCount === 0 || antiEntropyMs === null
+    ? null
+    : totalDelayMs / repairCount / antiEntropyMs;
 }
 
 function sendsPerNode(
@@ -120,7 +126,7 @@ function sendsPerNode(
   return rumorKeys.size === 0 ? null : totalSends / rumorKeys.size / upCount;
 }
 
-function divide(value: number | null, unit: number): number | null {
+function divideOrNull(value: number | null, unit: number): number | null {
   return value === null ? null : value / unit;
 }
 

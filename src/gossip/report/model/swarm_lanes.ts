@@ -32,15 +32,15 @@ export function swarmLanes(swarm: GossipSwarmReport, selectedIndex: number | nul
   const { nodes, faults, durationMs, incarnations, healedAt, settledAt } = swarm;
   const links = layOutLinkFaults(faults, nodes, durationMs);
   const toLane = (node: number) => node + links.lanes.length;
-  const isVisible = (node: number | null) => node === null || node < MAX_LANES;
+  const hasLane = (node: number | null) => node === null || node < MAX_LANES;
   const violations = swarmViolations(swarm);
-  const visibleFaults = faults.filter(({ process }) => isVisible(process));
+  const visibleFaults = faults.filter(({ process }) => hasLane(process));
   return {
     lanes: [...links.lanes, ...nodes.slice(0, MAX_LANES)],
     bars: [
       ...buildProcessFaultBars(visibleFaults, nodes, toLane, durationMs),
       ...links.bars,
-      ...incarnations.filter(({ node }) => isVisible(node)).map(({ node, from, to }) =>
+      ...incarnations.filter(({ node }) => hasLane(node)).map(({ node, from, to }) =>
         createBar({
           kind: "up",
           lane: toLane(node),
@@ -55,7 +55,7 @@ export function swarmLanes(swarm: GossipSwarmReport, selectedIndex: number | nul
       ),
     ],
     marks: [...rumorMarks(swarm, selectedIndex), ...buildViolationMarks(violations, (node) => node)]
-      .filter(({ lane }) => isVisible(lane))
+      .filter(({ lane }) => hasLane(lane))
       .map((mark) => ({ ...mark, lane: toLane(mark.lane) })),
     lines: [],
     rules: [
@@ -78,14 +78,17 @@ export function swarmViolations({ run, rumors }: GossipSwarmReport): LocatedViol
 }
 
 /**
- * Marks where rumors start and where the selected one is heard. `lane` is still a node number here.
+ * Marks where each rumor starts and where the selected rumor is received. In the result, `lane`
+ * holds a node number, which the caller converts to a lane.
  */
 function rumorMarks(
   { nodes, rumors }: GossipSwarmReport,
   selectedIndex: number | null,
 ): LaneMark[] {
-  const rumor = selectedIndex === null ? undefined : rumors[selectedIndex];
-  const startMarks = rumors.filter((candidate) => rumor === undefined || candidate === rumor).map(
+  const selectedRumor = selectedIndex === null ? undefined : rumors[selectedIndex];
+  const startMarks = rumors.filter((candidate) =>
+    selectedRumor === undefined || candidate === selectedRumor
+  ).map(
     ({ node, seq, startedAt }): LaneMark => ({
       lane: node,
       at: startedAt,
@@ -96,14 +99,14 @@ function rumorMarks(
       tooltip: `${nodes[node]} started its rumor ${seq}\n${formatTimestamp(startedAt)}`,
     }),
   );
-  const deliveryMarks = (rumor?.deliveries ?? []).map(([node, at]): LaneMark => ({
+  const deliveryMarks = (selectedRumor?.deliveries ?? []).map(([node, at]): LaneMark => ({
     lane: node,
     at,
     y: 0.5,
     symbol: "circle",
     isFilled: true,
     color: "var(--fg)",
-    tooltip: `${nodes[node]} heard it\n${formatTimestamp(at)}`,
+    tooltip: `${nodes[node]} received the rumor\n${formatTimestamp(at)}`,
   }));
   return [...startMarks, ...deliveryMarks];
 }

@@ -9,21 +9,23 @@ import { swarmViolations } from "./swarm_lanes.ts";
 /**
  * Returns the steps in time order.
  *
- * @param selected The index of the selected rumor, or null for all rumors.
+ * @param selectedIndex The index of the selected rumor, or null for all rumors.
  */
-export function swarmSteps(swarm: GossipSwarmReport, selected: number | null): Step[] {
+export function swarmSteps(swarm: GossipSwarmReport, selectedIndex: number | null): Step[] {
   const { nodes, rumors, peerUpdates } = swarm;
-  const visibleRumors = selected === null ? rumors : rumors.slice(selected, selected + 1);
+  const visibleRumors = selectedIndex === null
+    ? rumors
+    : rumors.slice(selectedIndex, selectedIndex + 1);
   const protocolSteps = [
     ...visibleRumors.flatMap((rumor) => rumorSteps(rumor, nodes)),
-    ...(selected === null ? peerUpdates.map((update) => peerUpdateStep(update, nodes)) : []),
+    ...(selectedIndex === null ? peerUpdates.map((update) => peerUpdateStep(update, nodes)) : []),
   ];
   return buildSimulationSteps(swarm, protocolSteps, swarmViolations(swarm), nodes);
 }
 
 function rumorSteps(rumor: RumorSpread, nodes: readonly string[]): Step[] {
   const { node: origin, seq, text, startedAt, deliveries, halfAt, allAt } = rumor;
-  const name = `${nodes[origin]}'s rumor ${seq}`;
+  const rumorName = `${nodes[origin]}'s rumor ${seq}`;
   const startStep: Step = {
     at: startedAt,
     processes: [origin],
@@ -44,7 +46,7 @@ function rumorSteps(rumor: RumorSpread, nodes: readonly string[]): Step[] {
       at,
       processes: [node, origin],
       kind: "routine",
-      text: `${nodes[node]} ${isSupplied ? "got" : "heard"} ${name}${
+      text: `${nodes[node]} ${isSupplied ? "got" : "heard"} ${rumorName}${
         isSupplied ? " by anti-entropy" : ""
       } after ${formatSpan(at - startedAt)}${milestoneSuffix(at)}`,
     })),
@@ -52,8 +54,8 @@ function rumorSteps(rumor: RumorSpread, nodes: readonly string[]): Step[] {
 }
 
 /**
- * Returns the step for an update. "Down" is shown more prominently than "up", whether or not it is
- * correct.
+ * Returns the step for a membership update. A "down" update is shown more prominently than an "up"
+ * update, even if the node is wrongly marked down.
  */
 function peerUpdateStep([at, node, other, isUp]: PeerUpdate, nodes: readonly string[]): Step {
   return {

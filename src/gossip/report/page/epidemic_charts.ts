@@ -18,7 +18,7 @@ import type { EpidemicRow, EpidemicTable } from "../gossip_report.ts";
 
 /** The maximum number of curves in a chart: one per colour. */
 const MAX_CURVES = 8;
-/** More labels would overlap. */
+/** The maximum number of curves that get labels; more labels would overlap. */
 const MAX_LABELS = 5;
 
 /** The quantity that one chart plots. */
@@ -33,7 +33,7 @@ interface ChartSpec {
 
 const CHARTS: readonly ChartSpec[] = [
   {
-    title: "Nodes that have heard it",
+    title: "Nodes that have heard the rumor",
     caption: "mean of the trials; the shaded band contains 90 % of them",
     valueAt: ({ curve }, cycle) => curve.heard[cycle]!,
     band: ({ curve }, cycle) => [curve.low[cycle]!, curve.high[cycle]!],
@@ -47,7 +47,7 @@ const CHARTS: readonly ChartSpec[] = [
     isLog: true,
   },
   {
-    title: "Nodes that are spreading it",
+    title: "Nodes that are spreading the rumor",
     caption: "mean of the trials",
     valueAt: ({ curve }, cycle) => curve.spreading[cycle]!,
     band: null,
@@ -93,21 +93,27 @@ function partialTrialsNote(rows: readonly EpidemicRow[]): string {
 }
 
 /** Returns at most `max` evenly spaced items, including the first and the last. */
-function sampleEvenly<T>(items: readonly T[], max: number): T[] {
-  if (items.length <= max) return [...items];
+function sampleEvenly<T>(items: readonly T[], maxCount: number): T[] {
+  if (items.length <= maxCount) return [...items];
   return Array.from(
-    { length: max },
-    (_, i) => items[Math.round(i * (items.length - 1) / (max - 1))]!,
+    { length: maxCount },
+    (_, i) => items[Math.round(i * (items.length - 1) / (maxCount - 1))]!,
   );
 }
 
-/** Whether the curve reaches zero, to the report's precision of six digits. */
+/**
+ * Whether the share of nodes that the rumor missed reaches zero, at the report's precision of six
+ * decimals.
+ */
 function dropsOffScale({ curve }: EpidemicRow): boolean {
   return 1 - curve.heard.at(-1)! < MIN_SHARE;
 }
 
-/** Returns a note about curves that drop off the logarithmic scale. */
-function offScaleNote(rows: readonly EpidemicRow[]): string {
+/**
+ * Returns the end of the caption, which explains the curves that drop off the logarithmic scale;
+ * empty if no curve does.
+ */
+function offScaleCaptionSuffix(rows: readonly EpidemicRow[]): string {
   const kValues = rows.filter(dropsOffScale).map(({ k }) => k);
   return kValues.length === 0
     ? ""
@@ -117,7 +123,7 @@ function offScaleNote(rows: readonly EpidemicRow[]): string {
       "or all but 0.0001 %";
 }
 
-/** A label at the end of a curve. Curves that end close together share one. */
+/** A label at the end of a curve. Curves that end close together share a label. */
 interface EndLabel extends CurvePoint {
   readonly name: string;
 }
@@ -149,23 +155,23 @@ function endLabels(
   return labels;
 }
 
-const HEIGHT = 260;
-const MARGIN = { left: 64, right: 56, top: 14, bottom: 44 } as const;
+const CHART_HEIGHT_PX = 260;
+const MARGIN_PX = { left: 64, right: 56, top: 14, bottom: 44 } as const;
 
 function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
   const table = { ...fullTable, rows: sampleEvenly(fullTable.rows, MAX_CURVES) };
   const points = curvePoints(table, spec);
-  const cycles = Math.max(1, ...points.map(({ cycle }) => cycle));
+  const lastCycle = Math.max(1, ...points.map(({ cycle }) => cycle));
   const kValues = table.rows.map(({ k }) => k);
   const { isLog } = spec;
-  // Leave room for a label at the lowest end.
+  // Leave room for a label at the end of the lowest curve.
   const minShare = Math.min(0.1, ...points.map(({ share }) => share)) / 1.6;
   const domain: [number, number] = [minShare, 1];
-  const pixelScale = (width: number) => ({ cycle, share }: CurvePoint) => ({
-    x: cycle * (width - MARGIN.left - MARGIN.right) / cycles,
-    y: logPosition(share, domain, HEIGHT - MARGIN.top - MARGIN.bottom),
+  const createPixelMapper = (width: number) => ({ cycle, share }: CurvePoint) => ({
+    x: cycle * (width - MARGIN_PX.left - MARGIN_PX.right) / lastCycle,
+    y: logPosition(share, domain, CHART_HEIGHT_PX - MARGIN_PX.top - MARGIN_PX.bottom),
   });
-  const caption = `${spec.caption}${isLog ? offScaleNote(table.rows) : ""}`;
+  const caption = `${spec.caption}${isLog ? offScaleCaptionSuffix(table.rows) : ""}`;
   const chart = createChart({
     title: spec.title,
     description: `${table.title}: a curve for each k from ${kValues[0]} to ${
@@ -174,21 +180,23 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
     draw: (width) =>
       Plot.plot({
         width,
-        height: HEIGHT,
+        height: CHART_HEIGHT_PX,
         style: PLOT_STYLE,
-        marginLeft: MARGIN.left,
-        marginRight: MARGIN.right,
-        marginTop: MARGIN.top,
-        marginBottom: MARGIN.bottom,
-        x: { domain: [0, cycles], label: "cycle", ticks: 6 },
+        marginLeft: MARGIN_PX.left,
+        marginRight: MARGIN_PX.right,
+        marginTop: MARGIN_PX.top,
+        marginBottom: MARGIN_PX.bottom,
+        x: { domain: [0, lastCycle], label: "cycle", ticks: 6 },
         y: isLog
           ? { type: "log", domain, label: null, grid: true, ticks: 5, tickFormat: formatPercent }
           : { label: null, grid: true, ticks: 5, tickFormat: formatPercent },
         marks: [
-          ...kValues.flatMap((k, i) => curve(points.filter((point) => point.k === k), i, spec)),
+          ...kValues.flatMap((k, i) =>
+            curveMarks(points.filter((point) => point.k === k), i, spec)
+          ),
           Plot.text(
             isLog && kValues.length <= MAX_LABELS
-              ? endLabels(points, table.rows, pixelScale(width))
+              ? endLabels(points, table.rows, createPixelMapper(width))
               : [],
             {
               x: "cycle",
@@ -198,8 +206,8 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
               lineAnchor: "middle",
               stroke: "var(--bg)",
               strokeWidth: 3,
-              // The curve's colour is too light for text.
               text: "name",
+              // The curve's colour is too light for text.
               fill: "var(--fg)",
             },
           ),
@@ -233,7 +241,7 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
     ),
     table: () =>
       dataTable(spec.title, ["cycle", ...kValues.map((k) => `k = ${k}`)], [
-        ...Array.from({ length: cycles + 1 }, (_, cycle) => [
+        ...Array.from({ length: lastCycle + 1 }, (_, cycle) => [
           String(cycle),
           ...table.rows.map((row) =>
             cycle < row.curve.heard.length ? formatPercent(spec.valueAt(row, cycle)) : "–"
@@ -244,8 +252,12 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
   return chart.element;
 }
 
-function curve(points: readonly CurvePoint[], i: number, { band }: ChartSpec): Plot.Markish[] {
-  const stroke = processColor(i);
+function curveMarks(
+  points: readonly CurvePoint[],
+  curveIndex: number,
+  { band }: ChartSpec,
+): Plot.Markish[] {
+  const stroke = processColor(curveIndex);
   return [
     ...(band === null ? [] : [
       Plot.areaY(points, { x: "cycle", y1: "low", y2: "high", fill: stroke, fillOpacity: 0.14 }),
@@ -255,9 +267,9 @@ function curve(points: readonly CurvePoint[], i: number, { band }: ChartSpec): P
       y: "share",
       stroke,
       strokeWidth: 2,
-      ...(i % RUN_DASHES.length === 0
+      ...(curveIndex % RUN_DASHES.length === 0
         ? {}
-        : { strokeDasharray: RUN_DASHES[i % RUN_DASHES.length]! }),
+        : { strokeDasharray: RUN_DASHES[curveIndex % RUN_DASHES.length]! }),
     }),
   ];
 }

@@ -36,7 +36,9 @@ const MEASURES = [
   ["tLast", "last cycle", 1],
 ] as const;
 
-/** Builds the results table, with the paper's values if they were compared. */
+/**
+ * Builds the results table, including the paper's values if the results were compared with them.
+ */
 function resultsTable({ title, rows }: EpidemicTable): HTMLElement {
   const isCompared = rows.some(({ residue }) => residue.paper !== null);
   const header = [
@@ -60,30 +62,30 @@ function resultsTable({ title, rows }: EpidemicTable): HTMLElement {
 function measurementCells(
   { mean, standardError, paper }: Measurement,
   measure: "residue" | "traffic" | "tLast",
-  scale: number,
+  deviationScale: number,
 ): string[] {
   const formatValue = (value: number) =>
     measure === "tLast" ? value.toFixed(1) : formatThreeDigits(value);
-  const error = standardError === null || standardError === 0
+  const errorText = standardError === null || standardError === 0
     ? ""
     : ` ±\u00a0${formatOneDigit(standardError)}`;
-  const measuredText = `${formatValue(mean)}${error}`;
+  const measuredText = `${formatValue(mean)}${errorText}`;
   if (paper === null) return [measuredText];
   return [
     measuredText,
     String(paper.value),
-    formatDeviation(paper.deviation * scale, measure, paper.verdict),
+    formatDeviation(paper.deviation * deviationScale, measure, paper.verdict),
   ];
 }
 
 const VERDICT_SYMBOLS = { within: "✓", beyond: "✗", undecided: "?" } as const;
 
 function formatDeviation(
-  value: number,
+  deviation: number,
   measure: "residue" | "traffic" | "tLast",
   verdict: keyof typeof VERDICT_SYMBOLS,
 ): string {
-  const text = value.toFixed(1);
+  const text = deviation.toFixed(1);
   const signedText = `${Number(text) > 0 ? "+" : ""}${Number(text) === 0 ? "0.0" : text}`;
   return `${signedText}${measure === "tLast" ? "" : " %"} ${VERDICT_SYMBOLS[verdict]}`;
 }

@@ -37,29 +37,29 @@ export function swarmElements(swarm: GossipSwarmReport, summary: readonly string
     "all",
     rumors.map((rumor) => `${rumorName(rumor, nodes)}, at ${formatTimestamp(rumor.startedAt)}`),
     () => {
-      spread.redraw();
-      lanes.redraw();
+      reachChart.redraw();
+      timeline.redraw();
       const rumor = rumors[selector.value ?? -1];
-      if (rumor !== undefined) lanes.show(rumor.startedAt);
+      if (rumor !== undefined) timeline.show(rumor.startedAt);
       details.textContent = rumor === undefined ? "" : describeSpread(rumor, nodes);
     },
   );
   const details = h("output", { class: "chosen" });
-  const spread = spreadChart(swarm, selector);
-  const speed = speedChart(swarm);
-  const lanes = lanesChart(swarm, selector, [spread, speed]);
+  const reachChart = spreadChart(swarm, selector);
+  const durationsChart = speedChart(swarm);
+  const timeline = timelineChart(swarm, selector, [reachChart, durationsChart]);
   return [
     ...createRunVerdict(
       swarm.run,
       summary,
-      createViolationLinks(swarmViolations(swarm), selector, lanes),
+      createViolationLinks(swarmViolations(swarm), selector, timeline),
     ),
     nodes.length > MAX_LANES ? createOmittedNote(nodes.length - MAX_LANES, "nodes") : null,
     createOmittedNote(rumorsOmitted, "rumors"),
     rumors.length === 0 ? null : h("p", {}, selector.element, " ", details),
-    rumors.length === 0 ? null : spread.element,
-    rumors.length === 0 ? null : speed.element,
-    lanes.element,
+    rumors.length === 0 ? null : reachChart.element,
+    rumors.length === 0 ? null : durationsChart.element,
+    timeline.element,
   ];
 }
 
@@ -89,14 +89,18 @@ interface SpreadPoint {
 
 function spreadChart(swarm: GossipSwarmReport, selector: Dropdown): Chart {
   const { rumors, nodes, durationMs, healedAt } = swarm;
-  const points: SpreadPoint[] = rumors.flatMap(({ steps }, rumor) => {
-    const curve = steps.map(([at, heard, up]) => ({ rumor, at, share: up === 0 ? 0 : heard / up }));
-    const last = curve.at(-1);
-    return last === undefined ? [] : [...curve, { ...last, at: durationMs }];
+  const points: SpreadPoint[] = rumors.flatMap(({ steps }, rumorIndex) => {
+    const curve = steps.map(([at, receiverCount, runningCount]) => ({
+      rumor: rumorIndex,
+      at,
+      share: runningCount === 0 ? 0 : receiverCount / runningCount,
+    }));
+    const lastPoint = curve.at(-1);
+    return lastPoint === undefined ? [] : [...curve, { ...lastPoint, at: durationMs }];
   });
   const draw = (width: number) => {
-    const { value } = selector;
-    const isSelected = ({ rumor }: SpreadPoint) => rumor === value;
+    const { value: selectedIndex } = selector;
+    const isSelected = ({ rumor }: SpreadPoint) => rumor === selectedIndex;
     return Plot.plot({
       width,
       height: 280,
@@ -128,7 +132,7 @@ function spreadChart(swarm: GossipSwarmReport, selector: Dropdown): Chart {
           z: "rumor",
           curve: "step-after",
           stroke: "var(--s0)",
-          strokeOpacity: value === null ? 0.5 : 0.15,
+          strokeOpacity: selectedIndex === null ? 0.5 : 0.15,
           strokeWidth: 1.3,
         }),
         Plot.line(points.filter(isSelected), {
@@ -183,33 +187,42 @@ function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport):
     durationMs,
     markedAt: healedAt,
     xLabel: "started at, in seconds",
-    yLabel: "heard after, in milliseconds",
+    yLabel: "received after, in milliseconds",
     description:
       `For each of ${plural(rumors.length, "rumor")}, how long it took until half of the ` +
       `live nodes had heard it, and until all had; ${fullySpreadCount} got that far`,
     durations: rumors.flatMap((rumor) => spreadDurations(rumor, nodes)),
     legend: createProcessLegend([
-      "half of the live nodes had heard it",
-      "all live nodes had heard it",
+      "half of the live nodes had received the rumor",
+      "all live nodes had received the rumor",
     ]),
   });
 }
 
-/** Returns how long the rumor took to reach half and all of the nodes, where it did. */
+/**
+ * Returns how long the rumor took to reach half of the nodes and all of them. Omits a milestone
+ * that it never reached.
+ */
 function spreadDurations(rumor: RumorSpread, nodes: readonly string[]): DurationPoint[] {
   const { startedAt, halfAt, allAt } = rumor;
-  const toDuration = (reachedAt: number | null, share: "half" | "all"): DurationPoint[] =>
+  const toDuration = (reachedAt: number | null, milestone: "half" | "all"): DurationPoint[] =>
     reachedAt === null ? [] : [{
       at: startedAt,
       elapsedMs: reachedAt - startedAt,
-      shape: share === "half" ? 0 : 1,
+      shape: milestone === "half" ? 0 : 1,
       isFilled: true,
-      tooltip: `${rumorName(rumor, nodes)}: ${share} after ${formatSpan(reachedAt - startedAt)}`,
+      tooltip: `${rumorName(rumor, nodes)}: ${milestone} after ${
+        formatSpan(reachedAt - startedAt)
+      }`,
     }];
   return [...toDuration(halfAt, "half"), ...toDuration(allAt, "all")];
 }
 
-function lanesChart(swarm: GossipSwarmReport, selector: Dropdown, linkedCharts: readonly Chart[]) {
+function timelineChart(
+  swarm: GossipSwarmReport,
+  selector: Dropdown,
+  linkedCharts: readonly Chart[],
+) {
   const { durationMs, nodes, faults, incarnations } = swarm;
   return createTimeline({
     title: "Uptime and faults",
@@ -225,7 +238,7 @@ function lanesChart(swarm: GossipSwarmReport, selector: Dropdown, linkedCharts: 
     legend: createLegend([
       { icon: ICONS.running, text: "up" },
       { icon: ICONS.tick, text: "starts a rumor" },
-      { icon: ICONS.dot, text: "hears the selected rumor" },
+      { icon: ICONS.dot, text: "receives the selected rumor" },
       ...FAULT_LEGEND,
       ...violationLegend(swarmViolations(swarm)),
     ]),
