@@ -20,16 +20,17 @@ export interface CoordinatorStatusOptions extends SecretOptions, OutputOptions {
 
 /** Removes a member whose process has exited. Returns whether it succeeded. */
 export async function removeMember(
-  coordinator: Coordinators,
+  coordinators: Coordinators,
   id: MemberId,
   authenticator: Authenticator,
   terminal: Terminal,
 ): Promise<boolean> {
   const request = newRequestId();
-  const reply = await new CoordinatorClient(coordinator, authenticator)
-    .send({ type: "deregister", request, id }, { timeoutMs: totalTimeoutMs(coordinator) });
+  const reply = await new CoordinatorClient(coordinators, authenticator)
+    .send({ type: "deregister", request, id }, { timeoutMs: totalTimeoutMs(coordinators) });
   if (reply.type === "ok") return true;
-  // The coordinator's reason advises registering, which makes no sense for a removal.
+  // For an unknown member, the coordinator's reason advises registering it, which makes no sense
+  // for a removal.
   terminal.error(reply.standing === "unknown" ? `${id} is not registered` : reply.reason);
   return false;
 }
@@ -38,7 +39,7 @@ const TIMEOUT_PER_COORDINATOR_MS = 3000;
 
 const DEFAULT_WATCH_INTERVAL_MS = 1000;
 
-/** Returns a timeout that allows each of these coordinators to be tried. */
+/** Returns a timeout that is long enough to try each of these coordinators. */
 export function totalTimeoutMs(coordinators: Coordinators): number {
   return TIMEOUT_PER_COORDINATOR_MS * [coordinators].flat().length;
 }

@@ -19,19 +19,19 @@ const DEFAULT_GROUP_NAME = "mpcomm";
 const SCHEME = /^([a-z][a-z\d+.-]+):\/\//i;
 
 /**
- * The value parser for a file or URL. A URL is parsed later, so that no parser error shows its
- * password.
+ * Returns the value parser for a store's file name or URL. The URL is parsed later, so that the
+ * command-line parser's errors can't reveal its password.
  */
 export function storeLocationParser(): ValueParser<"sync", string> {
   return { ...file(), metavar: "STORE" };
 }
 
 /**
- * Parses the URL of a replicated store. Returns null if the text is a file name. Each server may
- * repeat the scheme, as the NATS tools require. Login settings that aren't in the URL come from
- * those tools' environment variables.
+ * Parses the URL of a replicated store. Returns null if the text is a file name. Each server in the
+ * list may have its own scheme prefix, as the NATS tools require. Login settings that aren't in the
+ * URL come from the environment variables of the NATS tools.
  *
- * @throws {UsageError} that names the option, but never includes a password.
+ * @throws {UsageError} with a message that names the option, but never includes a password.
  */
 export function parseNatsUrl(
   option: string,
@@ -72,7 +72,10 @@ export function formatNatsUrl({ servers, name, isTls }: NatsLocation): string {
   return `${isTls ? "tls" : "nats"}://${servers.map(formatAddress).join(",")}${path}`;
 }
 
-/** Errors don't quote the text, since it may be a password whose `@` was forgotten. */
+/**
+ * Parses one server of a URL. Errors don't quote the text, since it may contain a password if the
+ * user forgot the `@`.
+ */
 function parseServer(text: string, index: number): Address {
   if (text === "") {
     throw new SyntaxError("a server is missing: expected nats://HOST:PORT,HOST:PORT");
@@ -102,31 +105,34 @@ function parseBooleanVariable(name: string, getEnv: EnvLookup): boolean {
   throw new SyntaxError(`${name} must be true or false`);
 }
 
-/** A login in the URL overrides the variables for the user, password and token. */
+/**
+ * Combines the URL's login with the environment variables. A login in the URL overrides the
+ * variables for the user, password and token.
+ */
 function parseLogin(login: string | undefined, getEnv: EnvLookup): NatsLogin {
-  const files = (...names: FileVariable[]) =>
+  const pathsFromEnv = (...names: FileVariable[]) =>
     Object.fromEntries(names.map((name) => [name, getEnv(name)]).filter(([, path]) => path));
-  const requireExclusive = (first: string, second: string) => {
+  const requireAtMostOne = (first: string, second: string) => {
     if (getEnv(first) && getEnv(second)) {
       throw new SyntaxError(`both ${first} and ${second} are set: unset one of them`);
     }
   };
-  requireExclusive("NATS_CREDS", "NATS_NKEY");
-  const keyFiles = files("NATS_CREDS", "NATS_NKEY", "NATS_CERT", "NATS_KEY", "NATS_CA");
+  requireAtMostOne("NATS_CREDS", "NATS_NKEY");
+  const keyFiles = pathsFromEnv("NATS_CREDS", "NATS_NKEY", "NATS_CERT", "NATS_KEY", "NATS_CA");
   if (login !== undefined) {
     const [user, pass] = login.split(/:(.*)/s).map((part) =>
       part.replace(/(?:%[\da-f]{2})+/gi, decodeURIComponent)
     );
     return pass === undefined ? { token: user, files: keyFiles } : { user, pass, files: keyFiles };
   }
-  requireExclusive("NATS_PASSWORD", "NATS_PASSWORD_FILE");
-  requireExclusive("NATS_TOKEN", "NATS_TOKEN_FILE");
+  requireAtMostOne("NATS_PASSWORD", "NATS_PASSWORD_FILE");
+  requireAtMostOne("NATS_TOKEN", "NATS_TOKEN_FILE");
   const user = getEnv("NATS_USER");
   const pass = getEnv("NATS_PASSWORD");
   const token = getEnv("NATS_TOKEN");
   if (user === undefined && getEnv("NATS_PASSWORD_FILE")) {
     throw new SyntaxError("NATS_PASSWORD_FILE is set, but NATS_USER isn't");
   }
-  const secretFiles = files("NATS_PASSWORD_FILE", "NATS_TOKEN_FILE");
+  const secretFiles = pathsFromEnv("NATS_PASSWORD_FILE", "NATS_TOKEN_FILE");
   return { user, pass, token, files: { ...keyFiles, ...secretFiles } };
 }

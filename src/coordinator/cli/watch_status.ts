@@ -12,14 +12,14 @@ import { reportStatus } from "./coordinator_output.ts";
 
 interface StatusView extends Disposable {
   show(status: CoordinatorStatus): void;
-  /** Reports that a poll got no answer. */
+  /** Reports that a poll got no reply. */
   showFailure(reason: string): void;
 }
 
 /**
  * Prints the status once per interval, and returns the exit code.
  *
- * @param fetchStatus Rejects with a one-line message if there is no answer.
+ * @param fetchStatus Rejects with a one-line message if there is no reply.
  */
 export async function watchStatus(
   fetchStatus: (signal: AbortSignal) => Promise<CoordinatorStatus>,
@@ -33,17 +33,17 @@ export async function watchStatus(
     : new AppendingView(terminal);
   while (!stop.aborted) {
     const nextPollAt = performance.now() + intervalMs;
-    const answer = await fetchStatus(stop).catch((error: Error) => error.message);
+    const statusOrError = await fetchStatus(stop).catch((error: Error) => error.message);
     if (stop.aborted) break;
-    if (typeof answer === "string") view.showFailure(answer);
-    else view.show(answer);
+    if (typeof statusOrError === "string") view.showFailure(statusOrError);
+    else view.show(statusOrError);
     await terminal.waitForRoom(stop);
     await pause(nextPollAt - performance.now(), stop);
   }
   return signals.exitCode(0);
 }
 
-/** Redraws the status on a terminal. The last status stays visible while no coordinator answers. */
+/** Redraws the status on a terminal. The last status stays visible while no coordinator replies. */
 class LiveView implements StatusView {
   readonly #terminal: Terminal;
   readonly #panel: LivePanel;
@@ -55,7 +55,10 @@ class LiveView implements StatusView {
   }
 
   show(status: CoordinatorStatus): void {
-    const text = captureOutput((page) => reportStatus(status, page), this.#terminal);
+    const text = captureOutput(
+      (capturingTerminal) => reportStatus(status, capturingTerminal),
+      this.#terminal,
+    );
     this.#latestStatusText = `${this.#terminal.dim(formatCurrentTime())}\n${text}`;
     this.#panel.show(this.#latestStatusText);
   }

@@ -28,25 +28,28 @@ import { peekReceive, RequestConnections, type RequestHandler } from "./request_
 
 /** The delivery settings in production. */
 export const PUSH_OPTIONS = {
-  /** More messages than arrive during one acknowledgement round trip. */
+  /** Exceeds the number of messages that arrive during one acknowledgement round trip. */
   windowMessages: 4096,
   /** Longer than a member needs to log one batch of messages. */
   pushPauseMs: 1,
   busyPauseFactor: 5,
-  /** A page is one frame. Members up to four windows behind are served from memory. */
+  /**
+   * Each page of messages is sent as one frame. Members up to four windows behind are served from
+   * memory.
+   */
   limits: { pageMessages: 512, cachedMessages: 16_384 },
 } as const;
 
 /**
  * A turn ends after this many requests even if more are waiting, which bounds the latency of the
- * first ones.
+ * turn's first requests.
  */
-const REQUESTS_PER_TURN = 512;
+const MAX_REQUESTS_PER_TURN = 512;
 
 /** How long a `status` request waits for the store. Shorter than the client's timeout. */
 const CONFIRMATION_TIMEOUT_MS = 1500;
 
-/** The parts that depend on the kind of store. */
+/** The settings and callbacks that depend on the kind of store. */
 export interface ActiveCoordinatorOptions<Core> {
   /** The persistence threshold. */
   readonly tdMs: Millis;
@@ -59,7 +62,7 @@ export interface ActiveCoordinatorOptions<Core> {
   log(
     core: Core,
   ): Pick<CoordinatorStatus, "store" | "lastSeq" | "kept"> & Pick<HistoryLog, "history">;
-  /** Calls `onConfirmed` once no other coordinator can have newer state. */
+  /** Calls `onConfirmed` once it is certain that no other coordinator has newer state. */
   confirm(core: Core, onConfirmed: () => void): void;
   describeConfirmationTimeout?(): string;
   /** Returns the store-specific fields of the status. */
@@ -105,20 +108,20 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
   implements CoordinatorOutbox, RequestHandler, DeliveryHandler {
   readonly core: Core;
   readonly #options: ActiveCoordinatorOptions<Core>;
-  readonly #clients = new RequestConnections(this);
-  readonly #links: DeliveryConnections;
+  readonly #requestConnections = new RequestConnections(this);
+  readonly #deliveryConnections: DeliveryConnections;
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   readonly #startedAt: Millis;
   readonly #storeRate: RateMeter;
   readonly #deliveryRate: RateMeter;
-  /** Members that have been reported as lost and haven't reconnected yet. */
+  /** Members whose delivery connection has been reported as lost and hasn't been reopened yet. */
   readonly #lostMembers = new Set<MemberId>();
   readonly #pendingStatusRequests = new Set<(status: null) => void>();
   /** The store's name after the last turn. A restore changes the name. */
   #storeName: string;
   #restoreDetectedBy: MemberId | undefined;
-  /** The arrival time of the requests in the current read. Null between reads. */
-  #readAt: Millis | null = null;
+  /** The arrival time of the requests from the current socket read. Null between reads. */
+  #requestsArrivedAt: Millis | null = null;
   #requestsInTurn = 0;
   #isTurnScheduled = false;
   #isClosed = false;
@@ -126,11 +129,11 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
   /** Starts connecting to the online members. */
   constructor(options: ActiveCoordinatorOptions<Core>) {
     this.#options = options;
-    this.#links = new DeliveryConnections(this, options.authenticator);
+    this.#deliveryConnections = new DeliveryConnections(this, options.authenticator);
     this.core = options.createCore(this);
-    this.#storeName = this.#log.store;
+    this.#storeName = this.#storeSummary.store;
     this.#startedAt = options.now();
-    this.#storeRate = new RateMeter(this.#startedAt, this.#log.lastSeq);
+    this.#storeRate = new RateMeter(this.#startedAt, this.#storeSummary.lastSeq);
     this.#deliveryRate = new RateMeter(this.#startedAt, 0);
   }
 
@@ -142,15 +145,15 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
   async serve(connection: TcpConnection, initialFrames?: Uint8Array): Promise<void> {
     initialFrames ??= await connection.receiveFrames();
     if (initialFrames === undefined || this.#isClosed) return;
-    const receive = peekReceive(connection, initialFrames);
-    if (receive === null) await this.#clients.serve(connection, initialFrames);
-    else await this.#links.accept(connection, receive);
+    const receiveMessage = peekReceive(connection, initialFrames);
+    if (receiveMessage === null) await this.#requestConnections.serve(connection, initialFrames);
+    else await this.#deliveryConnections.accept(connection, receiveMessage);
   }
 
-  /** Returns the local view of the status, without confirming it with the store. */
+  /** Returns the status from local state, without confirming it with the store. */
   status(): CoordinatorStatus {
     const { tdMs, authenticator } = this.#options;
-    const { store, lastSeq, kept } = this.#log;
+    const { store, lastSeq, kept } = this.#storeSummary;
     const now = this.#options.now();
     return {
       store,
@@ -174,12 +177,12 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer.stop();
-    this.#clients.flush();
-    for (const answer of this.#pendingStatusRequests) answer(null);
-    await Promise.all([this.#clients.close(), this.#links.close()]);
+    this.#requestConnections.flush();
+    for (const resolveStatus of this.#pendingStatusRequests) resolveStatus(null);
+    await Promise.all([this.#requestConnections.close(), this.#deliveryConnections.close()]);
   }
 
-  get #log() {
+  get #storeSummary() {
     return this.#options.log(this.core);
   }
 
@@ -190,12 +193,12 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     if (startsSession(request) && request.position !== undefined) {
       this.#restoreDetectedBy ??= request.id;
     }
-    this.core.request(connection, request, this.#readAt ??= this.#options.now());
+    this.core.request(connection, request, this.#requestsArrivedAt ??= this.#options.now());
   }
 
   onEndOfRead(isOnlyClient: boolean): void {
-    this.#readAt = null;
-    if (isOnlyClient || this.#requestsInTurn >= REQUESTS_PER_TURN) this.endTurn();
+    this.#requestsArrivedAt = null;
+    if (isOnlyClient || this.#requestsInTurn >= MAX_REQUESTS_PER_TURN) this.endTurn();
     else this.wake();
   }
 
@@ -209,14 +212,14 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     this.endTurn(); // Commit first, so that the status reports only durable state.
     confirm(this.core, () => resolve(this.status()));
     this.wake();
-    const answer = await promise;
+    const result = await promise;
     clearTimeout(timer);
     this.#pendingStatusRequests.delete(resolve);
-    return answer;
+    return result;
   }
 
   onGranted(request: Request): void {
-    // A move is reported when the member is connected again.
+    // A `move` request is reported later, when the member has reconnected.
     if (request.type === "msend" || request.type === "move") return;
     this.#options.onEvent({ type: request.type, id: request.id });
   }
@@ -231,14 +234,16 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     link: number,
     id: MemberId,
     session: string,
-    logged: number,
+    lastLoggedSeq: number,
     at?: number,
     diverged?: LogPosition,
   ): void {
     this.#lostMembers.delete(id);
-    if (diverged !== undefined || logged > this.#log.lastSeq) this.#restoreDetectedBy ??= id;
+    if (diverged !== undefined || lastLoggedSeq > this.#storeSummary.lastSeq) {
+      this.#restoreDetectedBy ??= id;
+    }
     this.#options.onEvent({ type: "connected", id });
-    this.core.linkOpened(link, id, session, logged, this.#options.now(), at, diverged);
+    this.core.linkOpened(link, id, session, lastLoggedSeq, this.#options.now(), at, diverged);
     this.wake();
   }
 
@@ -255,8 +260,8 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
 
   linkClosed(link: number, id: MemberId, reason: string, isOutbound: boolean): void {
     if (this.#isClosed) return;
-    const lost = { type: "lost", id, reason } as const;
-    this.#reportLost(isOutbound ? { ...lost, isOutbound } : lost);
+    const lostEvent = { type: "lost", id, reason } as const;
+    this.#reportLost(isOutbound ? { ...lostEvent, isOutbound } : lostEvent);
     this.core.linkClosed(link, this.#options.now());
     this.wake();
   }
@@ -264,7 +269,7 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
   // --- CoordinatorOutbox
 
   reply(connection: number, reply: Reply): void {
-    this.#clients.reply(connection, reply);
+    this.#requestConnections.reply(connection, reply);
   }
 
   connect(
@@ -274,16 +279,16 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     after: number,
     timeline: Timeline,
   ): void {
-    this.#links.connect(address, { ...timeline, id, session, after });
+    this.#deliveryConnections.connect(address, { ...timeline, id, session, after });
   }
 
   deliver(link: number, messages: readonly Message[]): void {
-    this.#clients.flush(); // Replies go first, because senders are blocked on them.
-    this.#links.deliver(link, messages);
+    this.#requestConnections.flush(); // Replies go first, because senders are blocked on them.
+    this.#deliveryConnections.deliver(link, messages);
   }
 
   closeLink(link: number, reason: LinkCloseReason): void {
-    const id = this.#links.closeLink(link, reason);
+    const id = this.#deliveryConnections.closeLink(link, reason);
     if (reason === "invalid") this.#restoreDetectedBy ??= id;
   }
 
@@ -293,10 +298,10 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
   wake(): void {
     if (this.#isTurnScheduled) return;
     this.#isTurnScheduled = true;
-    setImmediate(this.#onTurn);
+    setImmediate(this.#endScheduledTurn);
   }
 
-  readonly #onTurn = (): void => {
+  readonly #endScheduledTurn = (): void => {
     this.#isTurnScheduled = false;
     this.endTurn();
   };
@@ -318,15 +323,15 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
 
   /**
    * Flushes the protocol's output and schedules its next turn. With a replicated store, call this
-   * after every response from the servers.
+   * after every reply from the NATS servers.
    */
   afterTurn(): void {
     if (this.#isClosed) return;
-    this.#clients.flush();
+    this.#requestConnections.flush();
     this.#options.onTurn?.();
     const { deadline } = this.core;
-    if (deadline === Infinity) return; // The turn is still waiting for the servers.
-    const { store, history } = this.#log;
+    if (deadline === Infinity) return; // The turn is still waiting for the NATS servers.
+    const { store, history } = this.#storeSummary;
     const loss = store === this.#storeName ? undefined : history.restores.at(-1);
     if (loss) {
       this.#options.onEvent({ type: "restored", id: this.#restoreDetectedBy ?? null, loss });
@@ -336,11 +341,11 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     const now = this.#options.now();
     if (deadline <= now) this.wake();
     else this.#timer.set(Math.max(deadline, now + 1), now);
-    this.#storeRate.sample(now, this.#log.lastSeq);
+    this.#storeRate.sample(now, this.#storeSummary.lastSeq);
     this.#deliveryRate.sample(now, this.core.deliveredCount);
   }
 
-  /** Reports a lost member once, however many attempts fail. */
+  /** Reports a lost member only once, no matter how many connection attempts fail. */
   #reportLost(event: CoordinatorEvent & { readonly type: "lost" }): void {
     if (this.#lostMembers.has(event.id)) return;
     this.#lostMembers.add(event.id);

@@ -17,22 +17,28 @@ export type CoordinatorEvent =
   | { readonly type: Exclude<Request["type"], "msend" | "move">; readonly id: MemberId }
   /** The member's delivery connection is open. */
   | { readonly type: "connected"; readonly id: MemberId }
-  /** The member receives no messages until its delivery connection is reopened. */
+  /**
+   * The member's delivery connection is lost. The member receives no messages until the connection
+   * is reopened.
+   */
   | {
     readonly type: "lost";
     readonly id: MemberId;
     readonly reason: string;
     readonly isOutbound?: true;
   }
-  /** Writes to the store have started failing, or succeed again if `failure` is null. */
+  /** Writes to the store have started failing or, if `failure` is null, are succeeding again. */
   | { readonly type: "store"; readonly failure: string | null }
   /**
-   * The store is an older copy. `id` is the member whose log revealed this, or null if the store's
-   * own files did.
+   * The store has been replaced with an older copy. `id` is the member whose log revealed the
+   * restore, or null if the store's own files revealed it.
    */
   | { readonly type: "restored"; readonly id: MemberId | null; readonly loss: Loss }
   | { readonly type: "warning"; readonly reason: string }
-  /** With a replicated store: this coordinator is the leader, another one is, or none is known. */
+  /**
+   * With a replicated store, the next three events report who the leader is: this coordinator,
+   * another coordinator, or unknown.
+   */
   | { readonly type: "leading" }
   | { readonly type: "following"; readonly leader: Address; readonly tdMs: Millis }
   | { readonly type: "leaderless" }
@@ -44,7 +50,7 @@ export interface CoordinatorStats extends ServerCounters {
   readonly status: CoordinatorStatus | null;
   /** The number of messages that members have acknowledged. */
   readonly delivered: number;
-  /** Why writes fail, or null if they succeed. */
+  /** The reason why writes are failing, or null if they are succeeding. */
   readonly storeFailure: string | null;
 }
 

@@ -20,8 +20,8 @@ import type { SqliteMessageLog } from "./sqlite/sqlite_message_log.ts";
 import { lossSince, MarkerWriter, readMarker } from "./sqlite/store_marker.ts";
 
 /**
- * How often to look for data to delete, and the pause between two deletion steps, which leaves most
- * of the time for serving members.
+ * How often to look for data to delete, and the pause between two deletion steps. The pause leaves
+ * most of the time for serving members.
  */
 const CLEANUP_INTERVAL_MS = 1000;
 const CLEANUP_STEP_PAUSE_MS = 10;
@@ -30,8 +30,8 @@ export interface CoordinatorHostOptions {
   /** The persistence threshold. */
   readonly tdMs: Millis;
   /**
-   * The store, which the host closes when it stops. A function is called only once the port is
-   * bound, so that a failed start changes nothing.
+   * The store, or a function that opens it. The host closes the store when it stops. The function
+   * is called only after the port is bound, so that a failed start leaves the store unchanged.
    */
   readonly log: SqliteMessageLog | (() => SqliteMessageLog);
   /** The store's location, for the status. */
@@ -45,7 +45,7 @@ export class CoordinatorHost implements RunningCoordinator {
   readonly acknowledgement: Acknowledgement;
   readonly #options: CoordinatorHostOptions;
   readonly #log: SqliteMessageLog;
-  readonly #marker: MarkerWriter | null;
+  readonly #markerWriter: MarkerWriter | null;
   readonly #server: TcpServer;
   readonly #activeCoordinator: ActiveCoordinator<Coordinator>;
   readonly #fatalError = Promise.withResolvers<never>();
@@ -94,16 +94,16 @@ export class CoordinatorHost implements RunningCoordinator {
     this.acknowledgement = { means: log.isInMemory ? "memory" : "disk" };
     const clock = new MachineClock(bootId);
     const loss = log.isInMemory ? null : recordIfRestored(log, clock.now());
-    // Defer these events, so that the caller can first report that it is listening.
+    // Defer these events, so that the caller can first report that the coordinator is listening.
     const emitLater = (event: CoordinatorEvent) => setImmediate(() => options.onEvent?.(event));
     for (const reason of log.file.warnings) emitLater({ type: "warning", reason });
     if (loss !== null) emitLater({ type: "restored", id: null, loss });
-    this.#marker = log.isInMemory ? null : new MarkerWriter(
+    this.#markerWriter = log.isInMemory ? null : new MarkerWriter(
       log.file.realPath,
       log,
       (reason) => emitLater({ type: "warning", reason }),
     );
-    log.file.onCheckpoint = (id) => this.#marker?.noteCheckpoint(id);
+    log.file.onCheckpoint = (id) => this.#markerWriter?.noteCheckpoint(id);
     // Defer by two microtasks, to run after the microtask that writes the replies.
     log.file.afterCommit = (work) => queueMicrotask(() => queueMicrotask(work));
     const epoch = crypto.randomUUID().slice(-12); // 48 random bits.
@@ -120,8 +120,8 @@ export class CoordinatorHost implements RunningCoordinator {
         location: options.location,
       }),
       onTurn: () => {
-        this.#marker?.update(log);
-        this.#reportFailure();
+        this.#markerWriter?.update(log);
+        this.#reportStoreFailure();
       },
       onEvent: (event) => options.onEvent?.(event),
       onError: this.#fatalError.reject,
@@ -130,7 +130,7 @@ export class CoordinatorHost implements RunningCoordinator {
       if (aheadMs > 0) this.#activeCoordinator.core.clockSetAhead(aheadMs, reading.at);
       log.saveClockReading(reading);
     });
-    this.#fatalError.promise.catch(() => {}); // The caller may never await it.
+    this.#fatalError.promise.catch(() => {}); // The caller may never await this promise.
   }
 
   get address(): Address {
@@ -156,7 +156,7 @@ export class CoordinatorHost implements RunningCoordinator {
     };
   }
 
-  /** Answers the pending requests, then closes the connections and the store. */
+  /** Replies to the pending requests, then closes the connections and the store. */
   close(): Promise<void> {
     return this.#closePromise ??= this.#close();
   }
@@ -167,7 +167,7 @@ export class CoordinatorHost implements RunningCoordinator {
     await this.#activeCoordinator.close();
     await this.#server.close();
     this.#log.close();
-    this.#marker?.flush();
+    this.#markerWriter?.flush();
   }
 
   #scheduleCleanup(delayMs: Millis): void {
@@ -176,10 +176,10 @@ export class CoordinatorHost implements RunningCoordinator {
       try {
         hasMore = this.#log.clean();
       } catch {
-        // The store records the failure, and cleaning is retried later.
+        // The store records the failure, and the cleanup is retried later.
       }
       this.#maintain();
-      this.#reportFailure();
+      this.#reportStoreFailure();
       this.#scheduleCleanup(hasMore ? CLEANUP_STEP_PAUSE_MS : CLEANUP_INTERVAL_MS);
     }, delayMs);
   }
@@ -194,7 +194,7 @@ export class CoordinatorHost implements RunningCoordinator {
     }
   }
 
-  #reportFailure(): void {
+  #reportStoreFailure(): void {
     const { failure } = this.#log;
     if (failure === this.#storeFailure) return;
     this.#storeFailure = failure;
@@ -203,8 +203,8 @@ export class CoordinatorHost implements RunningCoordinator {
 }
 
 /**
- * Records a restore if the store is a backup or is behind its marker file. Returns the loss, or
- * null.
+ * Records a restore if the store is a backup or is older than its marker file indicates. Returns
+ * the range of lost messages, or null if there was no restore.
  *
  * @throws {Error} with a one-line message that names the file, if the restore can't be recorded.
  */

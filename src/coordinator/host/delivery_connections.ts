@@ -1,7 +1,7 @@
 /**
  * The connections on which a coordinator delivers messages to participants. The coordinator opens
- * them, unless a participant has an outbound address, in which case it waits for the participant to
- * connect.
+ * each connection, unless the participant has an outbound address, in which case the coordinator
+ * waits for the participant to connect.
  */
 
 import type { Address } from "../../base/address.ts";
@@ -28,19 +28,19 @@ import {
 } from "../../persistent/wire/persistent_messages.ts";
 import { IncomingConnections } from "./incoming_connections.ts";
 
-/** The timeout for connecting, and again for the reply to `open`. */
+/** The timeout for connecting. The same timeout then applies to the reply to `open`. */
 const OPEN_TIMEOUT_MS = 5000;
 
-/** Much more than the delivery window. */
+/** Much larger than the data in one delivery window. */
 const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
 
-/** How often to send `alive` to participants that support it. */
-const HEARTBEAT_MS = 1000;
+/** How often to send a heartbeat (`alive`) to participants that support heartbeats. */
+const HEARTBEAT_INTERVAL_MS = 1000;
 
 /** The recipient and start position of a connection. */
 type OpenParams = Omit<OpenMessage, "type" | "alive">;
 
-/** A connection attempt, which lasts until the participant has answered `open`. */
+/** A connection attempt, which lasts until the participant has replied to `open`. */
 interface ConnectionAttempt {
   readonly open: OpenParams;
   readonly isOutbound: boolean;
@@ -49,23 +49,26 @@ interface ConnectionAttempt {
 }
 
 export interface DeliveryHandler {
-  /** Whether this session may open a delivery connection itself. */
+  /**
+   * Whether the participant with this session may open its delivery connection to the coordinator.
+   */
   expectsConnection(id: MemberId, session: string): boolean;
   /**
-   * The participant has accepted `open`. `logged` is the last sequence number in its log, and `at`
-   * is that message's send time, if reported.
+   * The participant has accepted `open`. `lastLoggedSeq` is the last sequence number in its log,
+   * and `at` is that message's send time, if reported.
    */
   linkOpened(
     link: number,
     id: MemberId,
     session: string,
-    logged: number,
+    lastLoggedSeq: number,
     at?: number,
     diverged?: LogPosition,
   ): void;
   /**
-   * An attempt failed. `reason` is null if the attempt was only waiting for the participant to
-   * connect. `hasProcessExited` is true if the local kernel reports that its process has exited.
+   * A connection attempt has failed. `reason` is null if the attempt was only waiting for the
+   * participant to connect. `hasProcessExited` is true if the local kernel reports that the
+   * participant's process has exited.
    */
   linkFailed(id: MemberId, session: string, reason: string | null, hasProcessExited: boolean): void;
   /** The participant has acknowledged all messages up to `seq`. */
@@ -81,7 +84,7 @@ export class DeliveryConnections {
     number,
     { readonly id: MemberId; readonly connection: TcpConnection }
   >();
-  /** The process that last answered for each member, ordered from oldest to newest. */
+  /** The process that last replied to `open` for each member, ordered from oldest to newest. */
   readonly #processes = new Map<
     MemberId,
     { readonly session: string; readonly identity: ProcessIdentity }
@@ -90,7 +93,10 @@ export class DeliveryConnections {
   readonly #attempts = new Map<MemberId, ConnectionAttempt>();
   readonly #incoming = new IncomingConnections();
   readonly #frameEncoder = new DeliverEncoder();
-  /** Members at the same position are given the same array, so it is encoded only once. */
+  /**
+   * Members at the same position are given the same array of messages, so the array is encoded only
+   * once.
+   */
   readonly #frameCache = new WeakMap<readonly Message[], Uint8Array[]>();
   readonly #closeController = new AbortController();
   readonly #connectionTasks = new Set<Promise<void>>();
@@ -99,10 +105,10 @@ export class DeliveryConnections {
   readonly #heartbeatTimer = setInterval(() => {
     this.#sendHeartbeats();
     this.#cancelStaleAttempts();
-  }, HEARTBEAT_MS);
+  }, HEARTBEAT_INTERVAL_MS);
   #lastLinkId = 0;
 
-  /** @param authenticator Encrypts the connections if the group is closed. */
+  /** @param authenticator Encrypts the connections if the group has a secret. */
   constructor(handler: DeliveryHandler, authenticator?: Authenticator) {
     this.#handler = handler;
     this.#authenticator = authenticator;
@@ -117,34 +123,35 @@ export class DeliveryConnections {
     const previous = this.#attempts.get(open.id);
     if (previous?.isOutbound || attempt.isOutbound) previous?.canceller.abort();
     this.#attempts.set(open.id, attempt);
-    const task: Promise<void> = this.#run(address, attempt).finally(() =>
+    const task: Promise<void> = this.#runConnection(address, attempt).finally(() =>
       this.#connectionTasks.delete(task)
     );
     this.#connectionTasks.add(task);
   }
 
   /**
-   * Handles a connection that a participant has opened with `receive`. Resolves when it has closed.
+   * Handles a connection that a participant has opened with `receive`. Resolves when the connection
+   * has closed.
    */
   async accept(connection: TcpConnection, message: unknown): Promise<void> {
     const refuse = (reason: string) =>
       void connection.send({ type: "error", request: "", reason } satisfies CoordinatorReply);
-    let receive: ReceiveMessage;
+    let receiveMessage: ReceiveMessage;
     try {
-      receive = decodeReceive(message);
+      receiveMessage = decodeReceive(message);
     } catch (error) {
       refuse((error as Error).message);
       return await connection.reject("malformed");
     }
-    // Only the member's process knows its session ID, so no other client can replace its
+    // Only the member's process knows the session ID, so no other client can replace the member's
     // connection.
-    if (this.#handler.expectsConnection(receive.id, receive.session)) {
-      return await this.#incoming.offer(receive, connection);
+    if (this.#handler.expectsConnection(receiveMessage.id, receiveMessage.session)) {
+      return await this.#incoming.offer(receiveMessage, connection);
     }
-    refuse(`${receive.id} isn't online with this session and an outbound address`);
+    refuse(`${receiveMessage.id} isn't online with this session and an outbound address`);
   }
 
-  /** Sends messages on a connection, unless it is closed. */
+  /** Sends messages on a connection. Does nothing if the connection is closed. */
   deliver(link: number, messages: readonly Message[]): void {
     const connection = this.#links.get(link)?.connection;
     if (connection === undefined) return;
@@ -157,8 +164,8 @@ export class DeliveryConnections {
   }
 
   /**
-   * Sends the reason and closes a connection. Returns its member, or undefined if it was already
-   * closed.
+   * Sends `close` with the reason, and closes the connection. Returns the connection's member, or
+   * undefined if the connection was already closed.
    */
   closeLink(link: number, reason: LinkCloseReason): MemberId | undefined {
     const { id, connection } = this.#links.get(link) ?? {};
@@ -171,7 +178,7 @@ export class DeliveryConnections {
 
   /**
    * Closes all connections without sending `close`, so that participants wait for the coordinator
-   * to return.
+   * to restart.
    */
   async close(): Promise<void> {
     clearInterval(this.#heartbeatTimer);
@@ -181,7 +188,7 @@ export class DeliveryConnections {
     await Promise.all(this.#connectionTasks);
   }
 
-  async #run(address: Address, attempt: ConnectionAttempt): Promise<void> {
+  async #runConnection(address: Address, attempt: ConnectionAttempt): Promise<void> {
     const { open, isOutbound, canceller } = attempt;
     const { id, session } = open;
     const signal = AbortSignal.any([this.#closeController.signal, canceller.signal]);
@@ -196,7 +203,7 @@ export class DeliveryConnections {
           maxQueuedBytes: MAX_QUEUED_BYTES,
           authenticator: this.#authenticator,
         });
-      const { logged, at, diverged, process } = await this.#open(connection, open, signal);
+      const { logged, at, diverged, process } = await this.#sendOpen(connection, open, signal);
       if (process !== undefined) this.#recordProcess(open, process);
       signal.throwIfAborted();
       link = ++this.#lastLinkId;
@@ -230,8 +237,9 @@ export class DeliveryConnections {
   }
 
   /**
-   * Asks the kernel, because no network event proves an exit: a firewall or proxy may refuse the
-   * connection, and another process may have the old address of one that has moved.
+   * Whether the session's process has exited. This queries the kernel, because no network event
+   * proves an exit: a firewall or proxy may refuse the connection, and if the member has moved,
+   * another process may be using its old address.
    */
   #hasExited({ id, session }: OpenParams): boolean {
     const process = this.#processes.get(id);
@@ -239,7 +247,7 @@ export class DeliveryConnections {
   }
 
   /** Sends `open` and returns the participant's reply. */
-  async #open(connection: TcpConnection, open: OpenParams, signal: AbortSignal) {
+  async #sendOpen(connection: TcpConnection, open: OpenParams, signal: AbortSignal) {
     void connection.send({ type: "open", ...open, alive: true } satisfies DeliveryMessage);
     const close = () => connection.close();
     const timer = setTimeout(close, OPEN_TIMEOUT_MS);
@@ -277,7 +285,7 @@ export class DeliveryConnections {
     }
   }
 
-  /** Processes acknowledgements until the connection closes, and returns the reason. */
+  /** Processes acknowledgements until the connection closes, and returns why it closed. */
   async #readAcks(connection: TcpConnection, link: number): Promise<string> {
     for (;;) {
       const message = await connection.receive();

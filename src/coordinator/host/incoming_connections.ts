@@ -1,6 +1,6 @@
 /**
- * The delivery connections that participants open to the coordinator. Each is matched with the
- * protocol's connection attempt for that session, in whichever order they occur.
+ * The delivery connections that participants open to the coordinator. Each connection is matched
+ * with the protocol's connection attempt for the same session, whichever of the two comes first.
  */
 
 import { addAbortListener } from "node:events";
@@ -8,7 +8,10 @@ import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { waitAtMost } from "../../os/pause.ts";
 import type { ReceiveMessage } from "../../persistent/wire/persistent_messages.ts";
 
-/** How long a connection waits to be claimed. That takes one turn, unless the store is slow. */
+/**
+ * How long a connection waits to be claimed. A claim normally arrives within one turn, unless the
+ * store is slow.
+ */
 const CLAIM_TIMEOUT_MS = 5000;
 
 type Session = Pick<ReceiveMessage, "id" | "session">;
@@ -21,7 +24,9 @@ class Offer {
 
   constructor(readonly connection: TcpConnection) {}
 
-  /** Closes the connection. If it has been claimed, the claimer still has to release it. */
+  /**
+   * Closes the connection. If it has been claimed, the caller of `claim` still has to release it.
+   */
   withdraw(): void {
     this.connection.close();
     this.claimed.resolve();
@@ -31,13 +36,13 @@ class Offer {
 export class IncomingConnections {
   /** The latest connection of each session. */
   readonly #offers = new Map<string, Offer>();
-  /** The attempts that have no connection yet. */
+  /** The connection attempts that are still waiting for a connection. */
   readonly #pendingClaims = new Map<string, (connection: TcpConnection) => void>();
   readonly #claimedOffers = new Map<TcpConnection, Offer>();
 
   /**
-   * Offers a connection. It replaces the session's previous one, which may be half-open. Resolves
-   * when the connection is no longer needed.
+   * Offers a connection to the session's connection attempt. The connection replaces the session's
+   * previous one, which may be half-open. Resolves when the connection is no longer needed.
    */
   async offer(session: Session, connection: TcpConnection): Promise<void> {
     const key = sessionKey(session);
@@ -63,7 +68,7 @@ export class IncomingConnections {
     return await promise;
   }
 
-  /** Releases a claimed connection. Other connections are ignored. */
+  /** Releases a claimed connection. Does nothing for any other connection. */
   release(connection: TcpConnection): void {
     this.#claimedOffers.get(connection)?.released.resolve();
     this.#claimedOffers.delete(connection);

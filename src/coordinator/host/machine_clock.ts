@@ -1,9 +1,10 @@
 /**
  * Distinguishes elapsed time from changes to the system clock.
  *
- * The wall clock jumps ahead when the machine wakes up, and also when it is corrected, which may
- * happen while the coordinator is down. The uptime shows which it was: on Linux, macOS and Windows,
- * `Deno.osUptime()` includes sleep and isn't affected by setting the clock.
+ * The wall clock jumps ahead when the machine wakes from sleep, and also when the clock is
+ * corrected, which may happen while the coordinator is down. The uptime distinguishes the two
+ * cases: on Linux, macOS and Windows, `Deno.osUptime()` includes sleep and isn't affected by
+ * setting the clock.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -20,8 +21,8 @@ export interface ClockReading {
   readonly boot: string;
 }
 
-/** Uptimes are whole seconds, so the difference of two can be off by this much. */
-const ROUNDING_MS: Millis = 1000;
+/** Uptimes are whole seconds, so the difference between two uptimes can be off by this much. */
+const UPTIME_RESOLUTION_MS: Millis = 1000;
 
 /**
  * Returns how far the wall clock was set ahead between two readings, or 0 if that is unknown. Errs
@@ -30,7 +31,7 @@ const ROUNDING_MS: Millis = 1000;
 export function clockAdjustmentMs(previous: ClockReading, current: ClockReading): Millis {
   if (previous.boot !== current.boot) return 0;
   const aheadMs = current.at - previous.at - (current.upMs - previous.upMs);
-  return aheadMs > 2 * ROUNDING_MS ? aheadMs + ROUNDING_MS : 0;
+  return aheadMs > 2 * UPTIME_RESOLUTION_MS ? aheadMs + UPTIME_RESOLUTION_MS : 0;
 }
 
 /** A wall clock that reports its jumps. */
@@ -39,18 +40,19 @@ export class MachineClock {
   readonly #bootId: string;
   /** The reading at the last jump, or at the call to `subscribe`. */
   #lastReading: ClockReading | null = null;
-  /** The total of all jumps as of the last read. */
-  #jumpedMs: Millis = 0;
+  /** The total of all forward jumps as of `#lastReading`. */
+  #totalJumpsMs: Millis = 0;
   #onReading: (reading: ClockReading, clockAdjustmentMs: Millis) => void = () => {};
 
-  /** @param boot The result of {@linkcode bootIdOrRandom}. */
-  constructor(boot: string) {
-    this.#bootId = boot;
+  /** @param bootId The result of {@linkcode bootIdOrRandom}. */
+  constructor(bootId: string) {
+    this.#bootId = bootId;
   }
 
   /**
    * Calls `onReading` immediately, and again after each jump, before `now` returns the new time.
-   * The callback gets the reading, and how far the clock was set ahead since the last one.
+   * The callback receives the reading, and how far the clock was set ahead since the previous
+   * reading.
    *
    * @param previous The last reading that an earlier process stored, if any.
    */
@@ -66,14 +68,14 @@ export class MachineClock {
   /** Returns the milliseconds since the epoch. The result never decreases. */
   now(): Millis {
     const now = this.#clock.now();
-    if (this.#clock.forwardJumpsMs !== this.#jumpedMs) this.#notify(now);
+    if (this.#clock.forwardJumpsMs !== this.#totalJumpsMs) this.#notify(now);
     return now;
   }
 
   #notify(at: Millis): void {
     const reading = { at, upMs: Deno.osUptime() * 1000, boot: this.#bootId };
     const aheadMs = clockAdjustmentMs(this.#lastReading ?? reading, reading);
-    this.#jumpedMs = this.#clock.forwardJumpsMs;
+    this.#totalJumpsMs = this.#clock.forwardJumpsMs;
     this.#lastReading = reading;
     this.#onReading(reading, aheadMs);
   }

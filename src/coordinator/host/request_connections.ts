@@ -25,13 +25,14 @@ import { MsendReader, ReplyFrames } from "../../persistent/wire/request_frames.t
 const MAX_UNREAD_REPLIES = 2048;
 
 /**
- * Backpressure: above this many bytes of pending requests in total, stop reading from each client
- * until its own requests are answered.
+ * Backpressure: when the pending requests of all clients exceed this many bytes, stop reading from
+ * each client until all of that client's requests have received replies.
  */
 const MAX_PENDING_BYTES = 4 * 1024 * 1024;
 
 /**
- * A new connection is closed if it sends no request within this time. After that it may be idle.
+ * A new connection is closed if it sends no request within this time. After its first request, a
+ * connection may stay idle.
  */
 const FIRST_REQUEST_TIMEOUT_MS = 10_000;
 
@@ -42,13 +43,13 @@ const FIRST_REQUEST_TIMEOUT_MS = 10_000;
 const MAX_CONNECTIONS = 4096;
 
 export interface RequestHandler {
-  /** Handles a request, which is answered later with {@linkcode RequestConnections.reply}. */
+  /** Handles a request. The reply is sent later with {@linkcode RequestConnections.reply}. */
   request(connection: number, request: Request): void;
   /**
-   * Called after all requests from one read have been handled.
+   * Called after all requests from one socket read have been handled.
    *
-   * @param isOnlyClient No other client appears to be active, so waiting for a larger batch is
-   * pointless.
+   * @param isOnlyClient True if no other client appears to be active, so that waiting for a larger
+   * batch is pointless.
    */
   onEndOfRead(isOnlyClient: boolean): void;
   /**
@@ -71,8 +72,8 @@ interface Client {
   /** Called when no requests are pending. */
   onAnswered: (() => void) | null;
   /**
-   * The number of replies since the client last drained them, and the completion of the latest
-   * write.
+   * The number of replies since the last wait for this client's writes to complete, and the promise
+   * for the latest write.
    */
   unreadReplies: number;
   lastWrite: Promise<boolean>;
@@ -111,8 +112,8 @@ export class RequestConnections {
   }
 
   /**
-   * Buffers the reply to the oldest pending request on a connection. It is sent by the next `flush`
-   * at the latest.
+   * Buffers the reply to the oldest pending request on a connection. The reply is sent no later
+   * than the next `flush`.
    */
   reply(connection: number, reply: Reply): void {
     const client = this.#clients.get(connection);
@@ -133,14 +134,14 @@ export class RequestConnections {
     if (client === null) return;
     this.#replyingTo = null;
     client.lastWrite = client.connection.sendFrame(this.#replies.take());
-    if (client.pendingCount === 0) this.#release(client);
+    if (client.pendingCount === 0) this.#releaseBackpressure(client);
   }
 
   /** Closes all connections after their queued replies have been written. */
   async close(): Promise<void> {
     this.#isClosed = true;
     const clients = [...this.#clients.values()];
-    for (const client of clients) this.#release(client);
+    for (const client of clients) this.#releaseBackpressure(client);
     await Promise.all(clients.map(({ connection }) => connection.finish()));
   }
 
@@ -165,16 +166,19 @@ export class RequestConnections {
       for (;; initialFrames = undefined) {
         const frames = initialFrames ?? await connection.receiveFrames();
         if (frames === undefined || this.#isClosed) break;
-        for (let at = 0; (at = this.#handleMsends(client, frames, at)) < frames.length;) {
-          const end = at + HEADER_BYTES + readFrameLength(frames, at);
-          const message = connection.decode(frames.subarray(at + HEADER_BYTES, end));
+        for (
+          let offset = 0;
+          (offset = this.#handleMsends(client, frames, offset)) < frames.length;
+        ) {
+          const end = offset + HEADER_BYTES + readFrameLength(frames, offset);
+          const message = connection.decode(frames.subarray(offset + HEADER_BYTES, end));
           const request = message === undefined
             ? null
             : parseRequest(message, connection.remote.host);
           if (request === null || !this.#handleRequest(client, request)) {
-            if (!await this.#answerStatusOrError(client, request)) return;
+            if (!await this.#replyWithStatusOrError(client, request)) return;
           }
-          at = end;
+          offset = end;
         }
         this.#finishRead(client, frames.length);
         if (this.#pendingBytes > MAX_PENDING_BYTES) await this.#waitForReplies(client);
@@ -184,27 +188,30 @@ export class RequestConnections {
       }
       await this.#waitForReplies(client);
     } finally {
-      this.#release(client);
+      this.#releaseBackpressure(client);
       this.#clients.delete(client.id);
     }
   }
 
   /**
-   * The fast path: handles plain `msend` frames from `at` on. Returns the offset of the first other
-   * frame, or the end.
+   * The fast path: handles consecutive plain `msend` frames, starting at `offset`. Returns the
+   * offset of the first frame of another kind, or the length of `frames` if there is none.
    */
-  #handleMsends(client: Client, frames: Uint8Array, at: number): number {
-    while (at < frames.length) {
-      const end = at + HEADER_BYTES + readFrameLength(frames, at);
-      const request = this.#msendReader.read(frames, at + HEADER_BYTES, end);
+  #handleMsends(client: Client, frames: Uint8Array, offset: number): number {
+    while (offset < frames.length) {
+      const end = offset + HEADER_BYTES + readFrameLength(frames, offset);
+      const request = this.#msendReader.read(frames, offset + HEADER_BYTES, end);
       if (request === null) break;
       this.#handleRequest(client, request);
-      at = end;
+      offset = end;
     }
-    return at;
+    return offset;
   }
 
-  /** Returns false for anything that the protocol core doesn't handle. */
+  /**
+   * Passes a request to the handler. Returns false if the protocol core doesn't handle this kind of
+   * request.
+   */
   #handleRequest(client: Client, request: CoordinatorRequest | CoordinatorReply): boolean {
     if (!("id" in request)) return false;
     client.pendingCount++;
@@ -214,10 +221,10 @@ export class RequestConnections {
   }
 
   /**
-   * Answers `status` or a malformed request, after all earlier requests. Returns whether to keep
-   * the connection.
+   * Replies to `status` or to a malformed request, after the replies to all earlier requests.
+   * Returns whether to keep the connection open.
    */
-  async #answerStatusOrError(
+  async #replyWithStatusOrError(
     client: Client,
     request: CoordinatorRequest | CoordinatorReply | null,
   ) {
@@ -248,13 +255,16 @@ export class RequestConnections {
     this.#handler.onEndOfRead(isOnlyClient);
   }
 
-  /** Resolves when all of a client's requests have been answered, or never will be. */
+  /**
+   * Resolves when all of a client's requests have received replies, or when the connections are
+   * closing.
+   */
   #waitForReplies(client: Client): Promise<void> {
     if (client.pendingCount === 0 || this.#isClosed) return Promise.resolve();
     return new Promise((resolve) => client.onAnswered = resolve);
   }
 
-  #release(client: Client): void {
+  #releaseBackpressure(client: Client): void {
     this.#pendingBytes -= client.pendingBytes;
     client.pendingBytes = 0;
     client.onAnswered?.();
@@ -263,7 +273,7 @@ export class RequestConnections {
 }
 
 /**
- * Validates a request, and fills in an unspecified host with the one that the request came from.
+ * Validates a request, and replaces an unspecified host with the host that the request came from.
  * Returns an error reply if the request is invalid.
  */
 export function parseRequest(
@@ -280,7 +290,8 @@ export function parseRequest(
 }
 
 /**
- * Returns a connection's first message if it is a `receive`, which makes it a delivery connection.
+ * Returns a connection's first message if it is a `receive`, which identifies a delivery
+ * connection. Otherwise returns null.
  */
 export function peekReceive(connection: TcpConnection, initialFrames: Uint8Array): object | null {
   const end = HEADER_BYTES + readFrameLength(initialFrames, 0);

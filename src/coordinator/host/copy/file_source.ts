@@ -1,8 +1,9 @@
 /**
- * Reads a store's file from another process, while its coordinator may be running.
+ * Reads a store's file from a separate process, while the store's coordinator may be running.
  *
- * A read transaction blocks the coordinator's checkpoints, so its write-ahead log would grow for
- * the whole copy. Each chunk is therefore read in a separate transaction.
+ * A read transaction blocks the coordinator's checkpoints, so a single long transaction would make
+ * the write-ahead log grow throughout the copy. Each chunk is therefore read in a separate
+ * transaction.
  */
 
 import { setImmediate } from "node:timers/promises";
@@ -28,7 +29,10 @@ import {
   type StoreState,
 } from "./store_copy.ts";
 
-/** A store's state at one point in time, and the number of its latest answer. */
+/**
+ * A store's state at one point in time, and the number of its latest answer (a reply that is stored
+ * to deduplicate retried requests).
+ */
 interface Snapshot {
   readonly state: StoreState;
   readonly lastAnswer: number;
@@ -36,7 +40,10 @@ interface Snapshot {
 
 /** A store's file, of any format, as the source of a copy. */
 export class FileSource implements Disposable {
-  /** Set if the file is a backup, or another copy that is known to be older than its original. */
+  /**
+   * The messages that may be missing from the file, if it is a backup or another copy that is known
+   * to be older than its original. Otherwise null.
+   */
   readonly loss: Loss | null;
   readonly #path: string;
   readonly #reader: SqliteReader;
@@ -49,19 +56,20 @@ export class FileSource implements Disposable {
   /**
    * Opens the store at `path`.
    *
-   * @param mayBeInUse Whether its coordinator may be running. If false, no coordinator can start
-   * until this source is closed.
+   * @param mayBeInUse Whether the store's coordinator may be running. If false, no coordinator can
+   * start until this source is closed.
    * @throws {Error} with a one-line message that names the file.
    */
   static open(path: string, mayBeInUse: boolean): FileSource {
     try {
       return new FileSource(path, mayBeInUse);
     } catch (error) {
-      const storeFailure = toStoreError(error, path);
-      if (!mayBeInUse || !(storeFailure instanceof StoreInUseError)) throw storeFailure;
+      const storeError = toStoreError(error, path);
+      if (!mayBeInUse || !(storeError instanceof StoreInUseError)) throw storeError;
       throw transientError(
         path,
-        `${IN_USE_REASON}, and lets nobody read it; a coordinator of an earlier version must be stopped first`,
+        `${IN_USE_REASON}, and has locked it exclusively; a coordinator of an earlier version ` +
+          "must be stopped first",
       );
     }
   }
@@ -94,7 +102,8 @@ export class FileSource implements Disposable {
     const snapshot = await this.#copyMessages(sink);
     await this.#copyAnswers(sink, snapshot);
     if (this.#reader.store !== store) throw this.#replacedError();
-    // A reader without write permission takes no locks, so the file may have changed.
+    // A reader without write permission takes no locks, so the file may have changed during the
+    // copy.
     if (!this.#seesConcurrentWrites && fileVersion(this.#path) !== this.#versionAtOpen) {
       throw this.#replacedError();
     }
@@ -108,34 +117,36 @@ export class FileSource implements Disposable {
   async #copyMessages(sink: StoreSink): Promise<Snapshot> {
     let snapshot = this.#takeSnapshot();
     for (
-      let after = snapshot.state.prunedUpTo, attempts = 1;
-      after < snapshot.state.lastSeq;
+      let lastCopiedSeq = snapshot.state.prunedUpTo, attempts = 1;
+      lastCopiedSeq < snapshot.state.lastSeq;
     ) {
-      const messages = takeChunk(this.#reader.messages(after), snapshot.state.lastSeq);
-      if (messages[0]?.seq !== after + 1 && this.#prunedUpTo() > after) {
+      const messages = takeChunk(this.#reader.messages(lastCopiedSeq), snapshot.state.lastSeq);
+      if (messages[0]?.seq !== lastCopiedSeq + 1 && this.#prunedUpTo() > lastCopiedSeq) {
         if (++attempts > MAX_SNAPSHOT_ATTEMPTS) throw prunedTooFastError();
         snapshot = this.#takeSnapshot();
-        after = snapshot.state.prunedUpTo;
+        lastCopiedSeq = snapshot.state.prunedUpTo;
         continue;
       }
       if (messages.length === 0) break; // The remaining messages were lost.
-      after = messages.at(-1)!.seq;
+      lastCopiedSeq = messages.at(-1)!.seq;
       await this.#yieldBetweenChunks();
       await sink.addMessages(messages);
     }
     return snapshot;
   }
 
-  /** Skips answers that the coordinator has pruned since the snapshot. */
+  /**
+   * Copies the snapshot's answers, except those that the coordinator has pruned since the snapshot.
+   */
   async #copyAnswers(sink: StoreSink, { state, lastAnswer }: Snapshot): Promise<void> {
-    for (let after = 0;;) {
-      const answers = this.#reader.answers(after).take(CHUNK_ITEMS).toArray()
-        // A coordinator that starts without stored answers numbers new ones from 1 again.
+    for (let lastCopiedNumber = 0;;) {
+      const answers = this.#reader.answers(lastCopiedNumber).take(CHUNK_ITEMS).toArray()
+        // A coordinator that starts without stored answers restarts their numbering at 1.
         .filter(({ n, seq }) => n <= lastAnswer && seq <= state.lastSeq);
       await this.#yieldBetweenChunks();
       if (answers.length === 0) return;
       const { n, at } = answers.at(-1)!;
-      after = n;
+      lastCopiedNumber = n;
       await sink.addAnswers(answers, at);
     }
   }

@@ -2,9 +2,9 @@
  * Writes a copy of a store to a file, either as a backup or as a store for a coordinator.
  *
  * The copy is written to a temporary file next to the destination, and renamed once it is complete
- * and on disk. Until then its header has no format number, so nothing can open it and it needs no
- * journal. It is synced in small steps, since one large sync would delay the syncs of a coordinator
- * on the same disk.
+ * and on disk. Until then the file's header has no format number, so the file can't be opened as a
+ * store and needs no rollback journal. The file is synced in small steps, since one large sync
+ * would delay the syncs of a coordinator on the same disk.
  */
 
 import { realpathSync, rmSync, statSync } from "node:fs";
@@ -55,11 +55,11 @@ export interface FileTargetOptions extends CopyOptions {
 }
 
 /**
- * Creates or replaces the file at `path`. Unless it is a backup, it inherits the owner and
- * permissions of the file that it replaces.
+ * Creates or replaces the file at `path`. Unless the new file is a backup, it inherits the owner
+ * and permissions of the old file.
  *
- * @throws {Error} from `copyStore`, or with a one-line message that names the file. The destination
- * is then unchanged.
+ * @throws {Error} from `copyStore`, or with a one-line message that names the file. In that case
+ * the destination is unchanged.
  */
 export async function writeStoreFile(
   path: string,
@@ -80,7 +80,10 @@ export async function writeStoreFile(
 /** The temporary file of a copy. Disposal removes the file, unless it has been renamed. */
 class TempStoreFile implements StoreSink, Disposable {
   readonly #path: string;
-  /** The destination with symbolic links resolved, so that a link keeps pointing to it. */
+  /**
+   * The destination with symbolic links resolved, so that the rename replaces a link's target
+   * rather than the link.
+   */
   readonly #realPath: string;
   readonly #tempPath: string;
   readonly #isBackup: boolean;
@@ -90,25 +93,25 @@ class TempStoreFile implements StoreSink, Disposable {
   readonly #resources: DisposableStack;
   readonly #bufferedMessages: Message[] = [];
   readonly #bufferedAnswers: Answer[] = [];
-  #answeredAt: Millis = 0;
+  #lastAnswerAt: Millis = 0;
   #unsyncedBytes = 0;
   #lastSeq = 0;
-  #lastAnswer = 0;
+  #lastAnswerNumber = 0;
 
   constructor(path: string, isBackup: boolean) {
     using resources = new DisposableStack();
     this.#path = path;
     this.#isBackup = isBackup;
     try {
-      const replaced = statSync(path, { throwIfNoEntry: false });
-      const realPath = this.#realPath = replaced === undefined ? path : realpathSync(path);
+      const replacedStats = statSync(path, { throwIfNoEntry: false });
+      const realPath = this.#realPath = replacedStats === undefined ? path : realpathSync(path);
       this.#tempPath = join(dirname(realPath), `.${basename(realPath)}.partial`);
-      // SQLite gives a new store these permissions too.
+      // A new store that SQLite creates gets these permissions too.
       this.#file = resources.use(
-        this.#createTempFile(isBackup || replaced !== undefined ? 0o600 : 0o644),
+        this.#createTempFile(isBackup || replacedStats !== undefined ? 0o600 : 0o644),
       );
       resources.defer(() => this.#isAtTempPath && rmSync(this.#tempPath));
-      if (replaced !== undefined && !isBackup) this.#inheritPermissions(replaced);
+      if (replacedStats !== undefined && !isBackup) this.#inheritPermissions(replacedStats);
     } catch (error) {
       throw toFileError(error, path);
     }
@@ -137,7 +140,7 @@ class TempStoreFile implements StoreSink, Disposable {
 
   async addAnswers(answers: readonly Answer[], at: Millis): Promise<void> {
     for (const answer of answers) this.#bufferedAnswers.push(answer);
-    this.#answeredAt = at;
+    this.#lastAnswerAt = at;
     this.#unsyncedBytes += ITEM_OVERHEAD_BYTES * answers.length;
     await this.#flushIfDue();
   }
@@ -153,7 +156,7 @@ class TempStoreFile implements StoreSink, Disposable {
     });
     await this.#sync();
     // Record the last sequence number only if messages were lost, because earlier versions can't
-    // open a store that has it.
+    // open a store in which that number is recorded.
     const isComplete = history.deletions.length === 0 &&
       (state.lastSeq === 0 || (this.#lastSeq === state.lastSeq && prunedUpTo < state.lastSeq));
     const { lastSeq, lastAt } = isComplete ? { lastSeq: 0, lastAt: 0 } : state;
@@ -186,7 +189,7 @@ class TempStoreFile implements StoreSink, Disposable {
 
   /**
    * Creates and locks the temporary file. Its name is fixed, so that crashes leave at most one file
-   * behind; the lock distinguishes a running copy from such a leftover.
+   * behind; the lock distinguishes the file of a running copy from a leftover file.
    */
   #createTempFile(mode: number): Deno.FsFile {
     if (statSync(this.#tempPath, { throwIfNoEntry: false })?.isFile()) {
@@ -203,8 +206,8 @@ class TempStoreFile implements StoreSink, Disposable {
   }
 
   /**
-   * Copies the owner and mode, since a restore is often run by root for a coordinator that isn't
-   * root.
+   * Copies the replaced file's owner and mode, since root often restores a store for a coordinator
+   * that runs as another user.
    */
   #inheritPermissions({ uid, gid, mode }: { uid: number; gid: number; mode: number }): void {
     if (Deno.build.os === "windows") return;
@@ -232,14 +235,14 @@ class TempStoreFile implements StoreSink, Disposable {
   #writeRows(): void {
     const messages = this.#bufferedMessages.splice(0);
     const answers = this.#bufferedAnswers.splice(0);
-    this.#lastAnswer += answers.length;
+    this.#lastAnswerNumber += answers.length;
     this.#write(() => {
       insertMessages(this.#statements, messages);
-      insertAnswers(this.#statements, answers, this.#lastAnswer, this.#answeredAt);
+      insertAnswers(this.#statements, answers, this.#lastAnswerNumber, this.#lastAnswerAt);
     });
   }
 
-  /** Writes in the transaction that the next sync commits. */
+  /** Runs `write` in the transaction that the next sync commits. */
   #write(write: () => void): void {
     try {
       if (!this.#db.isTransaction) this.#db.exec("BEGIN");
@@ -259,15 +262,15 @@ class TempStoreFile implements StoreSink, Disposable {
 }
 
 /**
- * Durably renames a closed store over another one. The old store's marker file stays, because it
- * shows what was lost.
+ * Durably renames a closed store over another one. The old store's marker file is kept, because it
+ * shows which messages were lost.
  *
- * @param path Without symbolic links.
+ * @param path The destination, with symbolic links resolved.
  */
-async function replaceStoreFile(path: string, tempFile: string): Promise<void> {
+async function replaceStoreFile(path: string, tempPath: string): Promise<void> {
   try {
     for (const suffix of ["-wal", "-shm"]) rmSync(path + suffix, { force: true });
-    await Deno.rename(tempFile, path);
+    await Deno.rename(tempPath, path);
     await syncParentFolder(path);
   } catch (error) {
     throw toFileError(error, path);

@@ -18,11 +18,14 @@ import { isStoreFile } from "../sqlite/sqlite_schema.ts";
 import { lossSince, readMarker, type StoreMarker } from "../sqlite/store_marker.ts";
 import { lostUpTo, type StoreHead } from "./store_copy.ts";
 
-/** The file that a copy will replace. It is locked against coordinators until released. */
+/**
+ * The file that a copy will replace. It is locked until it is released, so that no coordinator can
+ * open it.
+ */
 export class ReplacedFile implements Disposable {
   /** False if the file is missing or empty. */
   readonly hasContents: boolean;
-  /** Whether it is a backup that no coordinator has used. */
+  /** Whether the file is a backup that no coordinator has used. */
   readonly isBackup: boolean = false;
   readonly #path: string;
   readonly #fileIdentity: string | null;
@@ -48,7 +51,7 @@ export class ReplacedFile implements Disposable {
       isStoreFile(path);
     } catch (error) {
       if (isTransient(error)) throw error;
-      // A file with a marker is a store, even if its header is damaged.
+      // A file that has a marker file is a store, even if its header is damaged.
       if (this.#marker === null) this.#notAStoreError = error as Error;
     }
     try {
@@ -76,9 +79,9 @@ export class ReplacedFile implements Disposable {
   }
 
   /**
-   * Closes the file, right before it is replaced.
+   * Closes the file. Call this right before replacing the file.
    *
-   * @throws {Error} if another file has taken its path, such as the store of a new coordinator.
+   * @throws {Error} if a different file is now at the path, such as the store of a new coordinator.
    */
   release(): void {
     this.#resources.dispose();

@@ -1,13 +1,13 @@
 /**
  * Copies a store, for backup, restore and migration. A source streams its messages and answers (the
- * replies kept for retried requests) into a target, in constant memory. Each may be a file or
- * JetStream.
+ * replies that are stored to deduplicate retried requests) into a target, in constant memory. The
+ * source and the target may each be a file or JetStream.
  *
- * A source may be in use, and the copy never blocks its coordinator. Stored messages are immutable
- * and are only pruned from the front, so a source takes a snapshot of the state and copies the
- * messages up to that point. If some are pruned before they are copied, the source takes a later
- * snapshot, in which they are no longer needed. That is why the state comes last, and may mark
- * messages as pruned that the target already has.
+ * A source may be in use, and the copy never blocks the source's coordinator. Stored messages are
+ * immutable and are only pruned from the front, so a source takes a snapshot of the state and
+ * copies the messages up to that point. If some messages are pruned before they are copied, the
+ * source takes a later snapshot, in which they are no longer needed. That is why the state is
+ * copied last, and why it may mark messages as pruned even though the target already has them.
  */
 
 import { setImmediate } from "node:timers/promises";
@@ -29,13 +29,13 @@ import {
 export interface StoreHead {
   readonly store: string;
   readonly history: StoreHistory;
-  /** 0 before the first message. */
+  /** 0 if there hasn't been a message yet. */
   readonly lastSeq: number;
 }
 
 /** A snapshot of a store, without its messages and answers. */
 export interface StoreState extends StoreHead {
-  /** The latest message's time, or 0 before the first. */
+  /** The latest message's time, or 0 if there hasn't been a message yet. */
   readonly lastAt: Millis;
   /** Messages up to this sequence number are no longer needed. */
   readonly prunedUpTo: number;
@@ -43,7 +43,8 @@ export interface StoreState extends StoreHead {
 }
 
 /**
- * Receives a store's messages and answers, each oldest first, at most a few megabytes at a time.
+ * Receives a store's messages and answers, both in order from oldest to newest, at most a few
+ * megabytes at a time.
  */
 export interface StoreSink {
   /** Receives one or more consecutive messages. */
@@ -53,7 +54,8 @@ export interface StoreSink {
 }
 
 /**
- * Reads a whole store into a sink, and returns its state. It can be called repeatedly.
+ * Reads a whole store into a sink, and returns the store's state. A source can be called
+ * repeatedly.
  *
  * @throws {Error} with a one-line message if the store can't be read, or any error from the sink.
  */
@@ -62,7 +64,7 @@ export type StoreSource = (sink: StoreSink) => Promise<StoreState>;
 export interface CopyOptions {
   /** Cancels the copy. */
   readonly signal: AbortSignal;
-  /** Called with the number of messages so far. */
+  /** Called with the number of messages checked or copied so far. */
   readonly onProgress: (step: "checked" | "copied", messages: number) => void;
 }
 
@@ -75,15 +77,15 @@ export interface CopyResult {
 }
 
 /**
- * The approximate number of messages or answers per read. Larger chunks outlive the garbage
- * collector's young generation, and then use much more memory.
+ * The approximate number of messages or answers per read. Larger chunks would be promoted out of
+ * the garbage collector's young generation, and would then use much more memory.
  */
 export const CHUNK_ITEMS = 1024;
 
-/** The maximum number of snapshots that a source tries. */
+/** The maximum number of snapshots that a source takes before it gives up. */
 export const MAX_SNAPSHOT_ATTEMPTS = 32;
 
-/** Returns the error for a source that has used up its snapshots. */
+/** Returns the error for a source that has reached `MAX_SNAPSHOT_ATTEMPTS`. */
 export function prunedTooFastError(): Error {
   return new TransientError(
     "the store is pruned faster than it can be read: try again with less load, or nearer to it",
@@ -133,7 +135,7 @@ export async function copyStore(
 
 /** Wraps a sink, and checks that no needed message is missing. */
 class VerifyingSink implements StoreSink {
-  /** True during a call to the sink, and after one has failed. */
+  /** True during a call to the wrapped sink, and after such a call has failed. */
   isInSink = false;
   readonly #sink: StoreSink | null;
   readonly #options: CopyOptions;
@@ -148,9 +150,11 @@ class VerifyingSink implements StoreSink {
   }
 
   async addMessages(messages: readonly Message[]): Promise<void> {
-    const first = messages[0]!.seq;
-    if (first <= this.#lastSeq) throw new DamagedSourceError(`it has message ${first} twice`);
-    if (first > this.#lastSeq + 1) this.#gaps.push({ first: this.#lastSeq + 1, last: first - 1 });
+    const firstSeq = messages[0]!.seq;
+    if (firstSeq <= this.#lastSeq) throw new DamagedSourceError(`it has message ${firstSeq} twice`);
+    if (firstSeq > this.#lastSeq + 1) {
+      this.#gaps.push({ first: this.#lastSeq + 1, last: firstSeq - 1 });
+    }
     this.#lastSeq = messages.at(-1)!.seq;
     await this.#forward((sink) => sink.addMessages(messages));
     this.#messageCount += messages.length;
@@ -166,7 +170,7 @@ class VerifyingSink implements StoreSink {
     this.#options.signal.throwIfAborted();
     const { lastSeq, prunedUpTo, history } = state;
     if (this.#lastSeq > lastSeq) throw new DamagedSourceError(`it has messages after its last one`);
-    let messages = lastSeq - prunedUpTo;
+    let messageCount = lastSeq - prunedUpTo;
     for (const gap of [...this.#gaps, { first: this.#lastSeq + 1, last: lastSeq }]) {
       const first = Math.max(gap.first, prunedUpTo + 1);
       const last = gap.last;
@@ -174,9 +178,13 @@ class VerifyingSink implements StoreSink {
       if (!isRecorded({ first, last }, history)) {
         throw new DamagedSourceError(`messages ${first} to ${last} are missing`);
       }
-      messages -= last - first + 1;
+      messageCount -= last - first + 1;
     }
-    return { state, messages, answers: Math.min(this.#answerCount, DEFAULT_ANSWER_CAPACITY) };
+    return {
+      state,
+      messages: messageCount,
+      answers: Math.min(this.#answerCount, DEFAULT_ANSWER_CAPACITY),
+    };
   }
 
   async #forward(add: (sink: StoreSink) => Promise<void>): Promise<void> {
@@ -188,7 +196,10 @@ class VerifyingSink implements StoreSink {
   }
 }
 
-/** Whether the history explains a gap. A full list of deletions may have dropped it. */
+/**
+ * Whether the history records a gap as a deletion. Always true if the list of deletions is full,
+ * since the gap's record may have been evicted.
+ */
 function isRecorded(gap: Deletion, { deletions }: StoreHistory): boolean {
   return deletions.length >= MAX_DELETIONS ||
     deletions.some(({ first, last }) => first <= gap.first && gap.last <= last);
@@ -206,8 +217,8 @@ export function lostUpTo(copy: StoreHead, replaced: StoreHead | null): number {
 }
 
 /**
- * Returns the state with a new name, and with a restore in its history that lost the messages up to
- * `upTo`.
+ * Returns a copy of the state that has a new store name, and whose history records a restore in
+ * which the messages up to `upTo` were lost.
  */
 export function withRestore(state: StoreState, upTo: number): StoreState {
   let result = state;
@@ -216,7 +227,7 @@ export function withRestore(state: StoreState, upTo: number): StoreState {
     history: state.history,
     saveHistory: (store, history) => void (result = { ...state, store, history }),
   };
-  const at = Math.max(Date.now(), state.lastAt); // The group clock never goes back.
+  const at = Math.max(Date.now(), state.lastAt); // The group clock must never run backwards.
   recordRestore(log, crypto.randomUUID(), { after: state.lastSeq, upTo }, at);
   return result;
 }

@@ -1,9 +1,10 @@
 /**
- * Reads a replicated store from another process, while its coordinators may be running. It creates
- * no consumer, and changes nothing in the stream or the bucket.
+ * Reads a replicated store from a separate process, while the store's coordinators may be running.
+ * Reading creates no consumer, and changes nothing in the stream or the bucket.
  *
- * The members and answers of a snapshot are in the entries after the checkpoint, which the leader
- * keeps purging. So most messages are copied first, and the snapshot is taken afterwards.
+ * A snapshot's members and answers are in the entries after the checkpoint, and the leader
+ * continually purges those entries. So most messages are copied first, and the snapshot is taken
+ * afterwards.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -38,7 +39,7 @@ import {
   type StoreState,
 } from "./store_copy.ts";
 
-/** Reading a store sequentially needs almost no answers and few cached positions. */
+/** A sequential read needs almost no cached answers and few cached positions. */
 const READER_OPTIONS = {
   limits: { ...REPLICATION_LIMITS, maxAnswers: 16, maxCachedPositions: 256 },
   seed: 0,
@@ -51,11 +52,11 @@ export class ReplicatedStore {
   readonly stream: EntryStream = new EntryStream({
     limits: READER_OPTIONS.limits,
     now: (): Millis => performance.now(),
-    reportFailure: () => {}, // If the failure persists, the task throws it.
+    reportFailure: () => {}, // If the failure persists, the task throws it as an error.
   }, CHUNK_ITEMS);
   readonly #jetStream: JetStream;
   readonly #signal: AbortSignal | undefined;
-  /** The last reader, from which the next read continues. */
+  /** The most recently opened reader, from which the next read continues. */
   #reader: StoreReader | null = null;
 
   constructor(jetStream: JetStream, signal?: AbortSignal) {
@@ -63,13 +64,15 @@ export class ReplicatedStore {
     this.#signal = signal;
   }
 
-  /** Whether the store has any data to lose. An incomplete copy doesn't count. */
+  /**
+   * Whether the store has any data that replacing it would lose. An incomplete copy doesn't count.
+   */
   async isUsed(): Promise<boolean> {
     const { hasEntries, checkpoints } = await this.#inspect();
     return checkpoints.every(({ store }) => store !== "") && (hasEntries || checkpoints.length > 0);
   }
 
-  /** Returns the live leader or null, even if the store is damaged. */
+  /** Returns the live leader, or null if there is none. Works even if the store is damaged. */
   async leader(): Promise<Leader | null> {
     // The bucket usually names the leader, which saves reading the stream.
     return await this.#findLiveLeader((await this.#inspect()).checkpoints) ??
@@ -84,7 +87,8 @@ export class ReplicatedStore {
   }
 
   /**
-   * Returns the store's most advanced known state, even if it is damaged. Null if nothing is known.
+   * Returns the store's most advanced known state, even if the store is damaged. Returns null if no
+   * state is known.
    */
   async head(): Promise<StoreHead | null> {
     const state = await this.furthestState();
@@ -103,23 +107,23 @@ export class ReplicatedStore {
   /**
    * Implements `StoreSource`.
    *
-   * @param onDamage Called for damage that has lost no message and no member.
+   * @param onDamage Called for damage that didn't cause the loss of any message or member.
    */
   async copyTo(sink: StoreSink, onDamage?: (problem: string) => void): Promise<StoreState> {
     const { last } = await this.run(this.stream.bounds());
-    const end = last === 0 ? null : await this.run(this.stream.get(last));
+    const lastEntry = last === 0 ? null : await this.run(this.stream.get(last));
     let progress: CopyProgress = { after: 0, lastMissing: 0 };
-    if (end !== null) progress = await this.#copyMessages(sink, progress, end);
-    const answers = new AnswerQueue(sink);
+    if (lastEntry !== null) progress = await this.#copyMessages(sink, progress, lastEntry);
+    const answerQueue = new AnswerQueue(sink);
     for (let attempts = 0; attempts < MAX_SNAPSHOT_ATTEMPTS; attempts++) {
       const { first } = await this.run(this.stream.bounds());
-      const { state, loss, problems } = await this.#salvage(answers);
+      const { state, loss, problems } = await this.#readEndState(answerQueue);
       const isIntact = loss === null && state.store !== "";
       if (isIntact) progress = await this.#copyMessages(sink, progress, state);
-      const mayBePruned = problems.length > 0 || isUnexplained(progress.lastMissing, state);
+      const mayBePruned = problems.length > 0 || isUnrecordedLoss(progress.lastMissing, state);
       if (mayBePruned && (await this.run(this.stream.bounds())).first > first) continue;
       if (!isIntact) throw new DamagedSourceError(problems.join("; ") || "its name is lost");
-      await this.#requireEntry(end);
+      await this.#requireUnchangedEntry(lastEntry);
       for (const problem of problems) onDamage?.(problem);
       return toStoreState(state);
     }
@@ -136,7 +140,9 @@ export class ReplicatedStore {
     while (!step.done) {
       await beforeBatch?.();
       this.#signal?.throwIfAborted();
-      step = task.next(await Promise.all(step.value.map((one) => this.#jetStream.perform(one))));
+      step = task.next(
+        await Promise.all(step.value.map((pendingCall) => this.#jetStream.perform(pendingCall))),
+      );
     }
     return step.value;
   }
@@ -162,14 +168,17 @@ export class ReplicatedStore {
   }
 
   /** Reads the state at the stream's end, and copies its answers. */
-  async #salvage(answers: AnswerQueue): Promise<RecoveryPlan> {
-    const options = { ...READER_OPTIONS, onEntry: (entry: Entry) => answers.add(entry) };
-    const acknowledgedIndex = await this.#lastAcknowledged();
+  async #readEndState(answerQueue: AnswerQueue): Promise<RecoveryPlan> {
+    const options = { ...READER_OPTIONS, onEntry: (entry: Entry) => answerQueue.add(entry) };
+    const acknowledgedIndex = await this.#lastAcknowledgedIndex();
     for (const startedAt = performance.now();;) {
-      const reader = await this.run(StoreReader.open(this.stream, options), () => answers.flush());
-      await answers.flush();
-      const salvage = reader.planRecovery();
-      if (salvage.state.index >= acknowledgedIndex) return salvage;
+      const reader = await this.run(
+        StoreReader.open(this.stream, options),
+        () => answerQueue.flush(),
+      );
+      await answerQueue.flush();
+      const recoveryPlan = reader.planRecovery();
+      if (recoveryPlan.state.index >= acknowledgedIndex) return recoveryPlan;
       if (performance.now() - startedAt > REPLICATION_LIMITS.leaderTimeoutMs) {
         throw new Error(
           "the servers don't have all entries that its coordinator has acknowledged: try again",
@@ -180,19 +189,22 @@ export class ReplicatedStore {
   }
 
   /**
-   * Returns the index of the leader's latest entry, or 0 if no leader answers. The stream's own
-   * length isn't reliable, because a lagging server reports a shorter stream.
+   * Returns the index of the leader's latest entry, or 0 if no leader replies. The length that the
+   * servers report isn't reliable, because a lagging server reports a shorter stream.
    */
-  async #lastAcknowledged(): Promise<number> {
+  async #lastAcknowledgedIndex(): Promise<number> {
     const leader = (await this.#inspect()).checkpoints.at(-1)?.leader ?? null;
     const pong = leader && await this.run(tryCall("ping", leader));
     return pong === null || pong instanceof StreamFailure || pong.term === null ? 0 : pong.index;
   }
 
   /** @throws {Error} if the stream has been replaced since this entry was read. */
-  async #requireEntry(entry: Entry | null): Promise<void> {
-    const now = entry && await this.run(this.stream.get(entry.index));
-    if (now === null || (now.term === entry!.term && now.time === entry!.time)) return;
+  async #requireUnchangedEntry(entry: Entry | null): Promise<void> {
+    const currentEntry = entry && await this.run(this.stream.get(entry.index));
+    if (
+      currentEntry === null ||
+      (currentEntry.term === entry!.term && currentEntry.time === entry!.time)
+    ) return;
     throw new Error("the store was replaced meanwhile: try again");
   }
 
@@ -214,13 +226,16 @@ export class ReplicatedStore {
   }
 }
 
-/** The last message copied, and the last one that was missing from the stream (0 if none was). */
+/**
+ * The sequence numbers of the last message copied, and of the last message that was missing from
+ * the stream (0 if none was missing).
+ */
 interface CopyProgress {
   readonly after: number;
   readonly lastMissing: number;
 }
 
-/** Forwards the answers of each entry to a sink once, however often the entry is read. */
+/** Forwards the answers of each entry to a sink only once, even if the entry is read repeatedly. */
 class AnswerQueue {
   readonly #sink: StoreSink;
   readonly #entries: Entry[] = [];
@@ -244,7 +259,7 @@ class AnswerQueue {
 }
 
 /** Whether a missing message is still needed and isn't recorded as lost. */
-function isUnexplained(seq: number, { prunedUpTo, history }: Checkpoint): boolean {
+function isUnrecordedLoss(seq: number, { prunedUpTo, history }: Checkpoint): boolean {
   return seq > prunedUpTo &&
     !history?.deletions.some(({ first, last }) => first <= seq && seq <= last);
 }

@@ -1,13 +1,13 @@
 /**
  * Writes a copy of a store to JetStream.
  *
- * Messages go into entries before the checkpoint, which coordinators read only when a member needs
- * them. Answers go into entries after it.
+ * Messages go into entries before the checkpoint; coordinators read those entries only when a
+ * member needs the messages. Answers go into entries after the checkpoint.
  *
- * JetStream can't rename a stream, so the old one must be deleted first. The bucket is kept: the
- * first write replaces its checkpoint with a marker that has no store name, which coordinators
- * refuse, and the last write replaces the marker. An interruption therefore leaves either the old
- * store, the marker, or the complete copy.
+ * JetStream can't rename a stream, so the old stream must be deleted first. The bucket is kept. The
+ * copy's first write replaces the bucket's checkpoint with a marker: a checkpoint without a store
+ * name, which coordinators reject. The copy's last write replaces the marker. An interruption
+ * therefore leaves either the old store, the marker, or the complete copy.
  */
 
 import { assert } from "../../../base/assert.ts";
@@ -38,10 +38,10 @@ import {
 } from "./store_copy.ts";
 import { ReplicatedStore } from "./stream_source.ts";
 
-/** Counts messages or answers. Each takes at most 400 bytes besides its payload. */
+/** An item is a message or an answer. Each item takes at most 400 bytes besides its payload. */
 const MAX_ITEMS_PER_ENTRY = 2048;
 
-/** A generous bound on an entry's other fields and the server's overhead. */
+/** A generous upper bound on the size of an entry's other fields plus the server's overhead. */
 const ENTRY_OVERHEAD_BYTES = 1024;
 
 const COPY_TERM = "migration";
@@ -61,7 +61,8 @@ export interface StreamTargetOptions extends CopyOptions {
 /**
  * Replaces the store on the servers. The source is checked completely before anything is changed.
  *
- * @param source Must yield all messages before any answer, as a file that isn't in use does.
+ * @param source Must yield all messages before any answer. A file that isn't in use meets this
+ * requirement.
  */
 export async function writeReplicatedStore(
   jetStream: JetStream,
@@ -95,7 +96,9 @@ export async function writeReplicatedStore(
   return copy;
 }
 
-/** Wraps a source so that it reports the approximate size of each chunk in a stream. */
+/**
+ * Wraps a source so that it reports approximately how many bytes each chunk would take in a stream.
+ */
 function withSizeReports(source: StoreSource, onBytes: (bytes: number) => void): StoreSource {
   return (sink) =>
     source({
@@ -128,14 +131,15 @@ async function replaceStream(
     if (furthestState !== null) await jetStream.overwriteCheckpoint("latest", furthestState);
   };
   onChanged?.();
-  // Full servers can store the marker only after the stream is deleted. If the copy is interrupted
-  // in between, the old checkpoints reveal that entries are missing.
-  const isMarked = await writeMarker().then(() => true, (error) => {
+  // If the servers are full, they can store the marker only after the stream is deleted. If the
+  // copy is interrupted between the deletion and that write, the old checkpoints reveal that
+  // entries are missing.
+  const isMarkerWritten = await writeMarker().then(() => true, (error) => {
     if (error instanceof FullFailure) return false;
     throw error;
   });
   await jetStream.admin.deleteStream();
-  if (!isMarked) await writeMarker();
+  if (!isMarkerWritten) await writeMarker();
   await jetStream.create();
 }
 
@@ -181,7 +185,8 @@ class EntryWriter implements StoreSink {
   /** Returns the checkpoint that follows the messages. */
   async #endMessages(): Promise<Checkpoint> {
     const { store, history, members, lastSeq, lastAt } = this.#state;
-    // If the latest messages were lost, an empty entry records where the sequence numbers continue.
+    // If the latest messages were lost, an empty entry records the sequence number after which
+    // numbering continues.
     if (this.#position.lastSeq < lastSeq || this.#position.lastAt < lastAt) {
       await this.#append({ lastSeq, lastAt });
     }

@@ -1,6 +1,6 @@
 /**
- * Checks a store's file. SQLite reads it first, as a coordinator would. If that finds damage, the
- * pages are read directly to determine what a repair would save.
+ * Checks a store's file. The file is first read with SQLite, as a coordinator would read it. If
+ * that reveals damage, the pages are read directly to determine what a repair would recover.
  */
 
 import { existsSync, realpathSync, rmSync } from "node:fs";
@@ -52,7 +52,7 @@ interface SqliteCheck {
    * damage.
    */
   isAltered: boolean;
-  /** Null unless everything could be read. */
+  /** Null unless the whole store could be read. */
   findings: FileFindings | null;
 }
 
@@ -63,28 +63,32 @@ interface SqliteCheck {
  * a store of this version.
  */
 export async function checkFile(path: string, options: CopyOptions): Promise<FileCheck> {
-  // Read the marker before the rows, so that a running store's marker is never ahead of them.
+  // Read the marker file before the rows, so that the marker is never newer than the rows, even if
+  // a coordinator is running.
   const marker = readMarker(path);
   const pageProblems = checkPages(path);
   const indexPath = `${realpathSync(path)}-shm`;
   const hadIndex = existsSync(indexPath);
-  const check = await readWithSqlite(path, marker, options)
+  const sqliteCheck = await readWithSqlite(path, marker, options)
     .finally(() => hadIndex || removeUnusedIndex(path, indexPath));
-  const problems = [...pageProblems, ...check.problems];
+  const problems = [...pageProblems, ...sqliteCheck.problems];
   const salvage = async (sink: StoreSink): Promise<FileFindings> => {
-    using file = new PageFile(path, check.incomplete !== "foreign-wal");
+    using file = new PageFile(path, sqliteCheck.incomplete !== "foreign-wal");
     const { application, format } = readHeader(file);
-    const evidence = {
+    const hints = {
       format: application === APPLICATION_ID && format <= LATEST_FORMAT ? format : null,
       marker,
-      mayBeTruncated: check.incomplete !== null || file.walDamagedAt !== null,
+      mayBeTruncated: sqliteCheck.incomplete !== null || file.walDamagedAt !== null,
     };
-    const findings = await scanRows(salvageRows(file), evidence, sink);
-    // The checksum shows a change, and only a member's row can vanish without a trace.
-    const lost = check.isAltered && isIntact(findings) ? [UNKNOWN_MEMBERS] : findings.lost;
+    const findings = await scanRows(salvageRows(file), hints, sink);
+    // The checksum shows that the backup has changed, and a member's row is the only kind that can
+    // disappear undetected.
+    const lost = sqliteCheck.isAltered && isIntact(findings) ? [UNKNOWN_MEMBERS] : findings.lost;
     return { ...findings, lost, problems: [...new Set([...problems, ...findings.problems])] };
   };
-  const findings = problems.length === 0 ? check.findings! : await salvage(countingSink(options));
+  const findings = problems.length === 0
+    ? sqliteCheck.findings!
+    : await salvage(countingSink(options));
   return { findings, salvage };
 }
 
@@ -100,9 +104,10 @@ function removeUnusedIndex(path: string, indexPath: string): void {
 }
 
 /**
- * Returns the damage that SQLite silently ignores.
+ * Returns descriptions of any damage that SQLite silently ignores.
  *
- * @throws {Error} if the file is one that a repair must not touch.
+ * @throws {Error} if the file must not be repaired, for example because it belongs to another
+ * program.
  */
 function checkPages(path: string): string[] {
   if (!Deno.statSync(path).isFile) throw new StoreError(`${path}: not a file`);
@@ -117,7 +122,7 @@ function checkPages(path: string): string[] {
   }
   const problems = pageProblems(file);
   if (problems.length === 0) return [];
-  // Check twice, because a running coordinator may have been writing there.
+  // Check again, because a running coordinator may have been writing during the first check.
   using reopenedFile = new PageFile(path);
   return pageProblems(reopenedFile).filter((problem) => problems.includes(problem));
 }
@@ -150,26 +155,29 @@ async function readWithSqlite(
     if (check.incomplete !== null) problems.push(INCOMPLETENESS_DESCRIPTIONS[check.incomplete]);
     problems.push(...schemaProblems(reader), ...integrityProblems(db));
     if (problems.length > 0) return check;
-    const evidence = { format, marker, mayBeTruncated: false };
-    const findings = await scanRows(readRows(db), evidence, countingSink(options));
+    const hints = { format, marker, mayBeTruncated: false };
+    const findings = await scanRows(readRows(db), hints, countingSink(options));
     check.findings = { ...findings, hasChecksums: hasRowChecksums(db) };
     check.isAltered = true; // Stays set if the next line throws.
     if (hasBackupChecksum(db)) await runSteps(verifyBackupChecksum(db, path), options.signal);
     check.isAltered = false;
   } catch (error) {
     options.signal.throwIfAborted();
-    const storeFailure = toStoreError(error, path);
-    if (isTransient(storeFailure)) throw storeFailure;
-    const { message } = (storeFailure.cause ?? storeFailure) as Error;
+    const storeError = toStoreError(error, path);
+    if (isTransient(storeError)) throw storeError;
+    const { message } = (storeError.cause ?? storeError) as Error;
     const reason = message.replace(`${path}: `, "").replace(/;.*/, "");
     problems.push(`it can't be opened or read: ${reason}`);
   }
   return check;
 }
 
-/** The schema is text without a checksum, and may still parse after damage. */
+/**
+ * Checks the tables' columns. The schema is stored as text without a checksum, so a damaged schema
+ * may still parse.
+ */
 function schemaProblems(reader: SqliteReader): string[] {
-  // These queries name their columns, which covers the tables of format 1 too.
+  // These queries name their columns, so running them checks the tables of format 1 too.
   reader.messages(Number.MAX_SAFE_INTEGER).next();
   reader.answers(Number.MAX_SAFE_INTEGER).next();
   using referenceDb = new DatabaseSync(IN_MEMORY);
@@ -203,18 +211,21 @@ function readRows(db: DatabaseSync): StoreRows {
   };
 }
 
-/** Returns a sink that only counts, and yields so that signal handlers can run. */
+/**
+ * Returns a sink that only counts messages, and yields to the event loop so that signal handlers
+ * can run.
+ */
 function countingSink({ signal, onProgress }: CopyOptions): StoreSink {
   let count = 0;
-  const yieldToSignals = async () => {
+  const yieldToEventLoop = async () => {
     await new Promise((resolve) => setTimeout(resolve));
     signal.throwIfAborted();
   };
   return {
     addMessages: async (messages) => {
       onProgress("checked", count += messages.length);
-      await yieldToSignals();
+      await yieldToEventLoop();
     },
-    addAnswers: yieldToSignals,
+    addAnswers: yieldToEventLoop,
   };
 }

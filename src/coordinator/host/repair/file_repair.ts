@@ -20,7 +20,7 @@ const DATA_FILE_SUFFIXES = ["", "-wal"];
  */
 export async function repairFile(path: string, options: CopyOptions): Promise<CheckOutcome> {
   const realPath = Deno.realPathSync(path);
-  lockWal(path)[Symbol.dispose](); // Refuse a running store before reading it.
+  lockWal(path)[Symbol.dispose](); // Fail before reading the store if a coordinator is using it.
   const versionBeforeCheck = fileVersion(realPath);
   const { findings, salvage } = await checkFile(path, options);
   const outcome = toCheckOutcome(findings);
@@ -28,78 +28,82 @@ export async function repairFile(path: string, options: CopyOptions): Promise<Ch
 
   requireWritable(path);
   using _lock = lockWal(path);
-  const original = findUnusedName(realPath);
+  const damagedCopyPath = findUnusedDamagedPath(realPath);
   const originalIdentity = fileIdentity(realPath);
   const { isBackup } = findings;
-  let salvaged = findings;
+  let salvagedFindings = findings;
   await writeStoreFile(path, async (sink) => {
-    salvaged = await salvage(sink);
-    if (salvaged.state === null) throw new StoreInUseError(path);
-    return toRepairedState(salvaged.state, salvaged.lost);
+    salvagedFindings = await salvage(sink);
+    if (salvagedFindings.state === null) throw new StoreInUseError(path);
+    return toRepairedState(salvagedFindings.state, salvagedFindings.lost);
   }, {
     ...options,
     isBackup,
     beforeChange(): void {
-      // A coordinator may have started before the lock was taken, or there was no WAL to lock.
+      // A coordinator may have started before the lock was taken, or there may have been no WAL to
+      // lock.
       if (fileVersion(realPath) !== versionBeforeCheck) throw new StoreInUseError(path);
-      keepOriginal(realPath, original);
+      keepOriginal(realPath, damagedCopyPath);
     },
   }).catch((error) => {
-    if (fileIdentity(realPath) === originalIdentity) restoreOriginal(realPath, original);
+    if (fileIdentity(realPath) === originalIdentity) restoreOriginal(realPath, damagedCopyPath);
     throw error;
   });
   // The history now records the loss that the marker file showed.
   if (!isBackup) rmSync(`${realPath}-marker`, { force: true });
-  return { result: "repaired", findings: salvaged, original };
+  return { result: "repaired", findings: salvagedFindings, original: damagedCopyPath };
 }
 
-/** Returns a string that changes whenever the data does. */
+/** Returns a string that changes whenever the store's data changes. */
 function fileVersion(path: string): string {
   return DATA_FILE_SUFFIXES.map((suffix) => {
-    const originalIdentity = statSync(path + suffix, { throwIfNoEntry: false });
-    return originalIdentity?.size
-      ? `${originalIdentity.ino} ${originalIdentity.size} ${originalIdentity.mtimeMs}`
-      : "";
+    const stats = statSync(path + suffix, { throwIfNoEntry: false });
+    return stats?.size ? `${stats.ino} ${stats.size} ${stats.mtimeMs}` : "";
   }).join();
 }
 
-function findUnusedName(path: string): string {
+function findUnusedDamagedPath(path: string): string {
   for (let number = 1;; number++) {
-    const name = `${path}.damaged${number === 1 ? "" : `.${number}`}`;
+    const candidatePath = `${path}.damaged${number === 1 ? "" : `.${number}`}`;
     if (
-      DATA_FILE_SUFFIXES.every((suffix) => !lstatSync(name + suffix, { throwIfNoEntry: false }))
+      DATA_FILE_SUFFIXES.every((suffix) =>
+        !lstatSync(candidatePath + suffix, { throwIfNoEntry: false })
+      )
     ) {
-      return name;
+      return candidatePath;
     }
   }
 }
 
 /**
- * Links or copies the files to `name` instead of renaming them, so that the store's path always
- * exists.
+ * Preserves the store's files under `keptPath`. They are linked or copied rather than renamed, so
+ * that the store's path always exists.
  */
-function keepOriginal(path: string, name: string): void {
+function keepOriginal(path: string, keptPath: string): void {
   try {
     for (const suffix of DATA_FILE_SUFFIXES) {
       if (!statSync(path + suffix, { throwIfNoEntry: false })) continue;
       try {
-        Deno.linkSync(path + suffix, name + suffix);
+        Deno.linkSync(path + suffix, keptPath + suffix);
       } catch {
         // Not every file system has hard links.
-        copyFileSync(path + suffix, name + suffix, constants.COPYFILE_EXCL);
-        using copy = Deno.openSync(name + suffix, { write: true });
+        copyFileSync(path + suffix, keptPath + suffix, constants.COPYFILE_EXCL);
+        using copy = Deno.openSync(keptPath + suffix, { write: true });
         copy.syncSync();
       }
     }
   } catch (error) {
-    throw toFileError(error, name);
+    throw toFileError(error, keptPath);
   }
 }
 
-/** Undoes `keepOriginal`, and the removal of the WAL that precedes the rename of the new file. */
-function restoreOriginal(path: string, name: string): void {
-  if (fileIdentity(`${path}-wal`) === null && fileIdentity(`${name}-wal`) !== null) {
-    Deno.renameSync(`${name}-wal`, `${path}-wal`);
+/**
+ * Undoes `keepOriginal`. Also puts the WAL back if it was removed in preparation for renaming the
+ * new file.
+ */
+function restoreOriginal(path: string, keptPath: string): void {
+  if (fileIdentity(`${path}-wal`) === null && fileIdentity(`${keptPath}-wal`) !== null) {
+    Deno.renameSync(`${keptPath}-wal`, `${path}-wal`);
   }
-  for (const suffix of DATA_FILE_SUFFIXES) rmSync(name + suffix, { force: true });
+  for (const suffix of DATA_FILE_SUFFIXES) rmSync(keptPath + suffix, { force: true });
 }

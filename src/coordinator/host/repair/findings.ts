@@ -23,11 +23,11 @@ export type LostData =
   | ({ readonly what: "end" } & Loss)
   /** The members in `ids`, and an unknown number of others if `hasUnknown`. */
   | { readonly what: "members"; readonly ids: readonly MemberId[]; readonly hasUnknown: boolean }
-  /** The answers to at least `count` requests. */
+  /** The stored replies to at least `count` requests. */
   | { readonly what: "answers"; readonly count: number }
   | { readonly what: "name" | "history" };
 
-/** Members are lost, but it is unknown which. */
+/** Some members' records are lost, but their IDs are unknown. */
 export const UNKNOWN_MEMBERS: LostData = { what: "members", ids: [], hasUnknown: true };
 
 /** The result of reading a whole store. */
@@ -53,7 +53,7 @@ export interface CheckOutcome {
   /** `"whole"` means intact. These values are part of the `--json` output. */
   readonly result: "whole" | "damaged" | "repaired";
   readonly findings: Findings;
-  /** Where a repair has kept the damaged file. */
+  /** The path at which a repair has kept the damaged file. */
   readonly original?: string;
 }
 
@@ -63,7 +63,8 @@ export function toCheckOutcome(findings: Findings): CheckOutcome {
 }
 
 /**
- * Returns the known members that a loss affects. Their cursors may be a second behind their logs.
+ * Returns the known members that a loss affects. A member's stored cursor may be up to a second
+ * behind its log.
  */
 export function affectedMembers(loss: LostData, state: StoreState | null): MemberId[] {
   if (loss.what === "members") return [...loss.ids];
@@ -74,17 +75,21 @@ export function affectedMembers(loss: LostData, state: StoreState | null): Membe
 }
 
 /**
- * Returns the remaining state with the losses recorded in its history, so that members are
+ * Returns the surviving state with the losses recorded in its history, so that members are
  * notified.
  */
 export function toRepairedState(state: StoreState, lost: readonly LostData[]): StoreState {
   const { lastSeq, prunedUpTo } = state;
   const log = createHistoryLog(state.store, withDeletions(state.history, lost));
-  const end = lost.find((loss) => loss.what === "end");
+  const endLoss = lost.find((loss) => loss.what === "end");
   const hasLostMembers = lost.some(({ what }) => what === "members");
-  if (end !== undefined || hasLostMembers) {
+  if (endLoss !== undefined || hasLostMembers) {
     const membersAfter = hasLostMembers ? prunedUpTo : undefined;
-    const restore = { after: end?.after ?? lastSeq, upTo: end?.upTo ?? lastSeq, membersAfter };
+    const restore = {
+      after: endLoss?.after ?? lastSeq,
+      upTo: endLoss?.upTo ?? lastSeq,
+      membersAfter,
+    };
     recordRestore(log, crypto.randomUUID(), restore, Math.max(Date.now(), state.lastAt));
   }
   // Sequence numbers above `lastSeq` will be reused for new messages.
@@ -96,11 +101,11 @@ export function toRepairedState(state: StoreState, lost: readonly LostData[]): S
   return { ...state, store: log.store, history: log.history, members };
 }
 
-/** Returns the history with the lost messages added. */
+/** Returns the history with the lost messages recorded as deletions. */
 export function withDeletions(history: StoreHistory, lost: readonly LostData[]): StoreHistory {
   const log = createHistoryLog("", { ...history, deletions: [] });
   const gaps = [...history.deletions, ...lost.filter((loss) => loss.what === "messages")];
-  for (const gap of mergeClosest(gaps)) recordDeletion(log, gap);
+  for (const gap of mergeClosestRanges(gaps)) recordDeletion(log, gap);
   return log.history;
 }
 
@@ -114,10 +119,10 @@ function createHistoryLog(store: string, history: StoreHistory): HistoryLog {
 }
 
 /**
- * Merges the closest ranges until they fit into a history. A merged range may cover messages that
- * the store still has; those are delivered as usual.
+ * Merges the closest ranges until there are at most `MAX_DELETIONS`. A merged range may cover
+ * messages that the store still has; those messages are delivered as usual.
  */
-function mergeClosest(gaps: readonly Deletion[]): Deletion[] {
+function mergeClosestRanges(gaps: readonly Deletion[]): Deletion[] {
   const sorted = gaps.toSorted((one, other) => one.first - other.first);
   const distanceBefore = (i: number) => sorted[i]!.first - sorted[i - 1]!.last;
   const rangeStarts = new Set(

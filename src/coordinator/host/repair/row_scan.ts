@@ -35,13 +35,16 @@ export interface FileFindings extends Findings {
 
 /** The result of one pass over a table of messages or answers. */
 interface TableScan {
-  /** The first and last numbers that are kept, or 0 if there are none. */
+  /** The numbers of the first and last items that are kept, or 0 if none are kept. */
   first: number;
   last: number;
   lastAt: number;
   count: number;
   readonly gaps: Deletion[];
-  /** Whether rows are unreadable: anywhere, before the first, and after the last. */
+  /**
+   * Whether there are unreadable rows: anywhere, before the first kept row, and after the last kept
+   * row.
+   */
   isDamaged: boolean;
   isStartDamaged: boolean;
   isEndDamaged: boolean;
@@ -60,58 +63,64 @@ export async function scanRows(
 ): Promise<FileFindings> {
   const { head, hasName, ...identity } = readHead(rows, hints);
   const { store, history } = head;
-  const members = readMembers(rows("members"));
-  const messages = await readMessages(rows("messages"), sink);
+  const memberScan = readMembers(rows("members"));
+  const messageScan = await readMessages(rows("messages"), sink);
 
-  // A message that a member has acknowledged did exist, so its number isn't reused. But if the end
-  // of the table is intact, it is just as likely that the cursor is corrupt.
-  const mayBeTruncated = hints.mayBeTruncated || messages.isEndDamaged;
-  const acknowledged = Math.max(0, ...members.records.map(({ cursor }) => cursor));
-  const lastSeq = Math.max(messages.last, head.lastSeq, mayBeTruncated ? acknowledged : 0);
-  const prunedUpTo = findFirstNeededSeq(members, messages, lastSeq, hints) - 1;
-  const lost = findGaps(messages, prunedUpTo, lastSeq)
+  // A message that a member has acknowledged must have existed, so its sequence number isn't
+  // reused. But if the end of the table is intact, a cursor beyond the end is just as likely to be
+  // corrupt.
+  const mayBeTruncated = hints.mayBeTruncated || messageScan.isEndDamaged;
+  const highestCursor = Math.max(0, ...memberScan.records.map(({ cursor }) => cursor));
+  const lastSeq = Math.max(messageScan.last, head.lastSeq, mayBeTruncated ? highestCursor : 0);
+  const prunedUpTo = findFirstNeededSeq(memberScan, messageScan, lastSeq, hints) - 1;
+  const lost = findGaps(messageScan, prunedUpTo, lastSeq)
     .flatMap((gap) => findUnrecordedGaps(gap, history))
     .map((range): LostData => ({ what: "messages", ...range }));
 
-  const answers = await readAnswers(rows("answers"), lastSeq, sink);
-  // A backup is expected to be behind a marker file; a coordinator that starts with it records the
-  // loss.
+  const answerScan = await readAnswers(rows("answers"), lastSeq, sink);
+  // A backup is expected to be older than the marker file. The coordinator that starts from the
+  // backup records the loss.
   const marker = head.isBackup ? null : hints.marker;
   const markerLoss = marker && lossSince(marker, { ...head, lastSeq });
   const upTo = Math.max(
     lastSeq,
-    acknowledged,
-    answers.highestSeq,
+    highestCursor,
+    answerScan.highestSeq,
     markerLoss?.upTo ?? 0,
-    ...members.records.map(({ queued }) => queued?.seq ?? 0),
-    // After a restore, the history keeps epochs beyond the end until the next message is stored.
+    ...memberScan.records.map(({ queued }) => queued?.seq ?? 0),
+    // After a restore, the history keeps epochs beyond the last message until the next message is
+    // stored.
     history.restores.length === 0 ? history.epochs.at(-1)?.after ?? 0 : 0,
   );
   if (mayBeTruncated || markerLoss !== null || upTo > lastSeq) {
     lost.push({ what: "end", after: markerLoss?.after ?? lastSeq, upTo });
   }
-  if (members.lost !== null) lost.push(members.lost);
-  if (answers.lost !== null) lost.push({ what: "answers", count: answers.lost });
+  if (memberScan.lost !== null) lost.push(memberScan.lost);
+  if (answerScan.lost !== null) lost.push({ what: "answers", count: answerScan.lost });
 
-  const lastAt = Math.max(messages.lastAt, head.lastAt);
-  const state = { store, history, lastSeq, lastAt, prunedUpTo, members: members.records };
+  const lastAt = Math.max(messageScan.lastAt, head.lastAt);
+  const state = { store, history, lastSeq, lastAt, prunedUpTo, members: memberScan.records };
   return {
-    problems: messages.isDamaged
+    problems: messageScan.isDamaged
       ? [...identity.problems, "some rows of messages can't be read"]
       : identity.problems,
     lost: [...lost, ...identity.lost],
-    state: hasName || members.records.length + messages.count > 0 ? state : null,
-    messages: messages.count,
-    answers: answers.count,
+    state: hasName || memberScan.records.length + messageScan.count > 0 ? state : null,
+    messages: messageScan.count,
+    answers: answerScan.count,
     isBackup: head.isBackup,
   };
 }
 
-/** Reads the name and the history. The name is stored twice, and also in the marker file. */
+/**
+ * Reads the store's name and history. The name is stored in two tables, and also in the marker
+ * file.
+ */
 function readHead(rows: StoreRows, { format, marker }: StoreHints) {
   const [name] = [...rows("name")].map(DECODERS.name).filter((name) => name !== null);
   const historyRows = [...rows("history")].map(DECODERS.history);
-  // An earlier version may have renamed a store of its own format, which makes the history obsolete.
+  // If the store has an older format, an earlier version may have renamed the store, which makes
+  // the history obsolete.
   const mayBeRenamed = name !== undefined && format !== null && format < LATEST_FORMAT;
   const row = historyRows.find((row) => row !== null && (!mayBeRenamed || row.store === name));
   const store = row?.store ?? name ?? marker?.store;
@@ -157,14 +166,14 @@ async function readMessages(rows: Iterable<Row | null>, sink: StoreSink): Promis
   let bytes = 0;
   const isInOrder = (previous: RowItems<Message>, next: RowItems<Message>) =>
     previous.last < next.first && previous.at <= next.items[0]!.at;
-  for (const run of consistentRuns(Iterator.from(rows).map(DECODERS.messages), isInOrder, scan)) {
+  for (const row of consistentRows(Iterator.from(rows).map(DECODERS.messages), isInOrder, scan)) {
     const isFull = batch.length >= MAX_LOAD_MESSAGES || bytes >= MAX_LOAD_BYTES;
-    if (isFull || batch.length > 0 && batch.at(-1)!.seq + 1 !== run.first) {
+    if (isFull || batch.length > 0 && batch.at(-1)!.seq + 1 !== row.first) {
       await sink.addMessages(batch);
       batch = [];
       bytes = 0;
     }
-    for (const message of run.items) {
+    for (const message of row.items) {
       batch.push(message);
       bytes += message.payload.length;
     }
@@ -173,7 +182,10 @@ async function readMessages(rows: Iterable<Row | null>, sink: StoreSink): Promis
   return scan;
 }
 
-/** Answers above `lastSeq` are dropped, so a retry of such a request is executed again. */
+/**
+ * Copies the usable answers into the sink. Answers for messages above `lastSeq` are dropped, so a
+ * retry of such a request is executed again.
+ */
 async function readAnswers(rows: Iterable<Row | null>, lastSeq: number, sink: StoreSink) {
   const scan = newTableScan();
   let batch: Answer[] = [];
@@ -181,20 +193,20 @@ async function readAnswers(rows: Iterable<Row | null>, lastSeq: number, sink: St
   let count = 0;
   const isInOrder = (previous: RowItems<Answer>, next: RowItems<Answer>) =>
     previous.last < next.first;
-  for (const run of consistentRuns(Iterator.from(rows).map(DECODERS.answers), isInOrder, scan)) {
-    for (const answer of run.items) {
+  for (const row of consistentRows(Iterator.from(rows).map(DECODERS.answers), isInOrder, scan)) {
+    for (const answer of row.items) {
       highestSeq = Math.max(highestSeq, answer.seq);
       if (answer.seq <= lastSeq) batch.push(answer);
     }
     if (batch.length < MAX_LOAD_MESSAGES) continue;
-    await sink.addAnswers(batch, run.at);
+    await sink.addAnswers(batch, row.at);
     count += batch.length;
     batch = [];
   }
   if (batch.length > 0) await sink.addAnswers(batch, scan.lastAt);
-  const missing = sumBy(scan.gaps, ({ first, last }) => last - first + 1);
-  const isAnyLost = missing > 0 || scan.isStartDamaged || scan.isEndDamaged;
-  return { count: count + batch.length, highestSeq, lost: isAnyLost ? missing : null };
+  const missingCount = sumBy(scan.gaps, ({ first, last }) => last - first + 1);
+  const isAnyLost = missingCount > 0 || scan.isStartDamaged || scan.isEndDamaged;
+  return { count: count + batch.length, highestSeq, lost: isAnyLost ? missingCount : null };
 }
 
 function newTableScan(): TableScan {
@@ -211,64 +223,64 @@ function newTableScan(): TableScan {
 }
 
 /**
- * Yields the rows that are in order. Each row is held back until the next one is consistent with
- * it. Otherwise one corrupt row, whose number or time is too high and which has no checksum, would
- * disqualify all later rows.
+ * Yields the rows that are in order. Each row is held back until the next row proves consistent
+ * with it. Otherwise a single corrupt row without a checksum, whose number or time is too high,
+ * would cause all later rows to be rejected.
  */
-function* consistentRuns<T>(
-  runs: Iterable<RowItems<T> | null>,
+function* consistentRows<T>(
+  rows: Iterable<RowItems<T> | null>,
   isInOrder: (previous: RowItems<T>, next: RowItems<T>) => boolean,
   scan: TableScan,
 ): Generator<RowItems<T>> {
   let lastKept: RowItems<T> | null = null;
-  let pendingRun: RowItems<T> | null = null;
-  const keep = (run: RowItems<T>): RowItems<T> => {
-    if (lastKept !== null && run.first > lastKept.last + 1) {
-      scan.gaps.push({ first: lastKept.last + 1, last: run.first - 1 });
+  let pendingRow: RowItems<T> | null = null;
+  const keep = (row: RowItems<T>): RowItems<T> => {
+    if (lastKept !== null && row.first > lastKept.last + 1) {
+      scan.gaps.push({ first: lastKept.last + 1, last: row.first - 1 });
     }
-    scan.first ||= run.first;
-    scan.last = run.last;
-    scan.lastAt = run.at;
-    scan.count += run.items.length;
-    return lastKept = run;
+    scan.first ||= row.first;
+    scan.last = row.last;
+    scan.lastAt = row.at;
+    scan.count += row.items.length;
+    return lastKept = row;
   };
-  for (const run of runs) {
-    if (run === null || lastKept !== null && !isInOrder(lastKept, run)) {
+  for (const row of rows) {
+    if (row === null || lastKept !== null && !isInOrder(lastKept, row)) {
       scan.isDamaged = scan.isEndDamaged = true;
-      scan.isStartDamaged ||= pendingRun === null && lastKept === null;
+      scan.isStartDamaged ||= pendingRow === null && lastKept === null;
       continue;
     }
     scan.isEndDamaged = false;
-    if (pendingRun !== null && !isInOrder(pendingRun, run)) {
+    if (pendingRow !== null && !isInOrder(pendingRow, row)) {
       // Either row may be the corrupt one, so neither is kept.
       scan.isDamaged = scan.isEndDamaged = true;
       scan.isStartDamaged ||= lastKept === null;
-      pendingRun = null;
+      pendingRow = null;
       continue;
     }
-    if (pendingRun !== null) yield keep(pendingRun);
-    pendingRun = run;
+    if (pendingRow !== null) yield keep(pendingRow);
+    pendingRow = row;
   }
-  if (pendingRun !== null) yield keep(pendingRun);
+  if (pendingRow !== null) yield keep(pendingRow);
 }
 
-/** Returns the first message that the store should have. */
+/** Returns the sequence number of the first message that the store should have. */
 function findFirstNeededSeq(
-  members: MemberScan,
-  messages: TableScan,
+  memberScan: MemberScan,
+  messageScan: TableScan,
   lastSeq: number,
   hints: StoreHints,
 ): number {
-  // It is unknown what the lost members still need, and which of the unreadable messages were
-  // pruned.
-  if (members.lost !== null && messages.isStartDamaged) return 1;
-  // Format 1 pruned past members that were offline for longer than td, without moving their
-  // cursors.
-  const mayBeStale = hints.format === 1 && !messages.isStartDamaged;
-  const cursors = members.records
-    .filter(({ offlineSince }) => !mayBeStale || offlineSince === null)
+  // In this case there is no way to know which messages the lost members still need, or which of
+  // the unreadable messages were pruned.
+  if (memberScan.lost !== null && messageScan.isStartDamaged) return 1;
+  // In format 1, a store pruned messages that a member still needed if the member had been offline
+  // for longer than td, and didn't advance the member's cursor.
+  const mayHaveStaleCursors = hints.format === 1 && !messageScan.isStartDamaged;
+  const nextNeededSeqs = memberScan.records
+    .filter(({ offlineSince }) => !mayHaveStaleCursors || offlineSince === null)
     .map(({ cursor }) => cursor + 1);
-  return Math.min(messages.first || lastSeq + 1, ...cursors);
+  return Math.min(messageScan.first || lastSeq + 1, ...nextNeededSeqs);
 }
 
 function findGaps(

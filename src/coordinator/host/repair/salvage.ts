@@ -1,10 +1,10 @@
 /**
- * Finds the remaining rows in a damaged store.
+ * Finds the surviving rows in a damaged store.
  *
  * Each table's b-tree is walked from its root. Unreachable pages are found by scanning the file,
  * and are assigned to a table by their contents. Free pages are never used, nor are unreachable
- * pages that may be free: they can hold removed members, or the messages of a store that `--fresh`
- * has emptied.
+ * pages that may be free: such pages can hold removed members, or the messages of a store that
+ * `--fresh` has emptied.
  */
 
 import type { Cell, PageFile, TreePage } from "./sqlite_pages.ts";
@@ -13,8 +13,8 @@ import { DECODERS, type Row, type RowKind, type StoreRows, TABLES } from "./stor
 const ROW_KINDS = Object.keys(TABLES) as RowKind[];
 
 /**
- * With `auto_vacuum`, root pages come right after the first pointer map: first those of the four tables
- * that every store has, then those of a few others.
+ * With `auto_vacuum`, root pages come right after the first pointer map page: first the roots of
+ * the four tables that every store has, then the roots of a few other tables.
  */
 const FIRST_ROOT_PAGE = 3;
 const CORE_KINDS: readonly RowKind[] = ["name", "members", "messages", "answers"];
@@ -23,9 +23,9 @@ const MAX_ROOTS = 10;
 /** No real b-tree is deeper. */
 const MAX_TREE_DEPTH = 20;
 
-/** The remaining pages of a table. */
+/** The surviving pages of a table. */
 interface Table {
-  /** The pages with rows, and a key from the middle of each. */
+  /** The pages that have rows, each with its median key. */
   readonly pages: { readonly number: number; readonly key: number }[];
   /** Where rows may be missing. */
   readonly holes: Set<"start" | "middle" | "end">;
@@ -41,7 +41,10 @@ interface TreePosition {
 
 const ROOT_POSITION: TreePosition = { parent: null, depth: 0, isFirst: true, isLast: true };
 
-/** Reads every page once and returns the rows, which are read again on demand. */
+/**
+ * Reads every page once to assign it to a table. Returns the rows, which are read from the file
+ * again on demand.
+ */
 export function salvageRows(file: PageFile): StoreRows {
   const visited = new Set<number>();
   const roots = findRootsInSchema(file) ?? findRootsByContents(file);
@@ -58,7 +61,7 @@ export function salvageRows(file: PageFile): StoreRows {
     const page = file.readTreePage(number);
     const kind = page && detectKind(page);
     const table = kind && tables.get(kind);
-    if (table && table.holes.size > 0) table.pages.push({ number, key: middleKey(page) });
+    if (table && table.holes.size > 0) table.pages.push({ number, key: medianKey(page) });
   }
   return (kind) => readRows(file, tables.get(kind)!);
 }
@@ -91,8 +94,8 @@ function findRootsInSchema(file: PageFile): Map<RowKind, number> | null {
 }
 
 /**
- * Finds the roots without a schema. A table that isn't found gets the unreadable page 0 as its
- * root, unless it is certain to be empty.
+ * Finds the root pages without using the schema. A table that isn't found is given the unreadable
+ * page 0 as its root, unless the table is certain to be empty.
  */
 function findRootsByContents(file: PageFile): Map<RowKind, number> {
   const roots = new Map<RowKind, number>();
@@ -124,10 +127,11 @@ function walkTree(file: PageFile, root: number, visited: Set<number>): Table {
       if (isFirst) table.holes.add("start");
       if (isLast) table.holes.add("end");
     }
-    // A misplaced page is left to its real parent or to the scan.
+    // Skip a misplaced page: it is visited from its real parent, or found by the scan for
+    // unreachable pages.
     if (page === null || isMisplaced) return;
     visited.add(number);
-    if (page.cells.length > 0) table.pages.push({ number, key: middleKey(page) });
+    if (page.cells.length > 0) table.pages.push({ number, key: medianKey(page) });
     for (const [i, child] of page.children.entries()) {
       visit(child, {
         parent: number,
@@ -151,7 +155,10 @@ function* readRows(file: PageFile, { pages, holes }: Table): Generator<Row | nul
   if (holes.has("end") || holes.size > 0 && pages.length <= 1) yield null;
 }
 
-/** An `INTEGER PRIMARY KEY` is stored as null, and stands for the rowid. */
+/**
+ * Reads a cell's columns. An `INTEGER PRIMARY KEY` column is stored as null, and its value is the
+ * rowid.
+ */
 function readRow(cell: Cell): Row | null {
   const row = cell.values();
   return row?.[0] === null ? row.with(0, cell.rowid) : row;
@@ -166,6 +173,6 @@ function detectKind({ cells }: TreePage): RowKind | undefined {
   return undefined;
 }
 
-function middleKey({ cells }: TreePage): number {
+function medianKey({ cells }: TreePage): number {
   return cells.map(({ rowid }) => rowid).sort((one, other) => one - other)[cells.length >> 1]!;
 }

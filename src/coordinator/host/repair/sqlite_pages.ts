@@ -1,9 +1,9 @@
 /**
  * Reads the b-tree pages of a damaged SQLite file (https://sqlite.org/fileformat2.html).
  *
- * SQLite can't reach the rows below a damaged interior page, or any row without the header and the
- * schema, and `node:sqlite` has neither `sqlite_dbpage` nor the recovery extension. Nothing in the
- * file is trusted here, and anything that fails to parse is returned as null.
+ * SQLite can't reach the rows below a damaged interior page, and can't read any row if the header
+ * or the schema is damaged. `node:sqlite` has neither `sqlite_dbpage` nor the recovery extension.
+ * This module trusts nothing in the file, and returns null for anything that fails to parse.
  */
 
 import type { Column } from "../sqlite/row_checksum.ts";
@@ -19,7 +19,7 @@ export interface Cell {
 
 export interface TreePage {
   readonly cells: readonly Cell[];
-  /** In the order of their keys. */
+  /** The page numbers of the children, in key order. */
   readonly children: readonly number[];
   /** Whether cells and free space cover the page exactly. If not, cells may be missing. */
   readonly isIntact: boolean;
@@ -37,7 +37,10 @@ const POINTER_TYPE = { root: 1, free: 2, child: 5 } as const;
 /** A pointer map page has five bytes for each of the pages after it. */
 const POINTERS_PER_MAP_PAGE = Math.floor(PAGE_BYTES / 5);
 
-/** The minimum and maximum part of an overflowing record that stays on its page. */
+/**
+ * The minimum and maximum number of bytes of an overflowing record that stay on the record's b-tree
+ * page.
+ */
 const MIN_LOCAL_BYTES = Math.floor((PAGE_BYTES - 12) * 32 / 255) - 23;
 const MAX_LOCAL_TABLE_BYTES = PAGE_BYTES - 35;
 const MAX_LOCAL_INDEX_BYTES = Math.floor((PAGE_BYTES - 12) * 64 / 255) - 23;
@@ -48,8 +51,9 @@ const SERIAL_TYPE_BYTES = [0, 1, 2, 3, 4, 6, 8, 8, 0, 0];
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
- * A database and its write-ahead log, opened for reading without any lock. Note that closing any
- * descriptor of a file, including this one, releases this process's SQLite locks on it.
+ * A database and its write-ahead log, opened for reading without any lock. Closing any descriptor
+ * of a file releases this process's SQLite locks on that file, so disposing of this object releases
+ * them too.
  */
 export class PageFile implements Disposable {
   readonly #files: DisposableStack;
@@ -165,13 +169,13 @@ export class PageFile implements Disposable {
     for (let at = pointersStart; at < Math.min(pointersEnd, PAGE_BYTES); at += 2) {
       const offset = view.getUint16(at);
       const reader = new ByteReader(bytes, offset);
-      const isRead = offset > at && tryParse(() => {
+      const isParsed = offset > at && tryParse(() => {
         if (isInterior) children.push(reader.uint32());
         if (type === PAGE_TYPE.tableInterior) reader.varint();
         else cells.push(this.#parseCell(reader, type === PAGE_TYPE.tableLeaf));
         return true;
       });
-      if (isRead) extents.push([offset, Math.max(offset + 4, reader.at)]);
+      if (isParsed) extents.push([offset, Math.max(offset + 4, reader.at)]);
       else isIntact = false;
     }
     if (isInterior) children.push(view.getUint32(start + 8));
@@ -187,21 +191,22 @@ export class PageFile implements Disposable {
     const rowid = hasRowid ? reader.varint() : 0;
     const maxLocalBytes = hasRowid ? MAX_LOCAL_TABLE_BYTES : MAX_LOCAL_INDEX_BYTES;
     const surplus = MIN_LOCAL_BYTES + (size - MIN_LOCAL_BYTES) % (PAGE_BYTES - 4);
-    const local = reader.bytes(
+    const localBytes = reader.bytes(
       size <= maxLocalBytes ? size : surplus <= maxLocalBytes ? surplus : MIN_LOCAL_BYTES,
     );
-    const overflowPage = local.length < size ? reader.uint32() : 0;
+    const overflowPage = localBytes.length < size ? reader.uint32() : 0;
     return {
       rowid,
-      values: () => tryParse(() => parseRecord(this.#assembleRecord(local, size, overflowPage))),
+      values: () =>
+        tryParse(() => parseRecord(this.#assembleRecord(localBytes, size, overflowPage))),
     };
   }
 
-  #assembleRecord(local: Uint8Array, size: number, nextPage: number): Uint8Array {
-    if (local.length === size) return local;
-    const parts = new Map<number, Uint8Array>([[0, local]]);
+  #assembleRecord(localBytes: Uint8Array, size: number, nextPage: number): Uint8Array {
+    if (localBytes.length === size) return localBytes;
+    const parts = new Map<number, Uint8Array>([[0, localBytes]]);
     for (
-      let remainingBytes = size - local.length;
+      let remainingBytes = size - localBytes.length;
       remainingBytes > 0;
       remainingBytes -= PAGE_BYTES - 4
     ) {
@@ -240,7 +245,7 @@ class ByteReader {
     return dataView(this.bytes(4)).getUint32(0);
   }
 
-  /** Stores contain no nine-byte varints. */
+  /** Reads a varint of up to eight bytes. Stores contain no nine-byte varints. */
   varint(): number {
     for (let value = 0, count = 0; count < 8 && this.at < this.#bytes.length; count++) {
       const byte = this.#bytes[this.at++]!;
@@ -292,7 +297,8 @@ function readFreeBlocks(view: DataView, first: number): Extent[] {
 }
 
 /**
- * Whether the extents fill a page from `start` on without overlap, except for `fragmentedBytes`.
+ * Whether the extents cover a page from `start` to its end without overlapping, and leave exactly
+ * `fragmentedBytes` uncovered.
  */
 function coversPage(extents: readonly Extent[], start: number, fragmentedBytes: number): boolean {
   let at = start;

@@ -2,7 +2,7 @@
  * Reads SQLite's write-ahead log (https://sqlite.org/fileformat2.html#the_write_ahead_log).
  *
  * SQLite treats the first frame with a bad checksum as the end of the log, and silently drops the
- * commits after it. This reader detects them and keeps their pages.
+ * commits after that frame. This reader detects those commits and keeps their pages.
  */
 
 /** The page size of every store. */
@@ -35,13 +35,18 @@ interface Frame {
   readonly page: number;
   /** The size of the database if the frame ends a transaction; otherwise 0. */
   readonly pageCount: number;
-  /** Changes whenever the log starts over. Older frames stay in the file. */
+  /**
+   * Changes whenever SQLite restarts the log from the beginning. Frames with an older salt stay in
+   * the file.
+   */
   readonly salt: bigint;
-  /** Whether the frame's checksum is correct, given the one stored in the previous frame. */
+  /** Whether the frame's checksum is correct, given the checksum stored in the previous frame. */
   readonly isValid: boolean;
 }
 
-/** Reads `bytes.length` bytes at an offset. Returns false if the file ends before that. */
+/**
+ * Reads `bytes.length` bytes at an offset. Returns false if the file ends before they are all read.
+ */
 export function readAt(file: Deno.FsFile, offset: number, bytes: Uint8Array): boolean {
   file.seekSync(offset, Deno.SeekMode.Start);
   for (let bytesRead = 0; bytesRead < bytes.length;) {

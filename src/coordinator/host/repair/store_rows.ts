@@ -28,8 +28,8 @@ export interface RowItems<T> {
   readonly items: readonly T[];
 }
 
-const count = integer(0, Number.MAX_SAFE_INTEGER);
-const name = text(1, 64);
+const nonNegativeInteger = integer(0, Number.MAX_SAFE_INTEGER);
+const storeName = text(1, 64);
 
 export const DECODERS = {
   messages: nullOnError(decodeMessageRow),
@@ -51,14 +51,15 @@ export const TABLES: Readonly<Record<RowKind, readonly string[]>> = {
 };
 
 /**
- * Returns the rows of one kind in key order. A null stands for any number of unreadable rows. It
- * comes first if they may be the first rows, and last if they may be the last.
+ * Returns the rows of one kind in key order. A null stands for any number of unreadable rows. A
+ * null comes first if the table's first rows may be unreadable, and last if its last rows may be
+ * unreadable.
  */
 export type StoreRows = (kind: RowKind) => Iterable<Row | null>;
 
 function decodeMessageRow([seq, time, third, fourth]: Row): RowItems<Message> {
-  const last = count(seq, "seq");
-  const at = count(time, "at");
+  const last = nonNegativeInteger(seq, "seq");
+  const at = nonNegativeInteger(time, "at");
   if (third instanceof Uint8Array) verifyChecksum(fourth, [last, at, third]);
   const items = third instanceof Uint8Array
     ? decodeMessages(third, last)
@@ -69,10 +70,10 @@ function decodeMessageRow([seq, time, third, fourth]: Row): RowItems<Message> {
 }
 
 function decodeAnswerRow([n, time, third, fourth]: Row): RowItems<Answer> {
-  const last = count(n, "n");
-  const at = count(time, "at");
+  const last = nonNegativeInteger(n, "n");
+  const at = nonNegativeInteger(time, "at");
   if (typeof third === "string") {
-    return toRowItems([{ request: third, seq: count(fourth, "seq") }], last, at);
+    return toRowItems([{ request: third, seq: nonNegativeInteger(fourth, "seq") }], last, at);
   }
   verifyChecksum(fourth, [last, at, requireBlob(third)]);
   return toRowItems(decodeAnswers(requireBlob(third)), last, at);
@@ -92,7 +93,7 @@ function decodeMemberRow(row: Row): MemberRecord {
 
 function decodeNameRow(row: Row): string {
   if (row.length !== 1) throw new TypeError("Expected exactly one column");
-  return name(row[0], "id");
+  return storeName(row[0], "id");
 }
 
 function decodeHistoryRow(row: Row): HistoryRow {
@@ -105,11 +106,11 @@ function decodeHistoryRow(row: Row): HistoryRow {
     throw new TypeError("The history is inconsistent");
   }
   return {
-    store: name(store, "store"),
+    store: storeName(store, "store"),
     history,
-    lastSeq: count(lastSeq, "last_seq"),
-    lastAt: count(lastAt, "last_at"),
-    changedAt: count(changedAt, "changed_at"),
+    lastSeq: nonNegativeInteger(lastSeq, "last_seq"),
+    lastAt: nonNegativeInteger(lastAt, "last_at"),
+    changedAt: nonNegativeInteger(changedAt, "changed_at"),
     isBackup: isBackup === 1,
   };
 }

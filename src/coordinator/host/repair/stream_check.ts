@@ -1,7 +1,7 @@
 /**
- * Checks and repairs a store in JetStream. The check reads the store as a coordinator does, plus
- * all unpruned messages. A repair does the same as a takeover, except that it records lost messages
- * immediately rather than when a member first needs them.
+ * Checks and repairs a store in JetStream. The check reads the store as a coordinator does, and
+ * also reads all unpruned messages. A repair works like a takeover by a new leader, except that it
+ * records lost messages immediately rather than when a member first needs them.
  */
 
 import type { Entry } from "../../../persistent/protocol/replication/entries.ts";
@@ -37,7 +37,9 @@ import {
 interface StreamScan {
   readonly reader: StoreReader;
   readonly salvage: RecoveryPlan;
-  /** The number of answers in those entries, and the number missing. */
+  /**
+   * The number of answers in the entries after the checkpoint, and the number of missing answers.
+   */
   readonly answers: number;
   readonly lostAnswers: number;
 }
@@ -57,7 +59,7 @@ class OptionalStream extends EntryStream {
 /**
  * Reads a whole store without modifying it.
  *
- * @throws {UnusableStoreError} if there is no store; a plain error if the servers don't answer.
+ * @throws {UnusableStoreError} if there is no store; a plain error if the servers don't reply.
  */
 export async function checkStream(jetStream: JetStream, options: CopyOptions): Promise<Findings> {
   return (await scanStore(jetStream, options)).findings;
@@ -81,16 +83,16 @@ export async function repairStream(
   const { reader, salvage } = scan;
   const history = withDeletions(findings.state.history, findings.lost);
   const name = crypto.randomUUID();
-  // No process answers pings for this name, so the next coordinator takes over.
+  // No process replies to pings for this leader name, so the next coordinator takes over.
   const leader = {
     name,
     address: { host: "127.0.0.1", port: 1 },
     tdMs: salvage.state.leader?.tdMs ?? 0,
   };
-  const start = { term: name, leader, time: salvage.state.time, name };
-  const repair = reader.repair({ ...salvage, state: { ...salvage.state, history } }, start);
+  const termStart = { term: name, leader, time: salvage.state.time, name };
+  const repairTask = reader.repair({ ...salvage, state: { ...salvage.state, history } }, termStart);
   // These few writes aren't interrupted by signals.
-  if (await new ReplicatedStore(jetStream).run(repair)) return { result: "repaired", findings };
+  if (await new ReplicatedStore(jetStream).run(repairTask)) return { result: "repaired", findings };
   throw new Error("the stream has changed meanwhile: stop all of its coordinators first");
 }
 
@@ -108,7 +110,8 @@ async function scanStore(jetStream: JetStream, { signal, onProgress }: CopyOptio
   const { messages, gaps } = await store.run(readMessages(scan, onProgress));
   let findings = buildFindings(scan, gaps, messages);
   if (toCheckOutcome(findings).result !== "whole") {
-    // A running coordinator may have pruned those entries or handled their loss in the meantime.
+    // A running coordinator may have pruned the missing entries or recorded their loss since the
+    // first scan.
     scan = await store.run(scanStream());
     findings = buildFindings(scan, gaps, messages);
   }
@@ -123,19 +126,19 @@ async function scanStore(jetStream: JetStream, { signal, onProgress }: CopyOptio
 
 function* scanStream(): Task<StreamScan> {
   const storedCheckpoint = yield* tryCall("getCheckpoint", {});
-  let answered = storedCheckpoint instanceof StreamFailure
+  let answersSoFar = storedCheckpoint instanceof StreamFailure
     ? undefined
     : storedCheckpoint?.checkpoint?.answered;
   let answers = 0;
   let lostAnswers = 0;
   const onEntry = (entry: Entry) => {
     const answeredBefore = entry.answered - entry.answers.length;
-    // The leader that wrote a snapshot has already handled any losses before it.
+    // The leader that wrote a snapshot has already handled any losses before the snapshot.
     lostAnswers = entry.isSnapshot
       ? 0
-      : lostAnswers + Math.max(0, answeredBefore - (answered ?? answeredBefore));
+      : lostAnswers + Math.max(0, answeredBefore - (answersSoFar ?? answeredBefore));
     answers += entry.answers.length;
-    answered = entry.answered;
+    answersSoFar = entry.answered;
   };
   const limits = { ...REPLICATION_LIMITS, maxAnswers: 16 };
   const stream = new OptionalStream({
@@ -144,9 +147,9 @@ function* scanStream(): Task<StreamScan> {
     reportFailure: () => {},
   });
   const reader = yield* StoreReader.open(stream, { limits, seed: 0, onEntry });
-  const salvage = reader.planRecovery();
-  lostAnswers += Math.max(0, salvage.state.answered - (answered ?? Infinity));
-  return { reader, salvage, answers, lostAnswers };
+  const recoveryPlan = reader.planRecovery();
+  lostAnswers += Math.max(0, recoveryPlan.state.answered - (answersSoFar ?? Infinity));
+  return { reader, salvage: recoveryPlan, answers, lostAnswers };
 }
 
 function* readMessages(
@@ -154,22 +157,22 @@ function* readMessages(
   onProgress: CopyOptions["onProgress"],
 ): Task<{ messages: number; gaps: Deletion[] }> {
   const gaps: Deletion[] = [];
-  let messages = 0;
+  let messageCount = 0;
   for (let after = state.prunedUpTo; after < state.lastSeq;) {
     const result = yield* reader.stream.messagesAfter(after, state);
     if (result.missing !== null) gaps.push(result.missing);
     after = result.missing?.last ?? result.messages.at(-1)!.seq;
-    onProgress("checked", messages += result.messages.length);
+    onProgress("checked", messageCount += result.messages.length);
   }
-  return { messages, gaps };
+  return { messages: messageCount, gaps };
 }
 
 function buildFindings(scan: StreamScan, gaps: readonly Deletion[], messages: number): Findings {
   const { salvage: { state: checkpoint, loss, problems }, answers, lostAnswers } = scan;
   const state = toStoreState(checkpoint);
-  // The operator may delete messages that every member has.
-  const acknowledged = Math.min(state.lastSeq, ...state.members.map(({ cursor }) => cursor));
-  const firstNeeded = Math.max(state.prunedUpTo, loss?.membersAfter ?? acknowledged) + 1;
+  // The operator is allowed to delete messages that every member has acknowledged.
+  const acknowledgedByAll = Math.min(state.lastSeq, ...state.members.map(({ cursor }) => cursor));
+  const firstNeeded = Math.max(state.prunedUpTo, loss?.membersAfter ?? acknowledgedByAll) + 1;
   const lost = gaps
     .filter(({ last }) => last >= firstNeeded)
     .flatMap(({ first, last }) =>

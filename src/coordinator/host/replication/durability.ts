@@ -1,9 +1,10 @@
 /**
  * Determines the durability of a JetStream acknowledgement.
  *
- * An acknowledged write is on disk only if every server that has the stream runs with
+ * An acknowledged write is on disk only if every server that hosts the stream runs with
  * `sync_interval: always`. Clients can't see that setting, but a server's monitoring endpoint shows
- * it: `/varz` has `jetstream.config.sync_always` from 2.10 on, when the setting was added.
+ * it: `/varz` has included `jetstream.config.sync_always` since NATS 2.10, which introduced the
+ * setting.
  */
 
 import type { StreamInfo } from "@nats-io/jetstream";
@@ -20,8 +21,8 @@ const MONITOR_TIMEOUT_MS: Millis = 1000;
 const FREE_SPACE_MARGIN_BYTES = 64 * 1024;
 
 /**
- * A server is reported as "away" (unreachable) after this much silence. The stream's leader
- * normally hears from each follower every second.
+ * A server is reported as "away" (unreachable) after being silent for this long. The stream's
+ * leader normally receives a message from each follower every second.
  */
 const AWAY_AFTER_NS = 3e9;
 
@@ -35,7 +36,9 @@ interface Varz {
   readonly jetstream?: {
     readonly config?: { readonly sync_always?: boolean; readonly max_storage?: number };
     readonly stats?: { readonly storage?: number };
-    /** The number of servers with JetStream, including absent ones and those of other clusters. */
+    /**
+     * The number of servers with JetStream, including offline servers and those in other clusters.
+     */
     readonly meta?: { readonly cluster_size?: number };
   };
 }
@@ -46,12 +49,13 @@ interface SyncSetting {
 }
 
 /**
- * Queries the servers. Nothing is cached, since a server may restart with a different
- * configuration. An unreachable server confirms no writes, so its setting doesn't matter.
+ * Queries the servers for the stream's durability. Nothing is cached, since a server may restart
+ * with a different configuration. An unreachable server confirms no writes, so its setting doesn't
+ * matter.
  *
  * @param monitors The candidate addresses of the monitoring endpoints.
  * @throws {UnusableStoreError | Error} with a one-line message if the servers can't report which of
- * them have the stream.
+ * them host the stream.
  */
 export async function detectDurability(
   jetStream: JetStream,
@@ -75,8 +79,9 @@ export async function detectDurability(
 }
 
 /**
- * Predicts the durability for a stream that doesn't exist yet. It may be placed on any server of
- * the cluster, so the result is `disk` only if all running JetStream servers sync.
+ * Predicts the durability for a stream that doesn't exist yet. The stream may be placed on any
+ * server of the cluster, so the result is `disk` only if all running JetStream servers sync every
+ * write.
  *
  * @throws {Error} with a one-line message if too few servers are running for the stream.
  */
@@ -88,22 +93,28 @@ export async function predictDurability(
   if (server === undefined) throw new Error("the connection to a server has ended");
   const varzByServer = await queryMonitors(server, monitors);
   const allVarz = [...varzByServer.values()];
-  const names = new Set(server.jetstream ? [server.server_name] : []);
+  const jetStreamServerNames = new Set(server.jetstream ? [server.server_name] : []);
   for (const [name, { jetstream }] of varzByServer) {
-    if (server.cluster && jetstream?.config !== undefined) names.add(name);
+    if (server.cluster && jetstream?.config !== undefined) jetStreamServerNames.add(name);
   }
   const runningCount = Math.max(0, ...allVarz.map(({ remotes = 0 }) => remotes + 1));
   const jetStreamCount = Math.max(
     0,
     ...allVarz.map((varz) => varz.jetstream?.meta?.cluster_size ?? 0),
   );
-  const unmonitoredCount = runningCount - new Set([...varzByServer.keys(), ...names]).size;
-  if (unmonitoredCount > 0 && jetStreamCount > names.size || names.size === 0) {
-    names.add("another server");
-  } else if (allVarz.length > 0 && names.size < newReplicaCount) {
+  const unmonitoredCount = runningCount -
+    new Set([...varzByServer.keys(), ...jetStreamServerNames]).size;
+  if (
+    unmonitoredCount > 0 && jetStreamCount > jetStreamServerNames.size ||
+    jetStreamServerNames.size === 0
+  ) {
+    jetStreamServerNames.add("another server");
+  } else if (allVarz.length > 0 && jetStreamServerNames.size < newReplicaCount) {
     throw new Error(`the stream needs ${newReplicaCount} servers with JetStream, and fewer run`);
   }
-  const replicaServers = [...names].map((name) => ({ name, state: "follower" } as const));
+  const replicaServers = [...jetStreamServerNames].map((
+    name,
+  ) => ({ name, state: "follower" } as const));
   return determineDurability(replicaServers, server, varzByServer, monitors);
 }
 
@@ -114,11 +125,11 @@ function determineDurability(
   monitors: readonly Address[],
 ): Acknowledgement {
   const syncSettings = new Map<string, SyncSetting>();
-  if (server.jetstream && !canSync(server.version)) {
+  if (server.jetstream && !supportsSyncAlways(server.version)) {
     syncSettings.set(server.server_name, { ...server, syncs: false });
   }
   for (const [name, { version = "", jetstream }] of varzByServer) {
-    // A server that has disabled JetStream confirms no writes, and soon counts as away.
+    // A server that has disabled JetStream confirms no writes, and is soon reported as unreachable.
     if (jetstream?.config === undefined) continue;
     syncSettings.set(name, { version, syncs: jetstream.config.sync_always === true });
   }
@@ -126,8 +137,8 @@ function determineDurability(
     ...replica,
     syncs: syncSettings.get(replica.name)?.syncs ?? null,
   }));
-  // A running server that is cut off from the stream's leader may start confirming writes again at
-  // any time.
+  // A running server that is partitioned from the stream's leader may start confirming writes again
+  // at any time.
   const { name } = servers.find(({ syncs }) => syncs === false) ??
     servers.find(({ state, syncs }) => state !== "away" && syncs === null) ?? {};
   if (name === undefined) return { means: "disk", servers };
@@ -147,37 +158,40 @@ function describeMissingSync(
     const triedAddresses = monitors.map(formatAddress).join(", ");
     return `whether ${name} syncs is unknown: its monitoring endpoint isn't at ${triedAddresses}`;
   }
-  return canSync(setting.version)
+  return supportsSyncAlways(setting.version)
     ? `${name} runs without sync_interval: always`
     : `${name} is NATS ${setting.version}, and only 2.10 and later have sync_interval: always`;
 }
 
-/** Whether the real durability may be higher than the known one. */
+/** Whether the actual durability may be higher than the reported durability. */
 export function isDurabilityUncertain({ means, servers = [] }: Acknowledgement): boolean {
   return means !== "disk" && servers.every(({ syncs }) => syncs !== false);
 }
 
-/** Returns the servers that have the stream, sorted by name. */
+/** Returns the servers that host the stream, sorted by name. */
 function streamServers(
   { cluster }: StreamInfo,
   connectedName: string,
 ): Omit<ServerView, "syncs">[] {
   const followers = (cluster?.replicas ?? []).map(({ name, current, offline, active }) => {
-    // In an idle stream, a server that has exited stays `current`. One that was never heard from
-    // has no `active` time.
-    const isAway = offline || active > AWAY_AFTER_NS || !active && !current;
-    return { name, state: isAway ? "away" : "follower" } as const;
+    // In an idle stream, a server that has exited stays `current`. A server that has never
+    // contacted the leader has no `active` time.
+    const isUnreachable = offline || active > AWAY_AFTER_NS || !active && !current;
+    return { name, state: isUnreachable ? "away" : "follower" } as const;
   });
   return [{ name: cluster?.leader || connectedName, state: "leader" } as const, ...followers]
-    .sort((varz, other) => varz.name < other.name ? -1 : 1);
+    .sort((one, other) => one.name < other.name ? -1 : 1);
 }
 
-function canSync(version: string): boolean {
+function supportsSyncAlways(version: string): boolean {
   const [major = 0, minor = 0] = version.split(".").map(Number);
   return major > 2 || minor >= 10;
 }
 
-/** Returns the space left below the limits that `server_quota.ts` describes. */
+/**
+ * Returns the free space that remains before one of the limits described in `server_quota.ts` is
+ * reached.
+ */
 export async function findFreeSpace(
   jetStream: JetStream,
   monitors: readonly Address[],
@@ -211,7 +225,10 @@ async function queryMonitors(
   return varzByServer;
 }
 
-/** Returns null if there is no such endpoint. Bypasses any proxy in the environment. */
+/**
+ * Fetches `/varz`, or returns null if there is no monitoring endpoint at the address. Bypasses any
+ * proxy that the environment configures.
+ */
 async function queryMonitor(address: Address): Promise<Varz | null> {
   using client = Deno.createHttpClient({
     proxy: { transport: "tcp", hostname: address.host, port: address.port },

@@ -1,7 +1,7 @@
 /**
  * A replicated store on NATS JetStream: a stream for the entries, a key-value bucket for the
- * checkpoints, and plain requests between coordinators. docs/replicated.md lists the guarantees
- * that it relies on.
+ * checkpoints, and core NATS requests between coordinators. docs/replicated.md lists the JetStream
+ * guarantees that the store relies on.
  */
 
 import {
@@ -53,8 +53,8 @@ const INDEX_HEADER = "Nats-Expected-Last-Sequence";
 const CALL_TIMEOUT_MS: Millis = 2000;
 
 /**
- * The errors for a stream that doesn't end at the expected index. Since 2.12, the second occurs
- * while another append is in flight.
+ * The error codes for a stream that doesn't end at the expected index. Since NATS 2.12, the second
+ * code is returned while another append is in flight.
  */
 const CONFLICT_CODES: readonly number[] = [
   JetStreamApiCodes.StreamWrongLastSequence,
@@ -69,7 +69,10 @@ const WRITE_CALL_TYPES: ReadonlySet<Call["type"]> = new Set([
   "putCheckpoint",
 ]);
 
-/** A connection to the servers, which fails over to another server when its own fails. */
+/**
+ * A connection to the NATS servers, which fails over to another server when the connected server
+ * fails.
+ */
 export class JetStream {
   readonly admin: StreamAdmin;
   readonly quota = new ServerQuota();
@@ -83,14 +86,15 @@ export class JetStream {
   readonly #bucket: KV;
   readonly #subject: string;
   /**
-   * The latest term that this coordinator started, and the term at the time the stream was last
-   * deleted.
+   * The latest term that this coordinator started, and the value that `#term` had when the stream
+   * was last deleted.
    */
   #term: string | null = null;
   #fencedTerm: string | null = null;
   /**
-   * How far the server's count is ahead of the stream's last sequence number. NATS 2.10.27 also
-   * counts publications that an account's limit refused.
+   * How far the server's internal sequence counter is ahead of the stream's last sequence number.
+   * NATS 2.10.27 also increments the counter for publications that were refused because of an
+   * account's limit.
    */
   #sequenceSkew = 0;
   /** Functions that cancel the calls in flight. */
@@ -136,7 +140,7 @@ export class JetStream {
       () => this.onProblem(),
     );
     this.#subject = entrySubject(location.name);
-    this.#permissionDenied.promise.catch(() => {}); // The caller may never await it.
+    this.#permissionDenied.promise.catch(() => {}); // The caller may never await this promise.
     this.#connection.subscribe(`$JS.EVENT.ADVISORY.STREAM.DELETED.${location.name}`, {
       callback: (error) => {
         if (error === null) this.#fencedTerm = this.#term;
@@ -145,7 +149,7 @@ export class JetStream {
     void this.#watchConnection();
   }
 
-  /** Rejects if the login turns out to be missing a permission. */
+  /** Rejects if the server denies an operation because the login is missing a permission. */
   get permissionDenied(): Promise<never> {
     return this.#permissionDenied.promise;
   }
@@ -185,7 +189,10 @@ export class JetStream {
     return this.admin.destroy();
   }
 
-  /** @throws {UnusableStoreError} if the login lacks the permission for {@linkcode answerPings}. */
+  /**
+   * @throws {UnusableStoreError} if the login doesn't have the permission that {@linkcode
+   * replyToPings} needs.
+   */
   requirePingAccess(): Promise<void> {
     return requireSubscribeAccess(this.#connection, this.#pingSubject(crypto.randomUUID()));
   }
@@ -203,10 +210,11 @@ export class JetStream {
     }
   }
 
-  /** Answers pings for the coordinator with this name. */
-  answerPings(name: string, pong: () => Pong): void {
+  /** Replies to pings for the coordinator with this name. */
+  answerPings(name: string, createPong: () => Pong): void {
     this.#connection.subscribe(this.#pingSubject(name), {
-      callback: (error, ping) => void (error === null && ping.respond(encodeMetadata(pong()))),
+      callback: (error, ping) =>
+        void (error === null && ping.respond(encodeMetadata(createPong()))),
     });
   }
 
@@ -248,8 +256,9 @@ export class JetStream {
   }
 
   /**
-   * Checks the settings before the write, so that nothing goes into an unsafe store, and after it,
-   * so that no write is confirmed that raced with a change.
+   * Performs a write call. The stream's settings are checked before the write, so that nothing is
+   * written to an unsafe store. They are checked again afterwards, so that a write that raced with
+   * a change to the settings isn't confirmed.
    */
   async #write(call: Exclude<Call, { readonly type: "pause" }>): Promise<unknown> {
     if (this.admin.isStale || this.problem !== null) await this.#requireNoProblem();
@@ -271,7 +280,7 @@ export class JetStream {
       case "get": {
         this.admin.requireReadable();
         const stored = await this.#manager.direct.getMessage(name, { seq: call.index });
-        // A mirror may answer too, with data that this stream had before it was deleted.
+        // A mirror may reply too, with data that this stream had before it was deleted.
         return stored?.header.last("Nats-Stream") === name ? toEntry(stored) : null;
       }
       case "locate": {
@@ -312,7 +321,7 @@ export class JetStream {
 
   async #append(entry: Entry, needsPrevious: boolean): Promise<boolean> {
     const data = encodeEntry(entry);
-    const last = entry.index - 1;
+    const previousIndex = entry.index - 1;
     if (this.admin.mayTakeSpareEntry(entry.index) && isRefusable(entry)) {
       await this.admin.throwIfSpareEntry(entry.index);
     }
@@ -320,47 +329,52 @@ export class JetStream {
     if (!this.quota.tryReserve(data.length)) await this.quota.reserve(data.length);
     if (entry.leader !== null) this.#term = entry.term;
     this.#throwIfFenced(entry);
-    // Don't set Nats-Msg-Id: 2.10 reports a retry as a duplicate while the first attempt is only
-    // proposed. A purge keeps the stream's last sequence number, but not the subject's.
+    // Don't set Nats-Msg-Id: NATS 2.10 reports a retry as a duplicate even if the first attempt has
+    // only been proposed. A purge keeps the stream's last sequence number, but not the subject's.
     const publish = (lastSequence: number) =>
       this.#client.publish(this.#subject, data, {
-        expect: needsPrevious ? { lastSequence, lastSubjectSequence: last } : { lastSequence },
+        expect: needsPrevious
+          ? { lastSequence, lastSubjectSequence: previousIndex }
+          : { lastSequence },
       });
-    const expected = needsPrevious ? last + this.#sequenceSkew : last;
+    const expectedSequence = needsPrevious ? previousIndex + this.#sequenceSkew : previousIndex;
     let seq: number;
     try {
-      ({ seq } = await publish(expected));
+      ({ seq } = await publish(expectedSequence));
     } catch (error) {
       const serverLastSequence = Number(
         /wrong last sequence: (\d+)/.exec((error as Error).message)?.[1],
       );
       if (
-        !(serverLastSequence >= last) || serverLastSequence === expected ||
-        !await this.#endsAt(last)
+        !(serverLastSequence >= previousIndex) || serverLastSequence === expectedSequence ||
+        !await this.#isSingleReplicaEndingAt(previousIndex)
       ) throw error;
-      this.#sequenceSkew = serverLastSequence - last;
+      this.#sequenceSkew = serverLastSequence - previousIndex;
       ({ seq } = await publish(serverLastSequence));
     }
     this.#throwIfFenced(entry);
     return seq === entry.index;
   }
 
-  /** Whether the stream has a single replica that ends at this index. */
-  async #endsAt(index: number): Promise<boolean> {
+  /** Whether the stream has exactly one replica, and ends at this index. */
+  async #isSingleReplicaEndingAt(index: number): Promise<boolean> {
     const { config, state } = await this.#manager.streams.info(this.#location.name);
     return config.num_replicas === 1 && state.last_seq === index;
   }
 
   /**
-   * A term ends when its stream is deleted, because a restored stream may end exactly where a
-   * deposed leader expects.
+   * Fences a term once its stream has been deleted, because a restored stream may end at exactly
+   * the index that a deposed leader expects.
    */
   #throwIfFenced({ term }: Entry): void {
     if (term !== this.#fencedTerm) return;
     throw new MissingFailure(`the stream ${this.#location.name} has been deleted`);
   }
 
-  /** A key that was deleted or overwritten has a revision but no checkpoint. */
+  /**
+   * Reads a key of the bucket. A key that was deleted, or overwritten with other data, has a
+   * revision but no checkpoint.
+   */
   async #readKey(key: CheckpointKey): Promise<Partial<StoredCheckpoint>> {
     const stored = await this.#bucket.get(key);
     if (stored === null) return {};
@@ -405,7 +419,10 @@ export class JetStream {
   }
 }
 
-/** Whether a full store can do without this entry, and still let members catch up or leave. */
+/**
+ * Whether a full store can refuse this entry without preventing members from catching up or
+ * leaving.
+ */
 function isRefusable({ isSnapshot, messages, padding }: Entry): boolean {
   return !isSnapshot && (messages.length > 0 || padding !== undefined);
 }
@@ -432,7 +449,7 @@ function toBounds({ created, state }: StreamInfo): StreamBounds {
   };
 }
 
-/** Decodes a copy, because the library may reuse its buffers. */
+/** Decodes a copy of the bytes, because the NATS library may reuse its buffers. */
 function decodeCopy<T>(
   description: string,
   decode: (bytes: Uint8Array) => T,

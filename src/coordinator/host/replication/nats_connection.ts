@@ -41,8 +41,8 @@ const CONNECT_TIMEOUT_MS: Millis = 2000;
  */
 const DIAGNOSIS_INTERVAL_MS: Millis = 1000;
 
-// The library (3.4.0) removes all listeners from a socket that it closes or hands over. An error at
-// that moment, such as a reset from a killed server, would crash the process.
+// The NATS library (3.4.0) removes all listeners from a socket when it closes the socket or hands
+// it over. An error at that moment, such as a reset from a killed server, would crash the process.
 const { removeAllListeners } = Socket.prototype;
 Socket.prototype.removeAllListeners = function (this: Socket, ...names: [string?]) {
   removeAllListeners.apply(this, names);
@@ -50,15 +50,17 @@ Socket.prototype.removeAllListeners = function (this: Socket, ...names: [string?
 };
 
 /**
- * The ports that sent no greeting last time. The library leaks its socket in that case, so they are
- * probed before it tries again.
+ * The addresses that sent no greeting on the last attempt. The NATS library leaks its socket in
+ * that case, so these addresses are probed before the library connects to them again.
  */
-const silentPorts = new Set<string>();
+const silentAddresses = new Set<string>();
 
-/** Nothing answers at a server's address. The message is the bare reason, such as "timeout". */
+/** Nothing responds at a server's address. The message is only the reason, such as "timeout". */
 class UnreachableError extends Error {}
 
-/** A connection that fails over to another server when its own fails or is unsuitable. */
+/**
+ * A connection that fails over to another server when the connected server fails or is unsuitable.
+ */
 export class NatsLink {
   readonly connection: NatsConnection;
   /** Called whenever {@linkcode problem} may have changed. */
@@ -69,7 +71,7 @@ export class NatsLink {
   /** Counts disconnects and reconnects, so that a stale diagnosis can be discarded. */
   #statusChangeCount = 0;
   #problem: string | null = null;
-  #isRecovering = false;
+  #isDiagnosing = false;
 
   /**
    * Connects to a usable server.
@@ -88,7 +90,10 @@ export class NatsLink {
     void this.#watchStatus();
   }
 
-  /** Why no reachable server can be used, such as a refused login. Otherwise null. */
+  /**
+   * The reason why none of the reachable servers can be used, such as a refused login. Otherwise
+   * null.
+   */
   get problem(): string | null {
     return this.#problem;
   }
@@ -104,13 +109,13 @@ export class NatsLink {
       this.#isConnected = type === "reconnect";
       this.#statusChangeCount++;
       if (this.#isConnected) void this.#checkServer();
-      else if (!this.#isRecovering) void this.#diagnoseUntilConnected();
+      else if (!this.#isDiagnosing) void this.#diagnoseUntilConnected();
     }
   }
 
   /**
-   * Checks the server after a reconnect, because the library takes any server that accepts the
-   * login.
+   * Checks the server after a reconnect, because the library connects to any server that accepts
+   * the login.
    */
   async #checkServer(): Promise<void> {
     const statusChangeCount = this.#statusChangeCount;
@@ -125,12 +130,12 @@ export class NatsLink {
   }
 
   /**
-   * The library doesn't report why its reconnects fail, so this makes separate attempts to find
-   * out.
+   * Diagnoses the outage periodically. The library doesn't report why its reconnects fail, so this
+   * method makes its own connection attempts to find the cause.
    */
   async #diagnoseUntilConnected(): Promise<void> {
     const { signal } = this.#closing;
-    this.#isRecovering = true;
+    this.#isDiagnosing = true;
     for (;;) {
       await pause(DIAGNOSIS_INTERVAL_MS, signal);
       if (signal.aborted || this.#isConnected) break;
@@ -138,7 +143,7 @@ export class NatsLink {
       const problem = await this.#dialer.diagnose();
       if (statusChangeCount === this.#statusChangeCount) this.#setProblem(problem);
     }
-    this.#isRecovering = false;
+    this.#isDiagnosing = false;
   }
 
   #setProblem(problem: string | null): void {
@@ -147,7 +152,7 @@ export class NatsLink {
   }
 }
 
-/** Connects to one server at a time, so that the failure of each is known. */
+/** Connects to one server at a time, so that each server's failure can be reported separately. */
 class Dialer {
   readonly #location: NatsLocation;
   /** The library reads this object at each reconnection. */
@@ -169,7 +174,7 @@ class Dialer {
    * Returns a connection that can fail over to all configured servers and to those that the cluster
    * announces.
    *
-   * @throws {UnusableStoreError | Error} as {@linkcode NatsLink.open}.
+   * @throws {UnusableStoreError | Error} as {@linkcode NatsLink.open} does.
    */
   async connect(): Promise<NatsConnection> {
     const { servers } = this.#location;
@@ -185,13 +190,13 @@ class Dialer {
     return connection;
   }
 
-  /** Tries the servers in random order. */
+  /** Tries the servers in turn, starting with a random one. */
   async #dialAny(): Promise<[NatsConnection, Address]> {
     const { servers } = this.#location;
-    const first = Math.floor(Math.random() * servers.length);
+    const startIndex = Math.floor(Math.random() * servers.length);
     const failures: Error[] = [];
     for (let count = 0; count < servers.length; count++) {
-      const index = (first + count) % servers.length;
+      const index = (startIndex + count) % servers.length;
       try {
         return [await this.#dial(servers[index]!, false), servers[index]!];
       } catch (error) {
@@ -202,8 +207,8 @@ class Dialer {
   }
 
   /**
-   * Rereads the login files and tries them. Returns the problem, or null if the login works or no
-   * server is reachable.
+   * Rereads the login files and tries to log in. Returns the problem, or null if the login works or
+   * no server is reachable.
    */
   async diagnose(): Promise<string | null> {
     let readError: string | null = null;
@@ -224,13 +229,14 @@ class Dialer {
   }
 
   /**
-   * @param usesDiscovery Whether to also use the servers that this one announces. If this one
-   * refuses, the library then tries those too, and reports only the last failure.
+   * @param usesDiscovery Whether to also use the servers that this server announces. If this server
+   * refuses the connection, the library then tries the announced servers too, and reports only the
+   * last failure.
    */
   async #dial(address: Address, usesDiscovery: boolean): Promise<NatsConnection> {
     const server = formatAddress(address);
-    const probeResult = silentPorts.has(server) ? await this.#probe(address) : null;
-    if (probeResult !== null) throw probeResult;
+    const probeError = silentAddresses.has(server) ? await this.#probe(address) : null;
+    if (probeError !== null) throw probeError;
     const { isTls, isTlsFirst } = this.#location;
     const hasTls = isTls || isTlsFirst || Object.keys(this.#credentials.tls).length > 0;
     const connection = await connect({
@@ -243,7 +249,7 @@ class Dialer {
       maxReconnectAttempts: -1,
       reconnectTimeWait: 200,
       ignoreAuthErrorAbort: true,
-      // Leave a paused or partitioned server after two unanswered pings.
+      // Disconnect from a paused or partitioned server after two pings without a reply.
       pingInterval: 1000,
       maxPingOut: 2,
       noAsyncTraces: true,
@@ -266,8 +272,8 @@ class Dialer {
   /** Returns null if the probe finds no problem. */
   async #probe(address: Address): Promise<Error | null> {
     const probeResult = await probe(address, this.#location.isTlsFirst === true, this.#credentials);
-    if (probeResult.type === "nats") silentPorts.delete(formatAddress(address));
-    else silentPorts.add(formatAddress(address));
+    if (probeResult.type === "nats") silentAddresses.delete(formatAddress(address));
+    else silentAddresses.add(formatAddress(address));
     return this.#explainProbeResult(probeResult);
   }
 
@@ -367,16 +373,17 @@ function certificateRejectedError(cert: string | undefined, alert: string): Unus
 }
 
 /**
- * Combines the failures of these servers into one error. It is permanent only if at least half of
- * the configured servers refuse, since the others may not have started yet.
+ * Combines the failures of these servers into one error. The error is permanent only if at least
+ * half of the configured servers refuse the connection, since the other servers may not have
+ * started yet.
  */
 function combineFailures(
   servers: readonly Address[],
   failures: readonly Error[],
   configuredCount: number,
 ): Error {
-  const reachable = failures.filter((failure) => !(failure instanceof UnreachableError));
-  if (reachable.length === 0) {
+  const reachableFailures = failures.filter((failure) => !(failure instanceof UnreachableError));
+  if (reachableFailures.length === 0) {
     const reasons = new Set(failures.map(({ message }) => message));
     return new UnreachableError(`no NATS server answers (${[...reasons].join(", ")})`);
   }
@@ -412,22 +419,22 @@ async function checkServer(connection: NatsConnection): Promise<void> {
 }
 
 /**
- * A server without JetStream forwards calls to the rest of its cluster, if any of those servers has
- * it.
+ * Whether the connected server forwards JetStream calls. A server without JetStream does so if any
+ * other server in its cluster has JetStream.
  */
 async function forwardsToJetStream(connection: NatsConnection): Promise<boolean> {
   try {
     await connection.request("$JS.API.INFO", undefined, { timeout: CONNECT_TIMEOUT_MS });
     return true;
   } catch (error) {
-    // A timeout means that such servers exist, but have no leader yet.
+    // A timeout means that servers with JetStream exist, but have no leader yet.
     return !(error instanceof errors.RequestError && error.isNoResponders());
   }
 }
 
 /**
- * The library checks the certificate of a server with an IP address against "localhost". This check
- * accepts any of the configured addresses instead.
+ * Returns a check of the server's certificate. When connecting to an IP address, the library checks
+ * the certificate against "localhost". This check accepts any of the configured addresses instead.
  */
 function createIdentityCheck({ servers }: NatsLocation) {
   const hosts = servers.map(({ host }) => host);

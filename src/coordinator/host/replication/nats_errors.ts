@@ -1,4 +1,4 @@
-/** Translates the errors of JetStream calls into their causes. */
+/** Classifies the errors of JetStream calls, and describes their causes. */
 
 import { JetStreamApiCodes, JetStreamApiError } from "@nats-io/jetstream";
 import { errors, type PermissionViolationError } from "@nats-io/transport-node";
@@ -35,17 +35,17 @@ export function findPermissionError(error: unknown): PermissionViolationError | 
 }
 
 /**
- * Describes an error for the user. The library's own text misleads: it claims that JetStream isn't
- * enabled whenever a request has no responder.
+ * Describes an error for the user. The library's own message is misleading: it claims that
+ * JetStream isn't enabled whenever a request has no responder.
  */
 export function describeNatsError(error: unknown): string {
   if (error instanceof errors.TimeoutError) return "the servers don't answer";
   const { name, message } = error as Error;
-  const refusal = findPermissionError(error);
-  if (refusal !== undefined) {
+  const permissionError = findPermissionError(error);
+  if (permissionError !== undefined) {
     // Each attempt has a new random inbox, which would make the same warning look like a new one.
-    const subject = refusal.subject.replace(/^_INBOX\..*/, "_INBOX.>");
-    return `the NATS login lacks the permission for a ${refusal.operation} on ${subject}`;
+    const subject = permissionError.subject.replace(/^_INBOX\..*/, "_INBOX.>");
+    return `the NATS login lacks the permission for a ${permissionError.operation} on ${subject}`;
   }
   if (isAccountWithoutJetStream(error)) {
     return "JetStream isn't enabled for the login's account: enable it, or use another account";

@@ -1,6 +1,6 @@
 /**
  * Reads the files of a NATS login and turns them into client options. Error messages never include
- * their contents.
+ * the files' contents.
  */
 
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
@@ -16,7 +16,10 @@ import { describeFileError, readBoundedFile } from "../../../os/files.ts";
 import { decodeText } from "../../../os/text_source.ts";
 import { UnusableStoreError } from "./nats_errors.ts";
 
-/** The variables that name files. All but the first two are those of the `nats` tool. */
+/**
+ * The environment variables that name files. All but the first two are also used by the `nats`
+ * tool.
+ */
 export const FILE_VARIABLES = [
   "NATS_PASSWORD_FILE",
   "NATS_TOKEN_FILE",
@@ -46,14 +49,14 @@ export interface Credentials {
   describeRefusal(): string;
 }
 
-/** Generous: a bundle of all public certificate authorities is about 220 kB. */
+/** A generous limit: a bundle of all public certificate authorities is about 220 kB. */
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
 const JWT_PATTERN = /\beyJ[\w-]+\.([\w-]+)\.[\w-]+/;
 const SEED_PATTERN = /\bS[A-Z2-7]{57}\b/;
 const PEM_BLOCK_PATTERN = /-----BEGIN ([A-Z\d ]+)-----([^]*?)-----END \1-----/g;
 
-/** The contents of pipes, which can be read only once. */
+/** Caches the contents of pipes by path, since a pipe can be read only once. */
 const pipeContents = new Map<string, Uint8Array>();
 
 /**
@@ -113,7 +116,7 @@ function describeJwtRefusal({ exp, nbf }: Jwt): string {
   return "the user is revoked, the account is unknown or has expired, or the seed is another user's";
 }
 
-/** The key may be in the certificate's file. */
+/** Returns the client's certificate chain and key. The key may be in the certificate's file. */
 function clientCertificate(certFile: LoginFile | undefined, keyFile: LoginFile | undefined) {
   if (certFile === undefined) {
     if (keyFile !== undefined) throw new UnusableStoreError("NATS_KEY is set, but NATS_CERT isn't");
@@ -157,8 +160,8 @@ export class LoginFile {
         pipeContents.set(path, bytes);
       }
     } catch (error) {
-      // The variable may hold the secret itself rather than a path, so don't show it or Deno's
-      // error message.
+      // The variable may hold the secret itself rather than a path, so don't show its value or
+      // Deno's error message.
       const mayBeSecret = variable.endsWith("_FILE") ||
         /-----|eyJ|S[A-Z2-7]{20}|\n|.{256}/.test(path);
       throw mayBeSecret
@@ -281,7 +284,10 @@ export class LoginFile {
   }
 }
 
-/** Standard input counts as a pipe even if it is redirected from a file. */
+/**
+ * Whether the path is a regular file. Standard input counts as a pipe even if it is redirected from
+ * a file.
+ */
 async function isRegularFile(path: string): Promise<boolean> {
   if (/^\/dev\/(?:stdin|fd\/)|^\/proc\/self\/fd\//.test(path)) return false;
   return (await Deno.stat(path)).isFile;

@@ -1,6 +1,6 @@
 /**
- * Tests a login's permissions before a store is deleted or created. NATS has no way to list them,
- * so each test is a request that the servers reject after checking the permission.
+ * Tests a login's permissions before a store is deleted or created. NATS has no way to list
+ * permissions, so each test is a request that the servers reject after checking the permission.
  */
 
 import { headers, type NatsConnection } from "@nats-io/transport-node";
@@ -14,12 +14,12 @@ import { entrySubject, STORE_PARTS, streamName } from "./stream_config.ts";
 const REPLY_WAIT_MS: Millis = 500;
 
 /**
- * Long, because a request that has timed out no longer gets the permission error. A connection to a
- * silent server closes well before this.
+ * This timeout is long because a request that has timed out no longer receives the permission
+ * error. A connection to a silent server closes well before the timeout expires.
  */
 const REQUEST_TIMEOUT_MS: Millis = 30_000;
 
-/** @throws {UnusableStoreError} if the login may not create and write a group's store. */
+/** @throws {UnusableStoreError} if the login isn't allowed to create and write a group's store. */
 export async function requireWriteAccess(connection: NatsConnection, group: string): Promise<void> {
   await requirePublishAccess(connection, [
     ...STORE_PARTS.map((part) => `$JS.API.STREAM.CREATE.${streamName(group, part)}`),
@@ -29,7 +29,9 @@ export async function requireWriteAccess(connection: NatsConnection, group: stri
   ]);
 }
 
-/** @throws {UnusableStoreError} if the login may not delete both parts of a group's store. */
+/**
+ * @throws {UnusableStoreError} if the login isn't allowed to delete both parts of a group's store.
+ */
 export async function requireDeleteAccess(
   connection: NatsConnection,
   group: string,
@@ -38,7 +40,7 @@ export async function requireDeleteAccess(
   await requirePublishAccess(connection, subjects);
 }
 
-/** @throws {UnusableStoreError} if the login may not subscribe to the subject. */
+/** @throws {UnusableStoreError} if the login isn't allowed to subscribe to the subject. */
 export async function requireSubscribeAccess(
   connection: NatsConnection,
   subject: string,
@@ -74,9 +76,9 @@ async function requirePublishAccess(
 }
 
 function throwIfForbidden(failures: readonly unknown[]): void {
-  const refusal = failures.find(findPermissionError);
-  if (refusal === undefined) return;
-  throw new UnusableStoreError(describeNatsError(refusal), {
+  const permissionFailure = failures.find(findPermissionError);
+  if (permissionFailure === undefined) return;
+  throw new UnusableStoreError(describeNatsError(permissionFailure), {
     cause: new TransientError("The servers can reload their permissions"),
   });
 }

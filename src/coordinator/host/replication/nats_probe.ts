@@ -16,11 +16,14 @@ import type { Credentials } from "./nats_login.ts";
 const STEP_TIMEOUT_MS: Millis = 1000;
 
 export type ProbeResult =
-  /** A NATS server that greets as the client expects. */
+  /** A NATS server that sends its greeting when the client expects it. */
   | { readonly type: "nats" }
-  /** The server greets only after a TLS handshake, but the client expects the greeting first. */
+  /**
+   * The server sends its greeting only after a TLS handshake, but the client expects the greeting
+   * first.
+   */
   | { readonly type: "tlsFirst" }
-  /** The server greets first, but the client starts with the TLS handshake. */
+  /** The server sends its greeting first, but the client starts with the TLS handshake. */
   | { readonly type: "greetsFirst" }
   | { readonly type: "otherProgram" }
   /** The port accepts connections but sends nothing. */
@@ -28,7 +31,7 @@ export type ProbeResult =
   /** The connection failed, or was closed with a TLS alert. */
   | { readonly type: "failed"; readonly error: Error };
 
-/** The first bytes from a peer, or null if it sent nothing. */
+/** The first bytes from a peer, the connection's error, or null if the peer sent nothing. */
 type Reply = string | Error | null;
 
 export async function probe(
@@ -64,7 +67,8 @@ export async function probe(
   if (reply instanceof Error) {
     if (isTlsAlert(reply) && !isTlsFirst) return { type: "tlsFirst" };
     if (!isNotTls(reply)) return { type: "failed", error: reply };
-    // Either a stalled server has resumed, or a program such as a web server has answered the handshake.
+    // Either a stalled server has resumed, or a program such as a web server has replied to the
+    // handshake.
     const lateReply = await lateGreeting;
     return {
       type: typeof lateReply === "string" && isGreeting(lateReply) ? "nats" : "otherProgram",
@@ -79,7 +83,7 @@ export function isTlsAlert({ message }: Error): boolean {
   return /received fatal alert/.test(message);
 }
 
-/** Whether the peer answered a TLS handshake with something else. */
+/** Whether the peer replied to a TLS handshake with data that isn't TLS. */
 export function isNotTls({ message }: Error): boolean {
   return /received corrupt message/.test(message);
 }

@@ -1,7 +1,7 @@
 /**
- * How a follower serves a client: it relays the requests to the leader, and the replies back.
- * Clients therefore needn't know which coordinator is the leader, or that there are several. A
- * delivery connection that a participant opens is relayed unchanged.
+ * How a follower serves a client: it relays the requests to the leader, and the replies back to the
+ * client. Clients therefore don't need to know which coordinator is the leader, or that there are
+ * several coordinators. A delivery connection that a participant opens is relayed unchanged.
  */
 
 import { type Address, formatAddress } from "../../../base/address.ts";
@@ -19,7 +19,10 @@ const CONNECT_TIMEOUT_MS = 2000;
 export interface RelayOptions {
   readonly authenticator: Authenticator | undefined;
   readonly signal: AbortSignal;
-  /** Holds the local `HOST:PORT` of the connection to the leader while it is open. */
+  /**
+   * `relay` keeps the local `HOST:PORT` of its connection to the leader in this set while the
+   * connection is open.
+   */
   readonly localAddresses: Set<string>;
 }
 
@@ -34,10 +37,10 @@ export interface RelayOptions {
 export async function relay(
   client: TcpConnection,
   initialFrames: Uint8Array,
-  address: Address,
+  leaderAddress: Address,
   { authenticator, signal, localAddresses }: RelayOptions,
 ): Promise<void> {
-  using leader = await connectTcp(NO_LEADER_TEXTS.leaderRole, address, {
+  using leader = await connectTcp(NO_LEADER_TEXTS.leaderRole, leaderAddress, {
     authenticator,
     signal,
     timeoutMs: CONNECT_TIMEOUT_MS,
@@ -79,8 +82,8 @@ async function relayRequests(
   leader: TcpConnection,
   closeLeader: () => void,
 ): Promise<void> {
-  let unansweredCount = 0;
-  let isSending = true;
+  let pendingReplyCount = 0;
+  let isClientSending = true;
   const forwardRequests = async () => {
     const msendReader = new MsendReader();
     for (
@@ -88,24 +91,24 @@ async function relayRequests(
       frames;
       frames = await client.receiveFrames()
     ) {
-      let sent = Promise.resolve(true);
+      let lastSend = Promise.resolve(true);
       for (const body of splitFrames(frames)) {
         const isPlainMsend = msendReader.read(body, 0, body.length) !== null;
         const forwarded = isPlainMsend ? body : withObservedHost(body, client);
         if (forwarded === null) break;
-        unansweredCount++;
-        sent = leader.sendFrame(frameBody(forwarded));
+        pendingReplyCount++;
+        lastSend = leader.sendFrame(frameBody(forwarded));
       }
-      if (!await sent) return;
+      if (!await lastSend) return;
     }
-    isSending = false;
-    if (unansweredCount === 0 || !client.isClosedByPeer) closeLeader();
+    isClientSending = false;
+    if (pendingReplyCount === 0 || !client.isClosedByPeer) closeLeader();
   };
   const forwarding = forwardRequests();
-  while (isSending || unansweredCount > 0) {
+  while (isClientSending || pendingReplyCount > 0) {
     const frames = await leader.receiveFrames();
     if (frames === undefined || !await client.sendFrame(frames)) break;
-    unansweredCount -= splitFrames(frames).length;
+    pendingReplyCount -= splitFrames(frames).length;
   }
   closeLeader();
   await client.finish();
@@ -113,8 +116,8 @@ async function relayRequests(
 }
 
 /**
- * Fills in the client's host, which the leader can't observe. Returns null if the request isn't
- * valid msgpack, which closes the client's connection.
+ * Fills in the client's host, which the leader can't observe. If the request isn't valid msgpack,
+ * closes the client's connection and returns null.
  */
 function withObservedHost(body: Uint8Array, client: TcpConnection): Uint8Array | null {
   const message = client.decode(body);

@@ -36,8 +36,8 @@ import { relay } from "./relay.ts";
 const LEADER_WAIT_MS: Millis = 1500;
 
 /**
- * How often the servers' durability is polled, and how many uncertain results in a row it takes to
- * report a change.
+ * How often the servers' durability is polled, and how many consecutive uncertain results are
+ * needed before a change is reported.
  */
 const POLL_INTERVAL_MS: Millis = 2000;
 const MAX_UNCERTAIN_POLLS = 3;
@@ -52,7 +52,10 @@ export interface ReplicaHostOptions {
   /** The servers' monitoring endpoints, and the durability that they last reported. */
   readonly monitors: readonly Address[];
   readonly acknowledgement: Acknowledgement;
-  /** Maps the listening address to the one at which other coordinators reach this one. */
+  /**
+   * Maps the listening address to the address at which other coordinators can reach this
+   * coordinator.
+   */
   readonly advertise: (listening: Address) => Address;
   /** Authenticates peers. By default every peer is accepted. */
   readonly authenticator?: Authenticator | undefined;
@@ -76,11 +79,14 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   #roleController = new AbortController();
   /** Background work that `close` waits for. */
   #backgroundWork: Promise<unknown> = Promise.resolve();
-  /** The local `HOST:PORT` of each connection to the leader. */
+  /** The local `HOST:PORT` of each relay connection to the leader. */
   readonly #relayAddresses = new Set<string>();
-  /** The leader that was last found to have this coordinator's address. */
+  /** The last leader whose advertised address turned out to lead back to this coordinator. */
   #misaddressedLeader: Leader | null = null;
-  /** Why the protocol's calls fail. Reported as `#storeFailure` unless a root cause is known. */
+  /**
+   * The reason why the protocol's calls are failing. Reported as `#storeFailure` unless a root
+   * cause is known.
+   */
   #callFailure: string | null = null;
   #storeFailure: string | null = null;
   #deliveredInEarlierTerms = 0;
@@ -106,10 +112,10 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     this.#options = options;
     this.#acknowledgement = options.acknowledgement;
     this.#clock = new MachineClock(bootId);
-    this.#fatalError.promise.catch(() => {}); // The caller may never await it.
+    this.#fatalError.promise.catch(() => {}); // The caller may never await this promise.
   }
 
-  /** Reads the store, and follows the leader or becomes it. */
+  /** Reads the store, and then either follows the current leader or becomes the leader. */
   start(): void {
     const { tdMs, jetStream, advertise } = this.#options;
     const name = crypto.randomUUID();
@@ -120,7 +126,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     jetStream.answerPings(name, () => replica.handlePing(this.#clock.now()));
     const replica = this.#replica = new Replica(options, this, this.#clock.now());
     this.#clock.subscribe(null, ({ at }, aheadMs) => replica.clockSetAhead(aheadMs, at));
-    this.#backgroundWork = this.#watchServers();
+    this.#backgroundWork = this.#pollServers();
     jetStream.onProblem = () => this.#reportStoreFailure();
     jetStream.permissionDenied.catch(this.#fatalError.reject);
   }
@@ -133,7 +139,10 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     return this.#acknowledgement;
   }
 
-  /** Replaces the prediction for a stream that didn't exist when the host started listening. */
+  /**
+   * Replaces the durability that was predicted because the stream didn't exist when the host
+   * started listening.
+   */
   set acknowledgement(acknowledgement: Acknowledgement) {
     this.#acknowledgement = acknowledgement;
   }
@@ -153,7 +162,8 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   }
 
   /**
-   * Pending requests are left to the next leader, which detects immediately that this one is gone.
+   * Stops the replica. Pending requests are left to the next leader, which detects immediately that
+   * this coordinator has stopped.
    */
   async close(): Promise<void> {
     this.#closeController.abort();
@@ -233,8 +243,9 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   }
 
   /**
-   * Without a leader, requests get no reply. An error reply would promise that the request had no
-   * effect, but an earlier attempt may have been executed.
+   * Serves a client's connection. While there is no leader, requests other than `status` get no
+   * reply. An error reply would imply that the request had no effect, but an earlier attempt may
+   * have been executed.
    */
   async #serve(connection: TcpConnection): Promise<void> {
     const initialFrames = await connection.receiveFrames();
@@ -286,7 +297,10 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
       : `${NO_LEADER_TEXTS.noLeader}: ${this.#storeFailure ?? "one is taking over"}`;
   }
 
-  /** Handles a relayed connection that has looped back to this coordinator. */
+  /**
+   * Warns about a relayed connection that has looped back to this coordinator, once per leader.
+   * Returns the warning's text.
+   */
   #reportLoop(): string {
     const reason = `${NO_LEADER_TEXTS.misaddressed}: give each one an address ` +
       "that the others can reach, with --listen or --advertise";
@@ -297,8 +311,8 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     return reason;
   }
 
-  /** Handles a change of this machine's address. */
-  #checkAddress(): void {
+  /** Updates the advertised address if this machine's address has changed. */
+  #updateAdvertisedAddress(): void {
     const address = this.#options.advertise(this.address);
     const { host } = this.#advertisedAddress;
     if (address.host === host || isOwnHost(host)) return;
@@ -306,7 +320,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     this.#replica!.setAddress(address);
   }
 
-  async #watchServers(): Promise<void> {
+  async #pollServers(): Promise<void> {
     const { signal } = this.#closeController;
     const { jetStream, monitors, onEvent } = this.#options;
     let uncertainPolls = 0;
@@ -317,9 +331,9 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     ) {
       try {
         const acknowledgement = await detectDurability(jetStream, monitors);
-        this.#checkAddress();
+        this.#updateAdvertisedAddress();
         await jetStream.quota.refresh();
-        // A server that has just exited is still counted for a few seconds.
+        // A server that has just exited is still reported as reachable for a few seconds.
         uncertainPolls = isDurabilityUncertain(acknowledgement) ? uncertainPolls + 1 : 0;
         const hasChanged = acknowledgement.means !== this.#acknowledgement.means ||
           acknowledgement.servers?.length !== this.#acknowledgement.servers?.length;

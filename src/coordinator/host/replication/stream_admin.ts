@@ -39,7 +39,7 @@ import {
   streamName,
 } from "./stream_config.ts";
 
-/** The servers' information about the stream and the bucket, or null if one doesn't exist. */
+/** The servers' information about the stream and the bucket. A part that doesn't exist is null. */
 export type StoreParts = Readonly<Record<StorePart, StreamInfo | null>>;
 
 /** The servers announce changes to a stream on the subject `<prefix>.<action>.<stream>`. */
@@ -57,7 +57,7 @@ const RECORD_OVERHEAD_BYTES = 256;
 /** JetStream's error for an account that has reached its maximum number of streams. */
 const TOO_MANY_STREAMS_CODE = 10027;
 
-/** Whether a store works without the permission for this subject. */
+/** Whether a store works even if the login has no permission for this subject. */
 export function isOptionalSubject(subject: string): boolean {
   return subject.startsWith(ADVISORY_PREFIX) || subject.endsWith(TEMP_STREAM_SUFFIX) ||
     ["$JS.API.INFO", "$JS.API.STREAM.NAMES", "$JS.API.STREAM.LIST"].includes(subject);
@@ -73,31 +73,32 @@ export class StreamAdmin {
   readonly #connection: NatsConnection;
   readonly #client: JetStreamClient;
   readonly #manager: JetStreamManager;
-  readonly #onChecked: () => void;
+  readonly #onSettingsChecked: () => void;
   /** The latest information about each part. */
   readonly #latestInfo: Record<StorePart, StreamInfo | null> = { stream: null, bucket: null };
   /**
    * The parts whose settings may have changed since they were fetched, each with a token that is
-   * replaced on every change. Only the response to a request made after the change clears a part.
+   * replaced on every change. A part is removed only by the reply to a request that was sent after
+   * the latest change.
    */
   readonly #staleParts = new Map<StorePart, symbol>(STORE_PARTS.map((part) => [part, Symbol()]));
   #unsafeReason: string | null = null;
   /** Whether a part of this store has been seen, even if it has since been deleted. */
   #hasExisted = false;
 
-  /** @param onChecked Called whenever {@linkcode unsafeSettings} may have changed. */
+  /** @param onSettingsChecked Called whenever {@linkcode unsafeSettings} may have changed. */
   constructor(
     location: NatsLocation,
     connection: NatsConnection,
     client: JetStreamClient,
     manager: JetStreamManager,
-    onChecked: () => void,
+    onSettingsChecked: () => void,
   ) {
     this.#location = location;
     this.#connection = connection;
     this.#client = client;
     this.#manager = manager;
-    this.#onChecked = onChecked;
+    this.#onSettingsChecked = onSettingsChecked;
     for (const part of STORE_PARTS) this.#subscribeToAdvisories(part);
   }
 
@@ -106,7 +107,7 @@ export class StreamAdmin {
     return this.#unsafeReason;
   }
 
-  /** Whether a change has been announced that hasn't been checked yet. */
+  /** Whether the settings may have changed since they were last checked. */
   get isStale(): boolean {
     return this.#staleParts.size > 0;
   }
@@ -116,7 +117,7 @@ export class StreamAdmin {
     this.#staleParts.set(part, Symbol());
   }
 
-  /** Checks the parts that may have changed. */
+  /** Fetches and checks the settings of the parts that may have changed. */
   async refresh(): Promise<void> {
     while (this.isStale) {
       await Promise.all([...this.#staleParts.keys()].map((part) => this.#fetchInfo(part)));
@@ -131,15 +132,19 @@ export class StreamAdmin {
   }
 
   /**
-   * Whether an append needs {@linkcode refuseOverflow}. Before 2.10.5, a server ignores a record's
-   * overhead when it checks `max_bytes`, and then drops the oldest entry despite `discard: new`.
+   * Whether {@linkcode throwIfOverflow} must be called before an append. Before NATS 2.10.5, a
+   * server ignores a record's overhead when it checks `max_bytes`, and then drops the oldest entry
+   * despite `discard: new`.
    */
   get mayOverflow(): boolean {
     return (this.#latestInfo.stream?.config.max_bytes ?? 0) > 0 &&
       /^2\.(?:\d\.|10\.[0-4]\b)/.test(this.#connection.info?.version ?? "");
   }
 
-  /** @throws {Error} as a newer server would, if this is the next entry and it doesn't fit. */
+  /**
+   * @throws {Error} as a newer server would, if the entry at `index` is the stream's next entry and
+   * doesn't fit.
+   */
   async throwIfOverflow(index: number, entryBytes: number): Promise<void> {
     const { config, state } = await this.#manager.streams.info(this.#location.name);
     const isFull = config.max_bytes > 0 &&
@@ -153,16 +158,16 @@ export class StreamAdmin {
   }
 
   /**
-   * Whether this entry may use the slots that `spareEntryCount` reserves. If so, an entry with
-   * messages or padding needs {@linkcode refuseSpareEntry}.
+   * Whether the entry at `index` might use one of the spare slots that `spareEntryCount` reserves.
+   * If so, call {@linkcode throwIfSpareEntry} before appending an entry with messages or padding.
    */
   mayTakeSpareEntry(index: number): boolean {
     return this.#latestInfo.stream !== null && takesSpareEntry(this.#latestInfo.stream, index);
   }
 
   /**
-   * @throws {Error} as a server does at `max_msgs`, if this is the next entry and only reserved
-   * slots are left.
+   * @throws {Error} as a server does at `max_msgs`, if the entry at `index` is the stream's next
+   * entry and only spare slots are left.
    */
   async throwIfSpareEntry(index: number): Promise<void> {
     const info = await this.#fetchInfo("stream");
@@ -172,8 +177,8 @@ export class StreamAdmin {
   }
 
   /**
-   * Returns how much more the account may store in a stream with this many replicas, or Infinity if
-   * that is unknown.
+   * Returns how many more bytes the account may store in a stream with this many replicas, or
+   * Infinity if that is unknown.
    */
   async accountFreeBytes(replicas = 1): Promise<number> {
     const account = await ifPermitted(() => this.#manager.getAccountInfo());
@@ -181,13 +186,13 @@ export class StreamAdmin {
     const tier = findTier(account, replicas);
     const { limits, storage } = tier ?? account;
     if (limits.max_storage <= 0) return Infinity;
-    // The usage counts every replica. So does the limit, unless it is that of a tier.
+    // The usage counts the bytes of every replica. The limit does too, unless it is a tier's limit.
     return limits.max_storage / (tier === undefined ? replicas : 1) - storage / replicas;
   }
 
   /**
-   * Fetches both parts, and refuses any that doesn't belong to this group. Their settings may be
-   * unsafe.
+   * Fetches both parts, and throws if either of them doesn't belong to this group. Unsafe settings
+   * don't cause an error here.
    */
   async inspect(): Promise<StoreParts> {
     const [stream, bucket] = await Promise.all([
@@ -205,8 +210,8 @@ export class StreamAdmin {
   }
 
   /**
-   * The number of replicas for a new stream: three in a cluster, or five if that many servers are
-   * configured.
+   * The number of replicas for a new stream: one on a standalone server, three in a cluster, or
+   * five if at least five servers are configured.
    */
   get newReplicaCount(): number {
     return !this.#connection.info?.cluster ? 1 : this.#location.servers.length < 5 ? 3 : 5;
@@ -243,12 +248,12 @@ export class StreamAdmin {
     } catch (error) {
       throw toAdminError(error, `the stream can't be made on ${replicas} servers: `);
     }
-    // The client accepts any stream with the bucket's name as the bucket, even one that was created
-    // concurrently.
+    // Inspect the parts again: the client library accepts any stream with the bucket's name as the
+    // bucket, even a stream that was created concurrently.
     await this.inspect();
   }
 
-  /** Does nothing if the bucket exists. */
+  /** Creates the bucket, unless it already exists. */
   async #createBucket(replicas: number): Promise<void> {
     const options = { description: STREAM_DESCRIPTION, replicas, history: 1, allow_direct: false };
     await new Kvm(this.#client).create(this.#location.name, options);
@@ -256,7 +261,8 @@ export class StreamAdmin {
 
   /**
    * Checks that the stream can be replaced, and ensures that there is a suitable bucket for the new
-   * one. An existing bucket is kept unless its settings would be unsafe. The stream isn't changed.
+   * stream. An existing bucket is kept unless its settings would be unsafe. The old stream isn't
+   * changed.
    *
    * @param bytes The size of the new stream.
    */
@@ -280,7 +286,7 @@ export class StreamAdmin {
     await this.inspect();
   }
 
-  /** Refuses a stream of this size that wouldn't fit even without the old one. */
+  /** Throws if a stream of this size wouldn't fit even after the old stream is deleted. */
   async #requireSpace(bytes: number, oldStream: StreamInfo | null): Promise<void> {
     const replicas = this.newReplicaCount;
     const freedBytes = oldStream === null
@@ -295,15 +301,16 @@ export class StreamAdmin {
           `${formatMebibytes(Math.max(0, freeBytes))}: raise its JetStream limit (max_file)`,
       );
     }
-    // Clients can't read a server's limit, but the server refuses to reserve more than that.
+    // Clients can't read a server's storage limit, but the server refuses a reservation that
+    // exceeds the limit.
     const reservedBytes = bytes + await this.#unreservedBytes() -
       Math.max(0, oldStream?.config.max_bytes ?? 0);
-    await this.#tryPlacement(reservedBytes, `no stream of ${formatMebibytes(bytes)}`);
+    await this.#checkPlacement(reservedBytes, `no stream of ${formatMebibytes(bytes)}`);
   }
 
   /**
    * Returns the bytes that the account's other streams store without a reservation. Returns 0 in a
-   * cluster, where they may be on other servers.
+   * cluster, where those streams may be on other servers.
    */
   async #unreservedBytes(): Promise<number> {
     if (this.newReplicaCount > 1) return 0;
@@ -322,7 +329,8 @@ export class StreamAdmin {
   }
 
   /**
-   * Deletes both parts regardless of their settings, unless they couldn't be recreated and written.
+   * Deletes both parts regardless of their settings. Deletes nothing if it would be impossible to
+   * recreate the parts and write to them.
    */
   async destroy(): Promise<void> {
     const parts = await this.inspect();
@@ -330,20 +338,20 @@ export class StreamAdmin {
     await requireWriteAccess(this.#connection, this.#location.name);
     await requireDeleteAccess(this.#connection, this.#location.name);
     await this.#checkAccountLimits(this.newReplicaCount, false);
-    if (this.newReplicaCount > 1) await this.#tryPlacement();
+    if (this.newReplicaCount > 1) await this.#checkPlacement();
     for (const part of ["bucket", "stream"] as const) {
       if (parts[part] !== null) await this.#delete(streamName(this.#location.name, part));
     }
   }
 
   /**
-   * A stream sends its advisories and its acknowledgements through one queue, so a change is known
-   * before any later write is confirmed. Without the permission to subscribe, only the periodic
-   * inspections find it.
+   * Subscribes to the announcements of changes to a part. A stream sends its advisories and its
+   * acknowledgements through one queue, so a change is known before any later write is confirmed.
+   * If the login isn't allowed to subscribe, only the periodic inspections detect a change.
    */
   #subscribeToAdvisories(part: StorePart): void {
-    // An election can lose an advisory. The bucket's elections are ignored, because they must not
-    // delay entries.
+    // An advisory can be lost during a leader election. The bucket's elections are ignored, because
+    // they must not delay writes to the stream.
     const actions = ["CREATED", "UPDATED", ...(part === "stream" ? ["LEADER_ELECTED"] : [])];
     this.#connection.subscribe(`${ADVISORY_PREFIX}.*.${streamName(this.#location.name, part)}`, {
       callback: (error, advisory) => {
@@ -369,7 +377,7 @@ export class StreamAdmin {
       this.#staleParts.delete(part);
       this.#latestInfo[part] = info;
       this.#unsafeReason = this.#findProblem("stream") ?? this.#findProblem("bucket");
-      this.#onChecked();
+      this.#onSettingsChecked();
     }
     return info;
   }
@@ -385,8 +393,9 @@ export class StreamAdmin {
   }
 
   /**
-   * A server stores each stream in a folder of the same name, and doesn't check whether its file
-   * system ignores case, as is usual on macOS and Windows. Clients can't detect that.
+   * Rejects a name that differs only in case from an existing stream's name. A server stores each
+   * stream in a folder with the stream's name, and doesn't check whether its file system is
+   * case-insensitive, as is usual on macOS and Windows. Clients can't detect such a file system.
    */
   async #checkSimilarNames(): Promise<void> {
     const ownNames = STORE_PARTS.map((part) => streamName(this.#location.name, part));
@@ -402,18 +411,20 @@ export class StreamAdmin {
   }
 
   /**
-   * A majority of the servers can delete a stream, but creating one needs all of its replicas. Only
-   * creating a temporary stream shows whether there are enough.
+   * Checks that enough servers are available for a new stream, by creating a temporary stream.
+   * There is no other way to find out: a majority of the servers is enough to delete a stream, but
+   * creating a stream needs all of its replicas.
    *
-   * @param reservedBytes The space that each replica must have, if positive.
+   * @param reservedBytes If positive, the space that each replica must have.
    */
-  async #tryPlacement(reservedBytes = 0, failureSubject = "no stream"): Promise<void> {
+  async #checkPlacement(reservedBytes = 0, failureSubject = "no stream"): Promise<void> {
     const { streams } = this.#manager;
     const name = this.#location.name + TEMP_STREAM_SUFFIX;
     const subjects = [`mpcomm.${this.#location.name}.trial`];
     const replicas = this.newReplicaCount;
     try {
-      // A killed command may have left it behind. This also tests the permission to delete it.
+      // A killed command may have left the temporary stream behind. Deleting it also tests the
+      // delete permission.
       await streams.delete(name).catch((error) => {
         if (apiErrorCode(error) !== JetStreamApiCodes.StreamNotFound) throw error;
       });
@@ -479,16 +490,18 @@ export class StreamAdmin {
 }
 
 /**
- * Whether this entry would use a reserved slot, assuming no deletions since `state` was fetched.
+ * Whether the entry at `index` would use a spare slot, assuming no deletions since `state` was
+ * fetched.
  */
 function takesSpareEntry({ config, state }: StreamInfo, index: number): boolean {
-  const count = state.messages + index - state.last_seq;
-  return config.max_msgs > 0 && count > config.max_msgs - spareEntryCount(config.max_msgs);
+  const entryCountAfterAppend = state.messages + index - state.last_seq;
+  return config.max_msgs > 0 &&
+    entryCountAfterAppend > config.max_msgs - spareEntryCount(config.max_msgs);
 }
 
 /**
- * Returns the usage and limits for streams with this many replicas, if the account has separate
- * ones.
+ * Returns the usage and limits for streams with this many replicas, if the account has a separate
+ * tier for such streams.
  */
 function findTier(account: JetStreamAccountStats, replicas: number) {
   const tiers: Readonly<Record<string, JetStreamUsageAccountLimits | undefined>> = account.tiers ??

@@ -20,7 +20,7 @@ const MAX_SPARE_ENTRIES = 256;
 /** The lowest `max_msgs` that leaves enough spare entries for a small group. */
 const MIN_SAFE_MAX_MSGS = 128;
 
-/** The two parts of a store. To the servers, a bucket is a stream too. */
+/** The two parts of a store. On the servers, a bucket is implemented as a stream too. */
 export const STORE_PARTS = ["stream", "bucket"] as const;
 export type StorePart = (typeof STORE_PARTS)[number];
 
@@ -31,7 +31,7 @@ export function entrySubject(group: string): string {
   return `mpcomm.${group}.entries`;
 }
 
-/** Returns the name of the stream behind a part. */
+/** Returns the name of the NATS stream that implements a part. */
 export function streamName(group: string, part: StorePart): string {
   return part === "stream" ? group : `KV_${group}`;
 }
@@ -41,8 +41,9 @@ function partSubject(group: string, part: StorePart): string {
 }
 
 /**
- * Returns why a stream with a part's name isn't that part, or null if it is. The name alone proves
- * nothing: the bucket of the group `shop` and the stream of the group `KV_shop` have the same name.
+ * Returns why the stream that has a part's name doesn't belong to this group, or null if it does.
+ * The name alone proves nothing: the bucket of the group `shop` and the stream of the group
+ * `KV_shop` have the same name.
  */
 export function describeIfForeign(
   group: string,
@@ -73,38 +74,44 @@ interface RuleContext {
   readonly group: string;
   readonly part: StorePart;
   readonly settings: StreamSettings;
-  /** The number of servers that have the group's entries. */
+  /** The number of servers that store the group's entries. */
   readonly streamReplicas: number;
 }
 
 /** Returns why a value is unsafe and how to fix it, or null if it is safe. */
 type Rule = (value: unknown, context: RuleContext) => string | null;
 
-/** For the settings that the servers refuse to change. */
+/** The advice for settings that the servers refuse to change. */
 const RECREATE_ADVICE = "NATS can't undo that, so back the store up and restore it with --fresh";
 
 const ACCEPT_ANY: Rule = () => null;
 
-/** Accepts only the zero value. */
+/** Returns a rule that accepts only the zero value. */
 function mustBeUnset(consequence: string, remedy = "remove it"): Rule {
   return (value) => isZero(value) ? null : `${consequence}: ${remedy}`;
 }
 
-/** Accepts only the listed values, and the zero value that stands for the first. */
+/**
+ * Returns a rule that accepts only the listed values, and the zero value, which stands for the
+ * first listed value.
+ */
 function oneOf(
-  safe: readonly string[],
+  safeValues: readonly string[],
   consequence: string,
-  remedy = `set it to ${safe[0]}`,
+  remedy = `set it to ${safeValues[0]}`,
 ): Rule {
   return (value) =>
-    isZero(value) || safe.includes(value as string) ? null : `${consequence}: ${remedy}`;
+    isZero(value) || safeValues.includes(value as string) ? null : `${consequence}: ${remedy}`;
 }
 
 function onlyFor(part: StorePart, rule: Rule): Rule {
   return (value, context) => context.part === part ? rule(value, context) : null;
 }
 
-/** With `discard: new`, a stream at its limit is merely full. */
+/**
+ * A size limit is safe with `discard: new`, because a stream at its limit then refuses writes
+ * instead of dropping messages.
+ */
 const SIZE_LIMIT_RULE: Rule = (value, { part, settings }) => {
   if (!isLimit(value)) return null;
   if (settings.discard !== "new") {
@@ -133,7 +140,7 @@ const RULES: Readonly<Record<string, Rule>> = {
       : SIZE_LIMIT_RULE(value, context),
   max_bytes: SIZE_LIMIT_RULE,
   discard: oneOf(["new", "old"], "which mpcomm doesn't know"), // Only matters with a size limit.
-  // All entries have one subject. The bucket only needs its latest value.
+  // All entries have the same subject. The bucket only needs the latest value of each key.
   max_msgs_per_subject: onlyFor(
     "stream",
     (value) => isLimit(value) ? "a limit by which it drops messages: set it to -1" : null,
@@ -144,7 +151,8 @@ const RULES: Readonly<Record<string, Rule>> = {
     "so messages are confirmed before they are written",
     RECREATE_ADVICE,
   ),
-  // 2.10 purges the stream at every restart until its first entry is above this number, even for 1.
+  // NATS 2.10 purges the stream at every restart until the stream's first entry is above
+  // `first_seq`, even if `first_seq` is 1.
   first_seq: mustBeUnset("so a server may purge it when it restarts", "set it to 0"),
   allow_rollup_hdrs: onlyFor(
     "stream", // Every bucket has this setting.
@@ -171,7 +179,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   subject_delete_marker_ttl: mustBeUnset("so the servers add messages of their own", "set it to 0"),
   allow_msg_schedules: mustBeUnset("so the servers can add and delete messages", RECREATE_ADVICE),
 
-  // Settings that refuse calls.
+  // Settings that make the servers refuse calls.
   max_msg_size: (value) =>
     isLimit(value) && value < MAX_PUBLICATION_BYTES
       ? `so a large message would block all others: set it to -1, or to ${MAX_PUBLICATION_BYTES} or more`
@@ -224,21 +232,21 @@ export function describeUnsafeSettings(
   streamReplicas: number,
 ): string | null {
   const context: RuleContext = { group, part, settings, streamReplicas };
-  const findings = Object.entries({ allow_direct: false, ...settings }).flatMap(
+  const problems = Object.entries({ allow_direct: false, ...settings }).flatMap(
     ([field, value]) => {
-      const finding = (Object.hasOwn(RULES, field) ? RULES[field]! : UNKNOWN_SETTING_RULE)(
+      const problem = (Object.hasOwn(RULES, field) ? RULES[field]! : UNKNOWN_SETTING_RULE)(
         value,
         context,
       );
-      return finding === null ? [] : [`${field} ${JSON.stringify(value).slice(0, 80)}, ${finding}`];
+      return problem === null ? [] : [`${field} ${JSON.stringify(value).slice(0, 80)}, ${problem}`];
     },
   );
-  return findings.length === 0 ? null : `the ${part} ${group} has ${findings.join("; and ")}`;
+  return problems.length === 0 ? null : `the ${part} ${group} has ${problems.join("; and ")}`;
 }
 
 /**
- * Returns how many of a stream's `max_msgs` are reserved for entries without messages. The leader's
- * padding can't serve that purpose, since it has many bytes but few entries.
+ * Returns how many of a stream's `max_msgs` slots are reserved for entries without messages. The
+ * leader's padding can't serve as this reserve, since padding takes up many bytes but few entries.
  */
 export function spareEntryCount(maxMessages: number): number {
   return Math.min(Math.floor(maxMessages / 2), MAX_SPARE_ENTRIES);
@@ -247,20 +255,20 @@ export function spareEntryCount(maxMessages: number): number {
 /** Returns a warning for each setting that is safe, but keeps a full stream from recovering. */
 export function describeFullStreamRisks(group: string, settings: StreamSettings): string[] {
   const { deny_delete: deniesDelete, max_msgs: maxMessages } = settings;
-  const reasons: string[] = [];
+  const warnings: string[] = [];
   if (deniesDelete === true) {
-    reasons.push(
+    warnings.push(
       `the stream ${group} has deny_delete true, so the group stops if the servers get full: ` +
         "to remove that setting, back the store up and restore it with --fresh",
     );
   }
   if (isLimit(maxMessages) && maxMessages < MIN_SAFE_MAX_MSGS) {
-    reasons.push(
+    warnings.push(
       `the stream ${group} has max_msgs ${maxMessages}, so the group may stop when it is full: ` +
         `set it to -1, or to ${MIN_SAFE_MAX_MSGS} or more`,
     );
   }
-  return reasons;
+  return warnings;
 }
 
 /** Both 0 and -1 mean no limit. */

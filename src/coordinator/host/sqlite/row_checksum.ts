@@ -1,7 +1,8 @@
 /**
- * Row checksums for a store's file. SQLite has none, and returns corrupted bytes as they are.
+ * Row checksums for a store's file. SQLite has no checksums of its own, and returns corrupted bytes
+ * without an error.
  *
- * A row's last column is the CRC-32 of the others: first the non-blob columns as UTF-8 text
+ * A row's last column is the CRC-32 of the other columns: first the non-blob columns as UTF-8 text
  * separated by line breaks, then the blob. Only a file that was created in format 3 has this column
  * in all tables.
  */
@@ -26,9 +27,10 @@ export function rowChecksum(columns: readonly Column[]): number {
 }
 
 /**
- * Compares the columns of a row with its checksum, which is undefined if the table has none.
+ * Compares the columns of a row with its checksum. `checksum` is undefined if the table has no
+ * checksum column.
  *
- * @throws {ChecksumError} if they don't match.
+ * @throws {ChecksumError} if the checksum doesn't match.
  */
 export function verifyChecksum(checksum: unknown, columns: readonly unknown[]): void {
   if (checksum === undefined || checksum === rowChecksum(columns as Column[])) return;

@@ -1,9 +1,10 @@
 /**
  * The checksum of a whole backup, needed because row checksums don't reveal a missing row.
  *
- * It covers the schema and all rows, so it survives `VACUUM`. Pages of messages and answers are
- * represented by their own checksums. It is stored in the table `backup`, which a coordinator drops
- * before it writes anything else or starts a write-ahead log.
+ * The checksum is computed from the schema and the rows rather than the file's bytes, so it
+ * survives `VACUUM`. Pages of messages and answers (stored replies) are represented by their row
+ * checksums. The checksum is stored in the table `backup`, which a coordinator drops before it
+ * writes anything else or starts a write-ahead log.
  */
 
 import type { DatabaseSync } from "node:sqlite";
@@ -46,7 +47,8 @@ export function dropBackupChecksum(db: DatabaseSync): void {
 }
 
 /**
- * Verifies a backup except for its pages, which are verified when they are read.
+ * Verifies a backup, except for its pages of messages and answers, which are verified when they are
+ * read.
  *
  * @throws {Error} if the backup has changed.
  */
@@ -67,8 +69,8 @@ export function* verifyBackupChecksum(db: DatabaseSync, path: string): Steps {
  */
 export function verifyBackup(db: DatabaseSync, path: string): void {
   Array.from(verifyBackupChecksum(db, path));
-  for (const rows of [prepareMessageQuery(db), prepareAnswerQuery(db)]) {
-    for (const { last, at, page, checksum } of iterateRows<PageRow>(rows, 0)) {
+  for (const query of [prepareMessageQuery(db), prepareAnswerQuery(db)]) {
+    for (const { last, at, page, checksum } of iterateRows<PageRow>(query, 0)) {
       verifyRow(checksum, [last, at, page]);
     }
   }
@@ -80,18 +82,18 @@ function* computeBackupChecksum(db: DatabaseSync): Steps<number> {
   )
     .all() as { name: string; sql: string }[];
   let checksum = crc32(JSON.stringify(schema.map(({ sql }) => sql)));
-  let count = 0;
+  let rowCount = 0;
   for (const { name } of schema) {
     if (name === "backup") continue;
     const table = `"${name.replaceAll('"', '""')}"`;
-    const rows = db.prepare(`SELECT ${PAGE_COLUMNS.get(name) ?? "*"} FROM ${table} ORDER BY 1`);
-    rows.setReadBigInts(true); // A corrupt integer may not fit a `number`.
-    for (const row of rows.iterate()) {
+    const query = db.prepare(`SELECT ${PAGE_COLUMNS.get(name) ?? "*"} FROM ${table} ORDER BY 1`);
+    query.setReadBigInts(true); // A corrupt integer may not fit a `number`.
+    for (const row of query.iterate()) {
       for (const value of Object.values(row)) {
         const data = value instanceof Uint8Array ? value : `${typeof value} ${value}\n`;
         checksum = crc32(data, checksum);
       }
-      if (++count % ROWS_PER_STEP === 0) yield;
+      if (++rowCount % ROWS_PER_STEP === 0) yield;
     }
   }
   return checksum;

@@ -1,6 +1,6 @@
 /**
- * A worker thread for checkpoints that would block the event loop for too long. It is started on
- * first use and then kept, because starting a thread blocks too.
+ * A worker thread for checkpoints that would block the event loop for too long. The thread is
+ * started on first use and then reused, because starting a thread also blocks the event loop.
  */
 
 import { Worker } from "node:worker_threads";
@@ -39,7 +39,7 @@ export class CheckpointThread {
 
   /** Runs `sql` on the database at `path`, and calls back when it has succeeded or failed. */
   run(path: string, sql: string, onDone: () => void): void {
-    this.#isUsable = false; // Starting may throw.
+    this.#isUsable = false; // Stays false if starting the thread throws.
     this.#worker ??= this.#start();
     this.#isUsable = true;
     this.#worker.postMessage({ path, sql });

@@ -21,15 +21,18 @@ import type { Transactions } from "./sqlite_transactions.ts";
 const CHECKPOINT_FRAMES = 1000;
 const CHECKPOINT_FRAMES_WHEN_FULL = 16;
 
-/** The number of frames that a checkpoint leaves in the WAL. */
+/** The number of frames that remain in the WAL after a checkpoint, for the stamp. */
 const STAMP_FRAMES = 1;
 
-/** If a reader has held back more frames than this, the worker thread copies them. */
+/**
+ * If a reader has prevented more than this many frames from being copied, the worker thread copies
+ * them.
+ */
 const MAX_BLOCKING_FRAMES = 2500;
 
 /**
- * The WAL's size limit after a checkpoint. A larger WAL shrinks by this much at a time, since
- * freeing space is slow too.
+ * The WAL's size limit after a checkpoint. A larger WAL shrinks by only this many bytes per
+ * checkpoint, since freeing disk space is slow too.
  */
 const MAX_WAL_BYTES = 16 * 1024 * 1024;
 const MAX_WAL_BYTES_WHEN_FULL = 128 * 1024;
@@ -37,13 +40,18 @@ const MAX_WAL_BYTES_WHEN_FULL = 128 * 1024;
 export interface CheckpointListener {
   /** Called with the stamp's ID before a checkpoint, and with null before the next transaction. */
   onCheckpoint(id: string | null): void;
-  /** This thread has written to the main file. */
+  /** Called after this thread has written to the main file. */
   onMainWritten(): void;
-  /** The worker thread has copied frames, so a checkpoint may now complete. */
+  /**
+   * Called after the worker thread has copied frames, so a checkpoint may now be able to complete.
+   */
   onBackgroundProgress(): void;
 }
 
-/** Maintains a store's stamp and runs its checkpoints. The caller checks the files first. */
+/**
+ * Maintains a store's stamp and runs its checkpoints. The caller must first check that the files
+ * still hold the store.
+ */
 export class Checkpointer {
   readonly #connection: WriterConnection;
   readonly #db: DatabaseSync;
@@ -51,19 +59,25 @@ export class Checkpointer {
   readonly #space: DiskSpace;
   readonly #listener: CheckpointListener;
   readonly #thread = new CheckpointThread();
-  /** The ID of the stamp in the main file, and of the latest one. They differ until a checkpoint succeeds. */
+  /**
+   * The IDs of the stamp in the main file and of the latest stamp. They differ until a checkpoint
+   * succeeds.
+   */
   #mainStampId: string;
   #latestStampId: string;
   /**
-   * The state of the latest stamp, or null if this process hasn't written one since the main file
-   * was complete.
+   * The state of the latest stamp, or null if this process hasn't written a stamp since the main
+   * file last contained all data.
    */
   #stampState: Stamp["state"] | null = null;
   #schemaCookie: number;
-  /** The WAL's end when a checkpoint was last incomplete, or null if the latest one completed. */
+  /**
+   * The WAL's length in frames when the latest checkpoint ended incomplete, or null if that
+   * checkpoint completed.
+   */
   #blockedAtFrame: number | null = null;
   /** The number of frames that fill half of the file size limit. */
-  #limitFrames = Infinity;
+  #framesAtHalfSizeLimit = Infinity;
 
   constructor(connection: WriterConnection, space: DiskSpace, listener: CheckpointListener) {
     this.#connection = connection;
@@ -88,12 +102,12 @@ export class Checkpointer {
     return this.#stampState === null || this.#blockedAtFrame !== null ? null : this.#schemaCookie;
   }
 
-  /** Whether the worker thread is copying. */
+  /** Whether the worker thread is running a checkpoint. */
   get isBusy(): boolean {
     return this.#thread.isBusy;
   }
 
-  /** Whether a checkpoint would gain nothing. */
+  /** Whether the WAL is already checkpointed, so that another checkpoint would free no space. */
   get isCheckpointed(): boolean {
     return this.#transactions.wal.log <= STAMP_FRAMES;
   }
@@ -102,8 +116,10 @@ export class Checkpointer {
   get isDue(): boolean {
     const { log, checkpointed } = this.#transactions.wal;
     if (this.#blockedAtFrame !== null) return log - this.#blockedAtFrame >= CHECKPOINT_FRAMES;
-    const frames = this.#space.isLowOnSpace ? CHECKPOINT_FRAMES_WHEN_FULL : CHECKPOINT_FRAMES;
-    return log - checkpointed >= Math.min(frames, this.#limitFrames);
+    const thresholdFrames = this.#space.isLowOnSpace
+      ? CHECKPOINT_FRAMES_WHEN_FULL
+      : CHECKPOINT_FRAMES;
+    return log - checkpointed >= Math.min(thresholdFrames, this.#framesAtHalfSizeLimit);
   }
 
   /** Whether the latest checkpoint was incomplete, or left a WAL that should shrink. */
@@ -112,9 +128,9 @@ export class Checkpointer {
       this.#connection.walBytes > MAX_WAL_BYTES;
   }
 
-  /** Rereads the file size limit, which can be changed from outside. */
+  /** Rereads the process's file size limit, which can be changed externally. */
   readFileSizeLimit(): void {
-    this.#limitFrames = fileSizeLimit() / this.#connection.pageBytes / 2;
+    this.#framesAtHalfSizeLimit = fileSizeLimit() / this.#connection.pageBytes / 2;
   }
 
   /** Records that another connection has checkpointed, so the main file now looks complete. */
@@ -126,13 +142,16 @@ export class Checkpointer {
   commit(write: () => void): void {
     if (this.#stampState === null) this.#checkpoint("open");
     // A checkpoint copies only the latest frame of each page. The worker's checkpoint therefore
-    // leaves the main file's stamp unchanged, unless it copies everything.
+    // leaves the main file's stamp unchanged, unless the checkpoint copies every frame.
     if (this.#stampState === "open" && this.#blockedAtFrame === null) {
       this.#transactions.commit(write);
     } else this.#commitStamp("open", write);
   }
 
-  /** Copies as many frames as readers allow, in the worker thread if that would take long. */
+  /**
+   * Runs a checkpoint that copies as many frames as readers allow. A long checkpoint runs in the
+   * worker thread.
+   */
   run(): void {
     const { log, checkpointed } = this.#transactions.wal;
     const isLong = this.#blockedAtFrame !== null && log - checkpointed > MAX_BLOCKING_FRAMES;
@@ -146,7 +165,7 @@ export class Checkpointer {
       this.#checkpoint("open");
     } catch (error) {
       if (!mayBeDiskFull(error)) throw error;
-      // The WAL may have no room for the stamp until it is restarted.
+      // The WAL may have no room for the stamp until SQLite restarts the WAL from the beginning.
       if (this.#copyWal()) this.#checkpoint("open");
     }
   }
@@ -154,7 +173,8 @@ export class Checkpointer {
   /** Runs the checkpoint of a clean shutdown, after which the main file is complete. */
   finish(): void {
     this.#checkpoint("closed");
-    // A reader would keep SQLite from removing the WAL, which would then interfere with a restore.
+    // Truncate the WAL. A reader would keep SQLite from removing it, and a leftover WAL would
+    // interfere with a restore.
     this.#db.exec("PRAGMA wal_checkpoint(TRUNCATE)");
   }
 

@@ -1,9 +1,9 @@
 /**
- * Opens a store's file for its single writer: creates, checks, migrates and locks it.
+ * Opens a store's file for its single writer: creates, checks, migrates and locks the file.
  *
  * A second coordinator is excluded by a `flock` on the write-ahead log (WAL), on which SQLite takes
- * no locks itself. Earlier versions are excluded because they need SQLite's exclusive lock, which
- * any open connection prevents.
+ * no locks itself. Coordinators of earlier versions are excluded because they need SQLite's
+ * exclusive lock, which they can't acquire while any other connection is open.
  */
 
 import { realpathSync } from "node:fs";
@@ -83,17 +83,17 @@ export class WriterConnection {
   readonly #isExclusive: boolean;
   readonly #resources: DisposableStack;
   #walFile: Deno.FsFile | null = null;
-  /** While this second connection is open, closing the first one doesn't checkpoint. */
+  /** A second connection. While it is open, closing `db` doesn't trigger a checkpoint. */
   #checkpointBlocker: DatabaseSync | null = null;
 
   /**
    * Opens or creates the store at `path`, and migrates an earlier format.
    *
-   * @param start Gets the connection inside a transaction, and calls {@linkcode commitOpening}. If
-   * it throws before that, the store is unchanged. On a full disk, it may be called again with
-   * another connection.
-   * @throws {Error} with a one-line message that names the file, if it isn't a store, is damaged,
-   * incomplete or in use, or can't be read or written.
+   * @param start Is called with the connection inside a transaction, and must call {@linkcode
+   * commitOpening}. If `start` throws before that call, the store is unchanged. If the disk is
+   * full, `start` may be called again with another connection.
+   * @throws {Error} with a one-line message that names the file, if the file isn't a store, is
+   * damaged, incomplete or in use, or can't be read or written.
    */
   static open<T>(
     path: string,
@@ -114,15 +114,15 @@ export class WriterConnection {
     try {
       return existed ? retryIfFull(path, attempt) : attempt(false);
     } catch (error) {
-      const storeFailure = isOpenInProcess(path)
+      const storeError = isOpenInProcess(path)
         ? toStoreError(error, path)
         : toOpeningError(error, path);
-      const mustKeepFiles = existed || storeFailure instanceof StoreInUseError;
+      const mustKeepFiles = existed || storeError instanceof StoreInUseError;
       if (!mustKeepFiles) {
         removeFiles(path, preparedFiles === null ? [""] : ["", "-wal", "-shm", "-journal"]);
       }
       if (preparedFiles !== null) restoreWal(preparedFiles);
-      throw storeFailure;
+      throw storeError;
     }
   }
 
@@ -143,10 +143,10 @@ export class WriterConnection {
     this.warnings = [...preparedFiles?.warnings ?? []];
     this.#isExclusive = isExclusive;
     if (isExclusive) db.exec("PRAGMA locking_mode = EXCLUSIVE");
-    // This pragma writes to the file immediately, so only set it on an empty one.
+    // This pragma writes to the file immediately, so only set it if the file is empty.
     if (!preparedFiles?.hasStore) db.exec("PRAGMA auto_vacuum = INCREMENTAL");
     db.exec(WRITER_PRAGMAS);
-    if (usesWal(db)) this.#lock(resources);
+    if (usesWal(db)) this.#openAndLockWal(resources);
     db.exec("BEGIN IMMEDIATE");
     this.isNew = createIfEmpty(db);
     this.pageBytes = readPragma(db, "page_size");
@@ -174,8 +174,8 @@ export class WriterConnection {
   }
 
   /**
-   * Commits the changes made while opening. Returns the WAL open for reading, or null for an
-   * in-memory store.
+   * Commits the changes made while opening. Returns the WAL file, opened for reading, or null for
+   * an in-memory store.
    */
   commitOpening(): Deno.FsFile | null {
     const { db, transactions } = this;
@@ -184,7 +184,7 @@ export class WriterConnection {
     if (this.path === IN_MEMORY) return null;
     if (this.#walFile === null) {
       transactions.startWal();
-      this.#lock(this.#resources);
+      this.#openAndLockWal(this.#resources);
     }
     db.exec(`PRAGMA busy_timeout = ${BUSY_TIMEOUT_MS}`);
     if (!this.#isExclusive) {
@@ -198,7 +198,8 @@ export class WriterConnection {
   /**
    * Closes the connection and releases its locks.
    *
-   * @param isCheckpointed Lets SQLite remove the WAL. Otherwise the WAL stays, as after a crash.
+   * @param isCheckpointed If true, SQLite may remove the WAL. Otherwise the WAL is left in place,
+   * as after a crash.
    */
   close(isCheckpointed: boolean = false): void {
     if (isCheckpointed) this.#checkpointBlocker?.close();
@@ -207,14 +208,17 @@ export class WriterConnection {
     this.#resources.dispose();
   }
 
-  /** SQLite must already have opened the WAL, so that no other process removes it. */
-  #lock(resources: DisposableStack): void {
+  /**
+   * Opens and locks the WAL. SQLite must already have opened the WAL, so that no other process can
+   * remove it.
+   */
+  #openAndLockWal(resources: DisposableStack): void {
     this.#walFile = resources.use(Deno.openSync(`${this.realPath}-wal`));
     resources.use(lockWal(this.path));
   }
 }
 
-/** Opens a store, retrying with modes that need less and less disk space. */
+/** Opens a store. If the disk is full, retries in modes that need progressively less disk space. */
 function retryIfFull<T>(path: string, attempt: (isExclusive: boolean) => T): T {
   try {
     return attempt(false);
@@ -227,7 +231,8 @@ function retryIfFull<T>(path: string, attempt: (isExclusive: boolean) => T): T {
     return attempt(false);
   } catch (error) {
     if (!mayBeDiskFull(error)) throw error;
-    // There is no space for the WAL's index. With an exclusive lock, SQLite keeps it in memory.
+    // There is no space for the WAL's index. With an exclusive lock, SQLite keeps the index in
+    // memory.
     return attempt(true);
   } finally {
     reserve.reclaim();
@@ -245,7 +250,7 @@ function clearStamp(db: DatabaseSync): void {
   writeStamp(db, { id, previous, state: "closed" });
 }
 
-/** SQLite treats a name that starts with `file:` as a URI. */
+/** Escapes a path that starts with `file:`, which SQLite would otherwise treat as a URI. */
 function escapeUriPrefix(path: string): string {
   return path.startsWith("file:") ? `./${path}` : path;
 }

@@ -12,7 +12,7 @@ export const IN_USE_REASON = "another process is using this store";
 export const DISK_FULL_REASON = "the disk is full";
 const IO_ERROR_REASON = "the disk can't be read or written";
 
-/** How to report one of SQLite's errors. Deno exposes its message, but not its code. */
+/** How to report one of SQLite's errors. Deno exposes an error's message, but not its code. */
 interface ErrorMapping {
   readonly pattern: RegExp;
   readonly reason: string;
@@ -45,7 +45,7 @@ const ERROR_MAPPINGS: readonly ErrorMapping[] = [
   },
 ];
 
-/** An error whose message is ready for the user. */
+/** An error whose message can be shown to the user as is. */
 export class StoreError extends Error {}
 
 /** Another process holds a lock on the store. */
@@ -63,14 +63,14 @@ export class IncompleteStoreError extends StoreError {
   readonly kind: Incompleteness;
 
   constructor(path: string, kind: Incompleteness) {
-    const repair = formatRepairCommand(path);
+    const repairCommand = formatRepairCommand(path);
     const reasons = {
       "missing-wal":
         `an incomplete copy: its latest changes are in ${path}-wal, which is missing ` +
-        `or empty. Put that file beside it, or accept the loss with ${repair}`,
+        `or empty. Put that file beside it, or accept the loss with ${repairCommand}`,
       "foreign-wal":
         `${path}-wal belongs to another store, or to another state of this one, and the file ` +
-        `may be incomplete without its own. Put the right one beside it, or accept the loss with ${repair}`,
+        `may be incomplete without its own. Put the right one beside it, or accept the loss with ${repairCommand}`,
       "empty": "the file is empty, but a store was here. Restore a backup, or start a new group " +
         "with --fresh",
     };
@@ -93,7 +93,7 @@ export function damagedError(path: string, cause?: unknown): StoreError {
   return new StoreError(message, { cause });
 }
 
-/** Returns the error for a failure that may resolve itself. */
+/** Returns the error for a temporary failure, after which a retry may succeed. */
 export function transientError(path: string, reason: string): StoreError {
   return new StoreError(`${path}: ${reason}`, { cause: new TransientError(reason) });
 }
@@ -117,8 +117,8 @@ export function toFileError(error: unknown, path: string): Error {
 }
 
 /**
- * Like `toStoreError`, for a store that couldn't be opened for writing and that this process has
- * closed.
+ * Like `toStoreError`, for a store that couldn't be opened for writing. This process must have
+ * closed the store.
  */
 export function toOpeningError(error: unknown, path: string): Error {
   return (isNoAccess(error) ? diagnoseAccess(path) : null) ?? toStoreError(error, path);
@@ -130,8 +130,8 @@ export function isNoAccess(error: unknown): boolean {
 }
 
 /**
- * Whether SQLite may have failed for lack of space. It reports a quota or a file size limit as an I/O
- * error.
+ * Whether SQLite may have failed because it ran out of space. SQLite reports an exceeded quota or
+ * file size limit as an I/O error.
  */
 export function mayBeDiskFull(error: unknown): boolean {
   const mapping = ERROR_MAPPINGS.find(({ pattern }) => pattern.test((error as Error).message));
@@ -140,12 +140,14 @@ export function mayBeDiskFull(error: unknown): boolean {
 
 /**
  * Returns why a file can't be written, such as a missing permission, a read-only file system, or
- * too many open files. Returns null if it is writable or doesn't exist. SQLite must not have it
- * open, because closing any descriptor of a file releases the process's locks on it.
+ * too many open files. Returns null if the file is writable or doesn't exist. SQLite must not have
+ * the file open, because closing any descriptor of a file releases the process's locks on that
+ * file.
  */
 export function probeWritable(file: string): Error | null {
   try {
-    // Deno's `access` only looks at the mode bits. Opening a pipe would block.
+    // Open the file, because Deno's `access` only looks at the mode bits. Skip other file types,
+    // because opening a pipe would block.
     if (Deno.statSync(file).isFile) Deno.openSync(file, { write: true }).close();
     return null;
   } catch (error) {
@@ -167,7 +169,10 @@ function probeStoreWritable(path: string): Error | null {
   return error;
 }
 
-/** Returns why SQLite can't write to a closed store or create its files, or null if it can now. */
+/**
+ * Returns why SQLite can't write to a closed store or create its files, or null if both are
+ * possible now.
+ */
 function diagnoseAccess(path: string): Error | null {
   const error = probeStoreWritable(path);
   if (error !== null) return error;

@@ -48,8 +48,8 @@ export class StoreFile {
   /** Called with the stamp's ID before a checkpoint, and with null before the next transaction. */
   onCheckpoint: (id: string | null) => void = () => {};
   /**
-   * Schedules the work that follows a commit: retaking the write lock, and a checkpoint if one is
-   * due. A host may send its replies first.
+   * Schedules the work that follows a commit: reacquiring the write lock, and running a checkpoint
+   * if one is due. A host may defer this work in order to send its replies first.
    */
   afterCommit: (work: () => void) => void = (work) => work();
   readonly #connection: WriterConnection;
@@ -61,7 +61,7 @@ export class StoreFile {
   /**
    * Opens or creates the store at `path`, and migrates an earlier format.
    *
-   * @param load Reads the store, and may write to it. If it throws, the store is unchanged.
+   * @param load Reads the store, and may write to it. If `load` throws, the store is unchanged.
    * @throws {Error} as {@linkcode WriterConnection.open} does.
    */
   static open<T>(path: string, options: FileOptions, load: (file: StoreFile) => T): T {
@@ -104,7 +104,7 @@ export class StoreFile {
     this.checkpoint();
   }
 
-  /** Why messages can't be stored, or null if they can. */
+  /** The reason why messages can't be stored, or null if they can be stored. */
   get failure(): string | null {
     return this.#writeFailure ?? this.space.refusal;
   }
@@ -112,9 +112,10 @@ export class StoreFile {
   // --- writing
 
   /**
-   * Runs `write` in a transaction, which is durable when this returns. `write` may run twice.
+   * Runs `write` in a transaction, which is durable when this method returns. `write` may run
+   * twice.
    *
-   * @throws {Error} with a one-line message that names the file. Nothing is stored then.
+   * @throws {Error} with a one-line message that names the file. In that case nothing is stored.
    */
   transact(write: () => void): void {
     try {
@@ -127,11 +128,12 @@ export class StoreFile {
       }
       this.#writeFailure = null;
     } catch (error) {
-      const storeFailure = this.#toStoreError(error);
-      this.#writeFailure = storeFailure.message;
-      throw storeFailure;
+      const storeError = this.#toStoreError(error);
+      this.#writeFailure = storeError.message;
+      throw storeError;
     } finally {
-      // When space is short, checkpoint now, before `endBatch` reclaims the reserve that it needs.
+      // When space is low, checkpoint now, before `endBatch` reclaims the reserved space that the
+      // checkpoint needs.
       if (this.space.isLowOnSpace) this.#prepareNextTransaction();
       else this.afterCommit(this.#prepareNextTransaction);
       this.space.endBatch();
@@ -174,7 +176,7 @@ export class StoreFile {
     if (this.#disk === null) return "present";
     const { guard, checkpointer } = this.#disk;
     const { pageBytes } = this.#connection;
-    // Without the write lock, another process may be truncating the WAL.
+    // Acquire the write lock first, since otherwise another process may be truncating the WAL.
     transactions.begin();
     const expected: ExpectedFiles = {
       stampIds: checkpointer.stampIds,
@@ -208,7 +210,7 @@ export class StoreFile {
       guard.checkIndex();
     } catch (error) {
       if (error instanceof StoreLostError) throw this.#transactions.lostError = error;
-      return; // Another process has the write lock, which the next transaction reports.
+      return; // Another process has the write lock. The next transaction will report this.
     }
     checkpointer.readFileSizeLimit();
     if (checkpointer.isUnfinished) this.checkpoint();
@@ -221,7 +223,7 @@ export class StoreFile {
     try {
       this.transact(() => writeStamp(this.db, readStamp(this.db)));
     } catch {
-      // `failure` has the reason.
+      // The `failure` getter reports the reason.
     }
   }
 
@@ -253,7 +255,10 @@ export class StoreFile {
 
   // --- closing
 
-  /** Closes the file. If it is intact and has no readers, the main file is then complete. */
+  /**
+   * Closes the file. If the store is intact and has no readers, the main file then contains all
+   * data.
+   */
   close(): void {
     if (!this.db.isOpen) return;
     const isCheckpointed = this.#disk !== null && this.#runFinalCheckpoint(this.#disk.checkpointer);
