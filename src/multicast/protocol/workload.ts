@@ -6,7 +6,7 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 
-/** A process that couldn't multicast for a while catches up on at most this much time. */
+/** After a process was unable to multicast, it makes up for at most this much lost time. */
 const MAX_BACKLOG_MS: Millis = 50;
 
 export interface WorkloadOptions {
@@ -16,14 +16,14 @@ export interface WorkloadOptions {
   readonly intervalMinMs: Millis;
   readonly intervalMaxMs: Millis;
   /**
-   * The maximum number of own messages in flight, at least 1; if null or omitted, only flow control
-   * limits it. A message is in flight until its sender delivers it, or for one round trip if the
-   * sender delivers it immediately.
+   * The maximum number of this process's messages in flight, at least 1. If it is null or omitted,
+   * only flow control applies. A message is in flight until its sender delivers it, or for one
+   * round trip if the sender delivers it immediately.
    */
   readonly outstanding?: number | null;
 }
 
-/** Returns the generator for a real process's pauses. */
+/** Returns the random number generator for the pauses of a real (not simulated) process. */
 export function workloadRandom(seed: number, process: ProcessId): Random {
   return new Random([seed, process, 0x776f726b]);
 }
@@ -34,18 +34,18 @@ export class Workload {
   readonly #random: Random;
   #remainingCount: number;
   /**
-   * Own messages that are multicast but not yet delivered. Together with `#inFlightUntil`, never
-   * more than `outstanding`.
+   * The number of messages that this process has multicast but not yet delivered. Together with the
+   * unexpired entries of `#inFlightUntil`, it never exceeds `outstanding`.
    */
   #undeliveredCount = 0;
   /**
-   * For the own messages that were delivered immediately, in order: until when each counts as in
-   * flight.
+   * For each message that this process delivered immediately after multicasting it, the time until
+   * which the message counts as in flight. Oldest first.
    */
   readonly #inFlightUntil: Millis[] = [];
   /**
-   * The number of expired entries at the front. They are removed in batches, because a removal
-   * moves all the others.
+   * The number of expired entries at the front of `#inFlightUntil`. They are removed in batches,
+   * because each removal shifts the whole array.
    */
   #expiredCount = 0;
   #lastMulticastAt: Millis = -Infinity;
@@ -77,7 +77,7 @@ export class Workload {
       : Math.max(this.#nextAt, this.#inFlightUntil[this.#expiredCount + excess]!);
   }
 
-  /** Starts the first pause, once the group is ready. Further calls have no effect. */
+  /** Starts the first pause. Call it once the group is ready; further calls have no effect. */
   start(now: Millis): void {
     if (this.#nextAt === Infinity) this.#nextAt = now + this.#drawPauseMs();
   }
@@ -96,7 +96,7 @@ export class Workload {
   }
 
   /**
-   * Records the delivery of an own message.
+   * Records that this process has delivered one of its own messages.
    *
    * @param roundTripMs The round-trip time to the farthest process.
    */

@@ -1,6 +1,6 @@
 /**
- * The latencies of a run's messages: to the last process, to the sender, and between locations.
- * Also the lower bound that the link delays impose, as far as they are known.
+ * The latencies of a run's messages: until the last delivery, until the sender's own delivery, and
+ * between pairs of locations. Also computes the lower bound that the known link delays impose.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -11,7 +11,9 @@ import { forEachDelivery, measureLatencies, nearestRankQuantile } from "../histo
 import { MessageIndex } from "../history/message_index.ts";
 import type { LinkDelays } from "../history/run_notes.ts";
 
-/** With more locations than this, the pairwise latencies would fill the report. */
+/**
+ * With more locations than this, pairwise latencies are omitted, since they would swamp the report.
+ */
 const MAX_LOCATIONS = 20;
 
 /** The destination label of a sender's own deliveries. */
@@ -23,19 +25,19 @@ export interface LatencySource {
   readonly latencyOf: LatencyEndpoint;
   /** Each process's location, by number: its region, or else its name. */
   readonly locations: readonly string[];
-  /** Null if unknown. */
+  /** The one-way link delays; null if unknown. */
   readonly delays: LinkDelays | null;
 }
 
-/** Returns a run's latencies, or null if its journals have no times. */
+/** Returns a run's latencies, or null if its journals have no timestamps. */
 export function buildLatencyReport(source: LatencySource): LatencyReport | null {
   const { run, latencyOf, delays } = source;
   const index = new MessageIndex(run);
   const ownLatencies = measureLatencies(index, "own-delivery");
-  const ownDeliveryMs = quantiles(ownLatencies);
+  const ownDeliveryMs = computePercentiles(ownLatencies);
   const sharesClock = latencyOf === "last-delivery";
   const lastLatencies = sharesClock ? measureLatencies(index, "last-delivery") : new Float64Array();
-  const lastDeliveryMs = quantiles(lastLatencies);
+  const lastDeliveryMs = computePercentiles(lastLatencies);
   const pairs = sharesClock ? pairLatencies(source, index) : [];
   if (ownDeliveryMs === null && lastDeliveryMs === null && pairs.length === 0) return null;
   return {
@@ -62,26 +64,28 @@ function pairLatencies(
   { locations, delays }: LatencySource,
   index: MessageIndex,
 ): PairLatency[] {
-  const names = [...new Set(locations)];
-  if (names.length > MAX_LOCATIONS) return [];
-  const locationIndexes = locations.map((location) => names.indexOf(location));
-  const pairs = names.map(() => [...names, SELF_LABEL].map((): number[] => []));
+  const locationNames = [...new Set(locations)];
+  if (locationNames.length > MAX_LOCATIONS) return [];
+  const locationIndexes = locations.map((location) => locationNames.indexOf(location));
+  const latenciesByPair = locationNames.map(() =>
+    [...locationNames, SELF_LABEL].map((): number[] => [])
+  );
   for (const log of index.logs) {
     forEachDelivery(log, index, (m, ms) => {
       const sender = index.senderOf(m);
       if (Number.isNaN(ms)) return;
-      const to = sender === log.process ? names.length : locationIndexes[log.process]!;
-      pairs[locationIndexes[sender]!]![to]!.push(ms);
+      const to = sender === log.process ? locationNames.length : locationIndexes[log.process]!;
+      latenciesByPair[locationIndexes[sender]!]![to]!.push(ms);
     });
   }
-  return pairs.flatMap((row, from) =>
-    row.flatMap((values, to) => {
-      const percentiles = quantiles(Float64Array.from(values));
+  return latenciesByPair.flatMap((row, from) =>
+    row.flatMap((latencies, to) => {
+      const percentiles = computePercentiles(Float64Array.from(latencies));
       if (percentiles === null) return [];
       return [{
-        from: names[from]!,
-        to: names[to] ?? SELF_LABEL,
-        count: values.length,
+        from: locationNames[from]!,
+        to: locationNames[to] ?? SELF_LABEL,
+        count: latencies.length,
         quantiles: percentiles,
         oneWayMs: minDelay(delays, locationIndexes, from, to),
       }];
@@ -90,7 +94,8 @@ function pairLatencies(
 }
 
 /**
- * Returns the minimum one-way delay from a process in one location to another process in the other.
+ * Returns the minimum one-way delay from any process in `fromLocation` to a different process in
+ * `toLocation`.
  */
 function minDelay(
   delays: LinkDelays | null,
@@ -110,20 +115,22 @@ function minDelay(
 }
 
 /**
- * Returns a lower bound of the time to the last delivery, for the farthest of `senders`, if no
- * process delivers a message before it knows that all have it. The message must travel to some
- * process, whose acknowledgement must travel to another. Acknowledgements relayed by a third
- * process are ignored.
+ * Returns a lower bound on the time until the last delivery, for the farthest of `senders`. It
+ * assumes that a process delivers a message only once it knows that all processes have received it.
+ * The message must then travel to a receiver, whose acknowledgement must travel to another process.
+ * Acknowledgements relayed by a third process are ignored.
  *
  * @returns Milliseconds; null if no such path is known.
  */
 export function latencyLowerBound(delays: LinkDelays, senders: Iterable<ProcessId>): Millis | null {
   let boundMs: Millis | null = null;
   for (const sender of senders) {
-    delays[sender]?.forEach((outbound, receiver) => {
-      const onward = outbound === null ? null : maxDelay(delays[receiver] ?? []);
-      if (outbound === null || onward === null) return;
-      if (boundMs === null || outbound + onward > boundMs) boundMs = outbound + onward;
+    delays[sender]?.forEach((messageDelayMs, receiver) => {
+      const ackDelayMs = messageDelayMs === null ? null : maxDelay(delays[receiver] ?? []);
+      if (messageDelayMs === null || ackDelayMs === null) return;
+      if (boundMs === null || messageDelayMs + ackDelayMs > boundMs) {
+        boundMs = messageDelayMs + ackDelayMs;
+      }
     });
   }
   return boundMs;
@@ -138,10 +145,10 @@ const PERCENTILE_STEPS = 100;
 const MICROS_PER_MS = 1000;
 
 /**
- * Returns the milliseconds at 0 %, 1 %, ... 100 % of the values, by nearest rank and rounded to
- * microseconds, or null without values. Sorts the values in place.
+ * Returns the 0th to 100th percentiles of the values in milliseconds, by nearest rank and rounded
+ * to microseconds. Returns null if there are no values. Sorts the values in place.
  */
-function quantiles(values: Float64Array): number[] | null {
+function computePercentiles(values: Float64Array): number[] | null {
   if (values.length === 0) return null;
   values.sort();
   return Array.from({ length: PERCENTILE_STEPS + 1 }, (_, step) => {
@@ -181,8 +188,8 @@ export function reportedLinks(
 }
 
 /**
- * Gives runs with the same processes and senders a common lower bound: the lowest of their
- * estimates.
+ * Gives all reports the same lower bound, the lowest of their estimates. Their runs must have the
+ * same processes and senders.
  */
 export function withCommonLowerBound(
   reports: readonly MulticastRunReport[],
@@ -201,9 +208,9 @@ const MAX_ESTIMATED_PROCESSES = 200;
 
 /**
  * Estimates each link's delay as the minimum time from a multicast to its receipt, which is
- * accurate unless the link was always busy. All clocks must be from one machine.
+ * accurate unless the link was always busy. All timestamps must come from one machine's clock.
  *
- * @returns null if no link is known.
+ * @returns null if no link's delay is known.
  */
 export function estimateDelays({ processes, journals }: Run): LinkDelays | null {
   if (processes > MAX_ESTIMATED_PROCESSES) return null;

@@ -1,9 +1,9 @@
 /**
  * Builds the report data of one run from its journals and verdicts.
  *
- * A report holds a limited, contiguous window of events and rounds. The window contains the first
- * delivery that violates a required property or, failing that, any property. Otherwise it starts at
- * the beginning.
+ * A report holds a limited, contiguous excerpt of the events and rounds. The excerpt contains the
+ * first delivery that violates a required property or, failing that, any property. If nothing is
+ * violated, it starts at the beginning.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -37,19 +37,19 @@ import { buildLatencyReport } from "./latency_report.ts";
 export interface OrderSource {
   readonly summary: RunSummary;
   readonly verdicts: readonly ReportedVerdict[];
-  /** Has no journals if no logs were kept. */
+  /** The run, which has no journals if no logs were kept. */
   readonly run: Run;
   /** The processes' problems, as sentences without a full stop. */
   readonly problems?: readonly string[];
   /** Process names, by number. An unnamed process 3 is called p3. */
   readonly names: readonly (string | null)[];
-  /** The processes' names in the logs of other programs, which replace their numbers. */
+  /** The names that identify the processes in third-party logs, in place of process numbers. */
   readonly logNames?: readonly string[] | null;
   /** The processes whose logs may have gaps, since some lines were unreadable. */
   readonly damagedLogs?: ReadonlySet<number>;
   /** Process regions, by number; null where unknown. */
   readonly regions: readonly (string | null)[];
-  /** Null if unknown. */
+  /** The one-way link delays; null if unknown. */
   readonly delays: LinkDelays | null;
   /** The network trace; null if none was recorded. */
   readonly trace: NetworkTrace | null;
@@ -101,7 +101,7 @@ function reportedProcesses(
 
 export const MAX_REPORT_EVENTS = 30_000;
 
-/** A packed window of events, and the times of its first and last. */
+/** A packed excerpt of the events, and the times of its first and last event. */
 export interface LogExcerpt {
   readonly log: PackedLog;
   /** All views; null if the members never changed. */
@@ -111,8 +111,8 @@ export interface LogExcerpt {
 }
 
 /**
- * Packs the events around the highlighted one, or else around the first view change, or else from
- * the beginning.
+ * Packs the events around the violation, or else around the first view change, or else from the
+ * beginning.
  */
 export async function packLog(
   run: Run,
@@ -121,10 +121,10 @@ export async function packLog(
 ): Promise<LogExcerpt> {
   const order = new LinearOrder(run, sharesClock);
   const views = reconstructViews(run, order);
-  const index = violation === null
+  const focusIndex = violation === null
     ? views?.[1]?.installations[0]?.position ?? 0
     : Math.max(0, findViolationIndex(run, order, violation));
-  const first = chooseExcerptStart(index, order.length, MAX_REPORT_EVENTS);
+  const first = chooseExcerptStart(focusIndex, order.length, MAX_REPORT_EVENTS);
   const events = order.columns(first, MAX_REPORT_EVENTS);
   const startAt = order.startAt ?? 0;
   const log = {
@@ -145,13 +145,13 @@ export async function packLog(
   };
 }
 
-/** Returns the highlighted event's index in the linear order, or -1. */
+/** Returns the index of the violating event in the linear order, or -1. */
 function findViolationIndex(
   run: Run,
   order: LinearOrder,
-  { property, sighting: violation }: FirstViolation,
+  { property, sighting }: FirstViolation,
 ): number {
-  const { process, position, message } = violation;
+  const { process, position, message } = sighting;
   if (position < 0) {
     const [sender, seq] = message.split(":").map(Number);
     return order.positionOf(
@@ -186,18 +186,18 @@ function findEvent(
 function countDeliveries(run: Run, eventCounts: Uint32Array): number[] {
   return Array.from(eventCounts, (count, process) => {
     const kind = run.journals.get(process)?.columns().kind ?? new Uint8Array();
-    let deliveries = 0;
+    let deliveryCount = 0;
     for (let i = 0; i < count; i++) {
-      if (kind[i] === DELIVER) deliveries++;
+      if (kind[i] === DELIVER) deliveryCount++;
     }
-    return deliveries;
+    return deliveryCount;
   });
 }
 
 export const MAX_REPORT_ROUNDS = 5000;
 const MAX_REPORT_DELIVERIES = 500_000;
 
-/** Packs the rounds around the highlighted one, or else from the beginning. */
+/** Packs the rounds around the violation, or else from the beginning. */
 export async function packMatrix(
   run: Run,
   violation: FirstViolation | null,
@@ -211,10 +211,10 @@ export async function packMatrix(
     1,
     Math.min(MAX_REPORT_ROUNDS, Math.floor(MAX_REPORT_DELIVERIES / run.processes)),
   );
-  const index = violation === null || isLocatedByEvent(violation.property)
+  const focusIndex = violation === null || isLocatedByEvent(violation.property)
     ? 0
     : Math.max(0, violation.sighting.position);
-  const first = chooseExcerptStart(index, total, maxRounds);
+  const first = chooseExcerptStart(focusIndex, total, maxRounds);
   const slice = (column: Uint32Array) => column.subarray(first, first + maxRounds);
   return {
     total,
@@ -236,8 +236,8 @@ function listDeliveries(run: Run, process: number): DeliveredRounds {
 }
 
 /**
- * Keeps the datagrams that were in flight at any time between `from` and `until`, on the trace's
- * clock, and counts the others. All faults are kept, as they are few.
+ * Keeps the flights that were in progress at any time between `from` and `until`, on the trace's
+ * clock, and counts the omitted ones. All faults are kept, as there are few.
  */
 export function traceExcerpt(trace: NetworkTrace, from: Millis, until: Millis): NetworkTrace {
   const flights = trace.flights.filter(({ sentAt, arrivedAt }) =>

@@ -9,29 +9,32 @@ import {
   type RunSummary,
 } from "../../report/run_event.ts";
 
-/** Returns the sentences, possibly none. Interrupted runs contribute only their violations. */
+/**
+ * Returns the summary sentences, possibly none. For interrupted runs, only violations are
+ * mentioned.
+ */
 export function summarizeRuns(
   runs: readonly RunSummary[],
   interruptedRuns: ReadonlySet<RunSummary> = new Set(),
 ): string[] {
   const completeRuns = runs.filter((run) => !interruptedRuns.has(run));
-  const comparable = completeRuns.filter(({ peers, rounds }) => peers >= 2 && rounds > 0);
-  const disordered = comparable.filter(isDisordered);
+  const comparableRuns = completeRuns.filter(({ peers, rounds }) => peers >= 2 && rounds > 0);
+  const disorderedRuns = comparableRuns.filter(isDisordered);
   return [
     ...(runs.length > 0 && runs.every(isEmpty) ? [NOTHING_MULTICAST] : []),
     ...runs.flatMap(describeViolations),
-    ...disordered.map(describeDisorder),
-    ...Map.groupBy(comparable.filter(isOrdered), describeAllProcesses).values().flatMap(
+    ...disorderedRuns.map(describeDisorder),
+    ...Map.groupBy(comparableRuns.filter(isOrdered), describeAllProcesses).values().flatMap(
       describeOrder,
     ),
-    ...describeCost(comparable),
+    ...describeOrderingCost(comparableRuns),
   ];
 }
 
 const NOTHING_MULTICAST =
   "Nothing was multicast, so there was nothing to order, and no promise could be broken.";
 
-/** Whether it is known that no message was multicast or planned. */
+/** Whether the run is known to have neither planned nor multicast any message. */
 function isEmpty({ messages, messagesPerPeer, rounds, properties }: RunSummary): boolean {
   return messages === 0 && messagesPerPeer === 0 && rounds === 0 &&
     properties.integrity === "holds";
@@ -79,25 +82,27 @@ function describeDisorder(run: RunSummary): string {
   ];
   const reasons = [...shortfalls, ...explainDisorder(run)].join(", and ");
   return `${SENTENCE_STARTS.get(title) ?? `With ${title}`}, ${
-    describeProcesses(run)
+    describeComparedProcesses(run)
   } disagreed in ` +
     `${roundsText}${reasons === "" ? "" : `: ${reasons}`}.`;
 }
 
-function describeMissing(lost: number): string {
-  return lost === 1 ? "1 delivery is missing" : `${formatInteger(lost)} deliveries are missing`;
+function describeMissing(lostCount: number): string {
+  return lostCount === 1
+    ? "1 delivery is missing"
+    : `${formatInteger(lostCount)} deliveries are missing`;
 }
 
-function describePending(undelivered: number): string {
+function describePending(undeliveredCount: number): string {
   return `${
-    undelivered === 1 ? "1 delivery was" : `${formatInteger(undelivered)} deliveries were`
+    undeliveredCount === 1 ? "1 delivery was" : `${formatInteger(undeliveredCount)} deliveries were`
   } still ` +
     "due when the run ended";
 }
 
 /**
- * Explains why processes disagreed although the order's required properties hold. Returns nothing
- * if one is violated, or if the reason is unknown.
+ * Explains why the processes disagreed although the order's promised properties hold. Returns an
+ * empty list if a promised property is violated, or if the reason is unknown.
  */
 function explainDisorder(run: RunSummary): string[] {
   const { order, properties, lost } = run;
@@ -123,7 +128,7 @@ function explainDisorder(run: RunSummary): string[] {
   }
 }
 
-/** The start of a sentence about each order. */
+/** The opening words of a sentence about a run, by run title. */
 const SENTENCE_STARTS: ReadonlyMap<string, string> = new Map([
   ["none", "Without coordination (none)"],
   ["fifo", "With fifo"],
@@ -135,19 +140,19 @@ function describeOrder(runs: readonly RunSummary[]): string[] {
   const [first] = runs;
   if (first === undefined) return [];
   const allProcesses = describeAllProcesses(first);
-  const rounds = new Set(runs.map((run) => run.rounds));
+  const roundCounts = new Set(runs.map((run) => run.rounds));
   const orders = formatList(runs.map(formatRunTitle));
-  if (rounds.size === 1 && first.rounds === 1) {
+  if (roundCounts.size === 1 && first.rounds === 1) {
     return [`With ${orders}, ${allProcesses} delivered the only message.`];
   }
-  const messages = rounds.size === 1
+  const messagesText = roundCounts.size === 1
     ? `the same ${formatInteger(first.rounds)} messages`
     : "the same messages";
-  return [`With ${orders}, ${allProcesses} delivered ${messages} in the same order.`];
+  return [`With ${orders}, ${allProcesses} delivered ${messagesText} in the same order.`];
 }
 
-/** Compares the latency of total order with that of an order without it. */
-function describeCost(runs: readonly RunSummary[]): string[] {
+/** Compares the latency of the totally ordered runs with that of a run without total order. */
+function describeOrderingCost(runs: readonly RunSummary[]): string[] {
   const baseline = runs.find((run) => isDisordered(run) && run.latencyMs !== null);
   if (baseline === undefined) return [];
   const slowerRuns = runs.filter((run) =>
@@ -166,7 +171,7 @@ function describeCost(runs: readonly RunSummary[]): string[] {
   ];
 }
 
-/** Describes how many messages a latency covers, if it doesn't cover all. */
+/** Says how many messages the latency is based on, unless it is based on all of them. */
 function describeLatencyCoverage(run: RunSummary): string[] {
   const { messages, latencyMessages, latencyOf } = run;
   if (latencyMessages === undefined || messages === null) return [];
@@ -188,7 +193,7 @@ const LATENCY_CAUSES: ReadonlyMap<string, string> = new Map([
   ["sequencer", "sequencer waits for the decision of one process on every message."],
 ]);
 
-function describeProcesses({ peers, views }: RunSummary): string {
+function describeComparedProcesses({ peers, views }: RunSummary): string {
   if (views !== undefined) return `those ${IN_GROUP_AT_END}`;
   return peers === 2 ? "the two processes" : `the ${peers} processes`;
 }
@@ -207,7 +212,7 @@ function formatList(items: readonly string[]): string {
   return `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
 }
 
-/** Short durations get one decimal. */
+/** Formats a duration, with one decimal place below 10 ms. */
 function formatMs(ms: number): string {
   return `${ms < 10 ? ms.toFixed(1) : formatInteger(Math.round(ms))} ms`;
 }

@@ -20,7 +20,7 @@ import type { Run } from "../../history/run.ts";
 import { type EventColumns, MULTICAST } from "../../report/event_columns.ts";
 import { LinearOrder } from "../../report/linear_order.ts";
 
-/** ShiViz takes time quadratic in the number of events. A file has at most this many. */
+/** The maximum number of events in a file. ShiViz takes time quadratic in the number of events. */
 export const MAX_SHIVIZ_EVENTS = 5000;
 
 /** The first line of every export: the regular expression of an event. */
@@ -38,13 +38,13 @@ export interface ShivizRun {
 
 export interface ShivizExport {
   readonly text: string;
-  /** For each run with events, how many of them are in the text. */
+  /** For each run that has events: the number of exported events, and the total. */
   readonly runs: readonly { readonly title: string; readonly events: number; total: number }[];
 }
 
 /**
- * Exports the beginning of each run, with equally many events of each. Runs without events are
- * omitted.
+ * Exports the beginning of each run, dividing the event limit evenly among the runs. Runs without
+ * events are omitted.
  */
 export function exportShiviz(runs: readonly ShivizRun[]): ShivizExport {
   const orderedRuns = runs.map((run) => ({
@@ -52,29 +52,34 @@ export function exportShiviz(runs: readonly ShivizRun[]): ShivizExport {
     order: new LinearOrder(run.run, run.sharesClock),
   }))
     .filter(({ order }) => order.length > 0);
-  const shares = divideBudget(MAX_SHIVIZ_EVENTS, orderedRuns.map(({ order }) => order.length));
+  const eventCounts = divideBudget(MAX_SHIVIZ_EVENTS, orderedRuns.map(({ order }) => order.length));
   const lines = [SHIVIZ_HEADER, orderedRuns.length > 1 ? RUN_SEPARATOR_PATTERN : ""];
   orderedRuns.forEach(({ title, run, names, order }, i) => {
     if (orderedRuns.length > 1) lines.push(`=== ${title} ===`);
-    lines.push(...formatEvents(order.columns(0, shares[i]!), hostNames(names, run.processes)));
+    lines.push(...formatEvents(order.columns(0, eventCounts[i]!), hostNames(names, run.processes)));
   });
   return {
     text: `${lines.join("\n")}\n`,
     runs: orderedRuns.map(({ title, order }, i) => ({
       title,
-      events: shares[i]!,
+      events: eventCounts[i]!,
       total: order.length,
     })),
   };
 }
 
-/** Divides `budget` evenly. The share that one run doesn't need goes to the others. */
+/**
+ * Divides `budget` evenly among the demands. The unused part of a share goes to the larger demands.
+ */
 function divideBudget(budget: number, demands: readonly number[]): number[] {
   const shares = demands.map(() => 0);
-  const bySize = [...demands.keys()].sort((a, b) => demands[a]! - demands[b]!);
+  const indexesByDemand = [...demands.keys()].sort((a, b) => demands[a]! - demands[b]!);
   let remaining = budget;
-  bySize.forEach((i, assignedCount) => {
-    shares[i] = Math.min(demands[i]!, Math.floor(remaining / (bySize.length - assignedCount)));
+  indexesByDemand.forEach((i, assignedCount) => {
+    shares[i] = Math.min(
+      demands[i]!,
+      Math.floor(remaining / (indexesByDemand.length - assignedCount)),
+    );
     remaining -= shares[i]!;
   });
   return shares;
@@ -95,26 +100,26 @@ function hostNames(names: readonly (string | null)[], processCount: number): str
 /** Formats two lines per event: its host and vector clock, and its description. */
 function formatEvents(events: EventColumns, hosts: readonly string[]): string[] {
   const clocks = new Map<number, Map<number, number>>();
-  const multicasts = new Map<string, ReadonlyMap<number, number>>();
+  const messageClocks = new Map<string, ReadonlyMap<number, number>>();
   const lines: string[] = [];
   events.kind.forEach((kind, i) => {
     const process = events.process[i]!;
-    const message = `${events.sender[i]}:${events.seq[i]}`;
+    const messageId = `${events.sender[i]}:${events.seq[i]}`;
     let clock = clocks.get(process);
     if (clock === undefined) clocks.set(process, clock = new Map());
     clock.set(process, (clock.get(process) ?? 0) + 1);
     if (kind === MULTICAST) {
-      if (!multicasts.has(message)) multicasts.set(message, new Map(clock));
+      if (!messageClocks.has(messageId)) messageClocks.set(messageId, new Map(clock));
     } else {
-      mergeClock(clock, multicasts.get(message));
+      mergeClock(clock, messageClocks.get(messageId));
     }
     const entries = [...clock].map(([p, count]) => `${JSON.stringify(hosts[p])}:${count}`);
-    lines.push(`${hosts[process]} {${entries.join(",")}}`, `${EVENT_KINDS[kind]} ${message}`);
+    lines.push(`${hosts[process]} {${entries.join(",")}}`, `${EVENT_KINDS[kind]} ${messageId}`);
   });
   return lines;
 }
 
-/** Merges a message's clock; does nothing if its multicast is unknown. */
+/** Merges a message's clock into `clock`. Does nothing if the message's multicast is unknown. */
 function mergeClock(
   clock: Map<number, number>,
   messageClock: ReadonlyMap<number, number> = new Map(),

@@ -6,26 +6,30 @@
 import type { ProcessId } from "../../base/process.ts";
 import { DELIVER, type Journal, MULTICAST } from "../../history/journal.ts";
 
-/** Serializes the sender and number of each delivered message. */
+/** Serializes the sender and sequence number of each delivered message. */
 export function saveDeliveries(journal: Journal): Uint8Array {
   const { kind, sender, seq } = journal.columns();
-  const log: number[] = [];
-  for (let i = 0; i < kind.length; i++) if (kind[i] === DELIVER) log.push(sender[i]!, seq[i]!);
-  return new Uint8Array(Uint32Array.from(log).buffer);
+  const deliveries: number[] = [];
+  for (let i = 0; i < kind.length; i++) {
+    if (kind[i] === DELIVER) deliveries.push(sender[i]!, seq[i]!);
+  }
+  return new Uint8Array(Uint32Array.from(deliveries).buffer);
 }
 
-/** Appends the deliveries in `state` that the journal is missing. Returns their number. */
+/**
+ * Appends the deliveries in `state` that are missing from the journal. Returns how many were added.
+ */
 export function restoreDeliveries(journal: Journal, state: Uint8Array): number {
   const { kind, sender, seq } = journal.columns();
   const latestSeqs = new Map<number, number>();
   for (let i = 0; i < kind.length; i++) {
     if (kind[i] === DELIVER) latestSeqs.set(sender[i]!, seq[i]!);
   }
-  const log = new Uint32Array(state.slice().buffer);
+  const deliveries = new Uint32Array(state.slice().buffer);
   let addedCount = 0;
-  for (let i = 0; i < log.length; i += 2) {
-    if (log[i + 1]! <= (latestSeqs.get(log[i]!) ?? 0)) continue;
-    journal.deliver(log[i]!, log[i + 1]!, NaN, NaN);
+  for (let i = 0; i < deliveries.length; i += 2) {
+    if (deliveries[i + 1]! <= (latestSeqs.get(deliveries[i]!) ?? 0)) continue;
+    journal.deliver(deliveries[i]!, deliveries[i + 1]!, NaN, NaN);
     addedCount++;
   }
   return addedCount;

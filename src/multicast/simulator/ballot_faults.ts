@@ -1,9 +1,9 @@
 /**
- * Faults that target the Paxos rounds of view changes. Random faults rarely fall between two
- * phases, so without these nearly every view would be decided in its first ballot.
+ * Faults that target the Paxos ballots of view changes. Random faults rarely fall between two
+ * phases, so without targeted faults nearly every view would be decided in its first ballot.
  *
  * - **Interruptions** hit a ballot as one of its phases starts, so that coordinators compete.
- * - **Stale messages** are held until their receiver has moved on to a later ballot.
+ * - **Stale messages** are held back until their receiver has reached a later ballot.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -18,7 +18,9 @@ import type { BallotMessage } from "../history/ballot_log.ts";
 import type { FaultWorld } from "./order_fault_injector.ts";
 import type { SimulatedNode } from "./simulated_node.ts";
 
-/** The longest interruption or withholding of a message, in failure timeouts. */
+/**
+ * The maximum time for which an interruption lasts or a message is withheld, in failure timeouts.
+ */
 const MAX_FAULT_DURATION_IN_TIMEOUTS = 4;
 
 /** The share of interruptions that hit the coordinator; the rest hit a random process. */
@@ -34,8 +36,8 @@ const CRASH_SHARE = { freeze: 0.02, propose: 0.3 } as const;
 const PAUSE_SHARE = 0.15;
 
 /**
- * The share of stale messages whose original is withheld; the rest are duplicates. It is higher for
- * accepts, so that proposals are often accepted without being decided.
+ * The share of stale messages whose original is withheld; the rest are duplicates. The share is
+ * higher for `accept` messages, so that proposals are often accepted without being decided.
  */
 const WITHHELD_SHARE = 0.2;
 const WITHHELD_ACCEPTS_SHARE = 0.8;
@@ -43,7 +45,7 @@ const WITHHELD_ACCEPTS_SHARE = 0.8;
 /** The share of stale messages that is released at each phase of a later ballot. */
 const RELEASE_SHARE = 0.6;
 
-/** A message that is held for a later ballot. */
+/** A message that is held back until a later ballot. */
 interface StaleMessage extends Link {
   readonly view: number;
   readonly ballot: number;
@@ -57,7 +59,10 @@ export class BallotFaults {
   readonly #healsAt: Micros;
   /** The phases that processes have started. */
   readonly #startedPhases = new Set<string>();
-  /** The time until which each message and its retransmissions are withheld; 0 if they aren't. */
+  /**
+   * The time until which each message and its retransmissions are withheld; 0 if they aren't
+   * withheld.
+   */
   readonly #withheldUntil = new Map<string, Micros>();
   #staleMessages: StaleMessage[] = [];
 
@@ -71,7 +76,7 @@ export class BallotFaults {
   intercept(
     sender: SimulatedNode,
     to: number,
-    { view, body: payload }: BallotMessage,
+    { view, body }: BallotMessage,
     bytes: Uint8Array,
   ): boolean {
     const {
@@ -81,20 +86,20 @@ export class BallotFaults {
     } = this.#world;
     const now = this.#world.time.now;
     if (now >= this.#healsAt || ballotInterruptRate + staleBallotRate === 0) return true;
-    if (payload.type === "decided") return true; // A decision has no ballot; the fault target `decisions` covers it.
-    const { type, ballot } = payload;
-    const phase = `${sender.number} ${view} ${type} ${ballot}`;
-    if (!this.#startedPhases.has(phase)) {
-      this.#startedPhases.add(phase);
+    if (body.type === "decided") return true; // A decision has no ballot; the fault target `decisions` covers it.
+    const { type, ballot } = body;
+    const phaseKey = `${sender.number} ${view} ${type} ${ballot}`;
+    if (!this.#startedPhases.has(phaseKey)) {
+      this.#startedPhases.add(phaseKey);
       this.#releaseStaleMessages(sender.slot, view, ballot);
       const isRequest = type === "freeze" || type === "propose";
       if (isRequest && this.#random.chance(ballotInterruptRate)) this.#interrupt(sender, type);
     }
-    const withheldUntil = this.#withheldUntil.getOrInsertComputed(`${phase} ${to}`, () => {
+    const withheldUntil = this.#withheldUntil.getOrInsertComputed(`${phaseKey} ${to}`, () => {
       if (!this.#random.chance(staleBallotRate)) return 0;
       this.#staleMessages.push({ from: sender.slot, to, view, ballot, bytes });
-      const share = type === "accept" ? WITHHELD_ACCEPTS_SHARE : WITHHELD_SHARE;
-      return this.#random.chance(share) ? this.#drawEndTime() : 0;
+      const withheldShare = type === "accept" ? WITHHELD_ACCEPTS_SHARE : WITHHELD_SHARE;
+      return this.#random.chance(withheldShare) ? this.#drawEndTime() : 0;
     });
     if (now >= withheldUntil) return true;
     counts.lost++;
@@ -120,13 +125,13 @@ export class BallotFaults {
 
   #interrupt(coordinator: SimulatedNode, phase: keyof typeof CRASH_SHARE): void {
     const { nodes, counts, schedule } = this.#world;
-    const alive = nodes.filter(({ hasExited }) => !hasExited);
+    const liveNodes = nodes.filter(({ hasExited }) => !hasExited);
     const victim = this.#random.chance(COORDINATOR_SHARE)
       ? coordinator
-      : alive[this.#random.below(alive.length)]!;
+      : liveNodes[this.#random.below(liveNodes.length)]!;
     const fault = this.#drawFault(
       victim.slot,
-      alive.map(({ slot }) => slot),
+      liveNodes.map(({ slot }) => slot),
       CRASH_SHARE[phase],
     );
     counts.interrupted++;
@@ -134,23 +139,25 @@ export class BallotFaults {
     if (fault.end !== Infinity) schedule(fault.end, { kind: "recover", fault });
   }
 
-  #drawFault(process: number, alive: readonly number[], crashShare: number): Fault {
+  #drawFault(victimSlot: number, liveSlots: readonly number[], crashShare: number): Fault {
     const random = this.#random;
     const at = this.#world.time.now;
     // Don't crash one of the last two processes: the survivor might have no quorum, and then no
     // coordinators would compete.
-    if (alive.length > 2 && random.chance(crashShare)) {
-      return { kind: "crash", process, at, end: Infinity };
+    if (liveSlots.length > 2 && random.chance(crashShare)) {
+      return { kind: "crash", process: victimSlot, at, end: Infinity };
     }
     const end = this.#drawEndTime();
-    if (random.chance(PAUSE_SHARE)) return { kind: "pause", process, at, end };
-    const otherSlots = alive.filter((slot) => slot !== process);
-    const count = random.chance(0.5) ? otherSlots.length : random.below(otherSlots.length + 1);
-    const unreachableSlots = sampleProcesses(otherSlots.length, count, random).map((i) =>
+    if (random.chance(PAUSE_SHARE)) return { kind: "pause", process: victimSlot, at, end };
+    const otherSlots = liveSlots.filter((slot) => slot !== victimSlot);
+    const unreachableCount = random.chance(0.5)
+      ? otherSlots.length
+      : random.below(otherSlots.length + 1);
+    const unreachableSlots = sampleProcesses(otherSlots.length, unreachableCount, random).map((i) =>
       otherSlots[i]!
     );
-    const outgoing = unreachableSlots.map((to) => ({ from: process, to }));
-    const incoming = unreachableSlots.map((from) => ({ from, to: process }));
+    const outgoing = unreachableSlots.map((to) => ({ from: victimSlot, to }));
+    const incoming = unreachableSlots.map((from) => ({ from, to: victimSlot }));
     if (random.chance(0.5)) {
       return { kind: "partition", mode: "symmetric", links: [...outgoing, ...incoming], at, end };
     }

@@ -27,20 +27,20 @@ class RedeliveringGroup extends GroupProcess {
   /** For each sender, maps the last segment of a message to the message's number. */
   readonly #messageByLastSegment: Map<number, number>[];
 
-  constructor(options: GroupOptions, outbox: GroupOutbox, parts?: GroupFactories) {
+  constructor(options: GroupOptions, outbox: GroupOutbox, factories?: GroupFactories) {
     const payloads = new Map<string, Uint8Array>();
-    let clock = 0;
+    let lastDeliveryTime = 0;
     const recordingOutbox = withOverrides(outbox, {
       deliver: (sender, seq, time, payload) => {
         payloads.set(`${sender}:${seq}`, payload.slice());
-        clock = time;
+        lastDeliveryTime = time;
         outbox.deliver(sender, seq, time, payload);
       },
     });
-    super(options, recordingOutbox, parts);
+    super(options, recordingOutbox, factories);
     this.#redeliver = (sender, seq) => {
       const payload = payloads.get(`${sender}:${seq}`);
-      if (payload !== undefined) outbox.deliver(sender, seq, clock, payload);
+      if (payload !== undefined) outbox.deliver(sender, seq, lastDeliveryTime, payload);
       return payload !== undefined;
     };
     this.#messageByLastSegment = Array.from({ length: options.size }, () => new Map());
@@ -54,16 +54,16 @@ class RedeliveringGroup extends GroupProcess {
   }
 
   /**
-   * Redelivers the message that ends with this segment, unless it is still held back or hasn't
-   * arrived. Returns whether it was delivered.
+   * Redelivers the message that ends with this segment, unless the message is still held back or
+   * hasn't arrived. Returns whether it was redelivered.
    */
-  protected redeliverSegment(sender: ProcessId, segment: number): boolean {
-    const seq = this.#messageByLastSegment[sender]!.get(segment);
-    return seq !== undefined && this.#redeliver(sender, seq);
+  protected redeliverSegment(sender: ProcessId, segmentSeq: number): boolean {
+    const messageSeq = this.#messageByLastSegment[sender]!.get(segmentSeq);
+    return messageSeq !== undefined && this.#redeliver(sender, messageSeq);
   }
 }
 
-/** Redelivers every message that it receives again. */
+/** Delivers a message again whenever a duplicate of it arrives. */
 export class NoDedupGroup extends RedeliveringGroup {
   override receive(frame: Frame, now: Millis): boolean {
     if (frame.kind === FrameKind.data) {
@@ -132,7 +132,7 @@ export class DoubleNumberingGroup extends RedeliveringGroup {
 export class EarlyStopGroup extends GroupProcess {
   /** The number of members whose stop marker hasn't been seen. */
   #unstoppedCount: number;
-  #hasLeft = false;
+  #hasExited = false;
 
   constructor(options: GroupOptions, outbox: GroupOutbox) {
     super(options, outbox);
@@ -151,26 +151,26 @@ export class EarlyStopGroup extends GroupProcess {
   }
 
   override tick(now: Millis): void {
-    if (this.#hasLeft) return;
+    if (this.#hasExited) return;
     super.tick(now);
-    this.#hasLeft = this.#unstoppedCount === 0;
+    this.#hasExited = this.#unstoppedCount === 0;
   }
 
   override receive(frame: Frame, now: Millis): boolean {
-    return this.#hasLeft || super.receive(frame, now);
+    return this.#hasExited || super.receive(frame, now);
   }
 
   override get areAllFinished(): boolean {
-    return this.#hasLeft || super.areAllFinished;
+    return this.#hasExited || super.areAllFinished;
   }
 
   override get deadline(): Millis {
-    return this.#hasLeft ? Infinity : super.deadline;
+    return this.#hasExited ? Infinity : super.deadline;
   }
 }
 
 /**
- * Exits once it has delivered everything itself, although the other members may still be waiting
+ * Exits once this process has delivered everything, although the other members may still be waiting
  * for acknowledgements.
  */
 export class EarlyExitGroup extends GroupProcess {

@@ -9,28 +9,28 @@ import { HoldbackQueue } from "../protocol/ordering/holdback_queue.ts";
 import { LamportClock } from "../protocol/ordering/logical_clocks.ts";
 import type { Ordering, OrderingContext } from "../protocol/ordering/ordering.ts";
 
-/** Breaks ties between equal times by arrival order. */
+/** Breaks ties between equal timestamps by arrival order. */
 export class ArrivalOrderQueue extends HoldbackQueue {
   readonly #groupSize: number;
   /** For each sender, the arrival index of each held-back segment. */
-  readonly #arrivals: number[][];
+  readonly #arrivalIndexes: number[][];
   #arrivalCount = 0;
 
   constructor(size: number, limit: number) {
     super(size, limit);
     this.#groupSize = size;
-    this.#arrivals = Array.from({ length: size }, () => []);
+    this.#arrivalIndexes = Array.from({ length: size }, () => []);
   }
 
   override push(...segment: Parameters<HoldbackQueue["push"]>): void {
     super.push(...segment);
     const [sender] = segment;
-    this.#arrivals[sender]!.push(++this.#arrivalCount);
+    this.#arrivalIndexes[sender]!.push(++this.#arrivalCount);
   }
 
   override pop(sender: ProcessId): void {
     super.pop(sender);
-    this.#arrivals[sender]!.shift();
+    this.#arrivalIndexes[sender]!.shift();
   }
 
   override head(): ProcessId {
@@ -38,7 +38,7 @@ export class ArrivalOrderQueue extends HoldbackQueue {
     if (head === -1) return head;
     for (let p = 0; p < this.#groupSize; p++) {
       const isTie = this.headTime(p) === this.headTime(head);
-      if (isTie && this.#arrivals[p]![0]! < this.#arrivals[head]![0]!) head = p;
+      if (isTie && this.#arrivalIndexes[p]![0]! < this.#arrivalIndexes[head]![0]!) head = p;
     }
     return head;
   }
@@ -72,14 +72,14 @@ export class AllAckedMatrix extends AckMatrix {
 
 /** Applies an acknowledgement without waiting for the segments that its sender sent before it. */
 export class OutOfOrderAckMatrix extends AckMatrix {
-  override merge(from: ProcessId, acks: Uint32Array, _sent: number, clock: number): boolean {
+  override merge(from: ProcessId, acks: Uint32Array, _lastSentSeq: number, clock: number): boolean {
     return super.merge(from, acks, 0, clock);
   }
 }
 
 const EMPTY = new Uint8Array(0);
 
-/** Sends vector clocks, but ignores those it receives. */
+/** Sends vector clocks, but ignores the clocks that it receives. */
 export class NoDependencyOrdering extends CausalOrdering {
   override accept(...segment: Parameters<Ordering["accept"]>): void {
     const [sender, seq, time, kind, payload] = segment;
@@ -88,7 +88,7 @@ export class NoDependencyOrdering extends CausalOrdering {
   }
 }
 
-/** Returns a context that sends only the first segment of a vector clock that needs several. */
+/** Returns a context that truncates each multi-segment vector clock to its first segment. */
 export function withTruncatedClocks(context: OrderingContext): OrderingContext {
   const { transport } = context;
   let lastSeq = 0;

@@ -29,8 +29,8 @@ export function makeNoFreezeGroup(
   outbox: ViewSyncOutbox,
 ): ViewSyncGroup {
   let process: NoFreezeGroup | null = null;
-  const makeProcess: typeof DEFAULT_VIEW_FACTORIES.makeProcess = (...parts) =>
-    process = new NoFreezeGroup(...parts);
+  const makeProcess: typeof DEFAULT_VIEW_FACTORIES.makeProcess = (...args) =>
+    process = new NoFreezeGroup(...args);
   const group = new ViewSyncGroup(self, options, outbox, {
     ...DEFAULT_VIEW_FACTORIES,
     makeProcess,
@@ -82,7 +82,10 @@ export class DoubleFlushGroup extends GroupProcess {
 
 const EMPTY = new Uint8Array(0);
 
-/** At the end of a view, delivers the fragments that it has as if they were the whole message. */
+/**
+ * At the end of a view, delivers the received fragments of an incomplete message as if they were
+ * the whole message.
+ */
 export class PartialMessageGroup extends GroupProcess {
   readonly #incompleteSenders = new Set<ProcessId>();
 
@@ -126,28 +129,28 @@ class NoResendGroup extends GroupProcess {
   }
 }
 
-/** Ignores accepted proposals and always proposes its own view. */
+/** Ignores accepted proposals, and always proposes a new successor. */
 export class OwnProposalViewChange extends ViewChange {
-  override chooseProposal(replies: ReadonlyMap<ProcessId, FrozenPromise>): Successor | null {
-    return super.chooseProposal(withoutAccepted(replies));
+  override chooseProposal(promises: ReadonlyMap<ProcessId, FrozenPromise>): Successor | null {
+    return super.chooseProposal(withoutAccepted(promises));
   }
 }
 
-/** Proposes the cut of the accepted proposal with a member list that it chose itself. */
+/** Combines the cut of the accepted proposal with a newly chosen member list. */
 export class MixedProposalViewChange extends ViewChange {
-  override chooseProposal(replies: ReadonlyMap<ProcessId, FrozenPromise>): Successor | null {
-    const accepted = super.chooseProposal(replies);
-    const ownProposal = super.chooseProposal(withoutAccepted(replies));
-    return accepted === null || ownProposal === null
-      ? accepted
-      : { ...ownProposal, cut: accepted.cut };
+  override chooseProposal(promises: ReadonlyMap<ProcessId, FrozenPromise>): Successor | null {
+    const correctProposal = super.chooseProposal(promises);
+    const ownProposal = super.chooseProposal(withoutAccepted(promises));
+    return correctProposal === null || ownProposal === null
+      ? correctProposal
+      : { ...ownProposal, cut: correctProposal.cut };
   }
 }
 
 function withoutAccepted(
-  replies: ReadonlyMap<ProcessId, FrozenPromise>,
+  promises: ReadonlyMap<ProcessId, FrozenPromise>,
 ): Map<ProcessId, FrozenPromise> {
-  return new Map([...replies].map(([p, reply]) => [p, { ...reply, accepted: null }]));
+  return new Map([...promises].map(([p, promise]) => [p, { ...promise, accepted: null }]));
 }
 
 /**
@@ -158,18 +161,18 @@ export function makeStaleReplyViewChange(
   type: "frozen" | "accept",
   ...args: ConstructorParameters<typeof ViewChange>
 ): ViewChange {
-  const [view, self, context, absences] = args;
-  let ballot = 0;
+  const [view, self, context, detector] = args;
+  let latestBallot = 0;
   const observedContext = withOverrides(context, {
-    sendViewMessage: (to, event) => {
-      if (event.type === "freeze") ballot = event.ballot;
-      context.sendViewMessage(to, event);
+    sendViewMessage: (to, body) => {
+      if (body.type === "freeze") latestBallot = body.ballot;
+      context.sendViewMessage(to, body);
     },
   });
-  const viewChange = new ViewChange(view, self, observedContext, absences);
+  const viewChange = new ViewChange(view, self, observedContext, detector);
   return withOverrides(viewChange, {
-    receive: (from, event) =>
-      viewChange.receive(from, event.type === type ? { ...event, ballot } : event),
+    receive: (from, body) =>
+      viewChange.receive(from, body.type === type ? { ...body, ballot: latestBallot } : body),
   });
 }
 
@@ -184,7 +187,10 @@ export class NoQuorumViewChange extends ViewChange {
   }
 }
 
-/** Takes the quorum from the next view, which consists of the reachable members. */
+/**
+ * Requires a quorum of the next view, which consists of the reachable members, instead of a quorum
+ * of the current view.
+ */
 export class NextViewQuorumViewChange extends ViewChange {
   override hasQuorum(): boolean {
     return true;
@@ -216,7 +222,7 @@ export class SingleRunGroup extends ViewSyncGroup {
   }
 }
 
-/** State transfers have far higher run numbers than views. */
+/** Whether the run number belongs to a view. Transfers have far higher run numbers. */
 function isViewRun(run: number): boolean {
   return run < 2 ** 32;
 }
@@ -255,12 +261,12 @@ export function makeStaleStateGroup(
   options: ViewOptions,
   outbox: ViewSyncOutbox,
 ): ViewSyncGroup {
-  let state: Uint8Array = EMPTY;
+  let staleState: Uint8Array = EMPTY;
   const staleOutbox = withOverrides(outbox, {
-    saveState: () => state,
+    saveState: () => staleState,
     onEvent: (event) => {
       outbox.onEvent(event);
-      if (event.type === "view") state = outbox.saveState();
+      if (event.type === "view") staleState = outbox.saveState();
     },
   });
   return new ViewSyncGroup(self, options, staleOutbox);

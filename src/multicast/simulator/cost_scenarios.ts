@@ -1,7 +1,7 @@
 /**
- * Cost scenarios: fixed runs that differ only in their seed, so that their costs are comparable.
- * They reveal a protocol that has become slower or sends more, even if it violates no bound. Their
- * names are part of the cost names.
+ * Cost scenarios: fixed configurations whose runs differ only in their seed, so that their costs
+ * are comparable. They reveal a protocol that has become slower or sends more data, even if it
+ * violates no bound. Each cost's name includes the name of its scenario.
  */
 
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
@@ -22,7 +22,7 @@ const BASE_OPTIONS = {
 const BASE_FAULTS = { ...NO_FAULTS, delayMinMs: 20, delayMeanMs: 20 };
 
 export const COST_SCENARIOS = {
-  /** No later message reveals a gap, so only timeouts and probes repair a loss. */
+  /** Messages are too far apart to reveal a gap, so only timeouts and probes repair a loss. */
   sparse: {
     ...BASE_OPTIONS,
     messages: 30,
@@ -45,7 +45,7 @@ export const COST_SCENARIOS = {
       reorderRate: 0.1,
     },
   },
-  /** A long path, for which the initial windows are too small. */
+  /** A path with a long delay, for which the initial windows are too small. */
   bulk: {
     ...BASE_OPTIONS,
     messages: 80,
@@ -71,18 +71,18 @@ export type ScenarioName = keyof typeof COST_SCENARIOS;
 export const SCENARIO_NAMES = Object.keys(COST_SCENARIOS) as ScenarioName[];
 
 /** Returns the scenario that a run matches, or null. */
-export function findScenario(run: OrderSimulationOptions): ScenarioName | null {
+export function findScenario(options: OrderSimulationOptions): ScenarioName | null {
   // `every` exits early, because most runs already differ in the first few settings.
-  const settings = listSettings(run);
+  const settings = listSettings(options);
   return SCENARIO_NAMES.find((name) =>
     SCENARIO_SETTINGS.get(name)!.every((setting, i) => Object.is(setting, settings[i]))
   ) ?? null;
 }
 
 /** Lists the settings that define a scenario, in a fixed order. */
-function listSettings(run: CostScenario): unknown[] {
-  const { processes, messages, intervalMinMs, intervalMaxMs, payloadBytes, faults } = run;
-  const { sharedBufferBytes, faultPeriodMs, faultTargets } = run;
+function listSettings(options: CostScenario): unknown[] {
+  const { processes, messages, intervalMinMs, intervalMaxMs, payloadBytes, faults } = options;
+  const { sharedBufferBytes, faultPeriodMs, faultTargets } = options;
   return [
     processes,
     messages,
@@ -104,9 +104,9 @@ function listSettings(run: CostScenario): unknown[] {
     faults.partitions,
     faults.crashes,
     faults.slow,
-    run.failureTimeoutMs ?? null,
-    run.bytesPerSecond,
-    run.mtuBytes,
+    options.failureTimeoutMs ?? null,
+    options.bytesPerSecond,
+    options.mtuBytes,
   ];
 }
 

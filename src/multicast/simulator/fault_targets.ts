@@ -1,6 +1,6 @@
 /**
  * Targeted faults. They hit the few datagrams and processes that the group depends on at a given
- * moment, which random faults rarely do.
+ * moment, and that random faults rarely hit.
  */
 
 import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
@@ -28,14 +28,14 @@ export const FAULT_TARGETS = [
  * - `stops`: stop markers.
  * - `orders`: ordering metadata.
  * - `repairs`: retransmissions.
- * - `requests`: frames without segments that ask for a reply.
- * - `acknowledgements`: frames without segments that don't.
+ * - `requests`: frames without segments that request a reply.
+ * - `acknowledgements`: frames without segments that don't request a reply.
  * - `ends`: the announcement that a process has finished.
- * - `decisions`: the decision on the next view. The first process to install it is isolated.
+ * - `decisions`: the decision on the next view. The first process to install the view is isolated.
  * - `awaited`: pauses, crashes and isolation hit the process that most others are waiting for.
- * - `relapses`: a fault recurs right after recovery.
- * - `starts`: temporary faults start with the run, so that processes start late or can't reach
- *   each other at first.
+ * - `relapses`: recurring faults, which strike again right after recovery.
+ * - `starts`: temporary faults start with the run, so that processes start late or can't reach each
+ *   other at first.
  */
 export type FaultTarget = (typeof FAULT_TARGETS)[number];
 

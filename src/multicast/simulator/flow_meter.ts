@@ -5,13 +5,16 @@ import type { Millis } from "../../base/process.ts";
 /** The width of the buckets in which bytes are counted. */
 const BUCKET_MS: Millis = 10;
 
-/** Whether a datagram carried new data, a duplicate, or only FEC parity. */
+/**
+ * Whether a datagram carried new data ("new"), a duplicate ("repeated"), or only FEC parity
+ * ("spare").
+ */
 export type DatagramUsage = "new" | "repeated" | "spare";
 
 export class FlowMeter {
   /** The new bytes received in each bucket. */
   readonly buckets: number[] = [];
-  /** All bytes received. */
+  /** The total number of bytes received. */
   bytes = 0;
   /** The bytes received as duplicates. */
   duplicateBytes = 0;

@@ -34,9 +34,9 @@ import { SIMULATED_RUN } from "./simulated_process.ts";
 
 /** A view that a process has installed. */
 export interface ObservedView {
-  /** The run number of its frames. */
+  /** The run number that tags the view's frames. */
   readonly run: number;
-  /** Its members. `before` counts each member's messages in earlier views. */
+  /** The view's members. `earlierMessageCount` counts a member's messages in earlier views. */
   readonly members: readonly {
     readonly process: ProcessId;
     readonly earlierMessageCount: number;
@@ -52,13 +52,13 @@ type FlightStart = Omit<Flight, "arrivedAt" | "outcome">;
 
 /**
  * The transmission of one or more pieces of a message over a link. The first transmission covers
- * all pieces; a duplicate or retransmission covers those sent at the same instant. A flight arrives
- * with its last piece, and fails if any piece does.
+ * all pieces; a duplicate or retransmission covers the pieces sent at the same instant. A flight
+ * arrives when its last piece arrives, and fails if any piece fails.
  */
 class RecordedFlight {
   readonly #start: FlightStart;
-  readonly #isFirst: boolean;
-  #position = -1;
+  readonly #isFirstTransmission: boolean;
+  #lastPosition = -1;
   #hasLastPiece = false;
   /** The number of pieces in flight. */
   #inFlightCount = 0;
@@ -67,7 +67,7 @@ class RecordedFlight {
 
   constructor(start: FlightStart) {
     this.#start = start;
-    this.#isFirst = !start.isRetransmission && !start.isDuplicate;
+    this.#isFirstTransmission = !start.isRetransmission && !start.isDuplicate;
   }
 
   /** Returns whether a piece that is sent now belongs to this flight. */
@@ -75,12 +75,12 @@ class RecordedFlight {
     const { sender, seq, sentAt } = this.#start;
     if (piece.sender !== sender || piece.seq !== seq) return false;
     // A new view resends the whole message, which starts a new flight.
-    if (piece.position - this.#position > MAX_FRAGMENTS) return false;
-    return piece.position > this.#position && (this.#isFirst || sentAt === now);
+    if (piece.position - this.#lastPosition > MAX_FRAGMENTS) return false;
+    return piece.position > this.#lastPosition && (this.#isFirstTransmission || sentAt === now);
   }
 
   add({ position, isLast }: MessagePiece): void {
-    this.#position = position;
+    this.#lastPosition = position;
     this.#hasLastPiece ||= isLast;
     this.#inFlightCount++;
   }
@@ -89,8 +89,9 @@ class RecordedFlight {
   settle(outcome: Exclude<FlightOutcome, "underway">, now: Millis): void {
     this.#inFlightCount--;
     if (this.#outcome !== "underway") return; // Another piece has already decided the outcome.
-    const isWaiting = this.#inFlightCount > 0 || (this.#isFirst && !this.#hasLastPiece);
-    if (outcome === "arrived" && isWaiting) return;
+    const isIncomplete = this.#inFlightCount > 0 ||
+      (this.#isFirstTransmission && !this.#hasLastPiece);
+    if (outcome === "arrived" && isIncomplete) return;
     this.#outcome = outcome;
     if (outcome === "arrived" || outcome === "unheard") this.#arrivedAt = now;
   }
@@ -100,20 +101,19 @@ class RecordedFlight {
   }
 }
 
-/** A datagram with copies in flight, and the flight of each of its pieces. */
+/** A datagram that has copies in transit, with the flight that each of its pieces belongs to. */
 interface TrackedDatagram {
   readonly datagram: SentDatagram;
   readonly sentAt: Millis;
   readonly pieces: readonly MessagePiece[];
   readonly original: readonly RecordedFlight[];
   readonly duplicate: readonly RecordedFlight[];
-  /** The number of copies still in flight. */
   copiesInFlight: number;
 }
 
 export class NetworkRecorder implements GroupObserver {
   readonly #maxFlights: number;
-  readonly #pieces: PieceDecoder;
+  readonly #pieceDecoder: PieceDecoder;
   readonly #flights: RecordedFlight[] = [];
   #omittedCount = 0;
   readonly #faults: TracedFault[] = [];
@@ -123,11 +123,15 @@ export class NetworkRecorder implements GroupObserver {
   /** The position of the last piece sent over each link. */
   readonly #lastSentPositions = new Map<number, number>();
   /**
-   * The pieces that have arrived over each link, and the number of parity datagrams per FEC row.
+   * The positions of the pieces that have arrived over each link, and the number of parity
+   * datagrams that have arrived per FEC row.
    */
   readonly #arrivedPositions = new Map<number, Set<number>>();
   readonly #parityCounts = new Map<string, number>();
-  /** The latest flight of each kind over each link; it may not have all its pieces yet. */
+  /**
+   * The latest original, duplicate and retransmitted flight over each link. These flights may not
+   * have all their pieces yet.
+   */
   readonly #latestFlights = new Map<number, RecordedFlight>();
 
   /** Keeps the first `maxFlights` flights and only counts the rest. */
@@ -136,7 +140,7 @@ export class NetworkRecorder implements GroupObserver {
     maxFlights = MAX_FLIGHTS,
   ) {
     this.#maxFlights = maxFlights;
-    this.#pieces = new PieceDecoder(order, size);
+    this.#pieceDecoder = new PieceDecoder(order, size);
   }
 
   /** Returns the trace so far. */
@@ -150,46 +154,46 @@ export class NetworkRecorder implements GroupObserver {
   }
 
   viewInstalled(view: ObservedView): void {
-    this.#pieces.addView(view);
+    this.#pieceDecoder.addView(view);
   }
 
   onSend(datagram: SentDatagram, now: Millis): void {
     const link = linkKey(datagram);
-    const pieces = this.#pieces.read(datagram.bytes);
+    const pieces = this.#pieceDecoder.read(datagram.bytes);
     if (pieces.length === 0) return;
-    const original: RecordedFlight[] = [];
-    const duplicate: RecordedFlight[] = [];
+    const originalFlights: RecordedFlight[] = [];
+    const duplicateFlights: RecordedFlight[] = [];
     for (const piece of pieces) {
       if (piece.coveredIndex !== null) continue;
       const isRetransmission = piece.position <= (this.#lastSentPositions.get(link) ?? 0);
       if (!isRetransmission) this.#lastSentPositions.set(link, piece.position);
-      original.push(this.#addToFlight(datagram, piece, isRetransmission, false, now));
+      originalFlights.push(this.#addToFlight(datagram, piece, isRetransmission, false, now));
       if (datagram.outcome !== "doubled") continue;
-      duplicate.push(this.#addToFlight(datagram, piece, isRetransmission, true, now));
+      duplicateFlights.push(this.#addToFlight(datagram, piece, isRetransmission, true, now));
     }
     const { number, outcome } = datagram;
     if (outcome === "cut" || outcome === "lost") {
-      for (const flight of original) flight.settle(outcome, now);
+      for (const flight of originalFlights) flight.settle(outcome, now);
     } else {
       const copiesInFlight = outcome === "doubled" ? 2 : 1;
       this.#trackedDatagrams.set(number, {
         datagram,
         sentAt: now,
         pieces,
-        original,
-        duplicate,
+        original: originalFlights,
+        duplicate: duplicateFlights,
         copiesInFlight,
       });
     }
   }
 
-  onOutcome(number: number, isDuplicate: boolean, fate: CopyOutcome, now: Millis): void {
-    const tracked = this.#trackedDatagrams.get(number);
+  onOutcome(datagramNumber: number, isDuplicate: boolean, outcome: CopyOutcome, now: Millis): void {
+    const tracked = this.#trackedDatagrams.get(datagramNumber);
     if (tracked === undefined) return; // The datagram carries no message.
-    if (--tracked.copiesInFlight === 0) this.#trackedDatagrams.delete(number);
+    if (--tracked.copiesInFlight === 0) this.#trackedDatagrams.delete(datagramNumber);
     const flights = isDuplicate ? tracked.duplicate : tracked.original;
-    for (const flight of flights) flight.settle(fate, now);
-    if (fate === "arrived") this.#recordArrival(tracked, now);
+    for (const flight of flights) flight.settle(outcome, now);
+    if (outcome === "arrived") this.#recordArrival(tracked, now);
   }
 
   onSlowProcess(process: ProcessId, end: Millis): void {
@@ -212,18 +216,18 @@ export class NetworkRecorder implements GroupObserver {
   }
 
   /**
-   * Records an arrival. Parity datagrams recover the missing pieces of their FEC row once their
-   * number reaches that of the missing datagrams.
+   * Records an arrival. The missing pieces of an FEC row are recovered once there is one parity
+   * datagram for each missing datagram.
    */
   #recordArrival({ datagram, sentAt, pieces }: TrackedDatagram, now: Millis): void {
     const link = linkKey(datagram);
     const arrived = this.#arrivedPositions.getOrInsertComputed(link, () => new Set());
     const missing = pieces.filter(({ position }) => !arrived.has(position));
     if (pieces[0]!.coveredIndex !== null) {
-      const row = `${link} ${pieces[0]!.position}`;
-      const parities = (this.#parityCounts.get(row) ?? 0) + 1;
-      this.#parityCounts.set(row, parities);
-      if (new Set(missing.map(({ coveredIndex }) => coveredIndex)).size > parities) return;
+      const rowKey = `${link} ${pieces[0]!.position}`;
+      const parityCount = (this.#parityCounts.get(rowKey) ?? 0) + 1;
+      this.#parityCounts.set(rowKey, parityCount);
+      if (new Set(missing.map(({ coveredIndex }) => coveredIndex)).size > parityCount) return;
       for (const piece of missing) {
         this.#addToFlight(datagram, piece, true, false, sentAt).settle("arrived", now);
       }
@@ -239,14 +243,14 @@ export class NetworkRecorder implements GroupObserver {
     isDuplicate: boolean,
     now: Millis,
   ): RecordedFlight {
-    const kind = 4 * linkKey(datagram) + 2 * Number(isRetransmission) + Number(isDuplicate);
-    let flight = this.#latestFlights.get(kind);
+    const flightKey = 4 * linkKey(datagram) + 2 * Number(isRetransmission) + Number(isDuplicate);
+    let flight = this.#latestFlights.get(flightKey);
     if (flight === undefined || !flight.accepts(piece, now)) {
       const { from, to } = datagram;
       const { sender, seq } = piece;
       const start = { from, to, sender, seq, sentAt: now };
       flight = new RecordedFlight({ ...start, isRetransmission, isDuplicate });
-      this.#latestFlights.set(kind, flight);
+      this.#latestFlights.set(flightKey, flight);
       if (this.#flights.length < this.#maxFlights) this.#flights.push(flight);
       else this.#omittedCount++;
     }
@@ -259,7 +263,10 @@ function linkKey({ from, to }: SentDatagram): number {
   return from * MAX_PROCESSES + to;
 }
 
-/** The recorder decodes as a nonexistent member, because a reader rejects datagrams from itself. */
+/**
+ * The recorder decodes under a nonexistent process ID, because a reader rejects datagrams that come
+ * from its own ID.
+ */
 const NO_MEMBER: ProcessId = -1;
 
 /** A fragment of a message, or a whole unfragmented message. */
@@ -282,7 +289,7 @@ export class PieceDecoder {
   readonly #views = new Map<number, ViewDecoder>();
   /** Caches the last datagram, because a multicast sends the same bytes to many receivers. */
   #cachedBytes: Uint8Array | null = null;
-  #pieces: readonly MessagePiece[] = [];
+  #cachedPieces: readonly MessagePiece[] = [];
 
   /** @param size The initial number of processes. */
   constructor(order: Order, size: number) {
@@ -302,10 +309,10 @@ export class PieceDecoder {
 
   /** Returns the message pieces in a datagram, if any. */
   read(bytes: Uint8Array): readonly MessagePiece[] {
-    if (bytes === this.#cachedBytes) return this.#pieces;
+    if (bytes === this.#cachedBytes) return this.#cachedPieces;
     this.#cachedBytes = bytes;
-    this.#pieces = isViewDatagram(bytes) ? [] : this.#readFrame(bytes);
-    return this.#pieces;
+    this.#cachedPieces = isViewDatagram(bytes) ? [] : this.#readFrame(bytes);
+    return this.#cachedPieces;
   }
 
   #readFrame(bytes: Uint8Array): readonly MessagePiece[] {
@@ -352,25 +359,25 @@ class ViewDecoder {
     if (kind === FrameKind.bestEffort) return [this.#bestEffortPiece(sender)];
     const stream = this.#streams[from]!;
     const isParity = kind === FrameKind.parity;
-    const covered = isParity
+    const coveredIndexes = isParity
       ? segmentCounts.flatMap((count, i) => Array<number>(count).fill(i))
       : null;
     if (!isParity) {
       for (const [i, segmentKind] of kinds.entries()) stream.add(firstSeq + i, segmentKind);
     }
     const pieces: MessagePiece[] = [];
-    for (let i = 0; i < (covered ?? kinds).length; i++) {
-      const segment = firstSeq + i;
-      const seq = stream.getMessageNumber(segment);
-      const isLast = stream.isLast(segment);
-      const position = this.#firstPosition + segment;
+    for (let i = 0; i < (coveredIndexes ?? kinds).length; i++) {
+      const segmentSeq = firstSeq + i;
+      const seq = stream.getMessageNumber(segmentSeq);
+      const isLast = stream.isLast(segmentSeq);
+      const position = this.#firstPosition + segmentSeq;
       if (seq === 0) continue;
       pieces.push({
         sender,
         seq: earlierMessageCount + seq,
         position,
         isLast,
-        coveredIndex: covered?.[i] ?? null,
+        coveredIndex: coveredIndexes?.[i] ?? null,
       });
     }
     return pieces;
@@ -387,24 +394,24 @@ class ViewDecoder {
 /** Maps one process's segments to its messages. */
 class SegmentedMessages {
   /** The message number of each segment, or 0 for a control segment. Segments count from 1. */
-  readonly #messages: number[] = [0];
+  readonly #messageNumbers: number[] = [0];
   readonly #kinds: number[] = [0];
   /** The number of complete messages. */
   #completeCount = 0;
 
   /** Adds the next segment. Retransmitted segments are ignored. */
   add(segment: number, kind: number): void {
-    if (segment < this.#messages.length) return;
-    assert(segment === this.#messages.length, "segments are first sent in order");
+    if (segment < this.#messageNumbers.length) return;
+    assert(segment === this.#messageNumbers.length, "segments are first sent in order");
     const isMessageSegment = kind === SegmentKind.last || kind === SegmentKind.more;
-    this.#messages.push(isMessageSegment ? this.#completeCount + 1 : 0);
+    this.#messageNumbers.push(isMessageSegment ? this.#completeCount + 1 : 0);
     this.#kinds.push(kind);
     if (kind === SegmentKind.last) this.#completeCount++;
   }
 
   /** Returns the number of the message that a segment belongs to; 0 for a control segment. */
   getMessageNumber(segment: number): number {
-    return this.#messages[segment]!;
+    return this.#messageNumbers[segment]!;
   }
 
   /** Returns whether the segment is the last of its message. */

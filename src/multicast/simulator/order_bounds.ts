@@ -12,7 +12,9 @@ import { NEW_MEMBER_GRACE_MS } from "../protocol/views/failure_detector.ts";
 import { maxHeaderBytes } from "../wire/datagram_writer.ts";
 import type { OrderSimulationOptions } from "./order_simulation_options.ts";
 
-/** Within this time after a fault, both a process and the peer that must reply have retried. */
+/**
+ * Within this time after a fault, a process and the peer that must reply to it have both retried.
+ */
 const RETRY_ALLOWANCE_MS: Millis = 3000;
 
 /**
@@ -21,17 +23,17 @@ const RETRY_ALLOWANCE_MS: Millis = 3000;
  */
 const RECOVERY_ROUND_TRIPS = 5;
 
-/** How often a saturated link may carry the same data, because queues overflow. */
+/** The number of times that a saturated link may carry the same data, because queues overflow. */
 const MAX_TRANSMISSIONS = 3;
 
-/** With `--order none`, how long a process waits for missing messages at the end. */
+/** With `--order none`, how long a process waits for missing messages at the end of the run. */
 const FINAL_WAIT_MS: Millis = 10_000;
 
 /** Tracks the fault-free periods of a run, and the longest delay within them. */
 export class FaultFreeTracker {
   #periodStart: Micros = 0;
   /** The number of faults in progress. */
-  #activeFaults = 0;
+  #activeFaultCount = 0;
   readonly #periods: FaultFreePeriod[] = [];
   #longestDelay: Micros = 0;
 
@@ -44,28 +46,28 @@ export class FaultFreeTracker {
   /** Records the start of a fault with a duration, such as a pause. */
   faultStarted(now: Micros): void {
     this.#closePeriod(now);
-    this.#activeFaults++;
+    this.#activeFaultCount++;
   }
 
   faultEnded(now: Micros): void {
-    this.#activeFaults--;
+    this.#activeFaultCount--;
     this.#periodStart = now;
   }
 
   /** Records the transit time of a datagram. */
   recordDelay(delay: Micros): void {
-    if (this.#activeFaults === 0 && delay > this.#longestDelay) this.#longestDelay = delay;
+    if (this.#activeFaultCount === 0 && delay > this.#longestDelay) this.#longestDelay = delay;
   }
 
   /** Returns the bounds for the run up to `now`. */
   computeBounds(options: OrderSimulationOptions, now: Micros): LatencyBounds {
-    const currentPeriod = this.#activeFaults > 0
+    const currentPeriod = this.#activeFaultCount > 0
       ? []
       : [{ from: this.#periodStart / 1000, to: now / 1000 }];
     const roundTripMs = 2 * this.#longestDelay / 1000;
     const { faults: { crashes }, silentCrashRate = 0 } = options;
-    const silenceMs = crashes > 0 && silentCrashRate > 0 ? NEW_MEMBER_GRACE_MS : 0;
-    const maxDeliveryMs = RETRY_ALLOWANCE_MS + silenceMs + estimateTransferMs(options) +
+    const crashDetectionMs = crashes > 0 && silentCrashRate > 0 ? NEW_MEMBER_GRACE_MS : 0;
+    const maxDeliveryMs = RETRY_ALLOWANCE_MS + crashDetectionMs + estimateTransferMs(options) +
       roundTripMs * (RECOVERY_ROUND_TRIPS + estimateRoundTrips(options));
     const finalWaitMs = options.order === "none" ? FINAL_WAIT_MS : 0;
     return {
@@ -76,9 +78,9 @@ export class FaultFreeTracker {
     };
   }
 
-  /** Records the fault-free period that ends now, unless it was too short to prove anything. */
+  /** Records the fault-free period that ends now, unless it is too short to check any bound. */
   #closePeriod(now: Micros): void {
-    if (this.#activeFaults > 0 || now - this.#periodStart < RETRY_ALLOWANCE_MS * 1000) return;
+    if (this.#activeFaultCount > 0 || now - this.#periodStart < RETRY_ALLOWANCE_MS * 1000) return;
     this.#periods.push({ from: this.#periodStart / 1000, to: now / 1000 });
   }
 }
@@ -90,13 +92,17 @@ export function estimateRoundTrips(options: OrderSimulationOptions): number {
     ...GROUP_LIMITS,
     ...options,
   };
-  const segments = countSegments(options);
-  const halfBytes = sharedBufferBytes / 2;
-  const windowBytes = Math.max(Math.min(4096, halfBytes), halfBytes / Math.max(1, processes - 1));
+  const segmentCount = countSegments(options);
+  const halfBufferBytes = sharedBufferBytes / 2;
+  const windowBytes = Math.max(
+    Math.min(4096, halfBufferBytes),
+    halfBufferBytes / Math.max(1, processes - 1),
+  );
   // The terms cover the reorder buffer, the hold-back queue, the gap list and the send window.
   // Segments that arrive too early are dropped, and requested again only after a timeout.
-  return 3 * segments / reorderLimit + 2 * segments / holdbackLimit + segments / gapLimit / 8 +
-    2 * (messages * payloadBytes + 16 * segments) / windowBytes;
+  return 3 * segmentCount / reorderLimit + 2 * segmentCount / holdbackLimit +
+    segmentCount / gapLimit / 8 +
+    2 * (messages * payloadBytes + 16 * segmentCount) / windowBytes;
 }
 
 /**
@@ -105,18 +111,18 @@ export function estimateRoundTrips(options: OrderSimulationOptions): number {
  */
 export function estimateTransferMs(options: OrderSimulationOptions): Millis {
   const { processes, messages, payloadBytes, bytesPerSecond = Infinity } = options;
-  const datagrams = countSegments(options) * (1 + processes);
+  const datagramCount = countSegments(options) * (1 + processes);
   const bytes = messages * payloadBytes +
-    datagrams * (maxHeaderBytes(processes) + IP_UDP_HEADER_BYTES);
+    datagramCount * (maxHeaderBytes(processes) + IP_UDP_HEADER_BYTES);
   return MAX_TRANSMISSIONS * bytes / bytesPerSecond * 1000;
 }
 
-/** Returns an upper bound on the segments that one process sends. */
+/** Returns an upper bound on the number of segments that one process sends. */
 function countSegments(
   { processes, messages, payloadBytes, maxDatagramBytes }: OrderSimulationOptions,
 ): number {
   // The header takes up part of each datagram.
-  const fragments = Math.ceil((payloadBytes + 1) / Math.max(64, maxDatagramBytes - 130));
+  const fragmentsPerMessage = Math.ceil((payloadBytes + 1) / Math.max(64, maxDatagramBytes - 130));
   // Ordering metadata adds segments: at the sequencer, up to one for each message of each process.
-  return messages * (fragments + processes) + 1;
+  return messages * (fragmentsPerMessage + processes) + 1;
 }

@@ -1,6 +1,6 @@
 /**
  * Planted bugs: variants of the real protocols that each differ in one detail. They show why the
- * detail matters, and that the checkers catch its absence.
+ * detail matters, and that the checkers detect the resulting violation.
  */
 
 import { CIPHER_BUGS } from "../../simulation/simulator/attacker.ts";
@@ -104,7 +104,7 @@ const BUGS: readonly PlantedBug[] = [
       "receivers don't check for duplicates, so a message that the network duplicated, or that " +
       "was retransmitted because its acknowledgement was lost, is delivered twice",
     caughtBy: "integrity",
-    makeGroup: withProcess((...process) => new NoDedupGroup(...process)),
+    makeGroup: withProcess((...args) => new NoDedupGroup(...args)),
   },
   {
     // correct: retransmit a message to a member until the member acknowledges it
@@ -147,7 +147,7 @@ const BUGS: readonly PlantedBug[] = [
       "a stop marker counts when it arrives instead of when it is delivered, so a process exits " +
       "while messages are still held back, and never delivers them",
     caughtBy: "agreement",
-    makeGroup: withProcess((...process) => new EarlyStopGroup(...process)),
+    makeGroup: withProcess((...args) => new EarlyStopGroup(...args)),
   },
   {
     // correct: hold m back until no earlier message can arrive; then deliver it
@@ -192,7 +192,7 @@ const BUGS: readonly PlantedBug[] = [
       "a process exits when it has delivered everything itself, so if its own last message was " +
       "lost, no process can retransmit it",
     caughtBy: "liveness",
-    makeGroup: withProcess((...process) => new EarlyExitGroup(...process)),
+    makeGroup: withProcess((...args) => new EarlyExitGroup(...args)),
   },
   {
     // correct: on receipt of m at the sequencer: unless m was received before, give it a number
@@ -203,7 +203,7 @@ const BUGS: readonly PlantedBug[] = [
       "the sequencer gives a number to every copy of a message that it receives, so a message " +
       "whose acknowledgement was lost has two positions in the order, and is delivered twice",
     caughtBy: "integrity",
-    makeGroup: withProcess((...process) => new DoubleNumberingGroup(...process)),
+    makeGroup: withProcess((...args) => new DoubleNumberingGroup(...args)),
   },
 ];
 
@@ -212,7 +212,7 @@ const AUTHENTICATION_BUGS: readonly PlantedBug[] = CIPHER_BUGS.map((bug) => ({
   ...bug,
   order: "lamport",
   caughtBy: "defect",
-  makeGroup: (...group) => new ViewSyncGroup(...group),
+  makeGroup: (...args) => new ViewSyncGroup(...args),
 }));
 
 /** All bugs of `simulate order`, by name. */
@@ -225,10 +225,10 @@ function withProcess(makeProcess: ViewFactories["makeProcess"]): MakeGroup {
   return withViewParts({ makeProcess });
 }
 
-/** Returns a factory for the real group, with some parts of the process replaced. */
-export function withParts(parts: Partial<GroupFactories>): MakeGroup {
+/** Returns a factory for the real group, with some components of the process replaced. */
+export function withParts(factories: Partial<GroupFactories>): MakeGroup {
   return withProcess((options, outbox) =>
-    new GroupProcess(options, outbox, { ...DEFAULT_GROUP_FACTORIES, ...parts })
+    new GroupProcess(options, outbox, { ...DEFAULT_GROUP_FACTORIES, ...factories })
   );
 }
 

@@ -1,6 +1,6 @@
 /**
- * The latency and traffic costs of an ordered multicast run. Only runs of a benchmark scenario have
- * costs.
+ * The latency and traffic costs of an ordered multicast run. Costs are computed only for runs that
+ * match a cost scenario.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -51,13 +51,13 @@ export function computeOrderCosts(
   const { journals, datagrams, bytes, endTimeMs } = measurements;
   const { delays, lastMulticastMs } = collectDelays(journals);
   if (delays.length === 0) return {};
-  const messages = journals.length * options.messages;
+  const messageCount = journals.length * options.messages;
   const costs: Readonly<Record<keyof typeof COST_KINDS, number>> = {
     tail: quantile(delays, 0.9),
     worst: quantile(delays, 1),
     end: endTimeMs - lastMulticastMs,
-    datagrams: datagrams / messages,
-    bytes: bytes / messages,
+    datagrams: datagrams / messageCount,
+    bytes: bytes / messageCount,
   };
   return Object.fromEntries(
     Object.entries(costs).map(([kind, cost]) => [`${scenario}-${kind}`, cost]),
@@ -84,6 +84,6 @@ function collectDelays(journals: readonly Journal[]) {
 }
 
 /** Returns the nearest-rank quantile. */
-function quantile(sortedValues: Float64Array, share: number): number {
-  return sortedValues[Math.max(0, Math.ceil(share * sortedValues.length) - 1)]!;
+function quantile(sortedValues: Float64Array, fraction: number): number {
+  return sortedValues[Math.max(0, Math.ceil(fraction * sortedValues.length) - 1)]!;
 }

@@ -30,7 +30,7 @@ const MAX_RECURRENCE_DELAY_MICROS: Micros = 200_000;
  */
 const DETECTION_ONE_WAY_TRIPS = 3;
 
-/** The retry interval for a refusal whose receiver is paused. */
+/** The retry interval for reporting a refused connection to a paused process. */
 const PAUSED_RETRY_MICROS: Micros = 50_000;
 
 /** The parts of the simulation that fault injection uses. */
@@ -43,7 +43,10 @@ export interface FaultWorld {
   readonly faultFreeTracker: FaultFreeTracker;
   /** All processes, by number. */
   readonly nodes: readonly SimulatedNode[];
-  /** The current or most recent node in each slot. */
+  /**
+   * The current or most recent node in each slot. A slot is a network address, which a restarted
+   * process may reuse. The `process` and `links` of a fault refer to slots.
+   */
   readonly slots: readonly (SimulatedNode | undefined)[];
   readonly time: VirtualTime;
   readonly traffic: OrderTraffic;
@@ -52,7 +55,7 @@ export interface FaultWorld {
   updateFinished(node: SimulatedNode): void;
 }
 
-/** A fault after targeting, with the node that it hit. */
+/** A fault after `#retarget`, with the node that it hit. */
 interface AppliedFault {
   readonly fault: Fault;
   readonly node: SimulatedNode | undefined;
@@ -161,7 +164,7 @@ export class OrderFaultInjector {
     schedule(end, { kind: "recover", fault });
   }
 
-  /** Notifies all processes of every exit that they can detect. */
+  /** Reports every exit to the processes that can detect it. */
   notifyExits(): void {
     for (const node of this.#world.nodes) if (node.hasExited) this.notifyExit(node);
   }
@@ -183,24 +186,25 @@ export class OrderFaultInjector {
   }
 
   /**
-   * Returns whether two nodes share a host, where the kernel can prove that a process has exited.
+   * Returns whether two nodes share a host. If so, the kernel can prove to one that the other has
+   * exited.
    */
   shareHost(a: SimulatedNode, b: SimulatedNode): boolean {
     const { hosts } = this.#world.viewChangeOptions;
     return a.slot % hosts === b.slot % hosts;
   }
 
-  /** Reports a refused connection to its process. The cause is an exit or a firewall. */
+  /** Notifies a process that its connection was refused, because of an exit or a firewall. */
   deliverRefusal({ kind, process, from }: Refusal): void {
     const { nodes, slots, schedule, scheduleTick } = this.#world;
     const now = this.#world.time.now;
     const node = nodes[process]!;
-    const other = nodes[from]!;
-    // A restarted process listens on the same port, so the connection isn't refused.
-    if (node.hasExited || slots[other.slot] !== other) return;
+    const refusingNode = nodes[from]!;
+    // If a restarted process listens on the same port, the connection isn't refused.
+    if (node.hasExited || slots[refusingNode.slot] !== refusingNode) return;
     if (node.pauseCount > 0) return schedule(now + PAUSED_RETRY_MICROS, { kind, process, from });
-    const { self: member } = other.process.group;
-    if (kind === "exit" && this.shareHost(node, other)) {
+    const { self: member } = refusingNode.process.group;
+    if (kind === "exit" && this.shareHost(node, refusingNode)) {
       node.process.confirmExit(member, now / 1000);
     } else node.process.suspect(member, now / 1000);
     scheduleTick(process, now);
@@ -248,13 +252,17 @@ export class OrderFaultInjector {
     }
   }
 
-  #scheduleRefusal(kind: "exit" | "refusal", node: SimulatedNode, other: SimulatedNode): void {
+  #scheduleRefusal(
+    kind: "exit" | "refusal",
+    node: SimulatedNode,
+    refusingNode: SimulatedNode,
+  ): void {
     const { options: { faults, links }, schedule } = this.#world;
     const oneWayDelayMs: Millis = faults.delayMeanMs +
-      (links?.(other.slot, node.slot).delayMs ?? 0);
+      (links?.(refusingNode.slot, node.slot).delayMs ?? 0);
     const at = this.#world.time.now + Math.round(DETECTION_ONE_WAY_TRIPS * oneWayDelayMs * 1000) +
       1;
-    schedule(at, { kind, process: node.number, from: other.number });
+    schedule(at, { kind, process: node.number, from: refusingNode.number });
   }
 
   /**
@@ -272,14 +280,14 @@ export class OrderFaultInjector {
       : { ...fault, process: nodes[waiterCounts.indexOf(maxWaiters)]!.slot };
   }
 
-  /** May repeat a fault that has just ended, to interrupt the recovery. */
+  /** Randomly repeats a fault that has just ended, to interrupt the recovery. */
   #maybeRepeat(fault: Fault): void {
     const { options, schedule } = this.#world;
     const now = this.#world.time.now;
-    const end = Math.round(options.faultPeriodMs * 1000);
+    const faultPeriodEnd = Math.round(options.faultPeriodMs * 1000);
     const at = now + 1 + this.#random.below(MAX_RECURRENCE_DELAY_MICROS);
-    if (at >= end || this.#random.chance(0.5)) return;
-    const repeatedFault = { ...fault, at, end: at + 1 + this.#random.below(end - at) };
+    if (at >= faultPeriodEnd || this.#random.chance(0.5)) return;
+    const repeatedFault = { ...fault, at, end: at + 1 + this.#random.below(faultPeriodEnd - at) };
     schedule(repeatedFault.at, { kind: "fault", fault: repeatedFault });
     schedule(repeatedFault.end, { kind: "recover", fault: repeatedFault });
   }

@@ -19,9 +19,9 @@ class SentBytes {
 
   totalBytes = 0;
 
-  /** Records that segment `seq` is sent. The totals from `first` on are still needed. */
-  add(first: number, seq: number, bytes: number): void {
-    if (seq - first >= this.#totals.length) this.#grow(first, seq);
+  /** Records that segment `seq` was sent. The totals from `firstSeq` onwards are kept. */
+  add(firstSeq: number, seq: number, bytes: number): void {
+    if (seq - firstSeq >= this.#totals.length) this.#grow(firstSeq, seq);
     this.totalBytes += bytes;
     this.#totals[seq & (this.#totals.length - 1)] = this.totalBytes;
   }
@@ -31,11 +31,11 @@ class SentBytes {
     return this.#totals[seq & (this.#totals.length - 1)]!;
   }
 
-  #grow(first: number, seq: number): void {
-    const previous = this.#totals;
-    this.#totals = new Float64Array(2 * previous.length);
-    for (let s = first; s < seq; s++) {
-      this.#totals[s & (this.#totals.length - 1)] = previous[s & (previous.length - 1)]!;
+  #grow(firstSeq: number, seq: number): void {
+    const oldTotals = this.#totals;
+    this.#totals = new Float64Array(2 * oldTotals.length);
+    for (let s = firstSeq; s < seq; s++) {
+      this.#totals[s & (this.#totals.length - 1)] = oldTotals[s & (oldTotals.length - 1)]!;
     }
   }
 }
@@ -43,7 +43,7 @@ class SentBytes {
 /** The maximum number of segments that are unsent or unacknowledged. */
 const MAX_QUEUED_SEGMENTS = 2 ** 20;
 
-/** The bounds of one batch of retransmissions to a member. */
+/** The maximum and minimum size of one batch of retransmissions to a member. */
 const MAX_REPAIR_BYTES = 48 * 1024;
 const MIN_REPAIR_BYTES = 1024;
 
@@ -54,8 +54,8 @@ const ASSUMED_LOSSY_PATHS = 2;
 const BASE_DATAGRAM_BYTES = 1200;
 
 /**
- * With this many bytes in flight, segments are coalesced into datagrams for a fraction of the
- * shortest round trip, up to a maximum delay.
+ * Once this many bytes are in flight, segments are held back to be coalesced into fewer datagrams.
+ * The delay is a fraction of the shortest round trip, up to `MAX_COALESCE_MS`.
  */
 const COALESCE_ABOVE_BYTES = 16_000;
 const COALESCE_RTT_FRACTION = 1 / 32;
@@ -67,7 +67,7 @@ const BOTTLENECK_FACTOR = 1.25;
 /** The fraction of the initial window that may be sent in one burst. */
 const BURST_FRACTION = 1 / 4;
 
-/** Datagrams are packed only if they are smaller than this fraction of the window. */
+/** Datagrams are filled to capacity only if the capacity is below this fraction of the window. */
 const PACKING_FRACTION = 1 / 4;
 
 /**
@@ -79,8 +79,8 @@ const MIN_OPEN_FRACTION = 1 / 4;
 const MIN_OPEN_BYTES = 15_000;
 
 /**
- * The smallest share of the receive buffer, however large the group, unless the buffer itself is
- * smaller.
+ * The minimum share of the receive buffer per sender, regardless of the group size. It is reduced
+ * only if the buffer is too small.
  */
 const MIN_SHARE_BYTES = 4 * 1024;
 
@@ -96,7 +96,7 @@ export class OutgoingStream {
   readonly #queuedPacker: DatagramPacker;
   readonly #sendingPacker: DatagramPacker;
   readonly #pacer: Pacer;
-  /** The congestion windows by process number, and the same without this process's own. */
+  /** The congestion windows by process number. `#peerWindows` omits this process's entry. */
   readonly #windows: readonly CongestionWindow[];
   readonly #peerWindows: readonly CongestionWindow[];
   #lastQueuedSeq = 0;
@@ -145,7 +145,7 @@ export class OutgoingStream {
     return this.#lastSentSeq;
   }
 
-  /** The last segment that all members have. */
+  /** The last segment that all members have received. */
   get stableSeq(): number {
     return this.#stableSeq;
   }
@@ -169,7 +169,7 @@ export class OutgoingStream {
       this.#lastQueuedSeq - this.#stableSeq < this.#reorderLimit && this.#lastQueuedSeq < MAX_SEQ;
   }
 
-  /** Whether sending more requires acknowledgements. */
+  /** Whether the stream must wait for acknowledgements before it can send more. */
   get isBlocked(): boolean {
     return this.#queuedBytes >= this.#openBytes ||
       this.#lastQueuedSeq - this.#stableSeq >= this.#reorderLimit;
@@ -193,14 +193,12 @@ export class OutgoingStream {
     );
   }
 
-  /**
-   * Returns whether to measure the path to q now, and if so records the start of the measurement.
-   */
+  /** Starts a measurement of the path to q if one is due. Returns whether it started one. */
   startSample(q: ProcessId, now: Millis): boolean {
     return this.#windows[q]!.startSample(this.#sentBytes.totalBytes, now);
   }
 
-  /** Records a round-trip time to q, and its one-way part. */
+  /** Records a round-trip time to q, and the one-way delay within it. */
   sample(q: ProcessId, roundTripMs: Millis, oneWayMs: Millis, now: Millis): void {
     this.#windows[q]!.sample(roundTripMs, oneWayMs, this.#sentBytes.totalBytes, now);
     this.#updateLimits();
@@ -250,7 +248,7 @@ export class OutgoingStream {
     return seq;
   }
 
-  /** Marks as sent the queued segments that may be sent now, and returns their number. */
+  /** Marks as sent all segments that may be sent now, and returns their count. */
   takeSendable(now: Millis): number {
     if (!this.hasUnsent) return 0;
     if (!this.#isOpen) {
@@ -258,14 +256,14 @@ export class OutgoingStream {
       return 0;
     }
     if (this.#lastSentSeq === 0) this.#startedAt = now;
-    const previous = this.#lastSentSeq;
+    const previousSentSeq = this.#lastSentSeq;
     let allowedBytes = this.#pacer.allowedBytes(this.#pacingRate, this.#queuedBytes, now);
     const packsDatagrams = this.#packsDatagrams;
     this.#sendingPacker.startDatagram();
     while (this.hasUnsent) {
       const payloadBytes = this.#segments.payloadAt(this.#lastSentSeq + 1).length;
-      const isDue = allowedBytes > 0 && this.#openBytes > 0;
-      if (!isDue && !(packsDatagrams && this.#sendingPacker.fits(payloadBytes))) break;
+      const hasAllowance = allowedBytes > 0 && this.#openBytes > 0;
+      if (!hasAllowance && !(packsDatagrams && this.#sendingPacker.fits(payloadBytes))) break;
       this.#sendingPacker.add(payloadBytes);
       const seq = ++this.#lastSentSeq;
       const bytes = payloadBytes + SEGMENT_OVERHEAD_BYTES;
@@ -278,7 +276,7 @@ export class OutgoingStream {
     const hasBacklog = this.hasUnsent && !this.#pacer.isCoalescing;
     if (this.#openBytes <= this.#queuedBytes || hasBacklog) this.#markBottlenecks();
     this.#pacer.hasBacklog = hasBacklog || this.#openBytes <= 0;
-    return this.#lastSentSeq - previous;
+    return this.#lastSentSeq - previousSentSeq;
   }
 
   /**
@@ -300,9 +298,11 @@ export class OutgoingStream {
     return bytes / this.#pacingRate;
   }
 
-  /** Records that q has lost these segments. `datagramBytes` is 0 for the base size. */
-  onLoss(q: ProcessId, first: number, last: number, datagramBytes: number): void {
-    const bytes = this.#sentBytes.upTo(last) - this.#sentBytes.upTo(first - 1);
+  /**
+   * Records that these segments were lost on the way to q. `datagramBytes` is 0 for the base size.
+   */
+  onLoss(q: ProcessId, firstSeq: number, lastSeq: number, datagramBytes: number): void {
+    const bytes = this.#sentBytes.upTo(lastSeq) - this.#sentBytes.upTo(firstSeq - 1);
     this.#windows[q]!.onLoss(bytes, Math.max(datagramBytes, BASE_DATAGRAM_BYTES));
   }
 
@@ -318,21 +318,21 @@ export class OutgoingStream {
     this.#updateLimits();
   }
 
-  /** Discards the segments up to `stableSeq`, which all members have. */
+  /** Discards the segments up to `stableSeq`, which all members have received. */
   release(stableSeq: number): void {
     // In a group of one, even unsent segments are stable.
-    const end = Math.min(stableSeq, this.#lastSentSeq);
-    while (this.#stableSeq < end) this.#segments.drop(++this.#stableSeq);
+    const lastReleasedSeq = Math.min(stableSeq, this.#lastSentSeq);
+    while (this.#stableSeq < lastReleasedSeq) this.#segments.drop(++this.#stableSeq);
   }
 
   /**
-   * Appends the segments from `first` to `last` to the frame, stopping at `maxBytes`. Returns their
-   * size.
+   * Appends the segments from `firstSeq` to `lastSeq` to the frame, stopping at `maxBytes`. Returns
+   * the number of bytes appended.
    */
-  fillFrame(frame: Frame, first: number, last: number, maxBytes: number): number {
-    frame.firstSeq = first;
+  fillFrame(frame: Frame, firstSeq: number, lastSeq: number, maxBytes: number): number {
+    frame.firstSeq = firstSeq;
     let bytes = 0;
-    for (let seq = first; seq <= last && bytes < maxBytes; seq++) {
+    for (let seq = firstSeq; seq <= lastSeq && bytes < maxBytes; seq++) {
       const payload = this.#segments.payloadAt(seq);
       frame.push(this.#segments.timeAt(seq), this.#segments.kindAt(seq), payload);
       bytes += payload.length + SEGMENT_OVERHEAD_BYTES;
@@ -341,8 +341,8 @@ export class OutgoingStream {
   }
 
   /**
-   * Returns the clock that a frame may announce. Queued segments already have timestamps, and the
-   * clock must be below all of them.
+   * Returns the logical time that a frame may announce. Queued segments already have timestamps,
+   * and the announced time must be below all of them.
    */
   announcedClock(clock: number): number {
     if (!this.hasUnsent) return clock;

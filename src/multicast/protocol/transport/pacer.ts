@@ -6,15 +6,15 @@
 import type { Millis } from "../../../base/process.ts";
 
 /**
- * Bytes are sent in quanta of this duration. Timers are no finer, and a quantum fills whole
- * datagrams.
+ * Bytes are sent in quanta of this duration, because timers have no finer resolution, and a quantum
+ * is large enough to fill whole datagrams.
  */
 const QUANTUM_MS: Millis = 2;
 
 /** A backlog of this size fills the largest datagram, so it isn't held back for coalescing. */
 const FULL_DATAGRAM_BYTES = 16_000;
 
-/** A sender whose timer fired late may catch up on this much time. */
+/** If the timer fires late, the sender may make up for at most this much lost time. */
 const MAX_CATCH_UP_MS: Millis = 6;
 
 /** A token bucket, with credit in bytes. */
@@ -27,7 +27,7 @@ export class Pacer {
   /** Whether the sender had a backlog. Only an idle sender may send a burst. */
   hasBacklog = false;
 
-  /** When bytes were last sent, and how long later bytes are held back to be coalesced. */
+  /** When bytes were last sent. Later bytes are held back for `coalesceMs` to be coalesced. */
   #sentAt: Millis = -Infinity;
   coalesceMs: Millis = 0;
   /** Whether the queued bytes are only held back to be coalesced. */

@@ -1,17 +1,17 @@
 /**
  * Packetization layer path MTU discovery (RFC 8899, sections 4 and 5). A datagram size is used once
- * a probe of that size has been answered, and is abandoned when probes go unanswered: a path may
- * change and silently drop datagrams that it used to carry.
+ * a probe of that size has been acknowledged. The size is abandoned when probes are no longer
+ * acknowledged, since a path may change and silently drop datagrams that it used to carry.
  */
 
 import { Backoff } from "../../../base/backoff.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import { Frame, FrameKind, type FrameOutbox } from "../frame.ts";
 
-/** This many unanswered probes rule out random loss (RFC 8899, section 5.1.2: MAX_PROBES). */
+/** This many unacknowledged probes rule out random loss (RFC 8899, section 5.1.2: MAX_PROBES). */
 const MAX_PROBES = 3;
 
-/** A confirmed size isn't probed again for this long, despite losses. */
+/** A confirmed size isn't probed again for this long, even if datagrams are lost. */
 const CONFIRMATION_TTL_MS: Millis = 1000;
 
 /**
@@ -44,7 +44,9 @@ export class PathMtu {
     return this.#probeAt;
   }
 
-  /** Starts the search, once larger datagrams would be useful. */
+  /**
+   * Starts the search. Call it when larger datagrams would be useful; later calls have no effect.
+   */
   search(now: Millis): void {
     if (this.#hasStarted || this.#candidateSizes.length === 0) return;
     this.#hasStarted = true;
@@ -72,7 +74,7 @@ export class PathMtu {
       : [this.bytes];
   }
 
-  /** Records that a probe of this size was answered. */
+  /** Records that a probe of this size was acknowledged. */
   confirm(bytes: number, now: Millis): void {
     if (!this.#candidateSizes.includes(bytes) || bytes < this.bytes) return;
     this.bytes = bytes;
@@ -89,10 +91,12 @@ export class PathMtu {
   }
 }
 
-/** A batch of this size needs more than one datagram of the base size. */
+/**
+ * A batch above this size needs several datagrams of the base size, so it starts the MTU search.
+ */
 const SEARCH_THRESHOLD_BYTES = 2048;
 
-/** Runs the search on the paths to all other members. */
+/** Runs the MTU search on the paths to all other members. */
 export class PathMtuDiscovery {
   readonly #outbox: FrameOutbox;
   /** By process number; null for this process. */

@@ -1,4 +1,7 @@
-/** The queueing delay samples of one round, from which the congestion control detects a queue. */
+/**
+ * The queueing delay samples of one measurement round. Congestion control uses them to detect a
+ * queue on the path.
+ */
 
 import type { Millis } from "../../../base/process.ts";
 
@@ -16,10 +19,16 @@ const MAX_THRESHOLD_MS: Millis = 16;
  */
 const JITTER_FRACTION = 1 / 4;
 
-/** Fewer samples don't show a queue: a single one may have been delayed by scheduling. */
+/**
+ * The minimum number of samples that can indicate a queue. A single sample may have been delayed by
+ * scheduling.
+ */
 const MIN_SAMPLES = 3;
 
-/** On a slow path, each datagram waits for the transmission of the one or two before it. */
+/**
+ * Allows for serialization delay: on a slow path, each datagram waits while the preceding one or
+ * two are transmitted.
+ */
 const SERIALIZATION_BYTES = 2500;
 
 export class QueueDelaySamples {
@@ -29,8 +38,8 @@ export class QueueDelaySamples {
   /** The minimum queueing delay; Infinity without samples. */
   minDelayMs: Millis = Infinity;
   /**
-   * The path's queue-free capacity: the bytes in flight at the minimum delay, less the queued
-   * bytes. It is kept across rounds.
+   * The path's capacity without queueing: the bytes in flight at the minimum delay, minus the
+   * queued bytes. It is kept across rounds.
    */
   capacityBytes = 0;
 
@@ -65,7 +74,7 @@ export class QueueDelaySamples {
     return this.minDelayMs > thresholdMs + Math.min(JITTER_FRACTION * spreadMs, MAX_THRESHOLD_MS);
   }
 
-  /** Discards the delays so far, but keeps counting. */
+  /** Discards the recorded delays, but keeps the sample count. */
   resetDelays(): void {
     this.minDelayMs = Infinity;
     this.#maxDelayMs = 0;

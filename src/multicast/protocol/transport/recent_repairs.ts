@@ -1,26 +1,30 @@
 /**
  * The retransmissions that a member has requested within the last round trip.
  *
- * They serve two purposes. A request for segments that are already in flight is ignored. And in a
- * group without forward error correction (`fec.ts`), each request and each retransmission is sent
- * twice: if either is lost, all later messages wait for a timeout and another round trip.
+ * Tracking them serves two purposes. First, a request for segments that are already in flight is
+ * ignored. Second, in a group without forward error correction (`fec.ts`), each request and each
+ * retransmission is sent twice, because losing either delays all later messages by a timeout and
+ * another round trip.
  */
 
 import type { Millis } from "../../../base/process.ts";
 import type { RttEstimator } from "./rtt_estimator.ts";
 
-/** The duplicate follows this much later, because datagrams are often lost in bursts. */
+/** The delay between an original and its duplicate, because datagrams are often lost in bursts. */
 export const DUPLICATE_DELAY_MS: Millis = 4;
 
 /** Below this round trip, a timeout costs too little to justify a duplicate. */
 const MIN_ROUND_TRIP_MS: Millis = 20;
 
-/** A gap with fewer segments behind it blocks too little to justify a duplicate. */
+/** A gap that blocks fewer segments than this doesn't justify a duplicate. */
 const MIN_BLOCKED_SEGMENTS = 8;
 
-/** Whether to send a request or a retransmission twice, given the segments that follow its gap. */
-export function isWorthDuplicating(blockedSegments: number, roundTrip: RttEstimator): boolean {
-  return blockedSegments >= MIN_BLOCKED_SEGMENTS && roundTrip.minMs >= MIN_ROUND_TRIP_MS;
+/**
+ * Whether to send a request or a retransmission twice, given the number of segments that the gap
+ * blocks.
+ */
+export function isWorthDuplicating(blockedSegmentCount: number, roundTrip: RttEstimator): boolean {
+  return blockedSegmentCount >= MIN_BLOCKED_SEGMENTS && roundTrip.minMs >= MIN_ROUND_TRIP_MS;
 }
 
 /** Consecutive segments that were retransmitted together. */
@@ -40,20 +44,20 @@ export class RecentRepairs {
     this.#roundTrip = roundTrip;
   }
 
-  /** When the next duplicate is due; Infinity if none is. */
+  /** When the next duplicate is due; Infinity if none is scheduled. */
   get deadline(): Millis {
     return (this.#awaitingDuplicate[0]?.sentAt ?? Infinity) + DUPLICATE_DELAY_MS;
   }
 
-  /** Records a retransmission, and schedules its duplicate if `isDuplicated`. */
-  add(repair: Repair, isDuplicated: boolean): void {
+  /** Records a retransmission, and schedules its duplicate if `shouldDuplicate`. */
+  add(repair: Repair, shouldDuplicate: boolean): void {
     this.#inFlight.push(repair);
-    if (isDuplicated) this.#awaitingDuplicate.push(repair);
+    if (shouldDuplicate) this.#awaitingDuplicate.push(repair);
   }
 
   /**
-   * Whether these segments were retransmitted so recently that the request was sent before they
-   * could arrive.
+   * Whether these segments were retransmitted so recently that the member must have sent its
+   * request before they could arrive.
    */
   isInFlight(first: number, last: number, now: Millis): boolean {
     if (this.#inFlight.length === 0) return false;

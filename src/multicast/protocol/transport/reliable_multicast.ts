@@ -45,13 +45,13 @@ import { RttSampler } from "./rtt_sampler.ts";
 const RESERVED_SLOTS = 8;
 
 /**
- * A member that has acknowledged nothing for this many timeouts gets a retransmission, even if
- * later segments could have revealed its gaps.
+ * A member that has acknowledged nothing for this many timeouts gets a retransmission, even if new
+ * segments keep restarting the timer.
  */
 const MAX_POSTPONED_TIMEOUTS = 3;
 
 /** After this many timeouts, the backoff is far above its initial value. */
-const HIGH_BACKOFF_RESENDS = 4;
+const HIGH_BACKOFF_TIMEOUTS = 4;
 
 /** One process's transport to all other members. */
 export class ReliableMulticast {
@@ -61,7 +61,7 @@ export class ReliableMulticast {
   readonly #outbox: FrameOutbox;
   readonly #frame: Frame;
   readonly #pathMtus: PathMtuDiscovery;
-  /** The next three are null if some member doesn't support their datagram types. */
+  /** The next three fields are null if some member doesn't support their datagram types. */
   readonly #rateLimiter: ReceiveRateLimiter | null;
   readonly #lossReporter: LossReporter | null;
   readonly #fec: FecSender | null;
@@ -85,8 +85,9 @@ export class ReliableMulticast {
   #hasNewAcks = false;
 
   /**
-   * @param maxAckDelayMs The same at all members; 0 if deliveries depend on acknowledgements.
-   * @param retained Keeps unstable segments for a flush; null if no flush will need them.
+   * @param maxAckDelayMs Must be the same at all members; 0 if deliveries depend on
+   * acknowledgements.
+   * @param retainedSegments Keeps unstable segments for a flush; null if no flush will need them.
    */
   constructor(
     self: ProcessId,
@@ -95,7 +96,7 @@ export class ReliableMulticast {
     outbox: FrameOutbox,
     maxAckDelayMs: Millis = 0,
     limits = GROUP_LIMITS,
-    retained: RetainedSegments | null = null,
+    retainedSegments: RetainedSegments | null = null,
     { fragmentBytes, datagramBytes = fragmentBytes, largerDatagramSizes = [], isLocal = false }:
       NetworkPathOptions = { fragmentBytes: Infinity },
   ) {
@@ -115,7 +116,7 @@ export class ReliableMulticast {
     this.#ackTimer = new AckTimer(maxAckDelayMs);
     this.#immediateAcks = new ImmediateAckPolicy(maxAckDelayMs);
     this.#rttSampler = new RttSampler(maxAckDelayMs > 0);
-    this.#retainedSegments = retained;
+    this.#retainedSegments = retainedSegments;
     this.#outgoing = new OutgoingStream(self, groupSize, limits, fragmentBytes, isLocal);
     // With FEC, duplicate repairs would add little, and a loss report would count each duplicate as
     // a datagram that was merely late.
@@ -147,7 +148,7 @@ export class ReliableMulticast {
     });
   }
 
-  /** Whether the send window has room. If not, a multicast segment is queued. */
+  /** Whether the send window has room. If not, new segments wait in the queue. */
   get isWritable(): boolean {
     return this.#outgoing.isWritable;
   }
@@ -169,25 +170,26 @@ export class ReliableMulticast {
   }
 
   /**
-   * Records a round-trip time to q that a hello has measured.
+   * Records a round-trip time to q that was measured with a hello frame.
    *
    * @param oneWayMs The forward delay, plus the offset between the two clocks.
    */
   sampleRoundTrip(q: ProcessId, roundTripMs: Millis, oneWayMs: Millis, now: Millis): void {
     this.#links[q]!.sample(roundTripMs, now);
     this.#outgoing.sample(q, roundTripMs, oneWayMs, now);
-    // The window may be open now, or the path has to be measured again.
+    // The window may have opened, or the path may need another measurement.
     if (this.#outgoing.hasUnsent || this.#links[q]!.needsRemeasuring) this.#needsTick = true;
   }
 
-  /** Whether another hello should measure the path to q now. */
+  /** Whether to send another hello now, to measure the path to q. */
   shouldMeasure(q: ProcessId, now: Millis): boolean {
     return this.#links[q]!.takeRemeasureRequest() || this.#outgoing.startSample(q, now);
   }
 
   /**
-   * Handles a network path frame, or a frame from this process itself. A process only sends MTU
-   * probes to itself, so any other frame from itself is invalid and returns false.
+   * Handles an MTU probe, a rate limit, a loss report, or any frame from this process itself.
+   * Returns false if the frame is invalid: the only frames that a process sends to itself are MTU
+   * probes.
    */
   receivePathFrame(frame: Frame, now: Millis): boolean {
     const { kind, from: q } = frame;
@@ -208,7 +210,7 @@ export class ReliableMulticast {
     return this.#retransmitter.retransmittedCount;
   }
 
-  /** The retransmission timeout towards q. */
+  /** Returns the retransmission timeout for the link to q. */
   timeoutMs(q: ProcessId): Millis {
     return this.#links[q]!.roundTrip.timeoutMs();
   }
@@ -276,7 +278,7 @@ export class ReliableMulticast {
 
   /**
    * Handles a data frame. Returns false, and changes nothing, if the frame acknowledges a segment
-   * that was never sent, which no member of this run does.
+   * that was never sent. Such a frame can't come from a member of this run.
    */
   receive(frame: Frame, now: Millis, handler: SegmentHandler): boolean {
     const q = frame.from;
@@ -298,7 +300,7 @@ export class ReliableMulticast {
     return true;
   }
 
-  /** Handles a parity frame, with the segments that it has recovered. */
+  /** Handles a parity frame, which carries the segments that were recovered from it. */
   receiveParity(frame: Frame, now: Millis, handler: SegmentHandler): void {
     this.#handler = handler;
     this.#now = now;
@@ -308,7 +310,8 @@ export class ReliableMulticast {
   }
 
   /**
-   * Continues the streams for which the handler had no room. Returns whether any could continue.
+   * Resumes the streams that were paused because the handler had no room. Returns whether any
+   * stream resumed.
    */
   resume(now: Millis, handler: SegmentHandler): boolean {
     this.#handler = handler;
@@ -320,7 +323,7 @@ export class ReliableMulticast {
     return hasResumed;
   }
 
-  /** When to call `tick` next: -Infinity for "at the end of this turn". */
+  /** When to call `tick` next; -Infinity means at the end of this event loop turn. */
   get deadline(): Millis {
     if (this.#needsTick) return -Infinity;
     let deadline = Math.min(
@@ -339,7 +342,7 @@ export class ReliableMulticast {
    * Sends the frames that are due.
    *
    * @param clock The logical time that frames announce.
-   * @param awaited The processes whose acknowledgements this one needs to proceed.
+   * @param awaited The processes whose acknowledgements this process needs in order to proceed.
    */
   tick(now: Millis, clock: number, isFinished: boolean, awaited: readonly ProcessId[]): void {
     this.#needsTick = false;
@@ -354,7 +357,7 @@ export class ReliableMulticast {
       if (q !== this.#self) this.#tickLink(q, this.#links[q]!);
     }
     this.#rateLimiter?.tick(now);
-    this.#pathMtus.probe(now, (q, probes) => this.#links[q]!.roundTrip.timeoutMs(probes));
+    this.#pathMtus.probe(now, (q, probeCount) => this.#links[q]!.roundTrip.timeoutMs(probeCount));
     for (const q of awaited) this.#probe(q);
     for (const link of this.#links) {
       if (link.probeAt <= now) link.stopProbing(); // No longer awaited.
@@ -392,7 +395,8 @@ export class ReliableMulticast {
       if (q === this.#self) continue;
       const { isMeasured, smoothedMs, minMs } = this.#links[q]!.roundTrip;
       if (!isMeasured) return 0;
-      // On an idle link the only samples may be the handshake's, which a starting process inflates.
+      // On an idle link, the only samples may come from the handshake, where process startup
+      // inflates them.
       slowestMs = Math.max(slowestMs, Math.min(smoothedMs, 2 * minMs));
     }
     return slowestMs;
@@ -402,19 +406,19 @@ export class ReliableMulticast {
     return this.#ackTimer.maxAckDelayMs > 0;
   }
 
-  /** Handles an acknowledgement from q that has advanced. */
+  /** Handles an advance of q's cumulative acknowledgement. */
   #handleAck(q: ProcessId): void {
     const ackedSeq = this.#ackMatrix.ackedSeq(q, this.#self);
     const link = this.#links[q]!;
     this.#rttSampler.stop(link, ackedSeq, this.#now);
     if (ackedSeq >= link.lastRepairedSeq) {
-      // An acknowledgement this early is for the original transmission, which wasn't lost after
-      // all.
+      // An acknowledgement this early must be for the original transmission, so the retransmission
+      // was spurious.
       const isSpurious = link.roundTrip.isTooEarly(this.#now - link.repairedAt);
       if (isSpurious) this.#outgoing.windowTo(q).onSpuriousLoss(link.repairedBytes);
       link.repairedBytes = 0;
     }
-    if (link.timeoutCount >= HIGH_BACKOFF_RESENDS) TRANSPORT_COVERAGE.backoffReset.hit();
+    if (link.timeoutCount >= HIGH_BACKOFF_TIMEOUTS) TRANSPORT_COVERAGE.backoffReset.hit();
     link.timeoutCount = 0;
     const hasUnacked = ackedSeq < this.#outgoing.lastSentSeq;
     link.ackOwedSince = hasUnacked ? this.#now : Infinity;
@@ -431,16 +435,16 @@ export class ReliableMulticast {
 
   /** Multicasts the segments that the window allows, or else an acknowledgement if one is due. */
   #transmit(): void {
-    const count = this.#outgoing.takeSendable(this.#now);
-    if (count === 0) {
+    const segmentCount = this.#outgoing.takeSendable(this.#now);
+    if (segmentCount === 0) {
       if (this.#now < this.#ackTimer.deadline) return;
       if (this.#ackTimer.isForSendersOnly) return this.#ackToSenders();
     }
     const { lastSentSeq: lastSeq, stableSeq } = this.#outgoing;
-    const firstSeq = lastSeq - count + 1;
-    const isTimed = count > 0 &&
+    const firstSeq = lastSeq - segmentCount + 1;
+    const isTimed = segmentCount > 0 &&
       this.#rttSampler.start(firstSeq, stableSeq, this.#links, this.#now);
-    const requestsAck = count > 0 && this.#delaysAcks &&
+    const requestsAck = segmentCount > 0 && this.#delaysAcks &&
       this.#immediateAcks.shouldRequest(
         this.#now,
         lastSeq,
@@ -454,7 +458,7 @@ export class ReliableMulticast {
     const datagramBytes = Math.max(this.#datagramBytes, frame.datagramBytes);
     this.#outgoing.extraDatagramBytes = datagramBytes - this.#datagramBytes;
     if (this.#outgoing.saturatesPath) this.#fec?.abandonStripe();
-    else if (count > 0 && this.#fec !== null) {
+    else if (segmentCount > 0 && this.#fec !== null) {
       const datagramCount = bytes / datagramBytes;
       frame.stripe = this.#fec.addToStripe(datagramCount, this.#slowestRoundTripMs(), this.#now);
     }
@@ -464,7 +468,7 @@ export class ReliableMulticast {
     for (let q = 0; q < this.#groupSize; q++) {
       const link = this.#links[q]!;
       link.isReplyOwed = link.isAckPending = false;
-      if (count > 0 && link.timeoutCount === 0) this.#restartResendTimer(q, link);
+      if (segmentCount > 0 && link.timeoutCount === 0) this.#restartResendTimer(q, link);
     }
     this.#links[this.#self]!.resendAt = Infinity; // A process sends nothing to itself.
     if (this.#groupSize > 1) return;
@@ -473,8 +477,8 @@ export class ReliableMulticast {
   }
 
   /**
-   * Restarts the retransmission timer with each new segment, since a new segment reveals earlier
-   * gaps to the member. The timer is postponed only up to a limit, like QUIC's probe timeout (RFC
+   * Restarts the retransmission timer with each new segment, since a new segment lets the member
+   * detect earlier gaps. The timer is postponed only up to a limit, like QUIC's probe timeout (RFC
    * 9002, section 6.2.1).
    */
   #restartResendTimer(q: ProcessId, link: MemberLink): void {
@@ -486,7 +490,10 @@ export class ReliableMulticast {
     );
   }
 
-  /** Acknowledges only to the senders of new segments, since no other member's delivery waits. */
+  /**
+   * Sends acknowledgements only to the senders of new segments, since no other member needs them to
+   * deliver.
+   */
   #ackToSenders(): void {
     this.#ackTimer.markSent();
     for (const link of this.#links) {

@@ -6,7 +6,7 @@
 import type { ProcessId } from "../../../base/process.ts";
 import { SegmentBuffer } from "./segment_buffer.ts";
 
-/** A segment that is forwarded by a process other than its sender. */
+/** A segment together with its original sender, so that another process can forward it. */
 export interface Segment {
   readonly sender: ProcessId;
   readonly seq: number;
@@ -19,7 +19,7 @@ const MAX_RETAINED_SEGMENTS = 2 ** 20;
 
 export class RetainedSegments {
   readonly #segments: readonly SegmentBuffer[];
-  /** The oldest retained segment of each process. */
+  /** The sequence number of each process's oldest retained segment. */
   readonly #oldestSeqs: number[];
 
   constructor(groupSize: number) {
@@ -42,10 +42,10 @@ export class RetainedSegments {
     while (this.#oldestSeqs[sender]! <= seq) this.#dropOldest(sender);
   }
 
-  /** Yields `sender`'s retained segments from `first` to `last`. */
-  *range(sender: ProcessId, first: number, last: number): Generator<Segment> {
+  /** Yields `sender`'s retained segments from `firstSeq` to `lastSeq`. */
+  *range(sender: ProcessId, firstSeq: number, lastSeq: number): Generator<Segment> {
     const segments = this.#segments[sender]!;
-    for (let seq = Math.max(first, this.#oldestSeqs[sender]!); seq <= last; seq++) {
+    for (let seq = Math.max(firstSeq, this.#oldestSeqs[sender]!); seq <= lastSeq; seq++) {
       if (!segments.has(seq)) return;
       yield { sender, seq, kind: segments.kindAt(seq), payload: segments.payloadAt(seq) };
     }

@@ -18,7 +18,7 @@ import { isWorthDuplicating } from "./recent_repairs.ts";
  */
 const REQUEST_QUEUE_FACTOR = 8;
 
-/** A timeout resends only enough to get a reply that reports the remaining gaps. */
+/** After a timeout, only enough is resent to trigger a reply that reports the remaining gaps. */
 const MAX_TIMEOUT_RESEND_BYTES = 1024;
 
 /** The minimum interval between two batches of repairs. */
@@ -33,7 +33,7 @@ export interface RepairOutbox {
 export class Retransmitter {
   readonly #outgoing: OutgoingStream;
   readonly #pathMtus: PathMtuDiscovery;
-  readonly #maxRequestedLength: number;
+  readonly #maxRequestQueueLength: number;
   readonly #outbox: RepairOutbox;
   readonly #delaysAcks: boolean;
   readonly #duplicatesRepairs: boolean;
@@ -58,15 +58,15 @@ export class Retransmitter {
   ) {
     this.#outgoing = outgoing;
     this.#pathMtus = pathMtus;
-    this.#maxRequestedLength = REQUEST_QUEUE_FACTOR * gapLimit;
+    this.#maxRequestQueueLength = REQUEST_QUEUE_FACTOR * gapLimit;
     this.#outbox = outbox;
     this.#delaysAcks = delaysAcks;
     this.#duplicatesRepairs = duplicatesRepairs;
   }
 
   /**
-   * Handles a NACK from q, which has all segments up to `ackedSeq`. `gaps` holds pairs of first and
-   * last sequence numbers.
+   * Handles a NACK from q, which has received all segments up to `ackedSeq`. `gaps` holds pairs of
+   * first and last sequence numbers.
    */
   receiveNack(
     q: ProcessId,
@@ -85,14 +85,14 @@ export class Retransmitter {
       } else this.#pathMtus.pathTo(q).revalidate(now);
       link.highestRequestedSeq = Math.max(link.highestRequestedSeq, last);
       this.#outgoing.onAckedOrLost(q, last, now);
-      if (link.requestedRanges.length < this.#maxRequestedLength) {
+      if (link.requestedRanges.length < this.#maxRequestQueueLength) {
         link.requestedRanges.push(first, last);
       }
     }
     link.repairAt = -Infinity;
   }
 
-  /** Sends the retransmissions that are due to q, which has all segments up to `ackedSeq`. */
+  /** Sends the due retransmissions to q, which has acknowledged all segments up to `ackedSeq`. */
   tick(q: ProcessId, link: MemberLink, ackedSeq: number, now: Millis): void {
     this.#ackedSeq = ackedSeq;
     this.#now = now;

@@ -16,10 +16,15 @@ const INITIAL_RTT_MS = 200;
  */
 const MIN_TIMEOUT_MS = 2;
 
-/** The maximum retransmission timeout after backoff, except on a slower path. */
+/**
+ * The maximum retransmission timeout after backoff. On a slow path, twice the base timeout applies
+ * if that is longer.
+ */
 const MAX_TIMEOUT_MS = 1000;
 
-/** A measurement this many times shorter than the average replaces it. */
+/**
+ * A sample that is this many times shorter than the smoothed round-trip time restarts the estimate.
+ */
 const RESTART_FACTOR = 4;
 
 /** A reply can't arrive sooner than this fraction of the minimum round-trip time. */
@@ -33,10 +38,10 @@ const INITIAL_REORDERING_FRACTION = 1 / 16;
 /** The reordering window exceeds the longest observed delay by this factor. */
 const REORDERING_MARGIN = 1.25;
 
-/** The reordering window is at most one round trip: four quarters. */
+/** The maximum reordering window, in quarters of a round trip. */
 const MAX_REORDERING_QUARTERS = 4;
 
-/** Observed reordering is remembered for one to two times this long. */
+/** Observed reordering is remembered for between one and two of these periods. */
 const REORDERING_MEMORY_MS: Millis = 10_000;
 
 /** Enough doublings to get from the minimum timeout to the maximum. */
@@ -49,11 +54,11 @@ export class RttEstimator {
   /** The number of timeouts since the last sample. */
   #timeoutCount = 0;
   /**
-   * The cap of the reordering window in quarters of a round trip, and when it last proved too
-   * short.
+   * The cap on the reordering window, in quarters of a round trip. `#lastSpuriousRequestAt` is when
+   * the window last proved too short.
    */
   #reorderingQuarters = 1;
-  #spuriousAt: Millis = -Infinity;
+  #lastSpuriousRequestAt: Millis = -Infinity;
   /** The longest recent delay of a reordered segment. Negated, since the filter keeps minima. */
   readonly #negatedMaxDelay = new WindowedMin(REORDERING_MEMORY_MS);
 
@@ -120,7 +125,8 @@ export class RttEstimator {
   }
 
   /**
-   * Records that a gap was filled by a reordered segment after `delayMs`, or by a repair (0).
+   * Records that a gap was filled by a reordered segment after `delayMs`. For a gap that was filled
+   * by a repair, `delayMs` is 0.
    *
    * @param isSpurious Whether the reordered segment had already been requested.
    */
@@ -131,8 +137,10 @@ export class RttEstimator {
     this.#negatedMaxDelay.add(-delayMs, now);
     if (isSpurious) {
       this.#reorderingQuarters = Math.min(this.#reorderingQuarters + 1, MAX_REORDERING_QUARTERS);
-    } else if (now > this.#spuriousAt + REORDERING_MEMORY_MS) this.#reorderingQuarters = 1;
-    if (isSpurious) this.#spuriousAt = now;
+    } else if (now > this.#lastSpuriousRequestAt + REORDERING_MEMORY_MS) {
+      this.#reorderingQuarters = 1;
+    }
+    if (isSpurious) this.#lastSpuriousRequestAt = now;
   }
 
   /**

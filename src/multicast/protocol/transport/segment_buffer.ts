@@ -2,7 +2,9 @@
 
 const INITIAL_CAPACITY = 64;
 
-/** Holds segments whose numbers lie within a window, without allocating an object for each. */
+/**
+ * Holds segments whose sequence numbers lie within a window, without allocating an object for each.
+ */
 export class SegmentBuffer {
   readonly #maxCapacity: number;
   #mask = INITIAL_CAPACITY - 1;
@@ -18,8 +20,8 @@ export class SegmentBuffer {
   }
 
   /**
-   * Stores segment `seq`. The caller keeps all stored numbers within `firstSeq` to `firstSeq +
-   * maxCapacity - 1`, where `firstSeq` is the lowest still needed.
+   * Stores segment `seq`. `firstSeq` is the lowest sequence number that is still needed. The caller
+   * must keep all stored sequence numbers below `firstSeq + maxCapacity`.
    */
   put(firstSeq: number, seq: number, time: number, kind: number, payload: Uint8Array): void {
     if (seq - firstSeq > this.#mask) this.#grow(firstSeq, seq);
@@ -30,7 +32,7 @@ export class SegmentBuffer {
     this.#payloads[i] = payload;
   }
 
-  /** Whether segment `seq` is stored. Any number is allowed. */
+  /** Whether segment `seq` is stored. `seq` may lie outside the window. */
   has(seq: number): boolean {
     const i = seq & this.#mask;
     return this.#seqs[i] === seq && this.#payloads[i] !== undefined;

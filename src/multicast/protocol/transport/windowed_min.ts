@@ -7,7 +7,7 @@ export class WindowedMin {
   readonly #windowMs: Millis;
   #currentMin = Infinity;
   #nextMin = Infinity;
-  #rotateAt: Millis = -Infinity;
+  #nextRotationAt: Millis = -Infinity;
   #nextCount = 0;
 
   /** The number of samples that the minimum covers. */
@@ -17,18 +17,18 @@ export class WindowedMin {
     this.#windowMs = windowMs;
   }
 
-  /** Infinity if there are no samples. */
+  /** The current minimum; Infinity if there are no samples. */
   get value(): number {
     return this.#currentMin;
   }
 
   add(value: number, now: Millis): void {
-    if (now >= this.#rotateAt) {
+    if (now >= this.#nextRotationAt) {
       this.#currentMin = this.#nextMin;
       this.#nextMin = Infinity;
       this.count = this.#nextCount;
       this.#nextCount = 0;
-      this.#rotateAt = now + this.#windowMs;
+      this.#nextRotationAt = now + this.#windowMs;
     }
     this.count++;
     this.#nextCount++;

@@ -1,13 +1,13 @@
 /**
  * Decides when a member starts coordinating a view change. The first unsuspected member starts
- * immediately. Each later one waits a little longer than the one before it, which avoids duelling
+ * immediately. Each later member waits a little longer than its predecessor, which avoids duelling
  * coordinators.
  */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { FailureDetector } from "./failure_detector.ts";
 
-/** The delay per preceding member, plus a round trip. */
+/** A member waits this long, plus a round trip, for each unsuspected member that precedes it. */
 const STAGGER_MS: Millis = 50;
 
 /** If a coordinator is silent for this long, plus a few round trips, another member takes over. */
@@ -16,13 +16,13 @@ const TAKEOVER_TIMEOUT_MS: Millis = 600;
 export class CoordinatorTimer {
   readonly #self: ProcessId;
   readonly #detector: FailureDetector;
-  /** The other member whose ballot this one follows; -1 if none. */
+  /** The coordinator that this member defers to; -1 if there is none. */
   #coordinator: ProcessId = -1;
   #lastAttemptAt: Millis = -Infinity;
 
   /**
-   * When this member starts coordinating, unless another does first; Infinity if no view change is
-   * needed.
+   * When this member will start coordinating, unless another member starts first; Infinity if no
+   * view change is needed.
    */
   startAt: Millis = Infinity;
 
@@ -31,7 +31,7 @@ export class CoordinatorTimer {
     this.#detector = detector;
   }
 
-  /** Postpones this member's attempt, because another member coordinates. */
+  /** Postpones this member's attempt, because another member is coordinating. */
   deferTo(coordinator: ProcessId, roundTripMs: Millis, now: Millis): void {
     this.#coordinator = coordinator;
     this.startAt = now + TAKEOVER_TIMEOUT_MS + 4 * roundTripMs + this.#staggerMs(roundTripMs);
@@ -54,7 +54,8 @@ export class CoordinatorTimer {
     if (!isNeeded || isCoordinatorLost) this.startAt = Infinity;
     if (isCoordinatorLost) this.#coordinator = -1;
     if (isNeeded && this.startAt === Infinity) this.startAt = now + this.#staggerMs(roundTripMs);
-    // Members that suspect each other would otherwise outbid each other at the speed of the network.
+    // Without this limit, members that suspect each other would preempt each other's ballots as
+    // fast as the network allows.
     this.startAt = Math.max(this.startAt, this.#lastAttemptAt + STAGGER_MS);
     if (now < this.startAt) return false;
     this.#lastAttemptAt = now;

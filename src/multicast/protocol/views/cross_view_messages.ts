@@ -1,8 +1,9 @@
 /**
- * The message state that a process carries from one view to the next: its own unsettled messages,
- * its counts of the others' messages, and the group's state.
+ * The message state that a process carries from one view to the next: its unsettled messages, its
+ * counts of the other members' messages, and the group's state. A message is settled once the other
+ * members are sure to deliver it, even if its sender fails.
  *
- * Messages that a view didn't deliver are multicast again in the next one. The application sees
+ * Messages that weren't delivered in one view are multicast again in the next. The application sees
  * each message only once.
  */
 
@@ -16,16 +17,16 @@ import type { ViewSyncOutbox } from "./view_sync_outbox.ts";
 
 /** Message counts over all views, by sender ID. */
 class MessageCounts {
-  /** The messages that the group delivered before the current view. */
+  /** The number of messages that the group delivered before the current view. */
   deliveredCounts: ReadonlyMap<number, number> = new Map();
   readonly #receivedCounts = new Map<number, number>();
   /**
-   * The messages that this process had delivered when it was excluded. These counts may stay above
-   * the group's across several exclusions.
+   * The number of messages that this process had delivered when it was excluded. These counts may
+   * stay above the group's counts across several exclusions.
    */
   readonly #aheadCounts = new Map<number, number>();
 
-  /** The sum of `delivered`. */
+  /** The sum of `deliveredCounts`. */
   deliveredTotal = 0;
   /** The totals of the earlier views' `GroupProcess` counters. */
   retransmittedCount = 0;
@@ -47,12 +48,12 @@ class MessageCounts {
   ): void {
     this.retransmittedCount += process.retransmittedCount;
     this.stopMarkerMismatches += process.stopMarkerMismatches;
-    const delivered = new Map(this.deliveredCounts);
+    const updatedCounts = new Map(this.deliveredCounts);
     for (const [p, { id }] of members.entries()) {
-      if (hasState) delivered.set(id, deliveredCounts[p]!);
+      if (hasState) updatedCounts.set(id, deliveredCounts[p]!);
       this.#receivedCounts.set(id, receivedCounts[p]!);
     }
-    this.setDelivered({ deliveredCounts: delivered });
+    this.setDelivered({ deliveredCounts: updatedCounts });
   }
 
   /** Records that this process has been excluded. */
@@ -60,14 +61,17 @@ class MessageCounts {
     this.markAlreadyDelivered(this.deliveredCounts);
   }
 
-  /** The counts that are higher at this process than in the group. */
+  /** The delivery counts of the senders for which this process is ahead of the group. */
   get aheadCounts(): ReadonlyMap<number, number> {
     return new Map(
       [...this.#aheadCounts].filter(([id, count]) => count > (this.deliveredCounts.get(id) ?? 0)),
     );
   }
 
-  /** Records that the application already has these messages, whatever the group has delivered. */
+  /**
+   * Records that the application already has these messages, even if the group hasn't delivered
+   * them yet.
+   */
   markAlreadyDelivered(counts: ReadonlyMap<number, number>): void {
     for (const [id, count] of counts) {
       this.#aheadCounts.set(id, Math.max(count, this.#aheadCounts.get(id) ?? 0));
@@ -85,17 +89,21 @@ const EMPTY_STATE = new Uint8Array(0);
 export class CrossViewMessages {
   readonly #application: ViewSyncOutbox;
   readonly #queue = new SendQueue();
-  /** The latest own message that was reported to the application as multicast. */
+  /**
+   * The sequence number of this process's latest multicast that was reported to the application.
+   */
   #reportedSeq = 0;
-  /** This process's logical clock in earlier views, which may have been ahead of the others'. */
+  /**
+   * This process's logical clock in earlier views. It may be ahead of the other members' clocks.
+   */
   #logicalTime = 0;
   #roundTripMs: Millis = 0;
-  #contactAt: Millis = -Infinity;
+  #lastContactAt: Millis = -Infinity;
 
   readonly counts = new MessageCounts();
   /** Receives a view's output, and passes it on to the application without duplicates. */
   readonly outbox: Pick<ViewOutbox, "onMulticast" | "onReceive" | "deliver">;
-  /** Whether `stop` has been called. */
+  /** Whether `ViewSyncGroup.stop` has been called. */
   isStopping = false;
 
   constructor(application: ViewSyncOutbox) {
@@ -117,7 +125,10 @@ export class CrossViewMessages {
     return this.#queue.count;
   }
 
-  /** Whether the others have, or will have, all own messages. */
+  /**
+   * Whether the other members have received, or are sure to receive, all of this process's
+   * messages.
+   */
   get areAllSettled(): boolean {
     return this.#queue.unsettledCount === 0;
   }
@@ -136,7 +147,9 @@ export class CrossViewMessages {
     return this.isStopping && process.state === "running" && process.freeSlots > 0;
   }
 
-  /** Multicasts the messages that the last view didn't deliver, and then the stop marker. */
+  /**
+   * Multicasts the messages that weren't delivered in the previous view, and then the stop marker.
+   */
   sendPending(viewProcess: ViewProcess, now: Millis): void {
     while (this.canSendPending(viewProcess)) {
       if (this.#queue.waitingCount > 0) viewProcess.process.multicast(this.#queue.take(), now);
@@ -160,18 +173,18 @@ export class CrossViewMessages {
     return seq;
   }
 
-  /** Settles this process's first `count` messages. */
+  /** Marks this process's first `count` messages as settled. */
   settle(count: number): void {
     this.#queue.settle(count);
   }
 
   /**
-   * Returns the group's state at the end of the last view.
+   * Returns the group's state at the end of the previous view.
    *
-   * @param includesApplication Whether a joiner needs the application's state.
+   * @param includesApplicationState Whether a joiner needs the application's state.
    */
-  state(includesApplication: boolean): GroupState {
-    const applicationState = includesApplication ? this.#application.saveState() : EMPTY_STATE;
+  state(includesApplicationState: boolean): GroupState {
+    const applicationState = includesApplicationState ? this.#application.saveState() : EMPTY_STATE;
     return {
       deliveredCounts: this.counts.deliveredCounts,
       aheadCounts: this.counts.aheadCounts,
@@ -180,7 +193,7 @@ export class CrossViewMessages {
   }
 
   /**
-   * Returns the initial state of a new view, in which all unsettled messages have to be multicast
+   * Returns the initial state of a new view, and queues all unsettled messages to be multicast
    * again.
    */
   startView(view: View, time: number, state: GroupState | null): ViewStart {
@@ -190,18 +203,18 @@ export class CrossViewMessages {
       state,
       receivedCounts: this.counts.receivedByPosition(view),
       roundTripMs: this.#roundTripMs,
-      lastContactAt: this.#contactAt,
+      lastContactAt: this.#lastContactAt,
     };
   }
 
   /**
-   * Applies a transferred state. The group may have delivered messages while process `self` was
-   * absent, including messages sent by `self`.
+   * Applies a transferred state. The group may have delivered messages while this process was
+   * absent, including messages that this process had sent.
    */
-  restore(state: GroupState, self: number): void {
+  restore(state: GroupState, selfId: number): void {
     this.counts.setDelivered(state);
     if (state.aheadCounts !== undefined) this.counts.markAlreadyDelivered(state.aheadCounts);
-    this.#queue.settle(state.deliveredCounts.get(self) ?? 0);
+    this.#queue.settle(state.deliveredCounts.get(selfId) ?? 0);
     this.#application.restoreState(state.applicationState);
   }
 
@@ -210,6 +223,6 @@ export class CrossViewMessages {
     this.counts.add(endedView);
     this.#logicalTime = Math.max(this.#logicalTime, endedView.process.time);
     this.#roundTripMs = endedView.roundTripMs || this.#roundTripMs;
-    this.#contactAt = endedView.lastContactAt;
+    this.#lastContactAt = endedView.lastContactAt;
   }
 }

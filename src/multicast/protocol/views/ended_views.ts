@@ -1,10 +1,10 @@
 /**
- * The views that have ended at this member, kept for the members that haven't installed the next
- * one.
+ * The views that have ended at this member. They are kept for the lagging members, which haven't
+ * installed the next view yet.
  *
- * A member that has moved on sends the lagging members the decision or, if that is too old, the
- * current member list. It also sends them the segments that they are missing from the ended view,
- * until all have installed the next one.
+ * This member sends a lagging member the decision that ended its view or, if that decision has been
+ * discarded, the current member list. It also sends the missing segments of the ended view, until
+ * all members have installed the next view.
  */
 
 import { RetryTimer } from "../../../base/backoff.ts";
@@ -20,7 +20,7 @@ const MAX_REMINDER_MS: Millis = 500;
 
 const MAX_RETAINED_DECISIONS = 16;
 
-/** Sends a process a message about the view with this number. */
+/** Sends a membership message that concerns the view with this number. */
 export type SendViewMessage = (to: Member, viewNumber: number, body: ViewMessageBody) => void;
 
 export class EndedViews {
@@ -28,10 +28,10 @@ export class EndedViews {
   /** The flushes that other members may still have to complete, by view number. */
   readonly #flushes = new Map<number, Flush>();
   readonly #reminderTimer = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
-  readonly #searchTimer = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
+  readonly #formerMemberTimer = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
   /**
-   * The members of the ended views by ID, oldest first, limited to the maximum group size. Other
-   * processes may have taken over the addresses of older ones.
+   * The members of the ended views by ID, oldest first. The map is limited to the maximum group
+   * size, since other processes may have taken over the addresses of older members.
    */
   readonly #formerMembers = new Map<number, Member>();
   readonly #send: SendViewMessage;
@@ -46,7 +46,7 @@ export class EndedViews {
     this.#successors.delete(viewNumber - MAX_RETAINED_DECISIONS);
   }
 
-  /** Sends the decision to all members of the view and of the next one. */
+  /** Sends the decision to all members of the ending view and of the next view. */
   announce(view: View, successor: Successor): void {
     for (const member of successor.members) {
       this.#send(member, view.number, { type: "decided", successor });
@@ -80,14 +80,14 @@ export class EndedViews {
     this.#reminderTimer.fireIfDue(now);
   }
 
-  /** Returns when to call `tick` next, while not all members have installed this view. */
+  /** Returns when to call `tick` next. Applies until all members have installed this view. */
   deadlineFor({ number: viewNumber }: View): Millis {
     const flushDeadlines = [...this.#flushes.values()].map(({ deadline }) => deadline);
     const reminderAt = this.#successors.has(viewNumber - 1) ? this.#reminderTimer.dueAt : Infinity;
     return Math.min(reminderAt, ...flushDeadlines);
   }
 
-  /** Serves the flushes, and repeats the decision to the lagging members. */
+  /** Drives the retained flushes, and resends the decision to the lagging members. */
   tick({ number: viewNumber }: View, laggingMembers: readonly Member[], now: Millis): void {
     for (const flush of this.#flushes.values()) flush.tick(now);
     const successor = this.#successors.get(viewNumber - 1);
@@ -98,11 +98,11 @@ export class EndedViews {
   }
 
   /**
-   * Contacts the members of earlier views when this view has no quorum, since the group may have
-   * continued among them.
+   * Contacts the members of earlier views when this view has no quorum, since they may have
+   * continued the group without this process.
    */
   contactFormerMembers({ number: viewNumber, members }: View, now: Millis): void {
-    if (!this.#searchTimer.fireIfDue(now)) return;
+    if (!this.#formerMemberTimer.fireIfDue(now)) return;
     for (const [id, member] of this.#formerMembers) {
       if (members.every((other) => other.id !== id)) {
         this.#send(member, viewNumber, { type: "alive" });
@@ -111,8 +111,8 @@ export class EndedViews {
   }
 
   /**
-   * Ends the flushes, because all members have installed the current view or this process has left
-   * it.
+   * Closes the retained flushes. Call it once all members have installed the current view, or this
+   * process has left the view.
    */
   closeFlushes(): void {
     if (this.#flushes.size === 0) return;
@@ -129,10 +129,10 @@ export class EndedViews {
     return undefined;
   }
 
-  /** Answers a process that is in a different view than this one. */
+  /** Replies to a process whose view differs from this member's current `view`. */
   answerOtherView(from: Member, viewNumber: number, body: ViewMessageBody, view: View): void {
     const flush = this.#flushes.get(viewNumber);
-    // A member that needs a flush that has already been closed can only rejoin.
+    // If the requested flush has already been closed, the member's only option is to rejoin.
     const successor = body.type === "want" ? undefined : this.#successors.get(viewNumber);
     if (body.type === "want" && flush !== undefined) flush.serve(from, body.run, body.held);
     else if (viewNumber > view.number) this.#send(from, view.number, { type: "alive" });

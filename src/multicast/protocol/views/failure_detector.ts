@@ -1,23 +1,23 @@
 /**
  * A heartbeat failure detector for the members of one view.
  *
- * Each member sends heartbeats to its next few neighbours in the view, and monitors the few before
- * it, so traffic grows linearly with the group. A member that waits for a silent member also pings
- * it, since the path between the two may be the only broken one. A member that suspects another
- * reports that to all.
+ * Each member sends heartbeats to the next few members in the view, and monitors the few that
+ * precede it, so traffic grows linearly with the group size. A member also pings any silent member
+ * that it is waiting for, since the path between the two may be the only broken one. Suspicions are
+ * reported to all members.
  *
- * Silence and a refused connection are only suspicions, because a firewall or a proxy can cause
- * both. They let a majority exclude a member. Only a proof of death reduces the quorum.
+ * Silence and a refused connection only raise a suspicion, because a firewall or a proxy can cause
+ * both. A suspicion lets a majority exclude the member. Only a proof of death reduces the quorum.
  */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { ViewMessageBody } from "./view_messages.ts";
 
 /**
- * By default, a member is suspected after this much silence.
+ * By default, a member is suspected after it has been silent for this long.
  *
- * Trade-off: with less, a machine that is merely busy blocks the group briefly or is excluded; with
- * more, all members wait longer for a machine that has vanished.
+ * Trade-off: with a shorter timeout, a machine that is merely busy blocks the group briefly or is
+ * excluded. With a longer one, all members wait longer for a machine that has vanished.
  */
 export const FAILURE_TIMEOUT_MS: Millis = 1000;
 
@@ -33,13 +33,16 @@ const MONITORS_PER_MEMBER = 3;
  * A member counts as isolated for this many heartbeat intervals after it reports that it can't
  * reach a majority.
  */
-const ISOLATED_HEARTBEATS = 3;
+const ISOLATION_HEARTBEAT_INTERVALS = 3;
 
-/** A member that this one waits for is pinged after this fraction of the failure timeout. */
+/**
+ * A member that this process is waiting for is pinged after this fraction of the failure timeout.
+ */
 const PING_AFTER_FRACTION = 0.25;
 
 /**
- * If another member already suspects a member, only this fraction of its failure timeout remains.
+ * A member that others have reported as suspected gets only this fraction of the failure timeout to
+ * reply.
  */
 const REPORTED_TIMEOUT_FRACTION = 0.2;
 
@@ -50,15 +53,15 @@ const PAUSE_THRESHOLD_MS: Millis = 20;
 const REFUTED_AFTER_MS: Millis = 1000;
 
 /**
- * This many such late datagrams refute even a proof of death, since an operator can remove a live
- * member in error.
+ * This many datagrams after `REFUTED_AFTER_MS` refute even a proof of death, since an operator can
+ * remove a live member by mistake.
  */
 const REFUTING_DATAGRAMS = 5;
 
 /**
- * The last contact with the group counts as recent for this fraction of the failure timeout: the
- * others can't have timed this member out yet. The period ends at most `MAX_RECENT_CONTACT_MS`
- * after the next heartbeat was due.
+ * The last contact with the group counts as recent for this fraction of the failure timeout,
+ * because the other members can't have timed this member out yet. The period ends at most
+ * `MAX_RECENT_CONTACT_MS` after the next heartbeat was due.
  */
 const RECENT_CONTACT_FRACTION = 0.8;
 const MAX_RECENT_CONTACT_MS: Millis = 1000;
@@ -66,7 +69,7 @@ const MAX_RECENT_CONTACT_MS: Millis = 1000;
 export class FailureDetector {
   readonly #self: ProcessId;
   readonly #failureTimeoutMs: Millis;
-  readonly #send: (to: ProcessId, report: ViewMessageBody) => void;
+  readonly #send: (to: ProcessId, body: ViewMessageBody) => void;
   readonly #peers: readonly PeerState[];
   /** The members that this one monitors, and those that monitor it. */
   readonly #monitored: readonly ProcessId[];
@@ -76,13 +79,14 @@ export class FailureDetector {
   #checkAt: Millis;
   #isReportSent = true;
   /**
-   * After a pause, old heartbeats are still queued. Until this time they don't count as contact.
+   * After a pause, stale heartbeats are still queued, so heartbeats don't count as contact until
+   * this time.
    */
   #staleUntil: Millis = -Infinity;
 
   /**
-   * When this member last received from all monitored members while none was suspected, in this
-   * view or an earlier one.
+   * The latest time, in this view or an earlier one, at which this member was receiving datagrams
+   * from all monitored members and no member was suspected.
    */
   lastContactAt: Millis = -Infinity;
 
@@ -94,7 +98,7 @@ export class FailureDetector {
     self: ProcessId,
     initialGraceMs: readonly Millis[],
     failureTimeoutMs: Millis,
-    send: (to: ProcessId, report: ViewMessageBody) => void,
+    send: (to: ProcessId, body: ViewMessageBody) => void,
     now: Millis,
   ) {
     const size = initialGraceMs.length;
@@ -102,12 +106,12 @@ export class FailureDetector {
     this.#failureTimeoutMs = failureTimeoutMs;
     this.#send = send;
     this.#peers = initialGraceMs.map((ms) => new PeerState(now + ms));
-    const offsets = Array.from(
+    const neighbourOffsets = Array.from(
       { length: Math.min(MONITORS_PER_MEMBER, size - 1) },
       (_, i) => i + 1,
     );
-    this.#monitored = offsets.map((step) => (self + size - step) % size);
-    this.#monitors = offsets.map((step) => (self + step) % size);
+    this.#monitored = neighbourOffsets.map((offset) => (self + size - offset) % size);
+    this.#monitors = neighbourOffsets.map((offset) => (self + offset) % size);
     this.#heartbeatAt = this.#checkAt = size > 1 && failureTimeoutMs < Infinity ? now : Infinity;
   }
 
@@ -120,7 +124,7 @@ export class FailureDetector {
     return this.#isReportSent ? this.#checkAt : -Infinity;
   }
 
-  /** Whether this member or another one suspects any member. */
+  /** Whether any member is suspected, by this member or by another. */
   get isAnySuspected(): boolean {
     return this.#peers.some((peer) => peer.isSuspected);
   }
@@ -135,7 +139,7 @@ export class FailureDetector {
     return this.#peers[p]!.isSuspected;
   }
 
-  /** Whether this member and p can't reach each other. */
+  /** Whether this member can't reach p, or p is isolated. */
   isUnreachable(p: ProcessId): boolean {
     return this.#peers[p]!.isUnreachable;
   }
@@ -151,8 +155,8 @@ export class FailureDetector {
   }
 
   /**
-   * The members whose death was proven only long after this one had lost contact. They may have
-   * continued without this member in the meantime.
+   * The members that were proven dead only long after this member had lost contact with the group.
+   * They may have continued without this member in the meantime.
    */
   get deadAfterContactLoss(): ProcessId[] {
     return this.#selectMembers(({ isDead, diedInContact }) => isDead && !diedInContact);
@@ -188,9 +192,9 @@ export class FailureDetector {
   }
 
   /**
-   * Handles another member's report of its suspicions. A sender that receives from neither this
-   * member nor a majority is treated as unreachable: it would coordinate without ever getting a
-   * quorum. A member in both lists is suspected to have crashed; one that is only in
+   * Handles another member's suspicion report. If the sender can reach neither this member nor a
+   * majority, it is treated as unreachable, because it would otherwise coordinate without ever
+   * getting a quorum. A member in both lists is suspected to have crashed; a member that is only in
    * `crashedMembers` is proven dead.
    */
   receiveReport(
@@ -203,16 +207,17 @@ export class FailureDetector {
       this.#peers.filter((_, p) => !silentMembers.includes(p) && !crashedMembers.includes(p))
         .length;
     const sender = this.#peers[from]!;
-    const lacksQuorum = silentMembers.includes(this.#self) &&
+    const senderHasNoQuorum = silentMembers.includes(this.#self) &&
       2 * reachableCount <= this.#peers.length;
-    if (!lacksQuorum || now >= sender.isolatedUntil) sender.lacksQuorumSince = Infinity;
-    if (lacksQuorum) {
+    if (!senderHasNoQuorum || now >= sender.isolatedUntil) sender.lacksQuorumSince = Infinity;
+    if (senderHasNoQuorum) {
       sender.lacksQuorumSince = Math.min(sender.lacksQuorumSince, now);
-      sender.isolatedUntil = now + ISOLATED_HEARTBEATS * this.heartbeatMs;
+      sender.isolatedUntil = now + ISOLATION_HEARTBEAT_INTERVALS * this.heartbeatMs;
     }
     // Just after a partition heals, both sides briefly report that they have no quorum.
-    const isPersistent = now - sender.lacksQuorumSince >= ISOLATED_HEARTBEATS * this.heartbeatMs;
-    sender.isIsolated = lacksQuorum && (reachableCount === 1 || isPersistent);
+    const isPersistent =
+      now - sender.lacksQuorumSince >= ISOLATION_HEARTBEAT_INTERVALS * this.heartbeatMs;
+    sender.isIsolated = senderHasNoQuorum && (reachableCount === 1 || isPersistent);
     for (const p of silentMembers) if (p !== this.#self) this.#peers[p]!.isSuspectedByOthers = true;
     for (const p of crashedMembers) {
       if (p === this.#self) continue;
@@ -234,8 +239,8 @@ export class FailureDetector {
   }
 
   /**
-   * Starts pinging the silent members that this one waits for and doesn't monitor. The ticks repeat
-   * the pings until they are answered.
+   * Starts pinging the silent members that this member is waiting for but doesn't monitor. `tick`
+   * repeats each ping until a reply arrives.
    */
   ping(neededMembers: readonly ProcessId[], now: Millis): void {
     for (const [p, peer] of this.#peers.entries()) {
@@ -246,8 +251,8 @@ export class FailureDetector {
   }
 
   /**
-   * Goes back to expecting heartbeats only from the monitored members. The others now reply to
-   * another coordinator.
+   * Expects heartbeats only from the monitored members again, because the other members now reply
+   * to a different coordinator.
    */
   expectMonitoredOnly(): void {
     for (const [p, peer] of this.#peers.entries()) {
@@ -261,7 +266,7 @@ export class FailureDetector {
   tick(now: Millis): boolean {
     if (now < this.deadline) return false;
     const lateMs = now - this.#checkAt;
-    // After a pause, don't count the paused time as the others' silence: their heartbeats may be
+    // After a pause, don't count the paused time as silence: the other members' heartbeats may be
     // waiting to be read.
     if (lateMs > PAUSE_THRESHOLD_MS) {
       for (const peer of this.#peers) peer.discountPause(lateMs, now);
@@ -270,8 +275,8 @@ export class FailureDetector {
     const isHeartbeatDue = now >= this.#heartbeatAt;
     if (isHeartbeatDue) {
       this.#heartbeatAt = now + this.heartbeatMs;
-      // Repeat the report: some members may still receive from this one, and have to learn that
-      // they must continue without it.
+      // Repeat the report: some members may still receive this member's datagrams, and must learn
+      // that they have to continue without it.
       if (this.#isIsolated) this.#isReportSent = false;
       for (const p of this.#monitors) this.#send(p, { type: "alive" });
       for (const [p, { isPinged }] of this.#peers.entries()) {
@@ -291,15 +296,18 @@ export class FailureDetector {
   }
 
   /**
-   * Records which deaths were proven while this member was in contact with its group. Call it after
-   * `tick`.
+   * Updates `lastContactAt`, and records which members were proven dead while this member was in
+   * contact with its group. Call it after `tick`.
    *
    * @param isViewStable Whether no view change is in progress.
    */
   trackContact(isViewStable: boolean, now: Millis): void {
     if (isViewStable && now >= this.#staleUntil && !this.isAnySuspected) {
-      const heardAt = Math.min(now, ...this.#monitored.map((p) => this.#peers[p]!.receivedAt));
-      this.lastContactAt = Math.max(this.lastContactAt, heardAt);
+      const oldestReceivedAt = Math.min(
+        now,
+        ...this.#monitored.map((p) => this.#peers[p]!.receivedAt),
+      );
+      this.lastContactAt = Math.max(this.lastContactAt, oldestReceivedAt);
     }
     if (now - this.lastContactAt >= this.#recentContactMs) return;
     for (const peer of this.#peers) peer.diedInContact = peer.isDead;
@@ -312,7 +320,9 @@ export class FailureDetector {
     );
   }
 
-  /** Whether this member can't reach a majority, although more members may be alive. */
+  /**
+   * Whether this member can't reach a majority, and some of the unreachable members may be alive.
+   */
   get #isIsolated(): boolean {
     const reachableCount = this.#peers.filter(({ isUnreachable }) => !isUnreachable).length;
     return this.#peers.some(({ isSilent }) => isSilent) && 2 * reachableCount <= this.#peers.length;
@@ -321,8 +331,8 @@ export class FailureDetector {
   #sendReport(): void {
     this.#isReportSent = true;
     // An isolated member may never see its suspicions refuted, so it reports suspected crashes as
-    // mere silence. The suspects get the report too: they may still receive from this member, and
-    // would wait for its replies.
+    // mere silence. The suspected members get the report too, because they may still receive this
+    // member's datagrams and would wait for its replies.
     const isIsolated = this.#isIsolated;
     const isReportedCrashed = (peer: PeerState) => isIsolated ? peer.isDead : peer.hasCrashed;
     const report: ViewMessageBody = {
@@ -343,12 +353,12 @@ export class FailureDetector {
   }
 
   #nextCheckAt(): Millis {
-    let at = this.#peers.length > 1 ? this.#heartbeatAt : Infinity;
+    let checkAt = this.#peers.length > 1 ? this.#heartbeatAt : Infinity;
     for (const [p, peer] of this.#peers.entries()) {
       if (p === this.#self || peer.isSilent || !this.#expectsDatagramFrom(p)) continue;
-      at = Math.min(at, peer.timeoutAt(this.#failureTimeoutMs));
+      checkAt = Math.min(checkAt, peer.timeoutAt(this.#failureTimeoutMs));
     }
-    return at;
+    return checkAt;
   }
 
   #selectMembers(condition: (peer: PeerState) => boolean): ProcessId[] {
@@ -361,11 +371,11 @@ class PeerState {
   #silentSince: Millis;
   #isNew = true;
   /**
-   * When the first datagram arrived after the member's proven death, and how many have arrived
-   * since the grace period.
+   * When the first datagram arrived after the member was proven dead, and how many datagrams have
+   * arrived since the grace period ended.
    */
   #firstDatagramAfterDeathAt: Millis = Infinity;
-  #datagramsAfterDeath = 0;
+  #datagramCountAfterDeath = 0;
   /**
    * The smoothed interval between heartbeats, and its deviation (Jacobson 1988, as for round
    * trips).
@@ -376,7 +386,7 @@ class PeerState {
   /** Whether this detector has timed the member out. */
   isSilent = false;
   isSuspectedByOthers = false;
-  /** Since when the member seems to have crashed; Infinity if it doesn't. */
+  /** When the member was first suspected to have crashed; Infinity if it isn't suspected. */
   crashSuspectedAt: Millis = Infinity;
   isDead = false;
   /** Whether the member has turned out to be alive after a report of its crash. */
@@ -388,9 +398,9 @@ class PeerState {
   /** Whether the member has reported that it can't reach a majority. */
   isIsolated = false;
   isolatedUntil: Millis = Infinity;
-  /** Since when the member has continuously reported that it has no quorum. */
+  /** When the member started reporting continuously that it has no quorum. */
   lacksQuorumSince: Millis = Infinity;
-  /** Whether the member owes a reply in a view change. */
+  /** Whether a view change is waiting for a reply from the member. */
   isReplyExpected = false;
   /** Whether the member has been pinged and hasn't replied. */
   isPinged = false;
@@ -431,18 +441,18 @@ class PeerState {
     if (now - this.crashSuspectedAt >= graceMs) this.crashSuspectedAt = Infinity;
     if (this.isDead) {
       this.#firstDatagramAfterDeathAt = Math.min(this.#firstDatagramAfterDeathAt, now);
-      if (now - this.#firstDatagramAfterDeathAt >= graceMs) this.#datagramsAfterDeath++;
-      if (this.#datagramsAfterDeath < REFUTING_DATAGRAMS) return;
+      if (now - this.#firstDatagramAfterDeathAt >= graceMs) this.#datagramCountAfterDeath++;
+      if (this.#datagramCountAfterDeath < REFUTING_DATAGRAMS) return;
       this.isDead = this.diedInContact = false;
       this.#firstDatagramAfterDeathAt = Infinity;
-      this.#datagramsAfterDeath = 0;
+      this.#datagramCountAfterDeath = 0;
     }
     this.wasRefuted ||= !this.hasCrashed;
   }
 
-  /** Starts pinging the member if it has been silent for `silentMs`. */
-  ping(silentMs: Millis, now: Millis): void {
-    if (this.isPinged || now - this.#silentSince < silentMs) return;
+  /** Starts pinging the member if it has been silent for at least `minSilenceMs`. */
+  ping(minSilenceMs: Millis, now: Millis): void {
+    if (this.isPinged || now - this.#silentSince < minSilenceMs) return;
     this.isPinged = true;
     this.#silentSince = now; // The timeout starts now, since no heartbeat was expected before.
   }

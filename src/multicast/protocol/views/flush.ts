@@ -1,8 +1,9 @@
 /**
- * The flush of a view change: members obtain the segments up to the cut that they are missing from
- * other members, because the original sender may have failed.
+ * The flush of a view change: each member fetches its missing segments up to the cut from other
+ * members, because the original sender may have failed.
  *
- * Lamport's order needs no transfers, since all members have every message that any has delivered.
+ * Lamport order needs no transfers, since a message is delivered only after all members have
+ * received it.
  */
 
 import { RetryTimer } from "../../../base/backoff.ts";
@@ -19,8 +20,8 @@ const FIRST_RETRY_MS: Millis = 20;
 const MAX_RETRY_MS: Millis = 250;
 
 /**
- * A source that sends nothing for this long, plus a few round trips, may have failed, and the next
- * one is tried.
+ * If a source sends nothing for this long, plus a few round trips, it may have failed, so the next
+ * source is tried.
  */
 const SOURCE_TIMEOUT_MS: Millis = 1000;
 
@@ -38,7 +39,7 @@ interface SegmentRequest {
   readonly retryTimer: RetryTimer;
 }
 
-/** One member's part in the flush of a view. Its `GroupProcess` must be frozen. */
+/** One member's part in the flush of a view. The member's `GroupProcess` must be frozen. */
 export class Flush {
   readonly #view: View;
   readonly #self: ProcessId;
@@ -50,7 +51,7 @@ export class Flush {
   readonly #outgoingTransfers = new Map<number, Transfer>();
   #request: SegmentRequest | null = null;
   #attemptCount = 0;
-  /** The sources tried in the current rotation. */
+  /** The sources tried in the current pass over all sources. */
   readonly #triedSources = new Set<ProcessId>();
 
   /** The segments received since the freeze. */
@@ -71,7 +72,7 @@ export class Flush {
     this.#heldSeqs = [...process.heldSeqs];
   }
 
-  /** Returns the segments received since the freeze that belong to the view. */
+  /** Returns the segments up to the cut that were received since the freeze. */
   segmentsUpTo(cut: readonly number[]): Segment[] {
     return this.#lateSegments.filter(({ sender, seq }) => seq <= cut[sender]!);
   }
@@ -97,24 +98,24 @@ export class Flush {
     // Track the tried sources: their order can change, so an index might pick the same dead one
     // again.
     if (otherSources.every((p) => this.#triedSources.has(p))) this.#triedSources.clear();
-    const from = otherSources.find((p) => !this.#triedSources.has(p))!;
-    this.#triedSources.add(from);
+    const source = otherSources.find((p) => !this.#triedSources.has(p))!;
+    this.#triedSources.add(source);
     this.#attemptCount++;
     const run = transferRunNumber(this.#view, this.#self, this.#attemptCount);
     this.#request = {
-      from,
-      transfer: this.#openTransfer(run, from, this.#self, null),
+      from: source,
+      transfer: this.#openTransfer(run, source, this.#self, null),
       lastFrameAt: now,
       retryTimer: new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS),
     };
     return false;
   }
 
-  /** Handles another member's request for the segments after `held`. */
-  serve(member: Member, run: number, held: readonly number[]): void {
+  /** Handles another member's request for the segments after `heldSeqs`. */
+  serve(member: Member, run: number, heldSeqs: readonly number[]): void {
     const to = positionOf(member, this.#view.members);
     if (to === -1 || this.#outgoingTransfers.has(run)) return;
-    const parts = encodeSegmentParts(this.#segmentsAfter(held));
+    const parts = encodeSegmentParts(this.#segmentsAfter(heldSeqs));
     this.#outgoingTransfers.set(run, this.#openTransfer(run, this.#self, to, parts));
   }
 
@@ -139,8 +140,8 @@ export class Flush {
 
   /** When to call `tick` next. */
   get deadline(): Millis {
-    const transfers = this.#transfers().map(({ deadline }) => deadline);
-    return Math.min(this.#request?.retryTimer.dueAt ?? Infinity, ...transfers);
+    const transferDeadlines = this.#transfers().map(({ deadline }) => deadline);
+    return Math.min(this.#request?.retryTimer.dueAt ?? Infinity, ...transferDeadlines);
   }
 
   /** Drives the transfers, and repeats the outstanding request. */
@@ -170,10 +171,10 @@ export class Flush {
     this.#lateSegments.push(segment);
   }
 
-  *#segmentsAfter(held: readonly number[]): Generator<Segment> {
-    yield* this.#process.segmentsAfter(held);
+  *#segmentsAfter(heldSeqs: readonly number[]): Generator<Segment> {
+    yield* this.#process.segmentsAfter(heldSeqs);
     for (const segment of this.#lateSegments) {
-      if (segment.seq > (held[segment.sender] ?? 0)) yield segment;
+      if (segment.seq > (heldSeqs[segment.sender] ?? 0)) yield segment;
     }
   }
 
@@ -183,8 +184,8 @@ export class Flush {
     receiver: ProcessId,
     parts: Iterable<Uint8Array> | null,
   ): Transfer {
-    const pair = [this.#view.members[provider]!, this.#view.members[receiver]!];
-    const frameOutbox = this.#outbox.open(run, pair, parts === null ? 1 : 0);
+    const endpoints = [this.#view.members[provider]!, this.#view.members[receiver]!];
+    const frameOutbox = this.#outbox.open(run, endpoints, parts === null ? 1 : 0);
     return new Transfer(run, frameOutbox, this.#fragmentBytes, parts, true);
   }
 

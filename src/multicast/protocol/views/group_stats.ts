@@ -5,21 +5,21 @@ import type { ViewSyncGroup } from "./view_sync_group.ts";
 
 /** Cumulative counters. */
 export interface GroupCounts {
-  /** The messages multicast and delivered. */
+  /** The number of messages multicast and delivered. */
   readonly multicastCount: number;
   readonly deliveredCount: number;
-  /** The segments retransmitted. */
+  /** The number of retransmitted segments. */
   readonly retransmittedCount: number;
 }
 
 /** The counters and the current gauges. */
 export interface GroupStats extends GroupCounts {
-  /** The number and the size of the current view; 0 without one. */
+  /** The current view's number and member count; 0 if this process is in no view. */
   readonly viewNumber: number;
   readonly memberCount: number;
   /** Whether this process is in no view, or in a view without a quorum. */
   readonly hasNoQuorum: boolean;
-  /** The messages that can't be delivered yet. */
+  /** The number of messages that can't be delivered yet. */
   readonly undeliveredCount: number;
   /** The network paths to the other members. */
   readonly paths: readonly MemberPath[];

@@ -12,12 +12,12 @@ const FIRST_RETRY_MS: Millis = 20;
 const MAX_RETRY_MS: Millis = 500;
 
 export class JoinClient {
-  readonly #answeredIds = new Set<number>();
+  readonly #responderIds = new Set<number>();
   readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
 
   /**
-   * The process's own ID if its address is forwarded, and otherwise empty. It precedes the IDs in
-   * each request; see `isForwarded`.
+   * Holds this process's ID if its address is forwarded, and is empty otherwise. It precedes the
+   * responder IDs in each request; see `isForwarded`.
    */
   readonly #forwardingMarker: readonly number[];
 
@@ -35,12 +35,12 @@ export class JoinClient {
 
   /** Starts sending requests to these contacts, which must not include this process. */
   start(contacts: readonly Member[]): void {
-    this.#answeredIds.clear();
+    this.#responderIds.clear();
     this.#setContacts(contacts);
   }
 
   recordAnswer({ id }: Member): void {
-    this.#answeredIds.add(id);
+    this.#responderIds.add(id);
   }
 
   /** Adds a group's members to the contacts. */
@@ -55,7 +55,7 @@ export class JoinClient {
     if (this.contacts.length === 0 || !this.#retryTimer.fireIfDue(now)) return;
     const body: ViewMessageBody = {
       type: "join",
-      heard: [...this.#forwardingMarker, ...this.#answeredIds],
+      heard: [...this.#forwardingMarker, ...this.#responderIds],
     };
     for (const member of this.contacts) send(member, body);
   }

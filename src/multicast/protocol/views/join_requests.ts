@@ -14,12 +14,12 @@ import {
 } from "./view.ts";
 import { isForwarded, type ViewMessageBody } from "./view_messages.ts";
 
-/** A request expires after this long. Joiners repeat theirs twice a second. */
+/** A request expires after this long. Joiners repeat their requests twice a second. */
 const REQUEST_TTL_MS: Millis = 1500;
 
 const MAX_REQUESTS = 1000;
 
-/** The part of a `ViewProcess` that receives evidence about its members. */
+/** The part of a `ViewProcess` that is notified of crashes and join requests. */
 interface CurrentView {
   readonly view: View;
   markDead(p: ProcessId): void;
@@ -37,16 +37,18 @@ export class JoinRequests {
   readonly #requests = new Map<number, JoinRequest>();
   /** The IDs of the processes that are proven dead, and haven't requested to join since. */
   readonly #deadIds = new Set<number>();
-  /** The IDs of the processes that have seemed to crash since the current view was installed. */
+  /**
+   * The IDs of the processes that were suspected of crashing since the current view was installed.
+   */
   readonly #suspectedIds = new Set<number>();
 
   /**
-   * Handles a join request, and returns the reply or null. `answeredIds` lists the members that
-   * have answered the joiner.
+   * Handles a join request, and returns the reply or null. `responderIds` lists the members that
+   * have replied to the joiner.
    */
   receive(
     from: Member,
-    answeredIds: readonly number[],
+    responderIds: readonly number[],
     currentView: CurrentView | null,
     now: Millis,
   ): ViewMessageBody | null {
@@ -57,14 +59,14 @@ export class JoinRequests {
     }
     this.#deadIds.delete(from.id);
     this.#suspectedIds.delete(from.id);
-    // A member that still sends requests hasn't learned yet that it was admitted. Don't record
-    // these: if the member left soon, they would look like a request to rejoin.
-    if (positionOf(from, members) === -1) this.#recordRequest(from, answeredIds, now);
+    // A member that still sends requests hasn't learned yet that it was admitted. Don't record its
+    // requests: if the member left soon afterwards, they would look like requests to rejoin.
+    if (positionOf(from, members) === -1) this.#recordRequest(from, responderIds, now);
     if (currentView === null) return null;
     for (const [p, member] of members.entries()) {
       if (isSameMember(member, from)) continue;
       // A process has one incarnation at a time.
-      if (member.id === from.id || hasTakenPort(from, isForwarded(from, answeredIds), member)) {
+      if (member.id === from.id || hasTakenPort(from, isForwarded(from, responderIds), member)) {
         currentView.markDead(p);
       } else if (member.name === from.name && hasSameAddress(member, from)) currentView.suspect(p);
     }
@@ -72,38 +74,38 @@ export class JoinRequests {
     return { type: "inside", members };
   }
 
-  #recordRequest(member: Member, answeredIds: readonly number[], now: Millis): void {
+  #recordRequest(member: Member, responderIds: readonly number[], now: Millis): void {
     const previous = this.#requests.get(member.id);
     if (previous === undefined && this.#requests.size >= MAX_REQUESTS) return;
     if (previous !== undefined && previous.member.incarnation > member.incarnation) return;
     for (const { member: other } of this.#requests.values()) {
       const isPredecessor = other.id !== member.id && hasSameAddress(other, member) &&
-        (other.name === member.name || !isForwarded(member, answeredIds));
+        (other.name === member.name || !isForwarded(member, responderIds));
       if (isPredecessor) this.#requests.delete(other.id); // Replies no longer reach the earlier process.
     }
-    this.#requests.set(member.id, { member, answeredIds: new Set(answeredIds), requestedAt: now });
+    this.#requests.set(member.id, { member, answeredIds: new Set(responderIds), requestedAt: now });
   }
 
   withdraw({ id }: Member): void {
     this.#requests.delete(id);
   }
 
-  /** Records that this member seems to have crashed. */
+  /** Records that the given member seems to have crashed. */
   suspect({ id }: Member, currentView: CurrentView | null): void {
     this.#suspectedIds.add(id);
     const p = currentView?.view.members.findIndex((member) => member.id === id) ?? -1;
     if (p !== -1) currentView!.suspect(p);
   }
 
-  /** Records that this member is proven dead. */
+  /** Records that the given member is proven dead. */
   markDead({ id }: Member, currentView: CurrentView | null): void {
     this.#deadIds.add(id);
     if (currentView !== null) this.#reportDead(currentView);
   }
 
   /**
-   * Call this when a view is installed. Drops its members' requests, and passes known crashes on to
-   * it.
+   * Call this when a view is installed. Drops the join requests of the view's members, and notifies
+   * the view of known crashes.
    */
   onViewInstalled(currentView: CurrentView): void {
     for (const { id } of currentView.view.members) this.#requests.delete(id);
@@ -130,8 +132,8 @@ export class JoinRequests {
   }
 
   /**
-   * Returns the joiners that all these members have answered. A joiner that only some members can
-   * reach would be excluded again immediately.
+   * Returns the joiners that have received a reply from all of `members`. A joiner that only some
+   * members can reach would be excluded again immediately.
    */
   admissibleJoiners(members: readonly Member[], now: Millis): Member[] {
     return this.pendingJoiners(now).filter((member) => {

@@ -83,8 +83,8 @@ export class StateTransfers {
     const receivers = state === null ? [this.#self] : joiners;
     this.#transfers = receivers.map((p) => {
       const run = transferRunNumber(this.#view, p);
-      const pair = [members[this.#provider]!, members[p]!];
-      const frameOutbox = this.#channels.open(run, pair, state === null ? 1 : 0);
+      const endpoints = [members[this.#provider]!, members[p]!];
+      const frameOutbox = this.#channels.open(run, endpoints, state === null ? 1 : 0);
       return new Transfer(run, frameOutbox, this.#fragmentBytes, state && encodeStateParts(state));
     });
   }

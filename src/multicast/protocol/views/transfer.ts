@@ -1,6 +1,6 @@
 /**
- * A point-to-point transfer of a state or of flushed segments. It runs as a FIFO group of two, and
- * so gets the transport's reliability and congestion control.
+ * A point-to-point transfer of the group's state or of flushed segments. It runs as a FIFO group of
+ * two, and so gets the transport's reliability and congestion control.
  */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";
@@ -17,27 +17,34 @@ export class Transfer {
   readonly #receivedParts: Uint8Array[] = [];
   #nextPart: IteratorResult<Uint8Array, unknown> = { done: true, value: undefined };
 
-  /** The run number of its frames. */
+  /** The run number that tags the transfer's frames. */
   readonly run: number;
 
   /**
-   * Creates the provider's end if `parts` is given, and otherwise the receiver's. Parts are read
-   * lazily, as they can be sent.
+   * Creates the provider's end if `parts` is given, and otherwise the receiver's end. Parts are
+   * read lazily, as the window allows.
    *
-   * @param isReady Whether the receiver is already waiting, so that the handshake is skipped.
+   * @param isReceiverReady Whether the receiver is already waiting, so that the handshake can be
+   * skipped.
    */
   constructor(
     run: number,
     frameOutbox: FrameOutbox,
     fragmentBytes: number,
     parts: Iterable<Uint8Array> | null,
-    isReady = false,
+    isReceiverReady = false,
   ) {
     this.run = run;
     this.#parts = parts?.[Symbol.iterator]() ?? null;
     if (this.#parts !== null) this.#nextPart = this.#parts.next();
     const self = parts === null ? 1 : PROVIDER;
-    this.#process = new GroupProcess({ self, size: 2, order: "fifo", fragmentBytes, isReady }, {
+    this.#process = new GroupProcess({
+      self,
+      size: 2,
+      order: "fifo",
+      fragmentBytes,
+      isReady: isReceiverReady,
+    }, {
       send: (to, frame) => frameOutbox.send(to, frame),
       multicast: (frame) => frameOutbox.multicast(frame),
       onMulticast: () => {},
@@ -53,7 +60,7 @@ export class Transfer {
     return this.#process.areAllFinished;
   }
 
-  /** All parts, once they have arrived; null before that, and at the provider. */
+  /** All parts, once they have arrived. Null until then, and always null at the provider. */
   get receivedParts(): readonly Uint8Array[] | null {
     return this.#parts === null && this.#process.isFinished ? this.#receivedParts : null;
   }

@@ -10,7 +10,7 @@ import type { Member } from "./view.ts";
 /** The application's state is split into parts of this size. */
 const PART_BYTES = 64 * 1024;
 
-/** A segment's header: its sender, sequence number and kind. */
+/** The size of a segment's header, which holds its sender, sequence number and kind. */
 const SEGMENT_HEADER_BYTES = 9;
 
 /** A group's state at the boundary of a view. */
@@ -18,9 +18,9 @@ export interface GroupState {
   /** The number of delivered messages of each process, by ID. */
   readonly deliveredCounts: ReadonlyMap<number, number>;
   /**
-   * The counts that are higher in the application's state than in the group. In `fifo` and `causal`
-   * order, a provider that was once excluded may already have delivered messages that the group
-   * will deliver only later.
+   * The delivery counts of the senders for which the application's state is ahead of the group. In
+   * `fifo` and `causal` order, a provider that was once excluded may already have delivered
+   * messages that the group will deliver only later.
    */
   readonly aheadCounts?: ReadonlyMap<number, number>;
   /** The application's serialized state. */
@@ -38,7 +38,8 @@ export function deliveredByPosition(
 export function* encodeStateParts(
   { deliveredCounts, aheadCounts, applicationState }: GroupState,
 ): Generator<Uint8Array> {
-  // A sender with an ahead count has two entries. Earlier releases read only the second.
+  // A sender that is in `aheadCounts` gets two entries. Earlier releases read only the second
+  // entry.
   const aheadEntries = [...aheadCounts ?? []];
   const zeroEntries = aheadEntries.filter(([id]) => !deliveredCounts.has(id)).map((
     [id],
@@ -54,7 +55,7 @@ export function decodeStateParts(
 ): GroupState {
   const deliveredCounts = new Map<number, number>();
   const aheadCounts = new Map<number, number>();
-  // If the part was truncated, only whole positions count.
+  // If the part was truncated, ignore the incomplete entry at its end.
   for (let i = 0; countsPart !== undefined && i + 1 <= positionCount(countsPart); i++) {
     const id = processAt(countsPart, i);
     if (deliveredCounts.has(id)) aheadCounts.set(id, deliveredCounts.get(id)!);
@@ -72,10 +73,10 @@ export function decodeStateParts(
 export function* encodeSegmentParts(segments: Iterable<Segment>): Generator<Uint8Array> {
   for (const { sender, seq, kind, payload } of segments) {
     const part = new Uint8Array(SEGMENT_HEADER_BYTES + payload.length);
-    const view = new DataView(part.buffer);
-    view.setUint32(0, sender);
-    view.setUint32(4, seq);
-    view.setUint8(8, kind);
+    const dataView = new DataView(part.buffer);
+    dataView.setUint32(0, sender);
+    dataView.setUint32(4, seq);
+    dataView.setUint8(8, kind);
     part.set(payload, SEGMENT_HEADER_BYTES);
     yield part;
   }
@@ -84,9 +85,9 @@ export function* encodeSegmentParts(segments: Iterable<Segment>): Generator<Uint
 /** Decodes a segment. Returns null if it is malformed. */
 export function decodeSegmentPart(part: Uint8Array, groupSize: number): Segment | null {
   if (part.length < SEGMENT_HEADER_BYTES) return null;
-  const view = new DataView(part.buffer, part.byteOffset, part.length);
-  const kind = view.getUint8(8);
+  const dataView = new DataView(part.buffer, part.byteOffset, part.length);
+  const kind = dataView.getUint8(8);
   const payload = part.subarray(SEGMENT_HEADER_BYTES);
   if (kind > SegmentKind.order || !isValidPayload(kind, payload, groupSize)) return null;
-  return { sender: view.getUint32(0), seq: view.getUint32(4), kind, payload };
+  return { sender: dataView.getUint32(0), seq: dataView.getUint32(4), kind, payload };
 }

@@ -9,8 +9,8 @@ export interface Member {
   /** Identifies the process. No other process of the group ever has this number. */
   readonly id: number;
   /**
-   * How often the process has rejoined. An excluded process rejoins as a new incarnation, so that
-   * it can't be mistaken for a member of a view that it missed.
+   * The number of times that the process has rejoined. An excluded process rejoins as a new
+   * incarnation, so that it can't be mistaken for a member of a view that it missed.
    */
   readonly incarnation: number;
   /** The name shown to users. */
@@ -22,9 +22,12 @@ export interface Member {
 
 /** A member's position in `members` is its process number in the view. */
 export interface View {
-  /** Drawn when the group is created, and the same in all its views: 1 to 2^48 - 1. */
+  /**
+   * The group number, 1 to 2^48 - 1. It is chosen at random when the group is created, and is the
+   * same in all of the group's views.
+   */
   readonly group: number;
-  /** Counts the views of the group from 1. */
+  /** The view number, starting at 1. */
   readonly number: number;
   readonly members: readonly Member[];
   /** The positions of the members that need the group's state before they can deliver. */
@@ -32,23 +35,23 @@ export interface View {
 }
 
 /**
- * The decision of a view change. The next members and the cut are one value, because they must be
- * decided together.
+ * The decision of a view change. The next view's members and the cut form one value, because they
+ * must be decided together.
  */
 export interface Successor {
   /** The members of the next view. */
   readonly members: readonly Member[];
-  /** The positions of the joiners among them. */
+  /** The positions of the joiners in `members`. */
   readonly joiners: readonly ProcessId[];
   /** The positions, in the ended view, of the members that left gracefully. */
   readonly left: readonly ProcessId[];
-  /** For each member of the ended view, its last segment that belongs to that view. */
+  /** For each member of the ended view, the sequence number of its last segment in that view. */
   readonly cut: readonly number[];
   /** The initial logical time of the next view, above all timestamps of the ended one. */
   readonly time: number;
 }
 
-/** Returns the view that follows the one with this number. */
+/** Returns the view that follows the given view. */
 export function nextView(
   { group, number }: Pick<View, "group" | "number">,
   successor: Successor,
@@ -62,10 +65,12 @@ const MAX_RUN_NUMBER = 2 ** 48 - 1;
 /** Separates the run numbers of transfers from those of views. No group has this many views. */
 const TRANSFER_RUN_STRIDE = 2 ** 32;
 
-/** More than the number of transfers to one member in a view. */
+/** An upper bound on the number of transfers to one member in a view. */
 const MAX_TRANSFER_ATTEMPTS = 256;
 
-/** Returns the run number that tags a view's frames. The first view's is the group number. */
+/**
+ * Returns the run number that tags a view's frames. For the first view, it equals the group number.
+ */
 export function viewRunNumber({ group, number }: Pick<View, "group" | "number">): number {
   return 1 + (group + number - 2) % MAX_RUN_NUMBER;
 }
@@ -89,7 +94,7 @@ export function memberPaths({ members }: View, paths: readonly (PathState | null
   return members.flatMap((to, p) => paths[p] ? [{ to, path: paths[p] }] : []);
 }
 
-/** Whether both are the same incarnation of the same process. */
+/** Whether `a` and `b` are the same incarnation of the same process. */
 export function isSameMember(a: Member, b: Member): boolean {
   return a.id === b.id && a.incarnation === b.incarnation;
 }
@@ -99,7 +104,7 @@ export function isIpAddress(host: string): boolean {
   return /^[\d.]+$|:/.test(host);
 }
 
-/** Whether both are reached at the same host and port. */
+/** Whether `a` and `b` have the same host and port. */
 export function hasSameAddress(a: Address, b: Address): boolean {
   return a.host === b.host && a.port === b.port;
 }
@@ -118,20 +123,20 @@ export function positionOf(member: Member, members: readonly Member[]): ProcessI
 }
 
 /**
- * Whether the present members may decide for a view. That takes a majority, so that any two quorums
- * intersect. One of two members may also continue alone if the other is proven dead, since no
- * member is left that could decide differently.
+ * Whether the reachable members may decide the successor of a view. That requires a majority, so
+ * that any two quorums intersect. As an exception, one of two members may continue alone if the
+ * other is proven dead, since no member is left that could decide differently.
  *
- * @param deadCount The number of members that are proven dead. A refused connection is no proof.
- * @param mayContinue Whether that exception applies to a larger view too, which is safe if the dead
- * members had decided nothing.
+ * @param deadCount The number of members that are proven dead. A refused connection is not a proof.
+ * @param mayContinue Whether the exception also applies to a larger view. That is safe if the dead
+ * members had not decided anything.
  */
 export function isQuorum(
   viewSize: number,
-  presentCount: number,
+  reachableCount: number,
   deadCount: number,
   mayContinue: () => boolean = () => false,
 ): boolean {
-  const areAllOthersDead = presentCount > 0 && presentCount + deadCount === viewSize;
-  return 2 * presentCount > viewSize || (areAllOthersDead && (viewSize === 2 || mayContinue()));
+  const areAllOthersDead = reachableCount > 0 && reachableCount + deadCount === viewSize;
+  return 2 * reachableCount > viewSize || (areAllOthersDead && (viewSize === 2 || mayContinue()));
 }

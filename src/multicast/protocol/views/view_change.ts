@@ -28,9 +28,11 @@ import { hasBrokenLink } from "./view_proposal.ts";
 /** The state that a member reports when it freezes. */
 export type FrozenState = Pick<FrozenPromise, "held" | "time" | "unheard" | "hasState">;
 
-/** What a view change needs from its member. The methods must not call back into it. */
+/**
+ * What a view change needs from its member. The methods must not call back into the view change.
+ */
 export interface ViewChangeContext {
-  /** Freezes the member in this view, if it isn't yet, and returns its state. */
+  /** Freezes the member in this view, unless it is already frozen, and returns its state. */
   freeze(): FrozenState;
   /** Sends a message to another member of the view. */
   sendViewMessage(to: ProcessId, body: ViewMessageBody): void;
@@ -43,7 +45,7 @@ export interface ViewChangeContext {
    * `sources`.
    */
   fetchUpToCut(successor: Successor, sources: readonly ProcessId[], now: Millis): boolean;
-  /** Whether these survivors may continue as a minority, all other members being dead. */
+  /** Whether these survivors may continue as a minority, given that all other members are dead. */
   mayContinue(survivors: readonly ProcessId[]): boolean;
 }
 
@@ -61,8 +63,8 @@ export interface FailureDetectorView {
 const FIRST_RETRY_MS: Millis = 20;
 
 /**
- * Members that have answered also receive the retries, which show them that the coordinator is
- * alive.
+ * The maximum retry interval. Members that have already replied also receive the retries, as a sign
+ * that the coordinator is alive.
  */
 const MAX_RETRY_MS: Millis = 250;
 
@@ -76,22 +78,22 @@ export class ViewChange {
   #promisedBallot = 0;
   #acceptedProposal: AcceptedProposal | null = null;
   /**
-   * The proposal that this member will accept once it has the segments up to the cut, and its
+   * The proposal that this member will accept once it has the segments up to the cut. `from` is the
    * proposer.
    */
   #pendingProposal: (AcceptedProposal & { readonly from: ProcessId }) | null = null;
-  /** This member's own ballot, while it coordinates; 0 otherwise. */
+  /** This member's ballot while it is coordinating; 0 otherwise. */
   #ownBallot = 0;
   readonly #promises = new Map<ProcessId, FrozenPromise>();
-  /** The number of promises at the last check, and when it last changed. */
+  /** The number of promises at the last check, and when that number last changed. */
   #promiseCount = 0;
   #promiseCountChangedAt: Millis = -Infinity;
   #proposal: Successor | null = null;
   /**
-   * The latest ballot in which this member proposed a value of its own, rather than repeating an
-   * accepted one.
+   * The latest ballot in which this member proposed a new value, rather than repeating an accepted
+   * one.
    */
-  #ownValueBallot = 0;
+  #newValueBallot = 0;
   readonly #acceptors = new Set<ProcessId>();
   readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
 
@@ -134,7 +136,7 @@ export class ViewChange {
     return this.isCoordinating ? this.#retryTimer.dueAt : Infinity;
   }
 
-  /** Starts coordinating, with a ballot above all that this member has seen. */
+  /** Starts coordinating, with a ballot higher than any that this member has seen. */
   start(): void {
     if (this.decision !== null) return;
     const round = Math.floor(this.#promisedBallot / BALLOTS_PER_ROUND) + 1;
@@ -157,7 +159,7 @@ export class ViewChange {
     }
     switch (body.type) {
       case "freeze":
-        if (this.#rejectIfOutbid(from, body.ballot)) return;
+        if (this.#rejectIfStale(from, body.ballot)) return;
         return this.#context.sendViewMessage(from, this.#freeze(body.ballot));
       case "propose":
         return this.#receiveProposal({ ...body, from });
@@ -179,8 +181,8 @@ export class ViewChange {
   }
 
   /**
-   * Accepts a pending proposal and, as the coordinator, proposes, decides and repeats unanswered
-   * requests.
+   * Accepts a pending proposal. If this member is the coordinator, also proposes, decides, and
+   * retries requests that have had no reply.
    */
   tick(now: Millis): void {
     this.#acceptPending(now);
@@ -200,11 +202,11 @@ export class ViewChange {
   }
 
   /**
-   * Whether this member's proposal includes a member that has since become unreachable, and may
-   * still be replaced.
+   * Whether this member's proposal can still be replaced, and includes a member that has since
+   * become unreachable.
    */
   get #isProposalOutdated(): boolean {
-    return this.#proposal !== null && this.#ownValueBallot === this.#ownBallot &&
+    return this.#proposal !== null && this.#newValueBallot === this.#ownBallot &&
       this.#stayingMembers(this.#proposal).some((p) => this.#detector.isUnreachable(p));
   }
 
@@ -215,7 +217,7 @@ export class ViewChange {
   }
 
   /** If a higher ballot is known, sends it to the coordinator and returns true. */
-  #rejectIfOutbid(from: ProcessId, ballot: number): boolean {
+  #rejectIfStale(from: ProcessId, ballot: number): boolean {
     if (ballot >= this.#promisedBallot) return false;
     this.#context.sendViewMessage(from, { type: "outbid", ballot: this.#promisedBallot });
     return true;
@@ -228,15 +230,15 @@ export class ViewChange {
   }
 
   #receiveProposal(proposal: AcceptedProposal & { readonly from: ProcessId }): void {
-    if (this.#rejectIfOutbid(proposal.from, proposal.ballot)) return;
+    if (this.#rejectIfStale(proposal.from, proposal.ballot)) return;
     this.#context.freeze();
     this.#promisedBallot = proposal.ballot;
     this.#pendingProposal = proposal;
   }
 
   /**
-   * Accepts a proposal only once this member has all segments up to its cut, so that others can
-   * later obtain them from the acceptors.
+   * Accepts the pending proposal once this member has all segments up to the cut, so that other
+   * members can later fetch those segments from any acceptor.
    */
   #acceptPending(now: Millis): void {
     if (this.#pendingProposal === null || this.decision !== null) return;
@@ -251,9 +253,10 @@ export class ViewChange {
 
   /** Proposes once a quorum has promised and all other members are unreachable. */
   #propose(now: Millis): void {
-    // Refresh this member's own promise: members that were unreachable may be back.
+    // Refresh this member's promise, since some members may have become reachable again.
     this.#promises.set(this.#self, this.#freeze(this.#ownBallot));
-    // A member that has failed since its promise can't supply the segments that only it has.
+    // Ignore members that have failed since they promised: they can no longer supply their
+    // segments.
     for (const p of this.#promises.keys()) {
       if (this.#detector.isUnreachable(p)) this.#promises.delete(p);
     }
@@ -277,7 +280,7 @@ export class ViewChange {
       (b.accepted?.ballot ?? 0) - (a.accepted?.ballot ?? 0) || sum(b.held) - sum(a.held)
     ).map(([p]) => p);
     if (!this.#context.fetchUpToCut(successor, sources, now)) return;
-    if (this.#highestAccepted(this.#promises) === null) this.#ownValueBallot = this.#ownBallot;
+    if (this.#highestAccepted(this.#promises) === null) this.#newValueBallot = this.#ownBallot;
     this.#proposal = successor;
     this.#acceptedProposal = { ballot: this.#ownBallot, successor };
     this.#acceptors.add(this.#self);
@@ -296,27 +299,27 @@ export class ViewChange {
         (candidate?.ballot ?? 0) > (highest?.ballot ?? 0) ? candidate : highest,
       null,
     );
-    // A proposal from `#ownValueBallot` can be ignored. Only this member could have decided it, and
-    // didn't. No earlier value was decided either, or this member would have had to propose that
+    // A proposal from `#newValueBallot` can be ignored: only this member could have decided it, and
+    // it didn't. No earlier value was decided either, or this member would have had to propose that
     // value.
-    return accepted?.ballot === this.#ownValueBallot ? null : accepted;
+    return accepted?.ballot === this.#newValueBallot ? null : accepted;
   }
 
   /**
-   * Whether enough members have accepted. That takes a quorum, and also enough of the staying
-   * members, since they supply the segments that the others may be missing.
+   * Whether enough members have accepted the proposal. That requires a quorum, and also enough of
+   * the staying members, since they supply the segments that other members may be missing.
    */
   protected isDecided(successor: Successor): boolean {
     const stayingMembers = this.#stayingMembers(successor);
-    const accepted = stayingMembers.filter((p) => this.#acceptors.has(p));
+    const stayingAcceptors = stayingMembers.filter((p) => this.#acceptors.has(p));
     const allReachableAccepted = stayingMembers.every((p) =>
       this.#acceptors.has(p) || this.#detector.isUnreachable(p)
     );
     // If all staying members have crashed, none of them will ever accept.
-    return this.hasQuorum(this.#acceptors) && (2 * accepted.length > stayingMembers.length ||
-      (accepted.length > 0 && allReachableAccepted) || stayingMembers.every((p) =>
-        this.#detector.hasCrashed(p)
-      ));
+    return this.hasQuorum(this.#acceptors) &&
+      (2 * stayingAcceptors.length > stayingMembers.length ||
+        (stayingAcceptors.length > 0 && allReachableAccepted) ||
+        stayingMembers.every((p) => this.#detector.hasCrashed(p)));
   }
 
   /** Returns the members of this view that are also in the next one. */

@@ -2,8 +2,8 @@
  * The membership messages, before encoding: heartbeats, view changes, joining and leaving. They are
  * separate from the frames of a view.
  *
- * The type strings and field names are part of the wire format, so each comment gives the usual
- * term.
+ * The type strings and field names are part of the wire format and can't be renamed, so each
+ * comment gives the standard term.
  */
 
 import type { ProcessId } from "../../../base/process.ts";
@@ -15,12 +15,12 @@ export interface AcceptedProposal {
   readonly successor: Successor;
 }
 
-/** A Paxos promise, with the state in which the member has frozen. */
+/** A Paxos promise, with the member's state at the time when it froze. */
 export interface FrozenPromise {
   readonly type: "frozen";
   /** The promised ballot. */
   readonly ballot: number;
-  /** For each member of the view, the last segment received in sequence. */
+  /** For each member of the view, the sequence number of the last segment received in order. */
   readonly held: readonly number[];
   /** The sender's logical clock. */
   readonly time: number;
@@ -36,7 +36,7 @@ export interface FrozenPromise {
 export type ViewMessageBody =
   /** A heartbeat. */
   | { readonly type: "alive" }
-  /** A ping, which is answered with `alive`. */
+  /** A ping. The reply is `alive`. */
   | { readonly type: "ask" }
   /**
    * A suspicion report: the members that have timed out (`silent`), and the crashed ones (`ended`).
@@ -56,31 +56,34 @@ export type ViewMessageBody =
   | { readonly type: "accept"; readonly ballot: number }
   /** A flush request for the segments after `held`, to be sent in frames with this run number. */
   | { readonly type: "want"; readonly run: number; readonly held: readonly number[] }
-  /** A rejection: the sender has promised this higher ballot. */
+  /** A Paxos NACK: the sender has already promised this higher ballot. */
   | { readonly type: "outbid"; readonly ballot: number }
   /** The decision of the view change. */
   | { readonly type: "decided"; readonly successor: Successor }
   /**
-   * A join request. `heard` has the IDs of the members that have answered; the sender's own ID
-   * means that its address is forwarded.
+   * A join request. `heard` lists the IDs of the members that have replied to the sender. If it
+   * includes the sender's ID, the sender's address is forwarded.
    */
   | { readonly type: "join"; readonly heard: readonly number[] }
   /**
-   * A member list of the sender's view: the answer to a `join`, or with view 0 an unsolicited
-   * announcement.
+   * The member list of the sender's view. It is the reply to a `join` or, if the view number is 0,
+   * an unsolicited announcement.
    */
   | { readonly type: "inside"; readonly members: readonly Member[] }
   /**
-   * Like `inside`, for a process with another members file. `terms` is the hash of all other
-   * settings that the members must agree on.
+   * A member list like `inside`, for a process that uses a different members file. `terms` is the
+   * settings hash, which covers all other settings that the members must agree on.
    */
   | { readonly type: "terms"; readonly terms: number; readonly members: readonly Member[] }
   /** A leave request. All of the sender's messages have been delivered. */
   | { readonly type: "leave" };
 
-/** Whether the sender of a `join` is behind NAT or a proxy, which it marks with its own ID. */
-export function isForwarded({ id }: Member, answeredIds: readonly number[]): boolean {
-  return answeredIds.includes(id);
+/**
+ * Whether the sender of a `join` is behind NAT or a proxy. It signals that by listing its ID among
+ * the responders.
+ */
+export function isForwarded({ id }: Member, responderIds: readonly number[]): boolean {
+  return responderIds.includes(id);
 }
 
 export interface ViewMessage {

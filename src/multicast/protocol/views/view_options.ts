@@ -26,11 +26,11 @@ export interface ViewOptions extends Omit<NetworkPathOptions, "fragmentBytes"> {
    * `isQuorum`. False by default.
    */
   readonly mayContinue?: (minority: Minority) => boolean;
-  /** Whether this process's address is forwarded to it by NAT or a proxy. */
+  /** Whether this process is reached through a forwarded address, as with NAT or a proxy. */
   readonly isAddressForwarded?: boolean | undefined;
 }
 
-/** The state of a view that has lost its majority. */
+/** The surviving and the dead members of a view, used to decide whether a minority may continue. */
 export interface Minority {
   readonly survivors: readonly Member[];
   /** The members that are proven dead. */

@@ -24,11 +24,12 @@ import { coordinatorOf, type FrozenState, ViewChange } from "./view_change.ts";
 import type { ViewMessageBody } from "./view_messages.ts";
 import type { Minority, ViewFactories, ViewOptions } from "./view_options.ts";
 
-/** A freeze that lasts this long without a quorum is reported. */
+/** The loss of the quorum is reported only after the member has been frozen for this long. */
 const NO_QUORUM_TIMEOUT_MS: Millis = 1000;
 
 /**
- * Caps the round-trip time used in timeouts. A longer one was measured while a process was paused.
+ * Caps the round-trip time used in timeouts. A longer sample must have been measured while a
+ * process was paused.
  */
 const MAX_ROUND_TRIP_MS: Millis = 1000;
 
@@ -39,7 +40,8 @@ export interface ViewStart {
   /** The group's state; null for a joiner. */
   readonly state: GroupState | null;
   /**
-   * The number of messages already received from each member, by position. They may be sent again.
+   * The number of messages already received from each member, by position. Their senders may
+   * multicast them again in this view.
    */
   readonly receivedCounts: readonly number[];
   /** The longest round-trip time known from the previous view. */
@@ -57,7 +59,8 @@ export interface ViewOutbox {
   /** Sends a message to another member of the view. */
   sendViewMessage(to: ProcessId, body: ViewMessageBody): void;
   /**
-   * As in `GroupOutbox`, but `sender` is a member ID, and `seq` counts its messages over all views.
+   * These three methods are as in `GroupOutbox`, but `sender` is a member ID, and `seq` counts the
+   * sender's messages over all views.
    */
   onMulticast(seq: number, time: number, sizeBytes: number): void;
   onReceive(sender: number, seq: number, time: number): void;
@@ -90,22 +93,22 @@ export class ViewProcess implements GroupOutbox {
   readonly #deliveredInView: number[];
   readonly #receivedInView: number[];
   #bufferedEvents: BufferedEvent[] = [];
-  /** The largest fragment of a transfer, which is a group of two. */
+  /** The maximum fragment size for transfers, which run as groups of two. */
   readonly #transferFragmentBytes: number;
   readonly #mayContinue: (minority: Minority) => boolean;
-  /** The members that have seemed to crash since the last tick. */
+  /** The members that were suspected of crashing since the last tick. */
   readonly #newSuspects: ProcessId[] = [];
   /** Null until this member freezes. */
   #flush: Flush | null = null;
   readonly #transfers: StateTransfers;
-  #isFlushed = false;
+  #isReadyToEndView = false;
   #isDecisionAnnounced = false;
-  /** Whether a member of the next view is known to have the decision. */
+  /** Whether a member of the next view is known to have learned the decision. */
   #isDecisionHandedOver = false;
   /** The members that have announced the decision, the latest first. */
   #announcers: readonly ProcessId[] = [];
   readonly #coordinatorTimer: CoordinatorTimer;
-  /** When the membership protocols have work to do. */
+  /** When the membership protocols next have work to do. */
   #membershipDueAt: Millis = -Infinity;
   #now: Millis;
 
@@ -160,10 +163,10 @@ export class ViewProcess implements GroupOutbox {
       sendViewMessage,
       freeze: () => this.#freeze(),
       planProposal: (promises) => {
-        const present = [...promises.keys()].map((p) => view.members[p]!);
+        const promisers = [...promises.keys()].map((p) => view.members[p]!);
         // Admit no joiners during a state transfer, since each view change restarts it.
         const allHaveState = [...promises.values()].every(({ hasState }) => hasState);
-        const joiners = allHaveState ? joinRequests.admissibleJoiners(present, this.#now) : [];
+        const joiners = allHaveState ? joinRequests.admissibleJoiners(promisers, this.#now) : [];
         const chooseCut = order === "lamport" ? Math.min : Math.max;
         const departures = {
           leaving: [...this.#leavingMembers].filter((p) => p !== self || !this.#areAllLeaving),
@@ -171,13 +174,13 @@ export class ViewProcess implements GroupOutbox {
         };
         return factories.planSuccessor(view, promises, departures, joiners, chooseCut);
       },
-      fetchUpToCut: (successor, sources, fetchAt) => {
+      fetchUpToCut: (successor, sources, fetchTime) => {
         // In Lamport order all staying members already have the segments up to the cut, so a
         // leaving coordinator needn't fetch them.
         const needsCut = order !== "lamport" || this.#stayingMembers(successor).includes(self);
-        return !needsCut || this.#fetchUpToCut(successor, sources, fetchAt);
+        return !needsCut || this.#fetchUpToCut(successor, sources, fetchTime);
       },
-      mayContinue: (survivors) => mayContinue(this.#minority(survivors)),
+      mayContinue: (survivors) => mayContinue(this.#describeMinority(survivors)),
     }, this.#detector);
     this.#deliveredInView = view.members.map(() => 0);
     this.#receivedInView = view.members.map(() => 0);
@@ -208,7 +211,7 @@ export class ViewProcess implements GroupOutbox {
   /** The decided successor, once this member has finished its part of the flush; null before. */
   get successor(): Successor | null {
     const { decision } = this.#viewChange;
-    return decision !== null && this.#isFlushed ? decision : null;
+    return decision !== null && this.#isReadyToEndView ? decision : null;
   }
 
   /** Whether this member has the group's state. */
@@ -231,7 +234,7 @@ export class ViewProcess implements GroupOutbox {
     return this.#deliveredInView.map((count, p) => (this.#deliveredBefore?.[p] ?? 0) + count);
   }
 
-  /** The number of this member's own messages settled in this view and before. */
+  /** The number of this member's messages that were settled in this view and before. */
   get settledCount(): number {
     return this.#deliveredBefore![this.self]! + this.process.settledCount;
   }
@@ -262,9 +265,9 @@ export class ViewProcess implements GroupOutbox {
     return this.view.members.filter((_, p) => this.#detector.isSuspected(p));
   }
 
-  /** The reachable members, and those that are proven dead. */
+  /** The unsuspected members, and those that are proven dead. */
   get minority(): Minority {
-    return this.#minority(
+    return this.#describeMinority(
       [...this.view.members.keys()].filter((p) => !this.#detector.isSuspected(p)),
     );
   }
@@ -282,7 +285,7 @@ export class ViewProcess implements GroupOutbox {
     return !this.#canReachQuorum;
   }
 
-  /** The members that this one waits for. */
+  /** The members that this member is waiting for. */
   get waitingFor(): ProcessId[] {
     if (this.frozenAt < Infinity) return this.#viewChange.awaitedMembers;
     return this.process.waitingFor;
@@ -316,13 +319,13 @@ export class ViewProcess implements GroupOutbox {
           this.#coordinatorTimer.deferTo(from, this.roundTripMs, now);
         }
     }
-    const { isCoordinating } = this.#viewChange;
+    const { isCoordinating: wasCoordinating } = this.#viewChange;
     this.#viewChange.receive(from, body);
     if (this.#viewChange.isCoordinating || this.#viewChange.decision !== null) return;
     if (body.type !== "outbid") this.#detector.expectMonitoredOnly();
-    // Two coordinators may be unable to reach each other. The outbid coordinator gives the other
-    // one time to finish, and keeps suspecting the members that haven't replied.
-    else if (isCoordinating) {
+    // Two coordinators may be unable to reach each other. The preempted coordinator gives its rival
+    // time to finish, and keeps suspecting the members that haven't replied.
+    else if (wasCoordinating) {
       this.#coordinatorTimer.deferToIndirect(coordinatorOf(body.ballot), this.roundTripMs, now);
     }
   }
@@ -397,7 +400,7 @@ export class ViewProcess implements GroupOutbox {
     return this.#transfers.receivedState;
   }
 
-  /** Starts delivering from the transferred state, beginning with the buffered messages. */
+  /** Starts delivery from the transferred state. The buffered messages are delivered first. */
   start(state: GroupState): void {
     this.#deliveredBefore = deliveredByPosition(this.view.members, state);
     this.isOpen = this.frozenAt === Infinity;
@@ -439,9 +442,9 @@ export class ViewProcess implements GroupOutbox {
       this.process.collectGarbage();
       if (this.frozenAt === Infinity) this.#detector.ping(this.process.neededProcesses, now);
       else if (now - this.frozenAt >= NO_QUORUM_TIMEOUT_MS && !this.#viewChange.isCoordinating) {
-        // The coordinator may have no quorum, which this member only learns by pinging the suspects
-        // itself. If this member has no quorum either, it pings all members, so that it can report
-        // which are unreachable.
+        // The coordinator may have no quorum, and this member can find that out only by pinging the
+        // suspected members itself. If this member has no quorum either, it pings all members, so
+        // that it can report which ones are unreachable.
         const otherMembers = [...this.view.members.keys()].filter((p) => p !== this.self);
         this.#detector.ping(
           this.#canReachQuorum
@@ -456,7 +459,7 @@ export class ViewProcess implements GroupOutbox {
     this.#flush?.tick(now);
     this.#viewChange.tick(now);
     const { decision } = this.#viewChange;
-    this.#isFlushed = decision !== null && this.#isDoneWithView(decision, now);
+    this.#isReadyToEndView = decision !== null && this.#isDoneWithView(decision, now);
     this.#transfers.tick(now);
     this.#membershipDueAt = Math.min(
       this.#detector.deadline,
@@ -477,8 +480,8 @@ export class ViewProcess implements GroupOutbox {
       const liveAnnouncers = this.#announcers.filter((p) => alive.includes(p));
       return this.#fetchUpToCut(successor, [...new Set([...liveAnnouncers, ...alive])], now);
     }
-    // If this member left immediately and its announcement were lost, the others might be too few
-    // to learn the decision.
+    // Stay until a member of the next view has the decision. If this member left immediately and
+    // its announcement were lost, too few members might remain to learn the decision.
     if (!this.#isDecisionHandedOver) this.#detector.expectRepliesFromAll(now);
     return this.#isDecisionHandedOver || staying.every((p) => this.#detector.isUnreachable(p));
   }
@@ -490,17 +493,17 @@ export class ViewProcess implements GroupOutbox {
 
   get #canReachQuorum(): boolean {
     const { members } = this.view;
-    const present = [...members.keys()].filter((p) => !this.#detector.isUnreachable(p));
-    const minority = this.#minority(present);
+    const reachable = [...members.keys()].filter((p) => !this.#detector.isUnreachable(p));
+    const minority = this.#describeMinority(reachable);
     return isQuorum(
       members.length,
-      present.length,
+      reachable.length,
       minority.dead.length,
       () => this.#mayContinue(minority),
     );
   }
 
-  #minority(survivors: readonly ProcessId[]): Minority {
+  #describeMinority(survivors: readonly ProcessId[]): Minority {
     const { members } = this.view;
     return {
       survivors: survivors.map((p) => members[p]!),
@@ -520,7 +523,7 @@ export class ViewProcess implements GroupOutbox {
   #coordinateIfNeeded(now: Millis): void {
     const { isCoordinating, isFrozen, decision } = this.#viewChange;
     const { roundTripMs } = this;
-    // A member that can't reach a quorum would only outbid a coordinator that can.
+    // A member that can't reach a quorum would only preempt a coordinator that can.
     const isNeeded = !isCoordinating && decision === null && (!isFrozen || this.#canReachQuorum) &&
       (isFrozen || this.#detector.isAnySuspected || this.#leavingMembers.size > 0 ||
         (this.#mayAdmitJoiners && this.#admissibleJoiners().length > 0));
@@ -540,7 +543,10 @@ export class ViewProcess implements GroupOutbox {
     return this.#joinRequests.admissibleJoiners(reachable, this.#now);
   }
 
-  /** Whether all reachable members want to leave. One of them then has to stay until last. */
+  /**
+   * Whether all reachable members want to leave. One of them must then stay until the others have
+   * left.
+   */
   get #areAllLeaving(): boolean {
     return this.view.members.every((_, p) =>
       this.#leavingMembers.has(p) || this.#detector.isUnreachable(p)
@@ -589,9 +595,9 @@ export class ViewProcess implements GroupOutbox {
       this.#bufferedEvents.push({ sender, seq, time, payload: null });
       return;
     }
-    const number = this.#deliveredBefore[sender]! + seq;
-    if (number <= this.#receivedBefore[sender]!) return; // Already received in an earlier view.
-    this.#outbox.onReceive(this.#memberIds[sender]!, number, time);
+    const overallSeq = this.#deliveredBefore[sender]! + seq;
+    if (overallSeq <= this.#receivedBefore[sender]!) return; // Already received in an earlier view.
+    this.#outbox.onReceive(this.#memberIds[sender]!, overallSeq, time);
   }
 
   /** @ignore */

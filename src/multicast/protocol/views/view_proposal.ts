@@ -17,17 +17,17 @@ interface Departures {
  *
  * @param promises The state of each reachable member.
  * @param joiners The processes to admit.
- * @param chooseCut Picks a stream's cut from the segment counts of all live members, including
- * leaving ones: a dead member may have delivered a message that only a leaving one has. In
- * Lamport's order it is the minimum, since no member can have delivered more. In the other orders
- * it is the maximum, which the flush then distributes.
+ * @param chooseCut Picks a stream's cut from the segment counts of all live members. Leaving
+ * members count too, because a dead member may have delivered a message that only a leaving member
+ * holds. In Lamport order the cut is the minimum, since no member can have delivered more. In the
+ * other orders it is the maximum, and the flush distributes the missing segments.
  */
 export function planSuccessor(
   view: View,
   promises: ReadonlyMap<ProcessId, FrozenPromise>,
   { leaving, hasCrashed }: Departures,
   joiners: readonly Member[],
-  chooseCut: (...held: readonly number[]) => number,
+  chooseCut: (...heldSeqs: readonly number[]) => number,
 ): Successor | null {
   const alive = [...promises].filter(([p]) => !hasCrashed(p)).sort(([p], [q]) => p - q);
   const staying = alive.filter(([p]) => !leaving.includes(p));
@@ -52,26 +52,26 @@ export function planSuccessor(
   };
 }
 
-/** Whether two of these members can't reach each other. */
+/** Whether any two of these members can't reach each other. */
 export function hasBrokenLink(promises: ReadonlyMap<ProcessId, FrozenPromise>): boolean {
   return [...promises.values()].some(({ unheard }) => unheard.some((p) => promises.has(p)));
 }
 
 /**
- * Returns members that can all reach each other, since a view with a broken link can't make
- * progress. Of two members that can't reach each other, the one with the state stays, or else the
- * one with fewer broken links. If that leaves no majority, all stay.
+ * Returns a set of members that can all reach each other, since a view with a broken link can't
+ * make progress. If two members can't reach each other, the one with the group's state stays, or
+ * else the one with fewer broken links. If the result isn't a majority, all members stay.
  */
 function selectConnected(view: View, promises: ReadonlyMap<ProcessId, FrozenPromise>): ProcessId[] {
   const candidates = [...promises.keys()];
   const isBroken = (p: ProcessId, q: ProcessId) =>
     promises.get(p)!.unheard.includes(q) || promises.get(q)!.unheard.includes(p);
-  const brokenLinks = new Map(
+  const brokenLinkCounts = new Map(
     candidates.map((p) => [p, candidates.filter((q) => isBroken(p, q)).length]),
   );
   const selected: ProcessId[] = [];
   const score = (p: ProcessId) =>
-    (promises.get(p)!.hasState ? candidates.length : 0) - brokenLinks.get(p)!;
+    (promises.get(p)!.hasState ? candidates.length : 0) - brokenLinkCounts.get(p)!;
   for (const p of candidates.toSorted((a, b) => score(b) - score(a) || a - b)) {
     if (!selected.some((q) => isBroken(p, q))) selected.push(p);
   }

@@ -49,14 +49,14 @@ export class ViewSyncGroup {
   readonly #outbox: ViewSyncOutbox;
   readonly #factories: typeof DEFAULT_VIEW_FACTORIES;
   readonly #joinRequests = new JoinRequests();
-  readonly #endedViews = new EndedViews((to, number, body) => this.#send(to, number, body));
+  readonly #endedViews = new EndedViews((to, viewNumber, body) => this.#send(to, viewNumber, body));
   #self: Member;
   #viewProcess: ViewProcess | null = null;
   readonly #messages: CrossViewMessages;
   #isLeaving = false;
 
   readonly #joinClient: JoinClient;
-  /** The number of the group that this process was in or wants to join; 0 for any. */
+  /** The number of the group that this process was in or wants to join; 0 means any group. */
   #groupNumber = 0;
   #excludedAt: Millis = -Infinity;
 
@@ -143,14 +143,18 @@ export class ViewSyncGroup {
   }
 
   /**
-   * Whether this process's state transfers in this view are complete. A view change aborts them.
+   * Whether this process's state transfers in this view are complete. False during a view change,
+   * which aborts them.
    */
   get hasProvidedState(): boolean {
     return this.#viewProcess !== null && this.#viewProcess.isOpen &&
       this.#viewProcess.areTransfersComplete;
   }
 
-  /** Whether the others have, or will have, all messages of this process. */
+  /**
+   * Whether the other members have received, or are sure to receive, all of this process's
+   * messages.
+   */
   get isSettled(): boolean {
     return this.#messages.areAllSettled;
   }
@@ -160,13 +164,13 @@ export class ViewSyncGroup {
     return this.#joinRequests.pendingJoiners(now);
   }
 
-  /** Whether every member has heard from every other. */
+  /** Whether the current view's handshake is complete, and this process has the group's state. */
   get isReady(): boolean {
     return this.#viewProcess !== null && this.#viewProcess.hasState &&
       this.#viewProcess.process.isReady;
   }
 
-  /** Whether the application may multicast now. If not, a later tick frees capacity. */
+  /** Whether the application may multicast now. If not, check again after a later tick. */
   get isWritable(): boolean {
     return !this.#isLeaving && this.#viewProcess !== null &&
       this.#messages.hasRoom(this.#viewProcess);
@@ -235,7 +239,7 @@ export class ViewSyncGroup {
     return viewProcess.waitingFor.map((p) => viewProcess.view.members[p]!.id);
   }
 
-  /** When to call `tick` next; -Infinity for "at the end of this turn". */
+  /** When to call `tick` next; -Infinity means at the end of this event loop turn. */
   get deadline(): Millis {
     if (this.hasLeft) return Infinity;
     const viewProcess = this.#viewProcess;
@@ -248,27 +252,25 @@ export class ViewSyncGroup {
   }
 
   /**
-   * Creates a group. Either all founders call this with the same arguments, or one calls it alone
-   * and the others join.
-   *
-   * @param number The number of the first view.
+   * Creates a group. Either all initial members call this with the same arguments, or one process
+   * calls it alone and the others join.
    */
-  create(group: number, members: readonly Member[], now: Millis, number = 1): void {
-    this.#groupNumber = group;
-    const view: View = { group, number, members, joiners: [] };
+  create(groupNumber: number, members: readonly Member[], now: Millis, firstViewNumber = 1): void {
+    this.#groupNumber = groupNumber;
+    const view: View = { group: groupNumber, number: firstViewNumber, members, joiners: [] };
     this.#installView(view, 0, this.#messages.state(false), now);
-    this.#reportedMembers = members; // Founders are not reported as having joined.
+    this.#reportedMembers = members; // The initial members are not reported as having joined.
     this.#reportView(view, [], now);
   }
 
   /**
    * Starts sending join requests to these contacts.
    *
-   * @param group The group's number, if it is known; otherwise any group is accepted.
+   * @param groupNumber The group to join, if it is known; otherwise any group is accepted.
    */
-  join(contacts: readonly Member[], group = this.#groupNumber): void {
+  join(contacts: readonly Member[], groupNumber = this.#groupNumber): void {
     assert(this.#viewProcess === null, "a member can't join again");
-    this.#groupNumber = group;
+    this.#groupNumber = groupNumber;
     this.#joinClient.start(this.#withoutSelf(contacts));
   }
 
@@ -289,8 +291,8 @@ export class ViewSyncGroup {
   }
 
   /**
-   * Leaves once the others have all messages of this process. If the process is excluded before
-   * that, it rejoins first. `hasLeft` becomes true when the leave is complete.
+   * Leaves the group once the other members have all of this process's messages. If the process is
+   * excluded before then, it rejoins first. `hasLeft` becomes true when the process has left.
    */
   leave(): void {
     this.#isLeaving = true;
@@ -302,50 +304,57 @@ export class ViewSyncGroup {
     this.#viewProcess?.process.measureRoundTrips(now);
   }
 
-  /** Drops the join request of a process that has turned to another group. */
+  /** Drops the join request of a process that is now joining a different group. */
   withdrawJoinRequest(joiner: Member): void {
     this.#joinRequests.withdraw(joiner);
   }
 
   /**
-   * Reports that a member seems to have crashed, so that a majority needn't wait for its timeout.
+   * Reports that a member seems to have crashed, so that a majority can exclude it without waiting
+   * for the failure timeout.
    */
   suspect(member: Member): void {
     this.#joinRequests.suspect(member, this.#viewProcess);
   }
 
-  /** Reports that a member is proven dead, by evidence that a firewall or a proxy can't cause. */
+  /**
+   * Reports that a member is proven dead, by evidence that a firewall or a proxy couldn't have
+   * produced.
+   */
   markDead(member: Member): void {
     this.#joinRequests.markDead(member, this.#viewProcess);
   }
 
   /** Handles a membership message. Returns false if the message is invalid for this group. */
-  receive({ group, view: number, from: sender, body }: ViewMessage, now: Millis): boolean {
+  receive({ group, view: viewNumber, from: sender, body }: ViewMessage, now: Millis): boolean {
     if (this.hasLeft || sender.id === this.#self.id) return true;
     const viewProcess = this.#viewProcess;
     if (body.type === "join") {
       if (group !== 0 && viewProcess !== null && group !== viewProcess.view.group) return true;
-      const answer = this.#joinRequests.receive(sender, body.heard, viewProcess, now);
-      if (answer !== null) this.#send(sender, viewProcess!.view.number, answer);
+      const reply = this.#joinRequests.receive(sender, body.heard, viewProcess, now);
+      if (reply !== null) this.#send(sender, viewProcess!.view.number, reply);
       return true;
     }
     if (viewProcess === null) {
-      this.#receiveAsNonMember({ group, view: number, from: sender, body }, now);
+      this.#receiveAsNonMember({ group, view: viewNumber, from: sender, body }, now);
       return true;
     }
     if (group !== viewProcess.view.group) return true; // The message concerns a former group.
     if (body.type === "inside") {
-      const isExcluded = number > viewProcess.view.number &&
+      const isExcluded = viewNumber > viewProcess.view.number &&
         positionOf(this.#self, body.members) === -1;
       if (!isExcluded) return true;
       this.#close(viewProcess);
       this.#handleExclusion(body.members, []);
       return true;
     }
-    if (number !== viewProcess.view.number) {
-      // Don't answer an old decision: the answer would be another decision, and so on forever.
-      const isOldDecision = body.type === "decided" && number < viewProcess.view.number;
-      if (!isOldDecision) this.#endedViews.answerOtherView(sender, number, body, viewProcess.view);
+    if (viewNumber !== viewProcess.view.number) {
+      // Don't reply to an old decision: the reply would be another decision, causing an endless
+      // exchange.
+      const isOldDecision = body.type === "decided" && viewNumber < viewProcess.view.number;
+      if (!isOldDecision) {
+        this.#endedViews.answerOtherView(sender, viewNumber, body, viewProcess.view);
+      }
       return true;
     }
     const p = positionOf(sender, viewProcess.view.members);
@@ -362,8 +371,8 @@ export class ViewSyncGroup {
   }
 
   /**
-   * Delivers the deliverable messages. `tick` does so too, but an application that multicasts in
-   * response to deliveries calls this first.
+   * Delivers the deliverable messages. `tick` also does that, but an application that multicasts in
+   * response to deliveries should call this method before `tick`.
    */
   advance(now: Millis): void {
     this.#viewProcess?.process.advance(now);
@@ -392,7 +401,7 @@ export class ViewSyncGroup {
       );
       this.#endedViews.tick(viewProcess.view, laggingMembers, now);
     } else this.#endedViews.closeFlushes();
-    if (this.#checkQuorum(viewProcess, now)) {
+    if (this.#reportQuorumChange(viewProcess, now)) {
       this.#endedViews.contactFormerMembers(viewProcess.view, now);
     }
     const decision = viewProcess.takeDecision();
@@ -428,21 +437,21 @@ export class ViewSyncGroup {
   #changeView(viewProcess: ViewProcess, successor: Successor, now: Millis): void {
     const { view } = viewProcess;
     this.#endedViews.recordDecision(view.number, successor);
-    const self = positionOf(this.#self, successor.members);
-    if (self !== -1) this.#endedViews.notifyExcluded(view, successor);
-    const isJoiner = successor.joiners.includes(self);
-    if (self !== -1 && !isJoiner) {
+    const nextPosition = positionOf(this.#self, successor.members);
+    if (nextPosition !== -1) this.#endedViews.notifyExcluded(view, successor);
+    const isJoiner = successor.joiners.includes(nextPosition);
+    if (nextPosition !== -1 && !isJoiner) {
       viewProcess.flush(now);
       this.#messages.settle(viewProcess.deliveredCounts[viewProcess.self]!);
     }
     this.#close(viewProcess);
     const departures = listDepartures(view, successor, viewProcess, this.pendingJoiners(now));
-    if (self === -1) return this.#handleExclusion(successor.members, view.members);
-    const next = nextView(view, successor);
-    const isProvider = self === 0 && successor.joiners.length > 0;
+    if (nextPosition === -1) return this.#handleExclusion(successor.members, view.members);
+    const newView = nextView(view, successor);
+    const isProvider = nextPosition === 0 && successor.joiners.length > 0;
     const state = isJoiner ? null : this.#messages.state(isProvider);
-    this.#installView(next, successor.time, state, now);
-    if (!isJoiner) this.#reportView(next, departures, viewProcess.frozenAt);
+    this.#installView(newView, successor.time, state, now);
+    if (!isJoiner) this.#reportView(newView, departures, viewProcess.frozenAt);
   }
 
   /** Closes the current view, and keeps the state that outlives it. */
@@ -471,9 +480,14 @@ export class ViewSyncGroup {
     this.hasLeft = true;
   }
 
-  #send(to: Member, view: number, body: ViewMessageBody): void {
+  #send(to: Member, viewNumber: number, body: ViewMessageBody): void {
     if (isSameMember(to, this.#self)) return;
-    this.#outbox.sendViewMessage(to, { group: this.#groupNumber, view, from: this.#self, body });
+    this.#outbox.sendViewMessage(to, {
+      group: this.#groupNumber,
+      view: viewNumber,
+      from: this.#self,
+      body,
+    });
   }
 
   // --- events for the application
@@ -492,17 +506,17 @@ export class ViewSyncGroup {
   }
 
   /** Reports the loss or the return of the quorum. Returns true while there is no quorum. */
-  #checkQuorum(viewProcess: ViewProcess, now: Millis): boolean {
-    const lacksQuorum = viewProcess.lacksQuorum(now);
-    if (!lacksQuorum && this.#reportedUnreachable === "") return false;
-    const sender = lacksQuorum
+  #reportQuorumChange(viewProcess: ViewProcess, now: Millis): boolean {
+    const hasNoQuorum = viewProcess.lacksQuorum(now);
+    if (!hasNoQuorum && this.#reportedUnreachable === "") return false;
+    const unreachableMembers = hasNoQuorum
       ? viewProcess.unreachable.map((p) => viewProcess.view.members[p]!)
       : [];
-    const ids = sender.map(({ id }) => id).join();
-    if (ids === this.#reportedUnreachable) return lacksQuorum;
-    this.#reportedUnreachable = ids;
-    this.#outbox.onEvent({ type: "halted", unreachable: sender });
-    return lacksQuorum;
+    const unreachableIds = unreachableMembers.map(({ id }) => id).join();
+    if (unreachableIds === this.#reportedUnreachable) return hasNoQuorum;
+    this.#reportedUnreachable = unreachableIds;
+    this.#outbox.onEvent({ type: "halted", unreachable: unreachableMembers });
+    return hasNoQuorum;
   }
 
   // --- while not a member of any view
@@ -512,8 +526,8 @@ export class ViewSyncGroup {
     return members.filter(({ id }) => id !== this.#self.id);
   }
 
-  #handleExclusion(successors: readonly Member[], formerMembers: readonly Member[]): void {
-    this.successors = successors;
+  #handleExclusion(nextMembers: readonly Member[], formerMembers: readonly Member[]): void {
+    this.successors = nextMembers;
     this.#viewProcess = null;
     this.#endedViews.closeFlushes();
     this.hasLeft = this.#mayLeave;
@@ -521,20 +535,28 @@ export class ViewSyncGroup {
     this.#messages.counts.onExcluded();
     this.#self = { ...this.#self, incarnation: this.#self.incarnation + 1 };
     this.#excludedAt = this.#now;
-    this.join([...successors, ...formerMembers]);
+    this.join([...nextMembers, ...formerMembers]);
     this.#outbox.onEvent({ type: "outside" });
   }
 
-  #receiveAsNonMember({ group, view: number, from: sender, body }: ViewMessage, now: Millis): void {
+  #receiveAsNonMember(
+    { group, view: viewNumber, from: sender, body }: ViewMessage,
+    now: Millis,
+  ): void {
     if (body.type === "inside") {
-      if (number > 0) this.#joinClient.recordAnswer(sender);
+      if (viewNumber > 0) this.#joinClient.recordAnswer(sender);
       this.#joinClient.addContacts(this.#withoutSelf(body.members));
     } else if (body.type === "decided") {
       const { successor } = body;
-      const self = positionOf(this.#self, successor.members);
-      if (!successor.joiners.includes(self)) return;
-      this.#endedViews.recordDecision(number, successor);
-      this.#installView(nextView({ group, number }, successor), successor.time, null, now);
+      const position = positionOf(this.#self, successor.members);
+      if (!successor.joiners.includes(position)) return;
+      this.#endedViews.recordDecision(viewNumber, successor);
+      this.#installView(
+        nextView({ group, number: viewNumber }, successor),
+        successor.time,
+        null,
+        now,
+      );
     }
   }
 }

@@ -14,8 +14,8 @@ export interface DepartedMember {
 
 export type ViewSyncEvent =
   /**
-   * A new view. `joined` and `left` are the changes since this process's last view, and are empty
-   * in its first.
+   * A new view. `joined` and `departures` are the changes since this process's previous view, and
+   * are empty in its first view.
    */
   | {
     readonly type: "view";
@@ -27,14 +27,20 @@ export type ViewSyncEvent =
     readonly blockedSince: Millis;
   }
   /**
-   * This process has no quorum, because these members are unreachable. The list is empty when the
-   * quorum is back. The type string matches the `halted` event in JSON output.
+   * The quorum is lost, because these members are unreachable. An empty list means that the quorum
+   * is restored. The type string matches the `halted` event in JSON output.
    */
   | { readonly type: "halted"; readonly unreachable: readonly Member[] }
-  /** The others have excluded this process, which is now rejoining as a non-member. */
+  /**
+   * The other members have excluded this process, which is now trying to rejoin. The type string
+   * matches the `outside` event in JSON output.
+   */
   | { readonly type: "outside" };
 
-/** The network below and the application above. The methods must not call back into the group. */
+/**
+ * The group's interface to the network and the application. The methods must not call back into the
+ * group.
+ */
 export interface ViewSyncOutbox {
   /** Opens a channel for frames with this run number, between these members. */
   open(run: number, members: readonly Member[], self: number): FrameOutbox;
@@ -52,8 +58,8 @@ export interface ViewSyncOutbox {
   saveState(): Uint8Array;
   /**
    * Replaces the application's state after missed deliveries. In `fifo` and `causal` order, this
-   * process may have delivered messages that the others haven't. They will deliver them later, but
-   * this process doesn't deliver them again.
+   * process may have delivered messages that the other members will deliver only later. This
+   * process doesn't deliver those messages again.
    */
   restoreState(state: Uint8Array): void;
   onEvent(event: ViewSyncEvent): void;
