@@ -2,9 +2,9 @@
  * Summarizes a process's deliveries in constant memory, for runs that keep no journal.
  *
  * Sequence numbers start at 1. As long as a sender's messages are delivered in order, a count
- * describes them completely. After a gap, a bitmap of the latest {@linkcode WINDOW} numbers
- * distinguishes late messages from duplicates. Older ones could be either, and are counted as
- * `unplaced`.
+ * describes them completely. After a gap, a bitmap of the latest {@linkcode WINDOW_SIZE} numbers
+ * distinguishes late messages from duplicates. A message older than that window could be late or a
+ * duplicate, and is counted as `unplaced`.
  *
  * ```ts
  * import { DeliveryDigest } from "./delivery_digest.ts";
@@ -39,34 +39,34 @@ export class DeliveryDigest implements Recorder {
   readonly #setHash = new SetHash();
   #multicastCount = 0;
   #deliveredCount = 0;
-  #firstAt: Millis | null = null;
-  #lastAt: Millis | null = null;
+  #firstDeliveryAt: Millis | null = null;
+  #lastDeliveryAt: Millis | null = null;
   #firstSkip: DigestDelivery | null = null;
-  #firstRepeat: DigestDelivery | null = null;
-  #firstEarly: DigestDelivery | null = null;
+  #firstDuplicate: DigestDelivery | null = null;
+  #firstDeliveryBeforeMulticast: DigestDelivery | null = null;
 
-  constructor(process: ProcessId, size: number) {
+  constructor(process: ProcessId, processCount: number) {
     this.process = process;
-    this.#senders = Array.from({ length: size }, () => new SenderTracker());
+    this.#senders = Array.from({ length: processCount }, () => new SenderTracker());
   }
 
   multicast(seq: number): void {
     this.#multicastCount = seq;
   }
 
-  /** A digest needs only multicasts and deliveries. */
+  /** Does nothing, because a digest needs only multicasts and deliveries. */
   receive(): void {}
 
   deliver(sender: ProcessId, seq: number, _time: number, at: Millis): void {
     const position = this.#deliveredCount++;
-    this.#firstAt ??= at;
-    this.#lastAt = at;
+    this.#firstDeliveryAt ??= at;
+    this.#lastDeliveryAt = at;
     if (sender === this.process && seq > this.#multicastCount) {
-      this.#firstEarly ??= { sender, seq, position };
+      this.#firstDeliveryBeforeMulticast ??= { sender, seq, position };
     }
     const kind = this.#senders[sender]!.deliver(seq);
     if (kind === "repeat") {
-      this.#firstRepeat ??= { sender, seq, position };
+      this.#firstDuplicate ??= { sender, seq, position };
       return;
     }
     if (kind === "skip") this.#firstSkip ??= { sender, seq, position };
@@ -80,16 +80,20 @@ export class DeliveryDigest implements Recorder {
       senders: this.#senders.map((tracker) => tracker.summary()),
       sequenceHash: this.#sequenceHash.hex,
       setHash: this.#setHash.hex,
-      firstAt: this.#firstAt,
-      lastAt: this.#lastAt,
+      firstAt: this.#firstDeliveryAt,
+      lastAt: this.#lastDeliveryAt,
       firstSkip: this.#firstSkip,
-      firstRepeat: this.#firstRepeat,
-      firstEarly: this.#firstEarly,
+      firstRepeat: this.#firstDuplicate,
+      firstEarly: this.#firstDeliveryBeforeMulticast,
     };
   }
 }
 
-/** How a delivery relates to earlier ones of the same sender. */
+/**
+ * How a delivery relates to earlier deliveries from the same sender: it is the next in order, skips
+ * some messages, fills a gap ("late"), is a duplicate ("repeat"), or is too old to classify
+ * ("unplaced").
+ */
 type DeliveryKind = "next" | "skip" | "late" | "repeat" | "unplaced";
 
 const WINDOW_MASK = WINDOW_SIZE - 1;
@@ -99,7 +103,7 @@ class SenderTracker {
   #highestSeq = 0;
   #skipCount = 0;
   #duplicateCount = 0;
-  #unplacedCount = 0;
+  #beyondWindowCount = 0;
   /**
    * Bit `seq % WINDOW_SIZE` is set if `seq` was delivered; valid for `seq` above `#highestSeq -
    * WINDOW_SIZE`. Null until the first gap, because until then every message up to the highest has
@@ -119,7 +123,7 @@ class SenderTracker {
       this.#skipTo(seq);
       return "skip";
     }
-    return this.#deliverOld(seq);
+    return this.#deliverAtOrBelowHighest(seq);
   }
 
   summary(): SenderSummary {
@@ -128,15 +132,15 @@ class SenderTracker {
       highest: this.#highestSeq,
       skips: this.#skipCount,
       repeated: this.#duplicateCount,
-      unplaced: this.#unplacedCount,
+      unplaced: this.#beyondWindowCount,
     };
   }
 
-  #deliverOld(seq: number): DeliveryKind {
+  #deliverAtOrBelowHighest(seq: number): DeliveryKind {
     const seen = this.#seenBits;
     if (seen === null || this.#hasNoGaps) return this.#countDuplicate();
     if (seq <= this.#highestSeq - WINDOW_SIZE) {
-      this.#unplacedCount++;
+      this.#beyondWindowCount++;
       return "unplaced";
     }
     if (isBitSet(seen, seq)) return this.#countDuplicate();
@@ -151,12 +155,12 @@ class SenderTracker {
 
   /** Whether every message up to the highest was delivered before the current delivery. */
   get #hasNoGaps(): boolean {
-    return this.#deliveredCount - 1 - this.#duplicateCount - this.#unplacedCount ===
+    return this.#deliveredCount - 1 - this.#duplicateCount - this.#beyondWindowCount ===
       this.#highestSeq;
   }
 
   #skipTo(seq: number): void {
-    // If the window doesn't exist yet, every message up to the highest was delivered.
+    // If the bitmap doesn't exist yet, every message up to the highest was delivered.
     const seen = this.#seenBits ??= new Uint32Array(WINDOW_SIZE / 32).fill(0xffff_ffff);
     if (seq - this.#highestSeq > WINDOW_SIZE) seen.fill(0);
     else for (let skipped = this.#highestSeq + 1; skipped < seq; skipped++) clearBit(seen, skipped);

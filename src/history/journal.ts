@@ -48,7 +48,7 @@ export interface JournalColumns {
   size: Int32Array;
 }
 
-/** The most events to preallocate. Untouched pages cost no memory. */
+/** The maximum number of events to preallocate. Untouched pages cost no memory. */
 const MAX_PREALLOCATED_EVENTS = 2 ** 23;
 
 /** The append-only, in-memory event log of one process. A "log" is its form on disk. */
@@ -65,7 +65,8 @@ export class Journal implements Recorder {
   }
 
   /**
-   * Returns an empty journal preallocated for `eventCount` events. Growing beyond that copies it.
+   * Returns an empty journal preallocated for `eventCount` events. Appending more events than that
+   * copies the columns.
    */
   static withCapacity(process: ProcessId, eventCount: number): Journal {
     const journal = new Journal(process);
@@ -149,7 +150,8 @@ export class Journal implements Recorder {
   }
 
   /**
-   * Returns views of the columns, trimmed to the journal's length. Don't append while using them.
+   * Returns the columns as subarrays (not copies), trimmed to the journal's length. Don't append
+   * while using them.
    */
   columns(): JournalColumns {
     const { kind, sender, seq, time, at, size } = this.#columns;

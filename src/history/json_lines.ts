@@ -20,7 +20,7 @@ import { formatView } from "./view_lines.ts";
 
 /** The limit on process numbers, so that a corrupt digit can't create a group of four billion. */
 export const MAX_PROCESSES = 65_536;
-/** The most unreadable lines that are reported per file. The rest are only counted. */
+/** The maximum number of unreadable lines that are reported per file. The rest are only counted. */
 export const MAX_PROBLEMS = 100;
 
 const OUTPUT_CHUNK_LENGTH = 65_536;
@@ -36,7 +36,8 @@ export interface Problem {
 
 /**
  * Formats the events from `start` up to but excluding `end`, in chunks of many lines. `views` are
- * interleaved; each must have been installed after the first event and no later than the last.
+ * interleaved with the events; each view must have been installed after the first event and no
+ * later than the last.
  */
 export function* formatJournal(
   journal: Journal,
@@ -71,7 +72,10 @@ function formatOptional(name: string, value: number): string {
   return Number.isFinite(value) ? `,"${name}":${value}` : "";
 }
 
-/** Longer lines, in UTF-16 code units, are skipped: no event is nearly as long. */
+/**
+ * The maximum length of a line, in UTF-16 code units. Longer lines are skipped, since real events
+ * are far shorter.
+ */
 export const MAX_LINE_LENGTH = 65_536;
 
 /** Lines without their line breaks. Null replaces a line that is too long. */

@@ -34,22 +34,23 @@ const TRUNCATED_TOKEN = new RegExp(
 type Expected = "key" | "colon" | "value" | "comma";
 
 /**
- * Parses the complete members, which are those followed by a comma.
+ * Parses the complete key-value pairs of a truncated object. A pair is complete if a comma follows
+ * it.
  *
  * @returns Null unless the text is a proper prefix of a JSON object.
  */
 export function readObjectPrefix(text: string): JsonObject | null {
   if (!text.startsWith("{")) return null;
-  const closers: string[] = [];
+  const closingBrackets: string[] = [];
   let expected: Expected = "value";
   let previousToken = "";
   let completeEnd = 1;
   for (let offset = 0; offset < text.length; offset += matchAt(WHITESPACE, text, offset)!.length) {
     const token = matchAt(TRUNCATED_TOKEN, text, offset) ?? matchAt(TOKEN, text, offset);
     if (token === undefined) return null;
-    const nextExpected = expectAfter(expected, token, previousToken, closers);
-    if (nextExpected === null || closers.length === 0) return null;
-    if (token === "," && closers.length === 1) completeEnd = offset;
+    const nextExpected = expectAfter(expected, token, previousToken, closingBrackets);
+    if (nextExpected === null || closingBrackets.length === 0) return null;
+    if (token === "," && closingBrackets.length === 1) completeEnd = offset;
     expected = nextExpected;
     previousToken = token;
     offset += token.length;
@@ -58,25 +59,27 @@ export function readObjectPrefix(text: string): JsonObject | null {
 }
 
 /**
- * Returns what may follow a token, or null if the token isn't allowed here. Updates `closers`, the
- * stack of pending closing brackets.
+ * Returns what may follow a token, or null if the token isn't allowed here. Updates
+ * `closingBrackets`, the stack of brackets that are still expected.
  */
 function expectAfter(
   expected: Expected,
   token: string,
   previousToken: string,
-  closers: string[],
+  closingBrackets: string[],
 ): Expected | null {
   if (token === "}" || token === "]") {
     const mayClose = expected === "comma" || previousToken === "{" || previousToken === "[";
-    return mayClose && closers.pop() === token ? "comma" : null;
+    return mayClose && closingBrackets.pop() === token ? "comma" : null;
   }
   if (token === ":") return expected === "colon" ? "value" : null;
-  if (token === ",") return expected !== "comma" ? null : closers.at(-1) === "}" ? "key" : "value";
+  if (token === ",") {
+    return expected !== "comma" ? null : closingBrackets.at(-1) === "}" ? "key" : "value";
+  }
   if (expected === "key") return token.startsWith('"') ? "colon" : null;
   if (expected !== "value") return null;
   if (token !== "{" && token !== "[") return "comma";
-  closers.push(token === "{" ? "}" : "]");
+  closingBrackets.push(token === "{" ? "}" : "]");
   return token === "{" ? "key" : "value";
 }
 

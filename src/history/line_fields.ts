@@ -73,7 +73,7 @@ interface TableFormat {
 /** Parses the lines of one file in order, detecting its format from the first line. */
 export class LineParser {
   #table: TableFormat | null = null;
-  /** The error in the first line, if that looks like a table's header. */
+  /** What is wrong with the first line, if that line looks like a table's header but is invalid. */
   #headerError: string | null = null;
   #isFirstLine = true;
 

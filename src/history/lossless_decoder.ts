@@ -38,7 +38,7 @@ export class LosslessDecoder {
     try {
       return this.#utf8.decode(bytes);
     } catch {
-      return escapeInvalid(bytes);
+      return decodeEscapingInvalid(bytes);
     }
   }
 }
@@ -47,10 +47,10 @@ export class LosslessDecoder {
 const UNITS_PER_CALL = 8192;
 
 /**
- * Decodes by hand. Calling `TextDecoder` for each valid run would take a second per megabyte of
- * binary data, and users do pass such files.
+ * Decodes UTF-8 without `TextDecoder`, and escapes each invalid byte. Calling `TextDecoder` for
+ * each valid stretch would take a second per megabyte of binary data, and users do pass such files.
  */
-function escapeInvalid(bytes: Uint8Array): string {
+function decodeEscapingInvalid(bytes: Uint8Array): string {
   const units = new Uint16Array(bytes.length);
   let unitCount = 0;
   for (let offset = 0; offset < bytes.length;) {
@@ -66,12 +66,12 @@ function escapeInvalid(bytes: Uint8Array): string {
       offset++;
       continue;
     }
-    const code = codePointAt(bytes, offset, length);
+    const codePoint = codePointAt(bytes, offset, length);
     offset += length;
-    if (code < 0x10000) units[unitCount++] = code;
+    if (codePoint < 0x10000) units[unitCount++] = codePoint;
     else {
-      units[unitCount++] = 0xd7c0 + (code >> 10);
-      units[unitCount++] = 0xdc00 + (code & 0x3ff);
+      units[unitCount++] = 0xd7c0 + (codePoint >> 10);
+      units[unitCount++] = 0xdc00 + (codePoint & 0x3ff);
     }
   }
   let text = "";
@@ -84,9 +84,9 @@ function escapeInvalid(bytes: Uint8Array): string {
 
 /** Decodes a valid sequence of two or more bytes. */
 function codePointAt(bytes: Uint8Array, offset: number, length: number): number {
-  let code = bytes[offset]! & (0x7f >> length);
-  for (let i = 1; i < length; i++) code = code << 6 | bytes[offset + i]! & 0x3f;
-  return code;
+  let codePoint = bytes[offset]! & (0x7f >> length);
+  for (let i = 1; i < length; i++) codePoint = codePoint << 6 | bytes[offset + i]! & 0x3f;
+  return codePoint;
 }
 
 /** Returns the end of the last complete character. */

@@ -44,25 +44,28 @@ export class SetHash {
 }
 
 function hashFirstLane(sender: ProcessId, seq: number): number {
-  return scramble((seq + Math.imul(sender, SENDER_MULTIPLIERS[0])) | 0);
+  return mixBits((seq + Math.imul(sender, SENDER_MULTIPLIERS[0])) | 0);
 }
 
 function hashSecondLane(sender: ProcessId, seq: number): number {
-  return scramble(~((seq + Math.imul(sender, SENDER_MULTIPLIERS[1])) | 0));
+  return mixBits(~((seq + Math.imul(sender, SENDER_MULTIPLIERS[1])) | 0));
 }
 
 /**
  * A bijective 32-bit mixer of alternating xorshifts and multiplications. The factors must be odd
  * for it to be invertible.
  */
-function scramble(value: number): number {
+function mixBits(value: number): number {
   let x = value;
   x = Math.imul(x ^ (x >>> 16), 0x7feb352d);
   x = Math.imul(x ^ (x >>> 15), 0x846ca68b);
   return x ^ (x >>> 16);
 }
 
-/** Injective in `hash`: different hashes stay different when the same word is appended. */
+/**
+ * Appends a word to a hash. Injective in `hash`: different hashes stay different when the same word
+ * is appended.
+ */
 function append(hash: number, word: number): number {
   const x = hash ^ word;
   return (Math.imul((x << 13) | (x >>> 19), 0x9e3779b1) + 0x6d2b79f5) | 0;

@@ -12,14 +12,17 @@ import type { ProcessId } from "../base/process.ts";
 const SLOTS_PER_EVENT = 2;
 /** Additional slots, so that short logs with losses need no map. */
 const EXTRA_SLOTS = 16;
-/** Senders below this are looked up in an array, the others in a map. */
+/** Senders whose ID is below this limit are looked up in an array, the others in a map. */
 const ARRAY_SENDER_LIMIT = 1024;
 
 interface SenderTable {
   readonly sender: ProcessId;
   eventCount: number;
   highestSeq: number;
-  /** The index of this sender's message 0, even if it counts from 1. */
+  /**
+   * The index of this sender's message 0. It is reserved even if the sender numbers its messages
+   * from 1.
+   */
   base: number;
   /** Messages up to this sequence number have the index `base + seq`. */
   maxTableSeq: number;

@@ -18,9 +18,9 @@ export const FLIGHT_OUTCOMES = [
 ] as const;
 
 /**
- * `cut`: dropped by a partition. `overflowed`: the receiver's buffer was full. `unheard`: the
- * receiver crashed before reading it. `underway`: still in flight when the run ended. The values
- * are part of the trace file format.
+ * What happened to a flight. `cut`: dropped by a partition. `overflowed`: the receiver's buffer was
+ * full. `unheard`: the receiver crashed before reading it. `underway`: still in flight when the run
+ * ended. The values are part of the trace file format.
  */
 export type FlightOutcome = (typeof FLIGHT_OUTCOMES)[number];
 
@@ -57,6 +57,7 @@ export interface Flight {
  * - `cut`: some links drop everything; `clog`: some links delay everything.
  * - `store`: a store can't commit.
  * - `clock`: a clock was changed while its process was down; this has no duration.
+ * - `restore`: a store was restored; `deletion`: stored data was deleted. Neither has a duration.
  */
 export type FaultKind =
   | "late"
@@ -73,13 +74,13 @@ export type FaultKind =
 /** A fault and its duration. */
 export interface FaultSpan {
   readonly kind: FaultKind;
-  /** The affected process; null for links, and for a process without a number. */
+  /** The affected process; null for a link fault, or if the affected process has no process ID. */
   readonly process: ProcessId | null;
   /** The directed links that were cut or clogged. */
   readonly links: readonly { readonly from: ProcessId; readonly to: ProcessId }[];
   /** In virtual time. */
   readonly at: Millis;
-  /** Null if it lasted until the end. */
+  /** When the fault ended; null if it lasted until the end of the run. */
   readonly end: Millis | null;
 }
 
@@ -90,13 +91,16 @@ export interface TracedFault extends Omit<FaultSpan, "kind"> {
   readonly kind: (typeof TRACED_FAULTS)[number];
 }
 
-/** The most flights that are kept per run. */
+/** The maximum number of flights that are kept per run. */
 export const MAX_FLIGHTS = 100_000;
 
 export interface NetworkTrace {
   /** In sending order. */
   readonly flights: readonly Flight[];
-  /** The number of flights beyond those kept. */
+  /**
+   * The number of flights that were omitted because of `MAX_FLIGHTS`. The name is part of the trace
+   * file format.
+   */
   readonly left: number;
   /** Sorted by start time. */
   readonly faults: readonly TracedFault[];

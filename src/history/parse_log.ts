@@ -31,8 +31,8 @@ import { readView } from "./view_lines.ts";
 const MAX_SEQ = 2 ** 32 - 1;
 const MAX_SIZE_BYTES = 2 ** 31 - 1;
 /**
- * The maximum number of distinct unknown kinds to count. The limit is doubled for kinds that look
- * like sends or deliveries.
+ * The maximum number of distinct unknown event kinds to count. The limit is doubled for kinds that
+ * look like sends or deliveries.
  */
 const MAX_UNKNOWN_KINDS = 50;
 const MESSAGE_EVENT_PATTERN = /deliver|cast|^sen[dt]/i;
@@ -59,12 +59,12 @@ export interface LogPart {
   readonly isComplete: boolean | null;
   /**
    * One journal for each process with events, in order of appearance. Processes are numbered by
-   * {@linkcode ProcessKeys}.
+   * {@linkcode ProcessNumbering}.
    */
   readonly journals: readonly Journal[];
   /**
    * Whether some lines were unreadable. A truncated event at the end of a marked run doesn't count,
-   * since the missing end marker already shows it.
+   * since the missing end marker already shows that the log is incomplete.
    */
   readonly hasGaps: boolean;
 }
@@ -76,7 +76,10 @@ export interface ParsedLog {
   readonly problems: readonly Problem[];
   /** The number of unreadable lines. */
   readonly unreadableCount: number;
-  /** Whether no event names its process, so that the journal belongs to the file's owner. */
+  /**
+   * Whether no event names its process. The events then belong to the process that the file is
+   * named after.
+   */
   readonly isAnonymous: boolean;
   /** Whether only some events name their process. */
   readonly isMixed: boolean;
@@ -108,7 +111,8 @@ function newPart(marker: RunStartMarker | null): PartState {
  *
  * @param file The file's name, for reporting problems.
  * @param numbering Assigns process numbers; shared by all logs of a folder.
- * @param owner The process that the file is named after. It gets the events that name no process.
+ * @param owner The process that the file is named after. Events that name no process are attributed
+ * to it.
  * @throws {Error} if the log mentions too many processes.
  */
 export async function parseLog(
@@ -119,16 +123,16 @@ export async function parseLog(
 ): Promise<ParsedLog> {
   const parser = new LogParser(numbering, owner);
   const problems: Problem[] = [];
-  let line = 0;
+  let lineNumber = 0;
   let unreadableCount = 0;
   for await (const { lines } of readLines(bytes)) {
     for (const text of lines) {
-      line++;
+      lineNumber++;
       if (text !== null && text.trim() === "") continue;
       const reason = parser.read(text);
       if (reason === null) continue;
       unreadableCount++;
-      if (problems.length < MAX_PROBLEMS) problems.push({ file, line, reason });
+      if (problems.length < MAX_PROBLEMS) problems.push({ file, line: lineNumber, reason });
     }
   }
   const { ignoredKindCounts, isAnonymous, isMixed } = parser;
@@ -150,7 +154,10 @@ class LogParser {
   #hasNamedEvent = false;
   /** Whether any event's process is neither named nor implied by its sender. */
   #hasUnnamedEvent = false;
-  /** Whether a view was read. Until then, an event called "view" may mean something else. */
+  /**
+   * Whether a valid view was read. Until then, an event called "view" may be unrelated to
+   * membership.
+   */
   #hasViews = false;
   readonly #numbering: ProcessNumbering;
   readonly #owner: string;
@@ -178,12 +185,15 @@ class LogParser {
       }));
   }
 
-  /** Parses one line, which is null if it was too long. Returns why it is unreadable, or null. */
+  /**
+   * Parses one line; `line` is null if it was too long. Returns the reason why the line is
+   * unreadable, or null on success.
+   */
   read(line: string | null): string | null {
     const reason = line === null
       ? "Line too long: put each event on its own line"
       : this.#parseLine(line);
-    // After a start marker, this is already the new part.
+    // If the line was a start marker, this is the part that the marker has just opened.
     const part = this.#parts.at(-1)!;
     if (part.hasTruncatedEvent) part.hasHoles = true;
     else if (reason !== null) {
@@ -206,7 +216,7 @@ class LogParser {
     if (event === "") return '"event" is empty';
     if (typeof event !== "string") return `"event" is ${formatValue(event)}, not a string`;
     const kind = KIND_CODES.get(event);
-    if (kind !== undefined) return this.#append(kind, fields);
+    if (kind !== undefined) return this.#appendEvent(kind, fields);
     const isRecognized = event === "view"
       ? this.#readView(fields)
       : this.#readMarker(event, fields);
@@ -226,7 +236,7 @@ class LogParser {
     }
   }
 
-  #append(kind: number, fields: JsonObject): string | null {
+  #appendEvent(kind: number, fields: JsonObject): string | null {
     if (fields.sender === undefined && kind !== MULTICAST) {
       return describeMissingField("sender", fields);
     }
@@ -289,11 +299,11 @@ class LogParser {
       }
       return this.#defaultProcess;
     }
-    const number = this.#numbering.add(processKey);
-    if (number < 0) return number;
-    if (this.isAnonymous) this.#reassignAnonymousEvents(number);
-    this.#defaultProcess ??= number;
-    return number;
+    const process = this.#numbering.add(processKey);
+    if (process < 0) return process;
+    if (this.isAnonymous) this.#reassignAnonymousEvents(process);
+    this.#defaultProcess ??= process;
+    return process;
   }
 
   /** Reassigns the earlier events, which named no process, to the first process that is named. */
@@ -314,12 +324,12 @@ class LogParser {
   /** Parses a run's start or end marker. Returns whether the event is one. */
   #readMarker(event: string, fields: JsonObject): boolean {
     if (event === "start") {
-      const mark = parseMarker(fields);
-      if (mark === null) return false;
-      this.#defaultProcess = this.#numbering.add(mark.process);
+      const marker = parseMarker(fields);
+      if (marker === null) return false;
+      this.#defaultProcess = this.#numbering.add(marker.process);
       const { marker: previousMarker, journals, hasHoles } = this.#parts.at(-1)!;
-      const part = newPart(mark);
-      // Unreadable lines before the first run count against that run.
+      const part = newPart(marker);
+      // Unreadable lines before the first run are attributed to that run.
       part.hasHoles = hasHoles && previousMarker === null && journals.size === 0;
       this.#parts.push(part);
       return true;
@@ -333,7 +343,7 @@ class LogParser {
   }
 }
 
-const KIND_CODES = new Map<unknown, number>(EVENT_KINDS.map((kind, number) => [kind, number]));
+const KIND_CODES = new Map<unknown, number>(EVENT_KINDS.map((kind, code) => [kind, code]));
 
 /**
  * The fields allowed in a delivery without an `event`. Any other field suggests a different kind of
@@ -407,7 +417,7 @@ function describeBadProcess(name: string, value: unknown): string {
   }, neither a name nor a whole number from 0 to ${MAX_NUMERIC_KEY}`;
 }
 
-const MAX_SHOWN_LENGTH = 40;
+const MAX_QUOTED_LENGTH = 40;
 
 /** Formats a value from a file for an error message: truncated, and without control characters. */
 function formatValue(value: unknown): string {
@@ -415,5 +425,5 @@ function formatValue(value: unknown): string {
     /[^\x20-\x7e]/g,
     "?",
   );
-  return text.length > MAX_SHOWN_LENGTH ? text.slice(0, MAX_SHOWN_LENGTH - 3) + "..." : text;
+  return text.length > MAX_QUOTED_LENGTH ? text.slice(0, MAX_QUOTED_LENGTH - 3) + "..." : text;
 }

@@ -24,7 +24,10 @@ export const MAX_NUMERIC_KEY = 2 ** 32 - 1;
 const MAX_NAME_LENGTH = 128;
 // Control characters, and separators that count as line breaks.
 const UNPRINTABLE = /[\p{Cc}\u2028\u2029]/u;
-/** Spreadsheets and pandas write 3.0 for 3 where a column has gaps. */
+/**
+ * Allows a trailing ".0", because spreadsheets and pandas write 3.0 for 3 if a column has empty
+ * cells.
+ */
 const INTEGER_PATTERN = /^(0|[1-9]\d{0,9})(\.0)?$/;
 
 /** The processes that a folder's logs mention, indexed in order of first mention. */

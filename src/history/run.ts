@@ -16,18 +16,21 @@ import { isIntegerIn, parseObject } from "./json_values.ts";
 export interface Run {
   /** The number of processes, which are numbered from 0. */
   readonly processes: number;
-  /** The available journals. A process that crashed or never answered may have none. */
+  /** The available journals. A process that crashed or never replied may have none. */
   readonly journals: ReadonlyMap<ProcessId, Journal>;
   /**
    * Processes that didn't reach the end of the run because they crashed, hung or were stopped.
    * Includes every process without a journal.
    */
   readonly incomplete: ReadonlySet<ProcessId>;
-  /** The incomplete processes whose journals are truncated. The name comes from `run.json`. */
+  /**
+   * The incomplete processes whose journals are truncated. The name is part of the `run.json`
+   * format, and is unrelated to a view's cut.
+   */
   readonly cut?: ReadonlySet<ProcessId>;
   /**
-   * Restarts: maps each restarted process's new number to its previous one. The name comes from
-   * `run.json`.
+   * The restarts: maps each restarted process's new number to its previous one. The name is part of
+   * the `run.json` format.
    */
   readonly returns?: ReadonlyMap<ProcessId, ProcessId>;
 }
@@ -43,7 +46,10 @@ export interface RunInfo {
   readonly cut?: ReadonlySet<ProcessId> | undefined;
   /** See {@linkcode Run.returns}. */
   readonly returns?: ReadonlyMap<ProcessId, ProcessId> | undefined;
-  /** `last-delivery` only if all processes share one machine's clock. */
+  /**
+   * Where latency is measured. It can be `last-delivery` only if all processes share one machine's
+   * clock.
+   */
   readonly latencyOf: LatencyEndpoint;
   /**
    * The number of events written to each process's log, or null if unknown. A log with fewer events
@@ -72,7 +78,7 @@ function sortProcesses(processes: ReadonlySet<ProcessId>): ProcessId[] {
 }
 
 /**
- * The inverse of {@linkcode formatRunFacts}.
+ * The inverse of {@linkcode formatRunInfo}.
  *
  * @param defaults Used for fields missing from the text.
  * @throws {SyntaxError} if the text is not a JSON object.

@@ -10,20 +10,23 @@ export interface ViewChanges {
   readonly departures: readonly DepartedProcess[];
   /** The longest time that a view change stalled a process; null if unknown. */
   readonly longestStandstillMs: Millis | null;
-  /** The longest that a view change delayed the delivery of a received message; null if unknown. */
+  /**
+   * The longest time for which a view change delayed the delivery of a received message; null if
+   * unknown.
+   */
   readonly longestWaitMs: Millis | null;
 }
 
-/** A process that left the group or was excluded. */
+/** A process that left the group or was excluded. The field names are part of the JSON output. */
 export interface DepartedProcess {
   readonly process: ProcessId;
-  /** Whether it left gracefully, exited or timed out. */
+  /** The reason: the process left gracefully ("left"), exited ("ended") or timed out ("silent"). */
   readonly why: Departure;
-  /** The number of the first view without it. */
+  /** The number of the first view without this process. */
   readonly view: number;
   /**
-   * The number with which it rejoined before the run ended: its own, or that of its restarted
-   * successor. Null if it didn't rejoin.
+   * The process number under which this process rejoined before the run ended: its original number,
+   * or a new one if it was restarted. Null if it didn't rejoin.
    */
   readonly returned: ProcessId | null;
 }

@@ -1,6 +1,6 @@
 /**
- * Formats and parses the view events in a process's log. Each follows the events that preceded the
- * view.
+ * Formats and parses the view events in a process's log. A view's line comes after the events that
+ * happened before the view was installed.
  *
  * ```json
  * {"event":"view","process":1,"number":3,"members":[0,1,5],"left":[{"process":2,"why":"ended"}],"since":1732100000123.4,"at":1732100000171}

@@ -14,8 +14,8 @@ export interface ViewWait {
    */
   readonly delayedCount: number;
   /**
-   * The longest wait among them, measured from the arrival or from the previous view, whichever is
-   * later.
+   * The longest wait among those messages, measured from the message's arrival or from the previous
+   * view, whichever is later.
    */
   readonly longestMs: Millis;
 }
@@ -25,15 +25,15 @@ export function measureViewWaits(journal: Journal): ViewWait[] {
   const { views } = journal;
   const waits = views.map(() => ({ delayedCount: 0, longestMs: 0 }));
   const { kind, sender, seq, at } = journal.columns();
-  const arrivals = new Map<number, number>();
+  const arrivalIndexByMessage = new Map<number, number>();
   for (let eventIndex = 0; eventIndex < kind.length; eventIndex++) {
     const messageKey = sender[eventIndex]! * 2 ** 32 + seq[eventIndex]!;
     if (kind[eventIndex] !== DELIVER) {
-      if (!arrivals.has(messageKey)) arrivals.set(messageKey, eventIndex);
+      if (!arrivalIndexByMessage.has(messageKey)) arrivalIndexByMessage.set(messageKey, eventIndex);
       continue;
     }
-    const arrivalIndex = arrivals.get(messageKey);
-    arrivals.delete(messageKey);
+    const arrivalIndex = arrivalIndexByMessage.get(messageKey);
+    arrivalIndexByMessage.delete(messageKey);
     // A message that was delivered on arrival didn't wait.
     if (arrivalIndex === undefined || !(at[eventIndex]! - at[arrivalIndex]! >= IMMEDIATE_MS)) {
       continue;
@@ -46,10 +46,10 @@ export function measureViewWaits(journal: Journal): ViewWait[] {
       if (views[viewIndex]!.since > at[eventIndex]!) continue;
       waits[viewIndex]!.delayedCount++;
       // Time before the previous view is attributed to that view.
-      const since = Math.max(at[arrivalIndex]!, views[viewIndex - 1]?.at ?? -Infinity);
+      const waitStart = Math.max(at[arrivalIndex]!, views[viewIndex - 1]?.at ?? -Infinity);
       waits[viewIndex]!.longestMs = Math.max(
         waits[viewIndex]!.longestMs,
-        views[viewIndex]!.at - since,
+        views[viewIndex]!.at - waitStart,
       );
     }
   }

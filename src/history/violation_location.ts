@@ -8,8 +8,8 @@ export interface ViolationLocation {
   /** The processes involved; may be empty. */
   readonly processes: readonly ProcessId[];
   /**
-   * When it happened, on the observer's clock. Null means the time when these processes received
-   * the message or, if they never did, when it was sent.
+   * When the violation happened, on the observer's clock. Null stands for the time when `processes`
+   * received the message or, if they never did, when the message was sent.
    */
   readonly at: Millis | null;
 }

@@ -54,7 +54,7 @@ export const GOSSIP_FAULT_KNOBS = {
     default: 10_000,
     help: "Longest time until a node that crashed or left is restarted, without its former state",
   },
-  /** Seed nodes, through which others join, are exempt. */
+  /** Seed nodes, through which others join, never depart permanently. */
   permanentDepartures: fault(
     "--gone",
     count(0, 200),
@@ -94,8 +94,8 @@ export const GOSSIP_FAULT_KNOBS = {
     "Share of restarts at a new address, for nodes that no other node joins through",
   ),
   /**
-   * Applies until healing. Also the probability that a founder moves once more after healing, without an
-   * update of the file.
+   * Applies until the network heals. It is also the probability that the founder moves once more
+   * after healing, without an update of the machines file.
    */
   seedMoveRate: fault(
     "--seed-moves",
@@ -118,7 +118,10 @@ export const GOSSIP_FAULT_KNOBS = {
     "After everything has healed: how often a firewall rejects or drops some traffic of one node " +
       "for a long time, in one direction or both",
   ),
-  /** The founder leaves first so that neither part can find the other through it. */
+  /**
+   * The founder leaves before the split, so that neither part can find the other through the
+   * founder.
+   */
   splits: fault(
     "--splits",
     count(0, 100),
@@ -156,7 +159,7 @@ export const NO_GOSSIP_FAULTS: GossipFaults = faultDefaults(GOSSIP_FAULT_KNOBS);
 
 /**
  * Returns the counts of a run's faults and other events, all zero. The field names are part of the
- * JSON output.
+ * JSON output, so they can't be changed.
  */
 export function zeroGossipFaultCounts() {
   return {
@@ -175,7 +178,10 @@ export function zeroGossipFaultCounts() {
     displaced: 0,
     /** Graceful leaves. */
     left: 0,
-    /** Reports that a node was down while it was up, or had just been. */
+    /**
+     * Reports that a node was down while it was running. This includes late reports about a node
+     * that has restarted.
+     */
     falseAlarms: 0,
     /** Splits into two parts that declared each other dead. */
     split: 0,
@@ -183,15 +189,21 @@ export function zeroGossipFaultCounts() {
     drilled: 0,
     /** Rumors started. */
     said: 0,
-    /** Receptions of another process's rumor. */
+    /** Rumors that a process received from another process. */
     heard: 0,
-    /** The receptions that anti-entropy caused. */
+    /** The number of `heard` rumors that were received by anti-entropy. */
     supplied: 0,
-    /** Sends of a rumor. */
+    /** The number of times that any rumor was sent. */
     told: 0,
-    /** The deliveries to other processes that were due for rumors started after the faults. */
+    /**
+     * The expected deliveries: the rumors started after the faults, times the number of other
+     * running processes.
+     */
     toReach: 0,
-    /** The due deliveries that mongering missed: they happened by anti-entropy or not at all. */
+    /**
+     * The expected deliveries that rumor mongering missed: they happened by anti-entropy or not at
+     * all.
+     */
     unreached: 0,
   };
 }
@@ -219,6 +231,6 @@ export function measureMongeringReach(
       reachedCount++;
     }
   }
-  const toReach = rumorKeys.size * Math.max(0, otherNodeCount);
-  return { toReach, unreached: Math.max(0, toReach - reachedCount) };
+  const expectedCount = rumorKeys.size * Math.max(0, otherNodeCount);
+  return { toReach: expectedCount, unreached: Math.max(0, expectedCount - reachedCount) };
 }

@@ -30,12 +30,13 @@ const RANDOM_STREAMS = {
 } as const;
 
 /**
- * How a blocked link behaves. Rejecting allows connections in the other direction, as a stateful
- * firewall does. A rejected datagram is simply lost.
+ * How a blocked link behaves. "drop" silently discards all traffic. "reject" refuses connections
+ * and discards datagrams; "reject-tcp" only refuses connections. Like a stateful firewall, both
+ * allow connections in the other direction.
  */
 export type BlockingMode = "drop" | "reject" | "reject-tcp";
 
-/** Larger messages use connections. */
+/** Messages above this size are sent over a connection. */
 const MAX_DATAGRAM_BYTES = 1200;
 
 /** A connection's throughput. */
@@ -44,7 +45,7 @@ const CONNECTION_BYTES_PER_MS = 10_000;
 /** Connecting takes two one-way trips; the message then takes a third. */
 const TRIPS_TO_CONNECT = 2;
 
-/** The longest time for which all connections of a node break. */
+/** The maximum duration of an outage in which all connections of a node break. */
 export const MAX_CONNECTION_OUTAGE_MS: Millis = 500;
 
 export class GossipNetwork {
@@ -58,14 +59,14 @@ export class GossipNetwork {
   readonly #residualLossRandom: Random;
   /** Draws which connections break before their message has arrived. */
   readonly #breakRandom: Random;
-  /** Draws which cuts reject. */
+  /** Draws which link cuts reject connections instead of dropping them. */
   readonly #rejectRandom: Random;
   readonly #machineCount: number;
   /** The number of firewalls that reject connections from p to q, at index `p * size + q`. */
   readonly #rejections: Uint8Array;
-  /** Until when each sender's connections break. */
+  /** For each sender, the end of its current connection outage. */
   readonly #brokenUntil = new Map<ProcessId, Millis>();
-  readonly #arrivals: ReorderDetector;
+  readonly #reorderDetector: ReorderDetector;
   #inFlightCount = 0;
   #isHealed = false;
   /** While true, even the residual loss is off. */
@@ -76,7 +77,7 @@ export class GossipNetwork {
     time: VirtualTime,
     counts: GossipFaultCounts,
     spans: FaultSpans,
-    onDefect: (description: string) => void,
+    onInvariantViolation: (description: string) => void,
   ) {
     const faults = { ...NO_FAULTS, ...options.faults };
     const size = options.nodes + faults.nameConflicts + faults.transientNodes;
@@ -84,14 +85,17 @@ export class GossipNetwork {
     this.#time = time;
     this.#counts = counts;
     this.#spans = spans;
-    this.#arrivals = new ReorderDetector(size);
+    this.#reorderDetector = new ReorderDetector(size);
     this.#datagrams = new SimulatedNetwork({
       size,
       links: null,
       faults,
       counts,
       random: randomStream(options, RANDOM_STREAMS.datagrams),
-      attacker: { random: randomStream(options, RANDOM_STREAMS.attacker), onDefect },
+      attacker: {
+        random: randomStream(options, RANDOM_STREAMS.attacker),
+        onDefect: onInvariantViolation,
+      },
     });
     this.#machineCount = size;
     this.#rejections = new Uint8Array(size * size);
@@ -135,7 +139,7 @@ export class GossipNetwork {
   transmit(from: ProcessId, to: ProcessId, bytes: number, onArrival: () => boolean): void {
     if (this.isDatagram(bytes)) return this.#transmitDatagram(from, to, onArrival);
     this.#counts.overTcp++;
-    if (this.isRejected(from, to) || this.#isBroken(from)) {
+    if (this.isRejected(from, to) || this.#drawConnectionBreak(from)) {
       this.#counts.overTcpLost++;
       return;
     }
@@ -202,15 +206,15 @@ export class GossipNetwork {
   }
 
   /**
-   * Blocks these links, in a random way unless `blocking` is given. Returns a function that
-   * unblocks them.
+   * Blocks these links, and returns a function that unblocks them. The blocking mode is random
+   * unless `blocking` is given.
    */
-  block(links: readonly Link[], blocking: BlockingMode = this.#drawBlocking()): () => void {
+  block(links: readonly Link[], blocking: BlockingMode = this.#drawBlockingMode()): () => void {
     this.#updateLinks(links, blocking, "cut");
     return () => this.#updateLinks(links, blocking, "restoreLink");
   }
 
-  #drawBlocking(): BlockingMode {
+  #drawBlockingMode(): BlockingMode {
     const { rejectRate } = this.#options.faults;
     return rejectRate > 0 && this.#rejectRandom.chance(rejectRate) ? "reject" : "drop";
   }
@@ -234,7 +238,7 @@ export class GossipNetwork {
    * Returns whether a new connection breaks. If it does, the node's other connections also break
    * for a short time.
    */
-  #isBroken(from: ProcessId): boolean {
+  #drawConnectionBreak(from: ProcessId): boolean {
     const { nowMs } = this.#time;
     if (nowMs < (this.#brokenUntil.get(from) ?? 0)) return true;
     if (!this.#breakRandom.chance(this.#options.faults.brokenConnectionRate)) return false;
@@ -250,10 +254,10 @@ export class GossipNetwork {
       this.#counts.lost++;
       return;
     }
-    const sendIndex = this.#arrivals.nextNumber();
+    const sendIndex = this.#reorderDetector.nextNumber();
     this.#datagrams.transmit(from, to, this.#nowUs, (arrivalUs) => {
       this.#deliverAfter(arrivalUs / 1000 - this.#time.nowMs, () => {
-        if (this.#arrivals.recordArrival(sendIndex, from, to)) this.#counts.reordered++;
+        if (this.#reorderDetector.recordArrival(sendIndex, from, to)) this.#counts.reordered++;
         onArrival();
       });
     });

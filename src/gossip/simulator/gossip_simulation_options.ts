@@ -204,7 +204,10 @@ export const GOSSIP_LOAD_KNOBS = {
   ),
 };
 
-/** The phases of a run, in order. Unless they are given, both deadlines are computed from the other knobs. */
+/**
+ * The phases of a run, in order. The two deadlines, `recoveryMs` and `livenessMs`, are computed
+ * from the other knobs by default.
+ */
 export const GOSSIP_PHASE_KNOBS = {
   faultPeriodMs: FAULT_PERIOD_KNOB,
   recoveryMs: setting(

@@ -12,7 +12,10 @@ import { recoveryBoundMs, spreadBoundMs } from "./gossip_bounds.ts";
 import { type GossipFaults, NO_GOSSIP_FAULTS } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
-/** The PRNG stream for drawing options, distinct from those of the run itself. */
+/**
+ * The label of the PRNG stream for drawing options, distinct from the streams that the run itself
+ * uses.
+ */
 const OPTIONS_STREAM = 6;
 
 /**
@@ -26,9 +29,9 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
   const oneOf = <T>(choices: readonly T[]) => choices[random.below(choices.length)]!;
   const nodes = 2 + random.below(chance(0.08) ? 15 : 7);
   const probeIntervalMs = chance(0.1) ? 1000 : between(100, 500);
-  const hasShortLists = chance(0.15);
+  const hasSmallRumorStore = chance(0.15);
   const hasSmallPeerTable = chance(0.12);
-  const run: GossipSimulationOptions = {
+  const baseOptions: GossipSimulationOptions = {
     seed,
     nodes,
     mixedRate: 0,
@@ -44,8 +47,8 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
     indirectProbes: random.below(4),
     suspicionMs: 5 * probeIntervalMs,
     wantsReceipts: chance(0.5),
-    keepRumors: hasShortLists && chance(0.7) ? 1 + random.below(50) : 100_000,
-    keepBytes: hasShortLists && chance(0.7)
+    keepRumors: hasSmallRumorStore && chance(0.7) ? 1 + random.below(50) : 100_000,
+    keepBytes: hasSmallRumorStore && chance(0.7)
       ? 2000 + random.below(chance(0.7) ? 10_000 : 200_000)
       : 64 * MIB_BYTES,
     ...drawLimits(),
@@ -63,8 +66,8 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
     livenessMs: 0,
   };
   const mixedRate = chance(0.2) ? between(0, 1) : 0;
-  const faults = { ...run.faults, ...drawNetworkChanges() };
-  const options = { ...run, mixedRate, faults, ...drawAntiEntropy() };
+  const faults = { ...baseOptions.faults, ...drawNetworkChanges() };
+  const options = { ...baseOptions, mixedRate, faults, ...drawAntiEntropy() };
   return {
     ...options,
     recoveryMs: recoveryBoundMs(options),
@@ -82,14 +85,16 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
   }
 
   /**
-   * Draws the rare cases of anti-entropy: none at all, supplies that are limited by count or size,
-   * and a rumor larger than a whole supply.
+   * Draws the rare cases of anti-entropy: no anti-entropy at all, `supply` messages that reach
+   * their count or size limit, and a rumor that exceeds the size limit on its own.
    */
   function drawAntiEntropy(): Partial<GossipSimulationOptions> {
     return {
       ...(chance(0.03) ? { antiEntropyMs: null } : {}),
-      ...(chance(0.15) && run.burstRate === 0 ? { maxSupplyRumors: 1 + random.below(10) } : {}),
-      ...(chance(0.1) && run.burstRate === 0 ? { largeMaxChars: 150_000 } : {}),
+      ...(chance(0.15) && baseOptions.burstRate === 0
+        ? { maxSupplyRumors: 1 + random.below(10) }
+        : {}),
+      ...(chance(0.1) && baseOptions.burstRate === 0 ? { largeMaxChars: 150_000 } : {}),
     };
   }
 
@@ -103,7 +108,7 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
       ...(hasSmallPeerTable ? { maxPeers: nodes - 1 } : {}),
       ...(chance(0.15) ? { maxRanges: 1 + random.below(5) } : {}),
       ...(chance(0.2) ? { maxQueuedUpdates: 1 + random.below(nodes) } : {}),
-      // Rumors above this limit are queued, which may take up to `maxHotMs`.
+      // Rumors above the batch limit wait in a queue, for up to `maxHotMs`.
       ...(hasDefaultHotLimit ? {} : { maxBatchRumors: 1 + random.below(20) }),
       ...(chance(0.2) ? { maxSupplyRumors: 20 + random.below(100) } : {}),
     };

@@ -7,7 +7,10 @@ import { sumBy } from "../../base/sum.ts";
 import type { GossipMessage, Rumor } from "../protocol/messages.ts";
 import { decodeGossip, encodeGossip } from "../wire/gossip_messages.ts";
 
-/** Encode every Nth message. N is prime so that every message type gets encoded. */
+/**
+ * One in this many messages is encoded. The number is prime so that every message type gets
+ * encoded.
+ */
 const ENCODE_INTERVAL = 13;
 
 /** The approximate sizes of a message header, a member record, and one or two numbers. */

@@ -39,7 +39,7 @@ const SETTINGS_STREAM = 1;
 /** A running process notices within this time that the machines file has changed. */
 const FILE_RELOAD_MS: Millis = 2000;
 
-/** A running process resolves a silent host name again within this time. */
+/** A running process resolves the host name of an unresponsive peer again within this time. */
 const DNS_REFRESH_MS: Millis = 4000;
 
 function nodeName(node: ProcessId): string {
@@ -65,7 +65,7 @@ export function toHistoryRumor({ origin, run, seq }: RumorId): HistoryRumorId {
 export interface NodeStart {
   /** The one other node that each process knows at its start; null for a founder. */
   readonly contact: ProcessId | null;
-  /** Whether no other node uses this one as its contact. */
+  /** Whether the node can change its address freely, because no other node uses it as a contact. */
   readonly mayMove: boolean;
   /** The node whose name this machine's processes reuse; null if the machine has its own name. */
   readonly conflictsWith: SimulatedGossipNode | null;
@@ -79,26 +79,32 @@ interface Process extends MachineProcess<GossipNode> {
   readonly startedAt: Millis;
   /** The number of rumors that its user has started. */
   createdCount: number;
-  /** Whether other nodes acknowledge its rumors, so that it can wait for them before it leaves. */
+  /**
+   * Whether other nodes acknowledge this process's rumors, so that it can wait for the
+   * acknowledgements before it leaves.
+   */
   readonly awaitsAcks: boolean;
 }
 
 export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorld, Process> {
-  readonly #start: NodeStart;
+  readonly #startOptions: NodeStart;
   #moveCount = 0;
   /**
-   * When the host name last got a new IP address, and by when all running processes have resolved
-   * it.
+   * When the host name last got a new IP address (`at`), and by when all running processes have
+   * resolved the new address (`knownAt`).
    */
   #ipChange = { at: -Infinity, knownAt: -Infinity };
   #incarnation = 0;
   #isMachineUp = true;
-  /** How rumors arrive in the current turn. */
+  /**
+   * How rumors arrive in the current turn (one call into the protocol); "nothing" if no rumor
+   * should arrive.
+   */
   #arrivalKind: RumorDelivered["by"] | "nothing" = "nothing";
 
   constructor(world: GossipWorld, random: Random, self: ProcessId, start: NodeStart) {
     super(world, random, self, 1 + random.between(-0.5, 0.5) * world.options.faults.driftRate);
-    this.#start = start;
+    this.#startOptions = start;
   }
 
   /** The address of the current or latest process. */
@@ -141,7 +147,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const run = this.world.nextRunNumber();
     const { now } = this.clock;
     const { clockSetBackRate } = options.faults;
-    const { conflictsWith } = this.#start;
+    const { conflictsWith } = this.#startOptions;
     const isFirstStart = this.#incarnation === 0;
     if (conflictsWith !== null) this.#incarnation = conflictsWith.#incarnation + 1;
     else if (!isFirstStart && this.random.chance(clockSetBackRate)) {
@@ -151,7 +157,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const { address } = this;
     const identity = { name: nodeName(conflictsWith?.self ?? self), address };
     const mixedSettings = drawMixedSettings(options, this.random.fork(run, SETTINGS_STREAM));
-    const makeNode: GossipFactory = options.makeNode ?? ((...gossip) => new GossipNode(...gossip));
+    const makeNode: GossipFactory = options.makeNode ?? ((...args) => new GossipNode(...args));
     const exchanges = new ExchangeRecorder(self, this.world.time, this.clock);
     this.world.exchanges.push(exchanges);
     const node = makeNode(
@@ -193,9 +199,9 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const { world, random } = this;
     const { faults, faultPeriodMs } = world.options;
     const occurs = (rate: number) => rate > 0 && world.isFaultPeriod && random.chance(rate);
-    if (this.#start.mayMove ? random.chance(faults.moveRate) : occurs(faults.seedMoveRate)) {
+    if (this.#startOptions.mayMove ? random.chance(faults.moveRate) : occurs(faults.seedMoveRate)) {
       this.#moveCount++;
-      if (!this.#start.mayMove) world.onSeedMoved(this.self);
+      if (!this.#startOptions.mayMove) world.onSeedMoved(this.self);
     } else if (occurs(faults.ipChangeRate)) {
       const at = world.time.nowMs;
       const knownAt = Math.min(faultPeriodMs, at + random.between(0, DNS_REFRESH_MS));
@@ -204,7 +210,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     world.counts.moved++;
   }
 
-  #join(contact = this.#start.contact): void {
+  #join(contact = this.#startOptions.contact): void {
     if (contact === null) return;
     const address = this.world.addressOf(contact);
     this.handleInput((gossip, now) => gossip.join({ name: nodeName(contact), address }, now));
@@ -213,7 +219,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   /** Called when the machines file has a new address for `seed`. */
   onMachinesFileChanged(seed: ProcessId): void {
     const { process, world } = this;
-    if (process === null || this.#start.contact !== seed) return;
+    if (process === null || this.#startOptions.contact !== seed) return;
     world.time.after(this.random.between(0, FILE_RELOAD_MS), () => {
       if (this.process === process) this.#join();
     });
@@ -265,7 +271,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const { exchanges } = this.process;
     if (message === null) this.world.reportDefect("a message is malformed");
     else {
-      this.#receiveAs(
+      this.#handleInputAs(
         arrivalKind(message),
         (gossip, now) => exchanges.deliver(message, gossip, now),
       );
@@ -283,7 +289,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   say(text: string): void {
     const process = this.process;
     if (process === null) return;
-    this.#receiveAs("self", (gossip, now) => {
+    this.#handleInputAs("self", (gossip, now) => {
       if (process.isLeaving) return;
       const { run } = process;
       const seq = ++process.createdCount;
@@ -293,8 +299,11 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     });
   }
 
-  /** Passes input to the protocol, and attributes any resulting rumors to `by`. */
-  #receiveAs(
+  /**
+   * Passes input to the protocol, and records `by` as the way in which any resulting rumors
+   * arrived.
+   */
+  #handleInputAs(
     by: RumorDelivered["by"] | "nothing",
     input: (gossip: GossipNode, now: Millis) => void,
   ): void {
@@ -455,7 +464,8 @@ class ExchangeRecorder implements ExchangeLog {
   }
 
   /**
-   * Records whether the process stopped spreading rumors in this turn (one call into the protocol).
+   * Adds a "cooled" step if the process stopped spreading rumors in this turn (one call into the
+   * protocol).
    */
   onTurnEnd(gossip: GossipNode): void {
     const isHot = gossip.hotCount > 0;

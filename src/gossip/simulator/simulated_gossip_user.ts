@@ -32,7 +32,7 @@ export class SimulatedGossipUser {
     this.#node = node;
   }
 
-  /** Starts rumors at random intervals until `maxFinishMs`. */
+  /** Starts rumors at random intervals until `endMs`. */
   sendUntil(endMs: Millis): void {
     const pauseMs = this.#random.exponential(this.#options.meanRumorIntervalMs);
     if (this.#time.nowMs + pauseMs >= endMs) return;

@@ -67,7 +67,7 @@ export const MAX_NODE_NAME_LENGTH = 64;
 /** The hop count saturates at this value. */
 export const MAX_HOPS = 0xffff_ffff;
 
-/** The envelope follows the format version and the kind. */
+/** The index of the envelope in a message's array, after the format version and the kind. */
 const ENVELOPE_INDEX = 2;
 
 /** Encodes a message into a new buffer. */
@@ -79,12 +79,12 @@ export function encodeGossip(message: GossipMessage): Uint8Array {
 
 /** Decodes one message; null if it is malformed. */
 export function decodeGossip(bytes: Uint8Array): GossipMessage | null {
-  return nullIfMalformed(() => read(decodeValue(bytes)));
+  return nullIfMalformed(() => readMessage(decodeValue(bytes)));
 }
 
 /** Reads a message already decoded from msgpack; null if it is malformed. */
 export function readGossip(value: unknown): GossipMessage | null {
-  return nullIfMalformed(() => read(value));
+  return nullIfMalformed(() => readMessage(value));
 }
 
 function nullIfMalformed(read: () => GossipMessage): GossipMessage | null {
@@ -96,7 +96,7 @@ function nullIfMalformed(read: () => GossipMessage): GossipMessage | null {
   }
 }
 
-function read(value: unknown): GossipMessage {
+function readMessage(value: unknown): GossipMessage {
   if (!Array.isArray(value)) throw invalidField("message", "an array");
   if (value[0] !== DATAGRAM_VERSION) throw invalidField("format", `${DATAGRAM_VERSION}`);
   const body = bodies.read(value[1], value, ENVELOPE_INDEX + envelope.length);
@@ -131,7 +131,10 @@ const text: Check<string> = (value, field) => {
   throw invalidField(field, `a text of at most ${MAX_RUMOR_BYTES} bytes`);
 };
 
-/** A node may forward a rumor that arrived with the maximum hop count. */
+/**
+ * The hop count is capped when written, because a node may forward a rumor that arrived with the
+ * maximum count.
+ */
 const hops: Codec<number> = {
   write: (value) => Math.min(value, MAX_HOPS),
   read: integer(0, MAX_HOPS),
@@ -157,7 +160,7 @@ const ranges: Codec<DigestEntry["ranges"]> = {
   },
 };
 
-const id = { origin: name, run: count, seq: positive };
+const rumorIdFields = { origin: name, run: count, seq: positive };
 const member = new Tuple<MemberRecord>({
   name,
   address,
@@ -166,10 +169,10 @@ const member = new Tuple<MemberRecord>({
 });
 const members = table(member, MAX_MEMBERS);
 const rumors = table(
-  new Tuple<Rumor>({ ...id, hops, wantsReceipt: boolean, text }),
+  new Tuple<Rumor>({ ...rumorIdFields, hops, wantsReceipt: boolean, text }),
   MAX_GOSSIP_ENTRIES,
 );
-const ids = table(new Tuple<RumorId>(id), MAX_GOSSIP_ENTRIES);
+const ids = table(new Tuple<RumorId>(rumorIdFields), MAX_GOSSIP_ENTRIES);
 const arrivals = table(
   new Tuple<Arrival>({ seq: positive, hops, isByMongering: boolean, ageMs: count }),
   MAX_GOSSIP_ENTRIES,

@@ -4,7 +4,7 @@
  * Returns the lowest index below `limit` for which the predicate holds, or `limit` if there is
  * none. The predicate must also hold for all higher indexes.
  */
-export function findFirstTrue(limit: number, isTrue: (number: number) => boolean): number {
+export function findFirstTrue(limit: number, isTrue: (index: number) => boolean): number {
   let low = 0;
   let high = limit;
   while (low < high) {

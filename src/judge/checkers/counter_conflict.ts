@@ -1,9 +1,10 @@
 /**
- * Finds the simplest violations of a counter: a read returns less than had been added, more than
- * can have been added, or less than an earlier read.
+ * Finds the simplest violations of a counter: a read returns less than the completed additions,
+ * more than all additions that had started, or less than an earlier read.
  *
- * Additions that completed before a read started must count, and those that started before it ended
- * may count. So the sum lies between two bounds, whatever the order. O(n log n) for n operations.
+ * Additions that completed before a read started must count, and those that started before the read
+ * ended may count. So the sum lies between two bounds, whatever the order. O(n log n) for n
+ * operations.
  */
 
 import type { Operation } from "../history/operation.ts";
@@ -38,12 +39,12 @@ export function findCounterConflict(history: KeyHistory): Conflict | null {
   for (const read of reads) {
     const sum = values.numericValue(observedSum(read));
     // If this step is an addition that returned the sum, its own amount is part of that sum.
-    const positive = Math.max(read.amount, 0);
-    const negative = Math.min(read.amount, 0);
+    const ownIncrement = Math.max(read.amount, 0);
+    const ownDecrement = Math.min(read.amount, 0);
     const certainSums = sumsByEnd.sumBefore(read.start);
     const possibleSums = sumsByStart.sumUpTo(read.end);
-    const lowerBound = certainSums.positive + positive + possibleSums.negative;
-    const upperBound = possibleSums.positive + certainSums.negative + negative;
+    const lowerBound = certainSums.positive + ownIncrement + possibleSums.negative;
+    const upperBound = possibleSums.positive + certainSums.negative + ownDecrement;
     if (sum >= lowerBound && sum <= upperBound) continue;
     const { operation } = read;
     if (Number.isNaN(sum)) {
@@ -54,16 +55,16 @@ export function findCounterConflict(history: KeyHistory): Conflict | null {
         "they only added to it";
       return { sentence, operations: [operation] };
     }
-    const isLow = sum < lowerBound;
+    const isTooLow = sum < lowerBound;
     const relevantAdds = adds.filter((step) =>
-      step !== read && (isLow ? step.end < read.start : step.start <= read.end)
+      step !== read && (isTooLow ? step.end < read.start : step.start <= read.end)
     ).map((step) => step.operation);
     const examples = relevantAdds.length > MAX_EXAMPLES
       ? relevantAdds.slice(-MAX_EXAMPLES)
       : relevantAdds;
     return {
       sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${
-        isLow
+        isTooLow
           ? describeTooLow(relevantAdds, lowerBound, operation)
           : describeTooHigh(relevantAdds, upperBound, operation)
       }`,
@@ -100,22 +101,22 @@ function describeTooHigh(adds: readonly Operation[], upperBound: number, read: O
  * that returned the same sum.
  */
 function findDecrease(reads: readonly Step[], { values }: KeyHistory): Conflict | null {
-  const amount = (step: Step) => values.numericValue(observedSum(step));
-  const byStart = [...reads].sort((one, other) => one.start - other.start);
-  let highest: Step | null = null;
+  const sumOf = (step: Step) => values.numericValue(observedSum(step));
+  const readsByStart = [...reads].sort((one, other) => one.start - other.start);
+  let highestRead: Step | null = null;
   let endedCount = 0;
-  for (const read of byStart) {
+  for (const read of readsByStart) {
     for (; endedCount < reads.length && reads[endedCount]!.end < read.start; endedCount++) {
-      if (highest === null || amount(reads[endedCount]!) > amount(highest)) {
-        highest = reads[endedCount]!;
+      if (highestRead === null || sumOf(reads[endedCount]!) > sumOf(highestRead)) {
+        highestRead = reads[endedCount]!;
       }
     }
-    if (highest === null || amount(read) - read.amount >= amount(highest)) continue;
+    if (highestRead === null || sumOf(read) - read.amount >= sumOf(highestRead)) continue;
     const { operation } = read;
-    const earlier = highest.operation;
+    const earlier = highestRead.operation;
     const earlierText = earlier.op === "get"
       ? describeEarlierOperation(earlier)
-      : `${describeEarlierOperation(earlier)} and got ${amount(highest)}`;
+      : `${describeEarlierOperation(earlier)} and got ${sumOf(highestRead)}`;
     return {
       sentence: `${describeOperation(operation)} ${
         formatInterval(operation)
@@ -123,11 +124,11 @@ function findDecrease(reads: readonly Step[], { values }: KeyHistory): Conflict 
       operations: [earlier, operation],
     };
   }
-  const bySum = new Map<number, Step>();
+  const addsBySum = new Map<number, Step>();
   for (const read of reads) {
     if (read.kind !== ADD || read.amount === 0) continue;
-    const duplicate = bySum.get(read.newValue);
-    bySum.set(read.newValue, read);
+    const duplicate = addsBySum.get(read.newValue);
+    addsBySum.set(read.newValue, read);
     if (duplicate === undefined) continue;
     const one = duplicate.operation;
     const other = read.operation;

@@ -21,7 +21,7 @@ export function formatTime(time: number): string {
   return String(time).replace(/(\.\d{6})\d+$/, "$1");
 }
 
-/** Returns "from 12.01 to 12.012", or "from 12.01 on" for an unanswered operation. */
+/** Returns "from 12.01 to 12.012", or "from 12.01 on" for an operation without a response. */
 export function formatInterval({ start, end }: Operation): string {
   const from = `from ${formatTime(start)}`;
   return end === Infinity ? `${from} on` : `${from} to ${formatTime(end)}`;
@@ -32,7 +32,7 @@ export function describeOperation(operation: Operation): string {
   const { client, op, key, value = null, old = null, result, end } = operation;
   const clientName = formatValue(client);
   const keyName = formatValue(key);
-  const isAnswered = end < Infinity;
+  const hasResponse = end < Infinity;
   switch (op) {
     case "get":
       return value === null
@@ -43,11 +43,11 @@ export function describeOperation(operation: Operation): string {
     case "delete":
       return `${clientName} deleted ${keyName}`;
     case "add": {
-      const sum = isAnswered && typeof result === "number" ? ` and got ${result}` : "";
-      return `${clientName} added ${formatValue(value)} to ${keyName}${sum}`;
+      const resultSuffix = hasResponse && typeof result === "number" ? ` and got ${result}` : "";
+      return `${clientName} added ${formatValue(value)} to ${keyName}${resultSuffix}`;
     }
     case "cas":
-      return isAnswered && result !== true
+      return hasResponse && result !== true
         ? `${clientName} was told that ${keyName} isn't ${formatValue(old)}`
         : old === null
         ? `${clientName} found nothing at ${keyName} and wrote ${formatValue(value)}`

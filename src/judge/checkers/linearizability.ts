@@ -39,16 +39,22 @@ export interface Violation extends Conflict {
 export interface LinearizabilityVerdict {
   /** `inconclusive`: no violation was found, but not all keys could be checked. */
   readonly outcome: Outcome;
-  /** The violations that are explained, earliest first. */
+  /** The first few violations, with explanations, earliest first. */
   readonly violations: readonly Violation[];
   /** The keys that aren't linearizable, and those for which the budget ran out. */
   readonly violatedKeys: readonly string[];
   readonly undecidedKeys: readonly string[];
 }
 
-/** The budget for the second pass over the hard keys: one or two seconds of search. */
+/**
+ * The default search budget, about one or two seconds. What the first pass leaves is spent on a
+ * second pass over the undecided keys.
+ */
 const DEFAULT_BUDGET = 20_000_000;
-/** The first pass's budget per key, plus an amount per operation. Few keys need more. */
+/**
+ * The first pass's budget for each key: a fixed amount, plus an amount per operation. Few keys need
+ * more.
+ */
 const FIRST_PASS_BUDGET = 100_000;
 const FIRST_PASS_BUDGET_PER_OPERATION = 100;
 /** Explaining a violation costs more than finding it, and a few are enough. */
@@ -64,12 +70,12 @@ export function checkLinearizability(
   let undecided: string[] = [];
   const operationsByKey = groupByKey(operations);
   const checkKey = (key: string, limit: number): void => {
-    const steps = toKeyHistory(operationsByKey.get(key)!);
+    const history = toKeyHistory(operationsByKey.get(key)!);
     const keyBudget: Budget = { remaining: limit };
-    const isKeyLinearizable = hasOrder(steps, keyBudget);
+    const isKeyLinearizable = hasOrder(history, keyBudget);
     totalBudget.remaining -= limit - keyBudget.remaining;
     if (isKeyLinearizable === true) return;
-    const conflict = findSimpleConflict(steps);
+    const conflict = findSimpleConflict(history);
     if (isKeyLinearizable === false || conflict !== null) violated.push({ key, conflict });
     else undecided.push(key);
   };
@@ -102,8 +108,8 @@ function groupByKey(operations: Iterable<Operation>): Map<string, Operation[]> {
   return operationsByKey;
 }
 
-function findSimpleConflict(steps: KeyHistory): Conflict | null {
-  return steps.hasAdds ? findCounterConflict(steps) : findRegisterConflict(steps);
+function findSimpleConflict(history: KeyHistory): Conflict | null {
+  return history.hasAdds ? findCounterConflict(history) : findRegisterConflict(history);
 }
 
 function explainViolations(

@@ -1,14 +1,14 @@
 /**
- * Narrows the steps of a key so that the search is easier, without changing whether they are
- * linearizable. It matters most for unanswered operations, each of which may otherwise have taken
- * effect at any time after its start.
+ * Narrows the time intervals of a key's steps so that the search is easier, without changing
+ * whether the steps are linearizable. This matters most for unanswered operations (those without a
+ * response), each of which may otherwise have taken effect at any time after its start.
  *
  * - **A value that only one operation writes** was written before it was first read. So the write
  *   certainly happened, it ended no later than the first such read, and each such read took effect
  *   after the write started.
- * - **An unanswered write whose value is never read** needn't have happened. No step lies between
- *   it and the next write, or that step would have read its value. This doesn't hold if a `cas`
- *   failed, since this write may be the reason.
+ * - **An unanswered write whose value is never read** can be omitted. No step lies between it and
+ *   the next write, or that step would have read its value. This doesn't hold if a `cas` failed,
+ *   since this write may be the reason.
  * - **Values that are never read or expected** are interchangeable, so they become one value.
  *
  * None of this holds for keys with additions, whose values can arise in many ways.
@@ -17,10 +17,10 @@
 import { ANY, type KeyHistory, MISS, type Step } from "./steps.ts";
 
 /**
- * Each round may show that another unanswered `cas` did or didn't happen. Any number of rounds is
- * correct.
+ * Each pass may show that another unanswered `cas` did or didn't happen. The result is correct
+ * after any number of passes.
  */
-const MAX_ROUNDS = 8;
+const MAX_PASSES = 8;
 
 /**
  * Returns the steps with narrowed intervals, sorted by start, or null if one of them is impossible.
@@ -28,11 +28,12 @@ const MAX_ROUNDS = 8;
 export function narrowIntervals(history: KeyHistory): readonly Step[] | null {
   let { steps } = history;
   if (history.hasAdds) return steps;
-  for (let round = 0; round < MAX_ROUNDS; round++) {
-    const next = narrowOnce(steps, history);
-    if (next === null) return null;
-    const isDone = next.length === steps.length && countUnanswered(next) === countUnanswered(steps);
-    steps = next;
+  for (let pass = 0; pass < MAX_PASSES; pass++) {
+    const narrowed = narrowOnce(steps, history);
+    if (narrowed === null) return null;
+    const isDone = narrowed.length === steps.length &&
+      countUnanswered(narrowed) === countUnanswered(steps);
+    steps = narrowed;
     if (isDone) break;
   }
   return mergeUnobservedValues(steps, history).sort((one, other) => one.start - other.start);
@@ -54,13 +55,13 @@ function narrowOnce(steps: readonly Step[], { values, initial }: KeyHistory): St
   /** For each value, whether any step reads it, and when the first such step ended. */
   const isRead = new Uint8Array(size);
   const firstReadEnd = new Float64Array(size).fill(Infinity);
-  let hasMisses = false;
+  let hasFailedCas = false;
   for (const { kind, expectedValue, newValue, start, end } of steps) {
     if (newValue !== ANY) {
       writerCounts[newValue]!++;
       lastWriteStart[newValue] = start;
     }
-    if (kind === MISS) hasMisses = true;
+    if (kind === MISS) hasFailedCas = true;
     else if (expectedValue !== ANY) {
       isRead[expectedValue] = 1;
       firstReadEnd[expectedValue] = Math.min(firstReadEnd[expectedValue]!, end);
@@ -71,7 +72,7 @@ function narrowOnce(steps: readonly Step[], { values, initial }: KeyHistory): St
     const { kind, expectedValue, newValue } = step;
     let { start, end } = step;
     if (newValue !== ANY) {
-      if (end === Infinity && !isRead[newValue] && !hasMisses) continue;
+      if (end === Infinity && !isRead[newValue] && !hasFailedCas) continue;
       if (writerCounts[newValue] === 1) end = Math.min(end, firstReadEnd[newValue]!);
     }
     if (expectedValue !== ANY && kind !== MISS) {

@@ -2,9 +2,9 @@
  * Finds the simplest violations of a register: a read returns a value that had been overwritten, or
  * that hadn't been written yet.
  *
- * A read is stale if there is an operation that shows another value, started after all writes of
- * the read's value had ended, and ended before the read started. Any linearization must order them
- * that way, and then no write can restore the value.
+ * A read is stale if some operation reads or writes another value, started after all writes of the
+ * read's value had ended, and ended before the read started. Any linearization must put that
+ * operation between those writes and the read, and then no write can restore the value.
  *
  * Most faulty stores produce a stale read sooner or later, and it takes only three operations to
  * explain. Not all violations are of this kind. O(n log n) for n operations.
@@ -24,7 +24,7 @@ import { ANY, type KeyHistory, MISS, type Step } from "./steps.ts";
 
 /** Operations that no linearization explains. */
 export interface Conflict {
-  /** A human-readable explanation, without a full stop. */
+  /** A human-readable explanation, without a full stop. The name is part of the JSON output. */
   readonly sentence: string;
   /** Sorted by start. */
   readonly operations: readonly Operation[];
@@ -35,7 +35,7 @@ export interface Conflict {
  * violation of this kind.
  */
 export function findRegisterConflict(history: KeyHistory): Conflict | null {
-  // If narrowing finds an impossible step, the recorded intervals show it too.
+  // If narrowing finds an impossible step, the original intervals contain the same violation.
   const steps = narrowIntervals(history) ?? history.steps;
   const writes = new Map<number, ValueWrites>();
   for (const step of steps) {
@@ -56,19 +56,19 @@ export function findRegisterConflict(history: KeyHistory): Conflict | null {
   }
   if (firstViolation === null) return null;
   const valueWrites = writes.get(firstViolation.expectedValue);
-  return explainStale(
+  return explainStaleRead(
     firstViolation,
     steps,
     valueWrites,
     valueWrites?.lastEnd(firstViolation.end) ?? -Infinity,
   ) ??
-    explainUnwritten(firstViolation, history, valueWrites);
+    explainUnwrittenRead(firstViolation, history, valueWrites);
 }
 
 /** The writes of one value, sorted by start. */
 class ValueWrites {
   readonly steps: Step[] = [];
-  /** The running maximum of their ends. */
+  /** The running maximum of the writes' end times. */
   readonly #maxEnds: number[] = [];
 
   add(step: Step): void {
@@ -83,12 +83,12 @@ class ValueWrites {
   }
 }
 
-/** Finds the steps that show a value other than a given one. */
+/** Finds the steps that read or write a value other than a given one. */
 class OtherValueIndex {
   readonly #steps: readonly Step[];
   /**
-   * For each suffix of the steps: the one that ends first, and the first to end that shows a
-   * different value.
+   * For each suffix of the steps: the step that ends first, and the first step to end among those
+   * with a different value.
    */
   readonly #earliest: (Step | null)[];
   readonly #earliestOfOtherValue: (Step | null)[];
@@ -116,12 +116,15 @@ class OtherValueIndex {
     }
   }
 
-  /** Returns the earliest end of a step that started after this time and shows another value. */
+  /**
+   * Returns the earliest end of a step that started after `time`, and reads or writes a value other
+   * than `value`.
+   */
   firstEnd(value: number, time: number): number {
-    const from = countStartedBy(this.#steps, time);
-    const first = this.#earliest[from]!;
+    const startIndex = countStartedBy(this.#steps, time);
+    const first = this.#earliest[startIndex]!;
     const other = first !== null && valueAfter(first) === value
-      ? this.#earliestOfOtherValue[from]!
+      ? this.#earliestOfOtherValue[startIndex]!
       : first;
     return other?.end ?? Infinity;
   }
@@ -143,18 +146,18 @@ function observedValue({ op, value = null, old = null }: Operation): unknown {
 }
 
 /** Explains a stale read. Returns null if the value had never been written. */
-function explainStale(
+function explainStaleRead(
   staleRead: Step,
   steps: readonly Step[],
   writes: ValueWrites | undefined,
-  lastEnd: number,
+  lastWriteEnd: number,
 ): Conflict | null {
   const { operation } = staleRead;
   const observed = observedValue(operation);
   const laterWrite = writes?.steps.find(({ start }) => start > staleRead.end)?.operation;
-  const writer = writes?.steps.findLast(({ start }) => start <= lastEnd)?.operation;
+  const writer = writes?.steps.findLast(({ start }) => start <= lastWriteEnd)?.operation;
   const interveningSteps = steps.filter((step) =>
-    step.start > lastEnd && step.end < staleRead.start &&
+    step.start > lastWriteEnd && step.end < staleRead.start &&
     ![ANY, staleRead.expectedValue].includes(valueAfter(step))
   );
   if (interveningSteps.length === 0 || (writer === undefined && observed !== null)) return null;
@@ -179,29 +182,29 @@ function explainStale(
 }
 
 /** Explains a read of a value that hadn't been written yet. */
-function explainUnwritten(
+function explainUnwrittenRead(
   { operation, end }: Step,
   { steps, failed }: KeyHistory,
   writes: ValueWrites | undefined,
 ): Conflict {
   const observed = observedValue(operation);
-  const value = formatValue(observed);
-  const isAlike = (relatedWrite: Operation) =>
-    relatedWrite.op !== "get" && formatValue(relatedWrite.value) === value;
-  const failedWrite = failed.find(isAlike);
+  const valueText = formatValue(observed);
+  const writesSameText = (candidate: Operation) =>
+    candidate.op !== "get" && formatValue(candidate.value) === valueText;
+  const failedWrite = failed.find(writesSameText);
   const laterWrite = writes?.steps.find(({ start }) => start > end)?.operation;
   // A number and the string of its digits are formatted alike.
-  const lookalikeWrite = steps.find((step) => isAlike(step.operation))?.operation;
+  const lookalikeWrite = steps.find((step) => writesSameText(step.operation))?.operation;
   const relatedWrite = failedWrite ?? laterWrite ?? lookalikeWrite;
   const reason = relatedWrite === undefined
-    ? `nobody ever wrote ${value}`
+    ? `nobody ever wrote ${valueText}`
     : relatedWrite === failedWrite
-    ? `when ${formatValue(relatedWrite.client)} tried to write ${value}, that failed`
+    ? `when ${formatValue(relatedWrite.client)} tried to write ${valueText}, that failed`
     : relatedWrite === laterWrite
-    ? `nobody wrote ${value} before ${formatValue(relatedWrite.client)} did, from ${
+    ? `nobody wrote ${valueText} before ${formatValue(relatedWrite.client)} did, from ${
       formatTime(relatedWrite.start)
     } on`
-    : `${formatValue(relatedWrite.client)} wrote ${value} as a ${typeof relatedWrite
+    : `${formatValue(relatedWrite.client)} wrote ${valueText} as a ${typeof relatedWrite
       .value}, not as a ${typeof observed}`;
   return {
     sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${reason}`,

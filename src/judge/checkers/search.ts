@@ -3,24 +3,25 @@
  * results.
  *
  * The search is Wing and Gong's backtracking. A step may be next if no other remaining step ended
- * before it started; take one that fits the current value, and backtrack if none does. As in Lowe's
- * variant, failed states are memoized, so that each is explored only once. Most histories need
- * little backtracking, because these rules avoid choice points:
+ * before it started. The search takes (linearizes) such a step that fits the current value, and
+ * backtracks if none does. As in Lowe's variant, failed states are memoized, so that each is
+ * explored only once. Most histories need little backtracking, because these rules avoid choice
+ * points:
  *
  * - **A read of the current value** is taken immediately. It changes nothing, so any linearization
  *   of the rest remains valid with the read first.
  * - **Of equivalent steps, the one that ends first** is taken. If a linearization has them the
- *   other way round, swap them: whatever must follow the first to end had to follow both.
- * - **A closed part** is never undone. This is a run of taken steps such that no remaining step can
- *   have observed the values that they wrote, or the value before them. They can be moved to the
- *   front of any linearization of the steps that remained before, without changing what the others
- *   observe. A step that started after a later write had ended can't have observed them, whatever
- *   value it expects. (A failed `cas`, which must observe a value other than its expected one, may
- *   need them if some step can write that value. For a counter, all their additions must have ended
- *   before the next read starts.)
- * - **An unanswered step** is taken only for the sake of the next one. If no step observes its
- *   write, it can be omitted; and if another addition to a counter follows before any read, that
- *   can come first.
+ *   other way round, they can be swapped without violating the real-time order.
+ * - **A closed part** is never undone. This is a sequence of taken steps such that no remaining
+ *   step can have observed the values that the part wrote, or the value before the part. The part
+ *   can be moved to the front of any linearization that includes it, without changing what the
+ *   other steps observe. A step that started after a later write had ended can't have observed the
+ *   part, whatever value it expects. (A failed `cas`, which must observe a value other than its
+ *   expected one, may need the part if some step can write the expected value. For a counter, all
+ *   additions in the part must have ended before the next read starts.)
+ * - **An unanswered step** (one without a response) is taken only if the next step depends on it.
+ *   If no step observes its write, it can be omitted; and if another addition to a counter follows
+ *   before any read, that addition can come first.
  *
  * Two moves are pruned: overwriting a value that remaining steps must observe, if no step writes it
  * again; and continuing once a monotonic counter has passed a value that a remaining step must
@@ -36,7 +37,7 @@ export interface Budget {
   remaining: number;
 }
 
-/** Sorting a step costs as much as examining this many. */
+/** Sorting one step is charged to the budget like examining this many steps. */
 const SORT_COST = 8;
 
 /** Returns whether a linearization exists, or null if the budget runs out first. */
@@ -49,7 +50,7 @@ export function hasOrder(history: KeyHistory, budget: Budget): boolean | null {
 /** A choice point to backtrack to. */
 interface ChoicePoint {
   readonly value: number;
-  /** The number of steps taken before it. */
+  /** The number of steps taken before this choice point. */
   readonly takenCount: number;
   /** The highest index among those steps. */
   readonly highestIndex: number;
@@ -85,17 +86,20 @@ class LinearizationSearch {
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
   /**
-   * The unanswered steps, which may be omitted, by equivalence class; and the classes that have
-   * any.
+   * The unanswered steps, which may be omitted, by equivalence class; and the classes that contain
+   * unanswered steps.
    */
   readonly #unanswered: (UnansweredClass | null)[] = [];
   readonly #unansweredClasses: number[] = [];
-  /** For each step, the earliest end of a write that started no sooner. */
+  /** For each step, the earliest end among the writes that started no earlier than that step. */
   readonly #writeEnds: Float64Array;
   /** For each value, the number of remaining steps that write it, and that must observe it. */
   readonly #writerCounts: Int32Array;
   readonly #readerCounts: Int32Array;
-  /** For each value, the last part in which it occurred. */
+  /**
+   * For each value, the ID of the last part (see `#isClosed`) that wrote the value or started with
+   * it.
+   */
   readonly #lastSeenInPart: Float64Array;
   #partId = 0;
   /** Whether the value is only read and added to. */
@@ -110,13 +114,13 @@ class LinearizationSearch {
   readonly #choices: ChoicePoint[] = [];
   readonly #failedStates = new Set<string>();
   /**
-   * For each class, the best step to take next, if the current round has found one; and the classes
-   * that have one.
+   * For each class, the best step to take next, which is valid only if it was found in the current
+   * scan of the remaining steps. `#candidateClasses` lists the classes that have such a step.
    */
   readonly #bestStepByClass: Int32Array;
-  readonly #candidateRoundByClass: Float64Array;
-  #round = 0;
-  readonly #candidates: number[] = [];
+  readonly #lastScanByClass: Float64Array;
+  #scanId = 0;
+  readonly #candidateClasses: number[] = [];
 
   constructor(steps: readonly Step[], history: KeyHistory, budget: Budget) {
     this.#history = history;
@@ -133,10 +137,10 @@ class LinearizationSearch {
     this.#classes = new Int32Array(size);
     this.#next = new Int32Array(size);
     this.#previous = new Int32Array(size);
-    const values = history.hasAdds ? 0 : history.values.size + 1;
-    this.#writerCounts = new Int32Array(values);
-    this.#readerCounts = new Int32Array(values);
-    this.#lastSeenInPart = new Float64Array(values);
+    const valueCount = history.hasAdds ? 0 : history.values.size + 1;
+    this.#writerCounts = new Int32Array(valueCount);
+    this.#readerCounts = new Int32Array(valueCount);
+    this.#lastSeenInPart = new Float64Array(valueCount);
     const classes = new Map<string, number>();
     const classify = ({ kind, expectedValue, newValue, amount }: Step) => {
       const key = `${kind} ${expectedValue} ${newValue} ${amount}`;
@@ -148,20 +152,20 @@ class LinearizationSearch {
       return stepClass;
     };
     answered.forEach((step, i) => {
-      const at = i + 1;
-      this.#kinds[at] = step.kind;
-      this.#expected[at] = step.expectedValue;
-      this.#starts[at] = step.start;
-      this.#ends[at] = step.end;
-      this.#classes[at] = isReadOnly(step.kind) ? 0 : classify(step);
-      this.#next[at] = (at + 1) % size;
-      this.#previous[at] = i;
+      const index = i + 1;
+      this.#kinds[index] = step.kind;
+      this.#expected[index] = step.expectedValue;
+      this.#starts[index] = step.start;
+      this.#ends[index] = step.end;
+      this.#classes[index] = isReadOnly(step.kind) ? 0 : classify(step);
+      this.#next[index] = (index + 1) % size;
+      this.#previous[index] = i;
       this.#updateCounts(step, 1);
     });
     this.#writeEnds = new Float64Array(size + 1).fill(Infinity);
-    for (let at = size - 1; at > 0; at--) {
-      const end = isReadOnly(this.#kinds[at]!) ? Infinity : this.#ends[at]!;
-      this.#writeEnds[at] = Math.min(end, this.#writeEnds[at + 1]!);
+    for (let index = size - 1; index > 0; index--) {
+      const end = isReadOnly(this.#kinds[index]!) ? Infinity : this.#ends[index]!;
+      this.#writeEnds[index] = Math.min(end, this.#writeEnds[index + 1]!);
     }
     this.#next[0] = size === 1 ? 0 : 1;
     this.#previous[0] = size - 1;
@@ -176,7 +180,7 @@ class LinearizationSearch {
       this.#updateCounts(step, 1);
     }
     this.#bestStepByClass = new Int32Array(this.#unanswered.length);
-    this.#candidateRoundByClass = new Float64Array(this.#unanswered.length);
+    this.#lastScanByClass = new Float64Array(this.#unanswered.length);
     this.#isCounter = steps.every(({ kind }) => kind === READ || kind === ADD);
     this.#direction = this.#isCounter ? counterDirection(steps) : 0;
   }
@@ -188,7 +192,7 @@ class LinearizationSearch {
       if (!isStuck && this.#lastUnansweredStep() === 0) this.#dropClosedChoices();
       if (this.#budget.remaining < 0) return null;
       const options = isStuck ? [] : this.#listOptions();
-      if (options.length > 1 && !this.#hasFailedBefore()) this.#choose(options);
+      if (options.length > 1 && !this.#hasFailedBefore()) this.#pushChoicePoint(options);
       else if (options.length === 1) this.#take(options[0]!);
       else if (!this.#backtrack()) return false;
     }
@@ -196,36 +200,37 @@ class LinearizationSearch {
 
   /**
    * Takes all reads of the current value, and collects the steps that may be next. Returns false if
-   * the rest obviously can't be linearized.
+   * the remaining steps obviously can't be linearized.
    */
   #takeReads(): boolean {
     const value = this.#value;
     const next = this.#next;
     const starts = this.#starts;
     const ends = this.#ends;
-    this.#candidates.length = 0;
-    this.#round++;
+    this.#candidateClasses.length = 0;
+    this.#scanId++;
     /** The earliest end of a remaining step. Steps that start after it can't be next. */
     let firstEnd = Infinity;
     let examinedCount = 0;
-    for (let at = next[0]!; at !== 0 && starts[at]! <= firstEnd; at = next[at]!) {
+    for (let index = next[0]!; index !== 0 && starts[index]! <= firstEnd; index = next[index]!) {
       examinedCount++;
-      const kind = this.#kinds[at]!;
-      const a = this.#expected[at]!;
-      if (kind === READ ? a === value : kind === MISS && a !== value) {
-        this.#remove(at);
+      const kind = this.#kinds[index]!;
+      const expectedValue = this.#expected[index]!;
+      if (kind === READ ? expectedValue === value : kind === MISS && expectedValue !== value) {
+        this.#remove(index);
         continue;
       }
-      firstEnd = Math.min(firstEnd, ends[at]!);
+      firstEnd = Math.min(firstEnd, ends[index]!);
       if (kind === READ) {
-        if (this.#direction !== 0 && this.#hasCounterPassed(a)) return false;
-      } else if (kind !== MISS) this.#addCandidate(at);
+        if (this.#direction !== 0 && this.#hasCounterPassed(expectedValue)) return false;
+      } else if (kind !== MISS) this.#addCandidate(index);
     }
     for (const stepClass of this.#unansweredClasses) {
       const { starts, takenCount } = this.#unanswered[stepClass]!;
-      // Past the last step the start is undefined, and the comparison is false.
+      // If all steps of the class are taken, `starts[takenCount]` is undefined, and the comparison
+      // is false.
       if (
-        starts[takenCount]! <= firstEnd && this.#candidateRoundByClass[stepClass] !== this.#round
+        starts[takenCount]! <= firstEnd && this.#lastScanByClass[stepClass] !== this.#scanId
       ) {
         this.#setBest(stepClass, ~stepClass);
       }
@@ -240,28 +245,28 @@ class LinearizationSearch {
   }
 
   /** Adds a candidate, unless an equivalent one ends sooner. */
-  #addCandidate(at: number): void {
-    const stepClass = this.#classes[at]!;
-    if (this.#candidateRoundByClass[stepClass] !== this.#round) this.#setBest(stepClass, at);
-    else if (this.#ends[at]! < this.#ends[this.#bestStepByClass[stepClass]!]!) {
-      this.#bestStepByClass[stepClass] = at;
+  #addCandidate(index: number): void {
+    const stepClass = this.#classes[index]!;
+    if (this.#lastScanByClass[stepClass] !== this.#scanId) this.#setBest(stepClass, index);
+    else if (this.#ends[index]! < this.#ends[this.#bestStepByClass[stepClass]!]!) {
+      this.#bestStepByClass[stepClass] = index;
     }
   }
 
   #setBest(stepClass: number, stepId: number): void {
-    this.#candidateRoundByClass[stepClass] = this.#round;
+    this.#lastScanByClass[stepClass] = this.#scanId;
     this.#bestStepByClass[stepClass] = stepId;
-    this.#candidates.push(stepClass);
+    this.#candidateClasses.push(stepClass);
   }
 
   /** Returns the candidates that fit the current value, in the order in which to try them. */
   #listOptions(): number[] {
     const options: number[] = [];
-    for (const stepClass of this.#candidates) {
+    for (const stepClass of this.#candidateClasses) {
       const stepId = this.#bestStepByClass[stepClass]!;
-      const next = this.#valueAfter(this.#stepAt(stepId));
+      const nextValue = this.#valueAfter(this.#stepAt(stepId));
       // An unanswered step that changes nothing is never worth taking.
-      if (next === ANY || (next === this.#value && stepId < 0)) continue;
+      if (nextValue === ANY || (nextValue === this.#value && stepId < 0)) continue;
       if (this.#mayFollowUnansweredStep(stepId)) options.push(stepId);
     }
     if (options.length < 2) return options;
@@ -273,7 +278,9 @@ class LinearizationSearch {
     });
   }
 
-  /** Whether a step may follow the last one, if that was unanswered. */
+  /**
+   * Whether a step may come next. This is restricted only if the last taken step was unanswered.
+   */
   #mayFollowUnansweredStep(stepId: number): boolean {
     const last = this.#lastUnansweredStep();
     if (last === 0) return true;
@@ -282,7 +289,7 @@ class LinearizationSearch {
     return !this.#isCounter || (stepId < 0 ? stepId <= last : newValue !== ANY);
   }
 
-  /** Returns the last taken step if it was unanswered; otherwise 0. */
+  /** Returns the (negative) ID of the last taken step if that step was unanswered; otherwise 0. */
   #lastUnansweredStep(): number {
     return Math.min(0, this.#takenSteps.at(-1) ?? 0);
   }
@@ -305,13 +312,13 @@ class LinearizationSearch {
       const { values } = this.#history;
       const sum = values.numericValue(value) + amount;
       if (Number.isNaN(sum)) return ANY;
-      const after = values.intern(sum);
-      return newValue === ANY || newValue === after ? after : ANY;
+      const sumId = values.intern(sum);
+      return newValue === ANY || newValue === sumId ? sumId : ANY;
     }
     if (kind === SWAP && expectedValue !== value) return ANY;
     if (this.#history.hasAdds || newValue === value) return newValue;
-    const readers = this.#readerCounts[value]! - (kind === SWAP && step.end < Infinity ? 1 : 0);
-    return readers > 0 && this.#writerCounts[value] === 0 ? ANY : newValue;
+    const readerCount = this.#readerCounts[value]! - (kind === SWAP && step.end < Infinity ? 1 : 0);
+    return readerCount > 0 && this.#writerCounts[value] === 0 ? ANY : newValue;
   }
 
   #take(stepId: number): void {
@@ -325,15 +332,15 @@ class LinearizationSearch {
     }
   }
 
-  #remove(at: number): void {
-    const next = this.#next[at]!;
-    const previous = this.#previous[at]!;
+  #remove(index: number): void {
+    const next = this.#next[index]!;
+    const previous = this.#previous[index]!;
     this.#next[previous] = next;
     this.#previous[next] = previous;
     this.#remainingCount--;
-    this.#highestTakenIndex = Math.max(this.#highestTakenIndex, at);
-    this.#updateCounts(this.#steps[at - 1]!, -1);
-    this.#takenSteps.push(at);
+    this.#highestTakenIndex = Math.max(this.#highestTakenIndex, index);
+    this.#updateCounts(this.#steps[index - 1]!, -1);
+    this.#takenSteps.push(index);
   }
 
   #undoLastStep(): void {
@@ -359,9 +366,9 @@ class LinearizationSearch {
   /** Drops the choice points that never need to be revisited. */
   #dropClosedChoices(): void {
     for (let choice = this.#choices.at(-1); choice !== undefined; choice = this.#choices.at(-1)) {
-      const taken = this.#takenSteps.length;
-      if (taken < choice.recheckAt) return;
-      choice.recheckAt = taken + Math.ceil((taken - choice.takenCount) / 4);
+      const takenCount = this.#takenSteps.length;
+      if (takenCount < choice.recheckAt) return;
+      choice.recheckAt = takenCount + Math.ceil((takenCount - choice.takenCount) / 4);
       // If the steps since this choice aren't closed, neither are those since an earlier one.
       if (this.#history.hasAdds) {
         if (!this.#isCounter || !this.#isCounterClosed(choice)) return;
@@ -390,14 +397,18 @@ class LinearizationSearch {
       ) return false;
     }
     const nextEnd = this.#writeEnds[this.#firstAfter(lastEnd)]!;
-    for (let at = this.#next[0]!; at !== 0 && this.#starts[at]! <= nextEnd; at = this.#next[at]!) {
+    for (
+      let index = this.#next[0]!;
+      index !== 0 && this.#starts[index]! <= nextEnd;
+      index = this.#next[index]!
+    ) {
       this.#budget.remaining--;
-      const a = this.#expected[at]!;
-      if (a === ANY) continue;
+      const expectedValue = this.#expected[index]!;
+      if (expectedValue === ANY) continue;
       if (
-        this.#kinds[at] !== MISS
-          ? lastSeenInPart[a] === partId
-          : this.#mayObserve(a, this.#ends[at]!)
+        this.#kinds[index] !== MISS
+          ? lastSeenInPart[expectedValue] === partId
+          : this.#mayObserve(expectedValue, this.#ends[index]!)
       ) {
         return false;
       }
@@ -405,16 +416,20 @@ class LinearizationSearch {
     return true;
   }
 
-  /** Whether a value is the current one, or can be written again by this time. */
+  /** Whether a value is the current one, or can be written again by the time `end`. */
   #mayObserve(value: number, end: number): boolean {
     if (value === this.#value) return true;
     if (this.#writerCounts[value] === 0) return false;
     for (const stepClass of this.#unansweredClasses) {
       if (this.#unanswered[stepClass]!.step.newValue === value) return true;
     }
-    for (let at = this.#next[0]!; at !== 0 && this.#starts[at]! <= end; at = this.#next[at]!) {
+    for (
+      let index = this.#next[0]!;
+      index !== 0 && this.#starts[index]! <= end;
+      index = this.#next[index]!
+    ) {
       this.#budget.remaining--;
-      if (this.#steps[at - 1]!.newValue === value) return true;
+      if (this.#steps[index - 1]!.newValue === value) return true;
     }
     return false;
   }
@@ -426,19 +441,25 @@ class LinearizationSearch {
       const { kind, end } = this.#stepAt(this.#takenSteps[i]!);
       if (kind === ADD) lastEnd = Math.max(lastEnd, end);
     }
-    for (let at = this.#next[0]!; at !== 0 && this.#starts[at]! <= lastEnd; at = this.#next[at]!) {
+    for (
+      let index = this.#next[0]!;
+      index !== 0 && this.#starts[index]! <= lastEnd;
+      index = this.#next[index]!
+    ) {
       this.#budget.remaining--;
-      if (this.#kinds[at] === READ || this.#steps[at - 1]!.newValue !== ANY) return false;
+      if (this.#kinds[index] === READ || this.#steps[index - 1]!.newValue !== ANY) return false;
     }
     return true;
   }
 
-  /** Returns the first step that started after this time, or one past the last step. */
+  /**
+   * Returns the index of the first step that started after this time, or one past the last index.
+   */
   #firstAfter(time: number): number {
     return 1 + findFirstTrue(this.#steps.length, (i) => this.#starts[i + 1]! > time);
   }
 
-  #choose(options: readonly number[]): void {
+  #pushChoicePoint(options: readonly number[]): void {
     this.#choices.push({
       value: this.#value,
       takenCount: this.#takenSteps.length,
@@ -475,13 +496,17 @@ class LinearizationSearch {
   }
 
   /**
-   * Returns a key for the current value and the remaining steps, which are all steps after the
-   * highest taken one, and the listed ones before it.
+   * Returns a key that identifies the current value and the remaining steps. All steps above the
+   * highest taken index remain, so only the remaining steps below it are listed.
    */
   #stateKey(): string {
     const keyParts = [this.#value, this.#highestTakenIndex, this.#lastUnansweredStep()];
-    for (let at = this.#next[0]!; at !== 0 && at < this.#highestTakenIndex; at = this.#next[at]!) {
-      keyParts.push(at);
+    for (
+      let index = this.#next[0]!;
+      index !== 0 && index < this.#highestTakenIndex;
+      index = this.#next[index]!
+    ) {
+      keyParts.push(index);
     }
     keyParts.push(0);
     for (const stepClass of this.#unansweredClasses) {

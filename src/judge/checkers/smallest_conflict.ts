@@ -2,8 +2,8 @@
  * Finds a minimal set of operations whose results contradict each other, for violations that the
  * register and counter checks can't explain.
  *
- * The method drops results. A read without its result constrains nothing, and a write without it
- * may have taken effect at any time after its start, or never. So dropping results keeps a
+ * The method drops results. A read without a result constrains nothing, and a write without a
+ * result may have taken effect at any time after its start, or never. So dropping results keeps a
  * linearizable history linearizable. First keep only the results up to the first one that breaks
  * linearizability. Then search backwards for further necessary results, until the ones found are a
  * violation on their own.
@@ -16,7 +16,9 @@ import type { Conflict } from "./register_conflict.ts";
 import { type Budget, hasOrder } from "./search.ts";
 import { ADD, ANY, type KeyHistory, MISS, READ, type Step, SWAP } from "./steps.ts";
 
-/** A longer list of operations wouldn't explain anything. */
+/**
+ * Limits the size of a conflict, because a longer list of operations is useless as an explanation.
+ */
 const MAX_CONFLICT_OPERATIONS = 12;
 
 /**
@@ -27,10 +29,13 @@ export function findSmallestConflict(history: KeyHistory, budget: Budget): Confl
   const answered = history.steps.filter(({ end }) => end < Infinity)
     .sort((one, other) => one.end - other.end);
   const isViolated = (answeredSteps: readonly Step[]) =>
-    hasOrder(keepAnswers(history, answeredSteps), budget) === false;
-  const count = findFirstTrue(answered.length, (length) => isViolated(answered.slice(0, length)));
-  const necessarySteps = [answered[count - 1]!];
-  let candidates = answered.slice(0, count - 1).reverse();
+    hasOrder(keepOnlyResultsOf(history, answeredSteps), budget) === false;
+  const violatingPrefixLength = findFirstTrue(
+    answered.length,
+    (length) => isViolated(answered.slice(0, length)),
+  );
+  const necessarySteps = [answered[violatingPrefixLength - 1]!];
+  let candidates = answered.slice(0, violatingPrefixLength - 1).reverse();
   while (
     necessarySteps.length < MAX_CONFLICT_OPERATIONS && budget.remaining > 0 &&
     !isViolated(necessarySteps)
@@ -52,8 +57,8 @@ export function findSmallestConflict(history: KeyHistory, budget: Budget): Confl
 }
 
 /**
- * Names the origin of observed values that only one `cas` wrote, which matters even if that `cas`
- * was unanswered.
+ * For each observed value that only one `cas` wrote, describes that `cas`. It is part of the
+ * explanation even if it was unanswered.
  */
 function explainSources({ steps }: KeyHistory, necessarySteps: readonly Step[]): string {
   const isObserved = (value: number) =>
@@ -62,7 +67,7 @@ function explainSources({ steps }: KeyHistory, necessarySteps: readonly Step[]):
     step.kind === SWAP && isObserved(step.newValue) && !necessarySteps.includes(step) &&
     steps.every((other) => other === step || other.newValue !== step.newValue)
   ).map(({ operation }) =>
-    `; ${formatValue(operation.value)} only came about when ${describeOperation(operation)}`
+    `; ${formatValue(operation.value)} was only written when ${describeOperation(operation)}`
   )
     .join("");
 }
@@ -76,7 +81,7 @@ function explainOperations(operations: readonly Operation[]): string {
 }
 
 /** Returns the history as if only these steps had been answered. */
-function keepAnswers(history: KeyHistory, answeredSteps: readonly Step[]): KeyHistory {
+function keepOnlyResultsOf(history: KeyHistory, answeredSteps: readonly Step[]): KeyHistory {
   const answeredSet = new Set(answeredSteps);
   const steps = history.steps.flatMap((step) => {
     if (answeredSet.has(step) || step.end === Infinity) return [step];

@@ -1,8 +1,8 @@
 /**
  * Translates the operations on one key into numeric steps, the form in which they are checked.
  *
- * Each value gets a number, and each operation becomes one of five kinds of step. Failed operations
- * and unanswered reads constrain nothing, and get no step.
+ * Each value gets a numeric ID, and each operation becomes one of five kinds of step. Failed
+ * operations and reads without a response constrain nothing, and get no step.
  */
 
 import { canonicalJson } from "../../base/json_text.ts";
@@ -19,7 +19,7 @@ export const SWAP = 3;
 /** Adds `amount`, and then observes `newValue`, unless that is {@linkcode ANY}. */
 export const ADD = 4;
 
-/** Stands for no value, or any value. */
+/** The value ID that means "not applicable" or "any value". */
 export const ANY = -1;
 
 export interface Step {
@@ -41,16 +41,19 @@ export interface KeyHistory {
   readonly steps: readonly Step[];
   readonly values: ValueTable;
   readonly initial: number;
-  /** Operations that failed. They matter only if one seems to have taken effect. */
+  /**
+   * Operations that failed. They are used only to explain a read of a value that a failed operation
+   * tried to write.
+   */
   readonly failed: readonly Operation[];
   /** Whether the history has additions, which can produce values that no operation names. */
   readonly hasAdds: boolean;
 }
 
-/** Interns a key's values as numbers. */
+/** Interns a key's values as numeric IDs. */
 export class ValueTable {
   readonly #primitiveIds = new Map<unknown, number>();
-  /** The numbers of objects and arrays, by their canonical text. */
+  /** The IDs of objects and arrays, by their canonical JSON text. */
   #objectIds: Map<string, number> | null = null;
   readonly #values: unknown[] = [];
 
@@ -58,7 +61,7 @@ export class ValueTable {
     return this.#values.length;
   }
 
-  /** Returns the number of a value. Equal values have the same number. */
+  /** Returns the ID of a value. Equal values have the same ID. */
   intern(value: unknown): number {
     if (typeof value !== "object" || value === null) {
       return this.#getOrAddId(this.#primitiveIds, value, value);
@@ -67,20 +70,20 @@ export class ValueTable {
     return this.#getOrAddId(this.#objectIds, canonicalJson(value), value);
   }
 
-  /** Returns a value's numeric amount, or NaN if nothing can be added to it. */
-  numericValue(number: number): number {
-    const value = this.#values[number];
+  /** Returns the value with this ID as a number: 0 for null, and NaN if the value isn't numeric. */
+  numericValue(id: number): number {
+    const value = this.#values[id];
     return value === null ? 0 : typeof value === "number" ? value : NaN;
   }
 
   #getOrAddId<Key>(ids: Map<Key, number>, key: Key, value: unknown): number {
-    let number = ids.get(key);
-    if (number === undefined) {
-      number = this.#values.length;
-      ids.set(key, number);
+    let id = ids.get(key);
+    if (id === undefined) {
+      id = this.#values.length;
+      ids.set(key, id);
       this.#values.push(value);
     }
-    return number;
+    return id;
   }
 }
 
@@ -95,7 +98,7 @@ export function toKeyHistory(operations: readonly Operation[]): KeyHistory {
     else if (op !== "get") isRegister = true;
   }
   const values = new ValueTable();
-  const numberOf = (value: unknown = null) => {
+  const idOf = (value: unknown = null) => {
     if (isRegister && !hasAdds) return values.intern(value);
     // An untouched counter reads as 0 in some stores, and as absent in others.
     if (value === null && !isRegister) return values.intern(0);
@@ -103,13 +106,13 @@ export function toKeyHistory(operations: readonly Operation[]): KeyHistory {
       typeof value === "string" && INTEGER_PATTERN.test(value) ? Number(value) : value,
     );
   };
-  const initial = numberOf(null);
+  const initial = idOf(null);
   const steps: Step[] = [];
   const failed: Operation[] = [];
   for (const operation of operations) {
     if (operation.failed) failed.push(operation);
     else {
-      const step = toStep(operation, numberOf);
+      const step = toStep(operation, idOf);
       if (step !== null) steps.push(step);
     }
   }
@@ -118,7 +121,7 @@ export function toKeyHistory(operations: readonly Operation[]): KeyHistory {
 }
 
 /** Returns an operation's step, or null if it neither changes nor observes anything. */
-function toStep(operation: Operation, numberOf: (value: unknown) => number): Step | null {
+function toStep(operation: Operation, idOf: (value: unknown) => number): Step | null {
   const { op, start, end } = operation;
   const isAnswered = end < Infinity;
   let kind: Step["kind"] = PUT;
@@ -129,29 +132,29 @@ function toStep(operation: Operation, numberOf: (value: unknown) => number): Ste
     case "get":
       if (!isAnswered) return null;
       kind = READ;
-      expectedValue = numberOf(operation.value);
+      expectedValue = idOf(operation.value);
       break;
     case "put":
-      newValue = numberOf(operation.value);
+      newValue = idOf(operation.value);
       break;
     case "delete":
-      newValue = numberOf(null);
+      newValue = idOf(null);
       break;
     case "add": {
       const { value, result } = operation;
       kind = ADD;
       amount = Number(value);
-      if (isAnswered && result !== undefined && result !== null) newValue = numberOf(result);
+      if (isAnswered && result !== undefined && result !== null) newValue = idOf(result);
       break;
     }
     case "cas":
-      expectedValue = numberOf(operation.old);
+      expectedValue = idOf(operation.old);
       if (isAnswered && operation.result !== true) {
         kind = MISS;
         break;
       }
       kind = SWAP;
-      newValue = numberOf(operation.value);
+      newValue = idOf(operation.value);
       if (expectedValue !== newValue) break;
       // Swapping a value for itself is a read.
       if (!isAnswered) return null;

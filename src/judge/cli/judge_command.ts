@@ -34,8 +34,8 @@ export const command: Command<JudgeOptions> = {
     "op is get, put, delete, cas (with old, and result: true or false) or add. start and end are " +
     "times on one clock, in any unit. Omit end if there was no answer. An operation that " +
     'certainly had no effect has "failed":true. docs/judge.md has the details.',
-    "Exit code 3: the history isn't linearizable. Exit code 1: the files are insufficient, or " +
-    "the check would take too long.",
+    "Exit code 3: the history isn't linearizable. Exit code 1: the logs are incomplete or " +
+    "unreadable, or the check would take too long.",
   ],
   parser,
   examples: {

@@ -75,7 +75,7 @@ async function readHistory(files: readonly string[], terminal: Terminal): Promis
   }
 }
 
-/** Returns why the files are insufficient for a verdict, or null if they are sufficient. */
+/** Returns why the check is inconclusive, or null if the verdict stands. */
 function findInconclusiveReason(
   { operations, problemCount, truncatedLines }: OperationReader,
   { outcome, undecidedKeys }: LinearizabilityVerdict,
@@ -90,7 +90,7 @@ function findInconclusiveReason(
   if (mixesEncodings(operations)) {
     return "some keys or values are in UTF-8 and others aren't: save all files in UTF-8";
   }
-  // An operation without an answer can explain a result, but can't contradict one.
+  // An operation without a response can explain a result, but can't contradict one.
   const truncatedCount =
     truncatedLines.filter(({ mayExplainViolation }) => mayExplainViolation).length;
   if (truncatedCount > 0 && outcome === "violated") {
@@ -122,10 +122,10 @@ function formatVerdict(
   { violations, violatedKeys }: LinearizabilityVerdict,
   terminal: Terminal,
 ): string {
-  const sentences = violations.map(({ sentence }) => `${sentence}.`);
-  const unexplainedCount = violatedKeys.length - violations.length;
-  if (unexplainedCount > 0) {
-    sentences.push(`${plural(unexplainedCount, "other key")} had wrong answers, too.`);
+  const explanations = violations.map(({ sentence }) => `${sentence}.`);
+  const omittedCount = violatedKeys.length - violations.length;
+  if (omittedCount > 0) {
+    explanations.push(`${plural(omittedCount, "other key")} also had inconsistent results.`);
   }
   if (outcome === "holds") {
     return `${terminal.green("Linearizable")}: all answers fit one order of the operations.`;
@@ -133,7 +133,7 @@ function formatVerdict(
   const title = outcome === "violated"
     ? terminal.red("Not linearizable")
     : `${terminal.bold("Inconclusive")}: ${inconclusiveReason}`;
-  return sentences.length === 0 ? `${title}.` : [`${title}:`, ...sentences].join("\n");
+  return explanations.length === 0 ? `${title}.` : [`${title}:`, ...explanations].join("\n");
 }
 
 /** Converts an operation back to the form in which its client logged it. */

@@ -75,23 +75,25 @@ export class OperationReader {
     if (this.problems.length < MAX_PROBLEMS) this.problems.push(problem);
   }
 
-  /** Parses a line, which is null if it was too long. Returns the error, or null on success. */
+  /**
+   * Parses a line; `text` is null if the line was too long. Returns the error, or null on success.
+   */
   #readLine(text: string | null, file: string, line: number): string | null {
     if (text === null) return "Line too long: put each operation on its own line";
     try {
       const fields = parseRecord(text, "operation");
-      const duplicate = findDuplicateKey(text, fields);
-      if (duplicate !== null) {
+      const duplicateKey = findDuplicateKey(text, fields);
+      if (duplicateKey !== null) {
         return `${
-          JSON.stringify(duplicate.slice(0, MAX_QUOTED_LENGTH))
+          JSON.stringify(duplicateKey.slice(0, MAX_QUOTED_LENGTH))
         } occurs twice: write it once`;
       }
       const operation = toOperation(fields);
       this.#add(operation);
-      const answer = findResultWithoutEnd(operation);
-      if (answer !== null) {
+      const resultField = findResultFieldWithoutEnd(operation);
+      if (resultField !== null) {
         const reason =
-          `"${answer}" is an answer, but there is no "end": add it, or remove "${answer}"`;
+          `"${resultField}" is an answer, but there is no "end": add it, or remove "${resultField}"`;
         this.#resultsWithoutEnd.set(this.operations.length - 1, { file, line, reason });
       }
       return null;
@@ -105,7 +107,7 @@ export class OperationReader {
     const { client, op, key, value, old, start, end, failed } = operation;
     const isPending = end === Infinity && !failed;
     if (isPending || this.#pendingRequests.size > 0) {
-      const pendingRequest = JSON.stringify([
+      const requestKey = JSON.stringify([
         client,
         op,
         key,
@@ -113,14 +115,14 @@ export class OperationReader {
         old,
         start,
       ]);
-      const index = this.#pendingRequests.get(pendingRequest);
+      const index = this.#pendingRequests.get(requestKey);
       if (index !== undefined && !isPending) {
         this.operations[index] = operation;
-        this.#pendingRequests.delete(pendingRequest);
+        this.#pendingRequests.delete(requestKey);
         this.#resultsWithoutEnd.delete(index);
         return;
       }
-      if (isPending) this.#pendingRequests.set(pendingRequest, this.operations.length);
+      if (isPending) this.#pendingRequests.set(requestKey, this.operations.length);
     }
     this.operations.push(operation);
   }
@@ -133,16 +135,16 @@ export class OperationReader {
     const fields = parseTruncatedRecord(text);
     if (fields === null) return false;
     const { end: _end, result: _result, ...request } = fields;
-    if (tryOperation({ ...PLACEHOLDER_FIELDS, ...request }) === null) return false;
-    const answeredOperation = isNumber(fields.end) ? tryOperation(fields) : null;
-    const pendingRequest = tryOperation({ start: 0, ...request });
+    if (toOperationOrNull({ ...PLACEHOLDER_FIELDS, ...request }) === null) return false;
+    const answeredOperation = isNumber(fields.end) ? toOperationOrNull(fields) : null;
+    const pendingRequest = toOperationOrNull({ start: 0, ...request });
     const isRead = fields.op === "get"; // A read without a response carries no information.
     if (answeredOperation !== null) this.#add(answeredOperation);
     else if (pendingRequest !== null && !isRead) {
       this.#add("start" in request ? pendingRequest : { ...pendingRequest, start: -Infinity });
     }
-    // A response may have been followed by `"failed":true`, and an unknown request may be any
-    // write.
+    // The missing part matters in two cases: a response may have been followed by `"failed":true`,
+    // and an incomplete request may have been any write.
     this.truncatedLines.push({
       file,
       line,
@@ -153,7 +155,7 @@ export class OperationReader {
 }
 
 /** Returns the field that holds a result although the operation has no `end`, or null. */
-function findResultWithoutEnd({ op, value, result, end, failed }: Operation): string | null {
+function findResultFieldWithoutEnd({ op, value, result, end, failed }: Operation): string | null {
   if (end !== Infinity || failed) return null;
   if (op === "get") return (value ?? null) === null ? null : "value";
   const hasResult = op === "cas" ? result === true : op === "add" && isNumber(result);
@@ -161,7 +163,7 @@ function findResultWithoutEnd({ op, value, result, end, failed }: Operation): st
 }
 
 /** Like `toOperation`, but returns null for invalid fields. */
-function tryOperation(fields: JsonObject): Operation | null {
+function toOperationOrNull(fields: JsonObject): Operation | null {
   try {
     return toOperation(fields);
   } catch (error) {
@@ -247,10 +249,11 @@ function checkValue(name: string, fields: JsonObject): void {
   throwFieldError(name, fields, "a number beyond 2^53 or nested too deeply: write it as a string");
 }
 
-function isExact(value: unknown, depth: number): boolean {
+function isExact(value: unknown, remainingDepth: number): boolean {
   if (typeof value === "number") return !Number.isInteger(value) || Number.isSafeInteger(value);
   if (typeof value !== "object" || value === null) return true;
-  return depth > 0 && Object.values(value).every((part) => isExact(part, depth - 1));
+  return remainingDepth > 0 &&
+    Object.values(value).every((part) => isExact(part, remainingDepth - 1));
 }
 
 const MAX_QUOTED_LENGTH = 40;

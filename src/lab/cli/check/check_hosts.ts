@@ -31,7 +31,7 @@ type InstalledHosts = ReadonlyMap<InventoryHost, InstalledHost>;
 /**
  * Checks that the hosts can reach each other. Takes about as long as starting a process.
  *
- * @param running The deployments whose processes keep running.
+ * @param deployments The deployments whose processes keep running.
  * @throws {HostFailures} listing each fault.
  */
 export async function checkNetwork(
@@ -49,7 +49,7 @@ export async function checkNetwork(
     terminal,
     deployments,
   );
-  const lines = await Promise.all(hosts.map(async (host, i) => {
+  const linesByHost = await Promise.all(hosts.map(async (host, i) => {
     const { ssh, launcher } = installed.get(host)!;
     const problems = await findPortConflicts(
       hosts,
@@ -62,9 +62,9 @@ export async function checkNetwork(
     if (probeResults[i]!.error !== null) {
       await verifyExecutable(ssh, launcher).catch((error) => problems.push(error.message));
     }
-    return problems.map((entry) => `${host.host}: ${entry}`);
+    return problems.map((problem) => `${host.host}: ${problem}`);
   }));
-  const failureLines = [...lines.flat(), ...findFaults(hosts, paths).map(({ text }) => text)];
+  const failureLines = [...linesByHost.flat(), ...findFaults(hosts, paths).map(({ text }) => text)];
   if (failureLines.length > 0 && !stop.aborted) throw new HostFailures(failureLines);
 }
 
@@ -93,7 +93,7 @@ export async function checkHosts(
   );
   const hosts = inventory.hosts.filter((host) => !prepareErrors.has(host));
   const installed = new Map(hosts.map((host) => [host, labHosts.getReadyHost(host)]));
-  const deployed = new Map<InventoryHost, DeploymentState | null>();
+  const deployments = new Map<InventoryHost, DeploymentState | null>();
   const inspectErrors = new Map<InventoryHost, string>();
   /** The problems that are local to each host. */
   const problems = new Map(Array.from(prepareErrors, ([host, problem]) => [host, [problem]]));
@@ -103,7 +103,7 @@ export async function checkHosts(
       inspectErrors.set(host, message);
       return null;
     });
-    deployed.set(host, state);
+    deployments.set(host, state);
     problems.set(host, await checkResources(host, ssh, state !== null));
   }));
   const { hosts: probeResults, paths } = await probeHosts(
@@ -111,7 +111,7 @@ export async function checkHosts(
     installed,
     labHosts.stop,
     terminal,
-    deployed,
+    deployments,
   );
   if (labHosts.stop.aborted) return EXIT_FAILURE;
   await Promise.all(hosts.map(async (host, i) => {
@@ -121,7 +121,7 @@ export async function checkHosts(
     // The error from `inspect` already explains why the ports are in use.
     if (inspectErrors.has(host)) hostProblems.push(inspectErrors.get(host)!);
     else {hostProblems.push(
-        ...await findPortConflicts(hosts, i, probeResult, ssh, deployed.get(host)),
+        ...await findPortConflicts(hosts, i, probeResult, ssh, deployments.get(host)),
       );}
     if (probeResult.error === null) return;
     const problem = await verifyExecutable(ssh, launcher).then(
@@ -141,13 +141,14 @@ export async function checkHosts(
     }
     if (problems.get(host)!.length > 0 || faultyHosts.has(host)) continue;
     const probeResult = probeResults[hosts.indexOf(host)]!;
-    const notes = describeReadyHost(host, probeResult, deployed.get(host));
+    const notes = describeReadyHost(host, probeResult, deployments.get(host));
     const clockMs = Math.round(probeResult.clockMs);
     terminal.event({ event: "ready", host: host.host, clockMs, notes });
     terminal.result([`${host.host}: ready`, ...notes].join("; "));
   }
   for (const { from, to, text, ...fault } of faults) {
-    const hostNames = (list: readonly InventoryHost[]) => list.map(({ host }) => host);
+    const hostNames = (inventoryHosts: readonly InventoryHost[]) =>
+      inventoryHosts.map(({ host }) => host);
     terminal.event({ event: "fault", ...fault, from: hostNames(from), to: hostNames(to), text });
     terminal.result(terminal.red(text));
   }
@@ -161,11 +162,13 @@ async function probeHosts(
   installed: InstalledHosts,
   stop: AbortSignal,
   terminal: Terminal,
-  deployed: Deployments,
+  deployments: Deployments,
 ): Promise<NetworkProbeResult> {
-  const isRunInProgress = deployed.values().some((entry) => entry?.running.has("compare"));
-  const secret = deployed.values().map((entry) => entry?.secrets.get("peer") ?? null)
-    .find((entry) => entry !== null) ?? null;
+  const isRunInProgress = deployments.values().some((deployment) =>
+    deployment?.running.has("compare")
+  );
+  const secret = deployments.values().map((deployment) => deployment?.secrets.get("peer") ?? null)
+    .find((candidate) => candidate !== null) ?? null;
   const probeTargets = Array.from(installed, ([host, { ssh, launcher }]) => {
     return {
       launcher: sshLauncher(ssh, launcher, host.peer.host),

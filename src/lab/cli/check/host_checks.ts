@@ -17,7 +17,7 @@ import type { InventoryHost } from "../inventory/inventory_file.ts";
 const EXECUTABLE_BYTES = 150e6;
 const LOG_BYTES = 50e6;
 const BYTES_PER_MB = 1e6;
-/** Smaller clock offsets are not reported. */
+/** Clock offsets below this limit are not reported. */
 const CLOCK_TOLERANCE_MS: Millis = 1000;
 const MS_PER_SECOND = 1000;
 
@@ -38,7 +38,7 @@ export async function checkResources(
         `only ${freeMb} MB are free in ${ssh.home}: an experiment needs up to ${neededMb} MB`,
       );
     }
-    // One session per process, plus one to control them.
+    // One session per process, plus one to control the processes.
     await checkSessionLimit(ssh, roles.size + 1);
   } catch (error) {
     problems.push((error as Error).message);
@@ -50,27 +50,29 @@ export async function checkResources(
 export async function findPortConflicts(
   hosts: readonly InventoryHost[],
   index: number,
-  { taken, sameAs }: HostProbeResult,
+  { taken: takenPorts, sameAs }: HostProbeResult,
   ssh: SshHost,
   deployment: DeploymentState | null | undefined,
 ): Promise<string[]> {
-  const ports = taken.filter((port) => !isDeploymentPort(hosts[index]!, port, deployment));
+  const ports = takenPorts.filter((port) => !isDeploymentPort(hosts[index]!, port, deployment));
   if (ports.length === 0) return [];
   if (sameAs !== undefined) {
     const otherHost = hosts[sameAs]!.host;
     return [
-      `it is the same machine as ${otherHost}: leave one of them out, or give it another port=`,
+      `it is the same machine as ${otherHost}: remove one of them, or give one a different port=`,
     ];
   }
-  const portsByOwner = new Map<string, Set<number>>();
+  const portsByOwnerSuffix = new Map<string, Set<number>>();
   for (const port of ports) {
     const owner = await findPortOwner(ssh, port).catch(() => null);
     const ownerSuffix = owner === null ? "" : ` by ${owner}`;
-    portsByOwner.getOrInsertComputed(ownerSuffix, () => new Set()).add(port.port);
+    portsByOwnerSuffix.getOrInsertComputed(ownerSuffix, () => new Set()).add(port.port);
   }
-  return Array.from(portsByOwner, ([owner, ports]) => {
+  return Array.from(portsByOwnerSuffix, ([ownerSuffix, ports]) => {
     const list = nameList(Array.from(ports).toSorted((a, b) => a - b).map(String));
-    return `${ports.size === 1 ? `port ${list} is` : `ports ${list} are`} already in use${owner}`;
+    return `${
+      ports.size === 1 ? `port ${list} is` : `ports ${list} are`
+    } already in use${ownerSuffix}`;
   });
 }
 
@@ -87,13 +89,13 @@ function isDeploymentPort(
 /** Returns informational notes about a host that is ready. */
 export function describeReadyHost(
   host: InventoryHost,
-  { taken, clockMs, clockErrorMs }: HostProbeResult,
+  { taken: takenPorts, clockMs, clockErrorMs }: HostProbeResult,
   deployment: DeploymentState | null | undefined,
 ): string[] {
   const notes: string[] = [];
   const roles = [...deployment?.running.keys() ?? []];
   if (roles.length > 0) notes.push(`deployed: ${nameList(roles)}`);
-  const isPeerBusy = taken.some(({ transport, answers }) => transport === "udp" && !answers);
+  const isPeerBusy = takenPorts.some(({ transport, answers }) => transport === "udp" && !answers);
   if (isPeerBusy) notes.push(`its peer is busy, so ${host.peer.port}/udp wasn't checked`);
   if (Math.abs(clockMs) > CLOCK_TOLERANCE_MS + clockErrorMs) {
     const direction = clockMs > 0 ? "ahead of" : "behind";
