@@ -30,7 +30,7 @@ export const PROPERTIES = [
 /** A property that a run's deliveries may or may not have. */
 export type Property = (typeof PROPERTIES)[number];
 
-/** `inconclusive`: the journals neither show a violation nor rule one out. */
+/** `inconclusive` means that the journals neither show a violation nor rule one out. */
 export type Outcome = "holds" | "violated" | "inconclusive";
 
 /**
@@ -40,23 +40,24 @@ export type Outcome = "holds" | "violated" | "inconclusive";
 export interface Witness {
   readonly property: Property;
   /**
-   * One human-readable sentence, without a full stop: "process 2 delivered 0:17 before 1:9, ...".
+   * Describes the violation in one sentence, without a full stop: "process 2 delivered 0:17 before
+   * 1:9, ...". The field name is part of the JSON output.
    */
   readonly sentence: string;
   readonly processes: number[];
   /**
-   * Counted from 0 in the process's delivery log, including duplicates; -1: never delivered. For
-   * `clock`, counted from 0 among all events of the process's journal.
+   * Zero-based positions in the process's delivery log, including duplicates; -1 if the message was
+   * never delivered. For `clock`, the positions are among all events of the process's journal.
    */
   readonly positions: number[];
-  /** "0:17" is message 17 of process 0. */
+  /** Message IDs: "0:17" is message 17 of process 0. */
   readonly messages: string[];
 }
 
 export interface Verdict {
   readonly property: Property;
   readonly outcome: Outcome;
-  /** Non-null exactly if the outcome is `violated`. */
+  /** Non-null if and only if the outcome is `violated`. */
   readonly witness: Witness | null;
   /** Why the outcome is `inconclusive`, in one sentence without a full stop; otherwise null. */
   readonly reason: string | null;
@@ -73,12 +74,12 @@ export function inconclusive(property: Property, reason: string): Verdict {
 /** Returns a violation with these events as its witness. */
 export function violated(
   property: Property,
-  sentence: string,
+  description: string,
   witnessEvents: readonly WitnessEvent[],
 ): Verdict {
   const witness: Witness = {
     property,
-    sentence,
+    sentence: description,
     processes: witnessEvents.map(({ process }) => process),
     positions: witnessEvents.map(({ position }) => position),
     messages: witnessEvents.map(({ message }) => message),
@@ -86,19 +87,21 @@ export function violated(
   return { property, outcome: "violated", witness, reason: null };
 }
 
-/** Returns a violation by these processes, whose log positions aren't known. */
+/**
+ * Returns a violation whose witness names only the processes, because no log positions are known.
+ */
 export function violatedBy(
   property: Property,
-  sentence: string,
+  description: string,
   processes: readonly ProcessId[],
 ): Verdict {
-  const verdict = violated(property, sentence, []);
+  const verdict = violated(property, description, []);
   return { ...verdict, witness: { ...verdict.witness!, processes: [...processes] } };
 }
 
 /**
- * Returns an inconclusive verdict if there are too few logs to compare, unless the group had one
- * process; otherwise null.
+ * Returns an inconclusive verdict if there are too few logs to compare; otherwise null. Two logs
+ * are needed, or one for a single-process group.
  */
 export function inconclusiveIfTooFewLogs(
   property: Property,
@@ -126,7 +129,8 @@ export function allInconclusive(reason: string): Readonly<Record<Property, Verdi
  * Turns `holds` into `inconclusive` if part of the run wasn't observed, since that part could
  * violate any property.
  *
- * @param unobservedReason A sentence without a full stop; null if the whole run was observed.
+ * @param unobservedReason Why part of the run wasn't observed, without a full stop; null if the
+ * whole run was observed.
  */
 export function downgradeIfUnobserved(
   verdicts: Readonly<Record<Property, Verdict>>,

@@ -54,9 +54,9 @@ function findNonMonotonic({ run }: MessageIndex): Verdict | null {
       const previousNumber = views[i - 1]!.number;
       const nextNumber = views[i]!.number;
       if (nextNumber > previousNumber) continue;
-      const sentence =
+      const description =
         `process ${process} installed view ${nextNumber} after view ${previousNumber}`;
-      return violatedBy("views", sentence, [process]);
+      return violatedBy("views", description, [process]);
     }
   }
   return null;
@@ -65,49 +65,51 @@ function findNonMonotonic({ run }: MessageIndex): Verdict | null {
 /** Finds two different views with the same number. */
 function findConflictingViews({ sortedViews }: GroupViews): Verdict | null {
   for (const { number, members, records } of sortedViews) {
-    const [first] = records.keys();
+    const [firstProcess] = records.keys();
     for (const [process, record] of records) {
       const recordedMembers = record.members.toSorted((a, b) => a - b);
       if (recordedMembers.join() === members.join()) continue;
-      const sentence =
-        `process ${first} was in view ${number} with the members ${formatProcesses(members)}, ` +
+      const description =
+        `process ${firstProcess} was in view ${number} with the members ${
+          formatProcesses(members)
+        }, ` +
         `process ${process} in another view ${number} with the members ${
           formatProcesses(recordedMembers)
         }`;
-      return violatedBy("views", sentence, [first!, process]);
+      return violatedBy("views", description, [firstProcess!, process]);
     }
   }
   return null;
 }
 
-/** Finds a view that only a minority of the previous view continued to. */
+/** Finds a view that contains no majority of the previous view's members. */
 function findMinorityView(views: GroupViews): Verdict | null {
   for (const view of views.sortedViews) {
     const previousView = views.find(view.number - 1);
     if (previousView === undefined) continue;
     const size = previousView.members.length;
     const members = new Set(view.members);
-    const staying = previousView.members.filter((p) => members.has(p) && !view.departures.has(p));
-    if (2 * staying.length > size || !areDeparturesKnown(view, staying)) continue;
+    const survivors = previousView.members.filter((p) => members.has(p) && !view.departures.has(p));
+    if (2 * survivors.length > size || !areDeparturesKnown(view, survivors)) continue;
     const timedOutMembers = previousView.members.filter((p) => view.departures.get(p) === "silent");
-    if (size === 2 && staying.length === 1 && timedOutMembers.length === 0) continue;
-    const sentence =
-      `only ${staying.length} of the ${size} members of view ${previousView.number} ` +
-      `followed to view ${view.number}: process ${staying.join(", process ")}`;
-    return violatedBy("views", sentence, staying);
+    if (size === 2 && survivors.length === 1 && timedOutMembers.length === 0) continue;
+    const description =
+      `only ${survivors.length} of the ${size} members of view ${previousView.number} ` +
+      `followed to view ${view.number}: process ${survivors.join(", process ")}`;
+    return violatedBy("views", description, survivors);
   }
   return null;
 }
 
 /**
- * Whether the departures are known for certain: all staying members recorded the view, and no
+ * Returns whether the departures are known for certain: all survivors recorded the view, and no
  * member left gracefully, since a leaving member also votes.
  */
 function areDeparturesKnown(
   { records, departures }: GroupView,
-  staying: readonly ProcessId[],
+  survivors: readonly ProcessId[],
 ): boolean {
-  return staying.length > 0 && staying.every((p) => records.has(p)) &&
+  return survivors.length > 0 && survivors.every((p) => records.has(p)) &&
     departures.values().every((reason) => reason !== "left");
 }
 

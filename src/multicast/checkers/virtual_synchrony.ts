@@ -24,8 +24,8 @@ interface ViewDeliveries {
   readonly span: ViewSpan;
   readonly messages: Int32Array;
   /**
-   * The messages that the process delivered in views that excluded it. It doesn't deliver them
-   * again.
+   * The messages that the process delivered in views from which it was later excluded. The process
+   * doesn't deliver these messages again.
    */
   readonly nonUniformMessages: ReadonlySet<number>;
 }
@@ -35,7 +35,10 @@ class SynchronyChecker {
   readonly #viewDeliveries: readonly ViewDeliveries[];
   /** The reference deliveries of each view, by view number. */
   readonly #references = new Map<number, ViewDeliveries>();
-  /** The number of each message's view; 0 if no reference process delivered the message. */
+  /**
+   * The number of the view in which each message was delivered; 0 if no reference process delivered
+   * the message.
+   */
   readonly #viewNumbers: Uint32Array;
 
   constructor(index: MessageIndex, views: GroupViews) {
@@ -47,10 +50,10 @@ class SynchronyChecker {
     );
     for (const deliveries of this.#viewDeliveries) {
       const { number, continuesToNext } = deliveries.span;
-      const other = this.#references.get(number);
+      const currentReference = this.#references.get(number);
       // Prefer a process that was never excluded.
-      const isBetter = other === undefined ||
-        (other.nonUniformMessages.size > 0 && deliveries.nonUniformMessages.size === 0);
+      const isBetter = currentReference === undefined ||
+        (currentReference.nonUniformMessages.size > 0 && deliveries.nonUniformMessages.size === 0);
       if (continuesToNext && isBetter) this.#references.set(number, deliveries);
     }
   }
@@ -75,9 +78,13 @@ class SynchronyChecker {
     const references = [...this.#references].sort(([a], [b]) => a - b);
     for (const [number, reference] of references) {
       for (const m of reference.messages) {
-        const other = this.#viewNumbers[m]!;
-        if (other !== 0) {
-          return this.#describeMessageInTwoViews(this.#references.get(other)!, reference, m);
+        const earlierViewNumber = this.#viewNumbers[m]!;
+        if (earlierViewNumber !== 0) {
+          return this.#describeMessageInTwoViews(
+            this.#references.get(earlierViewNumber)!,
+            reference,
+            m,
+          );
         }
         this.#viewNumbers[m] = number;
       }
@@ -85,11 +92,11 @@ class SynchronyChecker {
     return null;
   }
 
-  #describeMessageInTwoViews(first: ViewDeliveries, other: ViewDeliveries, m: number): Verdict {
-    const sentence =
+  #describeMessageInTwoViews(first: ViewDeliveries, second: ViewDeliveries, m: number): Verdict {
+    const description =
       `process ${first.log.process} delivered ${this.#index.formatMessage(m)} in view ` +
-      `${first.span.number}, but process ${other.log.process} only in view ${other.span.number}`;
-    return this.#violated(first, other, m, sentence);
+      `${first.span.number}, but process ${second.log.process} only in view ${second.span.number}`;
+    return this.#buildViolation(first, second, m, description);
   }
 
   /** Compares a survivor of a view with the reference. */
@@ -113,17 +120,17 @@ class SynchronyChecker {
       : this.#describeDifference(reference, deliveries, missingMessage);
   }
 
-  /** Describes a message that `first` delivered in its view and `other` didn't. */
-  #describeDifference(first: ViewDeliveries, other: ViewDeliveries, m: number): Verdict {
-    const { number } = first.span;
-    return this.#violated(
-      first,
-      other,
+  /** Describes message m, which is in the deliveries `present` but not in `absent`. */
+  #describeDifference(present: ViewDeliveries, absent: ViewDeliveries, m: number): Verdict {
+    const { number } = present.span;
+    return this.#buildViolation(
+      present,
+      absent,
       m,
-      `process ${first.log.process} delivered ${
+      `process ${present.log.process} delivered ${
         this.#index.formatMessage(m)
       } in view ${number}, but ` +
-        `process ${other.log.process} didn't, and both continued to view ${number + 1}`,
+        `process ${absent.log.process} didn't, and both continued to view ${number + 1}`,
     );
   }
 
@@ -142,25 +149,28 @@ class SynchronyChecker {
     const isRestored = (m: number) => positions[m]! >= 0 && positions[m]! < restored.length;
     const lastReference = earlierReferences.at(-1);
     for (const m of restored) {
-      const view = this.#viewNumbers[m]!;
-      if ((view > 0 && view < number) || nonUniformMessages.has(m) || lastReference === undefined) {
+      const viewNumber = this.#viewNumbers[m]!;
+      if (
+        (viewNumber > 0 && viewNumber < number) || nonUniformMessages.has(m) ||
+        lastReference === undefined
+      ) {
         continue;
       }
       if (earlierReferences.some((reference) => reference.nonUniformMessages.has(m))) continue;
-      const sentence =
+      const description =
         `process ${log.process} had ${this.#index.formatMessage(m)} when it installed view ` +
         `${number}, but process ${lastReference.log.process} hadn't delivered it by then`;
-      return this.#violated(deliveries, lastReference, m, sentence);
+      return this.#buildViolation(deliveries, lastReference, m, description);
     }
     for (const reference of earlierReferences) {
       const m = reference.messages.find((m) => !isRestored(m));
       if (m === undefined) continue;
-      const sentence = `process ${log.process} installed view ${number} without ` +
+      const description = `process ${log.process} installed view ${number} without ` +
         `${
           this.#index.formatMessage(m)
         }, which process ${reference.log.process} had delivered in view ` +
         `${reference.span.number}`;
-      return this.#violated(deliveries, reference, m, sentence);
+      return this.#buildViolation(deliveries, reference, m, description);
     }
     return null;
   }
@@ -178,20 +188,20 @@ class SynchronyChecker {
     const expectedText = expected === undefined
       ? "nothing more"
       : this.#index.formatMessage(expected);
-    const sentence = `process ${log.process}, which was left behind in view ${span.number}, ` +
+    const description = `process ${log.process}, which was left behind in view ${span.number}, ` +
       `delivered ${
         this.#index.formatMessage(m)
       } where process ${reference.log.process} delivered ${expectedText}`;
-    return this.#violated({ log }, reference, m, sentence);
+    return this.#buildViolation({ log }, reference, m, description);
   }
 
-  #violated(
+  #buildViolation(
     { log: first }: Pick<ViewDeliveries, "log">,
     { log: other }: Pick<ViewDeliveries, "log">,
     m: number,
-    sentence: string,
+    description: string,
   ): Verdict {
-    return violated("views", sentence, [
+    return violated("views", description, [
       this.#index.witnessEvent(first, m),
       this.#index.witnessEvent(other, m),
     ]);

@@ -16,17 +16,17 @@ import {
   queueSizeBytes,
 } from "../simulator/path_options.ts";
 
-/** The minimum utilization, required while random loss is at most `MAX_LOSS_RATE`. */
+/** The minimum utilization, required if the random loss rate is at most `MAX_LOSS_RATE`. */
 const MIN_UTILIZATION = 0.85;
 const MAX_LOSS_RATE = 0.01;
 
-/** The full rate must be reached within this many round trips or this time, whichever is longer. */
+/** The full rate must be reached within the longer of these two limits. */
 const MAX_STARTUP_ROUND_TRIPS = 15;
 const MAX_STARTUP_MS: Millis = 1000;
 
 /**
- * The median queueing delay must stay below the largest of: this share of the round trip, this
- * time, and the time for this many packets.
+ * The median queueing delay must stay below the largest of these three limits: a share of the
+ * round-trip time, a fixed time, and the transmission time of a number of packets.
  */
 const MAX_QUEUE_RTT_SHARE = 1 / 4;
 const MAX_QUEUE_MS: Millis = 10;
@@ -39,18 +39,18 @@ const MAX_QUEUE_RTT_SHARE_WITH_JITTER = 1;
 const MIN_FAIR_SHARE = 1 / 3;
 
 /**
- * Fairness to TCP is only required without random loss, and with a buffer of one to this many
+ * Fairness to TCP is only required without random loss, and with a buffer of 1 to `MAX_BUFFER_BDP`
  * bandwidth-delay products. TCP underuses a smaller buffer and dominates a larger one.
  */
 const MAX_BUFFER_BDP = 4;
 
-/** TCP and the group alternate in phases of about 30 s, so shorter runs are inconclusive. */
+/**
+ * TCP and the group take turns dominating the path, in phases of about 30 s, so shorter runs are
+ * inconclusive.
+ */
 const MIN_FAIRNESS_RUN_MS: Millis = 60_000;
 
-/**
- * After a cut, the rate must recover within this many round trips or this time, whichever is
- * longer.
- */
+/** After a link outage, the rate must recover within the longer of these two limits. */
 const MAX_RECOVERY_ROUND_TRIPS = 10;
 const MAX_RECOVERY_MS: Millis = 3000;
 
@@ -58,26 +58,26 @@ const MAX_RECOVERY_MS: Millis = 3000;
 const RATE_TOLERANCE = 0.25;
 const RTT_TOLERANCE_MS: Millis = 10;
 
-/** The maximum share of datagrams dropped by a full receiver. */
+/** The maximum share of datagrams dropped because the receiver's buffer is full. */
 const MAX_DROP_RATE = 0.01;
 
 /** The maximum share of duplicate datagrams. */
 const MAX_DUPLICATE_RATE = 0.02;
 
 /** Returns all violations in a path simulation. */
-export function checkPath(options: PathOptions, measures: PathMeasurements): FoundViolation[] {
+export function checkPath(options: PathOptions, measurements: PathMeasurements): FoundViolation[] {
   const { delayMs, faults: { lossRate }, crossTraffic } = options;
   const {
-    used,
-    usedByOther,
+    used: groupShare,
+    usedByOther: crossTrafficShare,
     reachedMs,
     queueMs,
-    repeated,
+    repeated: duplicateShare,
     recoveredMs,
-    busy,
-    dropped,
+    busy: busyShare,
+    dropped: droppedShare,
     estimate: reported,
-  } = measures;
+  } = measurements;
   const roundTripMs = 2 * delayMs;
   const violations: FoundViolation[] = [];
   const expect = (property: string, holds: boolean, witness: string) => {
@@ -85,8 +85,8 @@ export function checkPath(options: PathOptions, measures: PathMeasurements): Fou
   };
   const isTcp = crossTraffic === "tcp";
   // Skipped if the receiver is too busy: then the receiver limits the rate, not the path.
-  if (lossRate <= MAX_LOSS_RATE && roundShare(busy) < MIN_UTILIZATION) {
-    const utilization = roundShare(used + usedByOther);
+  if (lossRate <= MAX_LOSS_RATE && roundShare(busyShare) < MIN_UTILIZATION) {
+    const utilization = roundShare(groupShare + crossTrafficShare);
     const usagePhrase = crossTraffic === "nothing" ? "was used" : "was used by both flows together";
     expect(
       "rate",
@@ -97,7 +97,7 @@ export function checkPath(options: PathOptions, measures: PathMeasurements): Fou
     expect(
       "start",
       reachedMs <= startupLimitMs,
-      `the rate was ${describeDeadline(reachedMs, startupLimitMs, "reached")}`,
+      `the rate was ${describeTiming(reachedMs, startupLimitMs, "reached")}`,
     );
   }
   // Skipped with a competing flow: two flows that probe for bandwidth keep the queue filled.
@@ -114,7 +114,7 @@ export function checkPath(options: PathOptions, measures: PathMeasurements): Fou
   const requiresTcpFairness = lossRate === 0 && bufferBdp >= 1 && bufferBdp <= MAX_BUFFER_BDP &&
     options.durationMs >= MIN_FAIRNESS_RUN_MS;
   if (crossTraffic === "group" || (isTcp && requiresTcpFairness)) {
-    const share = roundShare(used / (used + usedByOther));
+    const share = roundShare(groupShare / (groupShare + crossTrafficShare));
     const competitor = isTcp ? "TCP connection" : "other group";
     expect(
       "share",
@@ -126,23 +126,23 @@ export function checkPath(options: PathOptions, measures: PathMeasurements): Fou
   }
   expect(
     "receiver",
-    roundShare(dropped) <= MAX_DROP_RATE,
-    `${formatShare(dropped)} of the datagrams were dropped at the second process, not ` +
+    roundShare(droppedShare) <= MAX_DROP_RATE,
+    `${formatShare(droppedShare)} of the datagrams were dropped at the second process, not ` +
       `${formatShare(MAX_DROP_RATE)}`,
   );
   expect(
     "repeats",
-    roundShare(repeated) <= MAX_DUPLICATE_RATE,
-    `${formatShare(repeated)} of the datagrams were duplicates, not ${
+    roundShare(duplicateShare) <= MAX_DUPLICATE_RATE,
+    `${formatShare(duplicateShare)} of the datagrams were duplicates, not ${
       formatShare(MAX_DUPLICATE_RATE)
     }`,
   );
   if (recoveredMs !== null) {
     const limitMs = Math.max(MAX_RECOVERY_MS, MAX_RECOVERY_ROUND_TRIPS * roundTripMs);
-    const text = describeDeadline(recoveredMs, limitMs, "as before the cut");
-    expect("recovery", recoveredMs <= limitMs, `the speed was ${text}`);
+    const recoveryPhrase = describeTiming(recoveredMs, limitMs, "as before the cut");
+    expect("recovery", recoveredMs <= limitMs, `the speed was ${recoveryPhrase}`);
   }
-  const misreport = reported === null ? "nothing" : findMisreport(options, measures, reported);
+  const misreport = reported === null ? "nothing" : findMisreport(options, measurements, reported);
   expect("status", misreport === null, `the group misreports its path: ${misreport}`);
   return violations;
 }
@@ -152,7 +152,7 @@ export function checkPath(options: PathOptions, measures: PathMeasurements): Fou
  */
 function findMisreport(
   { delayMs, jitterMs, mtuBytes, crossTraffic, busyMs }: PathOptions,
-  { used, busy, bytesPerSecond: rate }: PathMeasurements,
+  { used: groupShare, busy: busyShare, bytesPerSecond: rate }: PathMeasurements,
   reported: PathState,
 ): string | null {
   const { roundTripMs } = reported;
@@ -172,7 +172,7 @@ function findMisreport(
     return `${formatBitRate(reported.bytesPerSecond)} arrive, though it is ${formatBitRate(rate)}`;
   }
   // Over a long path, a slow receiver looks like a slow path.
-  const isSaturated = isOnlyFlow && Math.max(used, busy) >= MIN_UTILIZATION;
+  const isSaturated = isOnlyFlow && Math.max(groupShare, busyShare) >= MIN_UTILIZATION;
   return isSaturated && limitedBy === "sender"
     ? "the sender limits it, though it sends all it may"
     : null;
@@ -184,7 +184,7 @@ function queueLimitMs({ delayMs, jitterMs, mtuBytes, bytesPerSecond }: PathOptio
   return Math.max(MAX_QUEUE_MS, packetsMs, share * 2 * delayMs);
 }
 
-function describeDeadline(ms: Millis, limitMs: Millis, eventPhrase: string): string {
+function describeTiming(ms: Millis, limitMs: Millis, eventPhrase: string): string {
   return ms === Infinity
     ? `never ${eventPhrase}`
     : `${eventPhrase} after ${formatMs(ms)}, not within ${formatMs(limitMs)}`;

@@ -1,5 +1,5 @@
 /**
- * Checks a simulated run for violated promises, liveness failures, and internal errors that the
+ * Checks a simulated run for violated properties, liveness failures, and internal errors that the
  * history doesn't show.
  */
 
@@ -17,8 +17,8 @@ import type {
 
 /**
  * Checks a run against the required properties. Liveness, the Paxos invariants, the absence of
- * defects and Lamport's clock condition are always checked; every protocol with a Lamport clock
- * promises the last.
+ * internal errors and Lamport's clock condition are always checked. Every protocol with a Lamport
+ * clock promises the clock condition.
  */
 export function checkSimulation(
   order: string,
@@ -36,9 +36,9 @@ export function checkSimulation(
   }
   const paxosViolation = findPaxosViolation(result.ballots);
   if (paxosViolation !== null) violations.push({ property: "paxos", witness: paxosViolation });
-  const [unfinished, ...otherUnfinished] = result.stuck;
-  if (unfinished !== undefined) {
-    const witness = describeUnfinished(unfinished) + describeOtherUnfinished(otherUnfinished);
+  const [firstUnfinished, ...otherUnfinished] = result.stuck;
+  if (firstUnfinished !== undefined) {
+    const witness = describeUnfinished(firstUnfinished) + describeOtherUnfinished(otherUnfinished);
     violations.push({ property: "liveness", witness });
   }
   const latencyViolation = checkLatencyBounds(

@@ -1,4 +1,4 @@
-/** The options with which `compare` and `lab` inject faults into a run. */
+/** The options that `compare` and `lab` use to inject faults into a run. */
 
 import { text } from "@optique/core/message";
 import { map, multiple } from "@optique/core/modifiers";
@@ -25,7 +25,7 @@ export interface FaultOptions extends FaultPlan {
   readonly failureTimeoutMs: Millis;
 }
 
-/** Returns the fault options. Each parser needs its own instances. */
+/** Returns the parsers of the fault options. Each command's parser needs its own instances. */
 export function faultOptions() {
   return {
     crashes: faultListOption(
@@ -75,7 +75,7 @@ export function faultListOption<T extends PlannedFault>(
   );
 }
 
-/** The options that a plan is validated against; undefined if not yet known. */
+/** The options that a plan is validated against. Those that aren't known yet are undefined. */
 interface PlannedRun extends FaultOptions {
   readonly order?: readonly Order[] | undefined;
   readonly messages?: number | undefined;
@@ -89,20 +89,22 @@ interface PlannedRun extends FaultOptions {
  *
  * @throws {UsageError} naming the option.
  */
-export function checkFaults(run: PlannedRun, peers: number | undefined): void {
-  const option = firstFaultOption(run);
-  if (option === null) return;
+export function checkFaults(run: PlannedRun, peerCount: number | undefined): void {
+  const optionName = firstFaultOption(run);
+  if (optionName === null) return;
   const { order, log, interval, messages, timeoutMs } = run;
   if (order?.includes("none")) {
-    throw new UsageError(`${option}: with the order none, members never change: use another order`);
+    throw new UsageError(
+      `${optionName}: with the order none, members never change: use another order`,
+    );
   }
   if (log === "none") {
     throw new UsageError(
-      `${option}: with --log none, nothing would be known about crashed processes`,
+      `${optionName}: with --log none, nothing would be known about crashed processes`,
     );
   }
   if (messages === undefined && interval.maxMs === 0) {
-    throw new UsageError(`${option}: with --interval 0ms, --messages is required`);
+    throw new UsageError(`${optionName}: with --interval 0ms, --messages is required`);
   }
   const neededMs = minRunDurationMs(run, run.failureTimeoutMs);
   if (neededMs >= timeoutMs) {
@@ -113,17 +115,17 @@ export function checkFaults(run: PlannedRun, peers: number | undefined): void {
         `more than ${neededText}`,
     );
   }
-  if (peers !== undefined) checkPlanFits(run, peers);
+  if (peerCount !== undefined) checkPlanFits(run, peerCount);
 }
 
-/** @throws {UsageError} if a group of this size can't follow the plan. */
-export function checkPlanFits(plan: FaultPlan, peers: number): void {
+/** @throws {UsageError} if the plan isn't possible in a group of this size. */
+export function checkPlanFits(plan: FaultPlan, peerCount: number): void {
   try {
-    checkPlan(plan, peers);
+    checkPlan(plan, peerCount);
   } catch (error) {
     throw inputError(error);
   }
-  // A process crashes by killing itself on request, which it can't do while paused.
+  // A process crashes by killing itself on request, and a paused process can't do that.
   const pausedCrash = plan.crashes.find(({ process, atMs }) =>
     plan.stops.some((stop) =>
       stop.process === process && stop.fromMs <= atMs && atMs < stop.untilMs
@@ -159,7 +161,9 @@ export function pickPlan({ crashes, restarts, stops, cuts }: FaultPlan): FaultPl
   return { crashes, restarts, stops, cuts };
 }
 
-/** Formats the fault options' values, by option name; undefined for those that are unset. */
+/**
+ * Formats the values of the fault options, keyed by option name. Unset options map to undefined.
+ */
 export function formatFaultOptions(
   { crashes, restarts, stops, cuts, failureTimeoutMs }: FaultOptions,
 ): Readonly<Record<string, string | undefined>> {

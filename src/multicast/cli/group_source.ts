@@ -13,7 +13,7 @@ import { warnIfBoundToLoopback, warnIfExposed, warnIfUnreachable } from "../../c
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { GroupSource } from "../host/named_group_host.ts";
 
-/** Returns a group whose members register with a manager. */
+/** Returns the source of a group whose members register with a manager. */
 export function createManagerSource(
   { manager, advertise }: { readonly manager: Address; readonly advertise?: Address | undefined },
 ): GroupSource {
@@ -21,7 +21,7 @@ export function createManagerSource(
 }
 
 /**
- * Returns a group whose members are listed in a file.
+ * Returns the source of a group whose members are listed in a file.
  *
  * @param option The option that names the file.
  * @throws {UsageError} if the file can't be read, or doesn't list `name`.
@@ -52,7 +52,10 @@ interface ListeningMember {
   readonly listen: Address | undefined;
 }
 
-/** Warns if outsiders can reach a member that listens on `host`, or if the other members can't. */
+/**
+ * Warns if a member that listens on `host` is reachable by outsiders, or unreachable by the other
+ * members.
+ */
 export function warnAboutAddress(
   host: string,
   { name, group, authenticator, listen }: ListeningMember,

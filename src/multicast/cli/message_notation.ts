@@ -2,14 +2,15 @@
 
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 
-/** Matches a sender, as the logs name it, and a sequence number. */
+/** Matches a message ID: the sender's name in the logs, a colon, and a sequence number. */
 const MESSAGE_ID_PATTERN = /(?<!\S)([^\s:]+):(\d+)(?=[\s.,]|$)/;
 
 /** The terminals on which the notation has been explained. */
 const terminalsWithExplanation = new WeakSet<Terminal>();
 
 /**
- * Explains the first message ID in the texts, without a full stop. Returns null if they have none.
+ * Returns an explanation, without a full stop, of the first message ID in the texts; null if they
+ * contain no message ID.
  */
 export function explainMessageId(...texts: readonly string[]): string | null {
   for (const text of texts) {
@@ -22,8 +23,8 @@ export function explainMessageId(...texts: readonly string[]): string | null {
 }
 
 /**
- * Prints the explanation once, after the first text that has a message ID. It isn't part of the
- * results, so it is only printed if stderr is a terminal.
+ * Prints the explanation once, after the first text that contains a message ID. The explanation
+ * isn't part of the results, so it is only printed if stderr is a terminal.
  */
 export function explainMessageIdOnce(text: string, terminal: Terminal): void {
   const explanation = terminalsWithExplanation.has(terminal) || !terminal.isStderrTerminal

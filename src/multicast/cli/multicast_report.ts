@@ -32,8 +32,8 @@ const MAX_NAMED_PROCESSES = 5;
 const CLOCK_TOLERANCE_MS = 1;
 
 /**
- * The problem recorded for a run that the user interrupted. Stored logs contain it, so it must not
- * change.
+ * The problem recorded for a run that the user interrupted. Stored logs contain this text, so it
+ * must not change.
  */
 export const INTERRUPTED_PROBLEM = "interrupted before its end, so much of it may be missing";
 
@@ -43,14 +43,15 @@ export interface ReportableRun extends Omit<OrderSource, "verdicts"> {
 }
 
 /**
- * Builds a run's section of a report. The section is small, so the run can be released afterwards.
+ * Builds a run's section of a report. The section is small, so the run's memory can be freed
+ * afterwards.
  */
 export function buildRunReport(run: ReportableRun): Promise<MulticastRunReport> {
   return buildOrderReport({ ...run, verdicts: reportedVerdicts(run.summary, run.checkResult) });
 }
 
 /**
- * Combines runs into one report. `isPlanned` says whether the intended number of messages is known.
+ * Combines runs into one report. `isPlanned` is true if the intended number of messages is known.
  *
  * @param linksOrigin The source of the link delays; null if they aren't known.
  */
@@ -109,8 +110,8 @@ function describeProblems({ summary, problems = [] }: MulticastRunReport): strin
 /** Describes the view changes and their cost. */
 function describeViewChanges({ summary, views = [] }: MulticastRunReport): string[] {
   const costs = describeViewChangeCosts(views);
-  return describeViews(summary).map((summary) =>
-    costs === null ? summary : `${summary} ${capitalize(costs)}.`
+  return describeViews(summary).map((description) =>
+    costs === null ? description : `${description} ${capitalize(costs)}.`
   );
 }
 
@@ -159,31 +160,33 @@ function commonTitle(runReports: readonly MulticastRunReport[], isPlanned: boole
  */
 function describeRun({ summary, processes }: MulticastRunReport, isPlanned: boolean): string {
   // A restarted process counts once.
-  const peers =
+  const peerCount =
     processes.filter(({ previousIncarnation }) => previousIncarnation === undefined).length;
-  const { messagesPerPeer, senders = peers, messages: totalMessages } = summary;
+  const { messagesPerPeer, senders = peerCount, messages: totalMessages } = summary;
   if (!isPlanned && totalMessages !== null && totalMessages !== messagesPerPeer * senders) {
-    return `${plural(peers, "process", "processes")}, ${plural(totalMessages, "message")} in all`;
+    return `${plural(peerCount, "process", "processes")}, ${
+      plural(totalMessages, "message")
+    } in all`;
   }
-  return describeRunSize(peers, messagesPerPeer, senders);
+  return describeRunSize(peerCount, messagesPerPeer, senders);
 }
 
 /**
  * Returns the verdicts that a report shows: the standard properties, `views` if the membership
- * changed, and Lamport's clock condition if it is violated, which is a bug.
+ * changed, and Lamport's clock condition if it is violated. A violated clock condition is a bug.
  */
-function reportedVerdicts(event: RunSummary, { verdicts }: RunResult): ReportedVerdict[] {
-  const promisedProperties: readonly string[] = promised(event.order);
-  const requiredProperties: readonly string[] | undefined = event.demanded;
+function reportedVerdicts(summary: RunSummary, { verdicts }: RunResult): ReportedVerdict[] {
+  const promisedProperties: readonly string[] = promised(summary.order);
+  const requiredProperties: readonly string[] | undefined = summary.demanded;
   const standardVerdicts = REPORTED_PROPERTIES.map((property) => ({
     ...verdicts[property],
-    // Nothing is known about a run without messages.
-    outcome: event.properties[property],
+    // The summary's outcome is inconclusive for a run without messages.
+    outcome: summary.properties[property],
   }));
-  const { views: outcome } = event.properties;
-  const views = outcome === undefined ? [] : [{ ...verdicts.views, outcome }];
-  const defects = verdicts.clock.outcome === "violated" ? [verdicts.clock] : [];
-  return [...standardVerdicts, ...views, ...defects].map((
+  const { views: outcome } = summary.properties;
+  const viewVerdicts = outcome === undefined ? [] : [{ ...verdicts.views, outcome }];
+  const clockViolations = verdicts.clock.outcome === "violated" ? [verdicts.clock] : [];
+  return [...standardVerdicts, ...viewVerdicts, ...clockViolations].map((
     { property, outcome, witness, reason },
   ) => ({
     property,
@@ -194,11 +197,11 @@ function reportedVerdicts(event: RunSummary, { verdicts }: RunResult): ReportedV
       : { isRequired: requiredProperties.includes(property) }),
     sentence: witness?.sentence ?? null,
     reason,
-    violatingDeliveries: witness === null ? [] : toSightings(witness),
+    violatingDeliveries: witness === null ? [] : toViolatingDeliveries(witness),
   }));
 }
 
-function toSightings({ processes, positions, messages }: Witness): ViolatingDelivery[] {
+function toViolatingDeliveries({ processes, positions, messages }: Witness): ViolatingDelivery[] {
   return messages.map((message, i) => ({
     process: processes[i]!,
     position: positions[i]!,
@@ -206,7 +209,7 @@ function toSightings({ processes, positions, messages }: Witness): ViolatingDeli
   }));
 }
 
-/** Returns whether no process finished, in which case missing messages may only be late. */
+/** Returns true if no process finished. In that case, missing messages may merely be late. */
 function isUnfinished({ processes }: MulticastRunReport): boolean {
   return processes.every(({ isComplete, isLogDamaged }) => !isComplete && !isLogDamaged);
 }
@@ -222,25 +225,25 @@ function describeUnfinished(runReport: MulticastRunReport): string[] {
   const withDamagedLogs = incomplete.filter(({ isLogDamaged }) => isLogDamaged);
   const stoppedEarly = incomplete.filter(({ isLogDamaged }) => !isLogDamaged);
   const crashes = unrecoveredCrashes(runReport);
-  const sentences = crashes.slice(0, MAX_NAMED_PROCESSES).map((crash) =>
+  const descriptions = crashes.slice(0, MAX_NAMED_PROCESSES).map((crash) =>
     describeCrash(crash, runReport)
   );
   if (stoppedEarly.length > 0 && stoppedEarly.length === (members ?? processes).length) {
     const reason = crashes.length > 0 && crashes.length < stoppedEarly.length
       ? ", because the others waited for those that had crashed"
       : "";
-    sentences.push(`no process is known to have finished the run${reason}`);
+    descriptions.push(`no process is known to have finished the run${reason}`);
   } else if (stoppedEarly.length > 0) {
     const reason = stoppedEarly.length === 1
       ? "it didn't finish the run, or its log is missing"
       : "they didn't finish the run, or their logs are missing";
-    sentences.push(`what ${listNames(stoppedEarly)} did is only partly known: ${reason}`);
+    descriptions.push(`what ${listNames(stoppedEarly)} did is only partly known: ${reason}`);
   }
   if (withDamagedLogs.length > 0) {
     const reason = withDamagedLogs.length === 1
       ? "its log has lines that can't be read"
       : "their logs have lines that can't be read";
-    sentences.push(
+    descriptions.push(
       `what ${
         listNames(withDamagedLogs)
       } did is only partly known: ${reason}, and messages that may have ` +
@@ -248,15 +251,16 @@ function describeUnfinished(runReport: MulticastRunReport): string[] {
     );
   }
   if (stoppedEarly.length > 0 && summary.rounds === 0 && (summary.messages ?? 0) > 0) {
-    sentences.push("nothing was delivered");
+    descriptions.push("nothing was delivered");
   }
-  return sentences.map((sentence) => `${formatRunTitle(summary)}: ${sentence}.`);
+  return descriptions.map((sentence) => `${formatRunTitle(summary)}: ${sentence}.`);
 }
 
 type TracedFault = NonNullable<MulticastRunReport["trace"]>["faults"][number];
 
 /**
- * Returns the crashes that no view change followed. The others are described with the view changes.
+ * Returns the crashes that weren't followed by a view change. `describeViewChanges` covers the
+ * other crashes.
  */
 function unrecoveredCrashes({ trace, views }: MulticastRunReport): readonly TracedFault[] {
   const members = views?.at(-1)?.members;

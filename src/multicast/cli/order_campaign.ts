@@ -70,7 +70,7 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   /** The properties whose violation fails a run. */
   readonly requiredProperties: readonly Property[];
   readonly optionalProperties: readonly Property[];
-  /** Whether the user chose these properties with `--check`. */
+  /** Whether the user chose the required properties with `--check`. */
   readonly hasCheckOption: boolean;
   readonly costs = ORDER_COSTS;
   readonly zeroCounts = zeroOrderCounts();
@@ -97,7 +97,8 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   /**
    * Creates the plan, and reads the topology if there is one.
    *
-   * @param saved The topology of a saved run, which is used in place of the file.
+   * @param savedTopologyData The topology of a saved run, which is used in place of the topology
+   * file.
    * @throws {UsageError} if the topology can't be read.
    */
   static async from(
@@ -149,9 +150,9 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
 
   getRunOptions(seed: number): OrderSimulationOptions {
     const base = this.isSwarm ? this.#drawSwarmRun(seed) : this.#defaultRun(seed);
-    const overrides = ORDER_KNOBS.apply({ ...base, links: this.#buildLinks() }, this.#options);
-    const runWithBug = this.bug === null ? overrides : {
-      ...overrides,
+    const configuredRun = ORDER_KNOBS.apply({ ...base, links: this.#buildLinks() }, this.#options);
+    const runWithBug = this.bug === null ? configuredRun : {
+      ...configuredRun,
       makeGroup: this.bug.makeGroup,
       makeCipher: this.bug.makeCipher,
     };
@@ -172,7 +173,7 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     ];
   }
 
-  /** Returns the explicit command line of a run, without `--swarm`. */
+  /** Returns a command line that reproduces the run with explicit options instead of `--swarm`. */
   explicitCommand(run: OrderSimulationOptions): string {
     const args = findMinimalArgs(this.commandLine, run);
     return formatReplayCommand(this, run.seed, [...this.#checkArgs, ...args]);
@@ -191,8 +192,8 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     return checkSimulation(order, result, this.requiredProperties);
   }
 
-  async writeArtifacts(keptRun: SelectedRun<OrderRun>, terminal: Terminal): Promise<void> {
-    const { run, plan, campaign: { tally }, isShrunk } = keptRun;
+  async writeArtifacts(selectedRun: SelectedRun<OrderRun>, terminal: Terminal): Promise<void> {
+    const { run, plan, campaign: { tally }, isShrunk } = selectedRun;
     const { seed, draws } = run.options;
     // A saved run has recorded random numbers, which only `--replay` can reproduce.
     const command = draws === undefined
@@ -246,8 +247,8 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   }
 
   /**
-   * Draws a run for `--swarm`. Its limits fit the drawn load, so they are dropped if options change
-   * the load.
+   * Generates a random run for `--swarm`. The run's limits are tuned to its generated load, so they
+   * are dropped if options change the load.
    */
   #drawSwarmRun(seed: number): OrderSimulationOptions {
     const { "--payload": payload, "--datagram": datagram, "--peers": peers } = this.#options;
@@ -256,7 +257,7 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     return withoutLimits(swarmRun);
   }
 
-  /** With a topology, links have only the topology's delays. */
+  /** Returns the run with default knobs. With a topology, links have only the topology's delays. */
   #defaultRun(seed: number): OrderSimulationOptions {
     const run = defaultOrderRun(seed, this.order);
     if (this.#topology === null) return run;

@@ -62,7 +62,7 @@ const campaignParser = object("Campaign", {
   ),
 });
 
-/** Returns the parser for a knob of planned faults, whose option may be repeated. */
+/** Returns the parser for a repeatable option that lists planned faults. */
 function repeatable<T extends PlannedFault>({ flag, kind, help }: Knob<readonly T[]>) {
   return map(
     faultListOption(flag, createParser(kind), help),
@@ -123,7 +123,7 @@ export function defaultMessageCount(run: OrderSimulationOptions): number {
 /**
  * Checks that the planned faults are possible with these options.
  *
- * @throws {UsageError} naming the option, if they aren't.
+ * @throws {UsageError} naming the option, if a fault is impossible.
  */
 export function checkFaultPlans(options: OptionValues): void {
   const run = ORDER_KNOBS.apply(defaultOrderRun(0, "lamport"), options);

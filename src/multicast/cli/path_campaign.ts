@@ -40,15 +40,15 @@ export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<Pat
     );
   }
   const bug = PATH_BUGS.get(options.bug ?? "") ?? null;
-  const isDefault = !ALL_PATH_KNOBS.isAnySet(options);
-  const isSwarm = options.swarm || isDefault;
+  const isDefaultSwarm = !ALL_PATH_KNOBS.isAnySet(options);
+  const isSwarm = options.swarm || isDefaultSwarm;
   return {
     protocol: "path",
     order,
     subject: `paths under ${order}`,
     bug,
     isSwarm,
-    isDefault,
+    isDefault: isDefaultSwarm,
     settings: [...(isSwarm ? ["--swarm"] : []), ...ALL_PATH_KNOBS.toArgs(options)],
     commandLine: {
       knobs: ALL_PATH_KNOBS,
@@ -84,7 +84,7 @@ export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<Pat
     },
     coveragePoints: [],
     zeroCounts: zeroPathCounts(),
-    listCountRows: rows,
+    listCountRows,
     hadNoFaults: () => false,
     suggestedFaultOptions: "--swarm",
     ...(options.seconds
@@ -112,8 +112,9 @@ function printSeconds(seconds: readonly PathSecond[], terminal: Terminal): void 
 }
 
 /** Returns table rows with the means over all runs, and the datagram fault counts. */
-function rows(counts: PathCounts): [string, number][] {
-  const mean = (sum: number, runs = counts.paths) => Math.round(10 * sum / Math.max(1, runs)) / 10;
+function listCountRows(counts: PathCounts): [string, number][] {
+  const mean = (sum: number, runCount = counts.paths) =>
+    Math.round(10 * sum / Math.max(1, runCount)) / 10;
   return [
     ["percent of the rate that the group used", mean(counts.used)],
     ["percent that the cross traffic used", mean(counts.usedByOther)],

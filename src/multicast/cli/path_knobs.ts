@@ -15,11 +15,11 @@ import {
   type PathOptions,
 } from "../simulator/path_options.ts";
 
-const { report: _, ...campaign } = campaignOptions(PATH_BUGS);
+const { report: _, ...otherCampaignOptions } = campaignOptions(PATH_BUGS);
 
 export const parser = merge(
   object("Campaign", {
-    ...campaign,
+    ...otherCampaignOptions,
     seconds: toggle(
       ["--seconds"],
       "Show the run that --save keeps second by second: each flow's share of the rate, and the " +
@@ -28,7 +28,7 @@ export const parser = merge(
   }),
   object("Path", knobOptions(PATH_KNOBS)),
   object("Group", {
-    order: maybe("--order", order(), "The order of its messages (default: lamport)"),
+    order: maybe("--order", order(), "The order of the group's messages (default: lamport)"),
     ...knobOptions(PATH_LOAD_KNOBS),
   }),
   outputOptions,

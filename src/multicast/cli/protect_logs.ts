@@ -8,7 +8,7 @@ import { isRunFile } from "../host/log_directory.ts";
 import { checkRunFolder } from "../host/run_folder.ts";
 
 /**
- * Rejects an output file that is part of a run, or would be read as one.
+ * Rejects an output file that is one of a run's input logs, or would be read as one.
  *
  * @param folders The folders of the runs.
  * @throws {UsageError} naming the file.
@@ -27,10 +27,10 @@ export async function checkNotInputLog(
 }
 
 /**
- * Checks that runs of these orders can be saved in the folder.
+ * Creates the folder, and checks that runs of these orders can be saved in it.
  *
- * @throws {UsageError} naming the file, if the folder isn't writable or has foreign logs that would
- * be checked together with the new ones.
+ * @throws {UsageError} naming the file, if the folder isn't writable, or contains other programs'
+ * logs that would be checked together with the new ones.
  */
 export async function prepareLogFolder(
   folder: string,
@@ -46,13 +46,13 @@ export async function prepareLogFolder(
   }
 }
 
-/** Returns a file's path without symbolic links, even if the file doesn't exist yet. */
+/** Returns a file's path with symbolic links resolved, even if the file doesn't exist yet. */
 export async function resolvePath(file: string): Promise<string> {
   try {
     return await Deno.realPath(file);
   } catch {
     const [folder, name] = splitPath(file);
-    // If the folder doesn't exist, the later write reports that.
+    // If the folder doesn't exist, writing the file will report the error later.
     return `${await Deno.realPath(folder).catch(() => folder)}/${name}`;
   }
 }

@@ -35,35 +35,46 @@ export interface RunDescription {
   readonly order: string;
   readonly peers: number;
   readonly messagesPerPeer: number;
-  /** How many of the peers multicast; absent if all do. */
+  /** The number of peers that multicast; absent if all of them do. */
   readonly senders?: number;
   /** Whether logs were kept; "full" if absent. */
   readonly log?: "full" | "none";
   readonly latencyOf: LatencyEndpoint;
   readonly traffic?: { readonly datagrams: number; readonly bytes: number } | null;
-  /** The required properties, if they aren't the order's promises. Named like the JSON field. */
+  /**
+   * The required properties, if they differ from those that the order promises. The name matches
+   * the field in the JSON output.
+   */
   readonly demanded?: readonly PromisedProperty[];
   /** Whether processes multicast as fast as they could, so that the rate is meaningful. */
   readonly measuresRate: boolean;
   /** How far a machine's clock jumped; null or absent if none did. */
   readonly clockJumpMs?: number | null;
-  /** Datagrams dropped because a process was too busy to read them; null or absent if unknown. */
+  /**
+   * The number of datagrams dropped because a process was too busy to read them; null or absent if
+   * unknown.
+   */
   readonly overflowed?: number | null;
   /** The paths between the processes, if known. */
   readonly paths?: readonly RunPath[];
-  /** The share of the run in which each process was busy, by number, if known. */
+  /**
+   * The share of the run's duration in which each process was busy, indexed by process number;
+   * absent if unknown.
+   */
   readonly busyRates?: readonly (number | null)[];
-  /** Whether the logs say nothing about what happened in the run. */
+  /** Whether the logs contain nothing that can be checked. */
   readonly isUnknown?: boolean;
 }
 
-/** Adds corrupted payloads to a result. The logs don't show them, but they violate integrity. */
+/**
+ * Adds an integrity violation to a result if payloads were corrupted, which the logs don't show.
+ */
 export function withCorruption(
   result: RunResult,
-  corrupted: ReadonlyMap<number, number>,
+  corruptedCounts: ReadonlyMap<number, number>,
 ): RunResult {
-  if (corrupted.size === 0) return result;
-  const sentence = [...corrupted].map(([process, count]) =>
+  if (corruptedCounts.size === 0) return result;
+  const description = [...corruptedCounts].map(([process, count]) =>
     `process ${process} delivered ${
       plural(count, "message")
     } with a different payload from the one multicast`
@@ -73,8 +84,8 @@ export function withCorruption(
     outcome: "violated",
     witness: {
       property: "integrity",
-      sentence,
-      processes: [...corrupted.keys()],
+      sentence: description,
+      processes: [...corruptedCounts.keys()],
       positions: [],
       messages: [],
     },
@@ -97,7 +108,7 @@ export function buildRunSummary(description: RunDescription, result: RunResult):
   const { order, traffic, measuresRate, isUnknown = false, ...details } = description;
   const hasViews = views !== null || details.demanded?.includes("views");
   const expectedProperties = promised(order);
-  const slowest = findBottleneck(details.paths ?? []);
+  const bottleneck = findBottleneck(details.paths ?? []);
   // Every property holds trivially for an empty run.
   const hasStarted = !isUnknown && (measures.messages !== 0 || details.messagesPerPeer === 0);
   return {
@@ -130,7 +141,7 @@ export function buildRunSummary(description: RunDescription, result: RunResult):
     ...(details.clockJumpMs ? { clockJumpMs: Math.round(details.clockJumpMs) } : {}),
     ...(details.overflowed ? { overflowed: details.overflowed } : {}),
     ...(details.paths?.length ? { paths: details.paths } : {}),
-    ...(slowest === null ? {} : { slowest }),
+    ...(bottleneck === null ? {} : { slowest: bottleneck }),
     ...(details.busyRates?.some((rate) => rate !== null) ? { busyRates: details.busyRates } : {}),
     ownLatencyMs: roundPercentiles(ownLatencyMs, 1000),
     datagrams: traffic?.datagrams ?? null,
@@ -145,10 +156,10 @@ export function buildRunSummary(description: RunDescription, result: RunResult):
 }
 
 /**
- * Explains each violated property, and why any promised ones can't be checked. Lamport's clock
- * condition isn't a reported property, but a violation of it is a bug.
+ * Prints why each violated property fails, and why any promised property can't be checked.
+ * Lamport's clock condition isn't normally reported, but is included because violating it is a bug.
  *
- * @param demanded Replaces the properties that the order promises.
+ * `demanded`, if given, replaces the properties that the order promises.
  */
 export function explainVerdicts(
   order: string,
@@ -160,7 +171,7 @@ export function explainVerdicts(
   } = {},
 ): void {
   const expectedProperties = demanded ?? promised(order);
-  const status = demanded === undefined ? "promised" : "checked";
+  const requirementLabel = demanded === undefined ? "promised" : "checked";
   const inconclusiveByReason = new Map<string, Property[]>();
   for (const property of [...REPORTED_PROPERTIES, "clock", "views"] as const) {
     const { outcome, witness, reason } = result.verdicts[property];
@@ -168,10 +179,10 @@ export function explainVerdicts(
     const isPromised = expectedProperties.includes(property);
     if (outcome === "violated" && witness !== null) {
       const qualifier = !isPromised
-        ? `not ${status}`
+        ? `not ${requirementLabel}`
         : demanded === undefined
         ? "although promised"
-        : status;
+        : requirementLabel;
       terminal.print(`${title}: ${property} was violated (${qualifier}): ${witness.sentence}.`);
       explainMessageIdOnce(witness.sentence, terminal);
     } else if (outcome === "inconclusive" && isPromised && reason !== null) {
@@ -185,8 +196,8 @@ export function explainVerdicts(
 }
 
 /**
- * Returns the witness of the strongest violated property, for a run in which no promised one was
- * violated.
+ * Returns the witness of the strongest violated property. Used for runs that violated no promised
+ * property.
  */
 function findStrongestWitness({ verdicts }: RunResult): Witness | null {
   for (const property of REPORTED_PROPERTIES.toReversed()) {
@@ -206,18 +217,18 @@ function roundPercentiles(latency: Percentiles | null, stepsPerMs: number): Perc
 export interface CheckedLog {
   readonly logged: LoggedRun;
   readonly checkResult: RunResult;
-  /** The run's summary, from the logs alone. */
+  /** The run's summary, which is also its JSON event. It is based on the logs alone. */
   readonly event: RunSummary;
 }
 
 /**
  * Checks a logged run of a known order.
  *
- * @param demanded The properties to check, instead of those that the order promises.
+ * @param requiredProperties The properties to check, instead of those that the order promises.
  */
 export function checkLoggedRun(
   logged: LoggedRun,
-  demanded?: readonly PromisedProperty[],
+  requiredProperties?: readonly PromisedProperty[],
 ): CheckedLog {
   const { run, damaged, latencyOf, notes, unobservedReason, logNames } = logged;
   const rawResult = withCorruption(
@@ -234,17 +245,17 @@ export function checkLoggedRun(
     ? allInconclusive("nothing can be checked")
     : verdictsWithLogNames(rawResult.verdicts, logNames);
   const result = { ...rawResult, verdicts };
-  const event = buildLoggedRunSummary(logged, result, {
+  const summary = buildLoggedRunSummary(logged, result, {
     messagesPerPeer: maxMulticastCount(run),
     measuresRate: false,
-    ...(demanded === undefined ? {} : { demanded }),
+    ...(requiredProperties === undefined ? {} : { demanded: requiredProperties }),
   });
-  return { logged, checkResult: result, event };
+  return { logged, checkResult: result, event: summary };
 }
 
 /**
- * Returns whether the logs contain nothing usable. mpcomm's own logs at least list the
- * participants.
+ * Returns whether the logs contain nothing usable. Logs written by mpcomm are always usable, since
+ * they at least list the participants.
  */
 export function isUnusable({ uncheckableReason, notes }: LoggedRun): boolean {
   return uncheckableReason !== null && notes.version === null;
@@ -260,13 +271,16 @@ export function buildLoggedRunSummary(
   const { clockJumpMs, overflowed, paths, busyRates } = notes;
   const facts = { clockJumpMs, overflowed, paths, busyRates };
   const description = { order, peers: run.processes, latencyOf, ...facts, ...extraFields };
-  const event = buildRunSummary({ ...description, isUnknown: uncheckableReason !== null }, result);
-  const { witness } = event;
+  const summary = buildRunSummary(
+    { ...description, isUnknown: uncheckableReason !== null },
+    result,
+  );
+  const { witness } = summary;
   // If the logs number their processes, the JSON uses those numbers. Otherwise it uses indexes, and
   // includes the list of names.
   const isNumbered = logNames?.every((name) => /^\d+$/.test(name)) ?? true;
   return {
-    ...event,
+    ...summary,
     ...(isUnusable(logged) ? { roundsOutOfOrder: null, lost: null, duplicated: null } : {}),
     ...(number === null ? {} : { run: number }),
     ...(isNumbered ? {} : { names: logNames! }),
@@ -281,7 +295,8 @@ export function buildLoggedRunSummary(
 }
 
 /**
- * Returns the runs of known orders, and warns about the others, whose promises are unknown.
+ * Returns the runs of known orders. Warns about the other runs, since their promised properties are
+ * unknown.
  *
  * @param dir The folder that contains the runs.
  * @throws {UsageError} if no run has a known order.
@@ -321,13 +336,13 @@ export function reportUnreadable(
   { problems, problemCount }: Pick<LoggedRun, "problems" | "problemCount">,
   terminal: Terminal,
 ): void {
-  const warningsByFile = new Map<string, number>();
+  const warningCountsByFile = new Map<string, number>();
   let warningCount = 0;
   for (const { file, line, reason } of problems) {
     terminal.event({ event: "problem", file, line, reason });
-    const count = warningsByFile.get(file) ?? 0;
-    if (count === MAX_WARNINGS_PER_FILE || warningCount === MAX_WARNINGS) continue;
-    warningsByFile.set(file, count + 1);
+    const fileWarningCount = warningCountsByFile.get(file) ?? 0;
+    if (fileWarningCount === MAX_WARNINGS_PER_FILE || warningCount === MAX_WARNINGS) continue;
+    warningCountsByFile.set(file, fileWarningCount + 1);
     warningCount++;
     terminal.warn(`${file}${line > 0 ? `:${line}` : ""}: ${reason}`);
   }

@@ -40,7 +40,7 @@ import { buildRunSummary } from "./run_verdicts.ts";
 
 type OrderRun = FinishedRun<OrderSimulationOptions, OrderSimulationResult>;
 
-/** The part of a campaign's plan that a saved run describes. */
+/** The part of a campaign's plan that is needed to save a run. */
 interface SavedPlan extends CampaignPlan<OrderRun> {
   readonly requiredProperties: readonly Property[];
   readonly hasCheckOption: boolean;
@@ -66,21 +66,21 @@ type SimulationTrace = NonNullable<ReportableRun["trace"]>;
  * @throws {Error} naming the file, if it can't be written.
  */
 export async function saveSimulation(
-  selected: SelectedRun,
+  runToSave: SelectedRun,
   { history, report }: Pick<CampaignOptions, "history" | "report">,
   terminal: Terminal,
 ): Promise<void> {
   if (history === undefined && report === undefined) return;
-  const trace = await recordTrace(selected.run, terminal);
-  if (history !== undefined) await writeLogs(history, selected, trace, terminal);
+  const trace = await recordTrace(runToSave.run, terminal);
+  if (history !== undefined) await writeLogs(history, runToSave, trace, terminal);
   if (report !== undefined) {
-    await writeReport(report, await buildReport(selected, trace, report), terminal);
+    await writeReport(report, await buildReport(runToSave, trace, report), terminal);
   }
 }
 
 /**
  * Replays the run with a network recorder. The user still wants the results of an interrupted
- * campaign, so only a second signal, which exits the program, stops this.
+ * campaign, so the replay ignores the first signal. A second signal exits the program.
  */
 async function recordTrace(
   { options, result }: OrderRun,
@@ -99,29 +99,29 @@ async function recordTrace(
 }
 
 async function writeLogs(
-  history: string,
-  selected: SelectedRun,
+  historyFolder: string,
+  runToSave: SelectedRun,
   trace: SimulationTrace,
   terminal: Terminal,
 ): Promise<void> {
-  const { options, result } = selected.run;
+  const { options, result } = runToSave.run;
   const { run, traceHash } = result;
   const { order, seed } = options;
-  const { command, ...notes } = buildSimulationNotes(selected);
-  const facts = {
+  const { command, ...notes } = buildSimulationNotes(runToSave);
+  const runInfo = {
     processes: run.processes,
     incomplete: run.incomplete,
     latencyOf: "last-delivery",
     metadata: { order, seed, traceHash, replay: command, ...notes },
   } as const;
-  const directory = await writeRun(history, order, run.journals.values(), facts, trace);
+  const directory = await writeRun(historyFolder, order, run.journals.values(), runInfo, trace);
   terminal.event({ event: "history", directory, seed });
   terminal.print(`Logs of seed ${seed}: ${directory}`);
 }
 
-/** Returns the facts about a run other than its journals. */
+/** Returns the notes that are saved alongside a run's journals. */
 export function buildSimulationNotes(
-  selected: SelectedRun,
+  runToSave: SelectedRun,
 ): Omit<
   RunNotes,
   | "senders"
@@ -134,7 +134,7 @@ export function buildSimulationNotes(
   | "ended"
   | "problems"
 > {
-  const { run: { options, result }, plan, command } = selected;
+  const { run: { options, result }, plan, command } = runToSave;
   const { processes, messages } = options;
   const topology = plan.getTopology(options);
   const processIds = Array.from({ length: processes }, (_, process) => process);
@@ -149,7 +149,7 @@ export function buildSimulationNotes(
     bytes: result.bytes,
     version: BUILD_DESCRIPTION,
     command,
-    facts: buildRunFacts(selected),
+    facts: buildRunFacts(runToSave),
   };
 }
 
@@ -160,22 +160,26 @@ function minDelayMs({ links, faults }: OrderSimulationOptions, from: number, to:
 
 /** Builds the report that will be written to `file`. */
 async function buildReport(
-  selected: SelectedRun,
+  runToSave: SelectedRun,
   trace: SimulationTrace,
   file: string,
 ): Promise<ReportData> {
-  const notes = buildSimulationNotes(selected);
-  const order = withSimulatedVerdicts(
-    await buildRunReport(toReportableRun(selected, notes, trace)),
-    selected,
+  const notes = buildSimulationNotes(runToSave);
+  const runReport = withSimulatedVerdicts(
+    await buildRunReport(toReportableRun(runToSave, notes, trace)),
+    runToSave,
   );
-  const report = buildMulticastReport([order], {
+  const report = buildMulticastReport([runReport], {
     version: BUILD_DESCRIPTION,
     command: `${notes.command} ${commandLine(["--report", file])}`,
     facts: notes.facts,
   });
-  const title = `${report.title}, seed ${selected.run.options.seed}`;
-  return { ...report, title, summary: [...summarizeCampaign(selected, order), ...report.summary] };
+  const title = `${report.title}, seed ${runToSave.run.options.seed}`;
+  return {
+    ...report,
+    title,
+    summary: [...summarizeCampaign(runToSave, runReport), ...report.summary],
+  };
 }
 
 function toReportableRun(
@@ -205,7 +209,7 @@ function toReportableRun(
  * Adds the verdicts that only simulations have, and marks Lamport's clock condition as required.
  */
 function withSimulatedVerdicts(
-  order: MulticastRunReport,
+  runReport: MulticastRunReport,
   { run: { verdict, result }, plan }: SelectedRun,
 ): MulticastRunReport {
   const toVerdict = (property: string): ReportedVerdict => {
@@ -220,22 +224,25 @@ function withSimulatedVerdicts(
     result.latencyBounds,
     plan.requiredProperties.includes("agreement"),
   );
-  const defects = [
+  const violatedVerdicts = [
     { ...latencyVerdict, violatingDeliveries: latencyViolation?.witnessEvents ?? [] },
     toVerdict("paxos"),
     toVerdict("defect"),
   ]
     .filter(({ outcome }) => outcome === "violated");
-  const verdicts = order.verdicts.map((verdict) =>
+  const verdicts = runReport.verdicts.map((verdict) =>
     verdict.property === "clock" ? { ...verdict, isPromised: true, isRequired: true } : verdict
   );
   return {
-    ...order,
-    verdicts: [...verdicts, refineLiveness(toVerdict("liveness"), result), ...defects],
+    ...runReport,
+    verdicts: [...verdicts, refineLiveness(toVerdict("liveness"), result), ...violatedVerdicts],
   };
 }
 
-/** Liveness is inconclusive if the unfinished processes are only waiting for crashed ones. */
+/**
+ * Makes the liveness verdict inconclusive if the unfinished processes are only waiting for crashed
+ * ones.
+ */
 function refineLiveness(
   verdict: ReportedVerdict,
   { crashed, unfinished }: OrderRun["result"],
@@ -282,12 +289,12 @@ function buildRunFacts({ run: { options, result }, plan, tally }: SelectedRun): 
     ["Seed", String(options.seed)],
     ["Runs", formatRunCounts(tally)],
     ...buildFaultFacts(result.faults),
-    ["Virtual time", formatTime(result.virtualMs)],
+    ["Virtual time", formatVirtualTime(result.virtualMs)],
     ["Trace hash", result.traceHash],
   ];
 }
 
-function formatTime(ms: number): string {
+function formatVirtualTime(ms: number): string {
   return ms < 1000 ? `${ms.toFixed(1)} ms` : `${(ms / 1000).toFixed(1)} s`;
 }
 

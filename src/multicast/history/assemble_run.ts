@@ -30,16 +30,16 @@ import { readRunNotes } from "./run_notes.ts";
 const DEFAULT_ORDER = "lamport";
 
 /**
- * The maximum number of views in a run. A joiner's state transfer is compared with all earlier
- * views.
+ * The maximum number of views in a run. It is limited because each joiner's state transfer is
+ * compared with all earlier views.
  */
 export const MAX_VIEWS = 10_000;
 
 /**
- * Assembles a run.
+ * Assembles a run from its logs.
  *
  * @param runFile `run.json` if it describes this run; otherwise null.
- * @throws {Error} if two logs belong to one process, or there are too many processes or views.
+ * @throws {Error} if two logs belong to the same process, or there are too many processes or views.
  */
 export function assembleRun(
   folder: LogFolder,
@@ -66,7 +66,7 @@ export function assembleRun(
   // An unreadable `run.json` might have recorded an unfinished process or a corrupted payload.
   const runFileProblem = problems.length === 0 ? null : `${problems[0]!.file} can't be read`;
   const unobservedReason = runFileProblem ?? contents.unseen ??
-    (notes.version === null ? findNoDelivery(journals) : null);
+    (notes.version === null ? findNoDeliveryReason(journals) : null);
   const incomplete = runFileProblem === null
     ? findIncomplete(processes, contents, facts, runFile === null && marker === null)
     : new Set(Array(processes).keys());
@@ -75,7 +75,7 @@ export function assembleRun(
   const uncheckableReason = runLogs.ambiguityReason ??
     (isEmptyByDesign ? null : findUncheckableReason(folder, marker, journals));
   // If nothing can be checked, the reason already names the skipped events.
-  const skipped = uncheckableReason === null ? contents.skippedEventProblems : [];
+  const skippedEventProblems = uncheckableReason === null ? contents.skippedEventProblems : [];
   return {
     order: marker?.order ?? folder.order ?? recordedOrder(metadata) ?? DEFAULT_ORDER,
     number: null,
@@ -94,23 +94,25 @@ export function assembleRun(
     latencyOf,
     metadata,
     notes: { ...notes, names: processNames(group, logs, notes.names) },
-    problems: [...problems, ...contents.missingEventProblems, ...skipped],
+    problems: [...problems, ...contents.missingEventProblems, ...skippedEventProblems],
     problemCount: 0,
   };
 }
 
-/** The contents of a run's logs, and their gaps. */
+/** The contents of a run's logs, and what is missing from them. */
 interface LogContents {
   readonly journals: Map<ProcessId, Journal>;
   /** The processes that didn't finish, according to their own logs. */
   readonly unfinished: Set<ProcessId>;
   readonly damaged: Set<ProcessId>;
   readonly truncated: Set<ProcessId>;
-  /** Logs with fewer events than were written. */
+  /** One problem for each log that has fewer events than its process wrote. */
   readonly missingEventProblems: Problem[];
-  /** The events and logs that were skipped as unrecognized. */
+  /** Problems about the events and logs that were skipped because they weren't recognized. */
   readonly skippedEventProblems: Problem[];
-  /** A sentence about anything else that may be missing, or null. */
+  /**
+   * Why some other part of the run may be missing from the logs; null if there is no such reason.
+   */
   unseen: string | null;
 }
 
@@ -118,13 +120,13 @@ function readLogs(
   numbering: ProcessNumbering,
   { marker, logs, unattributedLogs }: RunLogs,
   group: GroupNumbering,
-  facts: RunInfo,
+  runInfo: RunInfo,
 ): LogContents {
   const contents: LogContents = {
     journals: new Map(),
     unfinished: new Set(),
     damaged: new Set(),
-    truncated: new Set(facts.cut),
+    truncated: new Set(runInfo.cut),
     missingEventProblems: [],
     skippedEventProblems: [],
     unseen: null,
@@ -132,7 +134,7 @@ function readLogs(
   const hasMulticasts = logs.some(({ journal }) => hasEventKind(journal, MULTICAST));
   for (const { log: { file, ignoredKindCounts }, owner, journal, hasGaps, isComplete } of logs) {
     const process = group.numbers.get(owner)!;
-    const writtenCount = facts.events?.[process] ?? null;
+    const writtenCount = runInfo.events?.[process] ?? null;
     if (marker !== null && isComplete !== true) contents.unfinished.add(process);
     if (marker !== null && isComplete === null) contents.truncated.add(process);
     if (hasGaps) contents.damaged.add(process);
@@ -181,16 +183,17 @@ function readLogs(
 function findIncomplete(
   processes: number,
   { journals, unfinished, damaged }: LogContents,
-  facts: RunInfo,
+  runInfo: RunInfo,
   hasNoEndInfo: boolean,
 ): Set<ProcessId> {
   const allProcesses = Array.from({ length: processes }, (_, process) => process);
   const processesWithoutLog = allProcesses.filter((process) => !journals.has(process));
-  // Processes that were waiting for a missing one may have been stopped.
+  // The other processes may have been stopped while they were waiting for a process that has no
+  // log.
   if (hasNoEndInfo && processesWithoutLog.some((process) => !damaged.has(process))) {
     return new Set(allProcesses);
   }
-  return new Set([...facts.incomplete, ...unfinished, ...damaged, ...processesWithoutLog]);
+  return new Set([...runInfo.incomplete, ...unfinished, ...damaged, ...processesWithoutLog]);
 }
 
 /** Returns the order that `run.json` names. */
@@ -199,8 +202,10 @@ function recordedOrder({ order }: RunInfo["metadata"]): string | undefined {
 }
 
 function checkViewLimit(logs: readonly ProcessLog[], directory: string): void {
-  const numbers = new Set(logs.flatMap(({ journal }) => journal.views.map(({ number }) => number)));
-  if (numbers.size <= MAX_VIEWS) return;
+  const viewNumbers = new Set(
+    logs.flatMap(({ journal }) => journal.views.map(({ number }) => number)),
+  );
+  if (viewNumbers.size <= MAX_VIEWS) return;
   throw new Error(
     `A run in ${directory} has more than ${
       MAX_VIEWS.toLocaleString("en-US")
@@ -209,27 +214,27 @@ function checkViewLimit(logs: readonly ProcessLog[], directory: string): void {
 }
 
 function checkNoDuplicateLogs(logs: readonly ProcessLog[]): void {
-  const files = new Map<ProcessKey, string>();
+  const filesByOwner = new Map<ProcessKey, string>();
   for (const { log: { file }, owner } of logs) {
-    const other = files.get(owner);
-    if (other !== undefined) {
+    const otherFile = filesByOwner.get(owner);
+    if (otherFile !== undefined) {
       throw new Error(
-        `${other} and ${file} both belong to process ${owner}: if they are from different runs, ` +
+        `${otherFile} and ${file} both belong to process ${owner}: if they are from different runs, ` +
           "put each run in a separate folder",
       );
     }
-    files.set(owner, file);
+    filesByOwner.set(owner, file);
   }
 }
 
 /**
- * Determines the processes of a run from `run.json`, and from the logs where that is missing or
+ * Determines the processes of a run from `run.json`, or from the logs if that file is missing or
  * invalid.
  */
 function readGroup(
   numbering: ProcessNumbering,
   logs: readonly ProcessLog[],
-  peers: number | null,
+  markerProcessCount: number | null,
   runFile: LogFolder["runFile"],
   problems: Problem[],
 ): { group: GroupNumbering; facts: RunInfo } {
@@ -239,30 +244,30 @@ function readGroup(
     for (const number of mentionedProcesses(journal)) mentioned.add(numbering.keyOf(number));
   }
   if (mentioned.size > MAX_LOGGED_PROCESSES) throw tooManyProcessesError();
-  const groupFromMarker = peers === null
+  const groupFromMarker = markerProcessCount === null
     ? null
-    : numberProcesses(owners, mentioned, { processes: peers, names: [] });
+    : numberProcesses(owners, mentioned, { processes: markerProcessCount, names: [] });
   const groupFromLogs = groupFromMarker ?? numberProcesses(owners, mentioned)!;
-  const defaultFacts = {
+  const defaultRunInfo = {
     processes: groupFromLogs.processes,
     incomplete: new Set<ProcessId>(),
     latencyOf: "own-delivery",
     metadata: {},
   } as const;
-  if (runFile === null) return { group: groupFromLogs, facts: defaultFacts };
+  if (runFile === null) return { group: groupFromLogs, facts: defaultRunInfo };
   const { file, text } = runFile;
   try {
     if (text instanceof Error) throw text;
-    const facts = parseRunInfo(text, defaultFacts);
-    const { processes } = facts;
-    const { names } = readRunNotes(facts.metadata, processes);
+    const runInfo = parseRunInfo(text, defaultRunInfo);
+    const { processes } = runInfo;
+    const { names } = readRunNotes(runInfo.metadata, processes);
     const group = numberProcesses(owners, mentioned, { processes, names });
-    if (group !== null) return { group, facts };
+    if (group !== null) return { group, facts: runInfo };
     const outsider = [...owners].find((owner) => typeof owner === "string" || owner >= processes);
     throw new RangeError(`"processes" is ${processes}, but process ${outsider} has a log`);
   } catch (error) {
     problems.push({ file, line: 1, reason: (error as Error).message });
-    return { group: groupFromLogs, facts: defaultFacts };
+    return { group: groupFromLogs, facts: defaultRunInfo };
   }
 }
 
@@ -323,10 +328,11 @@ function hasEventKind(journal: Journal, kind: number): boolean {
 }
 
 /**
- * Detects logs without any delivery, for which every order would hold trivially. Views, like a
- * `run.json` that mpcomm wrote, may explain the missing deliveries.
+ * Returns a reason if the logs have multicasts but no delivery, since every order would then hold
+ * trivially. Logs with views are exempt: views may explain the missing deliveries, as may a
+ * `run.json` that mpcomm wrote.
  */
-function findNoDelivery(journals: ReadonlyMap<ProcessId, Journal>): string | null {
+function findNoDeliveryReason(journals: ReadonlyMap<ProcessId, Journal>): string | null {
   if (journals.values().some(({ views }) => views.length > 0)) return null;
   const anyJournalHas = (kind: number) =>
     journals.values().some((journal) => hasEventKind(journal, kind));

@@ -7,18 +7,24 @@ import type { ViewMessage, ViewMessageBody } from "../protocol/views/view_messag
 export type { Member, Successor } from "../protocol/views/view.ts";
 export type { AcceptedProposal } from "../protocol/views/view_messages.ts";
 
-const BALLOT_TYPES = ["freeze", "frozen", "propose", "accept", "outbid", "decided"] as const;
+const PAXOS_MESSAGE_TYPES = ["freeze", "frozen", "propose", "accept", "outbid", "decided"] as const;
 
-export type BallotBody = Extract<ViewMessageBody, { readonly type: typeof BALLOT_TYPES[number] }>;
+export type BallotBody = Extract<
+  ViewMessageBody,
+  { readonly type: typeof PAXOS_MESSAGE_TYPES[number] }
+>;
 
 export type BallotMessage = ViewMessage & { readonly body: BallotBody };
 
 /** Returns whether a view message is a Paxos message. */
 export function isBallotMessage(message: ViewMessage): message is BallotMessage {
-  return (BALLOT_TYPES as readonly string[]).includes(message.body.type);
+  return (PAXOS_MESSAGE_TYPES as readonly string[]).includes(message.body.type);
 }
 
-/** One step of a run. Processes are named by `id`. */
+/**
+ * One event of a run. Processes are identified by their `id`. `founded` is the creation of the
+ * group with its initial members.
+ */
 export type BallotEvent =
   | { readonly kind: "founded"; readonly members: readonly Member[] }
   | { readonly kind: "sent"; readonly message: BallotMessage }

@@ -1,6 +1,6 @@
 /**
- * Handles unknown kinds of events in other programs' logs. Most don't matter, but some may be
- * deliveries under another name.
+ * Handles unknown kinds of events in other programs' logs. Most unknown events don't matter, but
+ * some may be deliveries under another name.
  */
 
 import { EVENT_KINDS } from "../../history/journal.ts";
@@ -10,7 +10,7 @@ export const EXAMPLE_EVENT = '{"event":"deliver","process":1,"sender":0,"seq":1}
 /** Describes the expected format, for errors about logs without events. */
 export const EXPECTED_FORMAT_HINT =
   `each line has to be an event such as ${EXAMPLE_EVENT}, or a row of a table ` +
-  "that begins with process,sender,seq";
+  "that starts with process,sender,seq";
 
 /** Lists the supported kinds, for errors about logs with other kinds. */
 export const SUPPORTED_KINDS_HINT =
@@ -22,7 +22,7 @@ const MAX_KIND_LENGTH = 30;
 
 export type KindCounts = ReadonlyMap<string, number>;
 
-/** Which kinds of known events a log has. */
+/** Which of the known kinds of events occur in a log. */
 export interface KnownEvents {
   readonly hasMulticasts: boolean;
   readonly hasDeliveries: boolean;

@@ -8,11 +8,11 @@ export function faultTrace(faults: readonly TracedFault[]): NetworkTrace | null 
   return faults.length === 0 ? null : { flights: [], left: 0, faults, healedAt: null };
 }
 
-/** Returns the links between these partitions, in both directions. */
-export function linksBetween(partitions: readonly (readonly ProcessId[])[]): TracedFault["links"] {
-  return partitions.flatMap((partition) =>
-    partition.flatMap((from) =>
-      partitions.flatMap((other) => other === partition ? [] : other.map((to) => ({ from, to })))
+/** Returns the links between the sides of a network partition, in both directions. */
+export function linksBetween(sides: readonly (readonly ProcessId[])[]): TracedFault["links"] {
+  return sides.flatMap((side) =>
+    side.flatMap((from) =>
+      sides.flatMap((otherSide) => otherSide === side ? [] : otherSide.map((to) => ({ from, to })))
     )
   );
 }

@@ -11,8 +11,8 @@ import type { LogFile, LogFolder, LoggedRun, ProcessLog, RunLogs } from "./log_f
 import { splitRuns } from "./repeated_runs.ts";
 
 /**
- * The maximum total number of processes in a folder's marked runs. One short line can declare a run
- * of thousands of processes, and each takes memory.
+ * The maximum total number of processes in the runs that a folder's logs delimit with markers. One
+ * short line can declare a run with thousands of processes, and each process takes memory.
  */
 export const MAX_TOTAL_PROCESSES = 200_000;
 
@@ -41,11 +41,11 @@ export function findRuns(folder: LogFolder): LoggedRun[] {
   );
   // Unreadable lines are reported once per file, with the first run.
   const problems = logs.flatMap((log) => log.problems);
-  const unreadable = sumBy(logs, (log) => log.unreadableCount);
+  const unreadableLineCount = sumBy(logs, (log) => log.unreadableCount);
   return runs.map((run, i) => ({
     ...run,
     problems: i === 0 ? [...problems, ...run.problems] : run.problems,
-    problemCount: run.problems.length + (i === 0 ? unreadable : 0),
+    problemCount: run.problems.length + (i === 0 ? unreadableLineCount : 0),
     ignoredKindCounts: countUnknownEvents(i === 0 ? logs : []),
   }));
 }
@@ -63,17 +63,17 @@ function checkAttributable({ logs, directory, runFile }: LogFolder): void {
       `No log in ${directory} can be read: ${file}:${line}: ${reason} (${EXPECTED_FORMAT_HINT})`,
     );
   }
-  const ambiguous = logs.find(isAmbiguous);
-  if (ambiguous !== undefined) {
+  const ambiguousLog = logs.find(isAmbiguous);
+  if (ambiguousLog !== undefined) {
     throw new Error(
-      `${ambiguous.file} doesn't say which process some of its events belong to: add "process" to all`,
+      `${ambiguousLog.file} doesn't say which process some of its events belong to: add "process" to all`,
     );
   }
 }
 
 /**
- * Returns whether the events without a process may belong to a different process than the rest.
- * Some programs omit zero values, and some logs name the process only once.
+ * Returns whether the events that name no process may belong to a different process than the log's
+ * other events. Some programs omit zero values, and some logs name the process only once.
  */
 function isAmbiguous({ isMixed, parts }: LogFile): boolean {
   return isMixed &&
@@ -107,7 +107,7 @@ function findMarkedRuns({ logs, processNumbering, directory }: LogFolder): RunLo
   }
   const maxRunCount = parts.reduce((max, { length }) => Math.max(max, length), 0);
   for (let i = 0; i < maxRunCount; i++) {
-    for (const [log, logParts] of parts.entries()) {
+    for (const [logIndex, logParts] of parts.entries()) {
       const part = logParts[i];
       if (part === undefined) continue;
       const { marker, journals, hasGaps, isComplete } = part;
@@ -117,13 +117,13 @@ function findMarkedRuns({ logs, processNumbering, directory }: LogFolder): RunLo
       if (marker!.peers > run.marker.peers) run.marker = marker!;
       runs.set(id, run);
       // A run that has only just started has no events yet.
-      const ownJournals = journals.length > 0
+      const partJournals = journals.length > 0
         ? journals
         : [new Journal(processNumbering.add(marker!.process))];
-      for (const journal of ownJournals) {
+      for (const journal of partJournals) {
         const owner = processNumbering.keyOf(journal.process);
         const { name } = marker!;
-        run.logs.push({ log: logs[log]!, owner, name, journal, hasGaps, isComplete });
+        run.logs.push({ log: logs[logIndex]!, owner, name, journal, hasGaps, isComplete });
       }
     }
   }
@@ -172,7 +172,7 @@ function findUnmarkedRuns({ logs, processNumbering }: LogFolder): RunLogs[] {
     }
   }
   const journals = processLogs.map(({ journal }) => journal);
-  if (numbersOwnDeliveries(journals)) {
+  if (hasLocalDeliveryNumbers(journals)) {
     const ambiguityReason =
       "each process numbers what it delivers, so the logs can't be compared: " +
       '"seq" has to be the number that the sender gave the message';
@@ -198,15 +198,15 @@ function findUnmarkedRuns({ logs, processNumbering }: LogFolder): RunLogs[] {
 
 /** Throws if two names differ only in case, since they may be the same process. */
 function checkNoCaseVariants(knownProcesses: ReadonlySet<ProcessKey>): void {
-  const names = new Map<string, ProcessKey>();
+  const namesByLowerCase = new Map<string, ProcessKey>();
   for (const name of knownProcesses) {
-    const other = names.get(`${name}`.toLowerCase());
-    if (other !== undefined) {
+    const otherName = namesByLowerCase.get(`${name}`.toLowerCase());
+    if (otherName !== undefined) {
       throw new Error(
-        `The logs have processes called ${other} and ${name}: if they are the same, use one name for both`,
+        `The logs have processes called ${otherName} and ${name}: if they are the same, use one name for both`,
       );
     }
-    names.set(`${name}`.toLowerCase(), name);
+    namesByLowerCase.set(`${name}`.toLowerCase(), name);
   }
 }
 
@@ -214,26 +214,28 @@ function checkNoCaseVariants(knownProcesses: ReadonlySet<ProcessKey>): void {
  * Returns whether each process numbers its own deliveries, so that one message has different
  * numbers in different logs.
  *
- * If the n-th message has the same sender everywhere, the numbers may instead be ones that the
- * group agreed on.
+ * Returns false if the n-th delivery has the same sender in every log, because the numbers may then
+ * be global ones that the group agreed on.
  */
-function numbersOwnDeliveries(journals: readonly Journal[]): boolean {
+function hasLocalDeliveryNumbers(journals: readonly Journal[]): boolean {
   const senders: number[] = [];
   let hasSeveralSenders = false;
   let areSendersAligned = true;
   for (const journal of journals) {
     const { kind, sender, seq } = journal.columns();
-    let delivered = 0;
-    let first = 0;
+    let deliveryCount = 0;
+    let firstDeliveryIndex = 0;
     for (let i = 0; i < kind.length; i++) {
       if (kind[i] === MULTICAST) return false;
       if (kind[i] !== DELIVER) continue;
-      if (delivered === 0) first = i;
-      if (seq[first]! > 1 || seq[i] !== seq[first]! + delivered) return false;
-      hasSeveralSenders ||= sender[i] !== sender[first];
-      senders[delivered] ??= sender[i]!;
-      areSendersAligned &&= sender[i] === senders[delivered];
-      delivered++;
+      if (deliveryCount === 0) firstDeliveryIndex = i;
+      if (seq[firstDeliveryIndex]! > 1 || seq[i] !== seq[firstDeliveryIndex]! + deliveryCount) {
+        return false;
+      }
+      hasSeveralSenders ||= sender[i] !== sender[firstDeliveryIndex];
+      senders[deliveryCount] ??= sender[i]!;
+      areSendersAligned &&= sender[i] === senders[deliveryCount];
+      deliveryCount++;
     }
   }
   return hasSeveralSenders && !areSendersAligned;
@@ -245,20 +247,20 @@ function numbersOwnDeliveries(journals: readonly Journal[]): boolean {
  * so `10.0.0.1_5000.log` is the log of 10.0.0.1:5000. If the name identifies no process, the
  * function throws a one-line error that names the file.
  *
- * @param known The process names that occur in the logs.
+ * @param knownProcesses The process names that occur in the logs.
  */
 function createOwnerFinder(knownProcesses: ReadonlySet<ProcessKey>): (log: LogFile) => ProcessKey {
   const names = new Set([...knownProcesses].filter((key) => typeof key === "string"));
-  const byNormalized = Map.groupBy(names, normalize);
+  const namesByNormalizedName = Map.groupBy(names, normalize);
   const nameLengths = new Set(names.values().map(({ length }) => length));
-  const normalizedLengths = new Set(byNormalized.keys().map(({ length }) => length));
+  const normalizedLengths = new Set(namesByNormalizedName.keys().map(({ length }) => length));
   return (log) => {
     const key = toKey(log.name);
     if (typeof key === "number" || (key !== null && knownProcesses.has(key))) return key;
     const [matchedName, ...otherMatches] = new Set([
       ...substrings(log.name, nameLengths).filter((part) => names.has(part)),
       ...substrings(normalize(log.name), normalizedLengths).flatMap((part) =>
-        byNormalized.get(part) ?? []
+        namesByNormalizedName.get(part) ?? []
       ),
     ]);
     if (matchedName !== undefined && otherMatches.length === 0) return matchedName;
@@ -267,8 +269,8 @@ function createOwnerFinder(knownProcesses: ReadonlySet<ProcessKey>): (log: LogFi
 }
 
 /**
- * Yields the substrings of the given lengths. Looking these up takes the same time for any number
- * of names.
+ * Yields the substrings of the given lengths. The time to look them up in a set of names doesn't
+ * depend on the number of names.
  */
 function* substrings(text: string, lengths: ReadonlySet<number>): Generator<string> {
   for (const length of lengths) {
@@ -288,7 +290,7 @@ function numberInFileName({ file, name }: LogFile): ProcessKey {
   );
 }
 
-/** Lowercases a name, and surrounds each run of letters and digits with single spaces. */
+/** Lowercases a name, and surrounds each sequence of letters and digits with single spaces. */
 function normalize(name: string): string {
   return ` ${name.toLowerCase()} `.replace(/[^\p{L}\p{N}]+/gu, " ");
 }

@@ -1,8 +1,9 @@
 /**
  * Reconstructs the sequence of views from the journals.
  *
- * A process is *left behind* in a view if it crashes there or the others exclude it, so its events
- * in that view may stop at any point. If it rejoins, it gets the missed messages by state transfer.
+ * A process is *left behind* in a view if it crashes in that view or the others exclude it, so its
+ * events in that view may stop at any point. If the process rejoins, it receives the missed
+ * messages by state transfer.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -20,8 +21,8 @@ export interface GroupView {
   /** In ascending order, taken from the first record. */
   readonly members: readonly ProcessId[];
   /**
-   * The processes that departed since the previous view, with the reasons. One that has already
-   * rejoined is among the members too.
+   * The processes that departed since the previous view, with the reasons. A process that has
+   * already rejoined is also in `members`.
    */
   readonly departures: ReadonlyMap<ProcessId, Departure>;
 }
@@ -31,9 +32,13 @@ export interface ViewSpan {
   readonly number: number;
   readonly from: number;
   readonly to: number;
-  /** Whether the process came from the previous view; otherwise it got a state transfer. */
+  /**
+   * Whether the process continued from the previous view; otherwise it received a state transfer.
+   */
   readonly continuesPrevious: boolean;
-  /** Whether the process moved on to the next view, and so has all messages of this one. */
+  /**
+   * Whether the process continued to the next view, and therefore has all messages of this view.
+   */
   readonly continuesToNext: boolean;
   /** Whether the group continued without the process. */
   readonly isLeftBehind: boolean;
@@ -96,14 +101,20 @@ export class GroupViews {
   /**
    * Summarizes the view changes.
    *
-   * @param exited The processes known to have exited. The others may only have seen them time out.
+   * @param exited The processes known to have exited. The remaining members may have recorded only
+   * a timeout for them.
    */
   summarizeChanges(exited: ReadonlySet<ProcessId>): ViewChanges {
     const departures = this.sortedViews.flatMap(({ departures, number }) =>
-      [...departures].map(([process, why]) => {
-        const returned = this.#findRejoinedProcess(process, number);
-        const hasExited = why === "silent" && exited.has(process) && returned !== process;
-        return { process, why: hasExited ? "ended" as const : why, view: number, returned };
+      [...departures].map(([process, reason]) => {
+        const rejoinedProcess = this.#findRejoinedProcess(process, number);
+        const hasExited = reason === "silent" && exited.has(process) && rejoinedProcess !== process;
+        return {
+          process,
+          why: hasExited ? "ended" as const : reason,
+          view: number,
+          returned: rejoinedProcess,
+        };
       })
     );
     let longestStallMs: Millis | null = null;
@@ -126,13 +137,13 @@ export class GroupViews {
   }
 
   /** Returns the process number under which a process rejoined in or after this view, or null. */
-  #findRejoinedProcess(process: ProcessId, number: number): ProcessId | null {
-    const numbers = [process];
+  #findRejoinedProcess(process: ProcessId, viewNumber: number): ProcessId | null {
+    const incarnations = [process];
     // A restarted process may have been killed before it was admitted, and restarted again.
-    for (const [successor, predecessor] of this.#returns ?? []) {
-      if (numbers.includes(predecessor)) numbers.push(successor);
+    for (const [laterIncarnation, earlierIncarnation] of this.#returns ?? []) {
+      if (incarnations.includes(earlierIncarnation)) incarnations.push(laterIncarnation);
     }
-    return numbers.find((p) => (this.#lastViewNumbers.get(p) ?? 0) >= number) ?? null;
+    return incarnations.find((p) => (this.#lastViewNumbers.get(p) ?? 0) >= viewNumber) ?? null;
   }
 
   #buildSpans(process: ProcessId, records: readonly ViewRecord[], end: number): ViewSpan[] {
@@ -156,8 +167,9 @@ export class GroupViews {
 }
 
 /**
- * Returns the end of the last view in a truncated journal. The process may have been killed between
- * logging a state transfer, whose deliveries have no timestamps, and the view that it belongs to.
+ * Returns the end of the last view in a truncated journal. The process may have been killed after
+ * logging a state transfer but before logging the view that it joined. Such trailing deliveries,
+ * which have no timestamps, are left out.
  */
 function endOfLastView(journal: Journal): number {
   let end = journal.length;
@@ -169,19 +181,19 @@ function endOfLastView(journal: Journal): number {
   return end;
 }
 
-/** Returns whether the membership changed, or never included all `processes`. */
-export function hasMembershipChanged(journals: Iterable<Journal>, processes: number): boolean {
+/** Returns whether the membership changed, or the only view didn't include all processes. */
+export function hasMembershipChanged(journals: Iterable<Journal>, processCount: number): boolean {
   return [...journals].some(({ views }) =>
-    views.length > 1 || (views.length === 1 && views[0]!.members.length !== processes)
+    views.length > 1 || (views.length === 1 && views[0]!.members.length !== processCount)
   );
 }
 
 /** Combines the members' records of a view. */
 function combineRecords(number: number, records: ReadonlyMap<ProcessId, ViewRecord>): GroupView {
   const departures = new Map<ProcessId, Departure>();
-  for (const { process, why } of [...records.values()].flatMap((record) => record.left)) {
+  for (const { process, why: reason } of [...records.values()].flatMap((record) => record.left)) {
     // Some members only saw a timeout, so a more specific reason takes precedence.
-    if (why !== "silent" || !departures.has(process)) departures.set(process, why);
+    if (reason !== "silent" || !departures.has(process)) departures.set(process, reason);
   }
   const [first] = records.values();
   return { number, records, members: first!.members.toSorted((a, b) => a - b), departures };

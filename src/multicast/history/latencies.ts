@@ -4,7 +4,7 @@ import type { Millis } from "../../base/process.ts";
 import type { LatencyEndpoint } from "../../history/run.ts";
 import type { DeliveryLog, MessageIndex } from "./message_index.ts";
 
-/** The reported points of a distribution, in the unit of its values. */
+/** The reported percentiles of a distribution, in the unit of its values. */
 export interface Percentiles {
   p50: number;
   p99: number;
@@ -12,14 +12,15 @@ export interface Percentiles {
 }
 
 /**
- * Returns the latency in milliseconds of each message that has both timestamps.
+ * Returns the latency in milliseconds of each message that has both a multicast and a delivery
+ * timestamp.
  *
- * `last-delivery` measures to the last process's delivery, and needs the shared clock of one
- * machine. A message that a finished process never delivered is excluded; otherwise an order that
- * loses messages would look fast. If no process finished, every process that the group hasn't left
- * behind must have delivered it.
+ * `last-delivery` measures until the last process delivers the message, and needs the shared clock
+ * of one machine. A message that a finished process never delivered is excluded; otherwise an order
+ * that loses messages would look fast. If no process finished, every process that the group hasn't
+ * excluded must have delivered the message.
  *
- * `own-delivery` measures to the sender's own delivery, on the sender's clock.
+ * `own-delivery` measures until the sender itself delivers the message, on the sender's clock.
  *
  * Only a process's first delivery of a message counts. Deliveries by state transfer have no
  * timestamp and add no latency.
@@ -27,16 +28,16 @@ export interface Percentiles {
 export function measureLatencies(index: MessageIndex, endpoint: LatencyEndpoint): Float64Array {
   const latencyMs = new Float64Array(index.messageCount).fill(NaN);
   const deliveryCounts = new Uint32Array(index.messageCount);
-  const complete = index.logs.filter((log) => log.isComplete);
-  const countedLogs = complete.length > 0
-    ? complete
+  const completeLogs = index.logs.filter((log) => log.isComplete);
+  const countedLogs = completeLogs.length > 0
+    ? completeLogs
     : index.logs.filter(({ isExcluded }) => !isExcluded);
   for (const log of index.logs) {
     const isCounted = countedLogs.includes(log);
     forEachDelivery(log, index, (m, ms) => {
       if (endpoint === "own-delivery" && index.senderOf(m) !== log.process) return;
       if (isCounted) deliveryCounts[m]! += 1;
-      // The comparison is false if a time is missing.
+      // The comparison is false if a timestamp is missing (NaN).
       if (Number.isNaN(latencyMs[m]!) || ms > latencyMs[m]!) latencyMs[m] = ms;
     });
   }
@@ -45,8 +46,8 @@ export function measureLatencies(index: MessageIndex, endpoint: LatencyEndpoint)
 }
 
 /**
- * Visits a process's first deliveries, each with the milliseconds since its multicast; NaN if
- * either time is unknown.
+ * Calls `visit` for a process's first delivery of each message, with the milliseconds since the
+ * message was multicast; NaN if either timestamp is unknown.
  */
 export function forEachDelivery(
   { columns, messages, events }: DeliveryLog,
@@ -86,8 +87,9 @@ export function nearestRankQuantile(sorted: Float64Array, quantile: number): num
  * Returns the slowest process's deliveries per second, or null if no process can be measured.
  *
  * The interval runs from the first delivery, which isn't counted, to the last. A process with a
- * journal but no deliveries has rate 0. A process is skipped if its deliveries have equal or no
- * timestamps, or if the group left it behind. A process that rejoined is measured from its return.
+ * journal but no deliveries has rate 0. A process is skipped if its deliveries' timestamps are all
+ * equal or missing, or if the group excluded it. A process that rejoined is measured from the time
+ * it rejoined.
  */
 export function deliveredPerSecond(index: MessageIndex): number | null {
   const logs = index.logs.filter(({ isExcluded }) => !isExcluded);

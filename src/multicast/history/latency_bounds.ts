@@ -2,7 +2,7 @@
 
 import type { Millis } from "../../base/process.ts";
 
-/** A fault-free period, in which every datagram arrived and every process ran. */
+/** A period in which every datagram arrived and every process was running. */
 export interface FaultFreePeriod {
   readonly from: Millis;
   readonly to: Millis;
@@ -14,7 +14,8 @@ export interface LatencyBounds {
   /** The maximum time from a multicast, or from the start of a fault-free period, to a delivery. */
   readonly maxDeliveryMs: Millis;
   /**
-   * The maximum time from the start of the run, or of a fault-free period, to each first multicast.
+   * The maximum time from the start of the run, or of a fault-free period, to each process's first
+   * multicast.
    */
   readonly maxStartMs: Millis;
   /**

@@ -12,20 +12,29 @@ import type { RunNotes } from "./run_notes.ts";
 /** A run read from a folder. */
 export interface LoggedRun {
   /**
-   * The order that was given or recorded, or the subfolder's name. It need not be a known order.
+   * The ordering protocol, as given by the user, recorded in the logs, or taken from the
+   * subfolder's name. It may be an order that mpcomm doesn't know.
    */
   readonly order: string;
-  /** The number of the run, starting at 1, if the order has several; otherwise null. */
+  /**
+   * The number of the run, starting at 1, if there are several runs of this order; otherwise null.
+   */
   readonly number: number | null;
   readonly directory: string;
   readonly run: Run;
-  /** The logs' names for the processes, by number; null if the logs use the same numbers. */
+  /**
+   * The names that the logs use for the processes, indexed by process number; null if the logs use
+   * the process numbers.
+   */
   readonly logNames: readonly string[] | null;
   /** The processes whose logs may have gaps, because lines are unreadable or missing. */
   readonly damaged: ReadonlySet<ProcessId>;
-  /** A sentence, without a full stop, about anything else that may be missing; or null. */
+  /**
+   * Why some other part of the run may be missing from the logs, without a full stop; null if there
+   * is no such reason.
+   */
   readonly unobservedReason: string | null;
-  /** A sentence that explains why nothing can be checked; or null. */
+  /** Why nothing can be checked; null if the run can be checked. */
   readonly uncheckableReason: string | null;
   readonly latencyOf: LatencyEndpoint;
   /** The remaining fields of `run.json`. */
@@ -34,7 +43,7 @@ export interface LoggedRun {
   readonly notes: RunNotes;
   /** The unreadable lines: at most the first 100 per file. */
   readonly problems: readonly Problem[];
-  /** The total number of problems, including those not kept. */
+  /** The total number of problems, including those omitted from `problems`. */
   readonly problemCount: number;
   /** The counts of unknown events in the folder. Only the folder's first run has them. */
   readonly ignoredKindCounts: KindCounts;
@@ -49,7 +58,10 @@ export interface LogFile extends ParsedLog {
 /** The contents of a log folder. */
 export interface LogFolder {
   readonly directory: string;
-  /** The order to check if the logs don't mark theirs; null to use the one in `run.json`. */
+  /**
+   * The order to check if the logs have no run marker that names one; null to use the order in
+   * `run.json`.
+   */
   readonly order: string | null;
   readonly logs: readonly LogFile[];
   /** Maps the logs' process names to the numbers in their journals. */
@@ -75,7 +87,7 @@ export interface RunLogs {
   /** The run marker in the logs, if any. */
   readonly marker: RunStartMarker | null;
   readonly logs: readonly ProcessLog[];
-  /** Logs without events whose file names don't identify a process. */
+  /** The logs that have no events and whose file names don't identify a process. */
   readonly unattributedLogs: readonly LogFile[];
   /** Why these logs can't be separated from those of another run; null if they can. */
   readonly ambiguityReason: string | null;

@@ -4,16 +4,17 @@
  *
  * **Three kinds of journals.** A *complete* journal records everything that happened at its
  * process, so a missing event did not happen. An *incomplete* journal (the process crashed, hung or
- * was interrupted) is a true prefix: it is in order and has no gaps, but more events may have
- * followed. A *damaged* journal (some lines were unreadable) may have gaps too, so only its
- * recorded events count.
+ * was interrupted) is a prefix: it is in order and has no gaps, but more events may have followed.
+ * A *damaged* journal (some lines were unreadable) may have gaps too, so only its recorded events
+ * count.
  *
- * **Membership changes.** A process that was permanently excluded has no obligations, and its
- * missing events don't make a verdict inconclusive. Its deliveries still count, unless the order
- * isn't uniform: then the remaining members need not deliver those messages.
+ * **Membership changes.** A process that was permanently excluded isn't required to deliver
+ * anything, and its missing events don't make a verdict inconclusive. The remaining members must
+ * still deliver the messages that it delivered, unless the order is non-uniform.
  *
- * **Duplicates.** A duplicate delivery violates only integrity; all other checkers use a process's
- * first delivery of a message. (Prefix and the rounds compare whole logs.)
+ * **Duplicates.** A duplicate delivery violates integrity. The other checkers use a process's first
+ * delivery of a message, except that the prefix checker and the round-by-round comparison include
+ * duplicates.
  */
 
 import type { ProcessId } from "../../base/process.ts";
@@ -29,19 +30,22 @@ export interface WitnessEvent {
   message: string;
 }
 
-/** One process's journal, in message numbers. */
+/** One process's journal, with messages represented by their dense numbers. */
 export interface DeliveryLog {
   readonly process: ProcessId;
-  /** The process was permanently excluded from the group, so it has no obligations. */
+  /**
+   * Whether the process was permanently excluded from the group, so that it isn't required to
+   * deliver anything.
+   */
   readonly isExcluded: boolean;
-  /** Any event missing from the journal didn't happen. */
+  /** Whether the journal records everything, so that a missing event didn't happen. */
   readonly isComplete: boolean;
-  /** The journal may have gaps. A damaged journal is never complete. */
+  /** Whether the journal may have gaps. A damaged journal is never complete. */
   readonly isDamaged: boolean;
   readonly columns: JournalColumns;
   /** The delivered messages in order, including duplicates. */
   readonly messages: Int32Array;
-  /** The journal event of each delivery. */
+  /** The index in the journal of each delivery. */
   readonly events: Int32Array;
   /** The delivered messages in order, without duplicates. */
   readonly firstDeliveries: Int32Array;
@@ -67,7 +71,7 @@ export class MessageIndex {
   readonly multicastEvents: Int32Array;
   /** Whether any journal has a multicast event. Other programs' logs may have only deliveries. */
   readonly hasMulticasts: boolean;
-  readonly #numbers: MessageNumbering;
+  readonly #numbering: MessageNumbering;
   readonly #senders: Uint32Array;
   readonly #seqs: Uint32Array;
   readonly #logsByProcess: ReadonlyMap<ProcessId, DeliveryLog>;
@@ -75,9 +79,9 @@ export class MessageIndex {
   #positions: Int32Array | null = null;
   #positionsLog: DeliveryLog | null = null;
   /** The cached number of processes that delivered each message. */
-  #deliveredBy: Uint32Array | null = null;
+  #deliveryCounts: Uint32Array | null = null;
   #sequences: SenderSequences | null = null;
-  /** The journal event of each first delivery, for logs with duplicates. */
+  /** The index in the journal of each first delivery, cached for logs with duplicates. */
   readonly #firstEvents = new Map<DeliveryLog, Int32Array>();
   #viewNumbers: Float64Array | null = null;
 
@@ -88,8 +92,8 @@ export class MessageIndex {
     this.isUniform = isUniform;
     const journals = [...run.journals].sort(([a], [b]) => a - b)
       .map(([process, journal]) => ({ process, columns: journal.columns() }));
-    this.#numbers = numberMessages(journals);
-    const seen = new Uint8Array(this.#numbers.size);
+    this.#numbering = numberMessages(journals);
+    const seen = new Uint8Array(this.#numbering.size);
     this.logs = journals.map(({ process, columns }) => ({
       process,
       columns,
@@ -97,14 +101,14 @@ export class MessageIndex {
       isComplete: !run.incomplete.has(process) && !damaged.has(process) &&
         !this.isExcluded(process),
       isDamaged: damaged.has(process),
-      ...readActions(process, columns, this.#numbers, seen),
+      ...readActions(process, columns, this.#numbering, seen),
     }));
     this.#logsByProcess = new Map(this.logs.map((log) => [log.process, log]));
-    this.messageCount = this.#numbers.size;
-    const { senders, seqs } = this.#numbers.messageIds();
+    this.messageCount = this.#numbering.size;
+    const { senders, seqs } = this.#numbering.messageIds();
     this.#senders = senders;
     this.#seqs = seqs;
-    this.multicastEvents = findMulticasts(journals, this.#numbers);
+    this.multicastEvents = findMulticasts(journals, this.#numbering);
     this.hasMulticasts = this.multicastEvents.some((event) => event >= 0);
   }
 
@@ -124,7 +128,7 @@ export class MessageIndex {
 
   /** Returns the number of a message, or -1 if it was neither multicast nor delivered. */
   find(sender: ProcessId, seq: number): number {
-    return this.#numbers.find(sender, seq);
+    return this.#numbering.find(sender, seq);
   }
 
   logOf(process: ProcessId): DeliveryLog | undefined {
@@ -150,16 +154,16 @@ export class MessageIndex {
     return undefined;
   }
 
-  /** Returns a sentence about any part of the run that no journal covers, or null. */
+  /** Returns why part of the run isn't covered by any journal; null if the whole run is covered. */
   findUnobservedReason(): string | null {
-    const missing = this.findProcessWithoutJournal();
-    if (missing !== undefined) return `there are no events of process ${missing}`;
-    const damaged = this.logs.find((log) => log.isDamaged);
-    if (damaged !== undefined) return `process ${damaged.process}'s log is damaged`;
-    const cut = this.logs.find(({ process, isExcluded }) =>
+    const missingProcess = this.findProcessWithoutJournal();
+    if (missingProcess !== undefined) return `there are no events of process ${missingProcess}`;
+    const damagedLog = this.logs.find((log) => log.isDamaged);
+    if (damagedLog !== undefined) return `process ${damagedLog.process}'s log is damaged`;
+    const truncatedLog = this.logs.find(({ process, isExcluded }) =>
       !isExcluded && this.run.cut?.has(process)
     );
-    return cut === undefined ? null : `process ${cut.process}'s log is truncated`;
+    return truncatedLog === undefined ? null : `process ${truncatedLog.process}'s log is truncated`;
   }
 
   get sequences(): SenderSequences {
@@ -197,14 +201,14 @@ export class MessageIndex {
 
   /** Counts how many of these logs delivered each message. */
   countDeliveries(logs: readonly DeliveryLog[]): Readonly<Uint32Array> {
-    const areAllLogs = logs.length === this.logs.length;
-    if (areAllLogs && this.#deliveredBy !== null) return this.#deliveredBy;
-    const deliveredBy = new Uint32Array(this.messageCount);
+    const includesAllLogs = logs.length === this.logs.length;
+    if (includesAllLogs && this.#deliveryCounts !== null) return this.#deliveryCounts;
+    const deliveryCounts = new Uint32Array(this.messageCount);
     for (const { firstDeliveries } of logs) {
-      for (const m of firstDeliveries) deliveredBy[m]!++;
+      for (const m of firstDeliveries) deliveryCounts[m]!++;
     }
-    if (areAllLogs) this.#deliveredBy = deliveredBy;
-    return deliveredBy;
+    if (includesAllLogs) this.#deliveryCounts = deliveryCounts;
+    return deliveryCounts;
   }
 
   /** Returns a process's first deliveries among the journal events in `[from, to)`. */
@@ -215,10 +219,10 @@ export class MessageIndex {
       : this.#firstEvents.get(log);
     if (firstEvents === undefined) {
       // Skip duplicates by matching against the first deliveries: a duplicate never equals the next
-      // one.
-      let nextSeq = 0;
+      // expected first delivery.
+      let nextIndex = 0;
       firstEvents = events.filter((_, i) =>
-        messages[i] === firstDeliveries[nextSeq] && ++nextSeq > 0
+        messages[i] === firstDeliveries[nextIndex] && ++nextIndex > 0
       );
       this.#firstEvents.set(log, firstEvents);
     }
@@ -226,12 +230,12 @@ export class MessageIndex {
   }
 
   /**
-   * Returns whether only excluded processes delivered m, under a non-uniform order. The remaining
-   * members then can't have it.
+   * Returns whether only excluded processes delivered m, under a non-uniform order. In that case,
+   * the remaining members can't be expected to deliver m.
    */
   isDeliveredOnlyByExcluded(m: number): boolean {
     if (this.isUniform || this.views === null) return false;
-    return (this.#viewNumbers ??= this.#findViews(this.views))[m] === Infinity;
+    return (this.#viewNumbers ??= this.#findViewNumbers(this.views))[m] === Infinity;
   }
 
   /**
@@ -241,7 +245,7 @@ export class MessageIndex {
   nonUniformDeliveries(log: DeliveryLog): ReadonlySet<number> {
     const messages = new Set<number>();
     if (this.isUniform || this.views === null) return messages;
-    const viewNumbers = this.#viewNumbers ??= this.#findViews(this.views);
+    const viewNumbers = this.#viewNumbers ??= this.#findViewNumbers(this.views);
     for (const { number, from, to, isLeftBehind } of this.views.spansOf(log.process)) {
       if (!isLeftBehind) continue;
       for (const m of this.firstDeliveriesBetween(log, from, to)) {
@@ -251,23 +255,26 @@ export class MessageIndex {
     return messages;
   }
 
-  /** Finds the view in which the group delivered each message; Infinity if it didn't. */
-  #findViews(views: GroupViews): Float64Array {
+  /**
+   * Finds the number of the view in which the group delivered each message; Infinity for a message
+   * that the group never delivered.
+   */
+  #findViewNumbers(views: GroupViews): Float64Array {
     const viewNumbers = new Float64Array(this.messageCount).fill(Infinity);
-    const end = views.sortedViews.at(-1)!.number + 1;
+    const nextViewNumber = views.sortedViews.at(-1)!.number + 1;
     for (const log of this.logs) {
       const assignView = (from: number, to: number, number: number) => {
         for (const m of this.firstDeliveriesBetween(log, from, to)) {
           viewNumbers[m] = Math.min(viewNumbers[m]!, number);
         }
       };
-      let last = 0;
+      let previousSpanEnd = 0;
       for (const { number, from, to, isLeftBehind } of views.spansOf(log.process)) {
-        assignView(last, from, number - 1); // These came by state transfer, from earlier views.
+        assignView(previousSpanEnd, from, number - 1); // These came by state transfer, from earlier views.
         if (!isLeftBehind) assignView(from, to, number);
-        last = to;
+        previousSpanEnd = to;
       }
-      assignView(last, log.columns.kind.length, end);
+      assignView(previousSpanEnd, log.columns.kind.length, nextViewNumber);
     }
     return viewNumbers;
   }
@@ -294,38 +301,38 @@ function countBelow(numbers: Int32Array, limit: number): number {
   return low;
 }
 
-interface NumberedJournal {
+interface ProcessJournal {
   process: ProcessId;
   columns: JournalColumns;
 }
 
-function numberMessages(journals: readonly NumberedJournal[]): MessageNumbering {
-  const numbers = new MessageNumbering();
+function numberMessages(journals: readonly ProcessJournal[]): MessageNumbering {
+  const numbering = new MessageNumbering();
   for (const { process, columns: { kind, sender, seq } } of journals) {
     for (let i = 0; i < kind.length; i++) {
-      if (kind[i] === DELIVER) numbers.register(sender[i]!, seq[i]!);
-      else if (kind[i] === MULTICAST) numbers.register(process, seq[i]!);
+      if (kind[i] === DELIVER) numbering.register(sender[i]!, seq[i]!);
+      else if (kind[i] === MULTICAST) numbering.register(process, seq[i]!);
     }
   }
-  numbers.layOut();
+  numbering.layOut();
   for (const { process, columns: { kind, sender, seq } } of journals) {
     for (let i = 0; i < kind.length; i++) {
-      if (kind[i] === DELIVER) numbers.add(sender[i]!, seq[i]!);
-      else if (kind[i] === MULTICAST) numbers.add(process, seq[i]!);
+      if (kind[i] === DELIVER) numbering.add(sender[i]!, seq[i]!);
+      else if (kind[i] === MULTICAST) numbering.add(process, seq[i]!);
     }
   }
-  return numbers;
+  return numbering;
 }
 
 function findMulticasts(
-  journals: readonly NumberedJournal[],
-  numbers: MessageNumbering,
+  journals: readonly ProcessJournal[],
+  numbering: MessageNumbering,
 ): Int32Array {
-  const events = new Int32Array(numbers.size).fill(-1);
+  const events = new Int32Array(numbering.size).fill(-1);
   for (const { process, columns: { kind, seq } } of journals) {
     for (let i = 0; i < kind.length; i++) {
       if (kind[i] !== MULTICAST) continue;
-      const m = numbers.find(process, seq[i]!);
+      const m = numbering.find(process, seq[i]!);
       if (events[m] === -1) events[m] = i;
     }
   }
@@ -339,7 +346,7 @@ const MULTICAST_BIT = 2;
 function readActions(
   process: ProcessId,
   { kind, sender, seq }: JournalColumns,
-  numbers: MessageNumbering,
+  numbering: MessageNumbering,
   seen: Uint8Array,
 ): Pick<DeliveryLog, "messages" | "events" | "firstDeliveries" | "actions"> {
   const messages = new Int32Array(kind.length);
@@ -352,7 +359,7 @@ function readActions(
   let actionCount = 0;
   for (let i = 0; i < kind.length; i++) {
     if (kind[i] === DELIVER) {
-      const m = numbers.find(sender[i]!, seq[i]!);
+      const m = numbering.find(sender[i]!, seq[i]!);
       messages[deliveryCount] = m;
       events[deliveryCount++] = i;
       if ((seen[m]! & DELIVERED_BIT) !== 0) {
@@ -364,15 +371,15 @@ function readActions(
       firstDeliveryCount++;
       actions[actionCount++] = m;
     } else if (kind[i] === MULTICAST) {
-      const m = numbers.find(process, seq[i]!);
+      const m = numbering.find(process, seq[i]!);
       if ((seen[m]! & MULTICAST_BIT) !== 0) continue;
       seen[m]! |= MULTICAST_BIT;
       actions[actionCount++] = ~m;
     }
   }
   for (let i = 0; i < actionCount; i++) seen[actions[i]! < 0 ? ~actions[i]! : actions[i]!] = 0;
-  // Return subarrays rather than copies. Their unused capacity takes no memory, since its pages are
-  // untouched, and a copy would double the used part.
+  // Return subarrays rather than copies. The unused capacity takes no memory, since its pages are
+  // never touched, whereas copying would double the memory of the used part.
   return {
     messages: messages.subarray(0, deliveryCount),
     events: events.subarray(0, deliveryCount),
@@ -381,11 +388,11 @@ function readActions(
   };
 }
 
-/** The known part of one sender's sequence. */
+/** The known part of one sender's sequence of multicasts. */
 interface Sequence {
   /** The messages in multicast order, without those whose position is uncertain. */
   readonly messages: readonly number[];
-  /** A sentence on why the sequence may be longer; null if no other message was delivered. */
+  /** Why `messages` may be incomplete; null if it has all of the sender's delivered messages. */
   readonly uncertaintyReason: string | null;
 }
 
@@ -398,25 +405,25 @@ interface Sequence {
 export class SenderSequences {
   readonly #ranks: Int32Array;
   readonly #sequences = new Map<ProcessId, Sequence>();
-  /** A sentence on why some sequence is uncertain, or null. */
+  /** Why some sender's sequence may be incomplete; null if all are complete. */
   readonly uncertaintyReason: string | null = null;
 
   constructor(index: MessageIndex) {
     this.#ranks = new Int32Array(index.messageCount).fill(-1);
-    const deliveredBy = index.countDeliveries(index.logs);
-    const bySender = new Map<ProcessId, number[]>();
+    const deliveryCounts = index.countDeliveries(index.logs);
+    const messagesBySender = new Map<ProcessId, number[]>();
     let firstSeq = 1;
     for (let m = 0; m < index.messageCount; m++) {
-      const isDelivered = deliveredBy[m]! > 0;
+      const isDelivered = deliveryCounts[m]! > 0;
       if (index.multicastEvents[m]! < 0 && (!isDelivered || index.wasNeverMulticast(m))) continue;
       if (index.seqOf(m) === 0) firstSeq = 0;
-      const senderMessages = bySender.get(index.senderOf(m));
-      if (senderMessages === undefined) bySender.set(index.senderOf(m), [m]);
+      const senderMessages = messagesBySender.get(index.senderOf(m));
+      if (senderMessages === undefined) messagesBySender.set(index.senderOf(m), [m]);
       else senderMessages.push(m);
     }
-    for (const [sender, messages] of bySender) {
+    for (const [sender, messages] of messagesBySender) {
       messages.sort((a, b) => index.seqOf(a) - index.seqOf(b));
-      const sequence = findSequence(index, sender, messages, firstSeq, deliveredBy);
+      const sequence = findSequence(index, sender, messages, firstSeq, deliveryCounts);
       this.#sequences.set(sender, sequence);
       sequence.messages.forEach((m, rank) => this.#ranks[m] = rank);
       this.uncertaintyReason ??= sequence.uncertaintyReason;
@@ -445,19 +452,19 @@ function findSequence(
   sender: ProcessId,
   messages: readonly number[],
   firstSeq: number,
-  deliveredBy: Uint32Array,
+  deliveryCounts: Uint32Array,
 ): Sequence {
   const { multicastEvents } = index;
   const log = index.hasMulticasts ? index.logOf(sender) : undefined;
-  if (log?.isDamaged === false && areInSequence(messages, multicastEvents)) {
+  if (log?.isDamaged === false && areLoggedInOrder(messages, multicastEvents)) {
     return { messages, uncertaintyReason: null }; // The common case.
   }
   const loggedMessages = log === undefined ? [] : messages.filter((m) => multicastEvents[m]! >= 0);
   const isLoggedInSeqOrder = loggedMessages.every((m, i) =>
     i === 0 || multicastEvents[m]! > multicastEvents[loggedMessages[i - 1]!]!
   );
-  // An undamaged log is a true prefix of the sequence. The sequence numbers in other logs continue
-  // it.
+  // An undamaged log gives a prefix of the sequence. The sequence numbers in other logs extend that
+  // prefix.
   const isPrefix = log !== undefined && !log.isDamaged;
   const sequence = isPrefix
     ? isLoggedInSeqOrder
@@ -473,7 +480,7 @@ function findSequence(
     if (isLoggedInSeqOrder && index.seqOf(m) === nextSeq) {
       continuation.push(m);
       nextSeq++;
-    } else isUncertain ||= deliveredBy[m]! > 0;
+    } else isUncertain ||= deliveryCounts[m]! > 0;
   }
   return {
     messages: [...sequence, ...continuation],
@@ -486,12 +493,12 @@ function findSequence(
 }
 
 /** Returns whether the sender's log has all these messages, in this order. */
-function areInSequence(messages: readonly number[], multicastEvents: Int32Array): boolean {
-  let last = -1;
+function areLoggedInOrder(messages: readonly number[], multicastEvents: Int32Array): boolean {
+  let previousEvent = -1;
   for (const m of messages) {
     const event = multicastEvents[m]!;
-    if (event <= last) return false;
-    last = event;
+    if (event <= previousEvent) return false;
+    previousEvent = event;
   }
   return true;
 }

@@ -47,8 +47,8 @@ const CHUNK_LENGTH = 65_536;
 
 /** Formats a trace, in chunks of many lines. */
 export function* formatNetworkTrace(trace: NetworkTrace): Generator<string> {
-  const { healedAt, left, faults, flights } = trace;
-  yield `{"healedAt":${JSON.stringify(healedAt)},"left":${left},"faults":[`;
+  const { healedAt, left: omittedFlightCount, faults, flights } = trace;
+  yield `{"healedAt":${JSON.stringify(healedAt)},"left":${omittedFlightCount},"faults":[`;
   yield* formatList(faults, compactFault);
   yield `],"flights":[`;
   yield* formatList(flights, compactFlight);
@@ -94,24 +94,24 @@ function compactFlight(flight: Flight): object {
 }
 
 /**
- * Parses and validates the trace of a group of `processes`.
+ * Parses and validates the trace of a group with `processCount` processes.
  *
  * @throws {SyntaxError} if the text is not a JSON object.
  * @throws {RangeError} with a one-line message, if a field is missing, invalid or too large.
  */
-export function readNetworkTrace(text: string, processes: number = MAX_PROCESSES): NetworkTrace {
-  const { healedAt = null, left = 0, faults = [], flights } = parseObject(text);
+export function readNetworkTrace(text: string, processCount: number = MAX_PROCESSES): NetworkTrace {
+  const { healedAt = null, left: omittedFlightCount = 0, faults = [], flights } = parseObject(text);
   if (healedAt !== null && !isTime(healedAt)) {
-    throw invalidField("The trace", "healedAt", EXPECTED_TIME);
+    throw invalidFieldError("The trace", "healedAt", EXPECTED_TIME);
   }
-  if (!isIntegerIn(left, 0, Number.MAX_SAFE_INTEGER)) {
-    throw invalidField("The trace", "left", "a count");
+  if (!isIntegerIn(omittedFlightCount, 0, Number.MAX_SAFE_INTEGER)) {
+    throw invalidFieldError("The trace", "left", "a count");
   }
-  const reader = new TraceReader(processes);
+  const reader = new TraceReader(processCount);
   return {
     flights: reader.readList("flights", flights, MAX_FLIGHTS, reader.readFlight)
       .sort((a, b) => a.sentAt - b.sentAt),
-    left,
+    left: omittedFlightCount,
     faults: reader.readList("faults", faults, MAX_FAULTS, reader.readFault).sort((a, b) =>
       a.at - b.at
     ),
@@ -125,8 +125,8 @@ class TraceReader {
   readonly #processCount: number;
   #linkCount = 0;
 
-  constructor(processes: number) {
-    this.#processCount = processes;
+  constructor(processCount: number) {
+    this.#processCount = processCount;
   }
 
   readList<Item>(
@@ -135,7 +135,7 @@ class TraceReader {
     max: number,
     read: (fields: JsonObject, location: string) => Item,
   ): Item[] {
-    if (!Array.isArray(values)) throw invalidField("The trace", name, "a list");
+    if (!Array.isArray(values)) throw invalidFieldError("The trace", name, "a list");
     if (values.length > max) throw new RangeError(`"${name}" has more than ${max} entries`);
     return values.map((value: unknown, i) => {
       const location = `Entry ${i + 1} of "${name}"`;
@@ -147,17 +147,17 @@ class TraceReader {
   readonly readFlight = (fields: JsonObject, location: string): Flight => {
     const { from, to, sender = from, seq, sentAt, arrivedAt = null, fate = "arrived" } = fields;
     for (const [name, value] of Object.entries({ from, to, sender })) {
-      if (!this.#isProcess(value)) throw this.#invalidProcess(location, name);
+      if (!this.#isProcess(value)) throw this.#invalidProcessError(location, name);
     }
     if (!isIntegerIn(seq, 1, MAX_SEQ)) {
-      throw invalidField(location, "seq", `a whole number from 1 to ${MAX_SEQ}`);
+      throw invalidFieldError(location, "seq", `a whole number from 1 to ${MAX_SEQ}`);
     }
-    if (!isTime(sentAt)) throw invalidField(location, "sentAt", EXPECTED_TIME);
-    const knownFate = FLIGHT_OUTCOMES.find((candidate) => candidate === fate);
-    if (knownFate === undefined) {
-      throw invalidField(location, "fate", `one of ${FLIGHT_OUTCOMES.join(", ")}`);
+    if (!isTime(sentAt)) throw invalidFieldError(location, "sentAt", EXPECTED_TIME);
+    const outcome = FLIGHT_OUTCOMES.find((candidate) => candidate === fate);
+    if (outcome === undefined) {
+      throw invalidFieldError(location, "fate", `one of ${FLIGHT_OUTCOMES.join(", ")}`);
     }
-    const hasArrived = knownFate === "arrived" || knownFate === "unheard";
+    const hasArrived = outcome === "arrived" || outcome === "unheard";
     if (hasArrived ? !(isTime(arrivedAt) && arrivedAt >= sentAt) : arrivedAt !== null) {
       throw new RangeError(`${location}: "arrivedAt" doesn't fit "sentAt" and "fate"`);
     }
@@ -168,7 +168,7 @@ class TraceReader {
       seq,
       sentAt,
       arrivedAt: arrivedAt as Millis | null,
-      outcome: knownFate,
+      outcome,
       isRetransmission: fields.isRetransmission === true,
       isDuplicate: fields.isDuplicate === true,
     };
@@ -178,11 +178,11 @@ class TraceReader {
     const { kind, process = null, at, end = null } = fields;
     const knownKind = TRACED_FAULTS.find((candidate) => candidate === kind);
     if (knownKind === undefined) {
-      throw invalidField(location, "kind", `one of ${TRACED_FAULTS.join(", ")}`);
+      throw invalidFieldError(location, "kind", `one of ${TRACED_FAULTS.join(", ")}`);
     }
-    if (!isTime(at)) throw invalidField(location, "at", EXPECTED_TIME);
+    if (!isTime(at)) throw invalidFieldError(location, "at", EXPECTED_TIME);
     if (end !== null && !(isTime(end) && end >= at)) {
-      throw invalidField(location, "end", `a time >= "at"`);
+      throw invalidFieldError(location, "end", `a time >= "at"`);
     }
     const span = { at, end };
     if (knownKind === "clog" || knownKind === "partition") {
@@ -193,18 +193,18 @@ class TraceReader {
         ...span,
       };
     }
-    if (!this.#isProcess(process)) throw this.#invalidProcess(location, "process");
+    if (!this.#isProcess(process)) throw this.#invalidProcessError(location, "process");
     return { kind: knownKind, process, links: [], ...span };
   };
 
   #readLinks(links: unknown, location: string): TracedFault["links"] {
-    if (!Array.isArray(links)) throw invalidField(location, "links", "a list");
+    if (!Array.isArray(links)) throw invalidFieldError(location, "links", "a list");
     this.#linkCount += links.length;
     if (this.#linkCount > MAX_LINKS) throw new RangeError(`There are more than ${MAX_LINKS} links`);
     return links.map((link: unknown) => {
       const [from, to, extra] = Array.isArray(link) ? link as unknown[] : [];
       if (!this.#isProcess(from) || !this.#isProcess(to) || extra !== undefined) {
-        throw invalidField(
+        throw invalidFieldError(
           location,
           "links",
           `a list of pairs of processes below ${this.#processCount}`,
@@ -218,11 +218,11 @@ class TraceReader {
     return isIntegerIn(value, 0, this.#processCount - 1);
   }
 
-  #invalidProcess(location: string, name: string): RangeError {
-    return invalidField(location, name, `the number of a process below ${this.#processCount}`);
+  #invalidProcessError(location: string, name: string): RangeError {
+    return invalidFieldError(location, name, `the number of a process below ${this.#processCount}`);
   }
 }
 
-function invalidField(location: string, name: string, expected: string): RangeError {
+function invalidFieldError(location: string, name: string, expected: string): RangeError {
   return new RangeError(`${location}: "${name}" is not ${expected}`);
 }

@@ -1,5 +1,6 @@
 /**
- * Maps the processes in other programs' logs to numbers from 0, which all other code expects.
+ * Maps the processes in other programs' logs to zero-based numbers, as the rest of the code
+ * expects.
  *
  * Logs may number processes from 0 or from 1, or identify them by name, port or anything else.
  */
@@ -12,7 +13,10 @@ export interface GroupNumbering {
   readonly processes: number;
   /** The number of each process that a log mentions. */
   readonly numbers: ReadonlyMap<ProcessKey, ProcessId>;
-  /** The logs' names for the processes, by number; null if the logs use the same numbers. */
+  /**
+   * The names that the logs use for the processes, indexed by process number; null if the logs use
+   * the process numbers.
+   */
   readonly names: readonly string[] | null;
 }
 
@@ -27,8 +31,8 @@ export interface KnownGroup {
 const COLLATOR = new Intl.Collator("en", { numeric: true });
 
 /**
- * Numbers below the process count times the factor, plus the slack, are indexes, and gaps are
- * missing processes. Larger numbers are identifiers, such as ports.
+ * If all numbers are below `MAX_INDEX_FACTOR * processCount + MAX_INDEX_SLACK`, they are treated as
+ * indexes, and gaps as missing processes. Larger numbers are identifiers, such as ports.
  */
 const MAX_INDEX_FACTOR = 2;
 const MAX_INDEX_SLACK = 8;
@@ -47,22 +51,22 @@ export function numberProcesses(
 ): GroupNumbering | null {
   const keys = [...mentioned].sort((a, b) => COLLATOR.compare(`${a}`, `${b}`));
   if (keys.every((key) => typeof key === "number")) {
-    const byNumber = numberByIndex(
+    const indexNumbering = numberByIndex(
       owners as ReadonlySet<number>,
       keys,
       knownGroup?.processes ?? null,
     );
-    if (byNumber !== null) return byNumber;
+    if (indexNumbering !== null) return indexNumbering;
   } else if (knownGroup !== null && keys.every((key) => knownGroup.names.includes(`${key}`))) {
     const numbers = new Map(keys.map((key) => [key, knownGroup.names.indexOf(`${key}`)]));
     const names = knownGroup.names.map((name, process) => name ?? `${process}`);
     return { processes: knownGroup.processes, numbers, names };
   }
-  const processes = knownGroup?.processes ?? Math.max(1, keys.length);
-  if (keys.length > processes) return null;
+  const processCount = knownGroup?.processes ?? Math.max(1, keys.length);
+  if (keys.length > processCount) return null;
   const numbers = new Map(keys.map((key, process) => [key, process]));
-  const names = Array.from({ length: processes }, (_, process) => `${keys[process] ?? "?"}`);
-  return { processes, numbers, names };
+  const names = Array.from({ length: processCount }, (_, process) => `${keys[process] ?? "?"}`);
+  return { processes: processCount, numbers, names };
 }
 
 /** Interprets the numbers as indexes from 0 or 1, or returns null if they don't fit. */
@@ -84,14 +88,14 @@ function numberByIndex(
 
 function offsetNumbering(
   firstIndex: number,
-  processes: number,
+  processCount: number,
   keys: readonly number[],
 ): GroupNumbering {
   return {
-    processes,
+    processes: processCount,
     numbers: new Map(keys.map((key) => [key, key - firstIndex])),
     names: firstIndex === 0
       ? null
-      : Array.from({ length: processes }, (_, i) => `${i + firstIndex}`),
+      : Array.from({ length: processCount }, (_, i) => `${i + firstIndex}`),
   };
 }

@@ -1,8 +1,8 @@
 /**
- * Splits logs that hold several runs without start and end markers, as `peer --log` wrote them up
+ * Splits logs that hold several runs without start and end markers, as written by `peer --log` up
  * to version 0.1. (A journal is one process's parsed log.)
  *
- * A new run shows as a process whose sequence numbers and clock both restart. Without a clock, runs
+ * A new run starts where a process's sequence numbers and clock both restart. Without a clock, runs
  * can't be distinguished from duplicated messages.
  */
 
@@ -37,7 +37,10 @@ export function splitRuns(journals: readonly Journal[]): Journal[][] | Journal {
   return repeatingJournal;
 }
 
-/** Returns whether a process's own sequence numbers strictly increase. */
+/**
+ * Returns whether the sequence numbers of the messages that a process sent strictly increase in its
+ * journal.
+ */
 function hasIncreasingSeqs(journal: Journal): boolean {
   const { kind, sender, seq } = journal.columns();
   const highestSeqByKind = [-1, -1, -1];
@@ -49,7 +52,10 @@ function hasIncreasingSeqs(journal: Journal): boolean {
   return true;
 }
 
-/** Returns whether the process both multicast and delivered one of its own messages twice. */
+/**
+ * Returns whether the process multicast one of its messages twice, and also delivered one of its
+ * messages twice.
+ */
 function repeatsOwnMessage(journal: Journal): boolean {
   const { kind, sender, seq } = journal.columns();
   const seenSeqs = [new Set<number>(), new Set<number>()];
@@ -69,14 +75,14 @@ function repeatsOwnMessage(journal: Journal): boolean {
  */
 function findRepeatedDeliveries(journals: readonly Journal[]): Journal | undefined {
   if (journals.some((journal) => journal.columns().kind.includes(MULTICAST))) return undefined;
-  const counts = journals.map(countRuns);
-  const haveSameRunCount = counts.every((count) => count > 1 && count === counts[0]);
+  const runCounts = journals.map(countRuns);
+  const haveSameRunCount = runCounts.every((count) => count > 1 && count === runCounts[0]);
   return haveSameRunCount ? journals[0] : undefined;
 }
 
 /**
- * Returns the number of duplicate-free runs into which a process's deliveries split, or 1 if they
- * don't.
+ * Returns the number of duplicate-free runs into which a process's deliveries can be split, or 1 if
+ * they can't be split.
  */
 function countRuns(journal: Journal): number {
   const { kind, sender, seq } = journal.columns();
@@ -108,8 +114,8 @@ function splitAtRestarts(journal: Journal): Journal[] {
     if (time[i]! <= lastTime) starts.push(i);
     lastTime = time[i]!;
   }
-  return starts.map((start, part) => {
-    const end = starts[part + 1] ?? kind.length;
+  return starts.map((start, partIndex) => {
+    const end = starts[partIndex + 1] ?? kind.length;
     return new Journal(journal.process, {
       kind: columns.kind.subarray(start, end),
       sender: columns.sender.subarray(start, end),

@@ -21,7 +21,7 @@ export interface RunNotes {
   readonly messagesPerPeer: number | null;
   /** The number of processes that multicast, starting from process 0; null if all do. */
   readonly senders: number | null;
-  /** Whether processes multicast as fast as they could, without pauses. */
+  /** Whether processes multicast as fast as they could, with no interval between messages. */
   readonly isUnpaced: boolean;
   /** Indexed by process number; null where unknown. */
   readonly names: readonly (string | null)[];
@@ -29,22 +29,27 @@ export interface RunNotes {
   readonly regions: readonly (string | null)[];
   /** The minimum delays of emulated links; null if unknown. */
   readonly delaysMs: LinkDelays | null;
-  /** The datagrams and bytes sent; null if unknown. */
+  /** The numbers of datagrams and bytes sent; null if unknown. */
   readonly datagrams: number | null;
   readonly bytes: number | null;
   /** The largest jump of a machine's clock during the run; null if there was none. */
   readonly clockJumpMs: Millis | null;
-  /** Datagrams dropped because a process was too busy to read them; null if unknown. */
+  /**
+   * The number of datagrams dropped because a process was too busy to read them; null if unknown.
+   */
   readonly overflowed: number | null;
-  /** Empty if unknown. */
+  /** The measured network paths between the processes; empty if unknown. */
   readonly paths: readonly RunPath[];
-  /** The load of each process, by number; empty if unknown. */
+  /**
+   * The share of the time in which each process was busy, indexed by process number; empty if
+   * unknown.
+   */
   readonly busyRates: readonly (number | null)[];
   /** The number of corrupted deliveries per process, which the logs don't show. */
   readonly corrupted: readonly (readonly [process: ProcessId, count: number])[];
-  /** The processes that exited during the run. */
+  /** The processes that exited during the run. The field name is part of the `run.json` format. */
   readonly ended: readonly ProcessId[];
-  /** The processes' problems, in sentences without a full stop. */
+  /** Descriptions of the processes' problems, each without a full stop. */
   readonly problems: readonly string[];
   /** The version of mpcomm that produced the run, and the command to repeat it. */
   readonly version: string | null;
@@ -53,30 +58,30 @@ export interface RunNotes {
   readonly facts: readonly (readonly [name: string, value: string])[];
 }
 
-/** Extracts the notes from the metadata of a run of `processes`. */
+/** Extracts the notes from the metadata of a run with `processCount` processes. */
 export function readRunNotes(
   metadata: JsonObject,
-  processes: number,
+  processCount: number,
 ): RunNotes {
   const { command = metadata.replay, datagrams, bytes, isUnpaced } = metadata;
-  const senders = readCount(metadata.senders, processes - 1);
+  const senders = readCount(metadata.senders, processCount - 1);
   return {
     messagesPerPeer: readCount(metadata.messagesPerPeer, MAX_MESSAGES),
     senders: senders === 0 ? null : senders,
     isUnpaced: isUnpaced === true,
-    names: readNames(metadata.names, processes),
-    regions: readNames(metadata.regions, processes),
-    delaysMs: readDelays(metadata.delaysMs, processes),
+    names: readNames(metadata.names, processCount),
+    regions: readNames(metadata.regions, processCount),
+    delaysMs: readDelays(metadata.delaysMs, processCount),
     datagrams: readCount(datagrams, Number.MAX_SAFE_INTEGER),
     bytes: readCount(bytes, Number.MAX_SAFE_INTEGER),
     clockJumpMs: isTime(metadata.clockJumpMs) ? metadata.clockJumpMs : null,
     overflowed: readCount(metadata.overflowed, Number.MAX_SAFE_INTEGER),
-    paths: readPaths(metadata.paths, processes),
-    busyRates: readBusyRates(metadata.busyRates, processes),
-    corrupted: readCorruptedCounts(metadata.corrupted, processes),
-    ended: readList(metadata.ended, processes)
-      .flatMap((process) => readCount(process, processes - 1) ?? []),
-    problems: readList(metadata.problems, processes)
+    paths: readPaths(metadata.paths, processCount),
+    busyRates: readBusyRates(metadata.busyRates, processCount),
+    corrupted: readCorruptedCounts(metadata.corrupted, processCount),
+    ended: readList(metadata.ended, processCount)
+      .flatMap((process) => readCount(process, processCount - 1) ?? []),
+    problems: readList(metadata.problems, processCount)
       .flatMap((problem) => readText(problem, MAX_FACT_LENGTH) ?? []),
     version: readText(metadata.version, MAX_NAME_LENGTH),
     command: isCommand(command) ? command : null,
@@ -97,24 +102,27 @@ function readText(value: unknown, maxLength: number): string | null {
 }
 
 /** Accepts one string per process. */
-function readNames(value: unknown, processes: number): (string | null)[] {
-  const list: readonly unknown[] = Array.isArray(value) && value.length === processes ? value : [];
+function readNames(value: unknown, processCount: number): (string | null)[] {
+  const list: readonly unknown[] = Array.isArray(value) && value.length === processCount
+    ? value
+    : [];
   return list.map((name) => readText(name, MAX_NAME_LENGTH));
 }
 
-function readDelays(value: unknown, processes: number): LinkDelays | null {
+function readDelays(value: unknown, processCount: number): LinkDelays | null {
   const isDelay = (delay: unknown) => delay === null || isTime(delay);
   const isRow = (row: unknown) =>
-    Array.isArray(row) && row.length === processes && row.every(isDelay);
-  return Array.isArray(value) && value.length === processes && value.every(isRow) ? value : null;
+    Array.isArray(row) && row.length === processCount && row.every(isDelay);
+  return Array.isArray(value) && value.length === processCount && value.every(isRow) ? value : null;
 }
 
-function readPaths(value: unknown, processes: number): RunPath[] {
+function readPaths(value: unknown, processCount: number): RunPath[] {
   return readList(value, MAX_PATHS).flatMap((path) => {
     if (!isObject(path)) return [];
     const { from, to, roundTripMs, bytesPerSecond, lostRate, datagramBytes, limitedBy } = path;
-    const isPath = isIntegerIn(from, 0, processes - 1) && isIntegerIn(to, 0, processes - 1) &&
-      (roundTripMs === null || isTime(roundTripMs)) && isTime(bytesPerSecond) && isRate(lostRate) &&
+    const isPath = isIntegerIn(from, 0, processCount - 1) && isIntegerIn(to, 0, processCount - 1) &&
+      (roundTripMs === null || isTime(roundTripMs)) && isTime(bytesPerSecond) &&
+      isFraction(lostRate) &&
       isIntegerIn(datagramBytes, 0, Number.MAX_SAFE_INTEGER) && isPathLimit(limitedBy);
     if (!isPath) return [];
     return [{ from, to, roundTripMs, bytesPerSecond, lostRate, datagramBytes, limitedBy }];
@@ -125,13 +133,13 @@ function isPathLimit(value: unknown): value is PathLimit {
   return (PATH_LIMITS as readonly unknown[]).includes(value);
 }
 
-function isRate(value: unknown): value is number {
+function isFraction(value: unknown): value is number {
   return isTime(value) && value <= 1;
 }
 
-function readBusyRates(value: unknown, processes: number): (number | null)[] {
-  const rates = readList(value, processes);
-  return rates.length === processes ? rates.map((rate) => isRate(rate) ? rate : null) : [];
+function readBusyRates(value: unknown, processCount: number): (number | null)[] {
+  const rates = readList(value, processCount);
+  return rates.length === processCount ? rates.map((rate) => isFraction(rate) ? rate : null) : [];
 }
 
 /** Returns the first `max` elements, or an empty list if the value isn't an array. */
@@ -139,16 +147,21 @@ function readList(value: unknown, max: number): unknown[] {
   return Array.isArray(value) ? value.slice(0, max) : [];
 }
 
-function readCorruptedCounts(value: unknown, processes: number): (readonly [ProcessId, number])[] {
-  return readList(value, processes).flatMap((entry) => {
+function readCorruptedCounts(
+  value: unknown,
+  processCount: number,
+): (readonly [ProcessId, number])[] {
+  return readList(value, processCount).flatMap((entry) => {
     const [process, count] = Array.isArray(entry) ? entry : [];
-    const processId = readCount(process, processes - 1);
+    const processId = readCount(process, processCount - 1);
     const corruptedCount = readCount(count, Number.MAX_SAFE_INTEGER);
     return processId === null || !corruptedCount ? [] : [[processId, corruptedCount] as const];
   });
 }
 
-/** Users will run this command, so accept only a single mpcomm invocation without shell syntax. */
+/**
+ * Accepts only a single mpcomm invocation without shell syntax, because users will run the command.
+ */
 function isCommand(value: unknown): value is string {
   return readText(value, MAX_COMMAND_LENGTH) !== null &&
     /^mpcomm( ([\w@%+=:,./-]+|('[^']*'|\\')+))*$/.test(value as string);

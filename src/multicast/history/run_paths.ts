@@ -15,9 +15,11 @@ export interface PathMeasurements {
   readonly process: ProcessId;
   /** The total number of datagrams that the process sent. */
   readonly datagrams: number;
-  /** The paths to the other processes. This and the following fields are undefined if unknown. */
+  /**
+   * The paths to the other processes. This field and the following ones are undefined if unknown.
+   */
   readonly paths?: readonly Omit<RunPath, "from">[];
-  /** Datagrams dropped because the process was too busy to read them. */
+  /** The number of datagrams dropped because the process was too busy to read them. */
   readonly dropped?: number;
   /** The fraction of the time in which the process was busy. */
   readonly busyRate?: number;
@@ -33,9 +35,9 @@ export interface ReceiverLoad {
 }
 
 /**
- * Determines a path's bottleneck. A sender can't distinguish a slow network from a slow receiver,
- * since both cause loss and delay. So the receiver is blamed if it was busy all the time, or its
- * buffer caused at least half of the loss.
+ * Determines what limits a path's rate. A sender can't distinguish a slow network from a slow
+ * receiver, since both cause loss and delay. The receiver counts as the bottleneck if it was busy
+ * all the time, or if its buffer caused at least half of the loss.
  */
 export function findBottleneck(
   limitedBy: PathLimit,
@@ -49,7 +51,9 @@ export function findBottleneck(
 /** The maximum number of reported paths: a full mesh of 50 processes. */
 const MAX_PATHS = 50 * 49;
 
-/** A path with less than this share of the highest rate comes from a process that only listens. */
+/**
+ * If a path has less than this share of the highest rate, its sender is assumed not to multicast.
+ */
 const MIN_RATE_SHARE = 1 / 100;
 
 /** Returns the paths that carried multicasts, bottlenecks first. */
@@ -57,15 +61,17 @@ export function combinePaths(
   measurements: readonly PathMeasurements[],
   processCount: number,
 ): RunPath[] {
-  const receivers = new Map(
+  const receiverLoads = new Map(
     measurements.map((
       measurement,
     ) => [measurement.process, estimateReceiverLoad(measurement, measurements)]),
   );
   const paths = measurements.flatMap(({ process: from, paths = [] }) =>
     paths.filter(({ to }) => to !== from && to < processCount).map((path): RunPath => {
-      const receiver = receivers.get(path.to);
-      const limitedBy = receiver ? findBottleneck(path.limitedBy, receiver) : path.limitedBy;
+      const receiverLoad = receiverLoads.get(path.to);
+      const limitedBy = receiverLoad
+        ? findBottleneck(path.limitedBy, receiverLoad)
+        : path.limitedBy;
       return { from, ...roundPath(path), limitedBy };
     })
   );
@@ -86,14 +92,14 @@ function estimateReceiverLoad(
 ): ReceiverLoad {
   const senders = measurements.filter((measurement) => measurement.process !== process);
   const sentCount = sumBy(senders, ({ datagrams }) => datagrams);
-  const arrivals = Math.max(1, dropped, sentCount / Math.max(1, senders.length));
+  const arrivalCount = Math.max(1, dropped, sentCount / Math.max(1, senders.length));
   const paths = senders.flatMap((measurement) =>
     measurement.paths?.filter(({ to }) => to === process) ?? []
   );
   const totalLossRate = sumBy(paths, ({ lostRate }) => lostRate);
   return {
     busyRate,
-    droppedRate: dropped / arrivals,
+    droppedRate: dropped / arrivalCount,
     lostRate: totalLossRate / Math.max(1, paths.length),
   };
 }

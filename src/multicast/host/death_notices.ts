@@ -1,6 +1,6 @@
 /**
- * Notifies the other processes of a group about deaths that only this process knows of: exits that
- * its kernel proves, and the predecessor that it replaces.
+ * Notifies the other processes of a group about dead processes that only this process knows of:
+ * those whose exit the local kernel has proved, and the predecessor that this process replaces.
  */
 
 import { formatAddress } from "../../base/address.ts";
@@ -10,7 +10,10 @@ import type { Contact } from "../protocol/discovery/named_group_events.ts";
 import type { MemberRequest } from "../wire/member_requests.ts";
 import { askMember, type MemberResult } from "./member_client.ts";
 
-/** Short, because a late notice might apply to a new process with the same name and address. */
+/**
+ * The timeout is short, because a late notice might be applied to a new process with the same name
+ * and address.
+ */
 const REQUEST_TIMEOUT_MS: Millis = 1000;
 
 export interface DeathNoticesOptions {
@@ -21,7 +24,10 @@ export interface DeathNoticesOptions {
   readonly signal: AbortSignal;
 }
 
-/** Sends death notices. Each call makes one attempt, so callers retry with up-to-date facts. */
+/**
+ * Sends notices about dead processes. Each call makes one attempt, so that callers retry with
+ * up-to-date information.
+ */
 export class DeathNotices {
   readonly #options: DeathNoticesOptions;
   /** The requests in flight, by type and address. */
@@ -43,7 +49,7 @@ export class DeathNotices {
     for (const contact of recipients) this.#send(contact, request);
   }
 
-  /** Asks the recipients to declare the unreachable process of this name dead. */
+  /** Asks the recipients to declare the unreachable process with this name dead. */
   sendRemoval(name: string, recipients: readonly Contact[]): void {
     const request = { type: "remove", terms: this.#options.settingsHash, name } as const;
     for (const contact of recipients) this.#send(contact, request);
@@ -54,7 +60,9 @@ export class DeathNotices {
     await Promise.all(this.#pendingRequests.values());
   }
 
-  /** Does nothing if a request of this type to this address is still in flight. */
+  /**
+   * Sends the request, unless a request of the same type to the same address is still in flight.
+   */
   #send({ host, port }: Contact, request: MemberRequest): void {
     const key = `${request.type} ${formatAddress({ host, port })}`;
     if (this.#pendingRequests.has(key)) return;

@@ -13,7 +13,7 @@ import { isFromOtherBoot, processState } from "../../os/process_identity.ts";
  * Returns whether the process has certainly exited.
  *
  * @param isManagerLocal Whether the manager runs on this machine. Otherwise a loopback address in
- * its list may be another machine's.
+ * the manager's list may refer to another machine.
  */
 export function isProvenDead(entry: LostMember, isManagerLocal: boolean): boolean {
   const { udp, control, identity, isAddressForwarded } = entry;
@@ -21,13 +21,14 @@ export function isProvenDead(entry: LostMember, isManagerLocal: boolean): boolea
   if (state !== "unknown") return state === "exited";
   if (isAddressForwarded || isIP(udp.host) === 0) return false;
   if (!isLoopback(udp.host)) {
-    // If the process had bound an address of this machine under another boot ID, the machine has
-    // rebooted since.
+    // If the process bound an address of this machine under another boot ID, the machine has
+    // rebooted since then.
     const isFromEarlierBoot = identity !== undefined && isFromOtherBoot(identity);
     return isFromEarlierBoot && isAddressForwarded === false && isOwnHost(udp.host) &&
       canBind(udp, "udp");
   }
-  // An older member may have advertised a proxy's UDP port, but the control port is always its own.
+  // A member running an older version may have advertised a proxy's UDP port, but the control port
+  // always belongs to the member itself.
   return isManagerLocal && canBind(udp, "udp") &&
     (control === undefined || canBind(control, "tcp"));
 }

@@ -17,10 +17,13 @@ export interface FaultTargets {
   cut(parts: readonly (readonly ProcessId[])[], ms: Millis): void;
 }
 
-/** After the last planned fault, a group gets its failure timeout plus this time to recover. */
+/** After the last planned fault, a group is given its failure timeout plus this time to recover. */
 const RECOVERY_MS: Millis = 1000;
 
-/** Returns the minimum duration of a run from when the group is ready; 0 without faults. */
+/**
+ * Returns the minimum duration of a run, measured from when the group is ready; 0 if the plan has
+ * no faults.
+ */
 export function minRunDurationMs(plan: FaultPlan, failureTimeoutMs: Millis): Millis {
   return hasFaults(plan) ? planEndMs(plan) + failureTimeoutMs + RECOVERY_MS : 0;
 }
@@ -51,12 +54,12 @@ export class FaultInjector {
     this.#targets = targets;
   }
 
-  /** The time since the plan started; -Infinity before that. */
+  /** The time since the plan started; -Infinity if it hasn't started. */
   get elapsedMs(): Millis {
     return performance.now() - this.#startedAt;
   }
 
-  /** Whether the plan has started and isn't over. */
+  /** Whether the plan has started and hasn't ended yet. */
   get isActive(): boolean {
     return this.elapsedMs >= 0 && this.elapsedMs < planEndMs(this.#plan);
   }
@@ -89,7 +92,7 @@ export class FaultInjector {
     for (const timer of this.#timers) clearTimeout(timer);
   }
 
-  #schedule(ms: Millis, inject: () => void): void {
-    this.#timers.push(setTimeout(inject, ms));
+  #schedule(delayMs: Millis, inject: () => void): void {
+    this.#timers.push(setTimeout(inject, delayMs));
   }
 }

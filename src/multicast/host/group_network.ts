@@ -1,6 +1,6 @@
 /**
  * Encodes and routes the datagrams of a view-synchronous group: view messages, and the frames of
- * each view. Every view has its own run number.
+ * each view. Every view has its own channel, whose ID is sent in a frame's run number field.
  */
 
 import type { PathState } from "../../base/path_state.ts";
@@ -28,15 +28,15 @@ export interface GroupNetworkOptions {
    */
   readonly maxDatagramBytes?: number;
   /**
-   * Sends a datagram, whose bytes don't change afterwards. `isForAll` is true for multicast and
-   * parity datagrams; the others may be retransmissions.
+   * Sends a datagram. Its bytes aren't modified after the call. `isMulticastOrParity` is false for
+   * all other datagrams, which may be retransmissions.
    */
-  readonly send: (to: Member, datagram: Uint8Array, isForAll?: boolean) => void;
+  readonly send: (to: Member, datagram: Uint8Array, isMulticastOrParity?: boolean) => void;
   /** Filters incoming traffic; `message` is null for a frame. By default everything is accepted. */
   readonly accepts?: (from: Member, message: ViewMessage | null) => boolean;
 }
 
-/** The traffic that a process has sent, and the datagrams that it couldn't decode. */
+/** Counts the traffic that a process has sent, and the datagrams that it couldn't decode. */
 export interface GroupTraffic extends DatagramCounts {
   readonly malformed: number;
 }
@@ -44,7 +44,7 @@ export interface GroupTraffic extends DatagramCounts {
 /** The part of a group that receives traffic. */
 export type GroupReceiver = Pick<ViewSyncGroup, "receive" | "receiveFrame">;
 
-/** The decoding state for the frames of one run number. */
+/** The decoding state for the frames of one channel. */
 interface Channel {
   readonly run: number;
   readonly members: readonly Member[];
@@ -67,8 +67,9 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
     this.#maxDatagramBytes = options.maxDatagramBytes ?? SAFE_DATAGRAM_BYTES;
   }
 
-  /** Returns the maximum fragment size in a view of `size` members. */
-  readonly fragmentBytes = (size: number): number => this.#maxDatagramBytes - maxHeaderBytes(size);
+  /** Returns the maximum fragment size in a view with `memberCount` members. */
+  readonly fragmentBytes = (memberCount: number): number =>
+    this.#maxDatagramBytes - maxHeaderBytes(memberCount);
 
   /**
    * Fills in a path's datagram size, which is the default unless probing has found a larger one.
@@ -77,7 +78,7 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
     return { ...path, datagramBytes: Math.max(path.datagramBytes, this.#maxDatagramBytes) };
   }
 
-  /** Passes a datagram to `group`. Datagrams of other groups and runs are ignored. */
+  /** Passes a datagram to `group`. Datagrams of other groups and unknown channels are ignored. */
   receive(bytes: Uint8Array, group: GroupReceiver, now: Millis): void {
     const isValid = isViewDatagram(bytes)
       ? this.#receiveMessage(bytes, group, now)
@@ -85,12 +86,20 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
     if (!isValid) this.malformed++;
   }
 
-  /** Opens a channel for frames with this run number, between these members. */
-  open(run: number, members: readonly Member[], self: ProcessId): FrameOutbox {
-    const size = members.length;
-    const reader = new DatagramReader(run, self, size, highestSegmentKind(this.#options.order));
-    this.#channels = [{ run, members, reader, frame: new Frame(size) }, ...this.#channels];
-    const writer = new DatagramWriter(run, this.#maxDatagramBytes);
+  /** Opens a channel with this ID between these members. */
+  open(channelId: number, members: readonly Member[], self: ProcessId): FrameOutbox {
+    const memberCount = members.length;
+    const reader = new DatagramReader(
+      channelId,
+      self,
+      memberCount,
+      highestSegmentKind(this.#options.order),
+    );
+    this.#channels = [
+      { run: channelId, members, reader, frame: new Frame(memberCount) },
+      ...this.#channels,
+    ];
+    const writer = new DatagramWriter(channelId, this.#maxDatagramBytes);
     const { send } = this.#options;
     const otherMembers = members.filter((_, p) => p !== self);
     const sendToAll = (datagram: Uint8Array): void => {
@@ -106,9 +115,9 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
     };
   }
 
-  /** Ignores frames with this run number from now on. */
-  close(run: number): void {
-    this.#channels = this.#channels.filter((channel) => channel.run !== run);
+  /** Closes a channel, so that its frames are ignored from now on. */
+  close(channelId: number): void {
+    this.#channels = this.#channels.filter((channel) => channel.run !== channelId);
   }
 
   sendViewMessage(to: Member, message: ViewMessage): void {
@@ -126,11 +135,12 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   }
 
   #receiveFrame(bytes: Uint8Array, group: GroupReceiver, now: Millis): boolean {
-    for (const { run, members, reader, frame } of this.#channels) {
+    for (const { run: channelId, members, reader, frame } of this.#channels) {
       const result = reader.read(bytes, frame);
       if (result === "other run") continue;
       if (result === "malformed") return false;
-      return !this.#accepts(members[frame.from]!, null) || group.receiveFrame(run, frame, now);
+      return !this.#accepts(members[frame.from]!, null) ||
+        group.receiveFrame(channelId, frame, now);
     }
     return true;
   }

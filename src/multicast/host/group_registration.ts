@@ -36,20 +36,23 @@ import { isProvenDead } from "./death_proof.ts";
 /** The polling interval while the member is looking for its group. */
 const POLL_INTERVAL_MS = 500;
 
-/** How often the first member of a view polls the list, to find another group of the same name. */
+/**
+ * How often the first member of a view polls the list, to detect another group with the same name
+ * (split brain).
+ */
 const SPLIT_CHECK_INTERVAL_MS = 2000;
 
 /**
- * Each `GroupList` repeats the known deaths, as long as reads are at most this far apart. After a
- * longer gap, a new process may have used the name and address unnoticed.
+ * Each `GroupList` repeats the known dead processes, as long as reads are at most this far apart.
+ * After a longer gap, a new process may have reused a dead one's name and address unnoticed.
  */
 const DEATH_RETENTION_MS = 5000;
 
 const MAX_RECENT_DEATHS = 200;
 
 /**
- * A process that is registered under the same name and doesn't respond within this time has exited
- * or is paused.
+ * If a process that is registered under the same name doesn't reply within this time, it is assumed
+ * to have exited or to be paused.
  */
 const CONFLICT_CHECK_TIMEOUT_MS = 1000;
 
@@ -59,13 +62,15 @@ const SEPARATOR = "/";
 /** The possible members of a group. */
 export interface GroupList {
   readonly contacts: readonly Contact[];
-  /** Whether the list is complete. A restarted manager doesn't know all members yet. */
+  /**
+   * Whether the list is complete. A manager that has just restarted doesn't know all members yet.
+   */
   readonly isComplete: boolean;
   /** Whether a program group with this name had installed a view before this process registered. */
   readonly hasExisted: boolean;
   /**
-   * The processes that this machine proves dead. They aren't among the contacts. Later lists repeat
-   * them, because the manager forgets them immediately.
+   * The processes that the local kernel has proved dead. They aren't in `contacts`. Later lists
+   * repeat them, because the manager forgets them immediately.
    */
   readonly dead: readonly Contact[];
 }
@@ -86,7 +91,8 @@ export interface GroupRegistrationOptions {
    */
   readonly isAddressForwarded?: boolean | undefined;
   /**
-   * If given, a member of a program group waits for an unavailable manager until the signal aborts.
+   * If a signal is given, a member of a program group waits for an unavailable manager until the
+   * signal aborts.
    */
   readonly signal?: AbortSignal | undefined;
   /** The host to listen on for comparison servers. */
@@ -118,12 +124,12 @@ export class GroupRegistration {
     const registration = new GroupRegistration(options);
     registration.#server = await TcpServer.listen(
       { host: options.controlHost, port: 0 },
-      (connection) => registration.#refuse(connection),
+      (connection) => registration.#refuseRequest(connection),
       { deadlineMs: 10_000, authenticator: options.authenticator },
     );
-    const retry = title === undefined ? undefined : signal && { signal, onWarning };
+    const retryOptions = title === undefined ? undefined : signal && { signal, onWarning };
     try {
-      await retryWhileUnavailable(() => registration.#register(), retry);
+      await retryWhileUnavailable(() => registration.#register(), retryOptions);
     } catch (error) {
       await registration.#server.close();
       throw error;
@@ -136,9 +142,10 @@ export class GroupRegistration {
   }
 
   /**
-   * Returns the possible members: the registered ones in order of registration, then the lost ones.
+   * Returns the possible members: first the registered ones, in order of registration, and then
+   * those that the manager lists as lost.
    *
-   * @throws {Error} with a one-line message that names the manager, if it doesn't reply.
+   * @throws {Error} with a one-line message that names the manager, if the manager doesn't reply.
    */
   async read(): Promise<GroupList> {
     const list = await this.#fetchList(this.#abortController.signal);
@@ -165,8 +172,8 @@ export class GroupRegistration {
   }
 
   /**
-   * Reports this member's view to the manager; null means no view. Repeated calls with the same
-   * view are free.
+   * Reports this member's view to the manager; null means that it is in no view. Repeated calls
+   * with the same view do nothing.
    */
   reportView(view: Pick<View, "group" | "number" | "members"> | null): void {
     if (this.#options.title === undefined) return; // Split chats merge again, so the manager doesn't need their views.
@@ -183,7 +190,8 @@ export class GroupRegistration {
   }
 
   /**
-   * Makes the manager forget the superseded processes of this name. Returns whether it listed any.
+   * Makes the manager forget the superseded processes with this name. Returns whether the manager
+   * had listed any.
    *
    * @throws {Error} like `read`.
    */
@@ -197,8 +205,8 @@ export class GroupRegistration {
   }
 
   /**
-   * Polls the list: often while `isSeekingGroup`, and less often while `isFirstMember` (of its
-   * view).
+   * Polls the list: frequently while `isSeekingGroup()` is true, and less frequently while
+   * `isFirstMember()` says that this process is the first member of its view.
    */
   watch(
     isSeekingGroup: () => boolean,
@@ -269,13 +277,14 @@ export class GroupRegistration {
         await askToForget(manager, { by: "proof", name, udp, id }, { signal, authenticator });
       }
     } catch {
-      // The proofs hold anyway, and the next read sends them again.
+      // The processes are proved dead regardless, and the next read repeats the requests.
     }
   }
 
   /**
-   * Adds to the known deaths, and returns them. Without IDs, a contact with the same name and
-   * address is a later process, which must not be confused with the dead one.
+   * Adds `dead` to the known dead processes, and returns all of them. If IDs are missing, a contact
+   * with the same name and address as a dead process is a newer process, and must not be reported
+   * as dead.
    */
   #recordDeaths(dead: readonly LostMember[], contacts: readonly Contact[]): readonly Contact[] {
     const newDeaths = dead.map(({ name, udp, id }) => this.#toContact({ name, udp, id }));
@@ -290,14 +299,17 @@ export class GroupRegistration {
   }
 
   /**
-   * Throws if a live member already has this name, since registering would replace it in the list.
+   * Throws if a live member already has this name, since registering would replace that member in
+   * the list.
    */
   async #checkNameConflict({ members }: MemberList): Promise<void> {
     const { name, udp, authenticator } = this.#options;
-    const candidate = members.find((member) => member.name === this.#qualifiedName(name));
-    if (candidate === undefined || formatAddress(candidate.udp) === formatAddress(udp)) return;
-    if (await isLiveMember(candidate.control, authenticator)) {
-      throw new Error(`${name} is already in the ${this.#noun}; choose another name`);
+    const sameNameMember = members.find((member) => member.name === this.#qualifiedName(name));
+    if (sameNameMember === undefined || formatAddress(sameNameMember.udp) === formatAddress(udp)) {
+      return;
+    }
+    if (await isLiveMember(sameNameMember.control, authenticator)) {
+      throw new Error(`${name} is already in the ${this.#groupNoun}; choose another name`);
     }
   }
 
@@ -307,17 +319,17 @@ export class GroupRegistration {
     return title === undefined ? name : `${title}${SEPARATOR}${name}`;
   }
 
-  get #noun(): string {
+  get #groupNoun(): string {
     return this.#options.title === undefined ? "chat" : "group";
   }
 
   /** Refuses any request on the control port. */
-  async #refuse(connection: TcpConnection): Promise<void> {
+  async #refuseRequest(connection: TcpConnection): Promise<void> {
     const { name, onWarning } = this.#options;
     for await (const request of connection) {
-      const reason = `${name} is in a ${this.#noun}, and can't take part in a run`;
+      const reason = `${name} is in a ${this.#groupNoun}, and can't take part in a run`;
       await connection.send({ type: "refused", reason } satisfies ControlReply);
-      // Only a process that is checking for a name conflict opens with this request.
+      // Only a process that is checking for a name conflict sends "alive" as its first request.
       const isConflictCheck = (request as { readonly type?: unknown } | null)?.type === "alive";
       if (!isConflictCheck || this.#hasWarnedOfConflict) return;
       this.#hasWarnedOfConflict = true;
@@ -335,7 +347,7 @@ export class GroupRegistration {
       control: { host: udp.host, port: this.#server.address.port },
       region: null,
       lasting: true,
-      ...(title === undefined ? {} : this.#buildDetails(list)),
+      ...(title === undefined ? {} : this.#buildProcessDetails(list)),
     };
     this.#registration = await Registration.open(manager, registrant, {
       authenticator,
@@ -344,7 +356,7 @@ export class GroupRegistration {
     });
   }
 
-  #buildDetails({ seenAt }: MemberList): ProcessDetails {
+  #buildProcessDetails({ seenAt }: MemberList): ProcessDetails {
     const { id, udp, isAddressForwarded = false } = this.#options;
     // The manager fills in the host that it sees, which may be a NAT router's.
     const isBehindNat = isUnspecified(udp.host) && seenAt !== undefined && !isOwnHost(seenAt);
@@ -357,7 +369,7 @@ export class GroupRegistration {
       await this.#reclaimName();
       if (isDue()) onList(await this.read());
     } catch {
-      // The registration notices the failure too, and reports it.
+      // `#registration` also notices the failure, and reports it.
     }
   }
 
