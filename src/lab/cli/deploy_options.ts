@@ -31,8 +31,11 @@ const VERB_PARSER = word({
   noun: "verb",
   keywords: Object.keys(VERBS) as (keyof typeof VERBS)[],
 });
-/** Logs and the report always go to the run's results folder. */
-const { out: _out, report: _report, ...experiment } = experimentOptions();
+/**
+ * `--out` and `--report` are omitted, because logs and the report always go to the run's results
+ * folder.
+ */
+const { out: _out, report: _report, ...sharedExperimentOptions } = experimentOptions();
 
 export const deployOptions = merge(
   object("Arguments", {
@@ -53,7 +56,7 @@ export const deployOptions = merge(
       ["none", "lamport"],
       "Orders to run one after the other",
     ),
-    ...experiment,
+    ...sharedExperimentOptions,
   }),
   object("Emulated network", networkOptions("none")),
   object("Hosts", {

@@ -37,13 +37,13 @@ export const command: Command<LabOptions> = {
   },
   /**
    * Rejects conflicting options: two loss rates, more senders than processes, `--out` without logs,
-   * and options that need or exclude `--inventory`.
+   * and options that either require `--inventory` or can't be combined with it.
    */
   check(options) {
     const isLocal = options.inventory === undefined;
-    const peers = isLocal ? options.peers ?? DEFAULT_PEERS : undefined;
-    checkSenders(options.senders, peers);
-    checkFaults(options, peers);
+    const peerCount = isLocal ? options.peers ?? DEFAULT_PEERS : undefined;
+    checkSenders(options.senders, peerCount);
+    checkFaults(options, peerCount);
     checkLog(options.log, options.out);
     checkLive(options);
     if (options.loss !== undefined && options.link?.lossRate !== undefined) {

@@ -41,7 +41,7 @@ export type ResolvedLabOptions =
 /** Fills in the defaults, and checks that the output paths are writable. */
 export async function resolveLabOptions(
   options: LabOptions,
-  peers: number,
+  peerCount: number,
   terminal: Terminal,
 ): Promise<ResolvedLabOptions> {
   const { out, report } = options;
@@ -51,20 +51,21 @@ export async function resolveLabOptions(
   if (out !== undefined) await prepareLogFolder(out, order, terminal);
   if (report !== undefined) await checkOutputFile(report);
   const seed = options.seed ?? crypto.getRandomValues(new Uint32Array(1))[0]!;
-  return { ...options, peers, seed, messages, order, faults: options };
+  return { ...options, peers: peerCount, seed, messages, order, faults: options };
 }
 
 /**
- * Returns the number of planned crashes of a process over all runs. The lab restarts it after each
- * crash, and the comparison server readmits it at the planned time or in the next run.
+ * Returns the number of planned crashes of a process over all runs. The lab restarts the process
+ * after each crash, and the comparison server readmits the process at the planned time or in the
+ * next run.
  */
 export function countCrashes({ crashes, order }: ResolvedLabOptions, process: ProcessId): number {
   return order.length * crashes.filter((crash) => crash.process === process).length;
 }
 
 /**
- * Formats the override for all links in the syntax of `--link`, or returns null if there is no
- * override.
+ * Formats the link settings that `--link` and `--loss` override, in the syntax of `--link`. Returns
+ * null if nothing is overridden.
  */
 export function formatLinkOption({ link, loss }: Pick<LabOptions, "link" | "loss">): string | null {
   const override: Partial<LinkSpec> = {
@@ -78,15 +79,16 @@ export function formatLinkOption({ link, loss }: Pick<LabOptions, "link" | "loss
 /** Returns the arguments of the comparison server, which prints the results itself. */
 export function compareArgs(
   options: ResolvedLabOptions,
-  manager: string,
+  managerAddress: string,
   terminal: Terminal,
 ): string[] {
   const { out, report } = options;
   return [
     "compare",
     "--manager",
-    manager,
-    // A remote host may run an older executable, which only accepts the option's old name.
+    managerAddress,
+    // A remote host may run an older executable, which only accepts `--patience`, the old name of
+    // `--failure-timeout`.
     ...experimentArgs(options).map((arg) => arg === "--failure-timeout" ? "--patience" : arg),
     ...(out === undefined ? [] : ["--out", out]),
     ...(report === undefined ? [] : ["--report", report]),
@@ -97,7 +99,10 @@ export function compareArgs(
   ];
 }
 
-/** Returns whether the user can press Enter to start a run that waits for a viewer. */
+/**
+ * Returns whether the user can press Enter to start a run that is waiting for the live page to be
+ * opened.
+ */
 export async function acceptsEnter({ live }: LabOptions, terminal: Terminal): Promise<boolean> {
   return live && terminal.isStdinTerminal && !await isInBackground();
 }
@@ -151,32 +156,35 @@ function buildLabProvenance(
   };
 }
 
-/** Resolves when the user presses Enter, and otherwise never. */
+/**
+ * Resolves when the user presses Enter. Never resolves if the input ends or `stop` is aborted
+ * first.
+ */
 export async function untilEnter(terminal: Terminal, stop: AbortSignal): Promise<void> {
   if (await terminal.nextLine(stop) === null) await new Promise(() => {});
 }
 
 /**
  * Starts the peers and runs the comparison server. With `--live`, the peers start only when the
- * page is opened, so that it shows them registering.
+ * live page is opened, so that the page shows them registering.
  *
- * @param runCompare Runs the comparison server to completion, and calls back when the peers may
- * start.
+ * @param runCompare Runs the comparison server to completion, and calls its argument when the peers
+ * may start.
  * @returns The exit code.
  */
 export async function runExperiment(
-  live: boolean,
+  isLive: boolean,
   signals: Signals,
   startPeers: () => Promise<void>,
   runCompare: (onStartSignal: () => void) => Promise<number>,
 ): Promise<number> {
   const { stop } = signals;
-  if (!live) await startPeers();
+  if (!isLive) await startPeers();
   if (stop.aborted) return signals.exitCode(0);
   const startSignal = Promise.withResolvers<boolean>();
   const compareExitCode = runCompare(() => startSignal.resolve(true));
   compareExitCode.catch(() => {}); // Awaited below, unless something else fails first.
-  if (live) {
+  if (isLive) {
     const shouldStart = await Promise.race([
       startSignal.promise,
       compareExitCode.then(() => false),
@@ -184,6 +192,6 @@ export async function runExperiment(
     if (shouldStart && !stop.aborted) await startPeers();
   }
   const code = await compareExitCode;
-  // If a signal only closed the page after the run, the exit code is that of the run.
-  return live && code < MIN_SIGNAL_EXIT_CODE ? code : signals.exitCode(code);
+  // If a signal only stopped the live page after the run had finished, return the run's exit code.
+  return isLive && code < MIN_SIGNAL_EXIT_CODE ? code : signals.exitCode(code);
 }

@@ -22,14 +22,17 @@ import { faultOptions } from "../../multicast/cli/fault_options.ts";
 export const DEFAULT_PEERS = 6;
 export const DEFAULT_MESSAGES = 50;
 
-/** Returns the options of the emulated network. Each parser needs its own instances. */
-export function networkOptions(topologyDefault: string) {
+/**
+ * Returns the options of the emulated network. This is a function because each parser needs its own
+ * instances of the options.
+ */
+export function networkOptions(defaultTopologyLabel: string) {
   return {
     topology: maybe(
       "--topology",
       topology(),
       "Delays between regions: aws-2020, lan or a file. Regions are assigned round-robin, or " +
-        `come from the inventory (default: ${topologyDefault})`,
+        `come from the inventory (default: ${defaultTopologyLabel})`,
     ),
     loss: maybe(
       "--loss",

@@ -41,15 +41,19 @@ import { readRelay, type RelayTargets } from "./relay/relay_reader.ts";
 
 /** Runs the experiment, and returns the exit code. */
 export async function runInventoryLab(
-  givenOptions: LabOptions,
-  path: string,
+  rawOptions: LabOptions,
+  inventoryPath: string,
   terminal: Terminal,
 ): Promise<number> {
-  const inventory = await readInventory(path, givenOptions.topology, (text) => terminal.warn(text));
-  checkSenders(givenOptions.senders, inventory.peers.length);
-  checkFaults(givenOptions, inventory.peers.length);
-  checkLiveAddress(givenOptions.liveListen);
-  const options = await resolveLabOptions(givenOptions, inventory.peers.length, terminal);
+  const inventory = await readInventory(
+    inventoryPath,
+    rawOptions.topology,
+    (text) => terminal.warn(text),
+  );
+  checkSenders(rawOptions.senders, inventory.peers.length);
+  checkFaults(rawOptions, inventory.peers.length);
+  checkLiveAddress(rawOptions.liveListen);
+  const options = await resolveLabOptions(rawOptions, inventory.peers.length, terminal);
   const executables = await Executables.find(options.executables);
   const secret = await loadSecretLine(options, terminal) ?? newSecret(null);
   const isInteractive = await acceptsEnter(options, terminal);
@@ -78,7 +82,8 @@ export async function runInventoryLab(
     terminal.print(describeExperiment(options, inventory));
     return await lab.run(inventory, executables);
   } catch (error) {
-    // Stopping the lab before the run has started makes the current step fail.
+    // If the user stops the lab before the run has started, the current step fails. Don't report
+    // that failure.
     if (signals.stop.aborted && !lab.hasStarted) return signals.exitCode(EXIT_FAILURE);
     printFailures(error, terminal);
     return signals.exitCode(EXIT_FAILURE);
@@ -101,7 +106,7 @@ class InventoryLab {
   readonly #options: ResolvedLabOptions;
   readonly #context: LabContext;
   readonly #terminal: Terminal;
-  /** Whether the run has started, and so may have results. */
+  /** Whether the run has started, in which case there may be results. */
   hasStarted = false;
 
   constructor(options: ResolvedLabOptions, context: LabContext, terminal: Terminal) {
@@ -111,11 +116,11 @@ class InventoryLab {
   }
 
   /** Returns the exit code. */
-  async run(givenInventory: Inventory, executables: Executables): Promise<number> {
+  async run(unresolvedInventory: Inventory, executables: Executables): Promise<number> {
     const { labHosts, supervisedHosts, processes, signals } = this.#context;
     const { live } = this.#options;
     await labHosts.open();
-    const inventory = await resolveAliases(givenInventory, labHosts);
+    const inventory = await resolveAliases(unresolvedInventory, labHosts);
     const { hosts, compare } = inventory;
     await labHosts.prepare(
       hosts,

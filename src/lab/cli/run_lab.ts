@@ -30,11 +30,14 @@ const DEFAULT_TOPOLOGY = "aws-2020";
 type LocalLabOptions = ResolvedLabOptions & { readonly topology: string };
 
 /** Runs the experiment, and returns the exit code. */
-export async function runLab(givenOptions: LabOptions, terminal: Terminal): Promise<number> {
-  const { topology: name = DEFAULT_TOPOLOGY, peers = DEFAULT_PEERS } = givenOptions;
-  const topology = await readTopology(name, terminal);
-  const options = { ...await resolveLabOptions(givenOptions, peers, terminal), topology: name };
-  const secret = await loadSecretLine(givenOptions, terminal);
+export async function runLab(rawOptions: LabOptions, terminal: Terminal): Promise<number> {
+  const { topology: topologyName = DEFAULT_TOPOLOGY, peers = DEFAULT_PEERS } = rawOptions;
+  const topology = await readTopology(topologyName, terminal);
+  const options = {
+    ...await resolveLabOptions(rawOptions, peers, terminal),
+    topology: topologyName,
+  };
+  const secret = await loadSecretLine(rawOptions, terminal);
   using startListener = options.live ? new StartSignalListener() : null;
   const isInteractive = await acceptsEnter(options, terminal);
   const processes = new LabProcesses({
@@ -46,13 +49,13 @@ export async function runLab(givenOptions: LabOptions, terminal: Terminal): Prom
   signals.stop.addEventListener("abort", () => terminal.print("Stopping"), { once: true });
   try {
     terminal.print(describeExperiment(options, topology));
-    const manager = await processes.startServer(["manager", "--listen", "127.0.0.1:0"]);
-    const args = compareArgs(options, manager, terminal);
-    const startAllPeers = () => startPeers(options, topology, manager, processes, terminal);
+    const managerAddress = await processes.startServer(["manager", "--listen", "127.0.0.1:0"]);
+    const args = compareArgs(options, managerAddress, terminal);
+    const startAllPeers = () => startPeers(options, topology, managerAddress, processes, terminal);
     return await runExperiment(options.live, signals, startAllPeers, async (onStartSignal) => {
       void startListener?.signaled.then(onStartSignal);
       const enter = isInteractive ? untilEnter(terminal, signals.stop) : null;
-      // If a peer dies, the comparison server reports it and checks the remaining logs.
+      // If a peer dies, the comparison server reports the failure and checks the other peers' logs.
       return await processes.runToCompletion(args, { signal: signals.stop, enter });
     });
   } finally {
@@ -72,7 +75,7 @@ async function readTopology(name: string, terminal: Terminal): Promise<Topology>
 async function startPeers(
   options: LocalLabOptions,
   topology: Topology,
-  manager: string,
+  managerAddress: string,
   processes: LabProcesses,
   terminal: Terminal,
 ): Promise<void> {
@@ -84,7 +87,7 @@ async function startPeers(
     const args = [
       "peer",
       "--manager",
-      manager,
+      managerAddress,
       "--name",
       name,
       "--topology",
@@ -96,7 +99,7 @@ async function startPeers(
     await processes.superviseServer(args, crashCount, (reason) => {
       terminal.error(`${name} can't be restarted: ${reason}`);
     });
-    // With --live, the comparison server shows how many have registered.
+    // With --live, the comparison server shows how many peers have registered.
     if (!options.live) {
       terminal.progress(`Starting processes: ${++startedCount} of ${options.peers}`);
     }
@@ -104,16 +107,18 @@ async function startPeers(
   terminal.progress("");
 }
 
-/** Returns the sentence that announces the experiment. */
+/** Returns the message that announces the experiment. */
 function describeExperiment({ peers, loss, link }: LocalLabOptions, topology: Topology): string {
   const usedRegions = Array.from(
     { length: Math.min(peers, topology.regions.length) },
     (_, process) => regionOf(topology, process),
   );
-  const regions = usedRegions.length === 1 ? "" : `: ${nameList(usedRegions, usedRegions.length)}`;
+  const regionsSuffix = usedRegions.length === 1
+    ? ""
+    : `: ${nameList(usedRegions, usedRegions.length)}`;
   const override = formatLinkOption({ link, loss });
   if (peers === 1) return "Starting 1 process on this machine.";
   return `Starting ${peers} processes on this machine, with the ` +
-    `network of ${topology.name} between them${regions}` +
+    `network of ${topology.name} between them${regionsSuffix}` +
     `${override === null ? "" : ` (every link: ${override})`}.`;
 }

@@ -16,7 +16,7 @@ export async function readLines(
 
 /**
  * Resolves to the first non-null result of `match`, or to null at the end of the stream. Keeps
- * draining the stream, so that the process doesn't block.
+ * draining the stream afterwards, so that the child process doesn't block.
  */
 export async function findLine<T>(
   stream: ReadableStream<Uint8Array>,
@@ -44,8 +44,8 @@ export async function readTail(stream: ReadableStream<Uint8Array>): Promise<stri
 const ANSI_STYLE_PATTERN = /\x1b\[[\d;]*m/g;
 
 /**
- * Returns the last non-empty line, without the command's name. For a stack trace, returns the line
- * with the error message.
+ * Returns the last non-empty line, without the `mpcomm COMMAND: ` prefix. For a stack trace,
+ * returns the line with the error message.
  */
 export function extractErrorLine(text: string): string | null {
   const lines = text.replaceAll(ANSI_STYLE_PATTERN, "").split("\n").map((line) => line.trim());

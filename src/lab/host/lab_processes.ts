@@ -16,9 +16,9 @@ import {
 const EXIT_GRACE_MS: Millis = 3000;
 
 /**
- * The grace period for a foreground process, measured from its latest output. It may still be
- * sending results from a busy machine or over a slow connection. A second signal cuts the wait
- * short.
+ * The grace period for a foreground process after an interrupt, measured from its latest output.
+ * The process may still be sending results from a busy machine or over a slow connection. A second
+ * signal cuts the wait short.
  */
 const DRAIN_TIMEOUT_MS: Millis = 30_000;
 
@@ -35,15 +35,18 @@ export type OutputReader = (
 
 /** The options for running a process to completion. */
 export interface RunOptions {
-  /** Defaults to this machine. */
+  /** Where to start the process; defaults to this machine. */
   readonly launcher?: Launcher;
-  /** Interrupts the process. */
+  /** Aborting this signal interrupts the process. */
   readonly signal: AbortSignal;
-  /** When this resolves, the process is sent an empty line. */
+  /** Resolves when the user presses Enter. The process is then sent an empty line. */
   readonly enter?: Promise<void> | null;
   /** Environment variables for this process only. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** The longest time without output after an interrupt; 30 s by default. */
+  /**
+   * How long the process may go without output after an interrupt before it is killed; 30 s by
+   * default.
+   */
   readonly drainTimeoutMs?: Millis;
 }
 
@@ -92,22 +95,22 @@ export class LabProcesses {
   }
 
   /**
-   * Starts a server like {@linkcode startServer}, and restarts it up to `restarts` times when it
-   * exits.
+   * Starts a server like {@linkcode startServer}, and restarts it whenever it exits, up to
+   * `maxRestarts` times.
    *
    * @param onFailure Called with the reason if a restart fails.
    */
   async superviseServer(
     args: readonly string[],
-    restarts: number,
+    maxRestarts: number,
     onFailure: (reason: string) => void,
     launcher: Launcher = LOCAL_LAUNCHER,
   ): Promise<void> {
     const { child } = await this.#startServer(args, launcher);
-    if (restarts === 0) return launcher.release?.(child);
+    if (maxRestarts === 0) return launcher.release?.(child);
     void child.status.then(async () => {
       if (this.#isStopping) return;
-      await this.superviseServer(args, restarts - 1, onFailure, launcher)
+      await this.superviseServer(args, maxRestarts - 1, onFailure, launcher)
         .catch(({ message }) => this.#isStopping || onFailure(message));
     });
   }
@@ -143,7 +146,7 @@ export class LabProcesses {
     const child = this.#spawn(args, launcher, "piped", environment);
     using interrupter = new Interrupter(options, child);
     const stderr = readTail(child.stderr);
-    const received = await reader(child.stdout, () => interrupter.extendTimeout()).catch(
+    const completeness = await reader(child.stdout, () => interrupter.extendTimeout()).catch(
       (error) => {
         signalChild(child, "SIGKILL");
         throw error;
@@ -156,10 +159,10 @@ export class LabProcesses {
         `no output for ${drainTimeoutMs / 1000} s: the rest of it is lost`,
       );
     }
-    const failure = await launcher.explainTransportError(code, errorOutput);
-    if (failure !== null) throw new Error(failure);
-    if (received === "partial") throw new Error("its output is incomplete");
-    const hadNoOutput = received === "nothing" && !signal.aborted;
+    const transportError = await launcher.explainTransportError(code, errorOutput);
+    if (transportError !== null) throw new Error(transportError);
+    if (completeness === "partial") throw new Error("its output is incomplete");
+    const hadNoOutput = completeness === "nothing" && !signal.aborted;
     // If mpcomm exited normally, ignore any messages from the remote shell.
     if (hadNoOutput || CRASH_EXIT_CODES.has(code)) {
       throw new Error(
@@ -199,8 +202,8 @@ export class LabProcesses {
 }
 
 /**
- * Forwards Enter and the abort signal to a process, and kills it if it then produces no output for
- * too long.
+ * Forwards Enter and interrupts to a process. Kills an interrupted process if it produces no output
+ * for too long.
  */
 class Interrupter implements Disposable {
   readonly #options: RunOptions;
@@ -210,7 +213,7 @@ class Interrupter implements Disposable {
     this.#restartTimer();
   };
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** Whether the process was killed. */
+  /** Whether the process was killed because the drain timeout expired. */
   hasTimedOut = false;
 
   constructor(options: RunOptions, child: LabChild) {

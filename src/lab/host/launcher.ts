@@ -27,8 +27,8 @@ export interface Launcher {
   /** Asks a process to stop its work and print its results. */
   interrupt(child: LabChild): void;
   /**
-   * Returns the error if the exit code and stderr come from ssh rather than from the process;
-   * otherwise null.
+   * Returns an error message if the exit code and stderr come from ssh rather than from the
+   * process; otherwise returns null.
    */
   explainTransportError(code: number, stderr: string): Promise<string | null>;
 }
@@ -65,23 +65,23 @@ export function signalChild(child: Pick<LabChild, "kill">, signal: Deno.Signal):
   }
 }
 
-/** Waits for a process to exit, and kills it after `ms`. */
+/** Waits for a process to exit, and kills it after `timeoutMs`. */
 export async function waitOrKill(
   child: Pick<LabChild, "kill" | "status">,
-  ms: Millis,
+  timeoutMs: Millis,
   kill = () => signalChild(child, "SIGKILL"),
 ): Promise<void> {
-  const timer = setTimeout(kill, ms);
+  const timer = setTimeout(kill, timeoutMs);
   await child.status;
   clearTimeout(timer);
 }
 
-/** Writes text to a process's stdin, if it is still running. */
+/** Writes text to a process's stdin. Does nothing if the process has exited. */
 export async function writeText(child: HasStdin, text: string): Promise<void> {
   await writeBytes(child, new TextEncoder().encode(text));
 }
 
-/** Writes bytes to a process's stdin, if it is still running. */
+/** Writes bytes to a process's stdin. Does nothing if the process has exited. */
 export async function writeBytes(child: HasStdin, bytes: Uint8Array): Promise<void> {
   await stdinWriter(child).write(bytes).catch(() => {}); // The process has exited.
 }
@@ -90,7 +90,10 @@ export async function closeInput(child: HasStdin): Promise<void> {
   await stdinWriter(child).close().catch(() => {}); // The process has exited, or its stdin is already closed.
 }
 
-/** Several functions may write to the same process, so they share a writer. */
+/**
+ * The stdin writer of each process. Several functions may write to the same process, so they share
+ * one writer.
+ */
 const writers = new WeakMap<HasStdin, WritableStreamDefaultWriter<Uint8Array>>();
 
 function stdinWriter(child: HasStdin): WritableStreamDefaultWriter<Uint8Array> {
@@ -102,7 +105,7 @@ function stdinWriter(child: HasStdin): WritableStreamDefaultWriter<Uint8Array> {
 /** The character that a terminal sends for Ctrl-C. */
 const END_OF_TEXT = "\x03";
 
-/** Forwards Ctrl-C through stdin to a process that signals don't reach. */
+/** Forwards Ctrl-C through stdin, for a process that can't be reached by signals. */
 export function forwardInterrupt(child: LabChild): void {
   void writeText(child, END_OF_TEXT);
 }

@@ -1,8 +1,8 @@
 /**
  * Finds, installs and verifies the executable on hosts reached over ssh.
  *
- * Its folder is named after its hash, and the file is renamed into place only after it has been
- * verified. So a partial copy is never used, and each version has its own file.
+ * The executable's folder is named after the executable's hash, so each version has its own file.
+ * The file is renamed into place only after it has been verified, so a partial copy is never used.
  */
 
 import { SECURE_FOLDER } from "../../os/secure_folder.ts";
@@ -40,7 +40,11 @@ const SHA256_SHELL_FUNCTION = `sum() {
     cut -c 1-64
 }`;
 
-/** @throws Deno's error, if the file can't be read. */
+/**
+ * Reads and hashes an executable.
+ *
+ * @throws Deno's error, if the file can't be read.
+ */
 export async function readExecutable(path: string): Promise<Executable> {
   const bytes = await Deno.readFile(path);
   const sha256 = new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)).toHex();
@@ -53,8 +57,8 @@ export function remotePath(host: SshHost, { sha256 }: Executable): string {
 }
 
 /**
- * Returns a script that fails if another user could replace the file between verifying and running
- * it.
+ * Returns a script that fails if another user could replace the file after it has been verified and
+ * before it is run.
  */
 function buildPermissionCheck(file: string): string {
   const lastSlash = file.lastIndexOf("/");
@@ -111,7 +115,7 @@ export async function uploadExecutable(
   host: SshHost,
   { bytes, sha256 }: Executable,
   { file }: RemoteExecutable,
-  onSent: (count: number) => void,
+  onSent: (byteCount: number) => void,
 ): Promise<void> {
   const folder = file.slice(0, file.lastIndexOf("/"));
   await host.run(

@@ -1,8 +1,9 @@
 /**
  * Launchers for processes on hosts reached over ssh.
  *
- * There are three kinds. Processes of {@linkcode sshLauncher} stop with the connection, supervised
- * processes stop with the lab, and deployed processes run until the user stops them.
+ * There are three kinds of remote process. Those started by {@linkcode sshLauncher} stop when the
+ * connection ends, supervised processes stop when the lab exits, and deployed processes run until
+ * the user stops them.
  */
 
 import { RELAY_MARKER } from "../../net/relay_frames.ts";
@@ -29,19 +30,22 @@ export interface RemoteLauncher extends Launcher, RemoteExecutable {
 }
 
 /**
- * The option that passes the group's secret. An older mpcomm would ignore an environment variable
- * and run unauthenticated; it rejects an unknown option.
+ * The option that passes the group's secret. It is an option because an older mpcomm rejects an
+ * unknown option, whereas it would ignore an environment variable and run unauthenticated.
  */
 export const SECRET_OPTION = "--secret-file";
 
-/** Explains a process's error if it rejects {@linkcode SECRET_OPTION}; otherwise returns null. */
-export function explainOutdatedExecutable(error: string): string | null {
-  if (!error.startsWith(`unknown option "${SECRET_OPTION}"`)) return null;
+/**
+ * Returns an explanation if the error shows that the executable rejected {@linkcode SECRET_OPTION};
+ * otherwise returns null.
+ */
+export function explainOutdatedExecutable(errorMessage: string): string | null {
+  if (!errorMessage.startsWith(`unknown option "${SECRET_OPTION}"`)) return null;
   return "its mpcomm is too old for a closed group: use the executables of this version " +
     "(--executables)";
 }
 
-/** Returns a script that execs the executable, with `extraEnvironment` added to its variables. */
+/** Returns a script that execs the executable, with `extraEnvironment` added to its environment. */
 export function buildExecScript(
   { file, environment }: RemoteExecutable,
   args: readonly string[],

@@ -20,15 +20,15 @@ export interface NetworkPath {
 }
 
 /**
- * The result of probing a path:
+ * The result of probing a path. The values are part of the probe's output format.
  *
  * - `reached`: the path works;
  * - `small`: only small datagrams arrive;
- * - `closed`: nothing arrives, or there is no answer;
+ * - `closed`: nothing arrives, or there is no reply;
  * - `refused`: nothing listens at the address, or a firewall rejects the packets;
- * - `unreachable`: there is no route, or a firewall reports that;
- * - `unsent`: the sender's own system blocks the packets;
- * - `unknown`: the sender can't resolve the name;
+ * - `unreachable`: there is no route, or a firewall reports the host as unreachable;
+ * - `unsent`: the sender's operating system blocks the packets;
+ * - `unknown`: the sender can't resolve the host name;
  * - `elsewhere`: a different host or program is at the address.
  */
 export type PathOutcome =
@@ -41,15 +41,15 @@ export type PathOutcome =
   | "unknown"
   | "elsewhere";
 
-/** An update from a host's probe. Paths are identified by index. */
+/**
+ * An update from a host's probe. Paths are identified by index. The field names are part of the
+ * probe's output format.
+ */
 export interface PathUpdate {
-  /**
-   * The outcomes of the probe's own attempts. The field names are part of the probe's output
-   * format.
-   */
+  /** The outcomes of the probe's attempts to connect or send. */
   readonly ends?: readonly (readonly [path: number, outcome: PathOutcome])[];
   /** The datagrams that the probe received. */
   readonly arrived?: readonly (readonly [path: number, isLarge: boolean])[];
-  /** The number of rounds that the probe has sent so far. */
+  /** The number of send rounds that the probe has completed so far. */
   readonly rounds?: number;
 }

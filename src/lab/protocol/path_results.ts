@@ -26,31 +26,31 @@ export class PathResults {
   }
 
   /** Applies a host's update, and returns whether it changed any outcome. */
-  apply(host: number, { ends = [], arrived = [] }: PathUpdate): boolean {
+  apply(hostIndex: number, { ends = [], arrived = [] }: PathUpdate): boolean {
     let hasChanged = false;
-    for (const [path, outcome] of ends) {
-      if (this.#paths[path]?.from === host) {
-        hasChanged = this.#setOutcome(path, outcome) || hasChanged;
+    for (const [pathIndex, outcome] of ends) {
+      if (this.#paths[pathIndex]?.from === hostIndex) {
+        hasChanged = this.#setOutcome(pathIndex, outcome) || hasChanged;
       }
     }
-    for (const [path, isLarge] of arrived) {
-      if (this.#paths[path] === undefined) continue;
-      const isIntendedHost = this.#paths[path].to === host;
+    for (const [pathIndex, isLarge] of arrived) {
+      if (this.#paths[pathIndex] === undefined) continue;
+      const isIntendedHost = this.#paths[pathIndex].to === hostIndex;
       hasChanged =
-        this.#setOutcome(path, isIntendedHost ? isLarge ? "reached" : "small" : "elsewhere") ||
+        this.#setOutcome(pathIndex, isIntendedHost ? isLarge ? "reached" : "small" : "elsewhere") ||
         hasChanged;
     }
     return hasChanged;
   }
 
   /**
-   * Returns whether the outcome changed. `reached` is final, but may replace a failure: a datagram
-   * can arrive after a failed attempt.
+   * Sets a path's outcome, and returns whether it changed. `reached` is never replaced, but may
+   * replace a failure, since a datagram can arrive after a failed attempt.
    */
-  #setOutcome(path: number, outcome: PathOutcome): boolean {
-    const previous = this.#outcomes[path]!;
+  #setOutcome(pathIndex: number, outcome: PathOutcome): boolean {
+    const previous = this.#outcomes[pathIndex]!;
     if (previous === outcome || previous === "reached") return false;
-    this.#outcomes[path] = outcome;
+    this.#outcomes[pathIndex] = outcome;
     if (!isProvisional(previous)) this.#finalCount--;
     if (!isProvisional(outcome)) this.#finalCount++;
     return true;

@@ -41,9 +41,9 @@ const DEFAULT_PORT = 5678;
 export async function runManager(options: ManagerOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
   const authenticator = await createAuthenticator(options, terminal);
-  const host = authenticator.cipher === null ? "127.0.0.1" : "0.0.0.0";
-  const listenAddress = options.listen ?? { host, port: DEFAULT_PORT };
-  const manager = await listen(listenAddress, {
+  const defaultHost = authenticator.cipher === null ? "127.0.0.1" : "0.0.0.0";
+  const listenAddress = options.listen ?? { host: defaultHost, port: DEFAULT_PORT };
+  const manager = await startManager(listenAddress, {
     authenticator,
     store: await openStateFile(listenAddress, options, terminal),
     onChange: ({ type, member: { name, udp } }) => {
@@ -78,8 +78,8 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
 }
 
 /**
- * Opens the state file. With port 0 there is none by default, since clients can't find the manager
- * after a restart.
+ * Opens the state file. With port 0, no state file is used by default, since clients can't find the
+ * manager after a restart.
  */
 async function openStateFile(
   { host, port }: Address,
@@ -97,8 +97,14 @@ async function openStateFile(
   });
 }
 
-/** Starts the manager. If another manager holds the port, the error suggests using that one. */
-async function listen(address: Address, options: ManagerServerOptions): Promise<ManagerServer> {
+/**
+ * Starts the manager. If another manager holds the port, the error suggests using the existing
+ * manager.
+ */
+async function startManager(
+  address: Address,
+  options: ManagerServerOptions,
+): Promise<ManagerServer> {
   try {
     return await ManagerServer.listen(address, options);
   } catch (error) {
@@ -159,7 +165,7 @@ export async function runManagerList(
       { styleHeader: (text) => terminal.bold(text) },
     ));
   }
-  // Lost members go to stderr, because scripts count the lines of the list on stdout.
+  // Print lost members to stderr, because scripts count the lines of the list on stdout.
   for (const { name, udp } of await listLostInGroups(options.manager, { authenticator })) {
     terminal.warn(`${name} (${formatAddress(udp)}) is silent, but may still be alive`);
   }

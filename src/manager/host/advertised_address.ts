@@ -1,6 +1,6 @@
 /**
  * Chooses the address that a process registers, and uses the manager's replies to detect when other
- * machines can't reach it.
+ * machines can't reach that address.
  */
 
 import { type Address, formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
@@ -9,14 +9,17 @@ import { resolveHost } from "../../net/resolve.ts";
 import { openTcp } from "../../net/tcp_client.ts";
 import type { ManagerReply, Registrant } from "../wire/manager_messages.ts";
 
-/** The addresses at which the manager is reached, and at which it sees the process. */
+/**
+ * `reachedAt` is an address at which the manager is reached, and `seenAt` is the address at which
+ * the manager sees the process.
+ */
 type ObservedAddresses = Partial<
   Pick<ManagerReply & { type: "registered" }, "reachedAt" | "seenAt">
 >;
 
 /**
- * Returns whether the manager is reached through loopback. A machine's own name often resolves to
- * it.
+ * Returns whether the manager is reached through a loopback address. The host name is resolved
+ * first, because a machine's own name often resolves to a loopback address.
  */
 export async function isLocalManager(manager: Address, timeoutMs?: number): Promise<boolean> {
   const options = timeoutMs === undefined ? {} : { timeoutMs };
@@ -25,8 +28,8 @@ export async function isLocalManager(manager: Address, timeoutMs?: number): Prom
 
 /**
  * Returns the registrant with addresses that other machines can reach. A local manager would list a
- * wildcard address as loopback, so if other machines can reach that manager, this substitutes the
- * host that they use.
+ * wildcard address as a loopback address. So if other machines can reach the manager, each wildcard
+ * host is replaced by the host at which they reach it.
  */
 export async function withReachableAddresses(
   registrant: Registrant,
@@ -41,19 +44,22 @@ export async function withReachableAddresses(
   return { ...registrant, udp: withHost(udp), control: withHost(control) };
 }
 
-/** Returns the address at which other machines can reach a local manager, or null if they can't. */
+/**
+ * Returns the host at which other machines can reach a local manager, or null if there is no such
+ * host.
+ */
 export async function findExternalHost(manager: Address, family: 4 | 6): Promise<string | null> {
   for (const host of externalHosts(family)) {
-    const isOpen = await openTcp("manager", { host, port: manager.port }, { timeoutMs: 1000 })
+    const isReachable = await openTcp("manager", { host, port: manager.port }, { timeoutMs: 1000 })
       .then((connection) => (connection.close(), true), () => false);
-    if (isOpen) return host;
+    if (isReachable) return host;
   }
   return null;
 }
 
 /**
- * Returns advice for the user if the manager's reply shows that others can't reach the registered
- * address; otherwise null.
+ * Returns advice for the user if the manager's reply shows that other machines can't reach the
+ * registered address; otherwise returns null.
  */
 export function explainUnreachable(
   { host, port }: Address,

@@ -1,4 +1,4 @@
-/** Lists the network paths that an inventory needs, and explains how to fix those that fail. */
+/** Lists the network paths that an inventory needs, and explains how to fix the paths that fail. */
 
 import { type Address, wildcardHostFor } from "../../../base/address.ts";
 import { nameList } from "../../../cli/quote.ts";
@@ -32,8 +32,8 @@ export function listenPorts({ roles, peer, manager }: InventoryHost): ProbePort[
 }
 
 /**
- * Returns the paths that an experiment needs between `hosts`, which are identified by index. Paths
- * from a host to itself are omitted.
+ * Returns the paths that an experiment needs between `hosts`. A path identifies its two hosts by
+ * index. Paths from a host to itself are omitted.
  */
 export function requiredPaths(
   { manager, compare, peers }: Inventory,
@@ -65,27 +65,27 @@ export function findFaults(
   hosts: readonly InventoryHost[],
   paths: readonly (readonly [NetworkPath, PathOutcome])[],
 ): NetworkFault[] {
-  const pathsBy = {
-    ports: Map.groupBy(paths, ([path]) => portKey(path)),
-    names: Map.groupBy(paths, ([path]) => nameKey(path)),
+  const allPathsBy = {
+    ports: Map.groupBy(paths, ([path]) => targetPortKey(path)),
+    names: Map.groupBy(paths, ([path]) => targetNameKey(path)),
   };
   const groups = new Map<string, FaultGroup>();
-  for (const [fault, failedPaths] of Map.groupBy(paths, ([, outcome]) => outcome)) {
-    if (fault === "reached") continue;
-    const [getKey, pathsByKey] = fault === "unknown"
-      ? [nameKey, pathsBy.names]
-      : [portKey, pathsBy.ports];
-    for (const [key, group] of Map.groupBy(failedPaths, ([path]) => getKey(path))) {
-      const path = group[0]![0];
-      const from = sourceHosts(group);
+  for (const [outcome, failedPaths] of Map.groupBy(paths, ([, outcome]) => outcome)) {
+    if (outcome === "reached") continue;
+    const [getKey, pathsByKey] = outcome === "unknown"
+      ? [targetNameKey, allPathsBy.names]
+      : [targetPortKey, allPathsBy.ports];
+    for (const [key, pathsToTarget] of Map.groupBy(failedPaths, ([path]) => getKey(path))) {
+      const path = pathsToTarget[0]![0];
+      const from = sourceHosts(pathsToTarget);
       const isFromAllSources = from.size > 1 &&
         from.size === sourceHosts(pathsByKey.get(key)!).size;
-      // The key omits the target, so that hosts that fail in the same way share one fault.
-      const portLabel = fault === "unknown" ? "" : `${path.transport} ${path.address.port}`;
-      const groupKey = `${fault} ${portLabel} ${isFromAllSources ? "all" : [...from]}`;
+      // The key omits the target, so targets that fail in the same way are merged into one fault.
+      const portLabel = outcome === "unknown" ? "" : `${path.transport} ${path.address.port}`;
+      const groupKey = `${outcome} ${portLabel} ${isFromAllSources ? "all" : [...from]}`;
       const merged = groups.getOrInsertComputed(groupKey, () => {
         return {
-          fault,
+          fault: outcome,
           path,
           isFromAllSources,
           from: new Set<number>(),
@@ -115,11 +115,11 @@ interface FaultGroup extends Pick<NetworkFault, "fault"> {
   readonly to: Set<number>;
 }
 
-function portKey({ transport, address: { port }, to }: NetworkPath): string {
+function targetPortKey({ transport, address: { port }, to }: NetworkPath): string {
   return `${transport} ${port} ${to}`;
 }
 
-function nameKey({ address: { host }, to }: NetworkPath): string {
+function targetNameKey({ address: { host }, to }: NetworkPath): string {
   return `${host} ${to}`;
 }
 

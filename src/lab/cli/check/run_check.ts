@@ -14,10 +14,14 @@ import { checkHosts } from "./check_hosts.ts";
 /** Checks whether an experiment can run on the hosts of an inventory, and returns the exit code. */
 export async function runCheck(
   options: LabOptions,
-  path: string,
+  inventoryPath: string,
   terminal: Terminal,
 ): Promise<number> {
-  const inventory = await readInventory(path, options.topology, (text) => terminal.warn(text));
+  const inventory = await readInventory(
+    inventoryPath,
+    options.topology,
+    (text) => terminal.warn(text),
+  );
   const executables = await Executables.find(options.executables);
   using signals = catchSignals({ terminal });
   await using labHosts = new LabHosts(options, terminal, signals.stop);

@@ -1,6 +1,6 @@
 /**
- * The verbs of `mpcomm deploy`. All state is on the hosts, so the next call can continue after any
- * interruption.
+ * The verbs of `mpcomm deploy`. All state is stored on the hosts, so the next invocation can resume
+ * after any interruption.
  */
 
 import { EXIT_FAILURE, UsageError } from "../../../cli/exit_codes.ts";
@@ -24,8 +24,8 @@ import {
 import { DeploymentRuns } from "./deployment_runs.ts";
 
 /**
- * Processes on the hosts of an inventory that keep running between calls. Each verb is a method that
- * returns the exit code.
+ * A deployment: processes on the hosts of an inventory that keep running between invocations of
+ * `mpcomm deploy`. Each verb is a method that returns the exit code.
  */
 export class Deployment {
   readonly #options: DeployOptions;
@@ -71,7 +71,8 @@ export class Deployment {
         throw error;
       }
     }
-    // The compare host comes last, because it records that the results have been fetched.
+    // Remove the compare host's deployment last, because it holds the record that the results have
+    // been fetched.
     for (const batch of [hosts.filter((host) => host !== compare), [compare]]) {
       await this.down(batch).catch((error) => {
         printFailures(error, this.#terminal);
@@ -151,11 +152,11 @@ export class Deployment {
       async (deployed, host) => {
         const state = await deployed.inspect();
         if (state === null) throw new Error("nothing is deployed there");
-        const missingServerError = describeMissingServer(host, state);
+        const missingServerMessage = describeMissingServer(host, state);
         const lines = describeState(host, state);
-        if (missingServerError !== undefined) {
+        if (missingServerMessage !== undefined) {
           throw new Error(
-            [...lines, missingServerError].join("\n"),
+            [...lines, missingServerMessage].join("\n"),
           );
         }
         return lines.join("\n");
@@ -175,16 +176,17 @@ export class Deployment {
   /**
    * Stops all processes and removes the deployments, except for parts that other inventories use.
    *
-   * @param isRequested Whether the user ran `down`; otherwise only removals are reported.
+   * @param isExplicit Whether this is a regular `down` rather than a rollback. A rollback reports
+   * only the removals.
    */
-  async down(hosts = this.#hosts.inventory.hosts, isRequested = true): Promise<number> {
+  async down(hosts = this.#hosts.inventory.hosts, isExplicit = true): Promise<number> {
     await this.#hosts.forEachHost(hosts, async (deployed, host) => {
       const state = await deployed.inspect();
       const remainingOwners = state === null ? new Map() : await deployed.remove();
       if (state !== null && remainingOwners.size === 0) {
         this.#hosts.notice(host, "removed ~/mpcomm-deploy");
       }
-      if (!isRequested) return;
+      if (!isExplicit) return;
       if (state === null) this.#hosts.notice(host, "nothing was deployed");
       for (const [role, owner] of remainingOwners) {
         const subject = role === "compare" ? "run and its results stay" : `${role} stays`;
@@ -216,8 +218,8 @@ export class Deployment {
   }
 
   /**
-   * Removes the prepared files from these hosts, unless another call has started a process there
-   * since.
+   * Removes the prepared files from these hosts, except where another invocation has started a
+   * process in the meantime.
    */
   async #removeUnused(hosts: readonly InventoryHost[]): Promise<void> {
     if (this.#labHosts.stop.aborted) return;
@@ -228,7 +230,10 @@ export class Deployment {
     });
   }
 
-  /** After a failure, removes the deployments that this call has created, unless a run may need them. */
+  /**
+   * After a failure, removes the deployments that this invocation has created, unless a run may
+   * need them.
+   */
   async #rollBack(initialDeployments: Deployments): Promise<void> {
     const { hosts, compare } = this.#hosts.inventory;
     if (this.#labHosts.stop.aborted) return;
@@ -237,10 +242,12 @@ export class Deployment {
       currentDeployments === null ||
       currentDeployments.get(compare)?.run?.fetchState === "unfetched"
     ) {
-      const run = `there ${currentDeployments === null ? "may be" : "is"} a run on ${compare.host}`;
+      const runDescription = `there ${
+        currentDeployments === null ? "may be" : "is"
+      } a run on ${compare.host}`;
       const hint = '"stop" ends it, "fetch" gets its results, "down" removes everything';
       return this.#terminal.warn(
-        `nothing was removed: ${run} whose results haven't been fetched (${hint})`,
+        `nothing was removed: ${runDescription} whose results haven't been fetched (${hint})`,
       );
     }
     const newHosts = hosts.filter((host) =>
@@ -254,7 +261,7 @@ export class Deployment {
 
   /** Queries each host and prints the results in inventory order. Returns the exit code. */
   async #printPerHost(
-    event: string,
+    eventName: string,
     hosts: readonly InventoryHost[],
     query: (deployed: DeployedHost, host: InventoryHost) => Promise<string>,
   ): Promise<number> {
@@ -268,7 +275,7 @@ export class Deployment {
       const { host } = hosts[i]!;
       const text = result.status === "fulfilled" ? result.value : result.reason.message;
       for (const line of text.trimEnd().split("\n")) {
-        this.#terminal.event({ event, host, text: line });
+        this.#terminal.event({ event: eventName, host, text: line });
         this.#terminal.result(`${host}: ${line}`);
       }
     }

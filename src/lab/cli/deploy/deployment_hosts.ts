@@ -85,7 +85,7 @@ export class DeploymentHosts {
 
   /**
    * Returns the secret of the group on these hosts, or undefined if no group is running. Warns and
-   * returns null if an earlier version started the group without a secret.
+   * returns null if an earlier version of mpcomm started the group without a secret.
    */
   findSecret(deployments: Deployments): string | null | undefined {
     const { manager, peers } = this.#inventory;
@@ -109,8 +109,8 @@ export class DeploymentHosts {
   }
 
   /**
-   * Returns the secret for a new group. The manager's host decides, so that concurrent calls get
-   * the same one.
+   * Returns the secret for a new group. The manager's host stores the first proposal, so concurrent
+   * invocations get the same secret.
    */
   async agreeOnSecret(): Promise<string> {
     let secret = newSecret(null);
@@ -120,11 +120,14 @@ export class DeploymentHosts {
     return secret;
   }
 
-  /** Throws if the host runs a peer of another group, which may be in a run with other hosts. */
+  /**
+   * Throws if the host runs a peer of another group, since that peer may be taking part in a run
+   * with other hosts.
+   */
   checkSameGroup({ roles }: InventoryHost, state: DeploymentState | null | undefined): void {
-    const manager = formatAddress(this.#inventory.manager.manager);
-    const { managerAddress = manager, otherOwners } = state ?? {};
-    if (managerAddress === manager || !roles.has("peer") || this.#isForced) return;
+    const expectedManager = formatAddress(this.#inventory.manager.manager);
+    const { managerAddress = expectedManager, otherOwners } = state ?? {};
+    if (managerAddress === expectedManager || !roles.has("peer") || this.#isForced) return;
     const owner = otherOwners?.get("peer");
     throw new Error(
       `its peer belongs to the group of ${managerAddress}: run "down" for that group first` +
@@ -133,7 +136,8 @@ export class DeploymentHosts {
   }
 
   /**
-   * Throws if two hosts are the same machine: the run would wait for a process that never starts.
+   * Throws if two hosts are the same machine, because the run would then wait for a process that
+   * never starts.
    */
   async checkDistinctMachines(): Promise<void> {
     const hostsByFolderId = new Map<string, string>();
@@ -145,21 +149,22 @@ export class DeploymentHosts {
     });
   }
 
-  /** Checks that the hosts can reach each other, at most once per call and never during a run. */
+  /**
+   * Checks that the hosts can reach each other. The check runs at most once per invocation, and
+   * never during a run.
+   */
   async checkNetwork(deployments: Deployments): Promise<void> {
-    const isRunInProgress = deployments.values().some((deployed) =>
-      deployed?.running.has("compare")
-    );
+    const isRunInProgress = deployments.values().some((state) => state?.running.has("compare"));
     if (this.#hasCheckedNetwork || isRunInProgress) return;
     this.#hasCheckedNetwork = true;
-    const installed = new Map<InventoryHost, InstalledHost>();
+    const installedHosts = new Map<InventoryHost, InstalledHost>();
     await forEachHost(this.#inventory.hosts, async (host) => {
       const ssh = await this.#labHosts.connect(host);
-      installed.set(host, { ssh, launcher: this.deployedHost(host, ssh).executable });
+      installedHosts.set(host, { ssh, launcher: this.deployedHost(host, ssh).executable });
     });
     await checkNetwork(
       this.#inventory,
-      installed,
+      installedHosts,
       this.#labHosts.stop,
       this.#terminal,
       deployments,
@@ -173,13 +178,15 @@ export class DeploymentHosts {
 
 /** Describes the processes on a host, and the latest run, for `status`. */
 export function describeState({ roles }: InventoryHost, state: DeploymentState): string[] {
-  const describeOwner = (role: string) => {
+  const formatOwnerSuffix = (role: string) => {
     const owner = state.otherOwners.get(role);
     return owner === undefined ? "" : `, used by ${owner}`;
   };
   const lines = SERVER_ROLES.filter((role) => state.running.has(role))
-    .map((role) => `${role} ${state.running.get(role)}${describeOwner(role)}`);
-  return roles.has("compare") ? [...lines, describeRun(state) + describeOwner("compare")] : lines;
+    .map((role) => `${role} ${state.running.get(role)}${formatOwnerSuffix(role)}`);
+  return roles.has("compare")
+    ? [...lines, describeRun(state) + formatOwnerSuffix("compare")]
+    : lines;
 }
 
 /** Throws if the run on the compare host belongs to another inventory. */
@@ -193,7 +200,8 @@ export function checkRunOwnership(compare: InventoryHost, deployments: Deploymen
 }
 
 /**
- * Describes the first server process missing from a host, or returns undefined if all are running.
+ * Describes the first server process that is missing from a host, or returns undefined if all of
+ * the host's servers are running.
  */
 export function describeMissingServer(
   { roles }: InventoryHost,

@@ -1,4 +1,4 @@
-/** The runs of a deployment: starts them, shows their output, and fetches their results. */
+/** Starts the runs of a deployment, shows their output, and fetches their results. */
 
 import { formatAddress } from "../../../base/address.ts";
 import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
@@ -39,8 +39,10 @@ export class DeploymentRuns {
     const isRunning = running?.has("compare");
     if (run?.fetchState === "unfetched") checkRunOwnership(compare, deployments);
     if (run?.fetchState === "unfetched" && run.commandLine === this.runCommandLine) {
-      const state = isRunning ? "is in progress: showing its output" : "has ended in the meantime";
-      this.#hosts.notice(compare, `the run ${state}`);
+      const statusPhrase = isRunning
+        ? "is in progress: showing its output"
+        : "has ended in the meantime";
+      this.#hosts.notice(compare, `the run ${statusPhrase}`);
     } else if (isRunning) {
       throw hostFailure(
         compare,
@@ -110,9 +112,9 @@ export class DeploymentRuns {
   async #start(deployments: Deployments): Promise<void> {
     const { hosts, compare } = this.#hosts.inventory;
     await forEachHost(hosts, (host) => {
-      const missingServerError = describeMissingServer(host, deployments.get(host) ?? null);
-      if (missingServerError !== undefined) {
-        throw new Error(`can't start a run: ${missingServerError} ("up" starts it)`);
+      const missingServerMessage = describeMissingServer(host, deployments.get(host) ?? null);
+      if (missingServerMessage !== undefined) {
+        throw new Error(`can't start a run: ${missingServerMessage} ("up" starts it)`);
       }
     });
     await this.#hosts.checkNetwork(deployments);
@@ -120,17 +122,17 @@ export class DeploymentRuns {
     const id = new Date().toISOString().replaceAll(":", "-");
     await this.#hosts.forEachHost(
       [compare],
-      (deployed) => deployed.startRun(id, this.#runArgs(), secret),
+      (deployed) => deployed.startRun(id, this.#buildRunArgs(), secret),
     );
     this.#hosts.notice(compare, `the run has started: ${this.runCommandLine}`);
   }
 
   /** The comparison server's command line, which the compare host stores to identify the run. */
   get runCommandLine(): string {
-    return commandLine(this.#runArgs());
+    return commandLine(this.#buildRunArgs());
   }
 
-  #runArgs(): string[] {
+  #buildRunArgs(): string[] {
     const { peers, manager } = this.#hosts.inventory;
     const experiment = {
       ...this.#options,
@@ -151,18 +153,19 @@ export class DeploymentRuns {
 }
 
 /**
- * Creates the results folder of a run, renaming it into place once it is complete.
+ * Creates the results folder of a run. The files are written to a temporary folder, which is
+ * renamed once it is complete.
  *
  * @param write Writes the files into the given folder.
- * @returns The path of the folder.
+ * @returns The path of the results folder.
  */
 export async function saveResults(
-  parent: string,
-  id: string,
+  parentFolder: string,
+  runId: string,
   write: (folder: string) => Promise<void>,
 ): Promise<string> {
-  const folder = `${parent}/${id}`;
-  const tempFolder = `${parent}/.${id}.${crypto.randomUUID()}`;
+  const folder = `${parentFolder}/${runId}`;
+  const tempFolder = `${parentFolder}/.${runId}.${crypto.randomUUID()}`;
   await Deno.mkdir(tempFolder, { recursive: true });
   try {
     await write(tempFolder);

@@ -33,10 +33,10 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
   await using labHosts = new LabHosts(options, terminal, signals.stop);
   signals.stop.addEventListener("abort", () => labHosts.kill());
   const { file, hosts, manager } = inventory;
-  const contents = JSON.stringify(
+  const hostsJson = JSON.stringify(
     hosts.map((host) => ({ ...host, roles: [...host.roles], line: 0 })),
   );
-  const claim = await createClaim(file, contents, formatAddress(manager.manager));
+  const claim = await createClaim(file, hostsJson, formatAddress(manager.manager));
   const deploymentHosts = new DeploymentHosts(inventory, claim, options.force, labHosts, terminal);
   const deployment = new Deployment(options, deploymentHosts, executables, labHosts, terminal);
   try {

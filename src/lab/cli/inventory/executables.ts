@@ -11,7 +11,7 @@ const MAX_CHECKSUMS_BYTES = 2 ** 20;
 /** The environment variable that holds the path of a self-extracting executable. */
 const EXECUTABLE_VARIABLE = "MPCOMM_EXECUTABLE";
 
-/** Maps the output of `uname -sm` to the release's platform name. */
+/** Maps the output of `uname -sm` to the platform name used in a release. */
 const PLATFORMS: ReadonlyMap<string, string> = new Map([
   ["Linux x86_64", "linux-x86_64"],
   ["Linux aarch64", "linux-arm64"],
@@ -19,10 +19,13 @@ const PLATFORMS: ReadonlyMap<string, string> = new Map([
   ["Darwin arm64", "macos-arm64"],
 ]);
 
-/** The executables of a release, read on first use. */
+/** The executables of a release. Each one is read on first use. */
 export class Executables {
   readonly #folder: string;
-  /** The executable for this machine's platform; null to look for it in the folder. */
+  /**
+   * The path of the executable for this machine's platform; null if it must be looked up in the
+   * release folder.
+   */
   readonly #localExecutable: string | null;
   readonly #cache = new Map<string, Promise<Executable>>();
 
@@ -88,7 +91,10 @@ export class Executables {
   }
 }
 
-/** Returns a file's checksum from SHA256SUMS, or null if the entry or the list is missing. */
+/**
+ * Returns a file's checksum from SHA256SUMS, or null if SHA256SUMS doesn't exist or doesn't list
+ * the file.
+ */
 async function readChecksum(folder: string, name: string): Promise<string | null> {
   const path = `${folder}/SHA256SUMS`;
   try {
@@ -102,7 +108,8 @@ async function readChecksum(folder: string, name: string): Promise<string | null
 /**
  * Parses the output of `sha256sum` into checksums by file name.
  *
- * @throws {SyntaxError} with file and line, for a malformed line: ignoring it would skip a check.
+ * @throws {SyntaxError} for a malformed line, since ignoring the line would skip a check. The
+ * message includes the file name and line number.
  */
 export function parseChecksums(text: string, path: string): ReadonlyMap<string, string> {
   const checksums = new Map<string, string>();
@@ -124,7 +131,7 @@ function findRunningExecutable(): string | null {
   return ownVariable(EXECUTABLE_VARIABLE) || null;
 }
 
-/** Returns the release's name for this machine's platform. */
+/** Returns this machine's platform name, as used in a release. */
 export function localPlatform(): string {
   const { os, arch } = Deno.build;
   return `${os === "darwin" ? "macos" : os}-${arch === "aarch64" ? "arm64" : arch}`;

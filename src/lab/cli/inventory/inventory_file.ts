@@ -24,13 +24,13 @@ import { type Role, ROLES } from "../../protocol/messages.ts";
 
 /** One line of an inventory. */
 export interface InventoryHost {
-  /** The argument for ssh: `[user@]host`, or an alias from its configuration. */
+  /** The destination to pass to ssh: `[user@]host`, or an alias from the ssh configuration. */
   readonly host: string;
   readonly region: string;
   readonly roles: ReadonlySet<Role>;
   /** The advertised address of the host's peer process. */
   readonly peer: Address;
-  /** The advertised address of the manager, if it runs on this host. */
+  /** The advertised address of the manager; only meaningful if the manager runs on this host. */
   readonly manager: Address;
   /** The name of the host's peer process. */
   readonly name: string;
@@ -84,7 +84,8 @@ const INVENTORY_SCHEMA = new FileSchema<Field>({
 /**
  * Reads the `--inventory` file.
  *
- * @throws {UsageError} with file and line, if it is invalid or the topology lacks a peer's region.
+ * @throws {UsageError} if the inventory is invalid, or if a peer's region isn't in the topology.
+ * The message includes the file name and line number.
  */
 export async function readInventory(
   path: string,
@@ -110,10 +111,10 @@ export async function readInventory(
 }
 
 /**
- * Reads an inventory file. Error messages are one line and name the file.
+ * Reads an inventory file. Error messages are one line long and include the file name.
  *
- * @throws {SyntaxError} if it isn't a valid inventory.
- * @throws {Error} if it can't be read.
+ * @throws {SyntaxError} if the file isn't a valid inventory.
+ * @throws {Error} if the file can't be read.
  */
 export async function loadInventory(path: string, warn?: Warn): Promise<Inventory> {
   return await parseInventory(await readTextFile(path, MAX_FILE_BYTES), path, warn);
@@ -129,11 +130,12 @@ export async function loadInventory(path: string, warn?: Warn): Promise<Inventor
 export async function parseInventory(text: string, file: string, warn?: Warn): Promise<Inventory> {
   const hosts: InventoryHost[] = [];
   const hostsWithRole = (role: Role) => hosts.filter(({ roles }) => roles.has(role));
-  const check = (entry: Entry<Field>) => readHost(entry, []);
+  const check = (entry: Entry<Field>) => parseHost(entry, []);
   for (const entry of await readEntries(text, file, INVENTORY_SCHEMA, { check, warn })) {
     const location = `${file}:${entry.line}`;
-    hosts.push(withErrorLocation(location, () => checkConflicts(readHost(entry, hosts), hosts)));
-    // Check inside the loop, because comparing each host with all earlier ones is quadratic.
+    hosts.push(withErrorLocation(location, () => checkConflicts(parseHost(entry, hosts), hosts)));
+    // Check the limit inside the loop to fail early: comparing each host with all earlier ones
+    // takes quadratic time.
     if (hostsWithRole("peer").length > MAX_PEERS) {
       throw new SyntaxError(`${location}: a group has at most ${MAX_PEERS} processes`);
     }
@@ -148,19 +150,19 @@ export async function parseInventory(text: string, file: string, warn?: Warn): P
   return { file, hosts, manager, compare, peers };
 }
 
-function readHost(entry: Entry<Field>, earlierHosts: readonly InventoryHost[]): InventoryHost {
+function parseHost(entry: Entry<Field>, earlierHosts: readonly InventoryHost[]): InventoryHost {
   const host = entry.get("host");
   const region = entry.get("region");
   const rolesText = entry.get("roles");
   if (!HOST_PATTERN.test(host)) throw new SyntaxError(`${quote(host)} is not a host name for ssh`);
-  // With two or more colons, it is an IPv6 address.
+  // One colon indicates `host:port`. A host with two or more colons is an IPv6 address.
   if (/^[^:]*:[^:]*$/.test(host)) {
     throw new SyntaxError(`${quote(host)}: put the port for ssh in its configuration (Port)`);
   }
   if (!REGION_PATTERN.test(region)) {
     throw new SyntaxError(`${quote(region)} can't be the name of a region`);
   }
-  const roles = readRoles(rolesText);
+  const roles = parseRoles(rolesText);
   const [, unquotedRoles] = UNQUOTED_ROLES_PATTERN.exec(entry.text) ?? [];
   if (unquotedRoles?.split(",").some((role) => !roles.has(role as Role))) {
     throw new SyntaxError(`put several roles in quotes: "${unquotedRoles}"`);
@@ -177,8 +179,11 @@ function readHost(entry: Entry<Field>, earlierHosts: readonly InventoryHost[]): 
     host,
     region,
     roles,
-    peer: readAddress(address, entry.find("port") ?? String(DEFAULT_PEER_PORT)),
-    manager: readAddress(address, entry.find("manager-port") ?? String(DEFAULT_MANAGER_PORT)),
+    peer: parseAdvertisedAddress(address, entry.find("port") ?? String(DEFAULT_PEER_PORT)),
+    manager: parseAdvertisedAddress(
+      address,
+      entry.find("manager-port") ?? String(DEFAULT_MANAGER_PORT),
+    ),
     name: parseName(entry.find("name") ?? defaultName(region, earlierHosts)),
     line: entry.line,
   };
@@ -194,9 +199,10 @@ function isRole(word: string): word is Role {
 }
 
 /**
- * Parses the roles column. A malformed KEY=VALUE pair also ends up here, and gets its own error.
+ * Parses the roles column. A malformed KEY=VALUE pair also ends up in this column, and is reported
+ * with a specific error.
  */
-function readRoles(text: string): ReadonlySet<Role> {
+function parseRoles(text: string): ReadonlySet<Role> {
   const roles = new Set<Role>();
   for (const token of text.replace(/^\[(.*)\]$/, "$1").split(/[\s,;]+/)) {
     const word = isRole(token.toLowerCase()) ? token.toLowerCase() : token;
@@ -218,8 +224,12 @@ function readRoles(text: string): ReadonlySet<Role> {
   return roles;
 }
 
-/** @throws {SyntaxError} if other hosts can't send to the address. */
-function readAddress(host: string, port: string): Address {
+/**
+ * Parses an advertised address.
+ *
+ * @throws {SyntaxError} if other hosts can't send to the address.
+ */
+function parseAdvertisedAddress(host: string, port: string): Address {
   const isBareIPv6 = host.includes(":") && !host.startsWith("[");
   const address = parseAddress(`${isBareIPv6 ? `[${host}]` : host}:${port}`, 1);
   if (!isUnspecified(address.host)) return address;
@@ -274,8 +284,11 @@ function checkConflicts(
   return host;
 }
 
-/** Returns whether the peer on `host` would share its address with the manager on `other`. */
-function sharesManagerAddress(host: InventoryHost, otherHost: InventoryHost): boolean {
-  return host.roles.has("peer") && otherHost.roles.has("manager") &&
-    formatAddress(host.peer) === formatAddress(otherHost.manager);
+/**
+ * Returns whether the peer on `peerHost` would have the same address as the manager on
+ * `managerHost`.
+ */
+function sharesManagerAddress(peerHost: InventoryHost, managerHost: InventoryHost): boolean {
+  return peerHost.roles.has("peer") && managerHost.roles.has("manager") &&
+    formatAddress(peerHost.peer) === formatAddress(managerHost.manager);
 }

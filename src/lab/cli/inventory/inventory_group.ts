@@ -34,7 +34,9 @@ export async function startManager(
 
 export interface StartOptions extends NetworkOptions {
   readonly live?: boolean;
-  /** Returns the number of planned crashes of a process; it is restarted after each. */
+  /**
+   * Returns the number of planned crashes of a process. The process is restarted after each crash.
+   */
   readonly countCrashes?: (process: ProcessId) => number;
 }
 
@@ -51,7 +53,7 @@ export async function startPeers(
   let startedCount = 0;
   await forEachHost(peers, async (host) => {
     const { ssh, launcher } = labHosts.getReadyHost(host);
-    const topology = await prepareTopologyArgs(options, ssh, launcher);
+    const topologyArgs = await prepareTopologyArgs(options, ssh, launcher);
     const args = [
       "peer",
       "--manager",
@@ -64,13 +66,13 @@ export async function startPeers(
       host.name,
       "--region",
       host.region,
-      ...topology,
+      ...topologyArgs,
       ...(link === null ? [] : ["--link", link]),
     ];
     await processes.superviseServer(args, countCrashes(peers.indexOf(host)), (reason) => {
       terminal.error(`${host.name} can't be restarted: ${reason}`);
     }, launcher).catch(rethrowWithHint);
-    // With --live, the comparison server shows how many have registered.
+    // With --live, the comparison server shows how many peers have registered.
     if (!options.live) {
       terminal.progress(`Starting processes: ${++startedCount} of ${peers.length}`);
     }
@@ -96,7 +98,7 @@ async function prepareTopologyArgs(
   return ["--topology", remoteCopy];
 }
 
-/** Returns the sentence that announces the experiment. */
+/** Returns the message that announces the experiment. */
 export function describeExperiment(options: NetworkOptions, { hosts, peers }: Inventory): string {
   const { topology } = options;
   const link = formatLinkOption(options);

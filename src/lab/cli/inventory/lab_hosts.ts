@@ -23,7 +23,7 @@ import type { InventoryHost } from "./inventory_file.ts";
 /** The length of a control socket's name, including the suffix that ssh adds. */
 const SOCKET_NAME_BYTES = 22;
 
-/** A path without characters that ssh would interpret. */
+/** Matches a path that has no characters with a special meaning to ssh. */
 const SAFE_PATH_PATTERN = /^[\w/.,=+ -]*$/;
 
 const BYTES_PER_MB = 1e6;
@@ -45,13 +45,13 @@ export type LauncherFactory = (
 type ConnectOptions = Pick<LabOptions, "sshConfig" | "acceptNewHostKeys" | "waitMs">;
 
 /**
- * The ssh connections to the hosts. Remote commands stop when this process exits, for whatever
- * reason.
+ * The ssh connections to the hosts. Remote commands stop whenever this process exits, even if it
+ * crashes.
  */
 export class LabHosts implements AsyncDisposable {
   readonly #options: ConnectOptions;
   readonly #terminal: Terminal;
-  readonly #stop: AbortSignal;
+  readonly #stopSignal: AbortSignal;
   /** Both maps are keyed by the host's name in the inventory. */
   readonly #launchers = new Map<string, RemoteLauncher>();
   readonly #connections = new Map<string, SshHost>();
@@ -64,11 +64,11 @@ export class LabHosts implements AsyncDisposable {
   constructor(options: ConnectOptions, terminal: Terminal, stop: AbortSignal) {
     this.#options = options;
     this.#terminal = terminal;
-    this.#stop = stop;
+    this.#stopSignal = stop;
   }
 
   get stop(): AbortSignal {
-    return this.#stop;
+    return this.#stopSignal;
   }
 
   /**
@@ -106,17 +106,23 @@ export class LabHosts implements AsyncDisposable {
     };
     for (let isFirstAttempt = true;; isFirstAttempt = false) {
       try {
-        const ssh = await SshHost.connect(host.host, this.#nextSocketId++, options, this.#stop);
+        const ssh = await SshHost.connect(
+          host.host,
+          this.#nextSocketId++,
+          options,
+          this.#stopSignal,
+        );
         this.#connections.set(host.host, ssh);
         return ssh;
       } catch (error) {
         const { message } = error as Error;
-        const hasTimedOut = performance.now() - this.#startedAt > waitMs || this.#stop.aborted;
-        if (hasTimedOut || !mayBeBooting(message)) throw error;
+        const shouldGiveUp = performance.now() - this.#startedAt > waitMs ||
+          this.#stopSignal.aborted;
+        if (shouldGiveUp || !mayBeBooting(message)) throw error;
         if (isFirstAttempt) {
           this.#terminal.notice(`${host.host}: waiting until it can be reached: ${message}`);
         }
-        await pause(RETRY_DELAY_MS, this.#stop);
+        await pause(RETRY_DELAY_MS, this.#stopSignal);
       }
     }
   }
@@ -124,8 +130,8 @@ export class LabHosts implements AsyncDisposable {
   /**
    * Connects to the hosts, and copies mpcomm to those that don't have it.
    *
-   * @param failures If given, collects the failed hosts and their errors, and the other hosts
-   * continue.
+   * @param failures If given, each failed host is added to this map with its error, and preparation
+   * continues on the other hosts.
    * @throws {HostFailures} listing each failed host, unless `failures` is given.
    */
   async prepare(
@@ -143,8 +149,8 @@ export class LabHosts implements AsyncDisposable {
     };
     const reportProgress = createProgressReporter(hosts.length, this.#terminal);
     reportProgress({});
-    const killConnections = () => this.#connections.forEach((host) => host.kill());
-    this.#stop.addEventListener("abort", killConnections);
+    const killConnections = () => this.#connections.forEach((ssh) => ssh.kill());
+    this.#stopSignal.addEventListener("abort", killConnections);
     try {
       await onAllHosts(async (host) => {
         await executables.forSystem((await this.connect(host)).system);
@@ -158,10 +164,10 @@ export class LabHosts implements AsyncDisposable {
         this.#launchers.set(host.host, launcher);
       });
     } finally {
-      this.#stop.removeEventListener("abort", killConnections);
+      this.#stopSignal.removeEventListener("abort", killConnections);
       this.#terminal.progress("");
     }
-    if (this.#stop.aborted) return;
+    if (this.#stopSignal.aborted) return;
     await onAllHosts(async (host) => await this.#launchers.get(host.host)!.prepare?.());
   }
 
@@ -172,21 +178,21 @@ export class LabHosts implements AsyncDisposable {
 
   /** Kills all connections immediately. */
   kill(): void {
-    for (const host of this.#connections.values()) host.kill();
+    for (const ssh of this.#connections.values()) ssh.kill();
     if (this.#socketFolder !== null) Deno.removeSync(this.#socketFolder, { recursive: true });
     this.#socketFolder = null;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#connections.values().map((host) => host.close()));
+    await Promise.all(this.#connections.values().map((ssh) => ssh.close()));
     if (this.#socketFolder !== null) await Deno.remove(this.#socketFolder, { recursive: true });
     this.#socketFolder = null;
   }
 }
 
 /**
- * Installs the executable on a host if it is missing. A new copy is run once, because it has to
- * unpack itself; an existing copy is exercised by the network check.
+ * Installs the executable on a host if it is missing. A new copy is run once, so that it unpacks
+ * itself. An existing copy isn't run here, since the network check runs it.
  */
 async function install(
   ssh: SshHost,
@@ -203,20 +209,23 @@ async function install(
   if (!wasInstalled) await verifyExecutable(ssh, launcher);
 }
 
-/** Shows the progress of all hosts on one line. Each call adds to the totals. */
+/**
+ * Returns a function that adds its argument to the totals, and shows the progress of all hosts on
+ * one line.
+ */
 function createProgressReporter(hostCount: number, terminal: Terminal) {
   const totals = { ready: 0, sentBytes: 0, totalBytes: 0 };
   return (increment: Partial<typeof totals>) => {
     for (const key of ["ready", "sentBytes", "totalBytes"] as const) {
       totals[key] += increment[key] ?? 0;
     }
-    const ready = `${totals.ready} of ${hostCount} hosts have mpcomm`;
+    const readyText = `${totals.ready} of ${hostCount} hosts have mpcomm`;
     const sentMb = (totals.sentBytes / BYTES_PER_MB).toFixed(1);
     const totalMb = (totals.totalBytes / BYTES_PER_MB).toFixed(1);
     terminal.progress(
       totals.totalBytes === 0
-        ? `Connecting: ${ready}`
-        : `Copying: ${sentMb} of ${totalMb} MB; ${ready}`,
+        ? `Connecting: ${readyText}`
+        : `Copying: ${sentMb} of ${totalMb} MB; ${readyText}`,
     );
   };
 }

@@ -9,7 +9,10 @@ import { forEachHost } from "./host_failures.ts";
 import { type Inventory, type InventoryHost, stripUser } from "./inventory_file.ts";
 import type { LabHosts } from "./lab_hosts.ts";
 
-/** A script that prints the names that the host can't resolve. macOS has no getent. */
+/**
+ * A script that prints each of its arguments that the host can't resolve. It falls back to
+ * dscacheutil, because macOS has no getent.
+ */
 const PRINT_UNRESOLVED_SCRIPT =
   `if command -v getent >/dev/null; then knows() { getent hosts "$1"; }
 else knows() { dscacheutil -q host -a name "$1" | grep address; }
@@ -30,8 +33,8 @@ export async function resolveAliases(inventory: Inventory, labHosts: LabHosts): 
     const hostName = await labHosts.lookUpHostName(host);
     if (hostName !== null && hostName !== name.toLowerCase()) hostNames.set(host, hostName);
   });
-  // A loopback address, or a name that several aliases share, indicates port forwarding on this
-  // machine or a gateway. The other hosts can't use such a name.
+  // A loopback address, or a name that several aliases share, indicates that ssh goes through a
+  // forwarded port on this machine or on a gateway. The other hosts can't use such a name.
   const names = [...hostNames.values()];
   for (const [host, name] of hostNames) {
     if (isLoopback(name) || names.indexOf(name) !== names.lastIndexOf(name)) hostNames.delete(host);

@@ -1,6 +1,6 @@
 /**
- * Keeps a lab's remote processes running across lost connections, and reports each loss to the
- * user.
+ * Keeps a lab's remote processes running when a connection is lost, and reports each lost
+ * connection to the user.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -12,15 +12,15 @@ import type { InventoryHost } from "./inventory_file.ts";
 import type { LabHosts } from "./lab_hosts.ts";
 
 /**
- * A host stops all its processes after this long without contact. It allows for a laptop that
- * sleeps over lunch.
+ * A host stops all its processes after this long without contact with the lab. The timeout is long
+ * enough for the user's laptop to sleep over lunch.
  */
 const ORPHAN_TIMEOUT_MS: Millis = 7_200_000;
-/** The environment variable that overrides the timeout, in milliseconds. */
+/** The environment variable that overrides the orphan timeout, in milliseconds. */
 const ORPHAN_TIMEOUT_VARIABLE = "MPCOMM_LAB_SILENCE";
 /**
- * The number of failed attempts to reach the compare host, while other hosts are reachable, before
- * the lab stops trying. These attempts take one to eight minutes.
+ * The lab stops trying to reach the compare host after this many failed attempts during which other
+ * hosts were reachable. In total, these attempts take one to eight minutes.
  */
 const MAX_RECONNECT_ATTEMPTS = 30;
 
@@ -29,7 +29,7 @@ export class SupervisedHosts {
   readonly #labHosts: Pick<LabHosts, "connect">;
   readonly #secret: string;
   readonly #terminal: Terminal;
-  readonly #stop: AbortSignal;
+  readonly #stopSignal: AbortSignal;
   readonly #maxAttempts: number;
   readonly #hosts = new Map<InventoryHost, SupervisedHost>();
   readonly #forwardedPorts = new Map<InventoryHost, number>();
@@ -48,7 +48,7 @@ export class SupervisedHosts {
     this.#labHosts = labHosts;
     this.#secret = secret;
     this.#terminal = terminal;
-    this.#stop = stop;
+    this.#stopSignal = stop;
     this.#maxAttempts = maxAttempts;
   }
 
@@ -71,20 +71,20 @@ export class SupervisedHosts {
           throw error;
         }
       },
-      stop: AbortSignal.any([this.#stop, abandonController.signal]),
-      onLost: (until) => {
-        if (this.#stop.aborted) return;
+      stop: AbortSignal.any([this.#stopSignal, abandonController.signal]),
+      onLost: (deadline) => {
+        if (this.#stopSignal.aborted) return;
         this.#terminal.warn(
           `${host.host}: the connection was lost, but the run continues there: trying again until ` +
-            formatTime(until),
+            formatTime(deadline),
         );
       },
-      onReconnected: async (reconnected) => {
+      onReconnected: async (newConnection) => {
         failedAttempts = 0;
         this.#terminal.notice(`${host.host}: connected again`);
         const port = this.#forwardedPorts.get(host);
         if (port === undefined) return;
-        await reconnected.ports.forward(port).catch(({ message }) => {
+        await newConnection.ports.forward(port).catch(({ message }) => {
           this.#terminal.warn(`${host.host}: the live page can't be reached: ${message}`);
         });
       },

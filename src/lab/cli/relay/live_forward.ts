@@ -7,7 +7,7 @@ import type { SshPorts } from "../../host/ssh/ssh_ports.ts";
 
 const LOOPBACK_HOST = "127.0.0.1";
 const MAX_PORT_ATTEMPTS = 10;
-const CHECK_TIMEOUT_MS = 10_000;
+const FORWARD_CHECK_TIMEOUT_MS = 10_000;
 
 /** Throws if the page can't be served at the `--live-listen` address. */
 export function checkLiveAddress(listen: Address | undefined): void {
@@ -44,13 +44,13 @@ export async function forwardLivePage(ports: SshPorts, port: number): Promise<Ad
 /**
  * Checks that the remote page is reachable through the forwarded port.
  *
- * @throws {Error} with a one-line message, if it isn't.
+ * @throws {Error} with a one-line message, if the page is unreachable.
  */
 export async function checkForward(port: number): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
     using connection = await Deno.connect({ hostname: LOOPBACK_HOST, port });
-    timer = setTimeout(() => connection.close(), CHECK_TIMEOUT_MS);
+    timer = setTimeout(() => connection.close(), FORWARD_CHECK_TIMEOUT_MS);
     await connection.write(new TextEncoder().encode("HEAD / HTTP/1.0\r\n\r\n"));
     if (await connection.read(new Uint8Array(1)) !== null) return;
   } catch {
@@ -63,7 +63,10 @@ export async function checkForward(port: number): Promise<void> {
   );
 }
 
-/** Returns the port if it is free, or any free port for 0. Otherwise throws Deno's error. */
+/**
+ * Returns `port` if it is free, or any free port if `port` is 0. Throws Deno's error if the port
+ * can't be bound.
+ */
 function findFreePort(port: number): number {
   const listener = Deno.listen({ hostname: LOOPBACK_HOST, port });
   const { port: localPort } = listener.addr;

@@ -1,7 +1,7 @@
 /**
- * Writes the files that a remote comparison server sends to the paths that the user chose.
+ * Receives files from a remote comparison server, and writes them to the paths that the user chose.
  *
- * The names come from another machine, so only requested files are accepted.
+ * The file names come from another machine, so only requested files are accepted.
  */
 
 import { REPORT_FILE_NAME } from "../../../cli/lab_relay.ts";
@@ -17,27 +17,27 @@ export interface RequestedFiles {
   readonly out: string | undefined;
   /** The path of the report, if any. */
   readonly report: string | undefined;
-  /** The orders that may have logs. */
+  /** The message orders whose runs may produce logs. */
   readonly order: readonly string[];
 }
 
 /**
- * Receives logs and reports, which replace older ones only once they are complete. After an error,
- * the rest of that run or report is skipped and the experiment continues; the first error is
- * recorded.
+ * Receives logs and reports. A new run or report replaces an older one only once it is complete.
+ * After an error, the rest of that run or report is skipped and the experiment continues; the first
+ * error is recorded.
  */
 export class ReceivedFiles implements Disposable {
   readonly #requested: RequestedFiles;
   /** The draft folders of incomplete runs, by order. */
   readonly #draftFolders = new Map<string, string>();
-  /** The orders whose runs failed to be written. */
+  /** The orders whose logs couldn't be written. */
   readonly #failedOrders = new Set<string>();
   readonly #onReport: (path: string) => void;
-  #file: Deno.FsFile | null = null;
+  #logFile: Deno.FsFile | null = null;
   /** The chunks of the report being received, if any. */
   #reportChunks: Uint8Array<ArrayBuffer>[] | null = null;
-  /** The current file's folder and name, as sent. */
-  #currentFile: readonly [order: string, name: string] | null = null;
+  /** The folder and name of the current log file, as sent by the comparison server. */
+  #logPath: readonly [order: string, name: string] | null = null;
   #failure: string | null = null;
 
   /** `onReport` is called when the report has been written. */
@@ -52,49 +52,49 @@ export class ReceivedFiles implements Disposable {
   }
 
   async startFile(name: string): Promise<void> {
-    this.#closeCurrent();
+    this.#closeCurrentFile();
     if (name === REPORT_FILE_NAME && this.#requested.report !== undefined) {
       this.#reportChunks = [];
       return;
     }
     const { out, order: orders } = this.#requested;
-    const [order = "", file = "", ...extraSegments] = name.split("/");
+    const [order = "", fileName = "", ...extraSegments] = name.split("/");
     if (
-      out === undefined || !orders.includes(order) || !isWrittenFile(file) ||
+      out === undefined || !orders.includes(order) || !isWrittenFile(fileName) ||
       extraSegments.length > 0
     ) {
       this.#failure ??= `the comparison server sent ${quote(name)}, which wasn't requested`;
       return;
     }
     if (this.#failedOrders.has(order)) return;
-    this.#currentFile = [order, file];
+    this.#logPath = [order, fileName];
     try {
       const draftFolder = this.#draftFolders.get(order) ?? await createDraft(out, order);
       this.#draftFolders.set(order, draftFolder);
-      this.#file = await Deno.create(`${draftFolder}/${file}`);
+      this.#logFile = await Deno.create(`${draftFolder}/${fileName}`);
     } catch (error) {
-      this.#fail(error);
+      this.#abandonRun(error);
     }
   }
 
   append(bytes: Uint8Array): void {
     this.#reportChunks?.push(bytes.slice());
-    if (this.#file === null) return;
+    if (this.#logFile === null) return;
     try {
-      writeFully(this.#file, bytes);
+      writeFully(this.#logFile, bytes);
     } catch (error) {
-      this.#fail(error);
+      this.#abandonRun(error);
     }
   }
 
   async finishFile(): Promise<void> {
-    const report = this.#reportChunks;
-    const file = this.#file;
-    const currentFile = this.#currentFile;
-    this.#closeCurrent();
-    if (report !== null) await this.#writeReport(this.#requested.report!, report);
-    if (file === null || currentFile?.[1] !== RUN_METADATA_FILE) return;
-    const [order] = currentFile;
+    const reportChunks = this.#reportChunks;
+    const logFile = this.#logFile;
+    const logPath = this.#logPath;
+    this.#closeCurrentFile();
+    if (reportChunks !== null) await this.#writeReport(this.#requested.report!, reportChunks);
+    if (logFile === null || logPath?.[1] !== RUN_METADATA_FILE) return;
+    const [order] = logPath;
     this.#draftFolders.delete(order);
     try {
       await commitRun(this.#requested.out!, order);
@@ -105,7 +105,7 @@ export class ReceivedFiles implements Disposable {
 
   /** Removes incomplete runs. */
   [Symbol.dispose](): void {
-    this.#closeCurrent();
+    this.#closeCurrentFile();
     for (const draftFolder of this.#draftFolders.values()) {
       try {
         Deno.removeSync(draftFolder, { recursive: true });
@@ -115,30 +115,31 @@ export class ReceivedFiles implements Disposable {
     }
   }
 
-  async #writeReport(path: string, report: Uint8Array<ArrayBuffer>[]): Promise<void> {
+  async #writeReport(path: string, chunks: Uint8Array<ArrayBuffer>[]): Promise<void> {
     try {
-      // The destination may be something that can't be replaced, such as a device.
-      await overwrite(path, () => writeChunks(path, report));
+      // Overwrite the destination, because it may be a file that can't be replaced, such as a
+      // device.
+      await overwrite(path, () => writeChunks(path, chunks));
       this.#onReport(path);
     } catch (error) {
       this.#failure ??= `Cannot write ${path}: ${describeFileError(error)}`;
     }
   }
 
-  #closeCurrent(): void {
+  #closeCurrentFile(): void {
     this.#reportChunks = null;
-    this.#file?.close();
-    this.#file = null;
-    this.#currentFile = null;
+    this.#logFile?.close();
+    this.#logFile = null;
+    this.#logPath = null;
   }
 
   /** Abandons the current file's run, so that an incomplete run doesn't replace a complete one. */
-  #fail(error: unknown): void {
-    const [order, name] = this.#currentFile!;
+  #abandonRun(error: unknown): void {
+    const [order, name] = this.#logPath!;
     this.#failure ??= `Cannot write ${this.#requested.out}/${order}/${name}: ${
       describeFileError(error)
     }`;
     this.#failedOrders.add(order);
-    this.#closeCurrent();
+    this.#closeCurrentFile();
   }
 }

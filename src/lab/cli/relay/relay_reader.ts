@@ -32,15 +32,15 @@ export async function readRelay(
 ): Promise<OutputCompleteness> {
   const decoder = new FrameDecoder();
   const reader = new RelayReader(targets);
-  let received: OutputCompleteness = "nothing";
+  let completeness: OutputCompleteness = "nothing";
   for await (const bytes of stream) {
     onActivity();
     for (const frame of decoder.push(bytes)) {
-      received = "all";
+      completeness = "all";
       await reader.handleFrame(frame);
     }
   }
-  return decoder.isAtBoundary ? received : "partial";
+  return decoder.isAtBoundary ? completeness : "partial";
 }
 
 class RelayReader {

@@ -11,11 +11,11 @@ import type { ProbePort } from "./probe_messages.ts";
 const BYTES_PER_KB = 1024;
 
 /**
- * Returns the bytes available to the user in a remote folder, or null if the host doesn't report
- * them.
+ * Returns the number of bytes available to the user in a remote folder, or null if the host doesn't
+ * report its free space.
  */
 export async function queryFreeBytes(ssh: SshHost, folder: string): Promise<number | null> {
-  // -P prints one line per file system, however long its name.
+  // -P prints one line per file system, even if the file system's name is long.
   const output = await ssh.run(`df -Pk ${shellQuote(folder)} | awk 'END { print "free", $4 }'`);
   const [, kilobytes] = /^free (\d+)$/m.exec(output) ?? [];
   return kilobytes === undefined ? null : Number(kilobytes) * BYTES_PER_KB;
@@ -24,7 +24,7 @@ export async function queryFreeBytes(ssh: SshHost, folder: string): Promise<numb
 /**
  * Opens `count` concurrent sessions on the connection, and closes them again.
  *
- * @throws {Error} with a one-line message, if the host doesn't allow that many.
+ * @throws {Error} with a one-line message, if the host allows fewer sessions.
  */
 export async function checkSessionLimit(ssh: SshHost, count: number): Promise<void> {
   const sessions = Array.from({ length: count }, () => ssh.spawn("echo; exec cat >/dev/null"));
@@ -47,8 +47,8 @@ const MPCOMM_COMMAND_PATTERN = /^.*\/mpcomm\.js /;
 const MAX_COMMAND_LENGTH = 60;
 
 /**
- * Describes the remote process that holds a port by PID and command, or returns null if it is
- * unknown.
+ * Describes the remote process that holds a port, by PID and command. Returns null if the process
+ * can't be identified.
  */
 export async function findPortOwner(
   ssh: SshHost,

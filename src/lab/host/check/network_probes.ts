@@ -1,6 +1,6 @@
 /**
- * Runs probes on several hosts to test the paths between them. It uses one `ssh` session per host,
- * regardless of the number of paths.
+ * Runs probes on several hosts to test the paths between the hosts. Each host needs one `ssh`
+ * session, regardless of the number of paths.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -21,8 +21,8 @@ import {
 } from "./probe_messages.ts";
 
 /**
- * The check stops after this many rounds without a new result. That takes 3.5 s, or longer on busy
- * hosts, and so covers TCP's SYN retransmissions after 1 s and 3 s.
+ * The check stops after this many send rounds without a new result. These rounds take 3.5 s, or
+ * longer on busy hosts, which covers TCP's SYN retransmissions after 1 s and 3 s.
  */
 const MAX_QUIET_ROUNDS = 7;
 /** The timeout for output from a probe. */
@@ -46,7 +46,10 @@ export interface HostProbeResult {
   readonly taken: ProbeReady["taken"];
   /** The index of another host that is the same machine, if any. */
   readonly sameAs: number | undefined;
-  /** The offset of the host's clock from this machine's, and its error bound. */
+  /**
+   * The offset of the host's clock from this machine's clock. `clockErrorMs` is the offset's error
+   * bound.
+   */
   readonly clockMs: Millis;
   readonly clockErrorMs: Millis;
 }
@@ -86,7 +89,7 @@ export async function probeNetwork(
     for (const [self, probe] of probes.entries()) {
       if (!probe.isRunning) continue;
       probe.start({ targets: targets.get(self) ?? [] }, (update) => {
-        if (results.apply(self, update)) probes.forEach((entry) => entry.quietRounds = 0);
+        if (results.apply(self, update)) probes.forEach((otherProbe) => otherProbe.quietRounds = 0);
         nextUpdate.resolve(true);
       });
     }
@@ -115,10 +118,10 @@ function targetsByHost(
   probes: readonly HostProbe[],
 ): ReadonlyMap<number, readonly ProbeTarget[]> {
   const targets = new Map<number, ProbeTarget[]>();
-  for (const [path, { from, to, transport, address }] of paths.entries()) {
+  for (const [pathIndex, { from, to, transport, address }] of paths.entries()) {
     const isServed = probes[to]!.isPortTaken(transport, address.port);
     const hostTargets = targets.getOrInsertComputed(from, () => []);
-    hostTargets.push({ path, transport, ...address, to, isServed });
+    hostTargets.push({ path: pathIndex, transport, ...address, to, isServed });
   }
   return targets;
 }
@@ -133,9 +136,9 @@ class HostProbe {
   #clockOffsetMs: Millis = 0;
   #clockErrorMs: Millis = Infinity;
   #onUpdate: (update: PathUpdate) => void = () => {};
-  #rounds = 0;
+  #roundCount = 0;
   #isStopping = false;
-  /** The number of rounds that the probe has sent since the last new result. */
+  /** The number of send rounds that the probe has completed since the last new result. */
   quietRounds = 0;
   /** Resolves when the probe is listening or has failed. */
   readonly ready: Promise<void>;
@@ -173,7 +176,7 @@ class HostProbe {
     );
   }
 
-  /** Returns whether anything on the host would answer a probe at this port. */
+  /** Returns whether anything on the host would reply to a probe at this port. */
   canAnswer(transport: string, port: number): boolean {
     if (!this.isRunning) return false;
     return !this.#readyMessage.taken.some((entry) =>
@@ -236,8 +239,8 @@ class HostProbe {
 
   #handleUpdate(update: PathUpdate): void {
     const { rounds = 0 } = update;
-    this.quietRounds += rounds - this.#rounds;
-    this.#rounds = rounds;
+    this.quietRounds += rounds - this.#roundCount;
+    this.#roundCount = rounds;
     this.#onUpdate(update);
   }
 

@@ -1,7 +1,8 @@
 /**
  * The entry point that runs mpcomm as a network probe.
  *
- * A probe binds the ports that the host's processes will use, so it sees the network as they would.
+ * A probe binds the ports that the host's processes will use, so it sees the same network as those
+ * processes.
  */
 
 /** An internal option that isn't shown in the help. Older versions reject it. */

@@ -26,29 +26,39 @@ export interface ProbePlan {
 export interface ProbeTarget extends ProbePort {
   /** The index of the path. */
   readonly path: number;
-  /** The index of the host that should answer. */
+  /** The index of the host that should reply. */
   readonly to: number;
-  /** Whether a deployed process holds the port, in which case no probe answers. */
+  /**
+   * Whether a deployed process holds the port, in which case the target host's probe can't reply.
+   */
   readonly isServed: boolean;
 }
 
-/** The second message to a probe: the targets to test until its input ends. */
+/**
+ * The second message to a probe: the targets that the probe should test until its stdin is closed.
+ */
 export interface ProbeCommand {
   readonly targets: readonly ProbeTarget[];
 }
 
-/** The first message from a probe: it is listening on every port that was free. */
+/**
+ * The first message from a probe, which reports that the probe is listening on every port that was
+ * free.
+ */
 export interface ProbeReady {
   /**
-   * The ports that are in use. `answers` is true if the owner is a group process that answers
-   * probes.
+   * The ports that are in use. `answers` is true if the port's owner is a group process that
+   * replies to probes.
    */
   readonly taken: readonly (ProbePort & { readonly answers: boolean })[];
-  /** The index of another host in this check that is the same machine and holds the ports. */
+  /**
+   * The index of another host in this check that is the same machine, and whose probe holds the
+   * ports.
+   */
   readonly sameAs?: number | undefined;
 }
 
-/** The second message from a probe: it has received its targets. */
+/** The second message from a probe, which acknowledges the targets. */
 export interface ProbeStarted {
   /** The probe's clock, in Unix milliseconds. */
   readonly clock: number;

@@ -1,6 +1,6 @@
 /**
- * The network probe that runs on a host. It binds the ports of the host's processes, sends to those
- * of the other hosts, and reports what arrives. It exits at the end of its input.
+ * The network probe that runs on a host. It binds the ports of the host's processes, sends to the
+ * other hosts' ports, and reports what arrives. It exits when its stdin is closed.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -24,11 +24,11 @@ import type {
 
 /** The interval for resending datagrams, since some may be lost. */
 const ROUND_INTERVAL_MS: Millis = 500;
-/** The timeout for a process on this host to answer a probe. */
-const ANSWER_TIMEOUT_MS: Millis = 300;
+/** The timeout for a process on this host to reply to a probe. */
+const REPLY_TIMEOUT_MS: Millis = 300;
 /**
- * A server that sends no greeting within this time is reported as an unrelated program. If the
- * greeting arrives later, from a busy host, the outcome is corrected.
+ * A server that sends no greeting within this time is reported as an unrelated program. If the host
+ * was merely busy and the greeting arrives later, the outcome is corrected.
  */
 const GREETING_TIMEOUT_MS: Millis = 3000;
 /** Results within this interval are reported in one batch. */
@@ -43,46 +43,46 @@ export async function runProbe(
   input: ReadableStream<Uint8Array>,
   print: (line: string) => void,
 ): Promise<void> {
-  const stop = new AbortController();
+  const stopController = new AbortController();
   let probe: ProbeProcess | undefined;
   const inputEnded = readLines(input, (line) => {
     const message = JSON.parse(line);
     if (probe === undefined) {
-      probe = new ProbeProcess(message, print, stop.signal);
+      probe = new ProbeProcess(message, print, stopController.signal);
       void probe.open();
     } else {
       probe.start(message);
     }
   });
-  await Promise.race([inputEnded, pause(MAX_LIFETIME_MS, stop.signal)]);
-  stop.abort();
+  await Promise.race([inputEnded, pause(MAX_LIFETIME_MS, stopController.signal)]);
+  stopController.abort();
   probe?.close();
 }
 
 class ProbeProcess {
   readonly #plan: ProbePlan;
   readonly #print: (line: string) => void;
-  readonly #stop: AbortSignal;
+  readonly #stopSignal: AbortSignal;
   readonly #listeners: Deno.TcpListener[] = [];
   readonly #connections = new Set<Deno.TcpConn>();
   #socket!: Deno.DatagramConn;
   /**
-   * Seals datagrams for deployed processes. Datagrams between probes aren't sealed: a handshake
-   * needs both directions, and probes test each direction separately.
+   * Encrypts datagrams for deployed processes. Datagrams between probes aren't encrypted, because a
+   * handshake needs both directions, and probes test each direction separately.
    */
-  #seal: DatagramCipher<Deno.NetAddr> | null = null;
-  readonly #servedPathsByAddress = new Map<string, number>();
+  #cipher: DatagramCipher<Deno.NetAddr> | null = null;
+  readonly #deployedPathsByAddress = new Map<string, number>();
   #pendingOutcomes: [path: number, outcome: PathOutcome][] = [];
   #pendingArrivals: [path: number, isLarge: boolean][] = [];
-  #rounds = 0;
+  #roundCount = 0;
   #isReportScheduled = false;
-  /** Called when a process on this host answers. */
-  #onAnswer: () => void = () => {};
+  /** Called when a process on this host replies. */
+  #onLocalReply: () => void = () => {};
 
   constructor(plan: ProbePlan, print: (line: string) => void, stop: AbortSignal) {
     this.#plan = plan;
     this.#print = print;
-    this.#stop = stop;
+    this.#stopSignal = stop;
   }
 
   /** Binds the ports, and reports those that are in use. */
@@ -91,10 +91,10 @@ class ProbeProcess {
     let sameAs: number | undefined;
     const udpPort = this.#plan.listen.find(({ transport }) => transport === "udp");
     const isFree = this.#openSocket(udpPort);
-    await this.#openSeal();
-    void this.#receiveAll();
+    await this.#initCipher();
+    void this.#runReceiveLoop();
     if (udpPort !== undefined && !isFree) {
-      const answers = this.#plan.sends && await this.#answersProbes(udpPort);
+      const answers = this.#plan.sends && await this.#repliesToProbes(udpPort);
       taken.push({ ...udpPort, answers });
       if (!answers) sameAs = await this.#findLocalProbe(udpPort);
     }
@@ -119,7 +119,7 @@ class ProbeProcess {
     const laterTargets = targets.filter(({ to }) => to > self);
     const rotatedTargets = [...laterTargets, ...targets.filter(({ to }) => to <= self)];
     for (const target of rotatedTargets) if (target.transport === "tcp") void this.#connect(target);
-    void this.#sendAll(rotatedTargets.filter(({ transport }) => transport === "udp"));
+    void this.#runSendLoop(rotatedTargets.filter(({ transport }) => transport === "udp"));
   }
 
   close(): void {
@@ -140,55 +140,60 @@ class ProbeProcess {
     }
   }
 
-  async #openSeal(): Promise<void> {
+  async #initCipher(): Promise<void> {
     const { secret } = this.#plan;
     if (secret === null) return;
     const { cipherFromSecretLine } = await import("../../../net/secret_file.ts");
-    this.#seal = cipherFromSecretLine(secret).createDatagramCipher((datagram, to) => {
+    this.#cipher = cipherFromSecretLine(secret).createDatagramCipher((datagram, to) => {
       this.#socket.send(datagram, to).catch((error) => {
-        const path = this.#servedPathsByAddress.get(addressKey(to));
+        const path = this.#deployedPathsByAddress.get(addressKey(to));
         if (path !== undefined) this.#recordOutcome(path, classifyError(error));
       });
     });
   }
 
-  /** Sends a probe of the given size that a deployed process accepts. */
-  async #sendToProcess(path: number, bytes: number, to: Deno.NetAddr): Promise<void> {
+  /** Sends a probe datagram of the given size, in a form that a deployed process accepts. */
+  async #sendToDeployedProcess(path: number, sizeBytes: number, to: Deno.NetAddr): Promise<void> {
     const { check } = this.#plan;
-    const datagram = this.#seal === null ? encodeProbe(check, path, bytes) : this.#seal.seal(
-      encodeProbe(check, path, bytes - SEALED_OVERHEAD_BYTES),
-      to,
-      performance.now(),
-    );
+    const datagram = this.#cipher === null
+      ? encodeProbe(check, path, sizeBytes)
+      : this.#cipher.seal(
+        encodeProbe(check, path, sizeBytes - SEALED_OVERHEAD_BYTES),
+        to,
+        performance.now(),
+      );
     if (datagram !== null) await this.#socket.send(datagram, to);
   }
 
   /** Returns the index of the host whose probe holds this local port, if any. */
   async #findLocalProbe({ host, port }: ProbePort): Promise<number | undefined> {
-    const signal = AbortSignal.any([this.#stop, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]);
+    const signal = AbortSignal.any([this.#stopSignal, AbortSignal.timeout(REPLY_TIMEOUT_MS)]);
     try {
       using connection = await Deno.connect({ hostname: loopbackFor(host), port, signal });
-      const timeout = pause(ANSWER_TIMEOUT_MS, signal).then(() => "");
+      const timeout = pause(REPLY_TIMEOUT_MS, signal).then(() => "");
       const line = await Promise.race([readFirstLine(connection), timeout]);
-      const greeting = this.#formatGreeting("");
-      return line.startsWith(greeting) ? Number(line.slice(greeting.length)) : undefined;
+      const greetingPrefix = this.#formatGreeting("");
+      return line.startsWith(greetingPrefix)
+        ? Number(line.slice(greetingPrefix.length))
+        : undefined;
     } catch {
       return undefined;
     }
   }
 
-  /** Returns whether a group process holds this local port and answers probes. */
-  async #answersProbes({ host, port }: ProbePort): Promise<boolean> {
+  /** Returns whether a group process holds this local port and replies to probes. */
+  async #repliesToProbes({ host, port }: ProbePort): Promise<boolean> {
     const hostname = loopbackFor(host);
-    const answered = Promise.withResolvers<boolean>();
-    this.#onAnswer = () => answered.resolve(true);
-    void pause(ANSWER_TIMEOUT_MS, this.#stop).then(() => answered.resolve(false));
-    await this.#sendToProcess(LOCAL_PATH_INDEX, 0, { transport: "udp", hostname, port }).catch(
-      () => {},
-    );
-    const answers = await answered.promise;
-    this.#onAnswer = () => {};
-    return answers;
+    const replied = Promise.withResolvers<boolean>();
+    this.#onLocalReply = () => replied.resolve(true);
+    void pause(REPLY_TIMEOUT_MS, this.#stopSignal).then(() => replied.resolve(false));
+    await this.#sendToDeployedProcess(LOCAL_PATH_INDEX, 0, { transport: "udp", hostname, port })
+      .catch(
+        () => {},
+      );
+    const hasReplied = await replied.promise;
+    this.#onLocalReply = () => {};
+    return hasReplied;
   }
 
   async #acceptAndGreet(listener: Deno.TcpListener): Promise<void> {
@@ -199,15 +204,15 @@ class ProbeProcess {
     }
   }
 
-  #formatGreeting(host: number | ""): string {
-    return `mpcomm probe ${this.#plan.check} ${host}`;
+  #formatGreeting(hostIndex: number | ""): string {
+    return `mpcomm probe ${this.#plan.check} ${hostIndex}`;
   }
 
   async #connect({ path, host, port, to, isServed }: ProbeTarget): Promise<void> {
     let connection: Deno.TcpConn;
     try {
       const hostname = await resolveHost(host);
-      connection = await Deno.connect({ hostname, port, signal: this.#stop });
+      connection = await Deno.connect({ hostname, port, signal: this.#stopSignal });
     } catch (error) {
       return this.#recordOutcome(path, classifyError(error));
     }
@@ -220,10 +225,10 @@ class ProbeProcess {
   }
 
   /**
-   * Sends to all targets in rounds: large datagrams first, and from the second round on small ones
-   * too.
+   * Sends to all targets in rounds. The first round sends only large datagrams; later rounds send
+   * small ones too.
    */
-  async #sendAll(targets: readonly ProbeTarget[]): Promise<void> {
+  async #runSendLoop(targets: readonly ProbeTarget[]): Promise<void> {
     const family = isIPv6((this.#socket.addr as Deno.NetAddr).hostname) ? 6 : 4;
     const addresses = new Map<ProbeTarget, Deno.NetAddr>();
     await Promise.all(targets.map(async (target) => {
@@ -231,31 +236,31 @@ class ProbeProcess {
         const hostname = await resolveHost(target.host, { family });
         const address = { transport: "udp", hostname, port: target.port } as const;
         addresses.set(target, address);
-        if (target.isServed) this.#servedPathsByAddress.set(addressKey(address), target.path);
+        if (target.isServed) this.#deployedPathsByAddress.set(addressKey(address), target.path);
       } catch {
         this.#recordOutcome(target.path, "unknown");
       }
     }));
-    for (let i = 0; !this.#stop.aborted; i++) {
+    for (let i = 0; !this.#stopSignal.aborted; i++) {
       for (const [{ path, isServed }, address] of addresses) {
-        for (const bytes of i === 0 ? [SAFE_DATAGRAM_BYTES] : [SAFE_DATAGRAM_BYTES, 0]) {
+        for (const sizeBytes of i === 0 ? [SAFE_DATAGRAM_BYTES] : [SAFE_DATAGRAM_BYTES, 0]) {
           try {
-            if (isServed) await this.#sendToProcess(path, bytes, address);
-            else await this.#socket.send(encodeProbe(this.#plan.check, path, bytes), address);
+            if (isServed) await this.#sendToDeployedProcess(path, sizeBytes, address);
+            else await this.#socket.send(encodeProbe(this.#plan.check, path, sizeBytes), address);
           } catch (error) {
-            if (this.#stop.aborted) return;
+            if (this.#stopSignal.aborted) return;
             this.#recordOutcome(path, classifyError(error));
           }
         }
       }
-      await pause(ROUND_INTERVAL_MS, this.#stop);
-      this.#rounds = i + 1;
+      await pause(ROUND_INTERVAL_MS, this.#stopSignal);
+      this.#roundCount = i + 1;
       this.#scheduleReport();
     }
   }
 
-  async #receiveAll(): Promise<void> {
-    while (!this.#stop.aborted) {
+  async #runReceiveLoop(): Promise<void> {
+    while (!this.#stopSignal.aborted) {
       let received: [Uint8Array, Deno.Addr];
       try {
         received = await this.#socket.receive();
@@ -264,13 +269,13 @@ class ProbeProcess {
       }
       const [datagram, from] = received;
       const bytes = datagram[0] === SEALED_MARKER
-        ? this.#seal?.receive(datagram, from as Deno.NetAddr, performance.now())
+        ? this.#cipher?.receive(datagram, from as Deno.NetAddr, performance.now())
         : datagram;
       if (!(bytes instanceof Uint8Array)) continue;
       const probe = decodeProbe(bytes);
       if (probe?.checkId !== this.#plan.check) continue;
       const isLarge = datagram.length === SAFE_DATAGRAM_BYTES;
-      if (probe.probeNumber === LOCAL_PATH_INDEX) this.#onAnswer();
+      if (probe.probeNumber === LOCAL_PATH_INDEX) this.#onLocalReply();
       else if (probe.isAnswer) {
         this.#recordOutcome(probe.probeNumber, isLarge ? "reached" : "small");
       } else {
@@ -281,7 +286,7 @@ class ProbeProcess {
   }
 
   #recordOutcome(path: number, outcome: PathOutcome): void {
-    if (this.#stop.aborted) return;
+    if (this.#stopSignal.aborted) return;
     this.#pendingOutcomes.push([path, outcome]);
     this.#scheduleReport();
   }
@@ -294,11 +299,11 @@ class ProbeProcess {
       const update: ProbeUpdate = {
         ends: this.#pendingOutcomes,
         arrived: this.#pendingArrivals,
-        rounds: this.#rounds,
+        rounds: this.#roundCount,
       };
       this.#pendingOutcomes = [];
       this.#pendingArrivals = [];
-      if (!this.#stop.aborted) this.#print(JSON.stringify(update));
+      if (!this.#stopSignal.aborted) this.#print(JSON.stringify(update));
     }, REPORT_BATCH_MS);
   }
 }
@@ -313,16 +318,16 @@ function loopbackFor(host: string): string {
 }
 
 /**
- * Reads the first line from a connection, truncated to a length that fits any greeting: another
- * program may send indefinitely.
+ * Reads the first line from a connection. Stops reading once the text is longer than any greeting,
+ * because an unrelated program may send data indefinitely.
  */
 async function readFirstLine(connection: Deno.TcpConn): Promise<string> {
   const buffer = new Uint8Array(256);
   let text = "";
   while (!text.includes("\n") && text.length < buffer.length) {
-    const count = await connection.read(buffer);
-    if (count === null) return text;
-    text += new TextDecoder().decode(buffer.subarray(0, count));
+    const bytesRead = await connection.read(buffer);
+    if (bytesRead === null) return text;
+    text += new TextDecoder().decode(buffer.subarray(0, bytesRead));
   }
   return text.split("\n", 1)[0]!;
 }

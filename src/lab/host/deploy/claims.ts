@@ -1,9 +1,9 @@
 /**
  * Tracks which inventories use the processes that `mpcomm deploy` has started on a host.
  *
- * Inventories may share a host, and even a process. Each inventory that starts or finds a process
- * claims it with a line in `run/ROLE.claims`. The process keeps running until the last claim is
- * withdrawn.
+ * Inventories may share a host, and even a process. Each inventory that starts or reuses a process
+ * claims the process with a line in `run/ROLE.claims`. The process keeps running until the last
+ * claim is withdrawn.
  */
 
 import { shellQuote } from "../../../os/shell_quote.ts";
@@ -11,8 +11,8 @@ import { shellQuote } from "../../../os/shell_quote.ts";
 /** The identity of an inventory, as stored on the hosts. */
 export interface Claim {
   /**
-   * Hashes of the file's contents and of its location. Either one identifies the inventory, so an
-   * edited file and a copy both count as the same inventory.
+   * Hashes of the inventory file's contents and of its location. Either hash identifies the
+   * inventory, so an edited file and a copy both count as the same inventory.
    */
   readonly keys: readonly [contents: string, place: string];
   readonly owner: string;
@@ -64,8 +64,8 @@ export function claimFunctions(
     `${UNKNOWN_OWNER} (${resource})`
   );
   const ownPatterns = [...keys, ...legacyOwners].map(shellQuote);
-  // Split the string "mpcomm-", so that the deployment folder's name doesn't appear on the script's
-  // command line, where `processes` would match it.
+  // Break up the string "mpcomm-" with quotes, so that the deployment folder's name doesn't appear
+  // on the script's command line, where the shell function `processes` would match it.
   const claimLine = shellQuote(`${keys.join(" ")} ${owner}`).replaceAll("mpcomm-", "mpcomm''-");
   return `
 # Prints the claims on the process of role $1.

@@ -54,7 +54,7 @@ export class DeployedHost {
   /** Returns the state of the deployment, or null if the host has none. */
   async inspect(): Promise<DeploymentState | null> {
     try {
-      return parseDeploymentState(await this.#read(INSPECT_SCRIPT));
+      return parseDeploymentState(await this.#runAndRead(INSPECT_SCRIPT));
     } catch (error) {
       if ((error as Error).message === NOT_DEPLOYED_ERROR) return null;
       throw error;
@@ -64,7 +64,7 @@ export class DeployedHost {
   /** Creates the deployment folder if necessary, and returns its unique ID. */
   async makeFolder(): Promise<string> {
     const folders = ["bin", "run", "log", "cache/tmp"].map((name) => `~/${DEPLOY_FOLDER}/${name}`);
-    return await this.#read(
+    return await this.#runAndRead(
       `ln -s ${crypto.randomUUID()} run/host 2>/dev/null\nreadlink run/host`,
       `ps -ww -o args= -p $$ | awk 1 | grep -q . || {
   echo "can't list processes there: install procps and awk" >&2; exit 1
@@ -88,7 +88,8 @@ mkdir -p ${folders.join(" ")} || exit 1
    * Returns a launcher for processes that outlive the connection. Starting a running process again
    * with the same options has no effect.
    *
-   * @param executableHash Processes of a different executable are restarted.
+   * @param executableHash The executable's hash. A process that runs a different executable is
+   * restarted.
    * @param isRunInProgress If true, no process may be restarted.
    * @param secret The group's secret, as a line of a secret file; null if the group is open.
    */
@@ -102,10 +103,10 @@ mkdir -p ${folders.join(" ")} || exit 1
       ...this.executable,
       spawn: (args) => {
         const role = args[0]!;
-        const output = `>run/${role}.json 2>>log/${role}.log`;
+        const redirections = `>run/${role}.json 2>>log/${role}.log`;
         const hasSecret = secret !== null;
         const script = `# ${executableHash}\n${
-          this.#buildStartScript(role, args, output, hasSecret)
+          this.#buildStartScript(role, args, redirections, hasSecret)
         }`;
         const child = this.#ssh.spawn(`${this.#shellLibrary}lock
 script=${shellQuote(script)}
@@ -141,8 +142,9 @@ done`);
   }
 
   /**
-   * Proposes the secret for a manager that hasn't started yet, and returns the agreed one. A secret
-   * that was stored earlier, by a concurrent call or before a reboot, takes precedence.
+   * Proposes the secret for a manager that hasn't started yet, and returns the agreed secret. A
+   * secret that was stored earlier, by a concurrent invocation or before a reboot, takes
+   * precedence.
    */
   async agreeOnSecret(secret: string): Promise<string> {
     const commands = `lock
@@ -159,8 +161,8 @@ cat run/manager.next`;
   /** Starts a run. `secret` is null if the group is open. */
   async startRun(id: string, args: readonly string[], secret: string | null): Promise<void> {
     const resultsFile = args.includes("--json") ? "run.jsonl" : "table.txt";
-    const output = `>${resultsFile} 2>stderr.txt`;
-    const script = `${this.#buildStartScript("compare", args, output, secret !== null)}
+    const redirections = `>${resultsFile} 2>stderr.txt`;
+    const script = `${this.#buildStartScript("compare", args, redirections, secret !== null)}
 echo "$code" 1<>code.new && mv code.new code`;
     const bytes = new TextEncoder().encode(`${secret ?? ""}\n`);
     const commands = `lock
@@ -205,7 +207,7 @@ launch compare ${shellQuote(script)}`;
 
   /** Returns the output of all processes. */
   async readLogs(): Promise<string> {
-    return await this.#read(`for log in log/*.log out/stderr.txt; do
+    return await this.#runAndRead(`for log in log/*.log out/stderr.txt; do
   name=\${log##*/} name=\${name%.*}
   [ "$name" != stderr ] || name=compare
   [ ! -s "$log" ] || sed "s/^/$name: /" "$log"
@@ -222,10 +224,10 @@ done`);
   /**
    * Stops all processes and removes the folder, except for roles that other inventories claim.
    *
-   * @returns The owners of the remaining roles.
+   * @returns The owners of the remaining roles, by role.
    */
   async remove(): Promise<ReadonlyMap<string, string>> {
-    const output = await this.#read(REMOVE_SCRIPT);
+    const output = await this.#runAndRead(REMOVE_SCRIPT);
     return new Map(output.matchAll(/^(\w+):(.*)$/gm).map(([, role, owner]) => [role!, owner!]));
   }
 
@@ -234,13 +236,13 @@ done`);
   }
 
   /**
-   * Returns the start script of a process. The script runs as long as the process, and forwards
-   * SIGTERM.
+   * Returns the start script of a process. The script runs until the process exits, and forwards
+   * SIGTERM to the process.
    */
   #buildStartScript(
     role: string,
     args: readonly string[],
-    output: string,
+    redirections: string,
     hasSecret: boolean,
   ): string {
     const secretArgs = hasSecret ? ` ${SECRET_OPTION} "$secret"` : "";
@@ -252,7 +254,7 @@ mpcomm=$PWD/bin/mpcomm secret=$PWD/run/${role}.secret
 date -u +%Y-%m-%dT%H:%M:%SZ >run/${role}.since
 echo "$$" >run/${role}.pid
 ${role === "compare" ? "cd out && mv id.new id" : ""}
-"$mpcomm" ${commandLine(args)}${secretArgs} </dev/null ${output} & child=$!
+"$mpcomm" ${commandLine(args)}${secretArgs} </dev/null ${redirections} & child=$!
 trap 'kill "$child"' TERM
 wait "$child"
 code=$?
@@ -260,7 +262,7 @@ while kill -0 "$child" 2>/dev/null; do wait "$child"; code=$?; done`;
   }
 
   /** Runs a script and returns its output. `prelude` runs before the shared functions. */
-  async #read(script: string, prelude = ""): Promise<string> {
+  async #runAndRead(script: string, prelude = ""): Promise<string> {
     const output = this.#ssh.read(prelude + this.#shellLibrary + script);
     return await new Response(ReadableStream.from(output)).text();
   }

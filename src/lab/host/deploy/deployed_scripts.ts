@@ -10,8 +10,8 @@ export const DEPLOY_FOLDER = "mpcomm-deploy";
 /** The error that scripts print if the folder doesn't exist. */
 export const NOT_DEPLOYED_ERROR = "nothing is deployed there";
 /**
- * Shell functions shared by all scripts. No script may contain the folder's full path, or
- * `processes` would match the shell that runs it.
+ * Shell functions shared by all scripts. No script may contain the deployment folder's full path,
+ * or the function `processes` would match the shell that runs the script.
  */
 export const SHELL_LIBRARY = `${DETACH_FUNCTION}${SECURE_FOLDER}
 umask 077
@@ -107,7 +107,10 @@ lock() {
 cd -P ~/${DEPLOY_FOLDER} 2>/dev/null || die '${NOT_DEPLOYED_ERROR}'
 `;
 
-/** Prints a line `run/ROLE.runs:ID` for each running process, and lines `FILE:TEXT`. */
+/**
+ * Prints a line `run/ROLE.runs:PID` for each running process, and the contents of the state files
+ * as `FILE:TEXT` lines.
+ */
 export const INSPECT_SCRIPT = `for role in ${ROLES.join(" ")}; do
   if runs "$role"; then echo "run/$role.runs:$pid"
   elif [ "$role" = compare ] && [ -f out/id ] && [ ! -f out/code ]; then conclude
@@ -122,7 +125,8 @@ grep -s '' run/*.since run/*.sh run/*.secret run/fate out/id out/code out/words 
 :`;
 
 /**
- * Stops and removes each role that no other inventory claims, and prints the owners of the rest.
+ * Stops and removes each role that no other inventory claims, and prints the owners of the
+ * remaining roles.
  */
 export const REMOVE_SCRIPT = `mkdir -p run
 lock

@@ -10,8 +10,8 @@ export interface DeployedRun {
   /** The exit code; null while the run is in progress. */
   readonly exitCode: number | null;
   /**
-   * Whether the results were fetched; "leaving" means fetched, with the deployment's removal
-   * pending.
+   * Whether the results have been fetched. "leaving" means that they have been fetched and that the
+   * deployment is about to be removed. The values "fetched" and "leaving" are stored on the host.
    */
   readonly fetchState: "unfetched" | "fetched" | "leaving";
   /** The command line of the comparison server. */
@@ -25,7 +25,10 @@ export interface DeploymentState {
   readonly ownRoles: ReadonlySet<string>;
   /** For each role that other inventories use: the owners and the start time, as text. */
   readonly otherOwners: ReadonlyMap<string, string>;
-  /** The secrets of the running processes, by role; null for a process started without one. */
+  /**
+   * The secrets of the running processes, by role; null for a process that was started without a
+   * secret.
+   */
   readonly secrets: ReadonlyMap<string, string | null>;
   /** The address of the peer's manager; undefined if no peer runs. */
   readonly managerAddress: string | undefined;
@@ -56,7 +59,8 @@ export function parseDeploymentState(output: string): DeploymentState {
   }
   const secrets = new Map<string, string | null>();
   for (const role of running.keys()) {
-    // An earlier version may have restarted the process without a secret and left the file behind.
+    // An earlier version of mpcomm may have restarted the process without a secret and left the
+    // secret file behind.
     const hasSecret = files.get(`run/${role}.sh`)?.includes(` ${SECRET_OPTION} `) ?? false;
     const secret = hasSecret ? files.get(`run/${role}.secret`) : null;
     if (secret !== undefined) secrets.set(role, secret);

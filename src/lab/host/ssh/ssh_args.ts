@@ -13,13 +13,13 @@ import { programOutput } from "../../../os/subprocess.ts";
 
 /** Resets ssh options that would break our sessions if the user had changed them. */
 const DEFAULT_OPTIONS = ["StdinNull=no", "SessionType=default", "ForkAfterAuthentication=no"];
-/** The first OpenSSH version that has these options; older ones reject them. */
+/** The first OpenSSH version that supports `DEFAULT_OPTIONS`; older versions reject them. */
 const MIN_VERSION = [8, 7] as const;
 
 /**
  * Detects the installed version of ssh.
  *
- * @returns The arguments to pass on every call.
+ * @returns The arguments to pass to every invocation of ssh.
  * @throws {Error} with a one-line message, if ssh isn't installed.
  */
 export async function detectSsh(): Promise<readonly string[]> {
@@ -32,9 +32,11 @@ export async function detectSsh(): Promise<readonly string[]> {
   }
 }
 
-/** Returns the arguments to pass on every call to this version of ssh. */
-export function defaultOptions(version: string): readonly string[] {
-  const [, major = 0, minor = 0] = (/OpenSSH_\D*(\d+)\.(\d+)/.exec(version) ?? []).map(Number);
+/** Returns the arguments to pass to every invocation of ssh, given the output of `ssh -V`. */
+export function defaultOptions(versionOutput: string): readonly string[] {
+  const [, major = 0, minor = 0] = (/OpenSSH_\D*(\d+)\.(\d+)/.exec(versionOutput) ?? []).map(
+    Number,
+  );
   const [minMajor, minMinor] = MIN_VERSION;
   const isSupported = major > minMajor || major === minMajor && minor >= minMinor;
   return isSupported ? DEFAULT_OPTIONS.flatMap((option) => ["-o", option]) : [];
@@ -44,7 +46,7 @@ export function defaultOptions(version: string): readonly string[] {
  * Returns the `HostName` that ssh would use for a host, in lower case.
  *
  * @param name `[user@]host`, or an alias from ssh's configuration.
- * @returns Null if ssh reports none; connecting will then show the error.
+ * @returns Null if ssh reports no `HostName`. The connection attempt will then report the error.
  */
 export async function lookUpAlias(
   name: string,
@@ -59,11 +61,11 @@ export async function lookUpAlias(
 const SAFE_CHARACTER_PATTERN = /[A-Za-z0-9 _.,:=+/-]/;
 
 /**
- * Returns a command that makes any login shell run the script in a POSIX shell, leaving stdin to
- * the script.
+ * Returns a command that makes any login shell run the script in a POSIX shell. The command doesn't
+ * read stdin, so the script can.
  *
- * Shells differ in how they read quoted text: fish interprets `\'`, and csh `!` and line breaks. So
- * all special characters are encoded as octal escapes for `printf`.
+ * Shells differ in how they parse quoted text: fish interprets `\'`, and csh interprets `!` and
+ * line breaks. So all special characters are encoded as octal escapes for `printf`.
  */
 export function remoteCommand(script: string): string {
   const escaped = Array.from(new TextEncoder().encode(script), (byte) => {

@@ -12,10 +12,13 @@
 import { shellQuote } from "../../../os/shell_quote.ts";
 import { extractErrorLine } from "../child_output.ts";
 
-/** ssh's own exit code, as opposed to that of the command on the host. */
+/** The exit code that means that ssh itself failed, rather than the command on the host. */
 export const SSH_ERROR_EXIT_CODE = 255;
 
-/** Error patterns as of OpenSSH 9.2, each with our message for it. The first match wins. */
+/**
+ * Patterns of ssh's errors as of OpenSSH 9.2, each with a function that formats the explanation.
+ * The first match wins.
+ */
 const ERROR_EXPLANATIONS: readonly (readonly [RegExp, (...match: string[]) => string])[] = [
   [
     /HOST IDENTIFICATION HAS CHANGED[^]*key in (.*):\d+$[^]*^Host key for (.*) has changed[^]*failed/m,
@@ -66,7 +69,7 @@ const ERROR_EXPLANATIONS: readonly (readonly [RegExp, (...match: string[]) => st
 /** Follow-up errors that ssh prints when a proxy command, such as a jump host's, has failed. */
 const FOLLOW_UP_ERROR_PATTERN = /^(kex_exchange_identification: |Connection closed by UNKNOWN )/;
 
-/** Returns a one-line explanation of ssh's stderr, or null if it is empty. */
+/** Returns a one-line explanation of ssh's stderr, or null if stderr is empty. */
 export function explainSshError(stderr: string): string | null {
   const text = stderr.replaceAll("\r", "");
   for (const [pattern, format] of ERROR_EXPLANATIONS) {

@@ -1,8 +1,8 @@
 /**
  * A connection to a host through OpenSSH's `ssh`.
  *
- * All commands are multiplexed over one master connection and never open their own. The master
- * process runs a remote script that waits for the end of its input.
+ * All commands are multiplexed over one master connection, and never open a separate connection.
+ * The master process runs a remote script that waits until its stdin is closed.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -31,10 +31,10 @@ export interface SshOptions {
 export interface ScriptInput {
   readonly bytes: Uint8Array;
   /** Called with the size of each chunk sent. */
-  readonly onSent?: (count: number) => void;
+  readonly onSent?: (byteCount: number) => void;
 }
 
-interface HostFacts {
+interface HostInfo {
   readonly system: string;
   readonly home: string;
 }
@@ -45,24 +45,25 @@ const CONNECTION_LOST_ERROR = "the connection broke";
 const ERROR_WAIT_MS = 500;
 const CLOSE_TIMEOUT_MS = 3000;
 const LOGIN_TIMEOUT_MS = 30_000;
-const CHUNK_BYTES = 65_536;
-const FACT_COUNT = 2;
-/** Precedes each fact, because login shells may print other lines. */
-const FACT_PREFIX = "mpcomm-host ";
+const INPUT_CHUNK_BYTES = 65_536;
+const INFO_LINE_COUNT = 2;
+/** Precedes each line of host information, because login shells may print other lines. */
+const INFO_LINE_PREFIX = "mpcomm-host ";
 
 /** The remote script that runs for the lifetime of the connection. */
-const MASTER_SCRIPT = `printf '${FACT_PREFIX}%s\\n' "$(uname -sm)" "$HOME"\nexec cat >/dev/null`;
+const MASTER_SCRIPT =
+  `printf '${INFO_LINE_PREFIX}%s\\n' "$(uname -sm)" "$HOME"\nexec cat >/dev/null`;
 
 export class SshHost {
-  /** The host's name for ssh. */
+  /** The destination passed to ssh. */
   readonly name: string;
   /** The ports on the host's loopback interface. */
   readonly ports: SshPorts;
   readonly #options: SshOptions;
-  readonly #socket: string;
+  readonly #controlSocket: string;
   readonly #master: Deno.ChildProcess;
-  readonly #stderr: Promise<string>;
-  #facts: HostFacts = { system: "", home: "" };
+  readonly #masterStderr: Promise<string>;
+  #info: HostInfo = { system: "", home: "" };
   readonly #children: Deno.ChildProcess[] = [];
   #closeReason: string | null = null;
   #isClosing = false;
@@ -77,21 +78,21 @@ export class SshHost {
    *
    * @param name `[user@]host`, or an alias from ssh's configuration; it must not start with a
    * hyphen.
-   * @param index A unique number, which names the control socket.
-   * @throws {Error} with a one-line message that omits the host, if the connection fails.
+   * @param socketId A unique number, used as the name of the control socket.
+   * @throws {Error} if the connection fails. The message is one line and omits the host's name.
    */
   static async connect(
     name: string,
-    index: number,
+    socketId: number,
     options: SshOptions,
     signal: AbortSignal,
   ): Promise<SshHost> {
-    const host = new SshHost(name, index, options);
+    const host = new SshHost(name, socketId, options);
     const onAbort = () => host.kill();
     signal.addEventListener("abort", onAbort);
     if (signal.aborted) onAbort();
     try {
-      host.#facts = await host.#readFacts();
+      host.#info = await host.#readHostInfo();
       return host;
     } catch (error) {
       host.kill();
@@ -101,11 +102,11 @@ export class SshHost {
     }
   }
 
-  private constructor(name: string, index: number, options: SshOptions) {
+  private constructor(name: string, socketId: number, options: SshOptions) {
     this.name = name;
     this.#options = options;
-    this.#socket = `${options.folder}/${index}`;
-    this.ports = new SshPorts(name, this.#socket);
+    this.#controlSocket = `${options.folder}/${socketId}`;
+    this.ports = new SshPorts(name, this.#controlSocket);
     this.#master = this.#spawnSsh([
       "-o",
       "ControlMaster=yes",
@@ -121,8 +122,8 @@ export class SshHost {
       "ClearAllForwardings=yes",
       ...(options.acceptNewHostKeys ? ["-o", "StrictHostKeyChecking=accept-new"] : []),
     ], MASTER_SCRIPT);
-    this.#stderr = readTail(this.#master.stderr);
-    void this.#stderr.then((text) =>
+    this.#masterStderr = readTail(this.#master.stderr);
+    void this.#masterStderr.then((text) =>
       this.#closeReason = explainSshError(text) ?? CONNECTION_LOST_ERROR
     );
   }
@@ -132,7 +133,7 @@ export class SshHost {
    * close.
    */
   async untilLost(): Promise<string> {
-    const stderr = await this.#stderr;
+    const stderr = await this.#masterStderr;
     await this.#master.status;
     if (this.#isClosing) await new Promise(() => {});
     return explainSshError(stderr) ?? CONNECTION_LOST_ERROR;
@@ -140,22 +141,22 @@ export class SshHost {
 
   /** The output of `uname -sm` on the host. */
   get system(): string {
-    return this.#facts.system;
+    return this.#info.system;
   }
 
   /** The user's home folder on the host. */
   get home(): string {
-    return this.#facts.home;
+    return this.#info.home;
   }
 
-  /** A short reason why the connection has ended; null while it is open. */
+  /** A short description of why the connection has ended; null while the connection is open. */
   get closeReason(): string | null {
     return this.#closeReason;
   }
 
   /**
-   * Starts a POSIX shell script on the host, detached from this process group. Its stdin stays open
-   * until the caller closes it.
+   * Starts a POSIX shell script on the host. The local ssh process is detached from this process
+   * group. The script's stdin stays open until the caller closes it.
    */
   spawn(script: string): Deno.ChildProcess {
     return this.#spawnSsh([
@@ -172,8 +173,8 @@ export class SshHost {
   /**
    * Runs a script on the host to completion.
    *
-   * @returns Its stdout, possibly preceded by output from the login shell.
-   * @throws {Error} with the last line of its stderr, if it fails.
+   * @returns The script's stdout, possibly preceded by output from the login shell.
+   * @throws {Error} with the last line of the script's stderr, if the script fails.
    */
   async run(script: string, input: ScriptInput | null = null): Promise<string> {
     const child = this.spawn(script);
@@ -196,12 +197,14 @@ export class SshHost {
     await this.#checkExitCode((await child.status).code, stderr);
   }
 
-  /** Returns the error if the exit code means that ssh itself failed; otherwise null. */
-  async explainTransportError(code: number, message: string): Promise<string | null> {
+  /**
+   * Returns an error message if the exit code means that ssh itself failed; otherwise returns null.
+   */
+  async explainTransportError(code: number, errorOutput: string): Promise<string | null> {
     if (code !== SSH_ERROR_EXIT_CODE) return null;
     // If the master connection has failed, its error message is about to arrive.
-    await Promise.race([this.#stderr, pause(ERROR_WAIT_MS)]);
-    return this.#closeReason ?? explainSshError(message) ?? CONNECTION_LOST_ERROR;
+    await Promise.race([this.#masterStderr, pause(ERROR_WAIT_MS)]);
+    return this.#closeReason ?? explainSshError(errorOutput) ?? CONNECTION_LOST_ERROR;
   }
 
   async close(): Promise<void> {
@@ -223,30 +226,30 @@ export class SshHost {
   /** Throws if a script has failed, with the last line of its error output. */
   async #checkExitCode(code: number, stderr: Promise<string>): Promise<void> {
     if (code === 0) return;
-    const message = await stderr;
+    const errorOutput = await stderr;
     throw new Error(
-      await this.explainTransportError(code, message) ?? extractErrorLine(message) ??
+      await this.explainTransportError(code, errorOutput) ?? extractErrorLine(errorOutput) ??
         COMMAND_FAILED_ERROR,
     );
   }
 
-  async #readFacts(): Promise<HostFacts> {
-    const facts: string[] = [];
+  async #readHostInfo(): Promise<HostInfo> {
+    const infoLines: string[] = [];
     let banner = "";
-    const factsRead = Promise.withResolvers<void>();
+    const infoRead = Promise.withResolvers<void>();
     void readLines(this.#master.stdout, (line) => {
-      if (facts.length === FACT_COUNT) return;
-      if (line.startsWith(FACT_PREFIX)) facts.push(line.slice(FACT_PREFIX.length));
+      if (infoLines.length === INFO_LINE_COUNT) return;
+      if (line.startsWith(INFO_LINE_PREFIX)) infoLines.push(line.slice(INFO_LINE_PREFIX.length));
       else if (line.trim() !== "") banner = line.trim();
-      if (facts.length === FACT_COUNT) factsRead.resolve();
-    }).then(() => factsRead.resolve());
+      if (infoLines.length === INFO_LINE_COUNT) infoRead.resolve();
+    }).then(() => infoRead.resolve());
     const { loginTimeoutMs = LOGIN_TIMEOUT_MS } = this.#options;
     const timeoutMessage = `its shell doesn't respond: no output for ${loginTimeoutMs / 1000} s`;
-    const timer = setTimeout(() => factsRead.reject(new Error(timeoutMessage)), loginTimeoutMs);
-    await factsRead.promise.finally(() => clearTimeout(timer));
-    const [system, home] = facts;
+    const timer = setTimeout(() => infoRead.reject(new Error(timeoutMessage)), loginTimeoutMs);
+    await infoRead.promise.finally(() => clearTimeout(timer));
+    const [system, home] = infoLines;
     if (system !== undefined && home !== undefined) return { system, home };
-    const stderr = await this.#stderr;
+    const stderr = await this.#masterStderr;
     const { code } = await this.#master.status;
     if (system !== undefined || code === SSH_ERROR_EXIT_CODE && stderr !== "") {
       throw new Error(explainSshError(stderr) ?? CONNECTION_LOST_ERROR);
@@ -260,15 +263,15 @@ export class SshHost {
     );
   }
 
-  #spawnSsh(options: readonly string[], script: string): Deno.ChildProcess {
-    const args = [...this.#buildArgs(options), remoteCommand(script)];
+  #spawnSsh(sshArgs: readonly string[], script: string): Deno.ChildProcess {
+    const args = [...this.#buildArgs(sshArgs), remoteCommand(script)];
     const piped = { stdin: "piped", stdout: "piped", stderr: "piped" } as const;
     const child = startProgram("ssh", { args, ...piped, detached: true });
     this.#children.push(child);
     return child;
   }
 
-  #buildArgs(sshOptions: readonly string[]): string[] {
+  #buildArgs(sshArgs: readonly string[]): string[] {
     const { config, extraArgs = [] } = this.#options;
     return [
       ...extraArgs,
@@ -276,7 +279,7 @@ export class SshHost {
       "-x",
       "-T",
       "-S",
-      this.#socket,
+      this.#controlSocket,
       ...(config === null ? [] : ["-F", config]),
       "-o",
       "BatchMode=yes",
@@ -284,7 +287,7 @@ export class SshHost {
       "LogLevel=ERROR",
       "-o",
       "RemoteCommand=none",
-      ...sshOptions,
+      ...sshArgs,
       "--",
       this.name,
     ];
@@ -296,8 +299,8 @@ async function writeInput(child: Deno.ChildProcess, input: ScriptInput | null): 
   const writer = child.stdin.getWriter();
   const { bytes, onSent } = input ?? { bytes: new Uint8Array() };
   try {
-    for (let offset = 0; offset < bytes.length; offset += CHUNK_BYTES) {
-      const chunk = bytes.subarray(offset, offset + CHUNK_BYTES);
+    for (let offset = 0; offset < bytes.length; offset += INPUT_CHUNK_BYTES) {
+      const chunk = bytes.subarray(offset, offset + INPUT_CHUNK_BYTES);
       await writer.write(chunk);
       onSent?.(chunk.length);
     }

@@ -8,13 +8,13 @@ import { SSH_ERROR_EXIT_CODE } from "./ssh_errors.ts";
 const CONTROL_TIMEOUT_MS = 5000;
 
 export class SshPorts {
-  readonly #name: string;
-  readonly #socket: string;
+  readonly #hostName: string;
+  readonly #controlSocket: string;
 
   /** @param socket The control socket of the master connection. */
   constructor(name: string, socket: string) {
-    this.#name = name;
-    this.#socket = socket;
+    this.#hostName = name;
+    this.#controlSocket = socket;
   }
 
   /**
@@ -43,10 +43,10 @@ export class SshPorts {
     throw new Error(`ports can't be forwarded: ${extractErrorLine(stderr)}`);
   }
 
-  /** Runs ssh without a script or input. */
+  /** Runs ssh on the control socket, without a remote script or input. */
   async #sendControlRequest(
     command: "forward" | null,
-    options: readonly string[],
+    extraArgs: readonly string[],
   ): Promise<{ readonly code: number; readonly stderr: string }> {
     const args = [
       ...(command === null ? [] : ["-O", command]),
@@ -54,7 +54,7 @@ export class SshPorts {
       "-F",
       "none",
       "-S",
-      this.#socket,
+      this.#controlSocket,
       "-o",
       "BatchMode=yes",
       "-o",
@@ -63,9 +63,9 @@ export class SshPorts {
       "ControlMaster=no",
       "-o",
       "ProxyCommand=false",
-      ...options,
+      ...extraArgs,
       "--",
-      this.#name,
+      this.#hostName,
     ];
     const stdio = { stdin: "null", stdout: "null", stderr: "piped" } as const;
     const child = startProgram("ssh", { args, ...stdio, detached: true });

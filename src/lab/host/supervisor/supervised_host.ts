@@ -17,7 +17,10 @@ import {
 } from "./supervised_process.ts";
 import { FOLDER_PREFIX, followScript, INPUT_FDS, resumeScript, startScript } from "./supervisor.ts";
 
-/** Shortened if fewer than `MIN_HEARTBEATS_PER_TIMEOUT` would fit in the orphan timeout. */
+/**
+ * The interval between heartbeats. It is shortened if fewer than `MIN_HEARTBEATS_PER_TIMEOUT`
+ * heartbeats would fit in the orphan timeout.
+ */
 const HEARTBEAT_INTERVAL_S = 5;
 const MIN_HEARTBEATS_PER_TIMEOUT = 4;
 const RETRY_DELAY_MS: Millis = 2000;
@@ -38,8 +41,8 @@ export interface SupervisionOptions {
   /** Cancels attempts to reconnect. */
   readonly stop: AbortSignal;
   /**
-   * Called when the connection is lost, with the time until which the host keeps the processes
-   * running.
+   * Called when the connection is lost. `deadline` is the time at which the host will stop the
+   * processes.
    */
   readonly onLost: (deadline: Date) => void;
   readonly onReconnected: (ssh: SupervisedConnection) => void | Promise<void>;
@@ -47,7 +50,7 @@ export interface SupervisionOptions {
 
 export class SupervisedHost implements ConnectionSource {
   readonly #options: SupervisionOptions;
-  readonly #heartbeatS: number;
+  readonly #heartbeatIntervalS: number;
   readonly #maxMissedHeartbeats: number;
   #ssh: SupervisedConnection;
   /** The session that forwards commands to the supervisor; null until the supervisor is started. */
@@ -65,13 +68,16 @@ export class SupervisedHost implements ConnectionSource {
     this.#ssh = ssh;
     this.#nextConnection = Promise.resolve(ssh);
     this.#options = options;
-    const maxHeartbeatS = Math.floor(options.orphanTimeoutMs / 1000 / MIN_HEARTBEATS_PER_TIMEOUT);
-    this.#heartbeatS = Math.max(Math.min(HEARTBEAT_INTERVAL_S, maxHeartbeatS), 1);
-    this.#maxMissedHeartbeats = Math.ceil(options.orphanTimeoutMs / 1000 / this.#heartbeatS);
+    const maxIntervalS = Math.floor(options.orphanTimeoutMs / 1000 / MIN_HEARTBEATS_PER_TIMEOUT);
+    this.#heartbeatIntervalS = Math.max(Math.min(HEARTBEAT_INTERVAL_S, maxIntervalS), 1);
+    this.#maxMissedHeartbeats = Math.ceil(
+      options.orphanTimeoutMs / 1000 / this.#heartbeatIntervalS,
+    );
   }
 
   /**
-   * While the host is unreachable, the time at which it will stop the processes; otherwise null.
+   * The time at which the unreachable host will stop the processes; null while the host is
+   * reachable.
    */
   get orphanDeadline(): Date | null {
     return this.#controlSession === null ? null : this.#orphanDeadline;
@@ -92,21 +98,21 @@ export class SupervisedHost implements ConnectionSource {
         const { secret } = this.#options;
         await this.#attach(
           this.#ssh,
-          startScript(this.#maxMissedHeartbeats, this.#heartbeatS),
+          startScript(this.#maxMissedHeartbeats, this.#heartbeatIntervalS),
           `${secret}\n`,
         );
         environment.TMPDIR = this.#folder;
       },
       spawn: (args, extraEnvironment) => {
         const processNumber = ++this.#processCount;
-        const input = this.#freeInputFds.shift();
-        assert(input !== undefined, "a host has a free input descriptor");
+        const inputFd = this.#freeInputFds.shift();
+        assert(inputFd !== undefined, "a host has a free input descriptor");
         const fullArgs = [...args, SECRET_OPTION, `${this.#folder}/secret`];
         const script = buildExecScript({ file, environment }, fullArgs, extraEnvironment);
         const buildFollowScript = (offset: number) =>
-          followScript(this.#folder, processNumber, input, script, offset);
+          followScript(this.#folder, processNumber, inputFd, script, offset);
         const child = new SupervisedProcess(this, buildFollowScript);
-        void child.exited.then(() => this.#freeInputFds.push(input));
+        void child.exited.then(() => this.#freeInputFds.push(inputFd));
         return child;
       },
       release: (child) => void closeInput(child),
@@ -117,7 +123,9 @@ export class SupervisedHost implements ConnectionSource {
     };
   }
 
-  async getConnection(broken: SupervisedConnection | null): Promise<SupervisedConnection> {
+  async getConnection(
+    broken: SupervisedConnection | null,
+  ): Promise<SupervisedConnection> {
     if (broken === this.#ssh) await this.#connectionLost;
     return await this.#nextConnection;
   }
@@ -159,7 +167,10 @@ export class SupervisedHost implements ConnectionSource {
           "its shell has ended",
       );
     }
-    const timer = setInterval(() => void writeText(session, "alive\n"), this.#heartbeatS * 1000);
+    const timer = setInterval(
+      () => void writeText(session, "alive\n"),
+      this.#heartbeatIntervalS * 1000,
+    );
     void session.status.then(() => clearInterval(timer));
     this.#folder = folder;
     this.#controlSession = session;
@@ -169,7 +180,7 @@ export class SupervisedHost implements ConnectionSource {
       this.#orphanDeadline = this.#computeOrphanDeadline();
       this.#options.onLost(this.#orphanDeadline);
       this.#nextConnection = this.#reconnect();
-      this.#nextConnection.catch(() => {}); // Callers of `connection()` get the error.
+      this.#nextConnection.catch(() => {}); // Callers of `getConnection()` get the error.
     });
   }
 

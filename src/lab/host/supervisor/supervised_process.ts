@@ -10,7 +10,7 @@ import { SSH_ERROR_EXIT_CODE } from "../ssh/ssh_errors.ts";
 import type { SshHost } from "../ssh/ssh_host.ts";
 import { EXIT_PREFIX, SUPERVISOR_GONE_ERROR } from "./supervisor.ts";
 
-/** The exit code reported for a process that was abandoned before it exited. */
+/** The exit code reported if the handle was detached before the process exited. */
 const DETACHED_EXIT_CODE = 137;
 
 /** The part of an ssh connection that a supervised process uses. */
@@ -22,7 +22,7 @@ export type SupervisedConnection = Pick<
 /** A source of successive connections to one host. */
 export interface ConnectionSource {
   /**
-   * Returns a connection other than the broken one. This may take hours.
+   * Returns a connection other than `broken`. This may take hours, if the host is unreachable.
    *
    * @throws {Error} with a one-line message, if reconnecting has failed permanently.
    */
@@ -35,13 +35,16 @@ interface ExitStatus {
   readonly stderrTail: string;
 }
 
-/** A handle to a supervised process. Closing its stdin or killing it only detaches the handle. */
+/**
+ * A handle to a supervised process. Closing the handle's stdin or calling `kill` only detaches the
+ * handle; the process keeps running.
+ */
 export class SupervisedProcess implements LabChild {
   readonly stdin: WritableStream<Uint8Array>;
   readonly stdout: ReadableStream<Uint8Array>;
   readonly stderr: ReadableStream<Uint8Array>;
   readonly status: Promise<{ readonly code: number }>;
-  readonly #host: ConnectionSource;
+  readonly #connections: ConnectionSource;
   readonly #buildFollowScript: (offset: number) => string;
   readonly #exited = Promise.withResolvers<void>();
   readonly #exitStatus = Promise.withResolvers<ExitStatus>();
@@ -50,8 +53,8 @@ export class SupervisedProcess implements LabChild {
   #session: Deno.ChildProcess | null = null;
 
   /** @param buildFollowScript Returns a script that prints the output from a byte offset. */
-  constructor(host: ConnectionSource, buildFollowScript: (offset: number) => string) {
-    this.#host = host;
+  constructor(connections: ConnectionSource, buildFollowScript: (offset: number) => string) {
+    this.#connections = connections;
     this.#buildFollowScript = buildFollowScript;
     this.stdin = new WritableStream({
       write: async (bytes) => {
@@ -59,7 +62,7 @@ export class SupervisedProcess implements LabChild {
       },
       close: () => this.kill(),
     });
-    this.stdout = ReadableStream.from(this.#read());
+    this.stdout = ReadableStream.from(this.#readStdout());
     this.status = this.#exitStatus.promise.then(({ code }) => ({ code }));
     this.stderr = ReadableStream.from(this.#readStderr());
   }
@@ -78,11 +81,11 @@ export class SupervisedProcess implements LabChild {
     yield new TextEncoder().encode((await this.#exitStatus.promise).stderrTail);
   }
 
-  async *#read(): AsyncGenerator<Uint8Array> {
+  async *#readStdout(): AsyncGenerator<Uint8Array> {
     try {
       let ssh: SupervisedConnection | null = null;
       do {
-        ssh = await Promise.race([this.#host.getConnection(ssh), this.#detached.promise]);
+        ssh = await Promise.race([this.#connections.getConnection(ssh), this.#detached.promise]);
       } while (ssh !== null && !(yield* this.#readFrom(ssh)));
     } catch (error) {
       this.#exitStatus.resolve({ code: SSH_ERROR_EXIT_CODE, stderrTail: (error as Error).message });
@@ -102,7 +105,7 @@ export class SupervisedProcess implements LabChild {
     let totalBytes = Infinity;
     let code = 0;
     let stderrTail = "";
-    const checkComplete = () => {
+    const finishIfComplete = () => {
       if (this.#receivedBytes < totalBytes) return;
       this.#exitStatus.resolve({ code, stderrTail });
       outputComplete.resolve(null);
@@ -116,7 +119,7 @@ export class SupervisedProcess implements LabChild {
           number,
         ];
         this.#exited.resolve();
-        checkComplete();
+        finishIfComplete();
       }
     });
     const output = skipPreamble(session.stdout);
@@ -127,8 +130,8 @@ export class SupervisedProcess implements LabChild {
       cancelRead();
     });
     for (;;) {
-      // Avoid `Promise.race` here: each race with a long-pending promise would retain its chunk of
-      // output.
+      // Avoid `Promise.race` here: a long-pending promise would keep every chunk of output that it
+      // was raced against in memory.
       const next = Promise.withResolvers<IteratorResult<Uint8Array> | null>();
       cancelRead = () => next.resolve(null);
       if (isDone) cancelRead();
@@ -141,7 +144,7 @@ export class SupervisedProcess implements LabChild {
       if (chunk.done) break;
       this.#receivedBytes += chunk.value.length;
       yield chunk.value;
-      checkComplete();
+      finishIfComplete();
     }
     await session.status;
     const reason = await ssh.explainTransportError(SSH_ERROR_EXIT_CODE, stderrTail);

@@ -10,8 +10,8 @@
  * - `ask`: a pipe for commands to the supervisor;
  * - `over`: a pipe that closes when the supervisor exits;
  * - `N.sh`, `N.in`, `N.out`, `N.err`, `N.code`: the script, streams and exit code of process N;
- * - `N.run`: a pipe that closes when process N exits. It is removed just before that, so a reader
- *   never blocks past the exit.
+ * - `N.run`: a pipe that closes when process N exits. The pipe is removed just before it closes, so
+ *   a reader never blocks after the process has exited.
  *
  * All per-connection scripts exit with the supervisor, even if the host hasn't noticed that their
  * connection is dead.
@@ -22,8 +22,8 @@ import { shellQuote } from "../../../os/shell_quote.ts";
 import { DETACH_FUNCTION } from "../ssh/ssh_args.ts";
 
 /**
- * The supervisor's file descriptors for its children's stdin, which limit how many can run at once.
- * Shells only support single-digit descriptors.
+ * The file descriptors with which the supervisor holds its children's stdin open. Their number
+ * limits how many children can run concurrently. Shells only support single-digit descriptors.
  */
 export const INPUT_FDS: readonly number[] = [4, 5, 6, 7, 8];
 
@@ -42,14 +42,14 @@ export const SUPERVISOR_GONE_ERROR =
 
 /** The grace period for processes to exit. */
 const EXIT_GRACE_S = 3;
-/** The delay before checking whether sshd has exited too. */
+/** How long to wait after the end of input before checking whether sshd has exited. */
 const SSHD_EXIT_WAIT_S = 1;
 /** The number of stderr lines to forward from a process. */
 const STDERR_TAIL_LINES = 50;
 
 /**
- * The supervisor. $1: the number of ticks without a heartbeat after which it exits. $2: seconds per
- * tick.
+ * The supervisor's script. $1 is the number of ticks without a heartbeat after which the supervisor
+ * exits, and $2 is the number of seconds per tick.
  */
 const SUPERVISOR_SCRIPT = `folder=$PWD processes= quiet=0
 finish() { cd / && rm -rf "$folder"; kill -s KILL 0; }
@@ -82,7 +82,8 @@ finish`;
 
 /**
  * Forwards the lab's commands to the supervisor. End of input means either that the lab has exited,
- * or that the connection has broken; in the latter case sshd exits too.
+ * or that the connection has broken. The script can distinguish the two, because sshd exits if the
+ * connection has broken.
  */
 const CONTROL_SCRIPT = `{ cat over; kill 0; } >/dev/null 2>&1 &
 exec 3>ask
@@ -95,9 +96,9 @@ echo end >&3
 wait`;
 
 /**
- * Returns a script that starts a supervisor, which exits after `maxTicks` ticks without a
- * heartbeat. The script reads the secret from its first input line, to keep it off any command
- * line.
+ * Returns a script that starts a supervisor. The supervisor exits after `maxTicks` ticks without a
+ * heartbeat. The script reads the secret from its first input line, so that the secret doesn't
+ * appear on any command line.
  */
 export function startScript(maxTicks: number, tickS: number): string {
   return `${DETACH_FUNCTION}umask 077
@@ -113,42 +114,45 @@ ${CONTROL_SCRIPT}`;
 
 /** Returns a script that reattaches to a running supervisor. */
 export function resumeScript(folder: string): string {
-  return `${enterFolder(folder)}${CONTROL_SCRIPT}`;
+  return `${buildCdCommand(folder)}${CONTROL_SCRIPT}`;
 }
 
 /**
- * Returns a script that starts process `n` unless it is already started, and streams its output
- * from the byte `offset`. When the process exits, the script prints the tail of the process's
- * stderr and the total output length to stderr. The script's stdin is passed to the process.
+ * Returns a script that starts process `processNumber` unless it has already been started, and
+ * streams the process's output from the byte `offset`. When the process exits, the script prints
+ * the tail of the process's stderr and the total output length to stderr. The script's stdin is
+ * passed to the process.
  *
  * @param inputFd One of {@linkcode INPUT_FDS} that no running process uses.
  */
 export function followScript(
   folder: string,
-  n: number,
+  processNumber: number,
   inputFd: number,
   script: string,
   offset: number,
 ): string {
-  return `${enterFolder(folder)}if [ ! -f ${n}.sh ]; then
-  mkfifo ${n}.in ${n}.run && : >${n}.out && printf %s ${shellQuote(script)} >${n}.sh || exit 1
-  echo start ${n} ${inputFd} >ask
+  return `${buildCdCommand(folder)}if [ ! -f ${processNumber}.sh ]; then
+  mkfifo ${processNumber}.in ${processNumber}.run && : >${processNumber}.out && printf %s ${
+    shellQuote(script)
+  } >${processNumber}.sh || exit 1
+  echo start ${processNumber} ${inputFd} >ask
 fi
 echo '${RELAY_MARKER}'
 echo '${RELAY_MARKER}' >&2
-tail -c +${offset + 1} -f ${n}.out &
+tail -c +${offset + 1} -f ${processNumber}.out &
 {
-  cat ${n}.run 2>/dev/null
-  tail -n ${STDERR_TAIL_LINES} ${n}.err
-  echo "${EXIT_PREFIX}$(cat ${n}.code) $(wc -c <${n}.out)"
+  cat ${processNumber}.run 2>/dev/null
+  tail -n ${STDERR_TAIL_LINES} ${processNumber}.err
+  echo "${EXIT_PREFIX}$(cat ${processNumber}.code) $(wc -c <${processNumber}.out)"
   cat over 2>/dev/null
   kill 0
 } >&2 &
-cat 1<>${n}.in
+cat 1<>${processNumber}.in
 kill 0`;
 }
 
-function enterFolder(folder: string): string {
+function buildCdCommand(folder: string): string {
   return `cd ${shellQuote(folder)} 2>/dev/null || { echo ${
     shellQuote(SUPERVISOR_GONE_ERROR)
   } >&2; exit 1; }\n`;
