@@ -34,7 +34,7 @@ export interface RequestOptions {
   /** Authenticates and encrypts the connection, if the group has a secret. */
   readonly authenticator?: Authenticator | undefined;
   /**
-   * The timeout for connecting, and again for the reply.
+   * The timeout for connecting. The same timeout then applies to the reply.
    *
    * @default {5000}
    */
@@ -75,13 +75,13 @@ export async function askManager(
   signal?.addEventListener("abort", cancel);
   try {
     void connection.send(request);
-    const answer = await connection.receive();
-    if (answer === undefined) {
+    const rawReply = await connection.receive();
+    if (rawReply === undefined) {
       throw new ManagerUnavailableError(
         `${managerLabel} didn't answer (${connection.closeReason})`,
       );
     }
-    const reply = decodeReply(answer, manager);
+    const reply = decodeReply(rawReply, manager);
     if (reply.type === "error") throw new Error(`${managerLabel} refused: ${reply.reason}`);
     return reply;
   } catch (error) {
@@ -98,7 +98,7 @@ export async function askManager(
 export interface RetryOptions {
   /** Cancels the wait; its reason is thrown. */
   readonly signal: AbortSignal;
-  /** Called for the first failure only. */
+  /** Called with a warning after the first failed attempt only. */
   readonly onWarning: (reason: string) => void;
 }
 
@@ -111,15 +111,15 @@ export async function retryWhileUnavailable<Result>(
   attempt: () => Promise<Result>,
   retry: RetryOptions | undefined,
 ): Promise<Result> {
-  for (let failures = 1;; failures++) {
+  for (let failureCount = 1;; failureCount++) {
     retry?.signal.throwIfAborted();
     try {
       return await attempt();
     } catch (error) {
       retry?.signal.throwIfAborted();
       if (retry === undefined || !(error instanceof ManagerUnavailableError)) throw error;
-      if (failures === 1) retry.onWarning(`${error.message}; trying again`);
-      await pause(backoffMs(failures), retry.signal);
+      if (failureCount === 1) retry.onWarning(`${error.message}; trying again`);
+      await pause(backoffMs(failureCount), retry.signal);
     }
   }
 }
@@ -128,25 +128,25 @@ export interface MemberList {
   /** In order of registration. */
   readonly members: readonly Member[];
   /**
-   * Whether the list includes every process that can reach the manager. After a restart, the
-   * processes need some time to register again.
+   * Whether the list includes every process that can reach the manager. After the manager restarts,
+   * the processes need some time to register again.
    */
   readonly isComplete: boolean;
-  /** The processes that have stopped renewing, but may still be alive. */
+  /** The processes that have stopped renewing their leases, but may still be alive. */
   readonly lost: readonly LostMember[];
   /**
    * Whether the list is specific to the requested group. Older managers list all processes, and
-   * can't forget one.
+   * don't support the `forget` request.
    */
   readonly isForGroup: boolean;
-  /** The source host of the request as the manager saw it; only in a group's list. */
+  /** The source host of the request, as the manager saw it. Set only in the list of one group. */
   readonly seenAt: string | undefined;
 }
 
 /**
  * Lists the registered processes or, with `group`, the possible members of that program group.
  *
- * @throws {Error} like {@linkcode askManager}.
+ * @throws {Error} like {@linkcode sendManagerRequest}.
  */
 export async function fetchMemberList(
   manager: Address,
@@ -163,19 +163,19 @@ export async function fetchMemberList(
 /**
  * Returns the lost members of all program groups in the manager's list.
  *
- * @throws {Error} like {@linkcode askManager}.
+ * @throws {Error} like {@linkcode sendManagerRequest}.
  */
 export async function listLostInGroups(
   manager: Address,
   options: RequestOptions = {},
 ): Promise<readonly LostMember[]> {
   const fullList = await fetchMemberList(manager, options);
-  const groups = [...fullList.members, ...fullList.lost].flatMap(({ name }) =>
+  const groupNames = [...fullList.members, ...fullList.lost].flatMap(({ name }) =>
     parseGroupName(name) ?? []
   );
   const lostMembers: LostMember[] = [];
-  for (const group of new Set(groups)) {
-    // Only a group's own list has its superseded members.
+  for (const group of new Set(groupNames)) {
+    // Superseded members are listed only when the request names their group.
     const { lost } = await fetchMemberList(manager, { ...options, group });
     lostMembers.push(...lost.filter(({ name }) => parseGroupName(name) === group));
   }
@@ -183,9 +183,10 @@ export async function listLostInGroups(
 }
 
 /**
- * Declares members of a program group dead. Requires a manager whose list has `isForGroup`.
+ * Sends one request to declare members of a program group dead. The manager must support it; see
+ * `MemberList.isForGroup`.
  *
- * @throws {Error} like {@linkcode askManager}.
+ * @throws {Error} like {@linkcode sendManagerRequest}.
  */
 export async function askToForget(
   manager: Address,
@@ -203,11 +204,12 @@ const RENEWAL_POLL_MS = 250;
 
 /**
  * Makes the manager forget the lost and silent processes called `name` in a program group, at an
- * operator's request. If one holds a lease, this waits a few seconds until it renews or is overdue.
+ * operator's request. If such a process holds a lease, this waits a few seconds, until the process
+ * renews the lease or the renewal is overdue.
  *
- * @returns `heard` if nothing was forgotten because the process renews its lease; `unknown` if the
- * manager lists no such process; `unsupported` if the manager is too old.
- * @throws {Error} like {@linkcode askManager}.
+ * @returns `heard` if nothing was forgotten because the process is still renewing its lease;
+ * `unknown` if the manager lists no such process; `unsupported` if the manager is too old.
+ * @throws {Error} like {@linkcode sendManagerRequest}.
  */
 export async function forgetMember(
   manager: Address,
@@ -231,7 +233,7 @@ export async function forgetMember(
 /**
  * Returns the registered members, in order of registration.
  *
- * @throws {Error} like {@linkcode askManager}.
+ * @throws {Error} like {@linkcode sendManagerRequest}.
  */
 export async function listMembers(
   manager: Address,
@@ -260,23 +262,24 @@ export async function defaultListenAddress(
       listMembers(manager, { timeoutMs, authenticator, signal: retry.signal });
     await retryWhileUnavailable(requestList, retry);
   }
-  const isPublic = authenticator?.cipher && await findExternalHost(manager, 4) !== null;
-  const localAddress = { host: isPublic ? "0.0.0.0" : "127.0.0.1", port: 0 };
-  if (isLoopback(manager.host)) return localAddress;
+  const listensOnAllInterfaces = authenticator?.cipher &&
+    await findExternalHost(manager, 4) !== null;
+  const fallbackAddress = { host: listensOnAllInterfaces ? "0.0.0.0" : "127.0.0.1", port: 0 };
+  if (isLoopback(manager.host)) return fallbackAddress;
   const connection = await connectTcp("manager", manager, { timeoutMs, isServer: true });
   const { host } = connection.local;
   connection.close();
-  return isLoopback(host) ? localAddress : { host, port: 0 };
+  return isLoopback(host) ? fallbackAddress : { host, port: 0 };
 }
 
 /**
  * The state of a registration.
  *
  * - `registered`: the process is in the list.
- * - `unreachable`: the manager is down or refuses, and retries continue. The process may still be
- *   listed.
- * - `replaced`: the process `by` has taken its name or one of its addresses. It doesn't register
- *   again by itself, but still reports its view.
+ * - `unreachable`: the manager is down or refuses the requests, and retries continue. The process
+ *   may still be listed.
+ * - `replaced`: the process named in `by` has taken this process's name or one of its addresses.
+ *   This process doesn't register again automatically, but still reports its view.
  */
 export type RegistrationState =
   | { readonly type: "registered" }
@@ -284,8 +287,8 @@ export type RegistrationState =
   | { readonly type: "replaced"; readonly by: string };
 
 /**
- * The delay after the first failure. It doubles each time, with jitter so that a group's retries
- * spread out.
+ * The retry delay after the first failure. It doubles with each further failure, and has jitter so
+ * that the members of a group don't all retry together.
  */
 const INITIAL_BACKOFF_MS = 250;
 
@@ -294,23 +297,26 @@ const INITIAL_BACKOFF_MS = 250;
  */
 const MAX_BACKOFF_MS = 3000;
 
-/** After this uptime, every process that can reach a manager has registered again. */
+/**
+ * Once a manager has been running for this long, every process that can reach it has registered
+ * again.
+ */
 const LIST_COMPLETE_AFTER_MS = MAX_BACKOFF_MS + 500;
 
-function backoffMs(failures: number): number {
-  return Math.min(INITIAL_BACKOFF_MS * 2 ** (failures - 1), MAX_BACKOFF_MS) *
+function backoffMs(failureCount: number): number {
+  return Math.min(INITIAL_BACKOFF_MS * 2 ** (failureCount - 1), MAX_BACKOFF_MS) *
     (0.5 + Math.random() / 2);
 }
 
 export interface RegistrationOptions extends Pick<RequestOptions, "authenticator"> {
   /**
-   * The timeout for connecting to the manager, and again for its reply.
+   * The timeout for connecting to the manager. The same timeout then applies to the reply.
    *
    * @default {5000}
    */
   readonly timeoutMs?: number;
   /**
-   * The timeout for closing, including a pending request.
+   * How long `close` may take, including the wait for a pending request.
    *
    * @default {1000}
    */
@@ -324,12 +330,12 @@ export interface RegistrationOptions extends Pick<RequestOptions, "authenticator
   readonly onUnreachable?: (advice: string) => void;
 }
 
-/** A process's entry in the manager's list, renewed until it is closed. */
+/** A process's entry in the manager's list. Its lease is renewed until `close` is called. */
 export class Registration {
   readonly #manager: Address;
   readonly #registrant: Registrant;
   /** The registrant with the addresses at which others can currently reach it. */
-  #advertised: Registrant;
+  #advertisedRegistrant: Registrant;
   readonly #options: RegistrationOptions;
   readonly #abortController = new AbortController();
   #state: RegistrationState = { type: "registered" };
@@ -341,22 +347,22 @@ export class Registration {
   #hasWarnedUnreachable = false;
   #groupHasExisted: boolean | undefined;
   /**
-   * The view to report. After the process leaves a view, that view is kept until it has been
-   * reported once.
+   * The view to report. After the process leaves a view, that view is kept until one more request
+   * has reported it.
    */
   #view: ReportedView | null = null;
   #isInView = false;
   /** Whether to take the name back from a process that replaced this one. */
   #isReclaiming = false;
   #isClosing = false;
-  /** Cuts short the wait before the next request. */
+  /** Aborted to end the wait before the next request early. */
   #wakeController = new AbortController();
   #renewLoopDone: Promise<void> = Promise.resolve();
   #closePromise: Promise<void> | undefined;
 
   /**
-   * Registers a process and keeps it registered: renews after a third of the lease, registers again
-   * if the manager was restarted, and retries while the manager is down.
+   * Registers a process and keeps it registered: renews the lease after a third of its duration,
+   * registers again if the manager was restarted, and retries while the manager is down.
    *
    * @throws {Error} with a one-line message that names the manager, if the first registration
    * fails.
@@ -381,7 +387,7 @@ export class Registration {
   ) {
     this.#isManagerLocal = isManagerLocal;
     this.#manager = manager;
-    this.#registrant = this.#advertised = registrant;
+    this.#registrant = this.#advertisedRegistrant = registrant;
     this.#options = options;
   }
 
@@ -409,8 +415,8 @@ export class Registration {
   }
 
   /**
-   * Deregisters and stops renewing. Never throws: if the manager can't be reached in time, the
-   * lease expires.
+   * Deregisters the process and stops renewing its lease. Never throws: if the manager can't be
+   * reached in time, the lease expires.
    */
   close(): Promise<void> {
     return this.#closePromise ??= this.#close();
@@ -427,10 +433,11 @@ export class Registration {
     // A pending request may still be granted a lease, which must then be released.
     await this.#renewLoopDone;
     const { name, id } = this.#registrant;
-    // A member of a program group stays listed even after it was replaced.
+    // A member of a program group stays listed even after it was replaced, so it must still
+    // deregister.
     if (this.#lease !== undefined && (this.#state.type !== "replaced" || id !== undefined)) {
       try {
-        await this.#requestList({ type: "deregister", name, lease: this.#lease.id });
+        await this.#sendRequest({ type: "deregister", name, lease: this.#lease.id });
       } catch {
         // The lease expires by itself.
       }
@@ -461,35 +468,40 @@ export class Registration {
     }
   }
 
-  async #refreshReplaced(lease: string): Promise<void> {
+  async #refreshReplaced(leaseId: string): Promise<void> {
     if (this.#isReclaiming) {
       this.#isReclaiming = false;
       return await this.#register();
     }
     // The lease is invalid, but the report keeps this process and its group listed.
     if (this.#view !== null) {
-      await this.#requestList({ type: "renew", name: this.#registrant.name, lease });
+      await this.#sendRequest({ type: "renew", name: this.#registrant.name, lease: leaseId });
     }
   }
 
-  async #renew(lease: string): Promise<void> {
+  async #renew(leaseId: string): Promise<void> {
     // This machine may have moved to another network.
-    const hasMoved = this.#advertised !== this.#registrant && !isOwnHost(this.#advertised.udp.host);
+    const hasMoved = this.#advertisedRegistrant !== this.#registrant &&
+      !isOwnHost(this.#advertisedRegistrant.udp.host);
     if (hasMoved) return await this.#register();
-    const reply = await this.#requestList({ type: "renew", name: this.#registrant.name, lease });
+    const reply = await this.#sendRequest({
+      type: "renew",
+      name: this.#registrant.name,
+      lease: leaseId,
+    });
     if (reply.type === "unknown") return await this.#register();
     if (reply.type === "replaced") return this.#setState(reply);
     if (reply.type !== "renewed") throw unexpectedReplyError(this.#manager, reply);
-    this.#lease = { id: lease, leaseMs: reply.leaseMs };
+    this.#lease = { id: leaseId, leaseMs: reply.leaseMs };
     this.#setState({ type: "registered" });
     this.#warnIfUnreachable(reply);
   }
 
   async #register(): Promise<void> {
     if (this.#isManagerLocal) {
-      this.#advertised = await withReachableAddresses(this.#registrant, this.#manager);
+      this.#advertisedRegistrant = await withReachableAddresses(this.#registrant, this.#manager);
     }
-    const reply = await this.#requestList({ type: "register", ...this.#advertised });
+    const reply = await this.#sendRequest({ type: "register", ...this.#advertisedRegistrant });
     if (reply.type !== "registered") throw unexpectedReplyError(this.#manager, reply);
     this.#lease = { id: reply.lease, leaseMs: reply.leaseMs };
     this.#groupHasExisted ??= reply.hasExisted ?? false;
@@ -502,9 +514,10 @@ export class Registration {
   #warnIfUnreachable(reply: ManagerReply & { type: "registered" | "renewed" }): void {
     // With a loopback address and a remote manager, the user was already warned at start-up.
     if (
-      this.#hasWarnedUnreachable || isLoopback(this.#advertised.udp.host) && !this.#isManagerLocal
+      this.#hasWarnedUnreachable ||
+      isLoopback(this.#advertisedRegistrant.udp.host) && !this.#isManagerLocal
     ) return;
-    const advice = explainUnreachable(this.#advertised.udp, this.#manager, reply);
+    const advice = explainUnreachable(this.#advertisedRegistrant.udp, this.#manager, reply);
     if (advice === null) return;
     this.#hasWarnedUnreachable = true;
     this.#options.onUnreachable?.(advice);
@@ -517,7 +530,7 @@ export class Registration {
   }
 
   /** Sends a request, with this process's ID and view attached. */
-  async #requestList(request: Exclude<ManagerRequest, { type: "list" | "forget" }>) {
+  async #sendRequest(request: Exclude<ManagerRequest, { type: "list" | "forget" }>) {
     const { timeoutMs = 5000, authenticator } = this.#options;
     const { id } = this.#registrant;
     const view = this.#view;
@@ -529,9 +542,9 @@ export class Registration {
   }
 }
 
-function decodeReply(answer: unknown, manager: Address): ManagerReply {
+function decodeReply(rawReply: unknown, manager: Address): ManagerReply {
   try {
-    return decodeManagerReply(answer);
+    return decodeManagerReply(rawReply);
   } catch (error) {
     throw new Error(
       `${formatAddress(manager)} doesn't answer like a manager (${(error as Error).message})`,

@@ -20,8 +20,12 @@ import {
 } from "../wire/manager_messages.ts";
 
 /**
- * A change to the list: `left` deregistered, `expired` missed its lease or was declared dead, and
- * `replaced` lost its name or an address to a later process.
+ * A change to the list of members.
+ *
+ * - `joined`: the member registered.
+ * - `left`: it deregistered.
+ * - `expired`: it didn't renew its lease in time, or was declared dead.
+ * - `replaced`: a later process took its name or one of its addresses.
  */
 export interface MembershipChange {
   readonly type: "joined" | "left" | "expired" | "replaced";
@@ -51,7 +55,8 @@ export interface GroupStore {
 }
 
 /**
- * Further connections are closed immediately. Each member connects briefly every third of a lease.
+ * The maximum number of open connections; further ones are closed immediately. Each member connects
+ * briefly, three times per lease period.
  */
 const MAX_CONNECTIONS = 256;
 
@@ -60,14 +65,16 @@ const REQUEST_DEADLINE_MS = 10_000;
 
 export interface ManagerOptions {
   /**
-   * A member that hasn't renewed for this long is removed. Members renew after a third of it, so
-   * two renewals may be lost. A shorter lease detects crashes sooner and costs more messages.
+   * The duration of a lease. A member that hasn't renewed its lease for this long is removed.
+   * Members renew after a third of this time, so the lease survives two lost renewals. A shorter
+   * lease detects crashes sooner and costs more messages.
    *
    * @default {10000}
    */
   readonly leaseMs?: number;
   /**
-   * Further processes get an error until one leaves. At most 1000, so that the list fits a frame.
+   * The maximum number of registered processes; further ones get an error until a member leaves.
+   * Capped at 1000, so that the list fits in one frame.
    *
    * @default {1000}
    */
@@ -100,9 +107,9 @@ export class ManagerServer {
   readonly #now: () => number;
   readonly #startedAt: number;
   readonly #onChange: (change: MembershipChange) => void;
-  readonly #changes = { joined: 0, left: 0, expired: 0, replaced: 0 };
+  readonly #changeCounts = { joined: 0, left: 0, expired: 0, replaced: 0 };
   readonly #store: GroupStore | undefined;
-  #isUnsaved = false;
+  #hasSaveFailed = false;
   #registry!: Registry<Registrant>;
   #server!: TcpServer;
   #externalAddress: ExternalAddressField = {};
@@ -111,8 +118,8 @@ export class ManagerServer {
   /**
    * Listens on `address`; port 0 means any port.
    *
-   * @throws {Error} with a one-line message that names the address, if that fails; or the store's
-   * error.
+   * @throws {Error} with a one-line message that names the address, if the port can't be bound.
+   * Errors from loading the store are passed on.
    */
   static async listen(address: Address, options: ManagerOptions = {}): Promise<ManagerServer> {
     const manager = new ManagerServer(options);
@@ -122,8 +129,8 @@ export class ManagerServer {
       authenticator: options.authenticator,
     });
     try {
-      // Load the store only after binding the port, so that two managers never share it. This runs
-      // synchronously, before any request is served.
+      // Load the store only after binding the port, so that two managers never share a store.
+      // Loading is synchronous, so it finishes before any request is served.
       manager.#registry = new Registry({
         leaseMs: manager.#leaseMs,
         maxMembers: Math.min(options.maxMembers ?? MAX_MEMBERS, MAX_MEMBERS),
@@ -141,7 +148,7 @@ export class ManagerServer {
     this.#now = options.now ?? (() => performance.now());
     this.#startedAt = this.#now();
     this.#onChange = (change) => {
-      this.#changes[change.type]++;
+      this.#changeCounts[change.type]++;
       options.onChange?.(change);
     };
     this.#store = options.store;
@@ -160,9 +167,9 @@ export class ManagerServer {
     return {
       ...this.counters,
       memberCount: this.members().length,
-      changes: this.#changes,
+      changes: this.#changeCounts,
       lostCount: this.#registry.lostGroupMemberCount,
-      isUnsaved: this.#isUnsaved,
+      isUnsaved: this.#hasSaveFailed,
     };
   }
 
@@ -206,14 +213,15 @@ export class ManagerServer {
     if (this.#store === undefined || request.type === "list") {
       return this.#handleRequest(request, source);
     }
-    // Renewals are frequent, and rarely change anything: compare only the member's own group.
+    // Renewals are frequent and rarely change anything, so look for changes only in the member's
+    // own group.
     const group = parseGroupName(request.name);
     const serializeGroup = () =>
       JSON.stringify(group === null ? null : this.#registry.storedGroup(group));
     const previousState = serializeGroup();
     const reply = this.#handleRequest(request, source);
-    if (request.type === "register" || this.#isUnsaved || serializeGroup() !== previousState) {
-      this.#isUnsaved = !this.#store.save(this.#registry.stored);
+    if (request.type === "register" || this.#hasSaveFailed || serializeGroup() !== previousState) {
+      this.#hasSaveFailed = !this.#store.save(this.#registry.stored);
     }
     return reply;
   }
@@ -225,9 +233,9 @@ export class ManagerServer {
       case "register":
         return this.#register(request, source, now);
       case "renew": {
-        const state = this.#registry.renew(request.name, request.lease, now);
+        const leaseState = this.#registry.renew(request.name, request.lease, now);
         this.#recordView(request, now);
-        if (state.type !== "valid") return invalidLeaseReply(state);
+        if (leaseState.type !== "valid") return invalidLeaseReply(leaseState);
         return { type: "renewed", leaseMs: this.#leaseMs, ...this.#externalAddress };
       }
       case "deregister":
@@ -291,9 +299,9 @@ export class ManagerServer {
 
   #deregister(request: Request<"deregister">, now: number): ManagerReply {
     this.#recordView(request, now);
-    const outcome = this.#registry.deregister(request.name, request.lease, now, request.id);
-    if (outcome.type !== "valid") return invalidLeaseReply(outcome);
-    this.#onChange({ type: "left", member: outcome.registrant });
+    const leaseState = this.#registry.deregister(request.name, request.lease, now, request.id);
+    if (leaseState.type !== "valid") return invalidLeaseReply(leaseState);
+    this.#onChange({ type: "left", member: leaseState.registrant });
     return { type: "deregistered" };
   }
 
@@ -303,11 +311,11 @@ export class ManagerServer {
     const findLeaseHolder = () =>
       this.#registry.members(now).find(({ registrant }) => registrant.name === name)?.registrant;
     const member = findLeaseHolder();
-    const type = this.#registry.forget(request, now);
+    const outcome = this.#registry.forget(request, now);
     if (member !== undefined && findLeaseHolder() === undefined) {
       this.#onChange({ type: "expired", member });
     }
-    return { type };
+    return { type: outcome };
   }
 
   #expire(now: number): void {
@@ -334,8 +342,8 @@ function invalidLeaseReply(
 
 function toRegistrant(request: Request<"register">, source: RequestSource): Registrant {
   const { type: _type, view: _view, udp, control, lasting = false, ...fields } = request;
-  // A remote process's loopback address is not an address of this machine, so treat it as
-  // forwarded.
+  // The loopback address of a remote process doesn't refer to the manager's machine, so treat the
+  // address as forwarded.
   const isRemoteLoopback = source.isRemote && isLoopback(udp.host);
   return {
     ...fields,
@@ -352,6 +360,6 @@ function withoutDetails(member: Member): Member {
 }
 
 /** Replaces a wildcard host with the request's source host. */
-function replaceWildcard(address: Address, observedHost: string): Address {
-  return isUnspecified(address.host) ? { host: observedHost, port: address.port } : address;
+function replaceWildcard(address: Address, sourceHost: string): Address {
+  return isUnspecified(address.host) ? { host: sourceHost, port: address.port } : address;
 }

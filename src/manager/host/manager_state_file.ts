@@ -1,6 +1,7 @@
 /**
  * The file in which a manager stores its program groups, so that a restarted manager doesn't let a
- * second group start. It is replaced atomically, and only when its contents change.
+ * second group of the same name start. The file is replaced atomically, and only when its contents
+ * change.
  */
 
 import { dirname, join } from "node:path";
@@ -26,8 +27,8 @@ const FORMAT = "mpcomm manager 1";
 const MAX_FILE_BYTES = 256 * 1024 * 1024;
 
 /**
- * An upper bound on the processes in a group's record: its members, those of its views, and lost
- * ones.
+ * An upper bound on the number of processes in a group's record: lease holders, members of its
+ * views, and lost processes.
  */
 const MAX_PROCESSES = 10 * MAX_MEMBERS;
 
@@ -62,10 +63,10 @@ export interface StateFileOptions {
   readonly path: string | null;
   /**
    * Whether the user named the file with `--state`. If so, it is written at start-up, and a failure
-   * is fatal. The default file is only written once there is a program group.
+   * of that write is fatal. The default file isn't written until a program group exists.
    */
   readonly isExplicit: boolean;
-  /** Whether to discard the file's contents. */
+  /** Whether to discard the file's existing contents (`--fresh`). */
   readonly isFresh: boolean;
   /** Called when writes start to fail, and when they succeed again. */
   readonly onWarning: (reason: string) => void;
@@ -153,8 +154,8 @@ export function parseStateFile(bytes: Uint8Array): StateFileContents {
 export function defaultStatePath({ host, port }: Address): string | null {
   const folder = stateFolder();
   if (folder === null) return null;
-  const network = findMacAddress(host) ?? networkNamespace();
-  const name = `${host}-${port}-${network}`.replaceAll(/[^\w.-]/g, "_");
+  const networkId = findMacAddress(host) ?? networkNamespace();
+  const name = `${host}-${port}-${networkId}`.replaceAll(/[^\w.-]/g, "_");
   return join(folder, "manager", `${name}.json`);
 }
 
@@ -177,7 +178,12 @@ function networkNamespace(): string {
   }
 }
 
-/** Returns false if the path can't be accessed; a later write reports the reason. */
+/**
+ * Returns whether a regular file exists at the path. Returns false if the path can't be accessed; a
+ * later write reports the reason.
+ *
+ * @throws {StateFileError} if the path is something other than a regular file.
+ */
 function isFile(path: string): boolean {
   let info: Deno.FileInfo;
   try {

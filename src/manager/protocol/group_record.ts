@@ -2,16 +2,17 @@
  * The manager's record of the program groups with one name: the processes that may still be alive.
  * A program group is a group of `mpcomm member` processes.
  *
- * A process bootstraps a group only if the manager lists no other process that may be in one. So
- * silence alone never removes a process from this record. It is removed only if:
+ * A process bootstraps a group only if the manager lists no other process that may be in a group of
+ * that name. So silence alone never removes a process from this record. A process is removed only
+ * if:
  *
- * - it deregisters, or an operator or a process with proof declares it dead;
+ * - it deregisters, or is declared dead by an operator or by a process with proof of its exit;
  * - a new process has bound its IP address and port;
  * - it has no lease, and a running group reports a view without it.
  *
  * Members of a reported view are recorded even if they never registered with this manager. Two
- * groups with one name have different group numbers and separate latest views, so neither's report
- * removes the other's members.
+ * groups with one name have different group numbers and separate latest views, so a report from one
+ * group never removes members of the other.
  */
 
 import { type Address, isLoopback } from "../../base/address.ts";
@@ -23,7 +24,7 @@ export interface RecordedProcess {
   readonly udp: Address;
   /**
    * The member ID, which distinguishes processes with the same name and address. Older releases
-   * don't register one.
+   * register without an ID.
    */
   readonly id?: number | undefined;
   /**
@@ -31,7 +32,7 @@ export interface RecordedProcess {
    * omit it.
    */
   readonly isAddressForwarded?: boolean | undefined;
-  /** Whether another process has registered its name since. */
+  /** Whether a later process has registered under the same name. */
   readonly isSuperseded?: boolean | undefined;
 }
 
@@ -51,12 +52,13 @@ export interface StoredGroup {
   readonly departed: readonly RecordedProcess[];
 }
 
-/** The latest view is kept for at most this many group numbers per name. */
+/** The maximum number of views in a record, which keeps the latest view of each group number. */
 export const MAX_VIEWS = 4;
 
 /**
- * How many lost processes, and how many departed ones, are kept that are in none of the latest
- * views. The oldest are dropped first; the remaining lost ones still prevent a bootstrap.
+ * The maximum number of lost processes to keep that are in none of the latest views. The same limit
+ * applies separately to departed processes. The oldest are dropped first; the remaining lost
+ * processes still prevent a bootstrap.
  */
 export const MAX_NON_MEMBERS = 64;
 
@@ -64,7 +66,8 @@ interface Entry {
   process: RecordedProcess;
   hasLease: boolean;
   /**
-   * Whether its group has excluded the process since its last renewal. Only true while `hasLease`.
+   * Whether the group has excluded the process since the process last renewed its lease. Only true
+   * while `hasLease` is.
    */
   isExcluded: boolean;
 }
@@ -76,10 +79,13 @@ export class GroupRecord {
   #entries: Entry[];
   /** The latest view of each group number, oldest first. */
   #views: ReportedView[];
-  /** Processes known to have exited, so that a late report doesn't bring them back. */
+  /**
+   * Processes known to have exited. They are remembered so that a late view report doesn't add them
+   * again.
+   */
   #departed: RecordedProcess[];
 
-  /** All stored processes start as lost. */
+  /** Restores a stored record. All of its processes count as lost until they register again. */
   constructor({ name, processes, views, departed }: StoredGroup) {
     this.#name = name;
     this.#entries = processes.map((process) => ({ process, hasLease: false, isExcluded: false }));
@@ -132,7 +138,10 @@ export class GroupRecord {
     if (entry !== undefined) entry.isExcluded = false;
   }
 
-  /** Records that the lease of this name has expired, or that another process has taken it. */
+  /**
+   * Records that the process with this name has lost its lease, because the lease expired or
+   * another process replaced it.
+   */
   expireLease(name: string): void {
     const entry = this.#leaseHolder(name);
     if (entry === undefined) return;
@@ -142,16 +151,16 @@ export class GroupRecord {
 
   /** Records that the process has exited. */
   remove(process: RecordedProcess): void {
-    const matches = (candidate: RecordedProcess) => isSameProcess(candidate, process);
-    const matchesId = (candidate: RecordedProcess) =>
-      candidate.id === process.id && matches(candidate);
-    this.#entries = this.#entries.filter((entry) => !matchesId(entry.process));
-    // Views contain the member IDs that older releases don't register. An ID distinguishes the
-    // process from a restart at the same address.
-    const viewMember = this.#views.flatMap(({ members }) => members).find(matches);
+    const isSame = (candidate: RecordedProcess) => isSameProcess(candidate, process);
+    const isSameWithEqualId = (candidate: RecordedProcess) =>
+      candidate.id === process.id && isSame(candidate);
+    this.#entries = this.#entries.filter((entry) => !isSameWithEqualId(entry.process));
+    // Prefer the view's entry: it has a member ID even if the process, being of an older release,
+    // registered without one. The ID distinguishes the process from a restart at the same address.
+    const viewMember = this.#views.flatMap(({ members }) => members).find(isSame);
     const { name, udp, id } = viewMember ?? process;
     this.#departed = this.#departed.filter((candidate) =>
-      candidate.id !== id || !matches(candidate)
+      candidate.id !== id || !isSame(candidate)
     );
     this.#departed.push(id === undefined ? { name, udp } : { name, udp, id });
     this.#trim();
@@ -178,7 +187,7 @@ export class GroupRecord {
     this.#entries = this.#entries.filter((entry) =>
       entry.hasLease || this.#isInView(entry.process)
     );
-    this.#addUnregistered();
+    this.#addUnregisteredMembers();
     this.#trim();
   }
 
@@ -198,7 +207,7 @@ export class GroupRecord {
   }
 
   /** Records the view members that haven't registered with this manager. */
-  #addUnregistered(): void {
+  #addUnregisteredMembers(): void {
     for (const member of this.#views.flatMap(({ members }) => members)) {
       const isKnown = this.#entries.some(({ process }) => isSameProcess(process, member));
       if (isKnown || includesProcess(this.#departed, member)) continue;
@@ -210,10 +219,10 @@ export class GroupRecord {
 
   #trim(): void {
     const isNonMember = (process: RecordedProcess) => !this.#isInView(process);
-    const lost = this.lost.filter(isNonMember).slice(0, -MAX_NON_MEMBERS);
-    this.#entries = this.#entries.filter(({ process }) => !lost.includes(process));
-    const departed = this.#departed.filter(isNonMember).slice(0, -MAX_NON_MEMBERS);
-    this.#departed = this.#departed.filter((process) => !departed.includes(process));
+    const excessLost = this.lost.filter(isNonMember).slice(0, -MAX_NON_MEMBERS);
+    this.#entries = this.#entries.filter(({ process }) => !excessLost.includes(process));
+    const excessDeparted = this.#departed.filter(isNonMember).slice(0, -MAX_NON_MEMBERS);
+    this.#departed = this.#departed.filter((process) => !excessDeparted.includes(process));
   }
 
   #leaseHolder(name: string): Entry | undefined {
@@ -225,13 +234,16 @@ export class GroupRecord {
   }
 }
 
-/** Returns the `GROUP` of `GROUP/NAME`, or null for the name of a peer or a chat member. */
+/**
+ * Returns the `GROUP` of `GROUP/NAME`, or null for a name without a group, as peers and chat
+ * members have.
+ */
 export function parseGroupName(name: string): string | null {
   const slashIndex = name.indexOf("/");
   return slashIndex <= 0 ? null : name.slice(0, slashIndex);
 }
 
-/** Compares IDs, or addresses if either has no ID. */
+/** Compares two processes by name and ID, or by name and address if either process has no ID. */
 export function isSameProcess(a: RecordedProcess, b: RecordedProcess): boolean {
   if (a.name !== b.name) return false;
   return a.id === undefined || b.id === undefined ? isSameAddress(a.udp, b.udp) : a.id === b.id;
@@ -243,8 +255,9 @@ export function isSameAddress(a: Address, b: Address): boolean {
 }
 
 /**
- * Whether `later` proves that `earlier` has exited: two processes can't bind one address. A host
- * name proves nothing, because it may resolve to another machine by now.
+ * Whether the registration of `later` proves that `earlier` has exited, because two processes can't
+ * bind the same address. A host name proves nothing, because it may resolve to another machine by
+ * now.
  */
 export function hasTakenAddress(later: RecordedProcess, earlier: RecordedProcess): boolean {
   if (!isSameAddress(later.udp, earlier.udp) || isReplacedBy(earlier, later)) return false;
@@ -255,8 +268,9 @@ export function hasTakenAddress(later: RecordedProcess, earlier: RecordedProcess
 }
 
 /**
- * Whether a registration updates this entry because the same process registers again. Older
- * releases have no ID, and replace an ID-less entry with their name, as they do in their groups.
+ * Whether a registration overwrites this entry, because the same process is registering again. A
+ * process of an older release has no ID. It overwrites an entry with its name and no ID, just as it
+ * replaces a member of that name in its group.
  */
 function isReplacedBy(entry: RecordedProcess, registrant: RecordedProcess): boolean {
   if (entry.name !== registrant.name) return false;

@@ -3,19 +3,21 @@
  *
  * A plain list of registrations has three problems, each solved by a rule:
  *
- * - Dead processes stay in it. So a registration is a lease, which expires unless it is renewed.
+ * - Dead processes stay in the list. So a registration is a lease, which expires unless it is
+ *   renewed.
  * - A killed process is restarted before its lease has expired, under its old name or on its old
  *   port. So the latest registration wins: it replaces any member with the same name, UDP address
- *   or control address, which only one live process can own.
+ *   or control address, each of which only one live process can own.
  * - Two live processes share a name or a public address. If each registered again after being
  *   replaced, they would evict each other forever. So an entry remembers the leases that it
  *   replaced, and their owners get the reply `replaced` instead of being asked to register again.
  *
- * A member of a program group, named `GROUP/NAME`, may be alive without a lease, and no second
- * group may start then. A {@linkcode GroupRecord} for each group name lists such processes as lost.
+ * A member of a program group, named `GROUP/NAME`, may be alive without a lease. In that case, a
+ * second group of that name must not start. A {@linkcode GroupRecord} for each group name lists
+ * such processes as lost.
  *
- * Lease tokens, which should be hard to guess, and the time are passed in. The time must be
- * monotonic.
+ * The caller supplies the lease tokens, which should be hard to guess, and the current time, which
+ * must be monotonic.
  */
 
 import type { Address } from "../../base/address.ts";
@@ -34,7 +36,7 @@ import {
 
 /**
  * The fields that the registry needs. The name and both addresses are unique among the members. A
- * program group member without an `id` counts as one of an older release.
+ * program group member without an `id` is assumed to run an older release.
  */
 export interface Registrant extends Omit<RecordedProcess, "isSuperseded"> {
   readonly control: Address;
@@ -44,12 +46,15 @@ export interface Registrant extends Omit<RecordedProcess, "isSuperseded"> {
 export type ForgetRequest =
   /** An operator declares the lost and silent processes of this name dead. */
   | { readonly by: "operator"; readonly name: string }
-  /** The same, but only for superseded processes. */
+  /** A replacement declares the superseded processes of this name dead. */
   | { readonly by: "replacement"; readonly name: string }
   /** The requester has proof that this process has exited, even if it renewed a moment ago. */
   | { readonly by: "proof" } & Pick<RecordedProcess, "name" | "udp" | "id">;
 
-/** `heard`: nothing was forgotten, and a process of this name is renewing its lease. */
+/**
+ * The outcome of a forget request; the values are part of the wire format. `heard` means that
+ * nothing was forgotten, because a process of this name is still renewing its lease.
+ */
 export type ForgetOutcome = "forgotten" | "heard" | "unknown";
 
 export interface Registration<R extends Registrant> {
@@ -59,8 +64,11 @@ export interface Registration<R extends Registrant> {
 }
 
 /**
- * The state of a lease: its owner still holds it, the member `by` has replaced the owner, or it is
- * unknown because it expired or the manager restarted.
+ * The state of a lease.
+ *
+ * - `valid`: its owner still holds it.
+ * - `replaced`: the member named in `by` has replaced the owner.
+ * - `unknown`: the lease has expired, or the manager was restarted.
  */
 export type LeaseState<R extends Registrant> =
   | { readonly type: "valid"; readonly registrant: R }
@@ -74,20 +82,27 @@ interface Entry<R extends Registrant> extends Omit<Registration<R>, "renewedAt">
   readonly replacedLeases: readonly string[];
 }
 
-/** Older replaced leases are forgotten, so their owners may register again. */
+/**
+ * The maximum number of replaced leases that an entry remembers. Older ones are forgotten, so their
+ * owners may register again.
+ */
 const MAX_REPLACED_LEASES = 64;
 
-/** Members renew after a third of the lease, and count as silent once they are this late. */
+/**
+ * How overdue a renewal may be before the member counts as silent. Renewals are due after a third
+ * of the lease.
+ */
 const RENEWAL_GRACE_MS: Millis = 1000;
 
 export interface RegistryOptions {
   /**
-   * A member that hasn't renewed for this long is removed. Short leases reveal a crash early; long
-   * ones tolerate pauses, and cost fewer messages.
+   * The duration of a lease. A member that hasn't renewed its lease for this long is removed. Short
+   * leases reveal a crash early; long ones tolerate pauses, and cost fewer messages.
    */
   readonly leaseMs: Millis;
   /**
-   * Further processes are rejected until one leaves; see `MAX_MEMBERS` in `manager_messages.ts`.
+   * The maximum number of registered processes; further ones are rejected until a member leaves.
+   * See `MAX_MEMBERS` in `manager_messages.ts`.
    */
   readonly maxMembers: number;
   /** The state of an earlier registry; see {@linkcode Registry.stored}. */
@@ -99,11 +114,11 @@ export interface RegistryOptions {
  *
  * - Commands: {@linkcode register}, {@linkcode renew}, {@linkcode report}, {@linkcode deregister},
  *   {@linkcode forget}, {@linkcode expire}.
- * - Queries: {@linkcode members}, {@linkcode lost}, {@linkcode lostIn}, {@linkcode hasExisted},
- *   {@linkcode stored}, {@linkcode deadline}.
+ * - Queries: {@linkcode members}, {@linkcode lost}, {@linkcode listLost}, {@linkcode hasExisted},
+ *   {@linkcode stored}, {@linkcode nextExpiryAt}.
  *
- * Each method first removes the members whose lease has expired. Only `expire` returns them, so
- * call it before the others to find out.
+ * Each method that takes the time first removes the members whose lease has expired. Only `expire`
+ * returns those members, so call it first if you need them.
  */
 export class Registry<R extends Registrant> {
   readonly #leaseMs: Millis;
@@ -149,14 +164,16 @@ export class Registry<R extends Registrant> {
       this.#entries.delete(name);
       this.#findRecord(name)?.expireLease(name);
     }
-    for (const lost of this.#expiredByName.values()) {
-      if (isConflicting(lost, registrant)) this.#expiredByName.delete(lost.name);
+    for (const expired of this.#expiredByName.values()) {
+      if (isConflicting(expired, registrant)) this.#expiredByName.delete(expired.name);
     }
     for (const group of this.#groups.values()) {
-      for (const lost of group.lost) if (hasTakenAddress(registrant, lost)) group.remove(lost);
+      for (const lostProcess of group.lost) {
+        if (hasTakenAddress(registrant, lostProcess)) group.remove(lostProcess);
+      }
     }
     record?.register(registrant);
-    const replaced = conflictingEntries.flatMap((
+    const replacedLeases = conflictingEntries.flatMap((
       candidate,
     ) => [...candidate.replacedLeases, candidate.lease]);
     this.#entries.set(registrant.name, {
@@ -164,7 +181,7 @@ export class Registry<R extends Registrant> {
       registeredAt: now,
       lease,
       expiresAt: now + this.#leaseMs,
-      replacedLeases: replaced.slice(-MAX_REPLACED_LEASES),
+      replacedLeases: replacedLeases.slice(-MAX_REPLACED_LEASES),
     });
     return conflictingEntries.map((candidate) => candidate.registrant);
   }
@@ -186,14 +203,18 @@ export class Registry<R extends Registrant> {
   report(reporter: Pick<RecordedProcess, "name" | "id">, view: ReportedView, now: Millis): void {
     this.expire(now);
     const record = this.#findOrCreateRecord(reporter.name);
-    // No error is needed here: the reporter's registration also fails, and reports it.
+    // No error is needed here: the reporter's registration fails too, and the reporter gets that
+    // error.
     if (record === "full") return;
     const group = parseGroupName(reporter.name);
     const members = view.members.filter(({ name }) => parseGroupName(name) === group);
     record?.report(reporter, { ...view, members });
   }
 
-  /** Removes the member if the lease is valid. If `id` is given, a lost member is removed too. */
+  /**
+   * Removes the member if the lease is valid. Otherwise, removes the lost member with this name and
+   * `id`, if there is one.
+   */
   deregister(name: string, lease: string, now: Millis, id?: number): LeaseState<R> {
     this.expire(now);
     const entry = this.#entries.get(name);
@@ -203,14 +224,16 @@ export class Registry<R extends Registrant> {
       record?.remove(entry.registrant);
       return { type: "valid", registrant: entry.registrant };
     }
-    const lost = record?.lost.find((candidate) => candidate.name === name && candidate.id === id);
-    if (lost?.id !== undefined) record?.remove(lost);
+    const lostProcess = record?.lost.find((candidate) =>
+      candidate.name === name && candidate.id === id
+    );
+    if (lostProcess?.id !== undefined) record?.remove(lostProcess);
     return this.#invalidLeaseState(lease);
   }
 
   /**
-   * Removes program group members that are declared dead. A process that is alive after all is
-   * listed again when it registers.
+   * Removes program group members that are declared dead. A process that turns out to be alive is
+   * listed again when it next registers.
    */
   forget(request: ForgetRequest, now: Millis): ForgetOutcome {
     this.expire(now);
@@ -250,7 +273,8 @@ export class Registry<R extends Registrant> {
 
   /**
    * Returns the processes of a program group that hold no lease but may be alive, including
-   * superseded ones. Those that once registered have all the fields of their registration.
+   * superseded ones. A process that was registered earlier still has all the fields of its
+   * registration.
    */
   listLost(group: string, now: Millis): readonly RecordedProcess[] {
     this.expire(now);
@@ -268,7 +292,7 @@ export class Registry<R extends Registrant> {
   }
 
   /**
-   * The program groups' state to persist across restarts, as plain data. The passing of time
+   * The state of the program groups that is persisted across restarts, as plain data. Lease expiry
    * doesn't change it, and `renew` and `report` change only the entry of the member's group.
    */
   get stored(): readonly StoredGroup[] {
@@ -320,8 +344,8 @@ export class Registry<R extends Registrant> {
   }
 
   /**
-   * Like `#findRecord`, but creates a missing record. Only the record of an empty group may be
-   * evicted for it.
+   * Like `#findRecord`, but creates the record if it is missing. To make room, only the record of
+   * an empty group may be evicted.
    */
   #findOrCreateRecord(name: string): GroupRecord | undefined | "full" {
     const group = parseGroupName(name);

@@ -30,14 +30,14 @@ import type { ForgetRequest } from "../protocol/registry.ts";
 export const MAX_MEMBERS = 1000;
 
 /**
- * The maximum number of entries in the list of one program group. They have more fields, and must
- * also fit into one frame.
+ * The maximum number of entries in the list of one program group. It is lower than `MAX_MEMBERS`
+ * because these entries have more fields, and the list must still fit into one frame.
  */
 export const MAX_GROUP_LIST_LENGTH = 700;
 
 /**
- * The fields that program group members add to their registration; older releases don't. The
- * manager includes them only in the list of that group.
+ * The fields that program group members add to their registration. Older releases omit them. The
+ * manager returns them only in the list of the member's group.
  */
 export interface ProcessDetails {
   /** The member ID. */
@@ -57,7 +57,7 @@ export interface Registrant extends ProcessDetails {
   readonly name: string;
   /** The address at which it receives multicasts. */
   readonly udp: Address;
-  /** The address at which it accepts comparison servers. */
+  /** The address at which it accepts connections from comparison servers. */
   readonly control: Address;
   /** Its region in a topology, or null. */
   readonly region: string | null;
@@ -77,13 +77,13 @@ export interface Member extends Registrant {
 }
 
 /**
- * A process that holds no lease, but may be alive. Only a group's list has more than its name and
- * UDP address.
+ * A process that holds no lease, but may be alive. Fields other than `name` and `udp` are set only
+ * in the list of one group.
  */
 export interface LostMember extends Pick<Registrant, "name" | "udp">, ProcessDetails {
   /** Missing if the manager knows the process only from a view. */
   readonly control?: Address | undefined;
-  /** Whether another process has registered its name since. */
+  /** Whether a later process has registered under the same name. */
   readonly isSuperseded?: boolean | undefined;
 }
 
@@ -111,8 +111,9 @@ export type ManagerRequest =
    */
   | { readonly type: "list"; readonly group?: string | undefined }
   /**
-   * Declares program group members dead. A proof identifies the process by `udp` and `id`, as they
-   * are listed. Only for managers that answer a `list` with its `group`.
+   * Declares program group members dead. With `by: "proof"`, `udp` and `id` identify the process,
+   * and must match the manager's list. Supported only by managers that include `group` in their
+   * reply to `list`.
    */
   | {
     readonly type: "forget";
@@ -122,7 +123,7 @@ export type ManagerRequest =
     readonly id?: number | undefined;
   };
 
-/** Added to a reply if the manager has had requests from other machines. */
+/** A field that the manager adds to a reply once it has received a request from another machine. */
 export interface ExternalAddressField {
   /** The manager's address, as those machines reached it. */
   readonly reachedAt?: string | undefined;
@@ -151,11 +152,15 @@ export type ManagerReply =
    */
   | { readonly type: "unknown" }
   | { readonly type: "forgotten" }
-  /** The process wasn't forgotten, because it is renewing its lease. */
+  /**
+   * The process wasn't forgotten, because it is still renewing its lease. The name is part of the
+   * wire format.
+   */
   | { readonly type: "heard" }
   /**
-   * The process `by` has since taken the name or an address. If the replaced process registered
-   * again, the two would evict each other forever, so an operator has to resolve it.
+   * The process named in `by` has taken the requester's name or one of its addresses. If the
+   * replaced process registered again, the two would evict each other forever, so an operator has
+   * to resolve the conflict.
    */
   | { readonly type: "replaced"; readonly by: string }
   /** The members, in order of registration. */
@@ -164,7 +169,10 @@ export type ManagerReply =
     readonly members: readonly Member[];
     /** The manager's uptime. Older managers omit it. */
     readonly upMs?: number | undefined;
-    /** The processes that stopped renewing and haven't been replaced. They may still be alive. */
+    /**
+     * The processes that stopped renewing their leases and haven't been replaced. They may still be
+     * alive.
+     */
     readonly lost?: readonly LostMember[] | undefined;
     /** The requested group. Older managers omit it, and list all processes. */
     readonly group?: string | undefined;
@@ -185,14 +193,18 @@ const leaseMs = integer(1, 24 * 3600 * 1000);
 const host = optional(text(1, 253));
 const milliseconds = integer(0, Number.MAX_SAFE_INTEGER);
 const id = optional(integer(0, Number.MAX_SAFE_INTEGER));
-const details = { id, isAddressForwarded: optional(boolean), identity: optional(processIdentity) };
-const registrant = {
+const detailFields = {
+  id,
+  isAddressForwarded: optional(boolean),
+  identity: optional(processIdentity),
+};
+const registrantFields = {
   name: processName,
   udp: address,
   control: address,
   region: regionName,
   lasting: optional(boolean),
-  ...details,
+  ...detailFields,
 };
 
 export const lostMember: Check<LostMember> = record<LostMember>({
@@ -200,7 +212,7 @@ export const lostMember: Check<LostMember> = record<LostMember>({
   udp: address,
   control: optional(address),
   isSuperseded: optional(boolean),
-  ...details,
+  ...detailFields,
 });
 
 export const reportedView: Check<ReportedView> = record<ReportedView>({
@@ -212,7 +224,7 @@ export const reportedView: Check<ReportedView> = record<ReportedView>({
   ),
 });
 
-const report = { id, view: optional(reportedView) };
+const viewReportFields = { id, view: optional(reportedView) };
 
 /**
  * Validates a decoded request.
@@ -220,9 +232,9 @@ const report = { id, view: optional(reportedView) };
  * @throws {TypeError} naming the invalid field.
  */
 export const decodeManagerRequest: (value: unknown) => ManagerRequest = messages<ManagerRequest>({
-  register: { ...registrant, name: requireUtf8(processName), ...report },
-  renew: { name: processName, lease, ...report },
-  deregister: { name: processName, lease, ...report },
+  register: { ...registrantFields, name: requireUtf8(processName), ...viewReportFields },
+  renew: { name: processName, lease, ...viewReportFields },
+  deregister: { name: processName, lease, ...viewReportFields },
   list: { group: optional(processName) },
   forget: {
     name: processName,
@@ -247,7 +259,11 @@ export const decodeManagerReply: (value: unknown) => ManagerReply = messages<Man
   replaced: { by: processName },
   members: {
     members: array(
-      record<Member>({ ...registrant, ageMs: milliseconds, silentMs: optional(milliseconds) }),
+      record<Member>({
+        ...registrantFields,
+        ageMs: milliseconds,
+        silentMs: optional(milliseconds),
+      }),
       MAX_MEMBERS,
     ),
     upMs: optional(milliseconds),

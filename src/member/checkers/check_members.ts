@@ -60,25 +60,25 @@ class IntegrityChecker implements Checker {
 
 /**
  * Checks that a healed group needs no operator while a majority of its latest view is running.
- * After a split, each side must have such a majority, because either side may be the one that
- * survives.
+ * After a split, the check applies only if each side has such a majority, because either side may
+ * be the one that survives.
  */
 class SelfRecoveryChecker implements Checker {
   readonly property = "self-recovery";
   /** The running members that an operator has declared dead, by view. */
-  readonly #wronglyRemoved = new Map<string, Set<ProcessNumber>>();
+  readonly #wronglyRemovedByView = new Map<string, Set<ProcessNumber>>();
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
-    if (event.event === "removed" && event.isWrong) this.#recordRemoval(event, group);
+    if (event.event === "removed" && event.isWrong) this.#recordWrongRemoval(event, group);
     if (event.event !== "operator-needed") return null;
     const reachable = event.reachable.map((number) => group.processes[number]!);
-    const views = [...group.latestViews.values()].filter((view) =>
+    const activeViews = [...group.latestViews.values()].filter((view) =>
       group.runningProcesses.some((process) =>
         process.view !== null && viewKey(process.view) === viewKey(view)
       )
     );
-    const sides = views.map((view) => {
-      const removed = this.#wronglyRemoved.get(viewKey(view));
+    const sides = activeViews.map((view) => {
+      const removed = this.#wronglyRemovedByView.get(viewKey(view));
       const survivors = reachable.filter(({ number }) =>
         view.members.includes(number) && !removed?.has(number)
       );
@@ -95,10 +95,10 @@ class SelfRecoveryChecker implements Checker {
       `view ${view.number} was running: ${survivors.map(({ label }) => label).join(", ")}`;
   }
 
-  #recordRemoval({ process, name }: RemovalAccepted, group: ObservedGroup): void {
+  #recordWrongRemoval({ process, name }: RemovalAccepted, group: ObservedGroup): void {
     const { view } = group.processes[process]!;
     if (view === null) return;
-    const removed = this.#wronglyRemoved.getOrInsertComputed(viewKey(view), () => new Set());
+    const removed = this.#wronglyRemovedByView.getOrInsertComputed(viewKey(view), () => new Set());
     for (const member of view.members) {
       if (group.processes[member]!.name === name) removed.add(member);
     }

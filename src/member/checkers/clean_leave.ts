@@ -1,6 +1,6 @@
 /**
- * Checks that a leave without an error loses nothing: the member's own messages were delivered, and
- * no joiner was still waiting for the member's copy of the state.
+ * Checks that a leave without an error loses nothing: all messages that the member sent were
+ * delivered, and no joiner was still waiting for the member's copy of the state.
  */
 
 import {
@@ -15,16 +15,16 @@ import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.t
 export class CleanLeaveChecker implements Checker {
   readonly property = "clean-leave";
   /** The sender of each message that no process has delivered. */
-  readonly #undeliveredSenders = new Map<MessageNumber, ProcessNumber>();
+  readonly #senderByUndeliveredMessage = new Map<MessageNumber, ProcessNumber>();
   /**
-   * Joiners whose last source of the state has left. The witness is dropped if the state arrives
-   * after all.
+   * Joiners whose last source of the state has left, each with a witness. An entry is removed if
+   * the joiner still receives the state, or crashes.
    */
   readonly #abandonedJoiners = new Map<ProcessNumber, { group: number; witness: string }>();
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
-    if (event.event === "sent") this.#undeliveredSenders.set(event.message, event.process);
-    if (event.event === "delivered") this.#undeliveredSenders.delete(event.message);
+    if (event.event === "sent") this.#senderByUndeliveredMessage.set(event.message, event.process);
+    if (event.event === "delivered") this.#senderByUndeliveredMessage.delete(event.message);
     if (
       event.event === "view" && this.#abandonedJoiners.get(event.process)?.group === event.group
     ) {
@@ -38,7 +38,7 @@ export class CleanLeaveChecker implements Checker {
   }
 
   finish(group: ObservedGroup): string | null {
-    for (const [message, sender] of this.#undeliveredSenders) {
+    for (const [message, sender] of this.#senderByUndeliveredMessage) {
       const { exitKind, label } = group.processes[sender]!;
       if (exitKind !== "left") continue;
       return `${label} left without an error, but no process delivered its message m${message}`;

@@ -1,10 +1,10 @@
 /**
- * Checks that no delivered message is undone without an error.
+ * Checks that no delivered message is lost without an error.
  *
  * A running program never loses a message that it has delivered: its member stops instead. A group
- * may continue without messages that only exited processes delivered, provided that the loss is
- * reported. Four events count as a report: an announced bootstrap, an accepted removal, a failed
- * leave, and a warning that a minority is continuing.
+ * may continue without messages that were delivered only by processes that have since exited,
+ * provided that the loss is reported. Four events count as a report: an announced bootstrap, an
+ * accepted removal, a failed leave, and a warning that a minority is continuing.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -39,20 +39,22 @@ export class DurabilityChecker implements Checker {
   #lossReportedAt: Millis = -Infinity;
   /** The sequence that each process has delivered, ignoring a state transfer in progress. */
   readonly #deliveredSequences = new Map<ProcessNumber, Sequence>();
-  /** Losses that are violations unless their process reports them at the same moment. */
+  /**
+   * Losses that become violations unless their process reports them before virtual time advances.
+   */
   #pendingLosses: PendingLoss[] = [];
 
-  check(event: MemberEvent, group: ObservedGroup, fork: Sequence | null): string | null {
+  check(event: MemberEvent, group: ObservedGroup, forkedSequence: Sequence | null): string | null {
     const [unreportedLoss] = this.#pendingLosses.filter(({ at }) => event.at > at);
     if (unreportedLoss !== undefined) return unreportedLoss.witness;
-    this.#recordReport(event);
-    this.#recordRollback(event, group);
-    const witness = fork && this.#checkFork(fork, group, event.at);
+    this.#recordEvent(event);
+    this.#recordLossIfRolledBack(event, group);
+    const witness = forkedSequence && this.#checkFork(forkedSequence, group, event.at);
     // Defer the verdict: the last messages of a view are delivered just before the minority warning
     // for the next view.
     if (witness !== null) {
       this.#pendingLosses.push({
-        process: fork!.deliveredBy,
+        process: forkedSequence!.deliveredBy,
         at: event.at,
         witness,
         excusedBy: "minority",
@@ -65,7 +67,7 @@ export class DurabilityChecker implements Checker {
     return this.#pendingLosses[0]?.witness ?? null;
   }
 
-  #recordReport(event: MemberEvent): void {
+  #recordEvent(event: MemberEvent): void {
     switch (event.event) {
       case "sent":
         this.#sentAt.set(event.message, event.at);
@@ -77,7 +79,7 @@ export class DurabilityChecker implements Checker {
         this.#removingProcesses.add(event.process);
         break;
       case "minority":
-        this.#excuse(event.process, "minority");
+        this.#excuseLosses(event.process, "minority");
         this.#lossReportedAt = event.at;
         break;
       case "view":
@@ -87,24 +89,24 @@ export class DurabilityChecker implements Checker {
         if (this.#removingProcesses.delete(event.process)) this.#lossReportedAt = event.at;
         break;
       case "ended":
-        if (event.how === "failed") this.#excuse(event.process, "failed");
+        if (event.how === "failed") this.#excuseLosses(event.process, "failed");
         if (this.#removingProcesses.delete(event.process) || event.how === "leave-failed") {
           this.#lossReportedAt = event.at;
         }
     }
   }
 
-  #excuse(process: ProcessNumber, report: PendingLoss["excusedBy"]): void {
+  #excuseLosses(process: ProcessNumber, reportKind: PendingLoss["excusedBy"]): void {
     this.#pendingLosses = this.#pendingLosses.filter((loss) =>
-      loss.process !== process || loss.excusedBy !== report
+      loss.process !== process || loss.excusedBy !== reportKind
     );
   }
 
   /**
    * Records a loss if a process's sequence was rolled back. A state transfer replays a snapshot and
-   * a log, so the check waits for the view that completes it.
+   * a log, so the check waits for the view event that completes the transfer.
    */
-  #recordRollback(event: MemberEvent, group: ObservedGroup): void {
+  #recordLossIfRolledBack(event: MemberEvent, group: ObservedGroup): void {
     if (event.event !== "delivered" && event.event !== "view") return;
     const { sequence, label } = group.processes[event.process]!;
     const previousSequence = this.#deliveredSequences.get(event.process);
@@ -123,8 +125,8 @@ export class DurabilityChecker implements Checker {
     }
   }
 
-  #checkFork(fork: Sequence, group: ObservedGroup, at: Millis): string | null {
-    const commonPrefix = fork.parent!;
+  #checkFork(newBranch: Sequence, group: ObservedGroup, at: Millis): string | null {
+    const commonPrefix = newBranch.parent!;
     if (
       commonPrefix.length === 0 && commonPrefix.children.length <= this.#bootstrappedGroups.size
     ) return null;
@@ -138,11 +140,11 @@ export class DurabilityChecker implements Checker {
     );
     if (this.#removingProcesses.size > 0 || this.#lossReportedAt >= agreedAt) return null;
     const earlierProcess = group.processes[lostBranch.deliveredBy]!;
-    const laterProcess = group.processes[fork.deliveredBy]!;
+    const laterProcess = group.processes[newBranch.deliveredBy]!;
     return `${earlierProcess.label} had delivered m${lostBranch.message} at position ${lostBranch.length}; at ` +
       `${
         formatTime(at)
-      }, ${laterProcess.label} delivered m${fork.message} there, and no loss had been ` +
+      }, ${laterProcess.label} delivered m${newBranch.message} there, and no loss had been ` +
       "reported";
   }
 }

@@ -2,8 +2,8 @@
  * The state of all processes at one point of a history, for the checkers.
  *
  * All sequences that were ever delivered form a tree, whose root is the empty sequence. A correct
- * group produces a single path. Each fork is a split or a loss, which the checkers must account
- * for.
+ * group produces a single path. Each fork in the tree means a split or lost messages, and the
+ * checkers decide whether it is a violation.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -34,7 +34,10 @@ export class Sequence {
     this.deliveredBy = deliveredBy;
   }
 
-  /** Returns this sequence followed by `message`, which `process` delivers. */
+  /**
+   * Returns this sequence followed by `message`. If that sequence is new, records `process` as the
+   * first to deliver it.
+   */
   append(message: MessageNumber, process: ProcessNumber): Sequence {
     const existingChild = this.children.find((child) => child.message === message);
     if (existingChild !== undefined) return existingChild;
@@ -67,7 +70,7 @@ export interface ObservedProcess {
   /** The name and number that identify the process in witnesses, such as `b#4`. */
   readonly label: string;
   readonly startedAt: Millis;
-  /** The names in its members file; null with a manager. */
+  /** The names in the process's members file; null if the process uses a manager. */
   readonly listedNames: readonly string[] | null;
   /** The messages that its program has delivered. */
   sequence: Sequence;
@@ -83,21 +86,23 @@ export class ObservedGroup {
   readonly #emptySequence = new Sequence(null, 0, -1);
   /** Indexed by process number. */
   readonly processes: ObservedProcess[] = [];
-  /** The highest view that any process has installed, by group. */
+  /** The highest-numbered view that any process has installed, by group number. */
   readonly latestViews = new Map<number, ViewInstalled>();
 
   get runningProcesses(): ObservedProcess[] {
     return this.processes.filter(({ exitKind }) => exitKind === null);
   }
 
-  /** Returns whether the process's group has installed a later view without it. */
+  /** Returns whether the process's group has installed a later view that omits the process. */
   isExcluded({ number, view }: ObservedProcess): boolean {
     if (view === null) return false;
     const latest = this.latestViews.get(view.group)!;
     return latest.number > view.number && !latest.members.includes(number);
   }
 
-  /** Applies the next event. Returns the sequence that the event created, if it forks the tree. */
+  /**
+   * Applies the next event. If the event forks the tree, returns the new branch; otherwise null.
+   */
   apply(event: MemberEvent): Sequence | null {
     switch (event.event) {
       case "started":
@@ -131,17 +136,17 @@ export class ObservedGroup {
         this.processes[event.process]!.exitKind = event.how;
         return null;
       default:
-        return null; // The other events change no process.
+        return null; // The other events don't affect the state of any process.
     }
   }
 
-  #append(number: ProcessNumber, messages: readonly MessageNumber[]): Sequence | null {
-    const process = this.processes[number]!;
+  #append(processNumber: ProcessNumber, messages: readonly MessageNumber[]): Sequence | null {
+    const process = this.processes[processNumber]!;
     let fork: Sequence | null = null;
     for (const message of messages) {
       const { children } = process.sequence;
       const branchCount = children.length;
-      process.sequence = process.sequence.append(message, number);
+      process.sequence = process.sequence.append(message, processNumber);
       if (branchCount > 0 && children.length > branchCount) fork = process.sequence;
     }
     return fork;
@@ -152,11 +157,12 @@ export class ObservedGroup {
 export interface Checker {
   readonly property: string;
   /**
-   * Checks an event after `group` has applied it. Returns a witness if it violates the property.
+   * Checks an event after `group` has applied it. Returns a witness if the event violates the
+   * property.
    *
-   * @param fork The sequence that the event created, if it forks the tree.
+   * @param fork The new branch if the event forked the tree; otherwise null.
    */
   check(event: MemberEvent, group: ObservedGroup, fork: Sequence | null): string | null;
-  /** Returns a witness for a violation that only the end of the history shows. */
+  /** Returns a witness for a violation that can only be detected at the end of the history. */
   finish?(group: ObservedGroup): string | null;
 }

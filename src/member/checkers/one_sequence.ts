@@ -1,14 +1,15 @@
 /**
- * Checks that a group name has one sequence: no two running processes have delivered diverging
- * sequences, and no process starts with empty state while a running process has the group's state.
+ * Checks that all processes with the same group name follow one sequence: no two running processes
+ * have delivered diverging sequences, and no process starts with empty state while a running
+ * process has the group's state.
  *
  * No protocol can guarantee this if an operator removes a live member, or if no record of the first
- * group survives. In those cases, one side must stop with an error soon after the two can
+ * group survives. In those cases, one side must stop with an error soon after the two sides can
  * communicate.
  *
  * An excluded process is not a member, and may outlive the group with an outdated state. But it
  * must not deliver new messages while another sequence exists, and it too must stop when it
- * encounters one.
+ * encounters another sequence.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -24,14 +25,15 @@ import {
 import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.ts";
 
 /**
- * For this long after joining an undiscoverable group, a process is excused too: another group may
- * still hold its join request, and bootstrap without knowing that it has joined elsewhere.
+ * For this long after joining an undiscoverable group, a process counts as undiscoverable too.
+ * Another group may still hold the process's join request, and bootstrap without knowing that the
+ * process has joined elsewhere.
  */
 const RECENT_JOIN_MS: Millis = 1500;
 
 export class OneSequenceChecker implements Checker {
   readonly property = "one-sequence";
-  #wasOperatorWrong = false;
+  #hadUnsafeRemoval = false;
   /** Whether a group has bootstrapped while an undiscoverable group was running. */
   #wasGroupUndiscoverable = false;
   /** The announced bootstraps whose views haven't been installed yet, by process. */
@@ -46,13 +48,13 @@ export class OneSequenceChecker implements Checker {
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
     if (event.event === "removed") {
-      this.#wasOperatorWrong ||= event.isWrong || isUninformedRemoval(event, group);
+      this.#hadUnsafeRemoval ||= event.isWrong || isUninformedRemoval(event, group);
     }
     if (event.event === "manager-reset") this.#managerResetTimes.push(event.at);
     if (event.event === "registered") this.#registrations.push(event);
     if (event.event === "bootstrap") this.#announcedBootstraps.set(event.process, event);
     if (event.event === "view") this.#viewInstalledAt.set(event.process, event.at);
-    if (this.#wasOperatorWrong) return null;
+    if (this.#hadUnsafeRemoval) return null;
     if (event.event === "view") return this.#checkBootstrap(event, group);
     if (event.event !== "delivered") return null;
     const process = group.processes[event.process]!;
@@ -69,13 +71,15 @@ export class OneSequenceChecker implements Checker {
   ): string | null {
     for (const other of group.runningProcesses) {
       if (!other.sequence.divergesFrom(sequence) || group.isExcluded(other)) continue;
-      const ownMessages = sequence.messages;
+      const messages = sequence.messages;
       const otherMessages = other.sequence.messages;
-      const position = ownMessages.findIndex((message, i) => message !== otherMessages[i]);
-      if (position === 0 && this.#wasGroupUndiscoverable) continue;
-      return `at ${formatTime(at)}, ${label} had delivered m${ownMessages[position]} at position ` +
-        `${position + 1}, where ${other.label}, which was still running, had delivered ` +
-        `m${otherMessages[position]}`;
+      const divergenceIndex = messages.findIndex((message, i) => message !== otherMessages[i]);
+      if (divergenceIndex === 0 && this.#wasGroupUndiscoverable) continue;
+      return `at ${formatTime(at)}, ${label} had delivered m${
+        messages[divergenceIndex]
+      } at position ` +
+        `${divergenceIndex + 1}, where ${other.label}, which was still running, had delivered ` +
+        `m${otherMessages[divergenceIndex]}`;
     }
     return null;
   }
@@ -108,7 +112,7 @@ export class OneSequenceChecker implements Checker {
       `${stateHolder.sequence.length} messages`;
   }
 
-  /** Returns whether the bootstrapping process had no way to discover this process. */
+  /** Returns whether the bootstrapping process had no way to discover the given running process. */
   #isUndiscoverable(
     { number, name, startedAt }: ObservedProcess,
     { process, listedAt }: BootstrapAnnounced,
@@ -131,9 +135,9 @@ export class OneSequenceChecker implements Checker {
 }
 
 /**
- * Returns whether the group has continued with a member that is unknown to the removing process,
- * because that member was added to the members file later. Removing all the known members then
- * revives an outdated view.
+ * Returns whether the group has continued with a member that the removing process doesn't know,
+ * because that member was added to the members file later. If the operator removes all the members
+ * that the process does know, an outdated view is revived.
  */
 function isUninformedRemoval({ process }: RemovalAccepted, group: ObservedGroup): boolean {
   const remover = group.processes[process]!;
@@ -145,12 +149,12 @@ function isUninformedRemoval({ process }: RemovalAccepted, group: ObservedGroup)
 }
 
 /**
- * Checks that a split doesn't persist while both sides can communicate. If neither side has a
- * quorum, both deliver nothing and wait for an operator.
+ * Checks that a split doesn't persist while both sides can communicate. A split in which neither
+ * side has a quorum is allowed: both sides stop delivering and wait for an operator.
  */
 export class SplitDetectionChecker implements Checker {
   readonly property = "split-detection";
-  /** When the current split was first seen; Infinity if the last inspection found none. */
+  /** When the current split was first seen; Infinity if the last inspection found no split. */
   #splitSince: Millis = Infinity;
 
   check(event: MemberEvent, group: ObservedGroup): string | null {

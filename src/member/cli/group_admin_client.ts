@@ -18,23 +18,23 @@ import type { Authenticator } from "../../net/authenticator.ts";
 import { GroupSurvey, type SurveyOptions, type SurveyTarget } from "../host/group_survey.ts";
 import type { GroupOptions } from "./operator_options.ts";
 
-type Options = GroupOptions & SecretOptions & { readonly timeoutMs: Millis };
+type AdminClientOptions = GroupOptions & SecretOptions & { readonly timeoutMs: Millis };
 
-/** The manager's reply to a removal; `unknown` if there is no manager. */
+/** The manager's reply to a removal request; `unknown` if the group has no manager. */
 export type ForgetResult = Awaited<ReturnType<typeof forgetMember>>;
 
 export class GroupAdminClient {
-  readonly #options: Options;
+  readonly #options: AdminClientOptions;
   readonly #authenticator: Authenticator;
   /** The processes in the members file or the manager's list. */
   readonly #targets: readonly SurveyTarget[];
 
   /**
-   * Reads the members file or the manager's list.
+   * Creates a client from the members file or the manager's list.
    *
-   * @throws {Error} if it can't be read.
+   * @throws {Error} if the file or the list can't be read.
    */
-  static async open(options: Options, terminal: Terminal): Promise<GroupAdminClient> {
+  static async open(options: AdminClientOptions, terminal: Terminal): Promise<GroupAdminClient> {
     const authenticator = await createAuthenticator(options, terminal);
     const targets = "members" in options
       ? await readTargetsFromFile(options.members, terminal)
@@ -43,7 +43,7 @@ export class GroupAdminClient {
   }
 
   private constructor(
-    options: Options,
+    options: AdminClientOptions,
     authenticator: Authenticator,
     targets: readonly SurveyTarget[],
   ) {
@@ -52,7 +52,7 @@ export class GroupAdminClient {
     this.#targets = targets;
   }
 
-  /** Asks all processes, and the members of their views, for their status. */
+  /** Queries the status of all listed processes, and of the members of their views. */
   survey(): Promise<GroupSurvey> {
     return GroupSurvey.take(this.#targets, this.#surveyOptions);
   }
@@ -72,7 +72,7 @@ export class GroupAdminClient {
   /**
    * Makes the manager forget the lost processes of this name.
    *
-   * @throws {Error} if the manager doesn't answer.
+   * @throws {Error} if the manager doesn't reply.
    */
   async removeAtManager(name: string): Promise<ForgetResult> {
     const options = this.#options;

@@ -28,7 +28,7 @@ import {
 
 type MemberRun = FinishedRun<MemberSimulationOptions, MemberSimulationResult>;
 
-/** Events that occur in every run, and so don't count as faults. */
+/** The counters of events that occur in every run, and so aren't faults. */
 const NON_FAULT_COUNTS: readonly string[] = [
   "delivered",
   "views",
@@ -39,14 +39,14 @@ const NON_FAULT_COUNTS: readonly string[] = [
 
 export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan<MemberRun> {
   const bug = MEMBER_BUGS.get(options.bug ?? "") ?? null;
-  const isDefault = !MEMBER_KNOBS.isAnySet(options);
-  const isSwarm = options.swarm || isDefault;
+  const isDefaultSwarm = !MEMBER_KNOBS.isAnySet(options);
+  const isSwarm = options.swarm || isDefaultSwarm;
   return {
     protocol: "member",
     subject: "groups of programs",
     bug,
     isSwarm,
-    isDefault,
+    isDefault: isDefaultSwarm,
     settings: [...(isSwarm ? ["--swarm"] : []), ...MEMBER_KNOBS.toArgs(options)],
     commandLine: {
       knobs: MEMBER_KNOBS,
@@ -59,13 +59,13 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
     costs: MEMBER_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
-      const run = MEMBER_KNOBS.apply(
+      const runOptions = MEMBER_KNOBS.apply(
         isSwarm ? drawMemberRun(seed) : defaultMemberRun(seed),
         options,
       );
-      return bug === null ? run : { ...run, parts: bug.parts };
+      return bug === null ? runOptions : { ...runOptions, parts: bug.parts };
     },
-    simulate: (run) => new MemberSimulation(run, GroupNetwork),
+    simulate: (runOptions) => new MemberSimulation(runOptions, GroupNetwork),
     check: (_, result) => ({ violations: findMemberViolations(result), optionalViolations: [] }),
     writeArtifacts,
     zeroCounts: zeroMemberCounts(),

@@ -19,17 +19,17 @@ const STATUS_BY_PHASE: Readonly<Record<MemberPhase, string>> = {
 
 const STATUS_HINT = "see mpcomm member status";
 
-/** Reports events to operators, who don't see the program's input. */
+/** Reports events to operators, who don't see the events that the program receives. */
 export class MemberNotices {
   readonly #selfName: string;
-  readonly #hasState: boolean;
+  readonly #isStateful: boolean;
   readonly #terminal: Terminal;
   #phase: MemberPhase = "joining";
   #isBlocked = false;
 
-  constructor(selfName: string, hasState: boolean, terminal: Terminal) {
+  constructor(selfName: string, isStateful: boolean, terminal: Terminal) {
     this.#selfName = selfName;
-    this.#hasState = hasState;
+    this.#isStateful = isStateful;
     this.#terminal = terminal;
   }
 
@@ -44,23 +44,28 @@ export class MemberNotices {
     reportReadiness(this.#terminal, { isReady: this.isReady, status });
   }
 
-  /** Reports that the member is starting the group with an empty state. */
-  reportBootstrap(start: StateOrigin): void {
-    if (start !== "after-loss" || !this.#hasState) return;
+  /**
+   * Notifies the operator if the group is starting with an empty state because its earlier state
+   * was lost.
+   */
+  reportBootstrap(origin: StateOrigin): void {
+    if (origin !== "after-loss" || !this.#isStateful) return;
     this.#terminal.notice(
       "The group has run before, but its state is lost: starting with an empty state " +
         "(--bootstrap first would refuse that)",
     );
   }
 
-  /** Reports an event that was sent to the program. */
+  /**
+   * Notifies the operator of an event that was sent to the program, if the event needs attention.
+   */
   report(event: ProgramEvent): void {
     const terminal = this.#terminal;
     switch (event.event) {
       case "waiting":
         return this.#reportBlocked(describeWaiting(event, this.#selfName));
       case "cut-off":
-        return this.#reportBlocked(describeNoQuorum(event, this.#selfName));
+        return this.#reportBlocked(describeCutOff(event, this.#selfName));
       case "view":
         if (this.#isBlocked) terminal.notice(describeView(event.members, this.#selfName));
         this.#isBlocked = false;
@@ -104,7 +109,7 @@ function describeWaiting(
     `is there a firewall or a broken link? If not, ${formatRemovalHint(names)}`;
 }
 
-function describeNoQuorum(
+function describeCutOff(
   { from, reason }: ProgramEvent & { readonly event: "cut-off" },
   selfName: string,
 ): string {

@@ -55,7 +55,7 @@ export type MemberOptions = ManagerGroupOptions | StaticGroupOptions;
 /** The maximum length of a name at the manager, where it has the form `GROUP/NAME`. */
 const MAX_NAME_LENGTH = 64;
 
-/** How long the program may keep sending after its member is asked to stop. */
+/** How long the program may keep sending messages after its member is asked to stop. */
 const STOP_GRACE_MS = 2000;
 
 /** Runs a member until its program leaves, and returns the exit code. */
@@ -67,7 +67,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
       `--group and --name have at most ${MAX_NAME_LENGTH - 1} characters together`,
     );
   }
-  const group = await loadGroupSource(options, name, terminal);
+  const groupSource = await loadGroupSource(options, name, terminal);
   const authenticator = await createAuthenticator(options, terminal);
   const notices = new MemberNotices(name, !options.fromNowOn, terminal);
   serveMetrics(terminal, AUTHENTICATOR_METRICS, () => authenticator);
@@ -76,11 +76,11 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   const streams = await openStreams(options.socket, signals.stop);
   if (streams === null) return signals.exitCode(0);
   notices.setPhase("joining");
-  const marker = createRunMarker(options, group, terminal);
+  const runMarker = createRunMarker(options, groupSource, terminal);
   const { listen } = options;
   const member = await ProgramMember.open({
     name,
-    group,
+    group: groupSource,
     title: options.group,
     authenticator,
     order: options.order,
@@ -91,14 +91,14 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     replace: options.replace,
     keepsLog: !options.fromNowOn,
     bootstrap: options.bootstrap,
-    hasRunBefore: marker.existed,
+    hasRunBefore: runMarker.existed,
     ...streams,
     stop: signals.stop,
     onListening: ({ host }) =>
-      warnAboutAddress(host, { name, group, authenticator, listen }, terminal),
+      warnAboutAddress(host, { name, group: groupSource, authenticator, listen }, terminal),
     onStart: (member) => serveMetrics(terminal, MEMBER_METRICS, () => member.stats),
     onEvent(event) {
-      if (event.event === "view") marker.write();
+      if (event.event === "view") runMarker.write();
       notices.report(event);
     },
     onBootstrap: (start) => notices.reportBootstrap(start),
@@ -108,8 +108,8 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   notices.setPhase("leaving");
   // Ctrl-C and systemd stop a program and its member together, and the program may send final
   // messages.
-  const hasProgram = options.socket !== undefined || !Deno.stdin.isTerminal();
-  if (hasProgram) await waitAtMost(STOP_GRACE_MS, member.stopRequested);
+  const isProgramAttached = options.socket !== undefined || !Deno.stdin.isTerminal();
+  if (isProgramAttached) await waitAtMost(STOP_GRACE_MS, member.stopRequested);
   await member.close();
   // The failure, if any, has already been printed.
   if (member.failure instanceof UsageError) return EXIT_USAGE;
@@ -143,12 +143,12 @@ async function loadGroupSource(
 
 function createRunMarker(
   options: MemberOptions,
-  group: GroupSource,
+  groupSource: GroupSource,
   terminal: Terminal,
 ): RunMarker {
-  const address = group.kind === "manager"
-    ? group.manager
-    : group.members.find(({ name }) => name === options.name)!.address;
+  const address = groupSource.kind === "manager"
+    ? groupSource.manager
+    : groupSource.members.find(({ name }) => name === options.name)!.address;
   return new RunMarker(
     { group: options.group ?? null, name: options.name ?? null, address: formatAddress(address) },
     (reason) => terminal.warn(reason),

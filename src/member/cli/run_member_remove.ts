@@ -18,7 +18,7 @@ export type MemberRemoveOptions = GroupOptions & SecretOptions & OutputOptions &
   readonly timeoutMs: Millis;
 };
 
-/** How long to wait for the group to resume after a removal, and how often to poll. */
+/** How long to wait for the group to resume after a removal. */
 const RESUME_TIMEOUT_MS: Millis = 10_000;
 const POLL_INTERVAL_MS: Millis = 100;
 
@@ -28,8 +28,8 @@ export async function runMemberRemove(
   terminal: Terminal,
 ): Promise<number> {
   const names = [...new Set(options.names)];
-  const group = await GroupAdminClient.open(options, terminal);
-  let survey = await group.survey();
+  const client = await GroupAdminClient.open(options, terminal);
+  let survey = await client.survey();
   checkRemovable(names, survey);
   const risk = describeRisk(names, survey);
   terminal.event({ event: "warning", reason: risk });
@@ -37,15 +37,15 @@ export async function runMemberRemove(
   if (!options.yes) {
     await confirmRemoval(names, terminal);
     // Survey again, because the prompt may have been open for a long time.
-    survey = await group.survey();
+    survey = await client.survey();
     checkRemovable(names, survey);
   }
-  const removed: string[] = [];
+  const removedNames: string[] = [];
   for (const name of names) {
-    if (await removeMember(name, group, survey, terminal)) removed.push(name);
+    if (await removeMember(name, client, survey, terminal)) removedNames.push(name);
   }
-  if (removed.length === 0) return EXIT_FAILURE;
-  const finalSurvey = await waitForResume(group, survey, removed);
+  if (removedNames.length === 0) return EXIT_FAILURE;
+  const finalSurvey = await waitForResume(client, survey, removedNames);
   terminal.event({
     event: "result",
     health: finalSurvey.health,
@@ -54,7 +54,7 @@ export async function runMemberRemove(
   terminal.result(
     finalSurvey.health === "down" ? "No member is running" : describeHealth(finalSurvey),
   );
-  return removed.length === names.length ? EXIT_SUCCESS : EXIT_FAILURE;
+  return removedNames.length === names.length ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 /** @throws {Error} if any of these members must not be declared dead. */
@@ -87,34 +87,35 @@ async function confirmRemoval(names: readonly string[], terminal: Terminal): Pro
 }
 
 /**
- * Sends the removal to the manager and to all processes that responded. Returns true if all
- * received it and at least one accepted it.
+ * Sends the removal request to the manager and to all processes that responded to the survey.
+ * Returns true if all of them received the request and at least one accepted it.
  */
 async function removeMember(
   name: string,
-  group: GroupAdminClient,
+  client: GroupAdminClient,
   survey: GroupSurvey,
   terminal: Terminal,
 ): Promise<boolean> {
   const displayName = escapeControls(name);
-  // Ask the manager first, because it may still get heartbeats from a process that no member can
-  // reach.
-  const managerResult = await group.removeAtManager(name);
+  // Contact the manager first, because it may still get lease renewals from a process that no
+  // member can reach.
+  const managerResult = await client.removeAtManager(name);
   const hasReplacement = survey.responders.some(({ status }) => status.name === name);
   if (managerResult === "heard" && !hasReplacement) {
     terminal.error(describeStillReachable(name, ["the manager"]));
     return false;
   }
   const results = await Promise.all(survey.responders.map(async ({ address, status }) => {
-    const reply = await group.sendRequest(address, { type: "remove", terms: status.terms, name });
+    const reply = await client.sendRequest(address, { type: "remove", terms: status.terms, name });
     return { by: status.name, outcome: reply.type === "outcome" ? reply.outcome : "failed" };
   }));
   const namesWithOutcome = (expectedOutcome: string) =>
     results.filter(({ outcome }) => outcome === expectedOutcome).map(({ by }) => by);
-  // Ignore objections that may refer to a new process of that name, which is trying to join.
+  // Ignore objections that may refer to a new process with the same name that is trying to join.
   const objectors = namesWithOutcome("reachable")
-    .filter((by) =>
-      !hasReplacement || survey.findRespondersMissing(name).some((member) => member.name === by)
+    .filter((objectorName) =>
+      !hasReplacement ||
+      survey.findRespondersMissing(name).some((member) => member.name === objectorName)
     );
   const acceptedBy = namesWithOutcome("removed");
   const isForgotten = managerResult === "forgotten";
@@ -142,30 +143,41 @@ async function removeMember(
     terminal.error(`${displayName} was not removed: no reachable process waits for it`);
     return false;
   }
-  const untold = survey.findings.filter(({ kind }) => kind === "unknown").map(({ name }) => name);
-  if (untold.length > 0) terminal.warn(`couldn't ask ${nameList(untold)} to remove ${displayName}`);
-  terminal.event({ event: "removed", name, acceptedBy, manager: isForgotten, untold });
+  const unnotifiedNames = survey.findings.filter(({ kind }) => kind === "unknown").map(({ name }) =>
+    name
+  );
+  if (unnotifiedNames.length > 0) {
+    terminal.warn(`couldn't ask ${nameList(unnotifiedNames)} to remove ${displayName}`);
+  }
+  terminal.event({
+    event: "removed",
+    name,
+    acceptedBy,
+    manager: isForgotten,
+    untold: unnotifiedNames,
+  });
   terminal.print(`Removed ${displayName} at ${nameList(acceptors, Infinity)}`);
   return true;
 }
 
-function describeStillReachable(name: string, by: readonly string[]): string {
-  return `${escapeControls(name)} is still reachable from ${nameList(by)}`;
+function describeStillReachable(name: string, observerNames: readonly string[]): string {
+  return `${escapeControls(name)} is still reachable from ${nameList(observerNames)}`;
 }
 
 /**
  * Polls the responding processes until the group is running or is waiting for a different member.
  */
 async function waitForResume(
-  group: GroupAdminClient,
+  client: GroupAdminClient,
   previousSurvey: GroupSurvey,
-  removed: readonly string[],
+  removedNames: readonly string[],
 ): Promise<GroupSurvey> {
   const deadline = performance.now() + RESUME_TIMEOUT_MS;
   for (;;) {
-    const survey = await group.surveyAgain(previousSurvey);
+    const survey = await client.surveyAgain(previousSurvey);
     const isSettled = survey.health !== "blocked" ||
-      survey.missingNames.length > 0 && !survey.missingNames.some((name) => removed.includes(name));
+      survey.missingNames.length > 0 &&
+        !survey.missingNames.some((name) => removedNames.includes(name));
     if (isSettled || performance.now() >= deadline) return survey;
     await pause(POLL_INTERVAL_MS);
   }

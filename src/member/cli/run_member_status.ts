@@ -35,8 +35,8 @@ export async function runMemberStatus(
   options: MemberStatusOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const group = await GroupAdminClient.open(options, terminal);
-  const survey = await group.survey();
+  const client = await GroupAdminClient.open(options, terminal);
+  const survey = await client.survey();
   terminal.event({
     event: "status",
     health: survey.health,
@@ -47,12 +47,12 @@ export async function runMemberStatus(
     })),
     waitingFor: survey.missingNames,
     joiners: survey.joiners,
-    members: survey.findings.map(findingToJson),
+    members: survey.findings.map(probeResultToJson),
   });
   if (survey.findings.length > 0) {
     terminal.result(formatTable(
       ["name", "address", "state", "view", "position", "detail"],
-      survey.findings.map(findingToRow),
+      survey.findings.map(probeResultToRow),
       { alignRight: [3, 4], styleHeader: terminal.bold },
     ));
   }
@@ -91,44 +91,44 @@ function listMemberNames({ members }: ReportedView): string[] {
   return members.map(({ name }) => name);
 }
 
-function findingToJson(finding: ProbeResult): Record<string, unknown> {
-  const status = finding.kind === "answered" ? finding.status : null;
+function probeResultToJson(result: ProbeResult): Record<string, unknown> {
+  const status = result.kind === "answered" ? result.status : null;
   return {
-    name: finding.name,
-    address: formatAddress(finding.address),
-    state: status?.state ?? finding.kind,
+    name: result.name,
+    address: formatAddress(result.address),
+    state: status?.state ?? result.kind,
     group: status?.view?.group ?? null,
     view: status?.view?.number ?? null,
     position: status?.position ?? null,
     waitingFor: status?.waitingFor ?? [],
     reason: status?.reason ?? null,
-    error: finding.kind === "answered" ? null : finding.detail,
+    error: result.kind === "answered" ? null : result.detail,
   };
 }
 
-function findingToRow(finding: ProbeResult): string[] {
-  const nameAndAddress = [escapeControls(finding.name), formatAddress(finding.address)];
-  if (finding.kind !== "answered") {
-    const state = finding.kind === "unknown" ? "can't say" : "unreachable";
-    return [...nameAndAddress, state, "-", "-", escapeControls(finding.detail)];
+function probeResultToRow(result: ProbeResult): string[] {
+  const nameAndAddress = [escapeControls(result.name), formatAddress(result.address)];
+  if (result.kind !== "answered") {
+    const state = result.kind === "unknown" ? "can't say" : "unreachable";
+    return [...nameAndAddress, state, "-", "-", escapeControls(result.detail)];
   }
-  const { state, view, position } = finding.status;
+  const { state, view, position } = result.status;
   const viewAndPosition = [`${view?.number ?? "-"}`, `${position ?? "-"}`];
-  return [...nameAndAddress, state, ...viewAndPosition, describeWait(finding.status)];
+  return [...nameAndAddress, state, ...viewAndPosition, describeWait(result.status)];
 }
 
 function describeWait({ reason, waitingFor, name }: StatusReply): string {
-  const names = nameList(waitingFor);
+  const formattedNames = nameList(waitingFor);
   switch (reason) {
     case null:
       return "";
     case "unreachable":
-      return `waits for ${names}: unreachable`;
+      return `waits for ${formattedNames}: unreachable`;
     case "name-conflict":
       return `waits for an earlier ${escapeControls(name)}, which may still run`;
     case "outdated":
-      return `waits for ${names}: may have delivered more`;
+      return `waits for ${formattedNames}: may have delivered more`;
     case "admission":
-      return `waits for ${names} to admit it`;
+      return `waits for ${formattedNames} to admit it`;
   }
 }

@@ -37,7 +37,10 @@ interface MemberOptions {
   readonly manager?: string;
   /** The group's name, the same for all its members. */
   readonly group?: string;
-  /** Instead of a manager: the path of a file with the names and UDP addresses of all members. */
+  /**
+   * The path of a file with the names and UDP addresses of all members. An alternative to
+   * `manager`.
+   */
   readonly members?: string;
   /** This member's name, unique in the group. Required only with `members`. */
   readonly name?: string;
@@ -55,40 +58,43 @@ interface MemberOptions {
   readonly listen?: string;
   /** The UDP address at which other members reach this one, if it differs from `listen`. */
   readonly advertise?: string;
-  /** When this member may start the group with an empty state: `always`; `first`, unless the group is
-   * known to have run before; or `never`. Otherwise it fails before anything is delivered.
+  /**
+   * When this member may start the group with an empty state: `always`, `never`, or `first` (only
+   * if the group isn't known to have run before). If the group must be started and this member may
+   * not start it, the member fails before anything is delivered.
    *
-   * @default {"always"} */
+   * @default {"always"}
+   */
   readonly bootstrap?: "always" | "first" | "never";
   /** Declares an unreachable earlier process of this name dead, instead of waiting for it. If that
    * process is alive, the group can split.
    *
    * @default {false} */
   readonly replace?: boolean;
-  /** The path of the group's secret. Only processes that have the secret can join. */
+  /** The path of the file with the group's secret. Only processes that have the secret can join. */
   readonly secretFile?: string;
   /** The path of the mpcomm executable. Defaults to the one that ships with this module. */
   readonly executable?: string;
 }
 
 /**
- * For programs whose state is built from the delivered messages. Both functions are called between
- * two events, when the program requests the next one.
+ * For programs whose state is built from the delivered messages. Both functions are called only
+ * between events, when the program requests the next event.
  */
 interface StateOptions<State> {
   /**
    * Returns the state as a JSON value, so that joiners don't need all earlier messages.
    *
-   * Every result is checked. A value that JSON would lose, such as a `Set` or `NaN`, makes the
-   * event loop throw a `TypeError`. A value that only changes its type, such as a `Date`, causes
-   * one `warning`.
+   * Every result is checked. A value that JSON would lose, such as a `Set` or `NaN`, makes the `for
+   * await` loop throw a `TypeError`. A value that only changes its type in JSON, such as a `Date`,
+   * causes a single `warning` event.
    */
   readonly snapshot: () => State | Promise<State>;
   /**
    * Replaces the state with one that `snapshot` returned, in this program or another.
    *
-   * @param own The number of this program's messages that the state includes; they won't be
-   * delivered.
+   * @param own The number of this program's messages that the state already includes. Those
+   * messages won't be delivered.
    */
   readonly restore: (state: State, own: number) => unknown;
   readonly fromNowOn?: false;
@@ -101,8 +107,11 @@ interface NoStateOptions {
 }
 
 /**
- * The origin of a member's state: `joined`, from a running group; `first`, empty, with no earlier
- * run of the group known; `after-loss`, empty, although the group has run before.
+ * The origin of a member's state.
+ *
+ * - `joined`: it was received from a running group.
+ * - `first`: it is empty, and the group isn't known to have run before.
+ * - `after-loss`: it is empty, although the group has run before.
  */
 export type GroupStart = "joined" | "first" | "after-loss";
 
@@ -125,8 +134,8 @@ export type GroupEvent =
     readonly bytes: Uint8Array;
   }
   /**
-   * A membership change. A departed member left gracefully (`left`), crashed (`ended`), or was
-   * unreachable (`silent`).
+   * A membership change. For each departed member, `why` is `left` if it left gracefully, `ended`
+   * if it crashed, or `silent` if it was unreachable.
    */
   | {
     readonly type: "view";
@@ -141,7 +150,7 @@ export type GroupEvent =
   | { readonly type: "cut-off"; readonly from: readonly string[]; readonly reason: WaitReason }
   /**
    * This program can't join yet, because the members in `for` may be in the group and don't
-   * respond. Those in `answered` do respond.
+   * respond. The members in `answered` have responded.
    */
   | {
     readonly type: "waiting";
@@ -156,15 +165,16 @@ export type GroupEvent =
  * This program's membership in a group, and its stream of events. Use one `for await` loop at a
  * time.
  *
- * Keep reading as long as you are in the group, because the others wait for a program that doesn't.
- * The loop ends when this member has left, and throws an `Error` if the member fails.
+ * Keep reading events as long as you are in the group: a program that stops reading blocks the
+ * other members. The loop ends when this member has left, and throws an `Error` if the member
+ * fails.
  */
 export interface Group extends AsyncIterable<GroupEvent>, AsyncDisposable {
   /** This member's name. */
   readonly name: string;
   /**
-   * Whether the loop has reached a `ready` event, and the member hasn't been cut off or started to
-   * leave since.
+   * Whether the loop has reached a `ready` event, and the member has neither been cut off nor
+   * started to leave since that event.
    */
   readonly isReady: boolean;
   /**
@@ -172,8 +182,11 @@ export interface Group extends AsyncIterable<GroupEvent>, AsyncDisposable {
    * takes effect only when it is delivered. Waits while the send queue is full.
    */
   multicast(message: string | Uint8Array): Promise<number>;
-  /** Leaves the group once everything sent before is delivered. Rejects if a message stays undelivered,
-   * or if the only copy of the state couldn't be handed to a joiner. */
+  /**
+   * Leaves the group once all messages that this program has sent are delivered. Rejects if a
+   * message remains undelivered, or if the only copy of the state couldn't be transferred to a
+   * joiner.
+   */
   leave(): Promise<void>;
 }
 
@@ -181,35 +194,38 @@ export interface Group extends AsyncIterable<GroupEvent>, AsyncDisposable {
  * Joins a group, or starts it.
  *
  * Throws an `Error` with a one-line message if an option is invalid. If the manager is unreachable,
- * the member warns on stderr and keeps trying; without `listen`, the call waits until it succeeds.
+ * the member warns on stderr and keeps retrying. Unless `listen` is set, the call then waits until
+ * the manager is reached.
  */
 export async function joinGroup<State>(options: GroupOptions<State>): Promise<Group> {
   const { executable, fromNowOn, replace, ...otherOptions } = Object(options) as GroupOptions<
     State
   >;
-  const { snapshot, restore, patience, ...passThrough } = otherOptions as
+  const { snapshot, restore, patience, ...passThroughOptions } = otherOptions as
     & Partial<StateOptions<State>>
     & MemberOptions;
   const hasState = snapshot !== undefined && restore !== undefined;
   if (!hasState && !fromNowOn) {
     throw new TypeError("joinGroup needs snapshot and restore, or fromNowOn: true");
   }
-  const state = hasState
+  const programState = hasState
     ? { snapshot, restore, initialState: encodeInitialState(await snapshot()) }
     : null;
-  const failureTimeout = passThrough.failureTimeout ?? patience;
-  const args = Object.entries({ ...passThrough, failureTimeout }).flatMap(([name, value]) => {
-    const option = OPTION_NAMES[name as keyof typeof OPTION_NAMES];
-    if (option === undefined) throw new TypeError(`joinGroup has no option ${name}`);
-    return value === undefined ? [] : [option, String(value)];
-  });
+  const failureTimeout = passThroughOptions.failureTimeout ?? patience;
+  const args = Object.entries({ ...passThroughOptions, failureTimeout }).flatMap(
+    ([name, value]) => {
+      const flag = OPTION_NAMES[name as keyof typeof OPTION_NAMES];
+      if (flag === undefined) throw new TypeError(`joinGroup has no option ${name}`);
+      return value === undefined ? [] : [flag, String(value)];
+    },
+  );
   if (fromNowOn) args.push("--from-now-on");
   if (replace) args.push("--replace");
   const [command, ...denoArgs] = resolveCommand(executable);
   const child = spawn(command, [...denoArgs, "member", "--quiet", ...args], {
     env: memberEnvironment(),
   });
-  return await new Member(child, state).begin();
+  return await new Member(child, programState).begin();
 }
 
 /** The command-line names of the options that are passed through unchanged. */
@@ -241,20 +257,21 @@ interface UnsupportedValue {
 interface EncodedState {
   readonly json: string;
   /** A value that can't be recovered from the JSON. */
-  loss: UnsupportedValue | null;
+  lostValue: UnsupportedValue | null;
   /** A `Map`, `Set` or typed array, whose whole content is lost. */
-  collection: UnsupportedValue | null;
+  lostCollection: UnsupportedValue | null;
   /** A value whose type changes in the JSON. */
-  change: UnsupportedValue | null;
+  changedValue: UnsupportedValue | null;
 }
 
 /**
  * Encodes the initial state. It is never sent, so a placeholder such as `Infinity` only causes a
- * warning. An empty `Map` is rejected now, since it would lose its entries later.
+ * warning. A collection such as a `Map` is rejected even while it is empty, because later snapshots
+ * would lose its entries.
  */
 function encodeInitialState(state: unknown): EncodedState {
   const result = encodeState(state);
-  if (result.collection !== null) throw createLossError(result.collection);
+  if (result.lostCollection !== null) throw createLossError(result.lostCollection);
   return result;
 }
 
@@ -263,57 +280,63 @@ function createLossError({ description, path }: UnsupportedValue): TypeError {
 }
 
 /**
- * Encodes a state and checks every value in it. A second pass is cheaper than a replacer function,
- * and by then `JSON.stringify` has thrown on any cycle or `BigInt`.
+ * Encodes a state, and then checks every value in it. This second pass is cheaper than a replacer
+ * function, and can rely on `JSON.stringify` having thrown on any cycle or `BigInt`.
  */
 function encodeState(state: unknown): EncodedState {
   const json = JSON.stringify(state);
   if (json === undefined) {
     throw new TypeError("snapshot must return a value that JSON can represent");
   }
-  const result: EncodedState = { json, loss: null, collection: null, change: null };
-  const keys: (string | number)[] = [];
+  const result: EncodedState = { json, lostValue: null, lostCollection: null, changedValue: null };
+  const pathKeys: (string | number)[] = [];
 
-  function recordUnsupported(kind: "loss" | "collection" | "change", description: string): void {
+  function recordUnsupported(
+    kind: "lostValue" | "lostCollection" | "changedValue",
+    description: string,
+  ): void {
     if (result[kind] !== null) return;
-    const steps = keys.map((key) => typeof key === "number" ? `[${key}]` : `.${key}`);
-    result[kind] = { description, path: `state${steps.join("")}` };
+    const pathSegments = pathKeys.map((key) => typeof key === "number" ? `[${key}]` : `.${key}`);
+    result[kind] = { description, path: `state${pathSegments.join("")}` };
   }
 
   function visitChild(key: string | number, value: unknown): void {
     if (typeof value === "string" || Number.isFinite(value)) return;
-    keys.push(key);
+    pathKeys.push(key);
     visit(value);
-    keys.pop();
+    pathKeys.pop();
   }
 
   function visit(value: unknown): void {
     const toJSON = (value as { readonly toJSON?: unknown } | null | undefined)?.toJSON;
-    if (typeof toJSON !== "function") return visitValue(value);
+    if (typeof toJSON !== "function") return visitAfterToJson(value);
     // A program's own `toJSON` is deliberate, but the one on `Date` is easily overlooked.
-    if (isBuiltIn(value)) recordUnsupported("change", describeValue(value));
-    visitValue(toJSON.call(value, String(keys.at(-1) ?? "")));
+    if (isBuiltIn(value)) recordUnsupported("changedValue", describeValue(value));
+    visitAfterToJson(toJSON.call(value, String(pathKeys.at(-1) ?? "")));
   }
 
-  function visitValue(value: unknown): void {
+  function visitAfterToJson(value: unknown): void {
     if (value === null || typeof value === "string" || typeof value === "boolean") return;
     if (Number.isFinite(value)) return;
     // An omitted property reads as undefined again, but an array element becomes null.
     if (value === undefined) {
-      return recordUnsupported(typeof keys.at(-1) === "string" ? "change" : "loss", "undefined");
+      return recordUnsupported(
+        typeof pathKeys.at(-1) === "string" ? "changedValue" : "lostValue",
+        "undefined",
+      );
     }
     if (Array.isArray(value)) {
       for (let i = 0; i < value.length; i++) visitChild(i, value[i]);
       return;
     }
     if (value instanceof Map || value instanceof Set || ArrayBuffer.isView(value)) {
-      recordUnsupported("collection", describeValue(value));
+      recordUnsupported("lostCollection", describeValue(value));
     }
-    if (typeof value !== "object") return recordUnsupported("loss", describeValue(value));
+    if (typeof value !== "object") return recordUnsupported("lostValue", describeValue(value));
     const prototype = Object.getPrototypeOf(value);
     if (prototype !== Object.prototype && prototype !== null) {
-      if (isBuiltIn(value)) return recordUnsupported("loss", describeValue(value));
-      recordUnsupported("change", describeValue(value));
+      if (isBuiltIn(value)) return recordUnsupported("lostValue", describeValue(value));
+      recordUnsupported("changedValue", describeValue(value));
     }
     for (const key of Object.keys(value)) visitChild(key, value[key as keyof typeof value]);
   }
@@ -339,23 +362,24 @@ function describeValue(value: unknown): string {
  * Returns the command that starts mpcomm: `executable`, or the program that ships with this module.
  */
 function resolveCommand(executable?: string): [command: string, ...args: string[]] {
-  const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
+  const resolvePath = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
   if (executable !== undefined) return [executable];
   // In the npm package this file is JavaScript, and the executable is next to it.
-  if (import.meta.url.endsWith(".js")) return [path("mpcomm")];
+  if (import.meta.url.endsWith(".js")) return [resolvePath("mpcomm")];
   const denoArgs = [
     "run",
     "--quiet",
     "--allow-all",
     "--config",
-    path("../../../deno.json"),
+    resolvePath("../../../deno.json"),
   ];
-  return [process.execPath, ...denoArgs, path("../../../main.ts")];
+  return [process.execPath, ...denoArgs, resolvePath("../../../main.ts")];
 }
 
 /**
- * Variables that would affect the member's Deno runtime; see `os/runtime_variables.ts`. Running
- * from source needs DENO_DIR for its packages.
+ * Matches the environment variables that would affect the member's Deno runtime; see
+ * `os/runtime_variables.ts`. DENO_DIR is inherited anyway, because a member that runs from source
+ * needs it to find its packages.
  */
 const RUNTIME_VARIABLE = /^(?:(?:DENO|NODE|OTEL)_.*|COMPLETE|SSLKEYLOGFILE)$/;
 
@@ -402,13 +426,15 @@ interface PendingMulticast {
 const MAX_MESSAGE_BYTES = 1_000_000;
 
 /**
- * The read-ahead limit, in characters. It is exceeded if the program is waiting for later output.
+ * How many characters of the member's output to read ahead of the program. The limit is ignored
+ * while the program waits to send a message or to leave.
  */
 const READ_AHEAD_CHARS = 2 ** 20;
 
 /**
- * A lower read-ahead limit until the program is ready. The member reports readiness as soon as its
- * catch-up output has been read, so reading far ahead would report it too early.
+ * A lower read-ahead limit that applies until the program is ready. The member reports readiness as
+ * soon as its catch-up output has been read, so reading far ahead would make it report readiness
+ * too early.
  */
 const CATCH_UP_READ_AHEAD_CHARS = 2 ** 16;
 
@@ -417,35 +443,34 @@ const LEFT_GROUP_MESSAGE = "This member has left the group";
 class Member<State> implements Group {
   name = "";
   readonly #child: ChildProcessWithoutNullStreams;
-  readonly #state: ProgramState<State> | null;
+  readonly #programState: ProgramState<State> | null;
   /**
-   * The batch that the program is reading, from `#nextIndex` on. Newer lines collect in
-   * `#pendingLines`.
+   * The batch of lines that the program is reading; `#nextIndex` is the next unread one. Newer
+   * lines are collected in `#pendingLines`.
    */
   #lines: Line[] = [];
   #nextIndex = 0;
   #pendingLines: Line[] = [];
   #pendingChars = 0;
   #partialLine = "";
-  /** Wakes the event iterator. */
   #wakeIterator = () => {};
   /** Pending multicasts, in call order. */
   readonly #pendingMulticasts = new Set<PendingMulticast>();
   #sentCount = 0;
   #isPaused = false;
-  /** Whether sending has stopped. */
+  /** Whether the member is leaving or has exited, so that new multicasts are rejected. */
   #isLeaving = false;
   #hasLeft = false;
   #isReady = false;
-  #hasWarnedOfState = false;
+  #hasWarnedAboutState = false;
   #hasExited = false;
   #failure: Error | null = null;
   /** Whether the failure has been thrown to the program. */
   #isFailureReported = false;
 
-  constructor(child: ChildProcessWithoutNullStreams, state: ProgramState<State> | null) {
+  constructor(child: ChildProcessWithoutNullStreams, programState: ProgramState<State> | null) {
     this.#child = child;
-    this.#state = state;
+    this.#programState = programState;
     let stderr = "";
     let partialStderrLine = "";
     child.on("error", ({ message }) => stderr = `Can't start mpcomm: ${message}`);
@@ -463,19 +488,18 @@ class Member<State> implements Group {
       }
     });
     child.stdout.setEncoding("utf8").on("data", (text: string) => this.#receive(text));
-    child.stdin.on("drain", () => this.#send());
+    child.stdin.on("drain", () => this.#sendPendingMulticasts());
     child.stdin.on("error", () => {}); // The member has exited; the "close" handler reports the exit.
-    if (state !== null) this.#warnAboutState(state.initialState);
+    if (programState !== null) this.#warnAboutState(programState.initialState);
   }
 
   get isReady(): boolean {
     return this.#isReady && !this.#isLeaving;
   }
 
-  /** Waits until the member is listening. */
   async begin(): Promise<this> {
-    while (this.name === "" && !this.#hasExited) await this.#nextWakeUp();
-    this.#throwFailure();
+    while (this.name === "" && !this.#hasExited) await this.#waitForWakeUp();
+    this.#throwIfFailed();
     return this;
   }
 
@@ -492,18 +516,18 @@ class Member<State> implements Group {
     if (this.#isLeaving) throw this.#failure ?? new Error(LEFT_GROUP_MESSAGE);
     return await new Promise((resolve, reject) => {
       this.#pendingMulticasts.add({ line: JSON.stringify({ multicast }), resolve, reject });
-      this.#send();
+      this.#sendPendingMulticasts();
     });
   }
 
   async leave(): Promise<void> {
     const wasReported = this.#isFailureReported;
     this.#isLeaving = true;
-    this.#send();
+    this.#sendPendingMulticasts();
     this.#child.stdin.end();
     this.#child.stdout.resume();
     if (!this.#hasExited) await new Promise((resolve) => this.#child.once("close", resolve));
-    if (!wasReported) this.#throwFailure();
+    if (!wasReported) this.#throwIfFailed();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -514,8 +538,8 @@ class Member<State> implements Group {
     for (;;) {
       while (this.#nextIndex < this.#lines.length) {
         const line = this.#lines[this.#nextIndex]!;
-        // If restore or snapshot throws, the next loop retries it: the program can't continue
-        // without it.
+        // If `restore` or `snapshot` throws, the line stays unread, so that the next `for await`
+        // loop retries the call. The program can't continue until it succeeds.
         if (line.event === "restore") await this.#restore(line);
         else if (line.event === "snapshot-wanted") await this.#sendSnapshot();
         else if (line.event === "ready") this.#isReady = true;
@@ -530,17 +554,17 @@ class Member<State> implements Group {
       this.#pendingChars = 0;
       this.#child.stdout.resume();
       if (this.#lines.length > 0) continue;
-      this.#throwFailure();
+      this.#throwIfFailed();
       if (this.#hasExited) return;
-      await this.#nextWakeUp();
+      await this.#waitForWakeUp();
     }
   }
 
-  #nextWakeUp(): Promise<void> {
+  #waitForWakeUp(): Promise<void> {
     return new Promise((resolve) => this.#wakeIterator = resolve);
   }
 
-  #throwFailure(): void {
+  #throwIfFailed(): void {
     if (this.#failure === null) return;
     this.#isFailureReported = true;
     throw this.#failure;
@@ -557,10 +581,10 @@ class Member<State> implements Group {
       this.#child.kill();
     }
     this.#pendingChars += text.length;
-    const isWaiting = this.#pendingMulticasts.size > 0 || this.#isLeaving;
-    const isAhead =
+    const isProgramWaiting = this.#pendingMulticasts.size > 0 || this.#isLeaving;
+    const isOverReadAheadLimit =
       this.#pendingChars > (this.#isReady ? READ_AHEAD_CHARS : CATCH_UP_READ_AHEAD_CHARS);
-    if (isAhead && !isWaiting) this.#child.stdout.pause();
+    if (isOverReadAheadLimit && !isProgramWaiting) this.#child.stdout.pause();
     this.#wakeIterator();
   }
 
@@ -570,12 +594,12 @@ class Member<State> implements Group {
     else if (line.event === "pause") this.#isPaused = true;
     else if (line.event === "resume") {
       this.#isPaused = false;
-      this.#send();
+      this.#sendPendingMulticasts();
     } else this.#pendingLines.push(line);
   }
 
   /** Writes pending multicasts until the member applies backpressure. */
-  #send(): void {
+  #sendPendingMulticasts(): void {
     const { stdin, stdout } = this.#child;
     for (const request of this.#pendingMulticasts) {
       if (!this.#isLeaving && (this.#isPaused || stdin.writableNeedDrain)) {
@@ -593,25 +617,28 @@ class Member<State> implements Group {
   }
 
   async #restore({ snapshot, own }: RestoreLine): Promise<void> {
-    if (this.#state === null) return;
-    const { restore, initialState } = this.#state;
+    if (this.#programState === null) return;
+    const { restore, initialState } = this.#programState;
     if (snapshot === undefined) throw new Error("Other programs of this group have a binary state");
     await restore(snapshot === null ? JSON.parse(initialState.json) : snapshot as State, own);
   }
 
   async #sendSnapshot(): Promise<void> {
-    if (this.#state === null) return;
-    const state = encodeState(await this.#state.snapshot());
-    if (state.loss !== null) throw createLossError(state.loss);
+    if (this.#programState === null) return;
+    const state = encodeState(await this.#programState.snapshot());
+    if (state.lostValue !== null) throw createLossError(state.lostValue);
     this.#warnAboutState(state);
     this.#child.stdin.write(`{"snapshot":${state.json}}\n`);
   }
 
-  /** Warns only once, since the program's `restore` may convert such values back. */
-  #warnAboutState({ loss, change }: EncodedState): void {
-    const unsupported = loss ?? change;
-    if (unsupported === null || this.#hasWarnedOfState) return;
-    this.#hasWarnedOfState = true;
+  /**
+   * Warns about a value that JSON doesn't preserve. Warns only once, because the program's
+   * `restore` may convert such values back.
+   */
+  #warnAboutState({ lostValue, changedValue }: EncodedState): void {
+    const unsupported = lostValue ?? changedValue;
+    if (unsupported === null || this.#hasWarnedAboutState) return;
+    this.#hasWarnedAboutState = true;
     const reason =
       `the snapshot has ${unsupported.description} at ${unsupported.path}, which JSON doesn't preserve: ` +
       "restore will get something else";
@@ -644,7 +671,7 @@ function toDeliverEvent({ sender, seq, self = false, text, base64 }: DeliverLine
   };
 }
 
-/** All other lines have the same fields as their event. */
+/** Converts any other line to an event with the same fields. An `error` line becomes a warning. */
 function toEvent({ event, ...fields }: OtherLine): GroupEvent {
   return { type: event === "error" ? "warning" : event, ...fields } as GroupEvent;
 }

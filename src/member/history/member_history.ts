@@ -33,8 +33,8 @@ export interface BootstrapAnnounced {
   readonly event: "bootstrap";
   readonly process: ProcessNumber;
   /**
-   * When the process read its members file, or when the manager created the latest list that it
-   * received.
+   * When the process read its members file, or when the manager created the latest member list that
+   * the process received.
    */
   readonly listedAt: Millis;
 }
@@ -62,7 +62,7 @@ export type UntimedEvent =
     readonly process: ProcessNumber;
     readonly name: string;
     readonly address: string;
-    /** The names in its members file; null with a manager. */
+    /** The names in the process's members file; null if the process uses a manager. */
     readonly listed: readonly string[] | null;
   }
   | {
@@ -81,16 +81,20 @@ export type UntimedEvent =
   | RemovalAccepted
   | ProcessExited
   /**
-   * `leaving`: the process was asked to leave. `registered`: the manager granted it a lease.
-   * `minority`: it warned that it continues with half of its view or less, so messages may be
-   * missing.
+   * - `leaving`: the process was asked to leave.
+   * - `registered`: the manager granted the process a lease.
+   * - `minority`: the process warned that it is continuing with at most half of its view, so
+   *   messages may be missing.
    */
   | { readonly event: "leaving" | "registered" | "minority"; readonly process: ProcessNumber }
   /** The manager was restarted without its stored state. */
   | { readonly event: "manager-reset" }
   /** Fault injection has stopped. */
   | { readonly event: "healed" }
-  /** After healing, these running processes are reachable at the addresses that the others use. */
+  /**
+   * An inspection after healing. `reachable` lists the running processes that can be reached at the
+   * addresses that the others use.
+   */
   | { readonly event: "inspected"; readonly reachable: readonly ProcessNumber[] }
   /** The healed group didn't recover by itself, so an operator steps in. */
   | { readonly event: "operator-needed"; readonly reachable: readonly ProcessNumber[] }

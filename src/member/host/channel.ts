@@ -8,7 +8,7 @@ export const MAX_REQUEST_BYTES = 256 * 2 ** 20;
 export interface RequestHandler {
   /** Multicasts a message. The caller must not modify `content` afterwards. */
   multicast(isText: boolean, content: Uint8Array): void;
-  /** The program's reply to `snapshot-wanted`. */
+  /** Handles the program's reply to `snapshot-wanted`. */
   snapshot(snapshot: Snapshot): void;
   leave(): void;
   /**
@@ -29,7 +29,7 @@ export interface ChannelEvent {
 export interface Channel {
   /** Decodes input from the program. The caller must not modify `bytes` afterwards. */
   receive(bytes: Uint8Array): void;
-  /** Signals the end of the program's input. */
+  /** Signals the end of the input from the program. */
   end(): void;
   /** Encodes a delivered message. `isSelf` is true if this program sent it. */
   deliver(sender: string, seq: number, isText: boolean, content: Uint8Array, isSelf: boolean): void;

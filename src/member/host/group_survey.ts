@@ -40,7 +40,8 @@ export interface SurveyOptions {
   readonly groupName: string | undefined;
   /**
    * Whether the targets come from a members file. The file and the member may spell an address
-   * differently, so each name then counts as one process unless two respond.
+   * differently, so targets with the same name then count as one process, unless two different
+   * processes respond.
    */
   readonly isFromFile: boolean;
   /** Sends `status` to an address. */
@@ -49,7 +50,7 @@ export interface SurveyOptions {
 
 /** A snapshot of the statuses of a group's processes. */
 export class GroupSurvey {
-  /** One per process: the targets in order, then the members discovered through views. */
+  /** One result per process: the targets in order, then the members discovered through views. */
   readonly findings: readonly ProbeResult[];
 
   /**
@@ -59,28 +60,28 @@ export class GroupSurvey {
     targets: readonly SurveyTarget[],
     options: SurveyOptions,
   ): Promise<GroupSurvey> {
-    const findings: ProbeResult[] = [];
+    const probeResults: ProbeResult[] = [];
     const queriedKeys = new Set<string>();
-    const isNew = ({ name, address }: SurveyTarget): boolean => {
+    const markIfUnqueried = ({ name, address }: SurveyTarget): boolean => {
       const key = `${name} ${formatAddress(address)}`;
       if (queriedKeys.has(key)) return false;
       queriedKeys.add(key);
       return true;
     };
-    let nextTargets = targets.filter(isNew);
+    let nextTargets = targets.filter(markIfUnqueried);
     while (nextTargets.length > 0) {
       for (
-        const finding of await Promise.all(nextTargets.map((target) => probe(target, options)))
+        const result of await Promise.all(nextTargets.map((target) => probe(target, options)))
       ) {
-        addFinding(findings, finding, options.isFromFile);
+        addProbeResult(probeResults, result, options.isFromFile);
       }
-      nextTargets = new GroupSurvey(findings).#unqueriedMembers.filter(isNew);
+      nextTargets = new GroupSurvey(probeResults).#unqueriedMembers.filter(markIfUnqueried);
     }
-    return new GroupSurvey(findings);
+    return new GroupSurvey(probeResults);
   }
 
-  constructor(findings: readonly ProbeResult[]) {
-    this.findings = findings;
+  constructor(probeResults: readonly ProbeResult[]) {
+    this.findings = probeResults;
   }
 
   /** Repeats the survey for the processes that responded. */
@@ -90,28 +91,28 @@ export class GroupSurvey {
   }
 
   get responders(): RespondingProcess[] {
-    return this.findings.filter((finding) => finding.kind === "answered");
+    return this.findings.filter((result) => result.kind === "answered");
   }
 
   /** The latest view of each group of this name, running ones first. */
   get views(): ReportedView[] {
-    const running = findLatestViews(this.#runningMembers);
+    const runningViews = findLatestViews(this.#runningMembers);
     const blockedViews = findLatestViews(this.responders)
-      .filter(({ group }) => !running.some((view) => view.group === group));
-    return [...running, ...blockedViews];
+      .filter(({ group }) => !runningViews.some((view) => view.group === group));
+    return [...runningViews, ...blockedViews];
   }
 
   get health(): GroupHealth {
-    const running = findLatestViews(this.#runningMembers);
-    if (running.length > 0) return running.length > 1 ? "split" : "running";
+    const runningViews = findLatestViews(this.#runningMembers);
+    if (runningViews.length > 0) return runningViews.length > 1 ? "split" : "running";
     if (this.responders.length > 0) return "blocked";
     return this.findings.some(({ kind }) => kind === "unknown") ? "unknown" : "down";
   }
 
   /**
-   * The unreachable processes that the group is waiting for. Members' reports take precedence over
-   * joiners', because a joiner keeps waiting for a removed member of its own name until the view
-   * changes.
+   * The names of the unreachable processes that the group is waiting for. Reports from members take
+   * precedence over reports from joiners, because a joiner keeps waiting for a removed member with
+   * the joiner's name until the view changes.
    */
   get missingNames(): string[] {
     const members = this.responders.filter(({ status }) => status.view !== null);
@@ -130,32 +131,34 @@ export class GroupSurvey {
 
   /** Returns why the named process must not be declared dead, or null if it may be. */
   findRemovalObjection(name: string): string | null {
-    const sameNameFindings = this.findings.filter((finding) => finding.name === name);
-    for (const finding of sameNameFindings) {
-      const addressText = formatAddress(finding.address);
-      if (finding.kind === "unknown") {
-        return `A process answers at ${addressText}, the address of ${name}: ${finding.detail}`;
+    const sameNameResults = this.findings.filter((result) => result.name === name);
+    for (const result of sameNameResults) {
+      const addressText = formatAddress(result.address);
+      if (result.kind === "unknown") {
+        return `A process answers at ${addressText}, the address of ${name}: ${result.detail}`;
       }
-      // A member may itself wait for an earlier process of its name.
-      const isRunning = finding.kind === "answered" && !this.#isReplacement(finding) &&
-        !finding.status.waitingFor.includes(name);
+      // A member may itself be waiting for an earlier process with the same name.
+      const isRunning = result.kind === "answered" && !this.#isReplacement(result) &&
+        !result.status.waitingFor.includes(name);
       if (isRunning) {
         return `${name} is running at ${addressText}: stop it instead`;
       }
     }
-    if (sameNameFindings.length === 0 && !this.missingNames.includes(name)) {
+    if (sameNameResults.length === 0 && !this.missingNames.includes(name)) {
       return `The group has no member called ${name}`;
     }
-    const running = this.#runningMembers;
-    const witness = this.findRespondersMissing(name).find((member) => running.includes(member));
-    return witness === undefined ? null : `${name} is still reachable from ${witness.name}`;
+    const runningMembers = this.#runningMembers;
+    const objector = this.findRespondersMissing(name).find((member) =>
+      runningMembers.includes(member)
+    );
+    return objector === undefined ? null : `${name} is still reachable from ${objector.name}`;
   }
 
-  /** Returns the processes whose view has a member of this name that didn't respond. */
+  /** Returns the responders whose view contains a member that has this name and didn't respond. */
   findRespondersMissing(name: string): RespondingProcess[] {
-    const ids = new Set(this.responders.map(({ status }) => status.id));
+    const responderIds = new Set(this.responders.map(({ status }) => status.id));
     return this.responders.filter(({ status }) =>
-      status.view?.members.some((member) => member.name === name && !ids.has(member.id))
+      status.view?.members.some((member) => member.name === name && !responderIds.has(member.id))
     );
   }
 
@@ -173,8 +176,8 @@ export class GroupSurvey {
   }
 
   /**
-   * The members of views in which no process reports a lost quorum. Each member monitors only a few
-   * others, so a single member may not have noticed the loss.
+   * The members of views in which no process reports a lost quorum. All members of a view are
+   * considered, because each one monitors only a few others and may not have noticed the loss.
    */
   get #runningMembers(): RespondingProcess[] {
     const isBlocked = ({ group, number }: ReportedView) =>
@@ -185,9 +188,9 @@ export class GroupSurvey {
   }
 
   get #unqueriedMembers(): SurveyTarget[] {
-    const ids = new Set(this.responders.map(({ status }) => status.id));
+    const responderIds = new Set(this.responders.map(({ status }) => status.id));
     return this.views.flatMap(({ members }) => members)
-      .filter(({ id }) => !ids.has(id))
+      .filter(({ id }) => !responderIds.has(id))
       .map(({ name, address }) => ({ name, address }));
   }
 }
@@ -213,25 +216,27 @@ async function probe(
   return { ...target, kind: "answered", status: reply };
 }
 
-/** Adds a finding, unless it duplicates a known process under another address. */
-function addFinding(findings: ProbeResult[], finding: ProbeResult, isFromFile: boolean): void {
-  const sameNameFindings = findings.filter(({ name }) => name === finding.name);
-  const unanswered = isFromFile
-    ? sameNameFindings.find(({ kind }) => kind !== "answered")
+/** Adds a probe result, unless it describes an already listed process under another address. */
+function addProbeResult(results: ProbeResult[], result: ProbeResult, isFromFile: boolean): void {
+  const sameNameResults = results.filter(({ name }) => name === result.name);
+  const resultWithoutStatus = isFromFile
+    ? sameNameResults.find(({ kind }) => kind !== "answered")
     : undefined;
-  if (finding.kind !== "answered") {
-    if (unanswered === undefined) findings.push(finding);
+  if (result.kind !== "answered") {
+    if (resultWithoutStatus === undefined) results.push(result);
     return;
   }
-  const { id } = finding.status;
-  if (sameNameFindings.some((other) => other.kind === "answered" && other.status.id === id)) return;
-  if (unanswered?.kind === "unreachable") findings[findings.indexOf(unanswered)] = finding;
-  else findings.push(finding);
+  const { id } = result.status;
+  if (sameNameResults.some((other) => other.kind === "answered" && other.status.id === id)) return;
+  if (resultWithoutStatus?.kind === "unreachable") {
+    results[results.indexOf(resultWithoutStatus)] = result;
+  } else results.push(result);
 }
 
 /**
  * Returns the latest view of each group that these processes are in. Views without a common member
- * count as two groups even under one group number, as happens after a live member was removed.
+ * count as two groups even if they have the same group number, which happens after a live member
+ * was removed.
  */
 function findLatestViews(processes: readonly RespondingProcess[]): ReportedView[] {
   const views = processes.flatMap(({ status }) => status.view ?? [])

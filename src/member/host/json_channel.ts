@@ -91,30 +91,30 @@ export class JsonChannel implements Channel {
     content: Uint8Array,
     isSelf: boolean,
   ): void {
-    const lines = this.#output;
+    const output = this.#output;
     let prefix = this.#deliverPrefixes.get(sender);
     if (prefix === undefined) {
       prefix = `{"event":"deliver","sender":${JSON.stringify(sender)},"seq":`;
       this.#deliverPrefixes.set(sender, prefix);
     }
-    lines.text(prefix);
-    lines.number(seq);
-    if (isSelf) lines.text(',"self":true');
+    output.text(prefix);
+    output.number(seq);
+    if (isSelf) output.text(',"self":true');
     if (!isText) {
-      return lines.text(`,"base64":"${Buffer.from(content).toString("base64")}"}\n`);
+      return output.text(`,"base64":"${Buffer.from(content).toString("base64")}"}\n`);
     }
-    lines.text(',"text":"');
-    if (lines.appendIfUnescaped(content, UNESCAPED_BYTES)) lines.text('"}\n');
-    else lines.text(`${JSON.stringify(decoder.decode(content)).slice(1)}}\n`);
+    output.text(',"text":"');
+    if (output.appendIfUnescaped(content, UNESCAPED_BYTES)) output.text('"}\n');
+    else output.text(`${JSON.stringify(decoder.decode(content)).slice(1)}}\n`);
   }
 
   restore(snapshot: Snapshot | null, ownCount: number): void {
-    const lines = this.#output;
-    lines.text('{"event":"restore",');
-    if (snapshot === null) lines.text('"snapshot":null');
-    else if (snapshot.isJson) lines.text(`"snapshot":${decoder.decode(snapshot.content)}`);
-    else lines.text(`"base64":"${Buffer.from(snapshot.content).toString("base64")}"`);
-    lines.text(`,"own":${ownCount}}\n`);
+    const output = this.#output;
+    output.text('{"event":"restore",');
+    if (snapshot === null) output.text('"snapshot":null');
+    else if (snapshot.isJson) output.text(`"snapshot":${decoder.decode(snapshot.content)}`);
+    else output.text(`"base64":"${Buffer.from(snapshot.content).toString("base64")}"`);
+    output.text(`,"own":${ownCount}}\n`);
   }
 
   writeEvent(event: ChannelEvent): void {
@@ -155,9 +155,9 @@ export class JsonChannel implements Channel {
       value = JSON.parse(text);
     } catch (error) {
       const intent = guessIntent(text);
-      const reason = intent === "snapshot" ? `: ${(error as Error).message}` : "";
+      const parseErrorSuffix = intent === "snapshot" ? `: ${(error as Error).message}` : "";
       return this.#reject(
-        `this isn't a JSON object${reason}, but one of these is expected: ${VALID_REQUESTS}`,
+        `this isn't a JSON object${parseErrorSuffix}, but one of these is expected: ${VALID_REQUESTS}`,
         intent,
       );
     }
@@ -201,8 +201,9 @@ function parseUnescapedMulticast(line: Uint8Array): Uint8Array | null {
 }
 
 /**
- * Returns the state in a snapshot request verbatim, since other languages have larger integers and
- * preserve key order. Returns null if the line contains anything else.
+ * Returns the state in a snapshot request verbatim. Parsing and re-encoding could alter it, because
+ * other languages have larger integers and preserve key order. Returns null if the line isn't
+ * exactly one snapshot request.
  */
 function extractSnapshot(line: string): string | null {
   const [prefix] = SNAPSHOT_PATTERN.exec(line) ?? [];

@@ -1,5 +1,5 @@
 /**
- * Bounds the log of a member whose program doesn't answer `snapshot-wanted`.
+ * Bounds the log of a member whose program doesn't reply to `snapshot-wanted`.
  *
  * The log can't be truncated without a snapshot, because a joiner would get an incomplete state. So
  * a member whose log is full pauses the group, and then leaves with an error. If several logs are
@@ -12,8 +12,8 @@ import { DelayedFaultReporter } from "./delayed_fault_reporter.ts";
 import type { MemberPhase } from "./program_readiness.ts";
 
 /**
- * How long a member with a full log pauses the group before it leaves. Meanwhile its program may
- * still answer, and the member learns whether other logs are full too.
+ * How long a member with a full log pauses the group before it leaves. During this time, its
+ * program may still send a snapshot, and the member learns whether other logs are full too.
  */
 const FULL_LOG_GRACE_MS = 3000;
 

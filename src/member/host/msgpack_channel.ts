@@ -27,7 +27,7 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export class MsgpackChannel implements Channel {
   readonly #handler: RequestHandler;
-  /** Null after a framing error, when the start of the next request is unknown. */
+  /** Null after a framing error, because the start of the next request is then unknown. */
   #reader: FrameReader | null = new FrameReader(MAX_REQUEST_BYTES);
   #frames: Uint8Array[] = [];
   #bufferedBytes = 0;

@@ -38,8 +38,8 @@ const RESUME_BYTES = 2 ** 18;
 const STOP_READING_BYTES = 64 * 2 ** 20;
 
 /**
- * The member fails at this queue size. The queue only gets this long while the member keeps reading
- * input because it needs a snapshot.
+ * The size of the send queue at which the member fails. The queue grows this large only if the
+ * member must keep reading input to get a snapshot.
  */
 const MAX_QUEUED_BYTES = 2 ** 30;
 
@@ -55,8 +55,8 @@ const MANAGER_TIMEOUT_MS = 5000;
 export type ChannelFormat = "json" | "msgpack";
 
 /**
- * When a member may start a group with an empty state. `first` means unless the group has run
- * before.
+ * When a member may start a group with an empty state. `first` allows it only if the group hasn't
+ * run before.
  */
 export type BootstrapPolicy = "always" | "first" | "never";
 
@@ -81,7 +81,7 @@ export interface ProgramMemberOptions
   /** See `ProgramGroupOptions`. */
   readonly logBytes?: number;
   /**
-   * How far a joiner's backlog may exceed its initial size before the joiner fails.
+   * How many bytes a joiner's backlog may grow beyond its initial size before the joiner fails.
    *
    * @default {256 MiB}
    */
@@ -91,22 +91,27 @@ export interface ProgramMemberOptions
   readonly input: Readable;
   /** The stream of events to the program. */
   readonly output: Writable;
-  /** Makes {@linkcode ProgramMember.open} return without waiting for the manager's answer. */
+  /**
+   * When aborted, makes {@linkcode ProgramMember.open} return without waiting for the manager's
+   * reply.
+   */
   readonly stop?: AbortSignal;
   /** Called once the socket is bound. */
   readonly onListening?: (address: Address) => void;
-  /** Called once the member has its list of contacts. Its stats are available from then on. */
+  /**
+   * Called once the member has its list of contacts. The member's stats are available from then on.
+   */
   readonly onStart?: (member: ProgramMember) => void;
   /** Called synchronously with each event other than deliveries and restores. */
   readonly onEvent?: (event: ProgramEvent) => void;
   /** Called if the member starts the group with an empty state. */
   readonly onBootstrap?: (start: StateOrigin) => void;
-  /** Called with each phase after `joining`. */
+  /** Called whenever the member enters a new phase, except for the initial phase `joining`. */
   readonly onPhase?: (phase: MemberPhase) => void;
 }
 
 export type ProgramStats = NamedGroupHost<ProgramGroup>["stats"] & {
-  /** The bytes that the program hasn't read yet. */
+  /** The number of bytes that the program hasn't read yet. */
   readonly unreadBytes: number;
   /** The size of the messages kept for joiners since the latest snapshot. */
   readonly logBytes: number;
@@ -131,7 +136,7 @@ export type ProgramEvent =
   | { readonly event: "ready"; readonly start: StateOrigin }
   | { readonly event: "cut-off"; readonly from: readonly string[]; readonly reason: WaitReason }
   | { readonly event: "warning"; readonly reason: string }
-  /** `fatal`: the member stops, and this is its last event. */
+  /** If `fatal` is set, the member is stopping, and this is the program's last event. */
   | { readonly event: "error"; readonly reason: string; readonly fatal?: true }
   | { readonly event: "snapshot-wanted" | "pause" | "resume" | "left" };
 
@@ -142,7 +147,7 @@ export class ProgramMember implements Program, RequestHandler {
   readonly #readiness: ProgramReadiness;
   readonly #stopRequested = Promise.withResolvers<void>();
   /**
-   * Null until the manager has answered. Meanwhile, the program's messages wait in
+   * Null until the manager has replied. Until then, the program's messages wait in
    * `#earlyMessages`.
    */
   #host: NamedGroupHost<ProgramGroup> | null = null;
@@ -152,16 +157,16 @@ export class ProgramMember implements Program, RequestHandler {
   /** Resolves at the host's first warning, such as an unreachable manager. */
   readonly #firstWarning = Promise.withResolvers<void>();
   /**
-   * Events held back until `listening`, which must come first but may have to wait for the manager.
+   * Events that are held back until `listening` is sent. That event must come first, but may have
+   * to wait for the manager. Null once the events are released.
    */
   #withheldEvents: ProgramEvent[] | null = [];
   #closePromise: Promise<void> | undefined;
   #memberNames: readonly string[] = [];
-  #isPaused = false;
+  #isProgramPaused = false;
   /** Whether this member has asked the group to wait; null forces the next update to be sent. */
-  #isBlocking: boolean | null = false;
-  /** Whether the program has been sent its last event. */
-  #isFinished = false;
+  #isBlockingGroup: boolean | null = false;
+  #hasSentLastEvent = false;
   #waitingTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #slowReaderWarning = new DelayedFaultReporter((reason) => this.#warn(reason));
   readonly #heldMessagesWarning = new DelayedFaultReporter((reason) => this.#warn(reason));
@@ -176,7 +181,7 @@ export class ProgramMember implements Program, RequestHandler {
 
   /**
    * Opens the sockets and requests admission to the group. If the manager is unreachable, this
-   * returns and the member keeps trying.
+   * returns early, and the member keeps retrying in the background.
    *
    * @throws {Error} with a one-line message that names the address, if a socket can't be opened.
    */
@@ -229,11 +234,11 @@ export class ProgramMember implements Program, RequestHandler {
     if (this.#readiness.phase === "leaving") {
       return this.rejectRequest("a member that is leaving can't send anything");
     }
-    const sender = this.#messageQueue;
-    if (content.length <= MAX_MESSAGE_BYTES) return sender.submit(isText, content);
+    const queue = this.#messageQueue;
+    if (content.length <= MAX_MESSAGE_BYTES) return queue.submit(isText, content);
     this.rejectRequest(
       `message ${
-        sender.submittedCount + 1
+        queue.submittedCount + 1
       } has ${content.length} bytes, and no message may have more than ` +
         MAX_MESSAGE_BYTES,
       "message",
@@ -267,13 +272,13 @@ export class ProgramMember implements Program, RequestHandler {
   // --- Program
 
   deliver(...message: Parameters<Program["deliver"]>): void {
-    if (this.#isFinished) return;
+    if (this.#hasSentLastEvent) return;
     this.#channel.deliver(...message);
     this.#output.takeChunkIfFull();
   }
 
   restore(snapshot: Snapshot | null, ownCount: number): void {
-    if (!this.#isFinished) this.#channel.restore(snapshot, ownCount);
+    if (!this.#hasSentLastEvent) this.#channel.restore(snapshot, ownCount);
   }
 
   requestSnapshot(): void {
@@ -289,10 +294,10 @@ export class ProgramMember implements Program, RequestHandler {
         this.#memberNames = members;
         clearTimeout(this.#waitingTimer);
         this.#emit({ event: "view", number, members, joined, departed });
-        // Another member with a full log can only leave once it knows that this member has the
-        // state. Any message proves that, so force a flow control update.
+        // Another member with a full log can leave only once it knows that this member has the
+        // state. Any message from this member proves that, so force a backpressure update.
         const { logBytes, maxLogBytes } = this.#host!.group;
-        if (logBytes >= maxLogBytes) this.#isBlocking = null;
+        if (logBytes >= maxLogBytes) this.#isBlockingGroup = null;
         this.#readiness.enterView();
         return this.#readiness.update();
       }
@@ -320,9 +325,9 @@ export class ProgramMember implements Program, RequestHandler {
       case "warning":
         if (event.isNameTaken) return this.#abort(event.reason);
         return this.#emit({ event: "warning", reason: event.reason });
-      case "silent": // A view or a cut-off event follows.
+      case "silent": // A `view` or `cut-off` event follows.
       case "heard":
-      case "unanswered": // Members of a strict group wait instead.
+      case "unanswered": // Members of a group that prevents split brain wait instead.
     }
   }
 
@@ -344,14 +349,14 @@ export class ProgramMember implements Program, RequestHandler {
     this.#openPromise = opened.catch((error) => {
       if (!this.#openController.signal.aborted) this.#fail(error);
     });
-    input.on("data", (bytes: Uint8Array) => this.#receive(() => this.#channel.receive(bytes)));
-    const end = () => {
-      this.#receive(() => this.#channel.end());
+    input.on("data", (bytes: Uint8Array) => this.#processInput(() => this.#channel.receive(bytes)));
+    const handleInputEnd = () => {
+      this.#processInput(() => this.#channel.end());
       this.#messageQueue.expectNoSnapshot();
       this.leave();
     };
-    input.on("end", end);
-    if (input.readableEnded) end(); // The program exited before the member was open.
+    input.on("end", handleInputEnd);
+    if (input.readableEnded) handleInputEnd(); // The program exited before the member was open.
     input.on("error", () => this.#stopRequested.resolve());
   }
 
@@ -399,11 +404,14 @@ export class ProgramMember implements Program, RequestHandler {
     });
   }
 
-  /** Runs `read`, which passes input from the program to the channel. */
-  #receive(read: () => void): void {
-    if (this.#isFinished) return;
-    if (this.#host !== null) return this.#host.act(read);
-    read();
+  /**
+   * Calls `feedChannel`, which passes input from the program to the channel, and then updates flow
+   * control and flushes the output.
+   */
+  #processInput(feedChannel: () => void): void {
+    if (this.#hasSentLastEvent) return;
+    if (this.#host !== null) return this.#host.act(feedChannel);
+    feedChannel();
     this.#applyFlowControl(false);
     this.#output.flush();
   }
@@ -417,10 +425,10 @@ export class ProgramMember implements Program, RequestHandler {
     await this.#openPromise;
     const isAborted = this.failure !== null && (this.#host?.group.hasLeft ?? true);
     await this.#host?.leave();
-    const loss = isAborted ? null : this.#describeLoss();
-    if (loss !== null) this.#fail(new Error(loss));
+    const lossDescription = isAborted ? null : this.#describeLoss();
+    if (lossDescription !== null) this.#fail(new Error(lossDescription));
     this.#emit({ event: "left" });
-    this.#isFinished = true;
+    this.#hasSentLastEvent = true;
     this.#releaseWithheldEvents();
     this.#output.flush();
     await this.#host?.close();
@@ -475,7 +483,7 @@ export class ProgramMember implements Program, RequestHandler {
     this.#options.onBootstrap?.("after-loss");
   }
 
-  /** Updates what depends on the program's backlog: readiness and backpressure. */
+  /** Updates readiness and backpressure, which both depend on the program's backlog. */
   #updateBackpressure(): void {
     const host = this.#host;
     if (host === null || host.isClosed) return;
@@ -485,17 +493,17 @@ export class ProgramMember implements Program, RequestHandler {
     }
     const { isBehind, isCatchingUp } = this.#output;
     const isLeaving = this.#readiness.phase === "leaving";
-    // The group doesn't wait for a joiner, so the joiner holds back its own messages, which would
-    // add to its backlog.
+    // The group doesn't wait for a joiner that is catching up. So a lagging joiner holds back the
+    // messages that it sends, because delivering them would add to its backlog.
     const isHeld = isBehind && isCatchingUp && !isLeaving;
     if (isHeld !== host.group.isHeld) host.act((group) => group.isHeld = isHeld);
-    const isBlocking = isBehind && !isCatchingUp || host.group.isLogFull && !this.#isFinished;
-    if (isBlocking === this.#isBlocking) return;
-    this.#isBlocking = isBlocking;
+    const isBlocking = isBehind && !isCatchingUp || host.group.isLogFull && !this.#hasSentLastEvent;
+    if (isBlocking === this.#isBlockingGroup) return;
+    this.#isBlockingGroup = isBlocking;
     host.act((group) => group.setBehind(isBlocking));
   }
 
-  /** Reports a wait only after a delay, because most waits are brief. */
+  /** Schedules a `waiting` event. It is delayed because most waits are brief. */
   #scheduleWaitingEvent({ names, answered, reason = "unreachable" }: AwaitedMembers): void {
     clearTimeout(this.#waitingTimer);
     if (names.length === 0) return;
@@ -505,7 +513,10 @@ export class ProgramMember implements Program, RequestHandler {
     }, WAITING_EVENT_DELAY_MS);
   }
 
-  /** Warns about programs that are blocking the group. */
+  /**
+   * Warns about programs that are blocking the group or their own messages, and enforces the log
+   * limit.
+   */
   #warnAboutSlowPrograms(group: ProgramGroup): void {
     const names = group.laggingNames.join(" and ");
     this.#slowReaderWarning.set(
@@ -528,7 +539,7 @@ export class ProgramMember implements Program, RequestHandler {
   }
 
   #emit(event: ProgramEvent): void {
-    if (this.#isFinished) return;
+    if (this.#hasSentLastEvent) return;
     if (this.#withheldEvents === null) this.#channel.writeEvent(event);
     else this.#withheldEvents.push(event);
     this.#options.onEvent?.(event);
@@ -541,43 +552,46 @@ export class ProgramMember implements Program, RequestHandler {
 
   /** Applies flow control to the program's input. */
   #applyFlowControl(needsSnapshot: boolean): void {
-    if (this.#isFinished) return;
+    if (this.#hasSentLastEvent) return;
     const { input } = this.#options;
     const { queuedBytes } = this.#messageQueue;
-    if (!this.#isPaused && queuedBytes > PAUSE_BYTES) {
-      this.#isPaused = true;
+    if (!this.#isProgramPaused && queuedBytes > PAUSE_BYTES) {
+      this.#isProgramPaused = true;
       this.#emit({ event: "pause" });
-    } else if (this.#isPaused && queuedBytes < RESUME_BYTES) {
-      this.#isPaused = false;
+    } else if (this.#isProgramPaused && queuedBytes < RESUME_BYTES) {
+      this.#isProgramPaused = false;
       this.#emit({ event: "resume" });
     }
     if (queuedBytes > MAX_QUEUED_BYTES) {
       this.#failAndLeave("the program keeps sending and ignores the pause event");
     } else if (queuedBytes > STOP_READING_BYTES && !needsSnapshot) input.pause();
-    else if (input.isPaused()) input.resume(); // The snapshot may be queued behind all other input.
+    else if (input.isPaused()) input.resume(); // A requested snapshot may be queued behind all other input.
   }
 
-  /** Fails and leaves gracefully, so that the others keep their quorum. */
+  /** Reports a fatal error and leaves gracefully, so that the other members keep their quorum. */
   #failAndLeave(reason: string): void {
-    if (this.#isFinished) return;
-    const queued = this.#host?.act((group) => group.discardQueue()) ?? 0;
-    this.#fail(new Error(queued === 0 ? reason : `${reason}; ${describeUnsent(queued)}`));
+    if (this.#hasSentLastEvent) return;
+    const discardedCount = this.#host?.act((group) => group.discardQueue()) ?? 0;
+    this.#fail(
+      new Error(discardedCount === 0 ? reason : `${reason}; ${describeUnsent(discardedCount)}`),
+    );
   }
 
-  /** Fails without sending anything more. */
+  /** Reports a fatal error and stops without sending anything more to the group. */
   #abort(reason: string): void {
-    if (this.#host?.group.hasLeft && this.#isFinished) return;
+    if (this.#host?.group.hasLeft && this.#hasSentLastEvent) return;
     this.#host?.act((group) => group.abandon());
     this.#fail(new Error(reason));
   }
 
   #fail(error: Error): void {
     const event = { event: "error", reason: error.message, fatal: true } as const;
-    // The program has had its last event, but operators must still be notified of a further loss.
-    if (this.#isFinished) return this.#options.onEvent?.(event);
+    // The program has already received its last event, but operators must still be notified of any
+    // further loss.
+    if (this.#hasSentLastEvent) return this.#options.onEvent?.(event);
     this.failure = error;
     this.#emit(event);
-    this.#isFinished = true;
+    this.#hasSentLastEvent = true;
     this.#options.input.resume(); // A program that is blocked in a write couldn't read the error.
     this.leave();
   }
@@ -594,7 +608,7 @@ type MessageQueue = Pick<
   "submit" | "skipSeq" | "expectNoSnapshot" | "submittedCount" | "queuedCount" | "queuedBytes"
 >;
 
-/** Buffers the program's messages until the manager has answered and the group exists. */
+/** Buffers the program's messages until the manager has replied and the group exists. */
 class EarlyMessageQueue implements MessageQueue {
   #calls: ((group: MessageQueue) => void)[] = [];
   submittedCount = 0;
