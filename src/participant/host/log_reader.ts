@@ -1,6 +1,6 @@
 /**
- * Reads a participant's log from the start, including its rotated parts, in constant memory. It
- * takes no lock, so the log may be written and rotated concurrently.
+ * Reads a participant's log from the start, including its rotated parts, in constant memory. The
+ * reader takes no lock, so the log may be written and rotated concurrently.
  */
 
 import { Buffer } from "node:buffer";
@@ -22,13 +22,13 @@ import {
 export type LogEntry =
   | { readonly type: "message"; readonly message: Message }
   /**
-   * `isHead` is true if the marker starts a file, where it may just repeat the previous file's
-   * final state.
+   * `isHead` is true if the marker is the first entry of a file. Such a marker may just repeat the
+   * previous file's final state.
    */
   | LogMarker & { readonly isHead: boolean }
   /**
-   * The file ends in a torn write, from a crash or from a write in progress. `hidesLines` is true
-   * if further lines follow the zero bytes.
+   * The file ends in a torn write, from a crash or from a write in progress. `hasLinesAfterZeros`
+   * is true if the torn part contains zero bytes that are followed by more lines.
    */
   | {
     readonly type: "torn";
@@ -49,8 +49,8 @@ const NEWLINE = 10;
 const BAD_COLUMNS_REASON = "expected number, time, sender and text, with tabs between them";
 const NOT_A_LOG_REASON = "it isn't the log of a participant";
 
-/** The signatures of other file types, in Latin-1. */
-const SIGNATURES: readonly (readonly [start: RegExp, reason: string])[] = [
+/** Patterns that identify other file types by their first bytes, decoded as Latin-1. */
+const OTHER_FILE_SIGNATURES: readonly (readonly [start: RegExp, reason: string])[] = [
   [/^(?:\xff\xfe|\xfe\xff|\0?(?:[^\0]\0){3})/, "it was saved in UTF-16: save it in UTF-8"],
   // deno-lint-ignore no-control-regex
   [/^\x1f\x8b/, "it is compressed: unpack it first"],
@@ -68,18 +68,19 @@ type ReadableFile = Awaited<ReturnType<typeof openToRead>>;
  * @throws {UnreadableLogError} after yielding all entries before the error.
  */
 export async function* readLog(path: string): AsyncGenerator<readonly LogEntry[]> {
-  // Open the current file first: any part that is rotated afterwards is this file or a later one.
+  // Open the current file before listing the parts. A later rotation then only adds parts that are
+  // this file or newer than it.
   const fileOrError = await openLogFile(path).catch((error: UnreadableLogError) => error);
-  using current = fileOrError instanceof UnreadableLogError ? null : fileOrError;
-  const parts = await listPartsBefore(path, current);
+  using currentFile = fileOrError instanceof UnreadableLogError ? null : fileOrError;
+  const parts = await listPartsBefore(path, currentFile);
   const isMissing = fileOrError instanceof UnreadableLogError &&
     fileOrError.cause instanceof Deno.errors.NotFound;
-  if (current === null && !(isMissing && parts.length > 0)) throw fileOrError;
+  if (currentFile === null && !(isMissing && parts.length > 0)) throw fileOrError;
   for (const part of parts) {
     using file = await openLogFile(part);
     yield* readFile(file, part);
   }
-  if (current !== null) yield* readFile(current, path);
+  if (currentFile !== null) yield* readFile(currentFile, path);
 }
 
 async function openLogFile(path: string): Promise<ReadableFile> {
@@ -92,11 +93,11 @@ async function openLogFile(path: string): Promise<ReadableFile> {
 
 async function listPartsBefore(
   path: string,
-  current: ReadableFile | null,
+  currentFile: ReadableFile | null,
 ): Promise<readonly string[]> {
-  const currentInfo = current instanceof Deno.FsFile ? await current.stat() : null;
-  if (current !== null && !currentInfo?.isFile) return [];
-  // A participant can't rotate in a folder that it may not list.
+  const currentInfo = currentFile instanceof Deno.FsFile ? await currentFile.stat() : null;
+  if (currentFile !== null && !currentInfo?.isFile) return [];
+  // If the folder can't be listed, the participant can't have rotated the log.
   const parts = await listParts(path).catch(unlessTransient([]));
   if (currentInfo === null) return parts;
   for (const [i, part] of parts.entries()) {
@@ -108,14 +109,14 @@ async function listPartsBefore(
 async function* readFile(file: ReadableFile, path: string): AsyncGenerator<readonly LogEntry[]> {
   const parser = new LogParser(path);
   const chunk = new Uint8Array(CHUNK_BYTES);
-  for (let count: number | null = 0; count !== null;) {
-    count = await file.read(chunk).catch((error) => {
+  for (let bytesRead: number | null = 0; bytesRead !== null;) {
+    bytesRead = await file.read(chunk).catch((error) => {
       throw new UnreadableLogError(`${path}: ${describeFileError(error)}`, { cause: error });
     });
     const entries: LogEntry[] = [];
     try {
-      if (count === null) parser.end(entries);
-      else parser.push(chunk.subarray(0, count), entries);
+      if (bytesRead === null) parser.end(entries);
+      else parser.push(chunk.subarray(0, bytesRead), entries);
     } catch (error) {
       yield entries;
       throw error;
@@ -132,11 +133,11 @@ export class LogParser {
   #lineNumber = 1;
   #hasEntries = false;
   /**
-   * Bytes since the first zero. A machine crash leaves zeros in place of unsynced data, and the
-   * participant receives everything after that again.
+   * The number of bytes since the first zero byte. A machine crash leaves zeros in place of
+   * unsynced data, and the participant receives all messages from that point again.
    */
   #bytesSinceZero = 0;
-  #hidesLines = false;
+  #hasLinesAfterZeros = false;
 
   constructor(path: string) {
     this.#path = path;
@@ -157,7 +158,7 @@ export class LogParser {
       (end = validBytes.indexOf(NEWLINE, start)) >= 0;
       start = end + 1, this.#lineNumber++
     ) {
-      const entry = this.#parse(validBytes.subarray(start, end));
+      const entry = this.#parseLine(validBytes.subarray(start, end));
       if (entry === null) continue;
       entries.push(entry);
       this.#hasEntries = true;
@@ -165,40 +166,42 @@ export class LogParser {
     this.#partialLine = validBytes.subarray(start);
     if (zeroIndex >= 0) {
       this.#bytesSinceZero += bytes.length - zeroIndex;
-      this.#hidesLines ||= bytes.includes(NEWLINE, zeroIndex);
+      this.#hasLinesAfterZeros ||= bytes.includes(NEWLINE, zeroIndex);
     }
-    if (this.#partialLine.length > MAX_LINE_BYTES) throw this.#damagedError("it is too long");
-    if (this.#bytesSinceZero > MAX_UNSYNCED_BYTES) throw this.#damagedError("it has zero bytes");
+    if (this.#partialLine.length > MAX_LINE_BYTES) throw this.#damagedLineError("it is too long");
+    if (this.#bytesSinceZero > MAX_UNSYNCED_BYTES) {
+      throw this.#damagedLineError("it has zero bytes");
+    }
   }
 
   end(entries: LogEntry[]): void {
     const rest = this.#partialLine.toString().trim();
-    const isPartialLine = "# store ".startsWith(rest.slice(0, 8)) || /^\d+\t\d{4}-/.test(rest);
-    if (!this.#hasEntries && (!isPartialLine || this.#lineNumber > 1)) {
-      throw this.#damagedError(NOT_A_LOG_REASON);
+    const looksLikeLogLine = "# store ".startsWith(rest.slice(0, 8)) || /^\d+\t\d{4}-/.test(rest);
+    if (!this.#hasEntries && (!looksLikeLogLine || this.#lineNumber > 1)) {
+      throw this.#damagedLineError(NOT_A_LOG_REASON);
     }
     if (rest === "" && this.#bytesSinceZero === 0) return;
     if (rest !== "" && !isLinePrefix(rest)) {
-      const isJoinedLines = /^(?:#|\d+\t)/.test(rest);
-      throw isJoinedLines
+      const hasJoinedLines = /^(?:#|\d+\t)/.test(rest);
+      throw hasJoinedLines
         ? new UnreadableLogError(`${this.#path}: ${BAD_LINE_ENDINGS_REASON}`)
-        : this.#damagedError(BAD_COLUMNS_REASON);
+        : this.#damagedLineError(BAD_COLUMNS_REASON);
     }
     entries.push({
       type: "torn",
       path: this.#path,
       line: this.#lineNumber,
-      hidesLines: this.#hidesLines,
+      hidesLines: this.#hasLinesAfterZeros,
     });
   }
 
   #rejectOtherFormats(head: Buffer): void {
     const text = head.toString("latin1", 0, 32);
-    const [, reason] = SIGNATURES.find(([start]) => start.test(text)) ?? [];
+    const [, reason] = OTHER_FILE_SIGNATURES.find(([start]) => start.test(text)) ?? [];
     if (reason !== undefined) throw new UnreadableLogError(`${this.#path}: ${reason}`);
   }
 
-  #parse(bytes: Uint8Array): LogEntry | null {
+  #parseLine(bytes: Uint8Array): LogEntry | null {
     const text = this.#decode(bytes).replace(/(?<!\r)\r+$/, "");
     if (text.trim() === "") return null;
     if (hasInnerCr(text)) {
@@ -207,24 +210,24 @@ export class LogParser {
     if (text.startsWith("#")) {
       const marker = parseMarkerLine(text.trimEnd());
       if (marker === null && isDamagedMarker(text)) {
-        throw this.#damagedError("it isn't a valid marker");
+        throw this.#damagedLineError("it isn't a valid marker");
       }
       return marker && { ...marker, isHead: !this.#hasEntries };
     }
     const message = parseMessageLine(text);
     if (message !== null) return { type: "message", message };
-    throw this.#damagedError(BAD_COLUMNS_REASON);
+    throw this.#damagedLineError(BAD_COLUMNS_REASON);
   }
 
   #decode(bytes: Uint8Array): string {
     try {
       return utf8.decode(bytes);
     } catch {
-      throw this.#damagedError("it isn't UTF-8: save the file in that encoding");
+      throw this.#damagedLineError("it isn't UTF-8: save the file in that encoding");
     }
   }
 
-  #damagedError(reason: string): UnreadableLogError {
+  #damagedLineError(reason: string): UnreadableLogError {
     if (!this.#hasEntries) return new UnreadableLogError(`${this.#path}: ${NOT_A_LOG_REASON}`);
     return new UnreadableLogError(
       `${this.#path}:${this.#lineNumber}: the line is damaged: ${reason}`,

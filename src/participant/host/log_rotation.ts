@@ -1,13 +1,13 @@
 /**
  * Rotates a participant's log, and lists its rotated parts.
  *
- * A part is named after the log, the day of its last write (UTC), and a counter within that day:
- * `a.log.2026-11-21.000001`. The names sort chronologically.
+ * A part's name consists of the log's name, the day of the part's last write (UTC), and a counter
+ * within that day: `a.log.2026-11-21.000001`. The names sort chronologically.
  *
- * The log's path always refers to a file that records where to resume. The full file first gets a
- * hard link with the part's name, and then a new file, complete and synced, is renamed over the
- * log's path. A crash in between leaves one file with both names, and the next start removes the
- * part's name.
+ * The log's path always refers to a file that records where to resume. Rotation first hard-links
+ * the old file under the part's name, and then renames a new file, complete and synced, over the
+ * log's path. A crash between these steps leaves one file with both names, and the next start
+ * removes the part's name.
  */
 
 import {
@@ -35,8 +35,8 @@ export function isRotationDue(
 }
 
 /** Returns the paths of a log's rotated parts, oldest first. */
-export async function listParts(log: string): Promise<string[]> {
-  const path = await resolveLink(log);
+export async function listParts(logPath: string): Promise<string[]> {
+  const path = await resolveLink(logPath);
   const folder = directoryPrefix(path);
   const parts: string[] = [];
   for await (const { name } of Deno.readDir(folder || ".")) {
@@ -49,17 +49,18 @@ export async function listParts(log: string): Promise<string[]> {
 }
 
 /**
- * Turns a log's file into its latest part and creates a new file, which it returns open and locked.
+ * Turns the current log file into the latest part, and creates a new log file. Returns the new
+ * file, open and locked.
  *
  * @param bytes The initial contents of the new file.
  * @throws {Error} from Deno. In that case `bytes` haven't been written to any file.
  */
 export async function rotateLog(
-  log: string,
+  logPath: string,
   { mode, writtenAt }: { readonly mode: number | null; readonly writtenAt: number },
   bytes: Uint8Array,
 ): Promise<Deno.FsFile> {
-  const path = await resolveLink(log);
+  const path = await resolveLink(logPath);
   const part = path + nextSuffix((await listParts(path)).at(-1)?.slice(path.length), writtenAt);
   const tempPath = tempPathFor(path);
   await Deno.link(path, part);
@@ -69,12 +70,12 @@ export async function rotateLog(
     const options = { read: true, append: true, createNew: true, mode: (mode ?? 0o666) & 0o777 };
     file = await Deno.open(tempPath, options);
     await file.tryLock(true);
-    for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
+    for (let offset = 0; offset < bytes.length;) offset += await file.write(bytes.subarray(offset));
     await file.syncData();
     await Deno.rename(tempPath, path);
   } catch (error) {
     file?.close();
-    // If this fails, the next start removes them.
+    // If removing these files fails, the next start removes them.
     for (const leftover of [tempPath, part]) await Deno.remove(leftover).catch(() => {});
     throw error;
   }
@@ -89,19 +90,19 @@ export async function rotateLog(
 }
 
 /** Undoes a rotation that a crash interrupted. The caller must hold the log's lock. */
-export async function undoRotation(log: string, logInfo: Deno.FileInfo): Promise<void> {
+export async function undoRotation(logPath: string, logInfo: Deno.FileInfo): Promise<void> {
   if (logInfo.nlink === 1) return;
   // Nothing can have been rotated in a folder that can't be listed.
-  for (const part of await listParts(log).catch(() => [])) {
+  for (const part of await listParts(logPath).catch(() => [])) {
     if (!isFileAtPath(logInfo, part)) continue;
-    await Deno.remove(tempPathFor(await resolveLink(log))).catch(() => {}); // It may not have been created yet.
+    await Deno.remove(tempPathFor(await resolveLink(logPath))).catch(() => {}); // It may not have been created yet.
     await Deno.remove(part);
   }
 }
 
 /** Returns a suffix that sorts after the latest one, even if the clock was set back. */
-function nextSuffix(latest: string | undefined, writtenAt: number): string {
-  const [, latestDay = "", counter = "0"] = PART_SUFFIX_PATTERN.exec(latest ?? "") ?? [];
+function nextSuffix(latestSuffix: string | undefined, writtenAt: number): string {
+  const [, latestDay = "", counter = "0"] = PART_SUFFIX_PATTERN.exec(latestSuffix ?? "") ?? [];
   const day = utcDay(writtenAt);
   if (day > latestDay) return `.${day}.000001`;
   if (counter === "999999") return `.${utcDay(Date.parse(latestDay) + DAY_MS)}.000001`;
@@ -118,7 +119,7 @@ function tempPathFor(path: string): string {
   return `${path}.rotating`;
 }
 
-/** If the log's path is a symbolic link, the parts are stored next to its target. */
+/** Follows a symbolic link, because the parts are stored next to the link's target. */
 async function resolveLink(path: string): Promise<string> {
   const info = await Deno.lstat(path).catch(() => null);
   return info?.isSymlink ? await Deno.realPath(path) : path;

@@ -25,8 +25,9 @@ import {
 import type { DeliveryReceiver } from "./delivery_receiver.ts";
 
 /**
- * The timeout for connecting and for receiving `open`; with several coordinators it is shorter. It
- * is below an inbound connection's timeout, because only this side can replace a dead connection.
+ * The timeout for connecting and for receiving `open`. A shorter one applies if there are several
+ * coordinators. The value is lower than an inbound connection's timeout, because only the
+ * participant can replace a dead outbound connection.
  */
 const CONNECT_TIMEOUT_MS: Millis = 5000;
 
@@ -45,12 +46,12 @@ export class OutboundConnection {
 
   /** Starts connecting. */
   constructor(
-    receive: ReceiveMessage,
+    receiveRequest: ReceiveMessage,
     receiver: DeliveryReceiver,
     selector: CoordinatorSelector,
     authenticator: Authenticator | undefined,
   ) {
-    this.#receiveRequest = receive;
+    this.#receiveRequest = receiveRequest;
     this.#receiver = receiver;
     this.#selector = selector;
     this.#authenticator = authenticator;
@@ -78,7 +79,10 @@ export class OutboundConnection {
     }
   }
 
-  /** Tries each coordinator until one delivers. Returns how long that connection lasted. */
+  /**
+   * Tries each coordinator until one opens a delivery connection. Returns how long that connection
+   * lasted.
+   */
   async #connectToAny(): Promise<Millis> {
     for (const address of this.#selector.candidates) {
       try {
@@ -104,12 +108,12 @@ export class OutboundConnection {
     });
     using _stop = addAbortListener(signal, () => connection.close());
     void connection.send(this.#receiveRequest);
-    const open = await awaitOpen(connection, address);
+    const openMessage = await awaitOpen(connection, address);
     this.#failure = null;
     const openedAt = performance.now();
-    const closeReason = await this.#receiver.serve(connection, open);
+    const closeReason = await this.#receiver.serve(connection, openMessage);
     await connection.finish();
-    // Try another coordinator next, because a suspended one still accepts connections.
+    // Try another coordinator next, because a suspended coordinator still accepts connections.
     if (closeReason === null && !signal.aborted) this.#selector.markFailed(address);
     return performance.now() - openedAt;
   }

@@ -12,9 +12,12 @@ export type ParticipantEvent =
   | { readonly type: "listening"; readonly address: Address }
   /** The participant has no port, and receives messages over a connection that it opens. */
   | { readonly type: "outbound" }
-  /** A message is in the log and on disk. */
+  /** A message has been written to the log and synced to disk. */
   | { readonly type: "message"; readonly message: Message }
-  /** A queued message has been stored as `seq`, and `waiting` messages remain in the queue. */
+  /**
+   * The coordinator has stored a queued message as `seq`. `waiting` is the number of messages left
+   * in the queue.
+   */
   | {
     readonly type: "sent";
     readonly seq: number;
@@ -25,9 +28,9 @@ export type ParticipantEvent =
   | { readonly type: "connected" }
   /** The delivery connection has closed. It is reopened when possible. */
   | { readonly type: "unconnected"; readonly reason: string }
-  /** There is no delivery connection, and no coordinator answers requests either. */
+  /** There is no delivery connection, and no coordinator replies to requests either. */
   | { readonly type: "unanswered"; readonly reason: string }
-  /** The state has changed without a command. */
+  /** The participant's state has changed without a command. */
   | {
     readonly type: "changed";
     readonly state: ParticipantState;
@@ -35,7 +38,10 @@ export type ParticipantEvent =
   }
   | { readonly type: "warning"; readonly reason: string };
 
-/** The result of a command: the coordinator has stored it, or it failed for `reason`. */
+/**
+ * The result of a command: either the coordinator has stored the command, or the command failed for
+ * `reason`.
+ */
 export type CommandOutcome =
   | { readonly ok: true; readonly seq: number }
   | {
@@ -60,9 +66,9 @@ export interface ParticipantStatus {
   readonly logged: number;
   /** The number of queued messages. */
   readonly queued: number;
-  /** Null if the coordinator doesn't answer. */
+  /** The coordinator's status, or null if no coordinator replies. */
   readonly coordinator: CoordinatorStatus | null;
-  /** The reason, if a coordinator has reported that there is no leader. */
+  /** If a coordinator has reported that there is no leader, the explanation that it gave. */
   readonly cause?: string;
 }
 

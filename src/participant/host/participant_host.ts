@@ -2,9 +2,9 @@
  * Runs the participant protocol with real sockets, a real clock and a log file.
  *
  * The host opens a delivery route before it registers or reconnects, writes incoming messages to
- * the log, and acknowledges them once they are on disk. The route closes with the session. Messages
- * multicast while offline wait in a queue, which is sent first when the participant is online
- * again.
+ * the log, and acknowledges them once they are on disk. The route closes when the session ends.
+ * Messages that the user multicasts while offline are queued, and are sent first when the
+ * participant is online again.
  */
 
 import type { Address } from "../../base/address.ts";
@@ -54,8 +54,8 @@ export type {
 };
 
 /**
- * The coordinator needs up to this long to detect that another process with this ID has died. Until
- * then, `join` keeps retrying.
+ * The maximum time that the coordinator needs to detect that another process with this ID has died.
+ * `join` keeps retrying for this long.
  */
 const ID_CONFLICT_TIMEOUT_MS: Millis = 5000;
 const ID_CONFLICT_RETRY_MS: Millis = 250;
@@ -72,7 +72,7 @@ interface SessionOptions {
   readonly mayFallBack: boolean;
 }
 
-/** Commands must not overlap, except for `msend`. */
+/** A running participant. Its commands must not overlap, except for `msend`. */
 export class ParticipantHost {
   readonly #options: ParticipantHostOptions;
   readonly #requests: ParticipantRequests;
@@ -86,8 +86,8 @@ export class ParticipantHost {
   #hasWarned = false;
   #lastReportedState: ParticipantState;
   /**
-   * The options of the current session. Null after the participant has left, or after the
-   * coordinator has permanently closed its connection.
+   * The options of the current session. Null after the participant has disconnected or
+   * deregistered, or after the coordinator has permanently closed the delivery connection.
    */
   #sessionOptions: SessionOptions | null = null;
   #closePromise: Promise<void> | null = null;
@@ -99,7 +99,7 @@ export class ParticipantHost {
    * Opens the log and its queue. The host doesn't contact the coordinator or open a port until the
    * first command.
    *
-   * @throws {Error} with a one-line message that names the file, if one can't be used.
+   * @throws {Error} with a one-line message that names the file, if either file can't be used.
    */
   static async open(options: ParticipantHostOptions): Promise<ParticipantHost> {
     const queue = new QueueFile(options.log, options.id);
@@ -139,7 +139,7 @@ export class ParticipantHost {
       requests: this.#requests,
       refreshStatus: () => this.#refreshStatus(),
       onUpdate: (update) => this.#applyLogUpdate(update),
-      onStateChange: (why) => this.#onStateChange(why),
+      onStateChange: (closeReason) => this.#onStateChange(closeReason),
     });
     log.setListener({
       onDurable: (seq) => this.#route.acknowledgeLogged(seq),
@@ -183,7 +183,8 @@ export class ParticipantHost {
   /**
    * Goes online like `reconnect` if the coordinator knows this ID, and like `register` otherwise.
    * Listens at `port` or the configured address, and falls back to an outbound connection if the
-   * coordinator can't reach it. Resolves once connected, or once nothing more can be done.
+   * coordinator can't reach that address. Resolves once the delivery connection is open, or there
+   * is nothing left to try.
    */
   join(port?: number): Promise<CommandOutcome> {
     return this.#startSession("join", port);
@@ -223,8 +224,8 @@ export class ParticipantHost {
   }
 
   /**
-   * Joins again if the session was started with `join` and the coordinator has since ended it.
-   * Returns whether it did.
+   * Joins again if the session was started with `join` and the coordinator has since ended that
+   * session. Returns whether the participant rejoined.
    */
   async rejoin(): Promise<boolean> {
     const sessionOptions = this.#sessionOptions;
@@ -268,19 +269,19 @@ export class ParticipantHost {
   }
 
   /**
-   * Waits for the queue, which is sent automatically when the participant is online. Returns the
-   * reason if messages remain, otherwise null.
+   * Waits until the queued messages have been sent, which happens automatically while the
+   * participant is online. If some can't be sent, returns the reason; otherwise null.
    */
   sendQueued(): Promise<string | null> {
     return this.#queueSender.flush();
   }
 
   /**
-   * Returns the local status and, after a short wait, the coordinator's. Also updates the local
-   * state if the coordinator has removed this member or marked it offline.
+   * Returns the local status, plus the coordinator's status if it arrives within a short timeout.
+   * Also updates the local state if the coordinator has removed this member or marked it offline.
    */
   async status(): Promise<ParticipantStatus> {
-    const coordinator = await this.#refreshStatus();
+    const coordinatorStatus = await this.#refreshStatus();
     return {
       state: this.state,
       address: this.#route.address,
@@ -288,8 +289,8 @@ export class ParticipantHost {
       connected: this.#route.isConnected,
       logged: this.lastSeq,
       queued: this.queued,
-      coordinator: coordinator instanceof Error ? null : coordinator,
-      ...(coordinator instanceof NoLeaderError ? { cause: coordinator.message } : {}),
+      coordinator: coordinatorStatus instanceof Error ? null : coordinatorStatus,
+      ...(coordinatorStatus instanceof NoLeaderError ? { cause: coordinatorStatus.message } : {}),
     };
   }
 
@@ -308,8 +309,8 @@ export class ParticipantHost {
   }
 
   /**
-   * Closes immediately without notifying the coordinator. The member then counts as offline since
-   * its last acknowledgement, and unsynced messages are redelivered.
+   * Closes immediately without notifying the coordinator. The coordinator then treats the member as
+   * offline from its last acknowledgement, and redelivers any unsynced messages.
    */
   close(): Promise<void> {
     return this.#closePromise ??= this.#close();
@@ -322,7 +323,7 @@ export class ParticipantHost {
     port: number | undefined,
   ): Promise<CommandOutcome> {
     const isJoin = type === "join";
-    const reason = await this.#claimLog(isJoin);
+    const reason = await this.#acquireLogLock(isJoin);
     if (reason !== null) return { ok: false, reason };
     const execute = (start: StartCommand) => isJoin ? this.#join(start) : this.#execute(start);
     return await this.#goOnline(type, { port, mayFallBack: isJoin }, execute);
@@ -384,10 +385,10 @@ export class ParticipantHost {
   }
 
   /**
-   * Locks the log and its queue if another process held them. Returns the reason if that fails,
-   * otherwise null.
+   * Acquires the locks on the log and its queue, if another process held them before. Returns the
+   * reason if that fails, otherwise null.
    */
-  async #claimLog(shouldWait: boolean): Promise<string | null> {
+  async #acquireLogLock(shouldWait: boolean): Promise<string | null> {
     const { signal } = this.#requests;
     let hasWarned = false;
     while (this.#log.lockError !== null) {
@@ -446,7 +447,7 @@ export class ParticipantHost {
     timeoutMs = "address" in command ? this.#options.startTimeoutMs : undefined,
   ): Promise<CommandOutcome> {
     const request = this.#participant.startCommand(command, newRequestId());
-    const { state } = this.#log;
+    const { state: logStateBefore } = this.#log;
     let reply: Reply;
     try {
       reply = await this.#requests.send(request, timeoutMs);
@@ -463,15 +464,17 @@ export class ParticipantHost {
     if (type !== "msend") await this.#log.flush();
     if (!("address" in request)) return { ok: true, seq: reply.seq };
     if (this.logFailure !== null) return { ok: false, reason: this.logFailure };
-    if (type === "register" || reply.store !== state.store) this.#warnAboutDuplicate();
+    if (type === "register" || reply.store !== logStateBefore.store) {
+      this.#warnAboutPossibleDuplicate();
+    }
     return { ok: true, seq: this.#participant.sessionStart ?? reply.seq };
   }
 
   /**
-   * Warns of a possible duplicate: a new membership has started, and the coordinator may have
-   * dropped the old one's deduplication records.
+   * Called when a new membership has started. The coordinator may have dropped the previous
+   * membership's deduplication records, so a resent message may be stored twice.
    */
-  #warnAboutDuplicate(): void {
+  #warnAboutPossibleDuplicate(): void {
     if (!this.#queue.messages[0]?.mayHaveBeenSent) return;
     const reason =
       "the first queued message was in flight when the earlier membership ended; it is sent " +
@@ -494,13 +497,13 @@ export class ParticipantHost {
   /**
    * Closes the route when the session has ended, and reports state changes that no command caused.
    */
-  async #onStateChange(why: LinkCloseReason | null): Promise<void> {
+  async #onStateChange(closeReason: LinkCloseReason | null): Promise<void> {
     if (this.#isCommandRunning) return;
     const { state } = this;
     if (state !== this.#lastReportedState) {
       this.#lastReportedState = state;
-      if (why !== null) this.#sessionOptions = null;
-      this.#options.onEvent({ type: "changed", state, why });
+      if (closeReason !== null) this.#sessionOptions = null;
+      this.#options.onEvent({ type: "changed", state, why: closeReason });
     }
     this.#route.update();
     if (this.#participant.isListening || !this.#route.isOpen) return;
@@ -508,7 +511,9 @@ export class ParticipantHost {
     await this.#log.flush();
   }
 
-  /** Requests the coordinator's status, and applies its view of this member. */
+  /**
+   * Requests the coordinator's status, and updates the local state from this member's entry in it.
+   */
   async #refreshStatus(): Promise<CoordinatorStatus | Error> {
     const { stateVersion } = this.#participant;
     const status = await this.#requests.status();

@@ -1,5 +1,5 @@
 /**
- * A participant's log: an append-only file with one message per line, which is synced before the
+ * A participant's log: an append-only file with one message per line. The file is synced before its
  * messages are acknowledged.
  *
  * Messages that arrive while a batch is being written form the next batch (group commit). A failed
@@ -20,11 +20,13 @@ import { MessageLineWriter } from "./participant_log_line.ts";
 const RETRY_MS = 1000;
 
 export interface LogEvents {
-  /** The log is on disk up to this message of its current store. */
+  /** Called when the log is on disk up to message `seq` of the coordinator's current store. */
   readonly onDurable: (seq: number) => void;
-  /** These messages are on disk. */
+  /** Called with the messages that have just been synced to disk. */
   readonly onLogged: (messages: readonly Message[]) => void;
-  /** Writing or rotating has failed and will be retried. `reason` has no full stop. */
+  /**
+   * Called when a write or a rotation has failed and will be retried. `reason` has no full stop.
+   */
   readonly onWarning: (reason: string) => void;
 }
 
@@ -48,25 +50,25 @@ export class ParticipantLog {
   /** The batch for the lines in `#lines`. */
   #nextBatch: Batch = emptyBatch();
   #writeLoop: Promise<void> | null = null;
-  #events: LogEvents | null = null;
+  #listener: LogEvents | null = null;
   /** Why the last write failed, or null if it succeeded. */
   #failure: string | null = null;
   /**
    * Whether a batch was abandoned. All later batches are abandoned too, or the log would have a gap
    * that a restart wouldn't detect.
    */
-  #hasAbandoned = false;
+  #hasAbandonedBatch = false;
   #isClosed = false;
 
-  /** The size of a torn last line that was removed. */
+  /** The size of the torn last line that was removed on opening, or 0. */
   readonly repairedBytes: number;
 
   /**
-   * Opens or creates a member's log. If another process holds the lock, the log must be claimed
-   * before anything is written.
+   * Opens or creates a member's log. If another process holds the lock, call {@linkcode claim}
+   * before writing anything.
    *
-   * @throws {Error} with a one-line message that names the file, if it isn't writable or isn't this
-   * member's log.
+   * @throws {Error} with a one-line message that names the file, if the file isn't writable or
+   * isn't this member's log.
    */
   static async open(
     path: string,
@@ -96,7 +98,7 @@ export class ParticipantLog {
 
   /** Why appended lines will never reach the disk, or null if no batch was abandoned. */
   get failure(): string | null {
-    return this.#hasAbandoned ? this.#failure : null;
+    return this.#hasAbandonedBatch ? this.#failure : null;
   }
 
   /**
@@ -108,10 +110,10 @@ export class ParticipantLog {
     this.#state = this.#durableState = await this.#file.claim();
   }
 
-  setListener(events: LogEvents): void {
-    this.#events = events;
+  setListener(listener: LogEvents): void {
+    this.#listener = listener;
     this.#file.onRotationFailed = (reason) =>
-      events.onWarning(`${reason}; logging continues in the same file`);
+      listener.onWarning(`${reason}; logging continues in the same file`);
   }
 
   appendMarkers(markers: readonly LogMarker[]): void {
@@ -135,13 +137,13 @@ export class ParticipantLog {
 
   /**
    * Resolves when everything appended so far is on disk or has been abandoned. Batches complete in
-   * order, so awaiting the next one also covers the write in progress.
+   * order, so awaiting the next batch also covers the write in progress.
    */
   async flush(): Promise<void> {
     if (this.#writeLoop !== null) await this.#nextBatch.written.promise;
   }
 
-  /** Makes the next failed write final. Called when the process is about to exit. */
+  /** Stops retrying failed writes. Called when the process is about to exit. */
   stopRetrying(): void {
     this.#retryController.abort();
   }
@@ -157,7 +159,7 @@ export class ParticipantLog {
 
   /** Writes batches until none is left. */
   async #runWriteLoop(): Promise<void> {
-    // Let all frames of a delivery arrive first, or each would need its own sync.
+    // Wait for the other frames of this delivery, so that they all share one sync.
     await new Promise((resolve) => setImmediate(resolve));
     while (!this.#lines.isEmpty) {
       const batch = this.#nextBatch;
@@ -165,8 +167,8 @@ export class ParticipantLog {
       const state = this.#state;
       if (await this.#writeBatch(this.#lines.borrow())) {
         this.#durableState = state;
-        if (state.store === this.#state.store) this.#events?.onDurable(state.logged);
-        if (batch.messages.length > 0) this.#events?.onLogged(batch.messages);
+        if (state.store === this.#state.store) this.#listener?.onDurable(state.logged);
+        if (batch.messages.length > 0) this.#listener?.onLogged(batch.messages);
       }
       batch.written.resolve();
     }
@@ -175,9 +177,12 @@ export class ParticipantLog {
     this.#writeLoop = null;
   }
 
-  /** Retries until it succeeds, or {@linkcode stopRetrying} is called. */
+  /**
+   * Writes the lines, retrying until the write succeeds or {@linkcode stopRetrying} is called.
+   * Returns whether they were written.
+   */
   async #writeBatch(lines: Uint8Array): Promise<boolean> {
-    while (!this.#hasAbandoned) {
+    while (!this.#hasAbandonedBatch) {
       try {
         await this.#file.append(lines, this.#durableState);
         this.#failure = null;
@@ -185,16 +190,16 @@ export class ParticipantLog {
       } catch (error) {
         this.#reportFailure((error as Error).message);
         await pause(RETRY_MS, this.#retryController.signal);
-        this.#hasAbandoned = this.#retryController.signal.aborted;
+        this.#hasAbandonedBatch = this.#retryController.signal.aborted;
       }
     }
     return false;
   }
 
   #reportFailure(reason: string): void {
-    const isNew = this.#failure === null;
+    const isFirstFailure = this.#failure === null;
     this.#failure = reason;
-    if (isNew) this.#events?.onWarning(`${reason}; the coordinator keeps the messages`);
+    if (isFirstFailure) this.#listener?.onWarning(`${reason}; the coordinator keeps the messages`);
   }
 }
 

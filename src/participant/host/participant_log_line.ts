@@ -45,12 +45,12 @@ const encoder = new TextEncoder();
 
 export class MessageLineWriter {
   readonly #lines: LineBuffer;
-  #at = NaN;
-  #sender = "";
+  #cachedAt = NaN;
+  #cachedSender = "";
   /** The cached time and sender columns, which consecutive messages often share. */
   readonly #cachedColumns = new LineBuffer();
-  /** The second of `#at`, and its formatted text up to the milliseconds. */
-  #second = NaN;
+  /** `#cachedAt` rounded down to a whole second, and that time as text without the milliseconds. */
+  #secondStartMs = NaN;
   #secondText = "";
 
   constructor(lines: LineBuffer) {
@@ -60,7 +60,7 @@ export class MessageLineWriter {
   /** Writes a message's line and line break. */
   write({ seq, at, sender, payload }: Message): void {
     const lines = this.#lines;
-    if (at !== this.#at || sender !== this.#sender) this.#cacheColumns(at, sender);
+    if (at !== this.#cachedAt || sender !== this.#cachedSender) this.#cacheColumns(at, sender);
     lines.number(seq);
     lines.append(this.#cachedColumns);
     if (!lines.appendIfUnescaped(payload, UNESCAPED_BYTES)) lines.text(formatPayload(payload));
@@ -69,12 +69,12 @@ export class MessageLineWriter {
 
   #cacheColumns(at: number, sender: string): void {
     const ms = at % 1000;
-    if (at - ms !== this.#second) {
+    if (at - ms !== this.#secondStartMs) {
       this.#secondText = `\t${new Date(at).toISOString().slice(0, -"000Z".length)}`;
-      this.#second = at - ms;
+      this.#secondStartMs = at - ms;
     }
-    this.#at = at;
-    this.#sender = sender;
+    this.#cachedAt = at;
+    this.#cachedSender = sender;
     this.#cachedColumns.clear();
     this.#cachedColumns.text(this.#secondText);
     this.#cachedColumns.text(ms < 10 ? "00" : ms < 100 ? "0" : "");
@@ -87,8 +87,8 @@ export class MessageLineWriter {
 
 /** Parses a message line without its line break. Returns null if it isn't one. */
 export function parseMessageLine(line: string): Message | null {
-  // Some editors remove the tab before an empty text. Tabs in a text are escaped, so an extra tab
-  // means that lines were joined or columns added.
+  // Some editors remove the trailing tab if the text column is empty. Tabs in the text are escaped,
+  // so an extra tab means that lines were joined or columns were added.
   const [, seq, time = "", sender, text = ""] =
     /^(\d{1,15})\t([\d+-]+T[\d:.]+Z)\t([^\t]+)(?:\t([^\t]*))?$/.exec(line) ?? [];
   const at = Date.parse(time);
@@ -97,7 +97,8 @@ export function parseMessageLine(line: string): Message | null {
 }
 
 /**
- * Whether a line continues after a CR. CRs in texts are escaped, so this is really several lines.
+ * Whether a line continues after a CR. A CR in a payload is escaped, so such a line is really
+ * several lines.
  */
 export function hasInnerCr(line: string): boolean {
   return /^(?:#|\d+\t)[^\r]*\r+[^\r]/.test(line);
@@ -118,13 +119,20 @@ export function formatPayload(payload: Uint8Array): string {
 /** Reverses {@linkcode formatPayload}. */
 export function parsePayload(text: string): Uint8Array {
   if (!text.includes("\\")) return encoder.encode(text);
-  const unescaped: Readonly<Record<string, string>> = { "\\": "\\", t: "\t", n: "\n", r: "\r" };
+  const characterByEscape: Readonly<Record<string, string>> = {
+    "\\": "\\",
+    t: "\t",
+    n: "\n",
+    r: "\r",
+  };
   const bytes: number[] = [];
   for (
     const [piece, hex, shortEscape] of text.matchAll(/\\(?:x([0-9a-f]{2})|([\\tnr]))|[^\\]+|\\/g)
   ) {
     if (hex !== undefined) bytes.push(parseInt(hex, 16));
-    else {for (const byte of encoder.encode(shortEscape && unescaped[shortEscape] || piece)) {
+    else {for (
+        const byte of encoder.encode(shortEscape && characterByEscape[shortEscape] || piece)
+      ) {
         bytes.push(byte);
       }}
   }
@@ -145,33 +153,34 @@ function formatText(text: string): string {
 }
 
 /**
- * Escapes text that contains invalid bytes. Using the decoder to find them would throw for each
- * one, which takes a minute for the longest payload.
+ * Escapes a payload that contains invalid UTF-8. The decoder would throw once per invalid byte,
+ * which takes a minute for the longest payload, so this function finds those bytes itself.
  */
 function formatInvalidUtf8(bytes: Uint8Array): string {
   const pieces: string[] = [];
-  for (let at = 0; at < bytes.length;) {
-    const start = at;
-    for (let size; (size = utf8CharacterLength(bytes, at)) > 0;) at += size;
-    if (at > start) pieces.push(formatText(utf8.decode(bytes.subarray(start, at))));
-    else pieces.push(HEX_ESCAPES[bytes[at++]!]!);
+  for (let offset = 0; offset < bytes.length;) {
+    const start = offset;
+    for (let size; (size = utf8CharacterLength(bytes, offset)) > 0;) offset += size;
+    if (offset > start) pieces.push(formatText(utf8.decode(bytes.subarray(start, offset))));
+    else pieces.push(HEX_ESCAPES[bytes[offset++]!]!);
   }
   return pieces.join("");
 }
 
 /**
- * Returns the length of the UTF-8 character at `at`, or 0 if it is invalid (RFC 3629, section 4).
+ * Returns the length of the UTF-8 character at `offset`, or 0 if it is invalid (RFC 3629, section
+ * 4).
  */
-function utf8CharacterLength(bytes: Uint8Array, at: number): number {
-  const first = bytes[at] ?? 0xff;
+function utf8CharacterLength(bytes: Uint8Array, offset: number): number {
+  const first = bytes[offset] ?? 0xff;
   if (first < 0x80) return 1;
   if (first < 0xc2 || first > 0xf4) return 0;
   const size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
   // The second byte rules out overlong forms, surrogates, and values beyond Unicode.
-  const second = bytes[at + 1] ?? 0;
+  const second = bytes[offset + 1] ?? 0;
   if (second < (first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80)) return 0;
   if (second > (first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf)) return 0;
-  for (let i = 2; i < size; i++) if ((bytes[at + i] ?? 0) >> 6 !== 0b10) return 0;
+  for (let i = 2; i < size; i++) if ((bytes[offset + i] ?? 0) >> 6 !== 0b10) return 0;
   return size;
 }
 
@@ -186,7 +195,7 @@ export interface LogTail {
   /** The log's owner, or null if the log is new. */
   readonly id: MemberId | null;
   readonly state: LogState;
-  /** The length of the complete lines. Anything after them is a torn write. */
+  /** The total length of the complete lines, in bytes. Anything after them is a torn write. */
   readonly length: number;
 }
 
@@ -195,10 +204,13 @@ const CHUNK_BYTES = 64 * 1024;
 /** How much of a line to read: enough for the longest marker, which lists epochs. */
 const MAX_LINE_HEAD_BYTES = 16 + MAX_EPOCHS * (MAX_EPOCH_ID_LENGTH + 17);
 
-/** The first line is a `store` marker. */
+/** The maximum length of a log's first line, which is a `store` marker. */
 const MAX_FIRST_LINE_BYTES = 400;
 
-/** The most that a machine crash can leave unwritten: all unacknowledged messages, escaped. */
+/**
+ * The maximum number of bytes that a machine crash can leave unwritten: the escaped size of all
+ * unacknowledged messages.
+ */
 export const MAX_UNSYNCED_BYTES = 5 * 1024 * 1024;
 
 const NEWLINE = 10;
@@ -218,17 +230,17 @@ export async function readLogTail(file: SeekableFile, size: number): Promise<Log
   if (first === 0xff && second === 0xfe || first === 0xfe && second === 0xff) {
     throw new SyntaxError("it was saved in UTF-16: save it in UTF-8");
   }
-  const length = await endOfCompleteLines(file, size);
-  await rejectJoinedLines(file, length, size);
+  const intactLength = await endOfCompleteLines(file, size);
+  await rejectJoinedLines(file, intactLength, size);
   let lastSeq: number | null = null;
-  let at: number | undefined;
+  let lastMessageAt: number | undefined;
   let isMember = true;
   let epochs: readonly Epoch[] | undefined;
-  for await (const head of readLineHeadsBackwards(file, length)) {
+  for await (const head of readLineHeadsBackwards(file, intactLength)) {
     if (hasInnerCr(head)) throw new SyntaxError(BAD_LINE_ENDINGS_REASON);
     const [, digits, time] = /^(\d{1,15})\t(\S*)/.exec(head) ?? [];
     if (digits !== undefined) {
-      if (lastSeq === null) at = Date.parse(time!) || undefined;
+      if (lastSeq === null) lastMessageAt = Date.parse(time!) || undefined;
       lastSeq ??= Number(digits);
       continue;
     }
@@ -244,11 +256,15 @@ export async function readLogTail(file: SeekableFile, size: number): Promise<Log
     const { id, store, after } = marker;
     const logged = Math.max(after, lastSeq ?? 0);
     const state = { store, logged, isMember, ...(epochs === undefined ? {} : { epochs }) };
-    return { id, length, state: at === undefined ? state : { ...state, at } };
+    return {
+      id,
+      length: intactLength,
+      state: lastMessageAt === undefined ? state : { ...state, at: lastMessageAt },
+    };
   }
   if (lastSeq !== null) throw notALogError();
-  await rejectForeignTail(file, length, size);
-  return { id: null, length, state: { store: null, logged: 0, isMember: false } };
+  await rejectForeignTail(file, intactLength, size);
+  return { id: null, length: intactLength, state: { store: null, logged: 0, isMember: false } };
 }
 
 function notALogError(): SyntaxError {
@@ -270,21 +286,31 @@ async function endOfCompleteLines(file: SeekableFile, size: number): Promise<num
 }
 
 /**
- * Everything after the last line break will be truncated, so it must not contain complete lines.
+ * Throws if the bytes after the last LF are really several lines, because those bytes are about to
+ * be truncated.
  */
-async function rejectJoinedLines(file: SeekableFile, length: number, size: number): Promise<void> {
-  const [rest = ""] = new TextDecoder().decode(await readRange(file, length, size)).split("\0", 1);
+async function rejectJoinedLines(
+  file: SeekableFile,
+  intactLength: number,
+  size: number,
+): Promise<void> {
+  const [rest = ""] = new TextDecoder().decode(await readRange(file, intactLength, size)).split(
+    "\0",
+    1,
+  );
   if (!/^(?:# store |\d+\t)/.test(rest) || isLinePrefix(rest.trimEnd())) return;
   throw new SyntaxError(BAD_LINE_ENDINGS_REASON);
 }
 
-/** Refuses to truncate anything that mpcomm can't have written. */
-async function rejectForeignTail(file: SeekableFile, length: number, size: number) {
-  if (size - length > MAX_FIRST_LINE_BYTES) throw notALogError();
-  const rest = await readRange(file, length, size);
+/** Throws if mpcomm can't have written the bytes that are about to be truncated. */
+async function rejectForeignTail(file: SeekableFile, intactLength: number, size: number) {
+  if (size - intactLength > MAX_FIRST_LINE_BYTES) throw notALogError();
+  const rest = await readRange(file, intactLength, size);
   const text = new TextDecoder().decode(rest).replace(/\0+$/, "");
-  const start = "# store ";
-  if (!text.startsWith(start.slice(0, text.length)) || text.includes("\n")) throw notALogError();
+  const markerPrefix = "# store ";
+  if (!text.startsWith(markerPrefix.slice(0, text.length)) || text.includes("\n")) {
+    throw notALogError();
+  }
 }
 
 /** Yields the start of each line before `end`, last line first. */
@@ -299,10 +325,14 @@ async function* readLineHeadsBackwards(file: SeekableFile, end: number): AsyncGe
     buffer.set(chunk);
     buffer.set(carryOver, chunk.length);
     // A line starts after the previous line break, or at the start of the file.
-    for (let at = chunk.length - 1; at >= (from === 0 ? -1 : 0); at--) {
-      if (at >= 0) at = chunk.lastIndexOf(NEWLINE, at);
-      if (at < 0 && from > 0) break;
-      if (from + at + 1 < end) yield decoder.decode(lineHeadAt(buffer, at + 1));
+    for (
+      let newlineIndex = chunk.length - 1;
+      newlineIndex >= (from === 0 ? -1 : 0);
+      newlineIndex--
+    ) {
+      if (newlineIndex >= 0) newlineIndex = chunk.lastIndexOf(NEWLINE, newlineIndex);
+      if (newlineIndex < 0 && from > 0) break;
+      if (from + newlineIndex + 1 < end) yield decoder.decode(lineHeadAt(buffer, newlineIndex + 1));
     }
     carryOver = buffer.slice(0, MAX_LINE_HEAD_BYTES);
     to = from;
@@ -319,10 +349,10 @@ function lineHeadAt(buffer: Uint8Array, start: number): Uint8Array {
 export async function readRange(file: SeekableFile, from: number, to: number) {
   const bytes = new Uint8Array(Math.max(0, to - from));
   await file.seek(from, Deno.SeekMode.Start);
-  for (let at = 0; at < bytes.length;) {
-    const read = await file.read(bytes.subarray(at));
-    if (read === null) return bytes.subarray(0, at); // The file has shrunk.
-    at += read;
+  for (let offset = 0; offset < bytes.length;) {
+    const bytesRead = await file.read(bytes.subarray(offset));
+    if (bytesRead === null) return bytes.subarray(0, offset); // The file has shrunk.
+    offset += bytesRead;
   }
   return bytes;
 }

@@ -25,7 +25,7 @@ export interface ParticipantHostOptions {
    * stands for the listening port.
    */
   readonly advertise?: Address;
-  /** Whether to open no port, and use an outbound connection from the start. */
+  /** Whether to use an outbound connection from the start, instead of opening a port. */
   readonly noListen?: boolean;
   /** Whether this process may replace another one with the same ID. */
   readonly takeOver: boolean;
@@ -44,11 +44,7 @@ export interface ParticipantHostOptions {
    * @default {5000}
    */
   readonly disconnectedPollMs?: Millis;
-  /**
-   * How long the coordinator may be silent before its connection is closed.
-   *
-   * @default {10000}
-   */
+  /** How long the coordinator may be silent before the participant closes the connection. */
   readonly heartbeatTimeoutMs?: Millis;
   /** Authenticates peers. By default every peer is accepted. */
   readonly authenticator?: Authenticator | undefined;

@@ -25,7 +25,7 @@ export class ParticipantRequests {
   #stream: RequestStream | null = null;
   #cancelController = new AbortController();
 
-  /** @param onWarning Called with the reason why a request hasn't been answered yet. */
+  /** @param onWarning Called with the reason why a request has had no reply yet. */
   constructor(options: ParticipantHostOptions, onWarning: (reason: string) => void) {
     this.#options = options;
     this.#onWarning = onWarning;
@@ -43,15 +43,15 @@ export class ParticipantRequests {
   }
 
   /**
-   * Sends a request until it is answered.
+   * Retries a request until a reply arrives.
    *
    * @throws {Error} with a one-line message on timeout.
    */
   async send(request: Request, timeoutMs: Millis | undefined): Promise<Reply> {
     const options = this.#retryOptions(timeoutMs);
     if (request.type !== "msend") {
-      // An attempt may still be in flight. Reconnecting fences it off, so that it can't take effect
-      // after the next message.
+      // An attempt of this request may still be in flight. Reconnecting the stream fences that
+      // attempt off, so that it can't take effect after the next `msend`.
       return await this.#client.send(request, options).finally(() => this.#stream?.reconnect());
     }
     const { authenticator } = this.#options;
@@ -67,14 +67,13 @@ export class ParticipantRequests {
     }
   }
 
-  /** Returns the coordinator's status, or the error if none answers promptly. */
+  /** Returns the coordinator's status, or the error if no coordinator replies promptly. */
   status(): Promise<CoordinatorStatus | Error> {
     return this.#client.status(this.#singleAttemptOptions()).catch((error: Error) => error);
   }
 
   /**
-   * Returns the coordinator's status, retrying for as long as a command that starts a session
-   * would.
+   * Returns the coordinator's status, retrying for up to `startTimeoutMs`.
    *
    * @throws {Error} with a one-line message on timeout.
    */
@@ -82,7 +81,7 @@ export class ParticipantRequests {
     return this.#client.status(this.#retryOptions(this.#options.startTimeoutMs));
   }
 
-  /** Sends a request to each coordinator at most once. Returns null if none answers promptly. */
+  /** Sends a request to each coordinator at most once. Returns null if none replies promptly. */
   sendOnce(request: Request): Promise<Reply | null> {
     return this.#client.send(request, this.#singleAttemptOptions()).catch(() => null);
   }

@@ -1,9 +1,9 @@
 /**
- * A participant's offline queue on disk: a file next to the log, which exists only while messages
- * are queued.
+ * A participant's offline queue on disk: a file next to the log. The file exists only while
+ * messages are queued.
  *
- * Each change is on disk when its method resolves. If another program has removed or changed the
- * file, it is rewritten from memory.
+ * A method that changes the queue resolves once the change is on disk. If another program has
+ * removed or changed the file, the file is rewritten from memory.
  */
 
 import { describeFileError } from "../../os/files.ts";
@@ -42,9 +42,9 @@ export class QueueFile {
   #lastChange: Promise<unknown> = Promise.resolve();
 
   /** Creates the queue that belongs to a log. It is empty until it is loaded. */
-  constructor(log: string, id: MemberId) {
-    this.path = `${log}.queue`;
-    this.#logPath = log;
+  constructor(logPath: string, id: MemberId) {
+    this.path = `${logPath}.queue`;
+    this.#logPath = logPath;
     this.#id = id;
   }
 
@@ -65,19 +65,19 @@ export class QueueFile {
       this.#isLoaded = true;
       return tornBytes;
     } catch (error) {
-      this.#release();
+      this.#closeFile();
       const reason = error instanceof SyntaxError ? error.message : describeFileError(error);
       throw new Error(`Cannot use ${this.path}: ${reason}`, { cause: error });
     }
   }
 
-  /** Appends a message. Returns the reason if the queue is full, otherwise null. */
-  async add(request: string, payload: Uint8Array): Promise<string | null> {
+  /** Appends a message. Returns an error message if the queue is full, otherwise null. */
+  async add(requestId: string, payload: Uint8Array): Promise<string | null> {
     await this.load();
     return await this.#applyChange(async () => {
       const refusal = this.#queue.refusalReason(payload);
       if (refusal !== null) return refusal;
-      const message = { request, payload, mayHaveBeenSent: false };
+      const message = { request: requestId, payload, mayHaveBeenSent: false };
       if (await this.#isIntact()) await this.#append(message);
       else await this.#rewrite([...this.messages, message]);
       this.#queue.add(message);
@@ -97,7 +97,7 @@ export class QueueFile {
   removeFirst(): Promise<void> {
     return this.#applyChange(async () => {
       if (this.messages.length > 1) await this.#writeStatus(STATUS_BYTES.done);
-      else await this.#remove();
+      else await this.#removeFile();
       this.#queue.removeFirst();
       this.#offsets.shift();
     });
@@ -105,7 +105,7 @@ export class QueueFile {
 
   async close(): Promise<void> {
     await this.#lastChange;
-    this.#release();
+    this.#closeFile();
   }
 
   get #tempPath(): string {
@@ -122,7 +122,8 @@ export class QueueFile {
 
   async #read(): Promise<number> {
     const info = await Deno.stat(this.path).catch((error) => {
-      // A log is still usable if its name is too long for a queue.
+      // The queue's file name may be too long even though the log's isn't. The log is still usable
+      // then.
       if (error instanceof Deno.errors.NotFound || error.code === "ENAMETOOLONG") return null;
       throw error;
     });
@@ -133,7 +134,7 @@ export class QueueFile {
     const { size } = await file.stat();
     checkQueueHeader(await readRange(file, 0, MAX_QUEUE_HEADER_BYTES), this.#id);
     const { waiting, length } = parseQueue(await readRange(file, 0, size));
-    if (waiting.length === 0) await this.#remove();
+    if (waiting.length === 0) await this.#removeFile();
     else {
       await file.truncate(length);
       // The previous process may have been killed between writing a status byte and syncing it.
@@ -155,7 +156,7 @@ export class QueueFile {
   async #append(message: QueuedMessage): Promise<void> {
     const line = encoder.encode(formatQueueLine(message));
     try {
-      await writeAt(this.#file!, this.#lengthBytes, line);
+      await writeAndSync(this.#file!, this.#lengthBytes, line);
     } catch (error) {
       await this.#file!.truncate(this.#lengthBytes).catch(() => {}); // If this fails, the file is rewritten next time.
       throw error;
@@ -166,7 +167,7 @@ export class QueueFile {
 
   async #writeStatus(status: string): Promise<void> {
     if (!await this.#isIntact()) await this.#rewrite(this.messages);
-    await writeAt(this.#file!, this.#offsets[0]!, encoder.encode(status));
+    await writeAndSync(this.#file!, this.#offsets[0]!, encoder.encode(status));
   }
 
   /** Atomically replaces the file with one that holds these messages. */
@@ -182,7 +183,7 @@ export class QueueFile {
     });
     try {
       await file.tryLock(true);
-      await writeAt(file, 0, encoder.encode(lines.join("")));
+      await writeAndSync(file, 0, encoder.encode(lines.join("")));
       await Deno.rename(this.#tempPath, this.path);
       await syncParentFolder(this.path);
     } catch (error) {
@@ -194,7 +195,7 @@ export class QueueFile {
       await Deno.remove(this.#tempPath).catch(() => {}); // If this fails, the next start removes it.
       throw error;
     }
-    this.#release();
+    this.#closeFile();
     this.#file = file;
     this.#lengthBytes = 0;
     this.#offsets = lines.map((line) => this.#lengthBytes += encoder.encode(line).length).slice(
@@ -203,26 +204,30 @@ export class QueueFile {
     );
   }
 
-  async #remove(): Promise<void> {
+  async #removeFile(): Promise<void> {
     await Deno.remove(this.path).catch(ignoreNotFound);
-    this.#release();
+    this.#closeFile();
     await syncParentFolder(this.path).catch(ignoreNotFound);
   }
 
-  #release(): void {
+  #closeFile(): void {
     this.#file?.close();
     this.#file = null;
   }
 }
 
-/** Another program may have removed the file or its folder. */
+/**
+ * Rethrows any error but `NotFound`, since another program may have removed the file or its folder.
+ */
 function ignoreNotFound(error: unknown): void {
   if (!(error instanceof Deno.errors.NotFound)) throw error;
 }
 
 /** Writes bytes and syncs them. */
-async function writeAt(file: Deno.FsFile, offset: number, bytes: Uint8Array): Promise<void> {
+async function writeAndSync(file: Deno.FsFile, offset: number, bytes: Uint8Array): Promise<void> {
   await file.seek(offset, Deno.SeekMode.Start);
-  for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
+  for (let bytesWritten = 0; bytesWritten < bytes.length;) {
+    bytesWritten += await file.write(bytes.subarray(bytesWritten));
+  }
   await file.syncData();
 }

@@ -25,9 +25,12 @@ export const STATUS_BYTES = { waiting: "-", tried: "?", done: "+" } as const;
 export const MAX_QUEUE_HEADER_BYTES = 400;
 
 export interface QueueContent {
-  /** The messages that aren't done, each with the offset of its status byte. */
+  /**
+   * The messages that the coordinator isn't known to have stored, each with the offset of its
+   * status byte.
+   */
   readonly waiting: readonly { readonly message: QueuedMessage; readonly offset: number }[];
-  /** The length of the complete lines. Anything after them is a torn write. */
+  /** The total length of the complete lines, in bytes. Anything after them is a torn write. */
   readonly length: number;
 }
 
@@ -46,14 +49,16 @@ export function formatQueueLine({ request, payload, mayHaveBeenSent }: QueuedMes
 }
 
 /**
- * @throws {SyntaxError} with a short reason, unless `head` is empty or starts this member's queue.
+ * @throws {SyntaxError} with a short reason, unless `head` is empty or starts with this member's
+ * queue header.
  */
 export function checkQueueHeader(head: Uint8Array, id: MemberId): void {
   if (head.length === 0) return;
-  const [, format, rest = ""] = /^# mpcomm queue (\d+) (.*)\r?\n/.exec(decoder.decode(head)) ?? [];
-  if (format !== undefined && Number(format) > QUEUE_FORMAT) {
+  const [, formatVersion, rest = ""] =
+    /^# mpcomm queue (\d+) (.*)\r?\n/.exec(decoder.decode(head)) ?? [];
+  if (formatVersion !== undefined && Number(formatVersion) > QUEUE_FORMAT) {
     throw new SyntaxError(
-      `it is a queue of format ${format}, which needs a later version of mpcomm`,
+      `it is a queue of format ${formatVersion}, which needs a later version of mpcomm`,
     );
   }
   const owner = /^for (\S+)$/.exec(rest)?.[1];
@@ -66,7 +71,7 @@ export function checkQueueHeader(head: Uint8Array, id: MemberId): void {
 /**
  * Parses a file whose header has been checked.
  *
- * @throws {SyntaxError} with a short reason, if a line has damage that a crash can't explain.
+ * @throws {SyntaxError} with a short reason, if a line has damage that a crash can't have caused.
  */
 export function parseQueue(bytes: Uint8Array): QueueContent {
   const waiting: QueueContent["waiting"][number][] = [];
@@ -74,7 +79,8 @@ export function parseQueue(bytes: Uint8Array): QueueContent {
   for (let lineNumber = 2;; lineNumber++) {
     const end = bytes.indexOf(NEWLINE, offset) + 1;
     const line = bytes.subarray(offset, end);
-    // A machine crash may leave zeros in place of unsynced data, which can only be the last line.
+    // A machine crash may leave zeros in place of unsynced data. Only the last line can be
+    // unsynced.
     if (end === 0 || end === bytes.length && line.includes(0)) return { waiting, length: offset };
     const text = decoder.decode(line);
     if (text.trim() !== "") {

@@ -35,8 +35,8 @@ export class QueueSender {
   }
 
   /**
-   * Sends all queued messages, or joins a flush in progress. Resolves with the reason if messages
-   * remain, otherwise null.
+   * Sends all queued messages, or waits for a flush in progress. If some can't be sent, resolves
+   * with the reason; otherwise with null.
    */
   flush(): Promise<string | null> {
     clearTimeout(this.#retryTimer);
@@ -44,7 +44,7 @@ export class QueueSender {
     return this.#flushInProgress ??= this.#run().finally(() => this.#flushInProgress = null);
   }
 
-  /** Starts no more messages until the next `flush`. Resolves when none is in flight. */
+  /** Stops sending until the next `flush`. Resolves when no message is in flight. */
   async stop(): Promise<void> {
     clearTimeout(this.#retryTimer);
     this.#isStopped = true;

@@ -2,9 +2,10 @@
  * Pipelined requests to a coordinator over a persistent connection.
  *
  * Replies arrive in request order. When the connection breaks, pending requests are resent on a new
- * one, in order and with the same IDs, so the coordinator executes each only once. With several
- * coordinators, the new connection goes to the next one. Each connection has its own fencing token,
- * so a request delayed on an earlier connection can't overtake it.
+ * connection, in order and with the same IDs, so the coordinator executes each only once. With
+ * several coordinators, the new connection goes to the next coordinator. Each connection has its
+ * own fencing token, so a request delayed on an earlier connection can't take effect after requests
+ * on the new one.
  */
 
 import { addAbortListener } from "node:events";
@@ -31,7 +32,7 @@ import { decodeCoordinatorReply } from "../../persistent/wire/persistent_message
 /** The size of the send window. A larger window hides more latency. */
 const MAX_PENDING_REQUESTS = 1024;
 
-/** Counts payloads only. */
+/** The size of the send window in payload bytes. */
 const MAX_PENDING_BYTES = 4 * 1024 * 1024;
 
 /**
@@ -46,7 +47,7 @@ const ADDRESS_CHECK_MS = 1000;
 const CONNECT_TIMEOUT_MS = 5000;
 
 export interface RequestStreamOptions {
-  /** Encrypts the connection if the group is closed. */
+  /** Encrypts the connection if the group has a secret. */
   readonly authenticator?: Authenticator | undefined;
   /**
    * The stream fails after this time without a reply.
@@ -55,10 +56,11 @@ export interface RequestStreamOptions {
    */
   readonly timeoutMs?: number;
   /**
-   * Called with the reason when a round of connection attempts fails, once until the next reply.
+   * Called with the reason when connecting has failed for every coordinator. It isn't called again
+   * until a reply has arrived.
    */
   readonly onWarning?: (reason: string) => void;
-  /** Called once per cause when a coordinator explains why it can't answer. */
+  /** Called once per cause when a coordinator explains why it can't serve requests. */
   readonly onCause?: (cause: string) => void;
 }
 
@@ -69,13 +71,13 @@ interface PendingRequest {
 }
 
 /** The state of one connection. */
-interface Channel {
+interface ConnectionState {
   readonly connection: TcpConnection;
-  /** One for each member whose requests the connection has carried. */
+  /** The fencing state of each member that has sent requests on this connection. */
   readonly fences: Map<MemberId, ConnectionFence>;
   /**
-   * Whether the last request sent asks for a token. No other request may be sent until it is
-   * answered.
+   * Whether the last request sent asks for a fencing token. No other request may be sent until its
+   * reply arrives.
    */
   isAwaitingToken: boolean;
   /** How many of the oldest pending requests have been sent with the current token. */
@@ -94,10 +96,10 @@ export class RequestStream {
   #isSendScheduled = false;
   #pendingBytes = 0;
   #capacityAvailable: PromiseWithResolvers<void> | null = null;
-  #channel: Channel | null = null;
+  #connectionState: ConnectionState | null = null;
   #runLoop: Promise<void> | null = null;
   #failure: Error | null = null;
-  /** When the last reply arrived, or when the wait for one started. */
+  /** When the last reply arrived, or when the stream started waiting for a reply. */
   #lastProgressAt = 0;
 
   /**
@@ -129,7 +131,7 @@ export class RequestStream {
   }
 
   /**
-   * Sends a request after the previous ones. Its ID must be new.
+   * Sends a request after the previous ones. The request's ID must be new.
    *
    * @returns the reply. Rejects with a one-line message on timeout, in which case the request may
    * or may not have been executed.
@@ -137,15 +139,15 @@ export class RequestStream {
   send(request: Request): Promise<Reply> {
     if (this.#failure !== null) return Promise.reject(this.#failure);
     const bytes = request.type === "msend" ? request.payload.length : 0;
-    const answer = Promise.withResolvers<Reply>();
+    const reply = Promise.withResolvers<Reply>();
     if (this.#pending.length === 0) this.#lastProgressAt = performance.now();
-    this.#pending.push({ request, bytes, answer });
+    this.#pending.push({ request, bytes, answer: reply });
     this.#pendingBytes += bytes;
     // Coalesce the requests of one event loop iteration into one write.
     if (!this.#isSendScheduled) setImmediate(() => this.#sendPending());
     this.#isSendScheduled = true;
     this.#runLoop ??= this.#run();
-    return answer.promise;
+    return reply.promise;
   }
 
   /**
@@ -153,9 +155,9 @@ export class RequestStream {
    * connection.
    */
   reconnect(): void {
-    const channel = this.#channel;
-    this.#channel = null;
-    channel?.connection.close();
+    const state = this.#connectionState;
+    this.#connectionState = null;
+    state?.connection.close();
   }
 
   /** Closes the stream and abandons the pending requests. */
@@ -179,7 +181,7 @@ export class RequestStream {
         waitingSince: () => this.#pending.length === 0 ? null : this.#lastProgressAt,
         onCause: this.#options.onCause,
       });
-    let warnedAt = -1;
+    let progressAtLastWarning = -1;
     let failedAttempts = 0;
     for (;;) {
       const address = this.#selector.candidates[0]!;
@@ -193,25 +195,27 @@ export class RequestStream {
       if (error === null) continue;
       this.#selector.markFailed(address);
       failures.add(address, error);
-      const isRoundOver = ++failedAttempts % this.#selector.addresses.length === 0;
-      const retryAt = isRoundOver ? backoff.nextAttemptAt(performance.now()) : performance.now();
+      const hasTriedAll = ++failedAttempts % this.#selector.addresses.length === 0;
+      const retryAt = hasTriedAll ? backoff.nextAttemptAt(performance.now()) : performance.now();
       if (failures.isPermanent || retryAt - this.#lastProgressAt > this.#timeoutMs) {
         this.#fail(stallDiagnosis.explain(failures.error));
         break;
       }
-      if (!isRoundOver) continue;
-      if (warnedAt !== this.#lastProgressAt) this.#options.onWarning?.(failures.error.message);
-      warnedAt = this.#lastProgressAt;
+      if (!hasTriedAll) continue;
+      if (progressAtLastWarning !== this.#lastProgressAt) {
+        this.#options.onWarning?.(failures.error.message);
+      }
+      progressAtLastWarning = this.#lastProgressAt;
       await pause(retryAt - performance.now(), this.#closeController.signal);
     }
     this.#runLoop = null;
   }
 
   /**
-   * Sends the pending requests on a new connection, and processes replies until it closes. Returns
-   * the error, or null if this side closed it deliberately.
+   * Sends the pending requests on a new connection, and processes replies until the connection
+   * closes. Returns the error, or null if this side closed the connection deliberately.
    */
-  async #runConnection(address: Address, onFirstAnswer: () => void): Promise<Error | null> {
+  async #runConnection(address: Address, onFirstReply: () => void): Promise<Error | null> {
     const { signal } = this.#closeController;
     const attemptTimeoutMs = this.#selector.attemptTimeoutMs(this.#timeoutMs);
     using connection = await connectTcp("coordinator", address, {
@@ -222,8 +226,8 @@ export class RequestStream {
     });
     using _stop = addAbortListener(signal, () => connection.close());
     const openedAt = performance.now();
-    let exceededMs: number | null = null;
-    const channel: Channel = {
+    let exceededTimeoutMs: number | null = null;
+    const state: ConnectionState = {
       connection,
       fences: new Map(),
       isAwaitingToken: false,
@@ -231,63 +235,63 @@ export class RequestStream {
       staleReplyCount: 0,
     };
     const watchdog = setInterval(() => {
-      exceededMs = this.#exceededTimeout(openedAt, attemptTimeoutMs);
+      exceededTimeoutMs = this.#exceededTimeout(openedAt, attemptTimeoutMs);
       const isIdle = this.#pending.length === 0 &&
         performance.now() - this.#lastProgressAt >= IDLE_TIMEOUT_MS;
       if (isIdle) this.reconnect();
-      else if (exceededMs !== null) connection.close();
+      else if (exceededTimeoutMs !== null) connection.close();
       else if (this.#exceededTimeout(openedAt, ADDRESS_CHECK_MS) !== null) {
-        void hasAddressChanged(connection, address).then((hasAddressChanged) =>
-          hasAddressChanged && connection.close()
+        void hasAddressChanged(connection, address).then((hasChanged) =>
+          hasChanged && connection.close()
         );
       }
     }, Math.min(IDLE_TIMEOUT_MS, Math.max(1, Math.min(this.#timeoutMs, attemptTimeoutMs) / 8)));
     try {
-      this.#channel = channel;
+      this.#connectionState = state;
       this.#sendPending();
-      for (let isFirst = true;;) {
-        let isAnswered = false;
+      for (let isFirstReply = true;;) {
+        let hasCompletedRequest = false;
         const frames = await connection.receiveFrames();
         if (frames === undefined) break;
         for (const body of splitFrames(frames)) {
           const message = connection.decode(body);
           if (message === undefined) break;
-          if (this.#handleReply(channel, message, address)) isAnswered = true;
+          if (this.#handleReply(state, message, address)) hasCompletedRequest = true;
         }
         if (!this.#isSendScheduled) this.#sendPending();
-        if (!isAnswered) continue;
+        if (!hasCompletedRequest) continue;
         this.#lastProgressAt = performance.now();
-        if (isFirst) onFirstAnswer();
-        isFirst = false;
+        if (isFirstReply) onFirstReply();
+        isFirstReply = false;
       }
-      if (this.#channel !== channel) return null;
+      if (this.#connectionState !== state) return null;
     } finally {
-      this.#channel = null;
+      this.#connectionState = null;
       clearInterval(watchdog);
     }
-    const reason = exceededMs === null
+    const reason = exceededTimeoutMs === null
       ? connection.closeReason
-      : `no answer within ${exceededMs} ms`;
+      : `no answer within ${exceededTimeoutMs} ms`;
     return new NoAnswerError(address, reason ?? "no answer");
   }
 
   #sendPending(): void {
     this.#isSendScheduled = false;
-    const channel = this.#channel;
-    if (channel === null) return;
+    const state = this.#connectionState;
+    if (state === null) return;
     const requests: Request[] = [];
-    while (channel.sentCount < this.#pending.length && !channel.isAwaitingToken) {
-      const { request } = this.#pending[channel.sentCount++]!;
-      const fence = channel.fences.getOrInsertComputed(request.id, newFence);
+    while (state.sentCount < this.#pending.length && !state.isAwaitingToken) {
+      const { request } = this.#pending[state.sentCount++]!;
+      const fence = state.fences.getOrInsertComputed(request.id, newFence);
       requests.push(fence.stamp(request));
-      channel.isAwaitingToken = !fence.isEstablished;
+      state.isAwaitingToken = !fence.isEstablished;
     }
-    if (requests.length > 0) void channel.connection.sendFrame(encodeFrames(requests));
+    if (requests.length > 0) void state.connection.sendFrame(encodeFrames(requests));
   }
 
   /**
-   * Returns the timeout that the coordinator has exceeded, or null. A hang only shows while a
-   * request is pending.
+   * Returns the timeout that the coordinator has exceeded, or null. A hung coordinator can only be
+   * detected while a request is pending.
    */
   #exceededTimeout(openedAt: number, attemptTimeoutMs: number): number | null {
     if (this.#pending.length === 0) return null;
@@ -299,35 +303,37 @@ export class RequestStream {
   /**
    * Processes a reply, and returns whether it completed a request.
    *
-   * @throws {ProtocolMismatch} if it isn't the expected reply.
+   * @throws {ProtocolMismatchError} if the message isn't the expected reply.
    */
-  #handleReply(channel: Channel, message: unknown, address: Address): boolean {
+  #handleReply(state: ConnectionState, message: unknown, address: Address): boolean {
     try {
       const reply = decodeCoordinatorReply(message);
-      if (channel.staleReplyCount > 0) {
-        channel.staleReplyCount--;
+      if (state.staleReplyCount > 0) {
+        state.staleReplyCount--;
         return false;
       }
       const oldest = this.#pending[0];
-      if (reply.type === "status" || oldest === undefined || channel.sentCount === 0) {
+      if (reply.type === "status" || oldest === undefined || state.sentCount === 0) {
         throw new Error("it sent an answer without a request");
       }
-      // The error for an unparsable request has no ID. It belongs to the oldest request, which is
-      // the last one that the coordinator read.
-      const isUnparsed = reply.type === "error" && reply.request === "";
+      // The error reply to an unparsable request has no request ID. It belongs to the oldest
+      // pending request, which is the last one that the coordinator read.
+      const isParseError = reply.type === "error" && reply.request === "";
       const { request } = oldest.request;
-      if (reply.request !== request && !isUnparsed) throw new Error("its answers are out of order");
-      channel.sentCount--;
-      const mustRetry = channel.fences.get(oldest.request.id)!.mustRetry(reply);
-      if (mustRetry) {
-        channel.staleReplyCount = channel.sentCount;
-        channel.sentCount = 0;
+      if (reply.request !== request && !isParseError) {
+        throw new Error("its answers are out of order");
       }
-      if (channel.sentCount === 0) channel.isAwaitingToken = false;
+      state.sentCount--;
+      const mustRetry = state.fences.get(oldest.request.id)!.mustRetry(reply);
+      if (mustRetry) {
+        state.staleReplyCount = state.sentCount;
+        state.sentCount = 0;
+      }
+      if (state.sentCount === 0) state.isAwaitingToken = false;
       if (mustRetry) return false;
       this.#pending.shift();
       this.#pendingBytes -= oldest.bytes;
-      oldest.answer.resolve(isUnparsed ? { ...reply, request } : reply);
+      oldest.answer.resolve(isParseError ? { ...reply, request } : reply);
       if (!this.#isFull) this.#signalCapacity();
       return true;
     } catch (error) {
@@ -340,7 +346,7 @@ export class RequestStream {
     this.#failure = failure;
     this.#closeController.abort(failure);
     for (const { answer } of this.#pending) {
-      answer.promise.catch(() => {}); // The sender may never await it.
+      answer.promise.catch(() => {}); // The caller of `send` may never await this promise.
       answer.reject(failure);
     }
     this.#pending = [];

@@ -1,4 +1,4 @@
-/** `mpcomm peer`: a process of the group. */
+/** `mpcomm peer`: runs one process of the group. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";

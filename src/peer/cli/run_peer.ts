@@ -51,7 +51,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     link: options.link ?? null,
     authenticator,
     onEvent: (event) => {
-      if (log !== null) recordRun(event, log, terminal);
+      if (log !== null) logRunEvent(event, log, terminal);
       printEvent(event, terminal);
     },
   });
@@ -140,7 +140,7 @@ function defaultName(port: number): string {
 }
 
 /** Records the start and end of each run in the `--log` file. */
-function recordRun(event: PeerEvent, log: JournalFile, terminal: Terminal): void {
+function logRunEvent(event: PeerEvent, log: JournalFile, terminal: Terminal): void {
   if (event.type !== "started" && event.type !== "ended") return;
   const { journal } = event;
   if (event.type === "ended") {
@@ -180,8 +180,8 @@ function printEvent(event: PeerEvent, terminal: Terminal): void {
     case "view": {
       const { number, members, left } = event;
       terminal.event({ event: "view", number, members, left });
-      const departures = left.map(({ name, why: bottleneckNote }) =>
-        ` without ${name}, ${DEPARTURE_REASONS[bottleneckNote]}`
+      const departures = left.map(({ name, why: reason }) =>
+        ` without ${name}, ${DEPARTURE_REASONS[reason]}`
       );
       terminal.print(`The group continues${departures.join(" and")}: ${members.join(", ")}`);
       return;

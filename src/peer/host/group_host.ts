@@ -31,7 +31,7 @@ import { WallClock } from "../../os/wall_clock.ts";
 import { MemberLinks } from "./member_links.ts";
 import { Payloads } from "./payload.ts";
 
-/** Process numbers from this value up take two bytes, the first of which has this bit set. */
+/** Flags the first byte of a two-byte process number. Numbers below this value take one byte. */
 const TWO_BYTE_FLAG = 0x80;
 
 /** The maximum number of multicasts in one turn of the event loop. */
@@ -44,35 +44,37 @@ const MAX_MULTICASTS_PER_TURN = 512;
 const RTT_PROBE_INTERVAL_MS: Millis = 1000;
 
 export interface GroupHostOptions extends RunWorkload {
-  /** Distinguishes this run's datagrams from others. */
+  /** The run's ID, which distinguishes its datagrams from those of other runs. */
   readonly run: number;
   readonly self: ProcessId;
-  /** All processes of the run, by number. Their hosts are IP literals. */
+  /** All processes of the run, indexed by process number. Their hosts are IP literals. */
   readonly members: readonly Member[];
   /** The emulated link to each process; null for no emulation. */
   readonly links: ((to: ProcessId) => LinkSpec) | null;
   /**
    * How long a member may be silent before the others remove it. Membership is fixed if this is
-   * omitted, if the order is `none`, or if there is no log to give to joiners.
+   * omitted, if the order is `none`, or if the run keeps no log to transfer to joiners.
    *
    * @default {Infinity}
    */
   readonly failureTimeoutMs?: Millis | undefined;
   /**
    * Whether all members support path probes, side ports and rate reports. Implied by
-   * `failureTimeoutMs`.
+   * `failureTimeoutMs`. Named after the wire field of the start request.
    *
    * @default {false}
    */
   readonly probes?: boolean | undefined;
   /**
-   * Whether the run has already started, so that this process has to request admission.
+   * Whether the run has already started, so that this process has to ask to join. Named after the
+   * wire field of the start request.
    *
    * @default {false}
    */
   readonly joins?: boolean | undefined;
   /**
-   * Whether to keep running after the last own message, until {@linkcode GroupHost.stop}.
+   * Whether to keep running after multicasting the last message, until {@linkcode GroupHost.stop}
+   * is called. Named after the wire field of the start request.
    *
    * @default {false}
    */
@@ -90,8 +92,8 @@ export interface GroupHostOptions extends RunWorkload {
 }
 
 /**
- * One process in a run. It starts immediately and runs until it is closed, because others may still
- * need it after it has delivered everything.
+ * One process in a run. It starts immediately and runs until it is closed, because other members
+ * may still need it after it has delivered everything.
  */
 export class GroupHost {
   readonly #options: GroupHostOptions;
@@ -114,11 +116,11 @@ export class GroupHost {
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   readonly #closeController = new AbortController();
   #nextRttProbeAt: Millis = Infinity;
-  #awaitsStop: boolean;
+  #isWaitingForStop: boolean;
   #isComplete = false;
-  /** The number of this process's own messages that it has delivered. */
+  /** How many of its own messages this process has delivered. */
   #ownDeliveredCount = 0;
-  /** The number of deliveries that came by state transfer, recorded with the next view. */
+  /** The number of deliveries received by state transfer. It is recorded with the next view. */
   #restoredCount = 0;
 
   /** This process's events; null if no log is kept. */
@@ -139,22 +141,22 @@ export class GroupHost {
     }
     const pathBytes = socket.payloadCapacity(SAFE_DATAGRAM_BYTES);
     const loopbackBytes = socket.payloadCapacity(options.loopbackBytes ?? SAFE_DATAGRAM_BYTES);
-    const isLocal = members.every(({ host }) => isLoopback(host));
-    const isOneMachine = isLocal && links === null;
-    const maxDatagramBytes = isOneMachine ? loopbackBytes : pathBytes;
-    // Older members would count probes as malformed.
+    const areAllOnLoopback = members.every(({ host }) => isLoopback(host));
+    const isUnemulatedLoopback = areAllOnLoopback && links === null;
+    const maxDatagramBytes = isUnemulatedLoopback ? loopbackBytes : pathBytes;
+    // Members that run an older version would count probes as malformed.
     const { probes = options.failureTimeoutMs !== undefined } = options;
-    const supportsProbes = probes && maxDatagramBytes === pathBytes;
-    const largerDatagramSizes = !supportsProbes
+    const usesProbes = probes && maxDatagramBytes === pathBytes;
+    const largerDatagramSizes = !usesProbes
       ? []
-      : isLocal
+      : areAllOnLoopback
       ? [loopbackBytes]
       : largerDatagramBytes(members[self]!.host).map((bytes) => socket.payloadCapacity(bytes));
     this.#options = options;
     this.#socket = socket;
     this.#initialCounts = { ...socket.counts };
     this.#hasViewChanges = options.failureTimeoutMs !== undefined && order !== "none" && log;
-    this.#awaitsStop = this.#hasViewChanges && options.stays === true;
+    this.#isWaitingForStop = this.#hasViewChanges && options.stays === true;
     this.#links = new MemberLinks(
       {
         run,
@@ -162,8 +164,8 @@ export class GroupHost {
         self,
         members,
         links,
-        // Older members don't support side ports, and on one machine they don't help.
-        roundTripMs: (id) => supportsProbes ? this.#roundTripMs(id) : null,
+        // Older versions don't support side ports, and side ports don't help on one machine.
+        roundTripMs: (id) => usesProbes ? this.#roundTripMs(id) : null,
       },
       socket,
     );
@@ -176,7 +178,7 @@ export class GroupHost {
     this.#payloads = new Payloads(payloadBytes);
     this.#workload = new Workload(options, workloadRandom(seed, self));
     if (order === "none" && options.outstanding !== null) this.#nextRttProbeAt = -Infinity;
-    // Reserve two events per message: each one is received and delivered everywhere.
+    // Reserve two events per message, because this process receives and delivers each one.
     this.journal = log ? Journal.withCapacity(self, 2 * size * options.messages) : null;
     this.digest = log ? null : new DeliveryDigest(self, size);
     this.#recorder = (this.journal ?? this.digest)!;
@@ -190,7 +192,7 @@ export class GroupHost {
         failureTimeoutMs,
         datagramBytes: maxDatagramBytes,
         largerDatagramSizes,
-        ...(isOneMachine ? { isLocal: true, limits: LOCAL_LIMITS } : {}),
+        ...(isUnemulatedLoopback ? { isLocal: true, limits: LOCAL_LIMITS } : {}),
       },
       this.#createOutbox(),
     );
@@ -255,15 +257,18 @@ export class GroupHost {
     return this.#clock.forwardJumpsMs + this.#clock.backwardJumpsMs;
   }
 
-  /** Called when no more faults are planned, so that the run can end after the last own message. */
+  /**
+   * Called when no more faults are planned. The run may then end once this process has multicast
+   * its last message.
+   */
   stop(): void {
-    this.#awaitsStop = false;
+    this.#isWaitingForStop = false;
     this.#socket.scheduleTurn();
   }
 
-  /** Drops all traffic from and to these processes for `ms`. */
-  cut(from: readonly ProcessId[], ms: Millis): void {
-    this.#links.cut(from, ms);
+  /** Simulates a partition: drops all traffic from and to these processes for `ms`. */
+  cut(processes: readonly ProcessId[], ms: Millis): void {
+    this.#links.cut(processes, ms);
   }
 
   /** Called when a member has closed its connection, and its port refuses new ones. */
@@ -271,7 +276,7 @@ export class GroupHost {
     return this.#afterLinkDelay(member, () => this.#group.suspect(member));
   }
 
-  /** Called when the local kernel has proved that a member's process has exited. */
+  /** Called when the local kernel has confirmed that a member's process has exited. */
   markDead(member: Member): Promise<void> {
     return this.#afterLinkDelay(member, () => this.#group.markDead(member));
   }
@@ -308,12 +313,12 @@ export class GroupHost {
     // Deliver first and multicast afterwards, so that acknowledgements are piggybacked.
     const isDue = this.#group.deadline <= this.#now;
     if (isDue) this.#group.advance(this.#now);
-    if (this.#multicastDue() || isDue) this.#group.tick(this.#now);
+    if (this.#multicastDueMessages() || isDue) this.#group.tick(this.#now);
     if (!this.#isComplete && this.#group.areAllFinished) {
       this.#isComplete = true;
       this.#completed.resolve();
     }
-    this.#schedule();
+    this.#scheduleNextTurn();
   }
 
   #roundTripMs(id: number): Millis | null {
@@ -326,8 +331,8 @@ export class GroupHost {
   }
 
   /**
-   * Filters incoming traffic. A finished process is handing over its log, so it ignores join
-   * requests.
+   * Filters incoming traffic. A finished process ignores join requests, because it is sending its
+   * log to the comparison server.
    */
   #accepts(from: Member, message: ViewMessage | null): boolean {
     if (this.#links.isCut(from)) return false;
@@ -342,9 +347,9 @@ export class GroupHost {
     const network = this.#network;
     return {
       open: (...channel) => network.open(...channel),
-      close: (run) => network.close(run),
+      close: (channelId) => network.close(channelId),
       sendViewMessage: (to, message) => {
-        // Older members don't support views.
+        // Older versions don't support views.
         if (this.#hasViewChanges) network.sendViewMessage(to, message);
       },
       onMulticast: (seq, time, sizeBytes) => {
@@ -352,16 +357,16 @@ export class GroupHost {
       },
       onReceive: (sender, seq, time) => this.#recorder.receive(sender, seq, time, this.#wallNow),
       deliver: (sender, seq, time, payload) => this.#deliver(sender, seq, time, payload),
-      saveState: () => saveDeliveries(this.journal!),
-      restoreState: (state) => this.#restore(state),
+      saveState: () => encodeDeliveries(this.journal!),
+      restoreState: (state) => this.#restoreState(state),
       onEvent: (event) => this.#handleEvent(event),
     };
   }
 
   #deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void {
     if (sender === this.#options.self) {
-      // Without a total order, a process delivers its own messages immediately. After an exclusion
-      // they are delivered again, so skip those.
+      // Without a total order, a process delivers its own messages immediately. If it is excluded
+      // and rejoins, the group delivers them again, so skip the duplicates.
       if (this.#hasViewChanges && seq <= this.#ownDeliveredCount) return;
       this.#ownDeliveredCount = seq;
       this.#workload.recordDelivery(this.#now, this.#group.roundTripMs);
@@ -371,12 +376,12 @@ export class GroupHost {
   }
 
   /** Applies a state transfer: the deliveries that this process missed. */
-  #restore(state: Uint8Array): void {
+  #restoreState(state: Uint8Array): void {
     const restoredCounts = restoreDeliveries(this.journal!, state);
     this.#restoredCount = sum(restoredCounts);
-    const restoredOwn = restoredCounts[this.#options.self]!;
-    this.#ownDeliveredCount += restoredOwn;
-    for (let i = restoredOwn; i > 0; i--) this.#workload.recordDelivery(this.#now, 0);
+    const ownRestoredCount = restoredCounts[this.#options.self]!;
+    this.#ownDeliveredCount += ownRestoredCount;
+    for (let i = ownRestoredCount; i > 0; i--) this.#workload.recordDelivery(this.#now, 0);
   }
 
   #handleEvent(event: ViewSyncEvent): void {
@@ -385,7 +390,7 @@ export class GroupHost {
     if (event.type === "halted") this.unreachableMembers = event.unreachable.map(({ id }) => id);
     if (event.type !== "view") return;
     this.#options.liveness?.watch(this.#options.run, this.#group.self, event.members);
-    if (this.#isComplete) return; // The log is being handed over.
+    if (this.#isComplete) return; // The log is being sent to the comparison server.
     this.journal!.recordView({
       after: this.journal!.length,
       restored: this.#restoredCount,
@@ -404,7 +409,7 @@ export class GroupHost {
    * Multicasts the messages that are due, as far as flow control allows. Returns whether it sent
    * any.
    */
-  #multicastDue(): boolean {
+  #multicastDueMessages(): boolean {
     const group = this.#group;
     if (!group.isReady) return false;
     this.#workload.start(this.#now);
@@ -422,20 +427,22 @@ export class GroupHost {
       group.multicast(payload, this.#now);
       count++;
     }
-    if (this.#workload.remainingCount === 0 && !this.#awaitsStop && group.state === "running") {
+    if (
+      this.#workload.remainingCount === 0 && !this.#isWaitingForStop && group.state === "running"
+    ) {
       group.stop(this.#now);
       count++;
     }
     return count > 0;
   }
 
-  #schedule(): void {
-    const nextMulticast = this.#group.isWritable ? this.#workload.nextAt : Infinity;
-    const at = Math.min(this.#group.deadline, nextMulticast);
-    if (at <= this.#now) {
+  #scheduleNextTurn(): void {
+    const nextMulticastAt = this.#group.isWritable ? this.#workload.nextAt : Infinity;
+    const nextTurnAt = Math.min(this.#group.deadline, nextMulticastAt);
+    if (nextTurnAt <= this.#now) {
       this.#socket.scheduleTurn();
     } else {
-      this.#timer.set(at, this.#now);
+      this.#timer.set(nextTurnAt, this.#now);
     }
   }
 }
@@ -444,7 +451,7 @@ export class GroupHost {
  * Encodes a journal's deliveries, which are the state that joiners receive. Each sender's messages
  * are delivered in order, so the list of senders is enough.
  */
-function saveDeliveries(journal: Journal): Uint8Array {
+function encodeDeliveries(journal: Journal): Uint8Array {
   const { kind, sender } = journal.columns();
   const state = new Uint8Array(2 * kind.length);
   let offset = 0;

@@ -1,15 +1,15 @@
 /**
- * A process's own log file: the events of its runs, appended as JSON lines while they happen.
+ * The log file of one process: the events of its runs, appended as JSON lines as they happen.
  *
  * Each run is enclosed by two markers:
  *
  * ```json
- * {"event":"start","run":"1234567890ab","order":"lamport","process":0,"peers":3,"name":"a"}
- * {"event":"end","run":"1234567890ab","process":0,"complete":true}
- * ```
+ *  {"event":"start","run":"1234567890ab","order":"lamport","process":0,"peers":3,"name":"a"}
+ *  {"event":"end","run":"1234567890ab","process":0,"complete":true}
+ *  ```
  *
- * A missing end marker means that the process was killed, or the disk was full. The run never waits
- * for the file.
+ * A missing end marker means that the process was killed, or the disk was full. Writing the file
+ * never blocks the run.
  */
 
 import { dirname } from "node:path";
@@ -20,7 +20,7 @@ import { describeFileError } from "../../os/files.ts";
 import { checkWritable } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
 
-/** A killed process loses the events since the last flush. */
+/** How often new events are written. A killed process loses the events since the last write. */
 const FLUSH_INTERVAL_MS: Millis = 200;
 
 /** A single write that takes longer than this causes a warning. */
@@ -30,7 +30,7 @@ const NEWLINE = "\n".charCodeAt(0);
 
 /** The fields of a run's start marker. */
 export interface LoggedRunStart {
-  /** The run's number, the same at all its processes. */
+  /** The run's ID, which is the same in all its processes. */
   readonly run: number;
   readonly order: Order;
   readonly process: ProcessId;
@@ -91,8 +91,9 @@ export class JournalFile {
   }
 
   /**
-   * Creates the file if necessary, once the process is certain to run. Creating it earlier and
-   * removing it on failure would be unsafe, because other processes may append to it too.
+   * Creates the file if necessary. Call this once the process is certain to run. Creating the file
+   * earlier and removing it on failure would be unsafe, because other processes may append to it
+   * too.
    *
    * @throws {Error} with a one-line message that names the file, if it can't be created.
    */
@@ -111,7 +112,9 @@ export class JournalFile {
     this.#writeQueue = this.#writeQueue.then(() => this.#writeRun(run));
   }
 
-  /** Ends a run, whose journal must no longer grow. `isComplete` means that it wasn't cut short. */
+  /**
+   * Ends a run, whose journal must no longer grow. `isComplete` is false if the run was aborted.
+   */
   endRun(journal: Journal, isComplete: boolean): void {
     const run = this.#openRuns.get(journal);
     if (run === undefined) return;
@@ -131,9 +134,9 @@ export class JournalFile {
     return this.#file ??= Deno.openSync(this.#path, { append: true, create: true });
   }
 
-  async #writeRun(open: OpenRun): Promise<void> {
-    const { journal, endController, order, process, size, name } = open;
-    const run = open.run.toString(16).padStart(12, "0");
+  async #writeRun(openRun: OpenRun): Promise<void> {
+    const { journal, endController, order, process, size, name } = openRun;
+    const run = openRun.run.toString(16).padStart(12, "0");
     try {
       await this.#write(toJsonLine({ event: "start", run, order, process, peers: size, name }));
       let writtenEvents = 0;
@@ -150,7 +153,7 @@ export class JournalFile {
         if (hasEnded) break;
         await pause(FLUSH_INTERVAL_MS, endController.signal);
       }
-      await this.#write(toJsonLine({ event: "end", run, process, complete: open.isComplete }));
+      await this.#write(toJsonLine({ event: "end", run, process, complete: openRun.isComplete }));
     } catch (error) {
       this.hasFailed = true;
       this.#onWarning(describeWriteError(this.#path, error));

@@ -42,7 +42,7 @@ export class JournalTransfer {
 
   /**
    * Streams new events periodically, until `maxEvents` have been sent or `stop` is called. Skips an
-   * interval while the previous batch is still being sent.
+   * interval if the previous batch is still being sent.
    */
   stream(maxEvents: number): { stop(): void } {
     if (maxEvents === 0) return { stop() {} };
@@ -69,18 +69,21 @@ export class JournalTransfer {
     return true;
   }
 
-  /** Queues all current events before the journal can grow, and waits until they are sent. */
-  async #sendUpTo(events: number): Promise<void> {
+  /**
+   * Queues the unsent events up to `maxEvents` synchronously, before the journal can grow, and
+   * waits until they are sent.
+   */
+  async #sendUpTo(maxEvents: number): Promise<void> {
     let lastSend: Promise<boolean> | undefined;
-    for (const message of this.#unsentMessages(events)) lastSend = this.#receiver.send(message);
+    for (const message of this.#unsentMessages(maxEvents)) lastSend = this.#receiver.send(message);
     await lastSend;
   }
 
-  /** Yields the unsent events and views, up to event number `until`. */
-  *#unsentMessages(until = Infinity): Generator<LogReply | ViewInstalled> {
+  /** Yields the unsent views and events, up to a total of `maxEvents` events. */
+  *#unsentMessages(maxEvents = Infinity): Generator<LogReply | ViewInstalled> {
     for (;;) {
       const view = this.#journal.views[this.#sentViews];
-      const end = Math.min(until, view?.after ?? Infinity);
+      const end = Math.min(maxEvents, view?.after ?? Infinity);
       for (const chunk of journalChunks(this.#journal, this.#sentEvents, end)) {
         this.#sentEvents += chunk.kind.length;
         yield chunk;
@@ -94,24 +97,24 @@ export class JournalTransfer {
 
 /** Limits for validating a received journal. */
 export interface JournalLimits {
-  /** The number of processes; senders must be below it. */
+  /** The number of processes. Each sender's process number must be less than this. */
   readonly processes: number;
   /** The maximum number of events, so that a peer can't exhaust the server's memory. */
   readonly maxEvents: number;
 }
 
 /**
- * Yields the events in `[first, last)` in chunks. The chunks are views of the journal's memory, so
- * nothing may be appended while they are in use.
+ * Yields the events in `[startIndex, endIndex)` in chunks. The chunks share the journal's memory,
+ * so nothing may be appended while they are in use.
  */
 export function* journalChunks(
   journal: Journal,
-  first = 0,
-  last = Infinity,
+  startIndex = 0,
+  endIndex = Infinity,
 ): Generator<LogReply> {
   const { kind, sender, seq, time, at, size } = journal.columns();
-  const end = Math.min(last, kind.length);
-  for (let from = first; from < end; from += MAX_LOG_EVENTS) {
+  const end = Math.min(endIndex, kind.length);
+  for (let from = startIndex; from < end; from += MAX_LOG_EVENTS) {
     const to = Math.min(from + MAX_LOG_EVENTS, end);
     yield {
       type: "log",
@@ -135,11 +138,11 @@ export function appendChunk(journal: Journal, chunk: LogReply, limits: JournalLi
   if (journal.length + kind.length > limits.maxEvents) {
     throw new TypeError(`A log must not have more than ${limits.maxEvents} events`);
   }
-  const sender = new Uint32Array(column(chunk, "sender", 4));
-  const seq = new Uint32Array(column(chunk, "seq", 4));
-  const time = new Float64Array(column(chunk, "time", 8));
-  const at = new Float64Array(column(chunk, "at", 8));
-  const size = new Int32Array(column(chunk, "size", 4));
+  const sender = new Uint32Array(copyColumn(chunk, "sender", 4));
+  const seq = new Uint32Array(copyColumn(chunk, "seq", 4));
+  const time = new Float64Array(copyColumn(chunk, "time", 8));
+  const at = new Float64Array(copyColumn(chunk, "at", 8));
+  const size = new Int32Array(copyColumn(chunk, "size", 4));
 
   for (let i = 0; i < kind.length; i++) {
     if (kind[i]! > 2) throw invalidColumnError("kind", i, "0, 1 or 2");
@@ -191,15 +194,19 @@ function asBytes(column: Uint32Array | Int32Array | Float64Array): Uint8Array {
 }
 
 /**
- * Copies a column's bytes, because a typed array needs alignment and the message doesn't guarantee
- * it.
+ * Returns a copy of a column's bytes, because a typed array must be aligned and the bytes in the
+ * message may not be.
  */
-function column(chunk: LogReply, name: "sender" | "seq" | "time" | "at" | "size", width: number) {
+function copyColumn(
+  chunk: LogReply,
+  name: "sender" | "seq" | "time" | "at" | "size",
+  bytesPerEvent: number,
+) {
   const bytes = chunk[name];
-  if (bytes.length !== chunk.kind.length * width) {
+  if (bytes.length !== chunk.kind.length * bytesPerEvent) {
     throw new TypeError(
       `Column ${name} has ${bytes.length} bytes, but ${chunk.kind.length} events need ` +
-        `${chunk.kind.length * width}`,
+        `${chunk.kind.length * bytesPerEvent}`,
     );
   }
   return new Uint8Array(bytes).buffer;
@@ -210,10 +217,11 @@ function isValidLogicalTime(time: number): boolean {
 }
 
 function isValidWallTime(at: number): boolean {
-  // A year has 3e10 ms: the bound is far beyond any clock, and keeps sums of times exact enough.
+  // A year has 3e10 ms, so this bound is far beyond any clock reading, and it keeps sums of times
+  // precise enough.
   return Number.isNaN(at) || (at >= 0 && at <= Number.MAX_SAFE_INTEGER);
 }
 
-function invalidColumnError(column: string, event: number, expected: string): TypeError {
-  return new TypeError(`Column ${column} of event ${event} must be ${expected}`);
+function invalidColumnError(column: string, eventIndex: number, expected: string): TypeError {
+  return new TypeError(`Column ${column} of event ${eventIndex} must be ${expected}`);
 }

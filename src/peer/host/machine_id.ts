@@ -6,7 +6,7 @@
  * differ too; their clocks are then not compared, which is safe.
  */
 export async function computeMachineId(): Promise<string> {
-  const parts = [orEmpty(() => Deno.hostname()), ...orEmpty(listMacAddresses).split(" ")];
+  const parts = [readOrEmpty(() => Deno.hostname()), ...readOrEmpty(listMacAddresses).split(" ")];
   const bytes = new TextEncoder().encode(parts.join("\n"));
   const digest = await crypto.subtle.digest("SHA-256", bytes);
   return new Uint8Array(digest).toHex().slice(0, 32);
@@ -17,8 +17,11 @@ function listMacAddresses(): string {
   return [...addresses].sort().join(" ");
 }
 
-/** Returns an empty string if the value can't be read, for lack of permission or support. */
-function orEmpty(read: () => string): string {
+/**
+ * Returns an empty string if the value can't be read, because reading it isn't permitted or
+ * supported.
+ */
+function readOrEmpty(read: () => string): string {
   try {
     return read();
   } catch {

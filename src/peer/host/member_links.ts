@@ -29,14 +29,14 @@ export class MemberLinks {
   readonly #emulator: LinkEmulator | null;
   readonly #addresses = new Map<number, Deno.NetAddr>();
   /** Maps each member to the original process whose emulated links it uses. */
-  readonly #slots = new Map<number, ProcessId>();
+  readonly #originalProcesses = new Map<number, ProcessId>();
   /**
-   * The datagrams that may use side ports. The rest, including retransmissions, must arrive even if
-   * those ports are blocked.
+   * The datagrams that may use side ports. All others, including retransmissions, use the main
+   * port, because they must arrive even if the side ports are blocked.
    */
   readonly #sidePortEligible = new WeakSet<Uint8Array>();
   /** When the partition from each member ends. */
-  readonly #cutEndTimes = new Map<number, Millis>();
+  readonly #partitionEndTimes = new Map<number, Millis>();
 
   constructor(options: MemberLinksOptions, socket: Socket) {
     const { run, seed, self, members, links, roundTripMs } = options;
@@ -52,15 +52,15 @@ export class MemberLinks {
       process: self,
       transmit: this.#transmit,
       areDatagramsImmutable: true,
-      links: (to) => links(this.#slots.get(to)!),
+      links: (to) => links(this.#originalProcesses.get(to)!),
     });
   }
 
   /** Sends a datagram, whose bytes must not change afterwards. */
-  send(to: Member, datagram: Uint8Array, isForAll = false): void {
+  send(to: Member, datagram: Uint8Array, isForAllMembers = false): void {
     if (!this.#addresses.has(to.id)) this.#addMember(to);
     if (this.isCut(to)) return;
-    if (isForAll) this.#sidePortEligible.add(datagram);
+    if (isForAllMembers) this.#sidePortEligible.add(datagram);
     const { members, self } = this.#options;
     const isSelf = to.id === members[self]!.id;
     if (this.#emulator === null || isSelf) this.#transmit(to.id, datagram);
@@ -72,41 +72,46 @@ export class MemberLinks {
     return datagram[0] === PROBE_FIRST_BYTE && this.#sidePorts.receive(datagram, performance.now());
   }
 
-  /** Drops all traffic from and to these processes for `ms`. */
-  cut(from: readonly ProcessId[], ms: Millis): void {
-    for (const process of from) this.#cutEndTimes.set(process, performance.now() + ms);
+  /** Simulates a partition: drops all traffic from and to these processes for `ms`. */
+  cut(processes: readonly ProcessId[], ms: Millis): void {
+    for (const process of processes) this.#partitionEndTimes.set(process, performance.now() + ms);
   }
 
   isCut({ id }: Member): boolean {
-    return this.#cutEndTimes.size > 0 && this.#remainingCutMs(id) > 0;
+    return this.#partitionEndTimes.size > 0 && this.#remainingPartitionMs(id) > 0;
   }
 
   /**
-   * Returns how long it would take to detect a member's exit: one delay for the closed connection,
-   * and a round trip for the refused one.
+   * Returns how long it would take to detect a member's exit: a one-way delay to see its connection
+   * close, plus a round trip to have a new connection refused.
    */
   exitDetectionMs(member: Member): Millis {
     const { links } = this.#options;
-    const slot = this.#slots.get(member.id);
-    const delayMs = links === null || slot === undefined ? 0 : 3 * minOneWayDelayMs(links(slot));
-    return this.#remainingCutMs(member.id) + delayMs;
+    const originalProcess = this.#originalProcesses.get(member.id);
+    const delayMs = links === null || originalProcess === undefined
+      ? 0
+      : 3 * minOneWayDelayMs(links(originalProcess));
+    return this.#remainingPartitionMs(member.id) + delayMs;
   }
 
   close(): void {
     this.#emulator?.close();
   }
 
-  #remainingCutMs(id: number): Millis {
-    return Math.max(0, (this.#cutEndTimes.get(id) ?? 0) - performance.now());
+  #remainingPartitionMs(id: number): Millis {
+    return Math.max(0, (this.#partitionEndTimes.get(id) ?? 0) - performance.now());
   }
 
-  /** A restarted process has the same name, and so takes over its predecessor's links. */
+  /**
+   * Adds a member. A restarted process has the same name as its predecessor, and takes over the
+   * predecessor's links.
+   */
   #addMember({ id, name, host: hostname, port }: Member): void {
     const { members } = this.#options;
     const predecessor = id < members.length
       ? id
       : members.findIndex((member) => member.name === name);
-    this.#slots.set(id, predecessor === -1 ? id % members.length : predecessor);
+    this.#originalProcesses.set(id, predecessor === -1 ? id % members.length : predecessor);
     this.#addresses.set(id, { transport: "udp", hostname, port });
   }
 
@@ -114,7 +119,7 @@ export class MemberLinks {
     const address = this.#addresses.get(to)!;
     if (!this.#sidePortEligible.has(datagram)) return this.#socket.send(datagram, address);
     const length = datagram.length;
-    const port = this.#sidePorts.choose(to, address, length, performance.now());
-    this.#socket.send(datagram, port, true);
+    const destination = this.#sidePorts.choose(to, address, length, performance.now());
+    this.#socket.send(datagram, destination, true);
   };
 }

@@ -37,8 +37,8 @@ import { RunOwner } from "./run_owner.ts";
 /** The interval of progress reports to the comparison server. */
 const PROGRESS_INTERVAL_MS: Millis = 250;
 
-/** Only every Nth progress report includes the paths, which change slowly. */
-const PATH_REPORT_PERIOD = 4;
+/** The paths change slowly, so they are included only once in this many progress reports. */
+const PROGRESS_REPORTS_PER_PATH_REPORT = 4;
 
 /**
  * A control connection that sends no request within this time is closed, so that idle connections
@@ -49,7 +49,7 @@ const REQUEST_TIMEOUT_MS: Millis = 10_000;
 export type PeerEvent =
   | {
     readonly type: "started";
-    /** The run's number, the same at all its processes. */
+    /** The run's ID, which is the same in all its processes. */
     readonly run: number;
     readonly order: Order;
     readonly process: ProcessId;
@@ -75,7 +75,10 @@ export type PeerEvent =
     /** Messages multicast and delivered so far. */
     readonly multicast: number;
     readonly delivered: number;
-    /** The members that limit this process's sending rate, themselves or through their network. */
+    /**
+     * The members that limit this process's sending rate, because they or their network paths are
+     * slow.
+     */
     readonly slowMembers: readonly string[];
   }
   | { readonly type: "refused"; readonly reason: string }
@@ -91,16 +94,19 @@ export type MembershipEvent =
     readonly left: readonly { readonly name: string; readonly why: "left" | "ended" | "silent" }[];
   }
   /**
-   * The group has no quorum without these members; an empty list means that the quorum is back.
-   * `halted` is the event's name in the JSON output.
+   * The group has lost its quorum, because the members in `without` are unreachable. An empty list
+   * means that the quorum is restored. `halted` is the event's name in the JSON output.
    */
   | { readonly type: "halted"; readonly without: readonly string[] }
-  /** The group has excluded this process, which is trying to rejoin. */
+  /**
+   * The group has excluded this process, which is trying to rejoin. `outside` is the event's name
+   * in the JSON output.
+   */
   | { readonly type: "outside" };
 
 /** The state of a peer's current group, and its totals over all runs. */
 export interface PeerStats extends GroupStats, GroupTraffic {
-  /** The numbers of runs that finished, and that were cut short. */
+  /** The numbers of completed runs and of aborted runs. */
   readonly completeRuns: number;
   readonly incompleteRuns: number;
 }
@@ -124,7 +130,7 @@ interface CurrentRun {
   readonly owner: RunOwner;
   /** Measures whether this process keeps up with the run. */
   readonly loadMeter: LoadMeter;
-  /** Resolves when the comparison server cuts the run short. */
+  /** Resolves when the comparison server aborts the run. */
   readonly aborted: PromiseWithResolvers<void>;
   /** Resolves when the run is released. */
   readonly released: PromiseWithResolvers<void>;
@@ -132,7 +138,7 @@ interface CurrentRun {
 
 export class PeerHost implements DatagramHandler {
   readonly #options: PeerHostOptions;
-  readonly #quit = Promise.withResolvers<void>();
+  readonly #quitRequested = Promise.withResolvers<void>();
   #socket!: DatagramSocket;
   #server!: TcpServer;
   readonly #liveness: LivenessMonitor;
@@ -212,7 +218,7 @@ export class PeerHost implements DatagramHandler {
 
   /** Resolves when a comparison server asks this process to exit. */
   get quit(): Promise<void> {
-    return this.#quit.promise;
+    return this.#quitRequested.promise;
   }
 
   /** Resolves when no run is in progress. */
@@ -222,7 +228,7 @@ export class PeerHost implements DatagramHandler {
 
   /** Leaves the run and closes both ports. */
   async close(): Promise<void> {
-    this.#release();
+    this.#releaseRun();
     await this.#server.close();
     await this.#liveness.close();
     await this.#socket.close();
@@ -232,7 +238,7 @@ export class PeerHost implements DatagramHandler {
 
   /** @ignore */
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
-    if (bytes[0] === PROBE_FIRST_BYTE && this.#answerProbe(bytes, from)) return;
+    if (bytes[0] === PROBE_FIRST_BYTE && this.#replyToProbe(bytes, from)) return;
     if (this.#run === null) this.strayDatagrams++;
     else this.#run.host.receive(bytes);
   }
@@ -242,8 +248,8 @@ export class PeerHost implements DatagramHandler {
     this.#run?.host.endTurn();
   }
 
-  /** Answers a path probe and returns true; returns false for any other datagram. */
-  #answerProbe(bytes: Uint8Array, from: Deno.NetAddr): boolean {
+  /** Replies to a path probe and returns true; returns false for any other datagram. */
+  #replyToProbe(bytes: Uint8Array, from: Deno.NetAddr): boolean {
     const reply = answerProbe(bytes);
     if (reply !== null) this.#socket.send(reply, from);
     return reply !== null;
@@ -268,13 +274,13 @@ export class PeerHost implements DatagramHandler {
         }
         switch (request.type) {
           case "start":
-            await this.#start(request, connection);
+            await this.#startRun(request, connection);
             break;
           case "finish":
             run?.aborted.resolve();
             break;
           case "release":
-            if (run !== null) this.#release();
+            if (run !== null) this.#releaseRun();
             break;
           case "alive":
             break;
@@ -291,7 +297,7 @@ export class PeerHost implements DatagramHandler {
             run?.host.stop();
             break;
           case "quit":
-            this.#quit.resolve();
+            this.#quitRequested.resolve();
             return;
           case "watch":
             return await this.#liveness.acceptWatcher(connection, request);
@@ -300,12 +306,12 @@ export class PeerHost implements DatagramHandler {
     } finally {
       clearTimeout(timer);
       // The comparison server has disconnected, so its run is over.
-      if (this.#run?.owner.connection === connection) this.#release();
+      if (this.#run?.owner.connection === connection) this.#releaseRun();
     }
   }
 
-  async #start(start: StartRequest, connection: TcpConnection): Promise<void> {
-    if (this.#run?.owner.connection === connection) this.#release();
+  async #startRun(start: StartRequest, connection: TcpConnection): Promise<void> {
+    if (this.#run?.owner.connection === connection) this.#releaseRun();
     let host: GroupHost;
     let links: ReturnType<typeof buildLinks>;
     let loadMeter: LoadMeter;
@@ -315,14 +321,15 @@ export class PeerHost implements DatagramHandler {
       );
       const members = await this.#resolveMembers(start);
       loadMeter = await LoadMeter.start();
-      // Another comparison server may start a run during any of these waits.
-      while (this.#run !== null) await this.#releaseAbandoned(this.#run);
+      // Another comparison server may start a run during any of these awaits.
+      while (this.#run !== null) await this.#releaseAbandonedRun(this.#run);
       const regions = start.members.map(({ region }) => region);
       links = buildLinks(this.#options, start.process, regions);
       const { process: self } = start;
       const liveness = this.#liveness;
-      const onGroupEvent = (event: ViewSyncEvent) => this.#options.onEvent?.(toPeerEvent(event));
-      // On the wire, the failure timeout keeps its released name.
+      const onGroupEvent = (event: ViewSyncEvent) =>
+        this.#options.onEvent?.(toMembershipEvent(event));
+      // `patienceMs` is the wire name of the failure timeout.
       const { patienceMs: failureTimeoutMs, ...settings } = start;
       host = new GroupHost(
         {
@@ -382,21 +389,21 @@ export class PeerHost implements DatagramHandler {
    * are streamed during the run.
    */
   async #reportUntilEnd(run: CurrentRun, liveEvents: number): Promise<void> {
-    const { host, transfer, owner: { connection: owner } } = run;
+    const { host, transfer, owner: { connection: ownerConnection } } = run;
     const liveStream = transfer?.stream(liveEvents);
     let reportCount = 0;
     const timer = setInterval(() => {
       const { state, multicastCount: multicast, deliveredCount: delivered, waitingFor } =
         host.group;
       const { unreachableMembers } = host;
-      owner.send({
+      ownerConnection.send({
         type: "progress",
         state,
         multicast,
         delivered,
         waitingFor,
         ...(unreachableMembers.length === 0 ? {} : { haltedBy: unreachableMembers }),
-        ...(++reportCount % PATH_REPORT_PERIOD === 0 ? reportPaths(run) : {}),
+        ...(++reportCount % PROGRESS_REPORTS_PER_PATH_REPORT === 0 ? buildPathReport(run) : {}),
       });
       const slowMembers = host.paths.filter(({ path }) => isThrottled(path))
         .map(({ to }) => to.name);
@@ -414,9 +421,9 @@ export class PeerHost implements DatagramHandler {
     else this.#incompleteRuns++;
     const waitingFor = isComplete ? [] : host.group.waitingFor;
     const ports = [this.udp.port, ...this.#socket.sidePorts];
-    const paths = reportPaths(run);
+    const paths = buildPathReport(run);
     const load = run.loadMeter.read(ports);
-    // If the run was cut short, leave the group now: the journal must not grow during the transfer.
+    // If the run was aborted, leave the group now: the journal must not grow during the transfer.
     if (!isComplete) host.close();
     this.#options.onEvent?.({
       type: "ended",
@@ -426,7 +433,7 @@ export class PeerHost implements DatagramHandler {
     });
     if (this.#run !== run) return; // The connection is gone, so the journal is no longer needed.
     if (transfer !== null && !await transfer.sendRest()) return;
-    await owner.send(
+    await ownerConnection.send(
       {
         type: "end",
         complete: isComplete,
@@ -444,7 +451,7 @@ export class PeerHost implements DatagramHandler {
     );
   }
 
-  /** Simulates a crash, after sending the journal so far to the comparison server. */
+  /** Sends the comparison server the journal recorded so far, and then simulates a crash. */
   async #crash({ host, transfer }: CurrentRun): Promise<void> {
     host.close();
     await transfer?.sendRest();
@@ -456,13 +463,13 @@ export class PeerHost implements DatagramHandler {
    *
    * @throws {Error} if that server is still alive.
    */
-  async #releaseAbandoned(run: CurrentRun): Promise<void> {
+  async #releaseAbandonedRun(run: CurrentRun): Promise<void> {
     if (!await run.owner.hasTimedOut()) throw new Error("It takes part in another run");
     run.owner.connection.close();
-    if (this.#run === run) this.#release();
+    if (this.#run === run) this.#releaseRun();
   }
 
-  #release(): void {
+  #releaseRun(): void {
     const { multicastCount, deliveredCount, retransmittedCount, malformed } = this.stats;
     this.#totals = { ...EMPTY_GROUP_STATS, multicastCount, deliveredCount, retransmittedCount };
     this.#malformedCount = malformed;
@@ -494,10 +501,10 @@ export class PeerHost implements DatagramHandler {
 }
 
 /**
- * Returns the paths to the others. With the order `none` there are no acknowledgements to measure
- * them by.
+ * Returns the paths to the other members. Returns none for the order `none`, which has no
+ * acknowledgements to measure paths with.
  */
-function reportPaths({ host, order }: CurrentRun): { paths?: readonly ReportedPath[] } {
+function buildPathReport({ host, order }: CurrentRun): { paths?: readonly ReportedPath[] } {
   if (order === "none") return {};
   return {
     paths: host.paths.map(({ to: { id: to }, path }) => {
@@ -507,7 +514,7 @@ function reportPaths({ host, order }: CurrentRun): { paths?: readonly ReportedPa
   };
 }
 
-function toPeerEvent(event: ViewSyncEvent): MembershipEvent {
+function toMembershipEvent(event: ViewSyncEvent): MembershipEvent {
   const toNames = (members: readonly Member[]) => members.map(({ name }) => name);
   if (event.type === "outside") return event;
   if (event.type === "halted") return { type: "halted", without: toNames(event.unreachable) };
@@ -526,11 +533,12 @@ function crashSelf(): void {
 }
 
 /**
- * Pauses this process for `ms`, starting a moment later. The kernel keeps queueing datagrams and
- * connections meanwhile.
+ * Pauses this process for `ms`, starting shortly after the call. Meanwhile, the kernel keeps
+ * queueing datagrams and connections.
  *
  * A helper shell stops and continues the process. On Windows, or if the user's shell would take the
- * terminal from a stopped process, the thread is blocked instead, which looks the same to others.
+ * terminal back from a stopped process, the thread is blocked instead, which looks the same to
+ * other processes.
  */
 function pauseSelf(ms: Millis): void {
   if (Deno.build.os === "windows" || Deno.stdin.isTerminal()) return blockThread(ms);

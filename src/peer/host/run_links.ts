@@ -32,11 +32,11 @@ export function ownRegion({ topology, region }: LinkSource, self: ProcessId): st
 export function computeMinDelays(
   links: ((to: ProcessId) => LinkSpec) | null,
   self: ProcessId,
-  processes: number,
+  processCount: number,
 ): (Millis | null)[] | null {
   if (links === null) return null;
   const delays = Array.from(
-    { length: processes },
+    { length: processCount },
     (_, to) => to === self ? null : minOneWayDelayMs(links(to)),
   );
   return delays.some((delay) => delay !== null && delay > 0) ? delays : null;
@@ -45,18 +45,18 @@ export function computeMinDelays(
 /**
  * Returns the links from process `self` to the others, or null if there is nothing to emulate.
  *
- * @param regions The members' own regions, by number; null for those without one.
+ * @param regions Each member's configured region, indexed by process number; null if it has none.
  * @throws {RangeError} if a member's region is not in the topology.
  */
 export function buildLinks(
-  source: LinkSource,
+  settings: LinkSource,
   self: ProcessId,
   regions: readonly (string | null)[],
 ): ((to: ProcessId) => LinkSpec) | null {
-  const { topology, link } = source;
+  const { topology, link } = settings;
   const specs = regions.map((region, process) => {
     const base = topology === null ? PERFECT_LINK : topology.link(
-      checkRegion(topology, source.region ?? regionOf(topology, self)),
+      checkRegion(topology, settings.region ?? regionOf(topology, self)),
       checkRegion(topology, region ?? regionOf(topology, process)),
     );
     return combineLinks(base, link ?? {});

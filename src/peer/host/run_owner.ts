@@ -1,23 +1,26 @@
 /**
- * A peer's view of the comparison server that owns its run.
+ * Tracks the comparison server that owns a peer's current run.
  *
- * When a machine vanishes, TCP notices nothing for minutes. So a comparison server sends
- * heartbeats, and a silent one loses the run to the next server that asks. Until one asks, it may
- * stay silent for longer, since it may only be suspended.
+ * When a machine disappears, TCP takes minutes to notice. A comparison server therefore sends
+ * heartbeats. If they stop, the next server that asks to start a run takes over the peer. Until
+ * another server asks, the owner may stay silent for longer, since it may only be suspended.
  */
 
 import type { Millis } from "../../base/process.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { waitAtMost } from "../../os/pause.ts";
 
-/** After this much silence, the run ends even if no other server wants the peer. */
+/**
+ * If the owner is silent for this long, the run ends even if no other server has asked to start
+ * one.
+ */
 const ABANDON_TIMEOUT_MS: Millis = 60_000;
 
 /**
- * The minimum wait for a heartbeat. If this process was suspended, one may have arrived but not
- * been read yet.
+ * The minimum time to wait for a heartbeat. If this process was suspended, a heartbeat may have
+ * arrived but not been read yet.
  */
-const MIN_WAIT_MS: Millis = 200;
+const MIN_HEARTBEAT_WAIT_MS: Millis = 200;
 
 export class RunOwner {
   readonly connection: TcpConnection;
@@ -40,16 +43,19 @@ export class RunOwner {
     this.#nextMessage = Promise.withResolvers();
   }
 
-  /** Waits for the owner's next message, and returns true if it times out. */
+  /**
+   * Waits for the owner's next message, and returns true if none arrives within the heartbeat
+   * timeout.
+   */
   async hasTimedOut(): Promise<boolean> {
     if (this.#heartbeatTimeoutMs === undefined) return false;
     const lastMessageAt = this.#lastMessageAt;
     const remainingMs = lastMessageAt + this.#heartbeatTimeoutMs - performance.now();
-    await waitAtMost(Math.max(remainingMs, MIN_WAIT_MS), this.#nextMessage.promise);
+    await waitAtMost(Math.max(remainingMs, MIN_HEARTBEAT_WAIT_MS), this.#nextMessage.promise);
     return this.#lastMessageAt === lastMessageAt;
   }
 
-  /** Ends the run; the owner no longer has to send heartbeats. */
+  /** Called when the run ends. The owner then no longer has to send heartbeats. */
   release(): void {
     this.connection.setDeadline(Infinity);
   }

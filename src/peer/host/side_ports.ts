@@ -1,11 +1,11 @@
 /**
- * Side ports: extra UDP sockets that add receive buffer space for long paths.
+ * Side ports: extra UDP sockets that add receive buffer space for high-latency paths.
  *
  * Datagrams that arrive while a process is descheduled or collecting garbage are lost unless they
  * fit in the socket's receive buffer. The runtime can't enlarge that buffer, and Linux's default of
  * 212,992 bytes holds only 92 datagrams of 1452 bytes, because the kernel counts its own overhead.
- * So a process opens more sockets on request, each with its own buffer. It replies from all of them
- * to open firewalls, and senders use the ports that they can reach.
+ * So a process opens more sockets on request, each with its own buffer. The process replies from
+ * every socket to punch holes in firewalls, and senders use the ports that they can reach.
  *
  * Nearby members don't use side ports: their data in flight fits in one buffer, and spreading
  * datagrams over ports reorders them.
@@ -15,7 +15,10 @@ import type { Millis } from "../../base/process.ts";
 import { decodePortMessage, encodePortMessage } from "../../multicast/wire/port_datagram.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 
-/** Members with a shorter round trip are nearby. A busy member may seem farther away at first. */
+/**
+ * A member whose round-trip time is below this counts as nearby. A busy member may seem farther
+ * away at first.
+ */
 const MIN_FAR_RTT_MS: Millis = 20;
 
 /** Smaller datagrams, such as acknowledgements, always use the main port. */
@@ -29,7 +32,7 @@ const BYTES_PER_PORT = 20_000;
 
 /** How often side ports are probed while there is traffic. */
 const PROBE_INTERVAL_MS: Millis = 1000;
-const REPLY_VALID_MS: Millis = 2500;
+const PROBE_REPLY_TTL_MS: Millis = 2500;
 
 export interface SidePortsOptions {
   readonly run: number;
@@ -52,7 +55,8 @@ interface SidePort {
 interface MemberPorts {
   sidePorts: readonly SidePort[];
   /**
-   * The round-robin position, its port (null for the main port), and the bytes left for that port.
+   * The round-robin position, the port at that position (null for the main port), and the bytes
+   * left to send to that port.
    */
   rotationIndex: number;
   currentPort: SidePort | null;
@@ -63,16 +67,16 @@ interface MemberPorts {
 /** Manages this process's side ports, and tracks those of the members that it sends to. */
 export class SidePorts {
   readonly #options: SidePortsOptions;
-  readonly #members = new Map<number, MemberPorts>();
+  readonly #portsByMember = new Map<number, MemberPorts>();
 
   constructor(options: SidePortsOptions) {
     this.#options = options;
   }
 
   /** Chooses the destination of the next datagram for a member, whose main port is at `address`. */
-  choose(to: number, address: Deno.NetAddr, bytes: number, now: Millis): Deno.NetAddr {
-    if (bytes < MIN_SIDE_PORT_BYTES) return address;
-    let ports = this.#members.get(to);
+  choose(to: number, address: Deno.NetAddr, sizeBytes: number, now: Millis): Deno.NetAddr {
+    if (sizeBytes < MIN_SIDE_PORT_BYTES) return address;
+    let ports = this.#portsByMember.get(to);
     if (ports === undefined) {
       ports = {
         sidePorts: [],
@@ -81,9 +85,9 @@ export class SidePorts {
         remainingBytes: BYTES_PER_PORT,
         nextProbeAt: -Infinity,
       };
-      this.#members.set(to, ports);
+      this.#portsByMember.set(to, ports);
     }
-    ports.remainingBytes -= bytes;
+    ports.remainingBytes -= sizeBytes;
     if (ports.remainingBytes <= 0) this.#rotatePort(to, address, ports, now);
     return ports.currentPort !== null && isReachable(ports.currentPort, now)
       ? ports.currentPort.address
@@ -99,9 +103,9 @@ export class SidePorts {
     const address = addressOf(from);
     if (message.run !== run || from === self || address === undefined) return true;
     if (ports === null) {
-      const answer = encodePortMessage({ run, from: self, port, ports: socket.openSidePorts() });
-      if (port === addressOf(self)?.port) socket.sendFromAllPorts(answer, address);
-      else socket.send(answer, address);
+      const reply = encodePortMessage({ run, from: self, port, ports: socket.openSidePorts() });
+      if (port === addressOf(self)?.port) socket.sendFromAllPorts(reply, address);
+      else socket.send(reply, address);
     } else this.#handleReply(from, address, port, ports, now);
     return true;
   }
@@ -122,15 +126,15 @@ export class SidePorts {
     from: number,
     address: Deno.NetAddr,
     port: number,
-    side: readonly number[],
+    sidePortNumbers: readonly number[],
     now: Millis,
   ): void {
-    const ports = this.#members.get(from);
+    const ports = this.#portsByMember.get(from);
     if (ports === undefined) return;
     const probedPort = ports.sidePorts.find((sidePort) => sidePort.address.port === port);
     if (probedPort !== undefined) probedPort.answeredAt = now;
     if (port !== address.port) return;
-    ports.sidePorts = side.map((portNumber) =>
+    ports.sidePorts = sidePortNumbers.map((portNumber) =>
       ports.sidePorts.find((sidePort) => sidePort.address.port === portNumber) ??
         { address: { ...address, port: portNumber }, probedAt: -Infinity, answeredAt: -Infinity }
     );
@@ -149,5 +153,5 @@ export class SidePorts {
 }
 
 function isReachable({ answeredAt }: SidePort, now: Millis): boolean {
-  return now < answeredAt + REPLY_VALID_MS;
+  return now < answeredAt + PROBE_REPLY_TTL_MS;
 }

@@ -32,15 +32,15 @@ export function checkPersistent(history: PersistentHistory): PersistentViolation
 }
 
 /**
- * Checks the sequence of each timeline: numbers have no gaps, each request is stored once, and
- * times match the clock and never decrease.
+ * Checks the message sequence of each timeline: sequence numbers have no gaps, each request is
+ * stored once, and timestamps match the clock and never decrease.
  */
 function checkSequence(
   { events, members }: PersistentHistory,
   timelines: Timelines,
 ): PersistentViolation | null {
   const seqByRequest = new Map<string, number>();
-  let last = { seq: 0, at: -Infinity };
+  let previous = { seq: 0, at: -Infinity };
   for (const [index, event] of events.entries()) {
     if (event.event === "restored") {
       const inheritedMessages = timelines.at(index).inheritedEvents.filter((event) =>
@@ -50,7 +50,7 @@ function checkSequence(
       for (const { sender, request, seq } of inheritedMessages) {
         seqByRequest.set(`${sender} ${request}`, seq);
       }
-      last = inheritedMessages.at(-1) ?? { seq: 0, at: -Infinity };
+      previous = inheritedMessages.at(-1) ?? { seq: 0, at: -Infinity };
     }
     if (event.event === "deleted" && event.hasLostAnswers) {
       for (const [key, seq] of seqByRequest) {
@@ -60,33 +60,37 @@ function checkSequence(
     if (event.event !== "stored") continue;
     const { seq, at, handledAt, sender, request } = event;
     const key = `${sender} ${request}`;
-    const name = `message ${seq} of ${members[sender]}`;
+    const messageLabel = `message ${seq} of ${members[sender]}`;
     const otherSeq = seqByRequest.get(key);
     if (otherSeq !== undefined) {
-      const witness = `${name} is also stored as message ${otherSeq}`;
+      const witness = `${messageLabel} is also stored as message ${otherSeq}`;
       return { ...violationAt("once", witness, seq), otherSeq };
     }
     seqByRequest.set(key, seq);
-    if (seq !== last.seq + 1) {
-      const witness = `${name} follows message ${last.seq}`;
-      return { ...violationAt("order", witness, seq), otherSeq: last.seq };
+    if (seq !== previous.seq + 1) {
+      const witness = `${messageLabel} follows message ${previous.seq}`;
+      return { ...violationAt("order", witness, seq), otherSeq: previous.seq };
     }
-    if (at < last.at) {
+    if (at < previous.at) {
       return violationAt(
         "order",
-        `${name} has time ${at}, but the previous message has time ${last.at}`,
+        `${messageLabel} has time ${at}, but the previous message has time ${previous.at}`,
         seq,
       );
     }
     if (at !== handledAt) {
-      return violationAt("order", `${name} has time ${at}, but the clock showed ${handledAt}`, seq);
+      return violationAt(
+        "order",
+        `${messageLabel} has time ${at}, but the clock showed ${handledAt}`,
+        seq,
+      );
     }
-    last = event;
+    previous = event;
   }
   return null;
 }
 
-/** Checks that every acknowledged message is stored under the acknowledged number. */
+/** Checks that every acknowledged message is stored under the acknowledged sequence number. */
 function checkDurability(
   { events, members }: PersistentHistory,
   timelines: Timelines,

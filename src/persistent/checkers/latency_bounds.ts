@@ -1,4 +1,4 @@
-/** Checks that no wait was longer than the run's delays and faults explain. */
+/** Checks that no wait exceeded the bound implied by the run's delays and faults. */
 
 import type { PersistentHistory, Wait, WaitKind } from "../history/persistent_history.ts";
 import type { PersistentViolation } from "./verdict.ts";
@@ -33,7 +33,7 @@ export function checkLatencyBounds(
   return { property: "pace", witness, place: { message: null, processes: [member], at } };
 }
 
-/** Returns by how much a wait was too long, or a retry delay too short. */
+/** Returns the amount by which a wait was too long, or a retry delay was too short. */
 function excessMs({ kind, durationMs, boundMs }: Wait): number {
   return kind === "backoff" ? boundMs - durationMs : durationMs - boundMs;
 }

@@ -11,20 +11,22 @@ import type { PersistentProperty, PersistentViolation } from "./verdict.ts";
 const ROUNDING_ERROR_MS: Millis = 0.01;
 
 /**
- * Checks that no leader replied to a request that arrived after its term had ended, because its
- * state may be stale by then.
+ * Checks that no leader replied to a request that arrived after the leader's term had ended,
+ * because the leader's state may have been stale by then.
  */
 export function checkStaleLeaders({ terms = [] }: PersistentHistory): PersistentViolation | null {
   for (const [i, { leader, lastAnswered }] of terms.entries()) {
-    const next = terms[i + 1];
-    if (next === undefined || lastAnswered === null || lastAnswered.arrivedAt <= next.storedAt) {
+    const nextTerm = terms[i + 1];
+    if (
+      nextTerm === undefined || lastAnswered === null || lastAnswered.arrivedAt <= nextTerm.storedAt
+    ) {
       continue;
     }
     const requestText = lastAnswered.kind === "status" ? "a status request" : "a request";
     const witness = `coordinator ${leader} answered ${requestText} that arrived ` +
       `${
-        Math.ceil(lastAnswered.arrivedAt - next.storedAt)
-      } ms after coordinator ${next.leader} had ` +
+        Math.ceil(lastAnswered.arrivedAt - nextTerm.storedAt)
+      } ms after coordinator ${nextTerm.leader} had ` +
       "taken over";
     return violationAtTime("leader", witness, lastAnswered.arrivedAt);
   }
@@ -33,8 +35,8 @@ export function checkStaleLeaders({ terms = [] }: PersistentHistory): Persistent
 
 /**
  * Checks that a new leader continues from the group time that it last synchronized with, to within
- * the round trip of that exchange. The time may be further ahead if an intervening leader's was,
- * because time in the store never decreases.
+ * the round-trip time of that synchronization. The time may be further ahead if an intervening
+ * leader's clock was ahead, because time in the store never decreases.
  */
 export function checkGroupTime({ terms = [] }: PersistentHistory): PersistentViolation | null {
   for (const [i, { leader, storedAt, aheadMs, lastClockSync }] of terms.entries()) {
@@ -47,10 +49,10 @@ export function checkGroupTime({ terms = [] }: PersistentHistory): PersistentVio
     if (aheadMs >= syncedAheadMs - roundTripMs - ROUNDING_ERROR_MS && aheadMs <= maxAheadMs) {
       continue;
     }
-    const jump = `${aheadMs > syncedAheadMs ? "ahead" : "back"} by ` +
+    const jumpText = `${aheadMs > syncedAheadMs ? "ahead" : "back"} by ` +
       `${Math.ceil(Math.abs(aheadMs - syncedAheadMs))} ms`;
     const witness =
-      `the group's time jumped ${jump} when coordinator ${leader} took over, although its clock ` +
+      `the group's time jumped ${jumpText} when coordinator ${leader} took over, although its clock ` +
       `was synchronized to within ${Math.ceil(roundTripMs)} ms`;
     return violationAtTime("time", witness, storedAt);
   }

@@ -5,14 +5,14 @@
  *
  * A log needs a `restored` marker:
  *
- * - for each of its messages that a restore has lost, before it continues in another timeline;
+ * - for each logged message that a restore has lost, before the log continues in another timeline;
  * - for each restore that the store has recorded, before the first message stored after that.
  *
- * Both are also due at the end of the run, if the member is online. A participant can't detect a
- * restore that was never recorded and that lost nothing in its log. A message that a restore has
- * lost and that the log has marked as lost may appear again: its sender may resend it, or a later
- * backup may bring it back. A `replaced` marker is accepted instead only if the store has lost
- * everything, including its name.
+ * Both markers are also required by the end of the run, if the member is online then. A participant
+ * can't detect a restore that was never recorded and that lost nothing in its log. A message that a
+ * restore has lost and that the log has marked as lost may appear again: its sender may resend it,
+ * or a later backup may bring it back. A `replaced` marker is accepted instead of `restored` only
+ * if the store has lost everything, including its name.
  */
 
 import type {
@@ -25,8 +25,8 @@ import type {
 import type { RecordedRestore, Timelines } from "../history/timelines.ts";
 import { type PersistentProperty, type PersistentViolation, violationAt } from "./verdict.ts";
 
-/** An error in a log. `problem` completes the sentence "the log of A ...". */
-interface LogError {
+/** A violation in a log. `problem` completes the sentence "the log of A ...". */
+interface LogViolation {
   readonly property: PersistentProperty;
   readonly problem: string;
   readonly seq: number;
@@ -40,13 +40,18 @@ class LogChecker {
   readonly #timelines: Timelines;
   /** The log's messages in its current timeline. */
   readonly #messages: StoredEvent[] = [];
-  /** Every message that the log ever had, and whether it has since been marked as lost. */
+  /**
+   * Every message that the log has ever contained, and whether it has since been marked as lost.
+   */
   readonly #isMarkedLost = new Map<StoredEvent, boolean>();
   #store: string | null = null;
-  /** When the log first named a store, and when it last got a `restored` marker. */
-  #firstStoreIndex = Infinity;
+  /**
+   * The event indexes of the log's first `store` marker, and of its latest `restored` or `replaced`
+   * marker.
+   */
+  #firstStoreMarkerIndex = Infinity;
   #restoreMarkerIndex = -1;
-  /** Whether the log has had a `restored` marker since it last named a store. */
+  /** Whether the log has had a `restored` or `replaced` marker since its last `store` marker. */
   #mayRenameStore = false;
 
   constructor(timelines: Timelines) {
@@ -54,7 +59,7 @@ class LogChecker {
   }
 
   /** Checks the next message. */
-  checkMessage({ seq, at, sender, text }: LoggedEvent, index: number): LogError | null {
+  checkMessage({ seq, at, sender, text }: LoggedEvent, index: number): LogViolation | null {
     const timelines = this.#timelines;
     const message = timelines.find(index, seq, at, text);
     if (message?.sender !== sender) {
@@ -70,33 +75,33 @@ class LogChecker {
     if (isMarkedLost === false) {
       return { property: "once", problem: `has message ${seq} twice`, seq };
     }
-    const error =
+    const violation =
       this.#switchTimeline((earlier) => timelines.precedes(earlier, message), seq, index) ??
         this.#checkRestoreMarker(timelines.lastRestoreRecordedBefore(message), seq);
     this.#messages.push(message);
     this.#isMarkedLost.set(message, false);
-    return error;
+    return violation;
   }
 
   /**
    * Checks the next marker.
    *
-   * @param deleted The numbers of the messages that have been deleted so far.
+   * @param deletedSeqs The sequence numbers of the messages that have been deleted so far.
    */
   checkMarker(
     { marker }: MarkerEvent,
     index: number,
-    deleted: ReadonlySet<number>,
-  ): LogError | null {
+    deletedSeqs: ReadonlySet<number>,
+  ): LogViolation | null {
     const seq = this.#messages.at(-1)?.seq ?? 0;
     switch (marker.type) {
       case "store": {
         const isRenamed = this.#store !== null && this.#store !== marker.store;
-        const isExplained = this.#mayRenameStore;
+        const mayRename = this.#mayRenameStore;
         this.#store = marker.store;
-        this.#firstStoreIndex = Math.min(this.#firstStoreIndex, index);
+        this.#firstStoreMarkerIndex = Math.min(this.#firstStoreMarkerIndex, index);
         this.#mayRenameStore = false;
-        if (!isRenamed || isExplained) return null;
+        if (!isRenamed || mayRename) return null;
         return {
           property: "loss",
           problem: "names another store without recording a restore",
@@ -123,14 +128,14 @@ class LogChecker {
         if (this.#timelines.wasEmptied(index)) return null;
         return { property: "loss", problem: "wrongly records that its store was replaced", seq };
       case "deleted":
-        return this.#checkSkipped(marker.first, marker.last, index, deleted);
+        return this.#checkDeletedMarker(marker.first, marker.last, index, deletedSeqs);
       case "deregistered":
         return null;
     }
   }
 
   /** Checks the log at the end of the run, if its process is online. */
-  checkEnd(index: number): LogError | null {
+  checkEnd(index: number): LogViolation | null {
     const { messages } = this.#timelines.at(index);
     const seq = this.#messages.at(-1)?.seq ?? 0;
     return this.#switchTimeline(
@@ -142,14 +147,14 @@ class LogChecker {
   }
 
   /**
-   * Switches to the timeline of message `next`. The log's last messages may be absent from that
+   * Switches to the timeline of message `nextSeq`. The log's last messages may be absent from that
    * timeline only if a restore lost them.
    */
   #switchTimeline(
     isInTimeline: (message: StoredEvent) => boolean,
     nextSeq: number,
     index: number,
-  ): LogError | null {
+  ): LogViolation | null {
     for (
       let last;
       (last = this.#messages.at(-1)) !== undefined && !isInTimeline(last);
@@ -157,7 +162,8 @@ class LogChecker {
     ) {
       const { seq } = last;
       if (!this.#timelines.wasLost(last, index)) {
-        // At the end, this means that the number was stored twice, which `checkSequence` reports.
+        // At the end of the run, this means that the sequence number was used twice, which
+        // `checkSequence` reports.
         if (nextSeq === Infinity) return null;
         const problem = `has message ${nextSeq} after message ${seq}`;
         return { property: "order", problem, seq: nextSeq, otherSeq: seq };
@@ -173,8 +179,8 @@ class LogChecker {
     return null;
   }
 
-  #checkRestoreMarker(restore: RecordedRestore | undefined, seq: number): LogError | null {
-    if (restore === undefined || restore.restoredIndex < this.#firstStoreIndex) return null;
+  #checkRestoreMarker(restore: RecordedRestore | undefined, seq: number): LogViolation | null {
+    if (restore === undefined || restore.restoredIndex < this.#firstStoreMarkerIndex) return null;
     if (restore.restoredIndex < this.#restoreMarkerIndex) return null;
     return {
       property: "loss",
@@ -183,17 +189,17 @@ class LogChecker {
     };
   }
 
-  #checkSkipped(
+  #checkDeletedMarker(
     first: number,
     last: number,
     index: number,
-    deleted: ReadonlySet<number>,
-  ): LogError | null {
+    deletedSeqs: ReadonlySet<number>,
+  ): LogViolation | null {
     for (let seq = first; seq <= last; seq++) {
       const isLogged = this.#messages.some((message) =>
         message.seq === seq && !this.#timelines.wasLost(message, index)
       );
-      if (deleted.has(seq) && !isLogged) continue;
+      if (deletedSeqs.has(seq) && !isLogged) continue;
       const reason = isLogged ? "also contains it" : "it wasn't deleted";
       return { property: "loss", problem: `skips message ${seq} as deleted, but ${reason}`, seq };
     }
@@ -205,19 +211,19 @@ class LogChecker {
 export function checkLogs(history: PersistentHistory, timelines: Timelines): PersistentViolation[] {
   const { events, members, isSettled } = history;
   const violations = new Map<PersistentProperty, PersistentViolation>();
-  const logs = members.map(() => new LogChecker(timelines));
-  const deleted = new Set<number>();
+  const logCheckers = members.map(() => new LogChecker(timelines));
+  const deletedSeqs = new Set<number>();
   /** The members whose latest request brought their first process online. */
   const onlineMembers = new Set<MemberNumber>();
-  const report = (member: MemberNumber, index: number, error: LogError | null) => {
-    if (error === null) return;
-    const message = error.message ?? timelines.find(index, error.seq);
-    const key = message === undefined ? error.seq : timelines.keyOf(message);
-    const witness = `the log of ${members[member]} ${error.problem}`;
-    const violation = violationAt(error.property, witness, key, member);
-    const { otherSeq } = error;
+  const report = (member: MemberNumber, index: number, logViolation: LogViolation | null) => {
+    if (logViolation === null) return;
+    const message = logViolation.message ?? timelines.find(index, logViolation.seq);
+    const key = message === undefined ? logViolation.seq : timelines.keyOf(message);
+    const witness = `the log of ${members[member]} ${logViolation.problem}`;
+    const violation = violationAt(logViolation.property, witness, key, member);
+    const { otherSeq } = logViolation;
     violations.getOrInsert(
-      error.property,
+      logViolation.property,
       otherSeq === undefined ? violation : { ...violation, otherSeq },
     );
   };
@@ -225,13 +231,17 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
     const event = events[index]!;
     switch (event.event) {
       case "logged":
-        report(event.member, index, logs[event.member]!.checkMessage(event, index));
+        report(event.member, index, logCheckers[event.member]!.checkMessage(event, index));
         break;
       case "marker":
-        report(event.member, index, logs[event.member]!.checkMarker(event, index, deleted));
+        report(
+          event.member,
+          index,
+          logCheckers[event.member]!.checkMarker(event, index, deletedSeqs),
+        );
         break;
       case "deleted":
-        for (let seq = event.first; seq <= event.lastIncluded; seq++) deleted.add(seq);
+        for (let seq = event.first; seq <= event.lastIncluded; seq++) deletedSeqs.add(seq);
         break;
       case "register":
       case "reconnect":
@@ -244,7 +254,7 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
     }
   }
   for (const member of isSettled ? onlineMembers : []) {
-    report(member, events.length, logs[member]!.checkEnd(events.length));
+    report(member, events.length, logCheckers[member]!.checkEnd(events.length));
   }
   return [...violations.values()];
 }

@@ -1,31 +1,31 @@
 /**
  * The facts about a member that survive any restore: which messages it has, when it really was a
- * member, and which messages it is no longer owed. `td_rule.ts` follows the store's state and
+ * member, and which messages it is no longer owed. `td_rule.ts` tracks the store's state and
  * consults this ledger.
  *
- * A member must get everything stored after a restore that the td rule promises, even if the backup
- * is older than the member. It must get nothing from a period in which it was deregistered, even if
- * the backup is older than that. A coordinator can't detect the following cases, so they are
- * exempt:
+ * A member must get every message that is stored after a restore and that the td rule promises,
+ * even if the backup predates the member's registration. The member must get nothing from a period
+ * in which it was deregistered, even if the backup predates that period. A coordinator can't detect
+ * the following cases, so they are exempt:
  *
  * - **The restore isn't recorded yet**, because no log has revealed it. A member that has
- *   deregistered since the backup may then reconnect. A member that is newer than the backup is
+ *   deregistered since the backup may then reconnect. A member that registered after the backup is
  *   owed only the messages stored after the restore is recorded, and nothing if it has registered
  *   again before that.
  * - **The member's log is missing the change** that the restore undid, because the reply was lost,
- *   the process crashed, or a process with another log made the change. Then the log that
- *   reconnects first decides.
- * - **After a second restore, the member's log is a prefix of a backup without the member.** It
- *   looks like the log of a member that was removed before that backup.
- * - **A third restore brings back an earlier one**, and the member's log is from another timeline.
- *   The earlier restore may look like the one that lost the member, which then gets the messages
- *   from there on. Or the member is restored with messages from a period of deregistration that
- *   has since ended.
- * - **A member that is newer than the backup stays away** for longer than the coordinator waits for
- *   a silent member. It is owed only the messages stored after its return.
+ *   the process crashed, or a process with another log made the change. The log of the first
+ *   process to reconnect then determines the membership.
+ * - **After a second restore, the member's log is a prefix of a backup that doesn't list the
+ *   member.** The log looks like that of a member that was removed before that backup.
+ * - **A third restore brings back the record of an earlier restore**, and the member's log is from
+ *   another timeline. The earlier restore may look like the one that lost the member, so the member
+ *   gets the messages from that restore on. Alternatively, the member is restored with messages
+ *   from a period of deregistration that has since ended.
+ * - **A member that registered after the backup stays offline** for longer than the coordinator
+ *   waits for a silent member. It is owed only the messages stored after its return.
  *
  * A deleted message is no longer owed once a log records that it was skipped, or if a log starts
- * after it.
+ * after that message.
  */
 
 import type {
@@ -54,14 +54,20 @@ export class MemberLedger {
   readonly overdueMessages: StoredEvent[] = [];
   /** The messages that the member may get, but is no longer owed. */
   readonly waivedMessages = new Set<StoredEvent>();
-  /** The messages stored while it wasn't a member. Only tracked if the run has restores. */
+  /**
+   * The messages stored while the participant wasn't a member. Only tracked if the run has
+   * restores.
+   */
   readonly storedWhileAbsent = new Set<StoredEvent>();
   /** Membership according to the latest change, even if a restore has undone that change. */
   isMember = false;
   lastRequest: LastRequest | null = null;
-  /** For each log: its last message, or the number of the last message that it doesn't need. */
+  /** For each log: its last message, or the sequence number after which the log starts. */
   readonly logEnds = new Map<MemberNumber, StoredEvent | number>();
-  /** For each log: whether it records a membership. A new log has no entry. */
+  /**
+   * For each log: its claim, that is, whether the log says that the participant is a member. A new
+   * log has no entry.
+   */
   readonly #claims = new Map<MemberNumber, boolean>();
 
   /** `#claims` as of each process's latest request. A retry still carries the old claim. */
@@ -74,14 +80,17 @@ export class MemberLedger {
     );
   }
 
-  /** Returns whether the latest request from `log` may have carried the claim `isMember`. */
+  /**
+   * Returns whether the latest request from the process with this log may have claimed the given
+   * value of `isMember`.
+   */
   mayHaveClaimed(log: MemberNumber, isMember: boolean): boolean {
     return this.#claims.get(log) === isMember || this.#claimsAtRequest.get(log) === isMember;
   }
 
   /**
-   * Returns whether a log shows the member's true state, because its process made the latest
-   * change.
+   * Returns whether a log shows the member's true state, which is the case if the log's process
+   * made the latest change.
    */
   isAccurateIn(log: MemberNumber): boolean {
     return this.lastRequest?.log === log && this.#claims.get(log) === this.isMember &&
@@ -99,7 +108,10 @@ export class MemberLedger {
     this.isMember = event !== "deregister";
   }
 
-  /** Restores the membership, in cases where the store can't know when it started. */
+  /**
+   * Marks the participant as a member again, for cases in which the store can't know when the
+   * membership started.
+   */
   revive(): void {
     this.isMember = true;
     for (const message of this.storedWhileAbsent) this.waivedMessages.add(message);
@@ -109,13 +121,16 @@ export class MemberLedger {
   /**
    * Records a new marker in one of the member's logs.
    *
-   * @param deleted The messages that have been deleted so far.
+   * @param deletedMessages The messages that have been deleted so far.
    */
-  recordMarker({ member: log, marker }: MarkerEvent, deleted: ReadonlySet<StoredEvent>): void {
-    if (marker.type === "deleted") this.#waive(deleted, marker.first, marker.last);
+  recordMarker(
+    { member: log, marker }: MarkerEvent,
+    deletedMessages: ReadonlySet<StoredEvent>,
+  ): void {
+    if (marker.type === "deleted") this.#waive(deletedMessages, marker.first, marker.last);
     if (marker.type === "deregistered") this.#claims.set(log, false);
     if (marker.type !== "store") return;
-    if (!this.#claims.has(log)) this.#waive(deleted, 1, marker.after);
+    if (!this.#claims.has(log)) this.#waive(deletedMessages, 1, marker.after);
     this.#claims.set(log, true);
     this.logEnds.set(log, marker.after);
   }

@@ -3,10 +3,11 @@
  * optimized. For each message and member, it decides whether the member must, may or must not get
  * the message.
  *
- * A member that disconnects is offline from then on. A member that just stops is offline since its
- * last heartbeat. The observer can't always tell when the coordinator noticed that, so the model
- * uses two bounds: the last heartbeat that arrived, and the latest moment at which the member may
- * still have counted as alive. A message is promised or forbidden only if both bounds agree.
+ * A member that disconnects is offline from then on. A member that stops without disconnecting
+ * counts as offline from its last heartbeat. The checker can't always determine when the
+ * coordinator noticed the stop, so the model uses two bounds: the last heartbeat that arrived, and
+ * the latest moment at which the member may still have counted as alive. A message is promised or
+ * forbidden only if both bounds agree.
  */
 
 import type {
@@ -28,13 +29,16 @@ export class Membership {
   readonly #offlineTimeoutMs: number;
   readonly #messages: ReadonlyMap<number, StoredEvent>;
   readonly #ledger: MemberLedger;
-  /** The member gets messages above this number; null if it never registered. */
+  /**
+   * The member gets the messages with higher sequence numbers than this; null if it never
+   * registered.
+   */
   #startSeq: number | null = null;
   /** Messages up to this number have been checked. */
   #checkedUpTo = 0;
-  /** The last message of the membership, once that has ended. */
+  /** The sequence number of the membership's last message; Infinity until the membership ends. */
   #endSeq = Infinity;
-  /** The messages that the rule has downgraded from "must". */
+  /** The entitlements that the td rule has downgraded from "must", by sequence number. */
   #entitlements = new Map<number, Entitlement>();
   #session = "";
   /** The log of the member's current process. */
@@ -46,15 +50,15 @@ export class Membership {
    * Whether a coordinator crash has made it uncertain what the coordinator remembers of the member.
    */
   #isUncertain = false;
-  /** The bounds on the time since which the member may count as offline. */
+  /** The lower and upper bounds on the time at which the member started to count as offline. */
   #earliestOfflineAt = 0;
   #latestOfflineAt = 0;
-  /** The last heartbeat that survives a coordinator crash. */
+  /** The time of the last heartbeat whose record survives a coordinator crash. */
   #savedHeartbeatAt = 0;
 
   constructor(
     { tdMs, heartbeatTimeoutMs, offlineTimeoutMs = tdMs }: PersistentHistory,
-    stored: ReadonlyMap<number, StoredEvent>,
+    messages: ReadonlyMap<number, StoredEvent>,
     member: MemberNumber,
     ledger: MemberLedger,
   ) {
@@ -63,7 +67,7 @@ export class Membership {
     this.#tdMs = tdMs;
     this.#heartbeatTimeoutMs = heartbeatTimeoutMs;
     this.#offlineTimeoutMs = offlineTimeoutMs;
-    this.#messages = stored;
+    this.#messages = messages;
   }
 
   /** Whether the store lists the member. */
@@ -77,15 +81,15 @@ export class Membership {
   }
 
   /**
-   * Records the owed messages up to `seq` that aren't logged. Logs are in order, so a gap before a
-   * logged message is never filled.
+   * Records as overdue each message up to `seq` that the member is owed but hasn't logged. Logs are
+   * in order, so a gap before a logged message is never filled.
    */
   expectUpTo(seq: number): void {
     while (this.#checkedUpTo < seq) {
-      const next = ++this.#checkedUpTo;
-      const message = this.#messages.get(next);
+      const nextSeq = ++this.#checkedUpTo;
+      const message = this.#messages.get(nextSeq);
       if (message === undefined || this.#ledger.loggedMessages.has(message)) continue;
-      if (this.entitlement(next) === "must") this.#ledger.overdueMessages.push(message);
+      if (this.entitlement(nextSeq) === "must") this.#ledger.overdueMessages.push(message);
     }
   }
 
@@ -132,7 +136,7 @@ export class Membership {
         if (event.session === this.#session) this.#isConnectionLost = true;
         return;
       case "restart":
-        if (this.isOnline) this.#restart(event.at, event.sleptMs ?? null);
+        if (this.isOnline) this.#onCoordinatorRestart(event.at, event.sleptMs ?? null);
         return;
     }
   }
@@ -143,7 +147,7 @@ export class Membership {
     return this.isOnline && !this.#isConnectionLost && !this.#isUncertain && hasRecentHeartbeat;
   }
 
-  #restart(at: number, sleptMs: number | null): void {
+  #onCoordinatorRestart(at: number, sleptMs: number | null): void {
     if (
       sleptMs !== null && sleptMs > this.#heartbeatTimeoutMs / 2 &&
       this.#isSurelyAlive(at - sleptMs)
@@ -155,13 +159,13 @@ export class Membership {
     this.#isUncertain = true;
     // A crash may have made the coordinator forget that the connection had failed.
     if (sleptMs === null) this.#isConnectionLost = false;
-    // The coordinator considered the member online, and may not have noticed its death yet. A clock
-    // that was set back also shortens the apparent time since the last heartbeat.
+    // The coordinator considered the member online, and may not have noticed the member's crash
+    // yet. A clock that was set back also shortens the apparent time since the last heartbeat.
     this.#latestOfflineAt = at;
     this.#earliestOfflineAt = Math.min(this.#earliestOfflineAt, this.#savedHeartbeatAt, at);
   }
 
-  /** Returns whether a process replaces a live one without asking to take over. */
+  /** Returns whether a process replaces a live process without requesting a takeover. */
   isUnrequestedTakeover(event: PersistentEvent): boolean {
     if (event.event !== "register" && event.event !== "reconnect") return false;
     const { member, log = member, takeOver = true, at } = event;
@@ -205,9 +209,9 @@ export class Membership {
     const entitlement = minOfflineMs > this.#tdMs ? "never" : "may";
     for (let seq = this.#startSeq! + 1; seq <= lastSeq; seq++) {
       const message = this.#messages.get(seq)!;
-      const isOld = message.at < at - this.#tdMs;
+      const isOlderThanTd = message.at < at - this.#tdMs;
       if (
-        isOld && !this.#ledger.loggedMessages.has(message) &&
+        isOlderThanTd && !this.#ledger.loggedMessages.has(message) &&
         this.#entitlements.get(seq) !== "never"
       ) {
         this.#entitlements.set(seq, entitlement);

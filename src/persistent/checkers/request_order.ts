@@ -1,6 +1,6 @@
 /**
  * Checks that a participant's requests take effect in the order sent or not at all, and that a
- * refused request never does. This must hold across restarts of the participant and the
+ * refused request never takes effect. This must hold across restarts of the participant and the
  * coordinator.
  */
 
@@ -10,12 +10,12 @@ import { type PersistentViolation, violationAt } from "./verdict.ts";
 interface SentRequest {
   /** The log of the sending process. */
   readonly log: MemberNumber;
-  /** Increases with each request. */
+  /** The request's position in the order of sending. */
   readonly position: number;
   isRefused: boolean;
 }
 
-/** Returns the first request that took effect too late, or null. */
+/** Returns a violation for the first request that took effect too late, or null. */
 export function checkRequestOrder(
   { events, members }: PersistentHistory,
 ): PersistentViolation | null {

@@ -19,9 +19,9 @@ import { Membership } from "./membership.ts";
 import { type PersistentProperty, type PersistentViolation, violationAt } from "./verdict.ts";
 
 /**
- * Checks that no member gets a forbidden message, and that each member gets every promised one:
- * before any later message, and by the end of the run if it is online then. Returns at most one
- * violation per property.
+ * Checks that no member gets a forbidden message, and that each member gets every promised message:
+ * before any later message, and by the end of the run if the member is online then. Returns at most
+ * one violation per property.
  */
 export function checkTdRule(
   history: PersistentHistory,
@@ -39,7 +39,7 @@ class TdChecker {
   readonly #ledgers: readonly MemberLedger[];
   /** The state of each member in each timeline so far. */
   readonly #memberships = new Map<Timeline, readonly Membership[]>();
-  readonly #deleted = new Set<StoredEvent>();
+  readonly #deletedMessages = new Set<StoredEvent>();
   readonly #violations = new Map<PersistentProperty, PersistentViolation>();
   #timeline!: Timeline;
   /** The restores that are recorded in the current timeline, oldest first. */
@@ -75,7 +75,7 @@ class TdChecker {
         return;
       case "deleted":
         for (const [seq, message] of this.#timeline.messages) {
-          if (event.first <= seq && seq <= event.lastIncluded) this.#deleted.add(message);
+          if (event.first <= seq && seq <= event.lastIncluded) this.#deletedMessages.add(message);
         }
         return;
       case "accepted":
@@ -90,7 +90,10 @@ class TdChecker {
         return this.#onLogged(event.member, message ?? this.#timeline.messages.get(event.seq));
       }
       case "marker":
-        return this.#ledgers[this.#ownerOfLog(event.member)]!.recordMarker(event, this.#deleted);
+        return this.#ledgers[this.#ownerOfLog(event.member)]!.recordMarker(
+          event,
+          this.#deletedMessages,
+        );
       case "requested":
         return this.#ledgers[this.#ownerOfLog(event.member)]!.recordRequest(event.member);
       case "refused":
@@ -133,7 +136,7 @@ class TdChecker {
     );
   }
 
-  /** Returns a message's key. A number refers to that message in the current timeline. */
+  /** Returns a message's key. A sequence number is looked up in the current timeline. */
   #messageKey(message: StoredEvent | number): string {
     const stored = typeof message === "number" ? this.#timeline.messages.get(message) : message;
     return stored === undefined ? String(message) : this.#timelines.keyOf(stored);
@@ -192,7 +195,7 @@ class TdChecker {
         }
         return;
       case "alive":
-        // The member's process still has the session that is in the backup.
+        // The member's process is still using the session that the backup contains.
         if (!ledger.isMember && membership.isCurrentSession(event.session)) ledger.revive();
         return;
       case "readmitted":
@@ -214,7 +217,8 @@ class TdChecker {
   // --- restores
 
   /**
-   * Leaves the current timeline. A message that a member wasn't owed here isn't owed in any other.
+   * Leaves the current timeline. A message that a member wasn't owed in this timeline isn't owed in
+   * any other.
    */
   #leaveTimeline(index: number): void {
     for (const [seq, message] of this.#timeline.messages) {
@@ -242,7 +246,7 @@ class TdChecker {
         memberships[event.member]!.observe(inherited);
       }
     }
-    // The backup may also include later starts, at which a clock was set back.
+    // The backup may also include later coordinator starts, at which the clock was set back.
     for (const membership of memberships) {
       membership.observe({ event: "restart", at: this.#earliestStartAt });
     }
@@ -260,8 +264,8 @@ class TdChecker {
   }
 
   /**
-   * A member that has registered again may get the messages that a restore brings back along with
-   * its earlier membership.
+   * Allows a member that has registered again to get the messages that a restore brings back
+   * together with the member's earlier membership.
    */
   #allowRestoredMessages(ledger: MemberLedger, { messages, restoreIndexes }: Timeline): void {
     for (const message of messages.values()) {
@@ -285,14 +289,16 @@ class TdChecker {
   }
 
   /**
-   * Returns the first restore since the member's latest request, provided that it is recorded and
-   * that `log` shows the member's true state.
+   * Returns the first restore since the member's latest request, provided that the store has
+   * recorded that restore and that `log` shows the member's true state.
    */
   #findDetectableRestore(member: MemberNumber, log: MemberNumber): RecordedRestore | undefined {
     const ledger = this.#ledgers[member]!;
     if (!ledger.isAccurateIn(log)) return undefined;
-    const first = this.#timeline.restoreIndexes.find((index) => index > ledger.lastRequest!.index);
-    return this.#recordedRestores.find(({ restoredIndex }) => restoredIndex === first);
+    const firstRestoreIndex = this.#timeline.restoreIndexes.find((index) =>
+      index > ledger.lastRequest!.index
+    );
+    return this.#recordedRestores.find(({ restoredIndex }) => restoredIndex === firstRestoreIndex);
   }
 
   /** Checks a readmission or removal that the coordinator made because of a participant's log. */
@@ -305,7 +311,7 @@ class TdChecker {
     }
     if (!isReadmitted) return void (ledger.isMember = false);
     const retained = new Set(this.#retainedMessages(member, log, index));
-    for (const message of this.#storedBefore(index)) {
+    for (const message of this.#messagesStoredBefore(index)) {
       if (!retained.has(message)) ledger.waivedMessages.add(message);
     }
     const { lastRequest } = ledger;
@@ -328,7 +334,7 @@ class TdChecker {
     }
     if (!this.#forgottenMembers.delete(member)) return;
     const owedMessage = this.#retainedMessages(member, log, index).find((message) =>
-      message.at >= at - this.#history.tdMs && !this.#deleted.has(message) &&
+      message.at >= at - this.#history.tdMs && !this.#deletedMessages.has(message) &&
       !ledger.loggedMessages.has(message)
     );
     if (
@@ -344,31 +350,33 @@ class TdChecker {
   }
 
   /**
-   * Returns the messages that the store must have kept for a member that it has forgotten. The
-   * caller applies td.
+   * Returns the messages that the store must have kept for a member that a restore has removed from
+   * the store. The caller filters them by td.
    */
   #retainedMessages(member: MemberNumber, log: MemberNumber, index: number): StoredEvent[] {
     const { isMember, logEnds } = this.#ledgers[member]!;
     const restore = isMember ? this.#findDetectableRestore(member, log) : undefined;
     if (restore === undefined) return [];
-    const backup = this.#timelines.at(restore.restoredIndex).inheritedEvents.filter((event) =>
-      event.event === "stored"
-    );
+    const backupMessages = this.#timelines.at(restore.restoredIndex).inheritedEvents.filter((
+      event,
+    ) => event.event === "stored");
     const logEnd = logEnds.get(log)!;
     if (
-      typeof logEnd === "number" ? logEnd < backup.length : backup.slice(0, -1).includes(logEnd)
+      typeof logEnd === "number"
+        ? logEnd < backupMessages.length
+        : backupMessages.slice(0, -1).includes(logEnd)
     ) {
       return [];
     }
     const { tdMs, offlineTimeoutMs = tdMs } = this.#history;
-    const retained = this.#storedBefore(index)
+    const retained = this.#messagesStoredBefore(index)
       .filter((message) => this.#timelines.indexOf(message) > restore.recordedIndex);
     const isTooLate = retained.length > 0 &&
       retained.at(-1)!.at - this.#recordedAt(restore) > offlineTimeoutMs;
     return isTooLate ? [] : retained;
   }
 
-  #storedBefore(index: number): StoredEvent[] {
+  #messagesStoredBefore(index: number): StoredEvent[] {
     return [...this.#timeline.messages.values()]
       .filter((message) => this.#timelines.indexOf(message) < index);
   }
@@ -405,7 +413,7 @@ function describeSessionViolation(
   return `another process replaced ${name}, which was still alive`;
 }
 
-/** Returns the number of the latest message at the time of a request. */
+/** Returns the sequence number of the latest message at the time of a request. */
 function latestSeq(event: PersistentEvent): number {
   if ("lastSeq" in event) return event.lastSeq;
   return "seq" in event ? event.seq : 0;

@@ -9,17 +9,19 @@ import type { MemberNumber } from "../history/persistent_history.ts";
  * - `durable`: an acknowledged message stays stored, unless the store is restored or messages are
  *   deleted.
  * - `once`: no request is stored twice, and no message is in a log twice.
- * - `order`: all logs follow one sequence with the payloads that were sent, and its times never
- *   decrease.
- * - `forbidden`: no member gets a message from before it registered or after it deregistered, or
- *   one that the td rule withholds.
+ * - `order`: all logs follow one sequence with the payloads that were sent, and the timestamps in
+ *   that sequence never decrease.
+ * - `forbidden`: no member gets a message from before it registered or after it deregistered, or a
+ *   message that the td rule withholds.
  * - `fifo`: a participant's requests take effect in the order sent or not at all, and a refused
- *   request never does.
- * - `loss`: logs record the losses from restores and deletions, and no loss that didn't happen.
- * - `place` (session exclusivity): only a member's latest process acts for it.
- * - `pace` (latency bounds): no wait is longer than the run's network, disks and faults explain.
+ *   request never takes effect.
+ * - `loss`: logs record the losses from restores and deletions, and only those.
+ * - `place` (session exclusivity): only a member's latest process acts for the member.
+ * - `pace` (latency bounds): no wait exceeds the bound implied by the run's network, disks and
+ *   faults.
  * - `promised`: members get every message that the td rule promises.
- * - `leader`: a coordinator doesn't reply to requests that arrive after another has taken over.
+ * - `leader`: a coordinator doesn't reply to requests that arrive after another coordinator has
+ *   taken over.
  * - `time`: a new leader continues from the group time that it last synchronized with.
  */
 export const PERSISTENT_PROPERTIES = [
@@ -44,14 +46,15 @@ export interface PersistentViolation {
   readonly witness: string;
   /** Where a report should highlight the violation. */
   readonly place: ViolationLocation;
-  /** The second message that the witness names, if any. */
+  /** The sequence number of the second message that the witness mentions, if any. */
   readonly otherSeq?: number;
 }
 
 /**
  * Creates a violation that concerns a message, in a member's log or in the store.
  *
- * @param message The message's number, or its key if a restore may have reused the number.
+ * @param message The message's sequence number, or its key if a restore may have caused the number
+ * to be reused.
  */
 export function violationAt(
   property: PersistentProperty,

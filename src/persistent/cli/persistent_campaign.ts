@@ -29,17 +29,16 @@ import {
 } from "./persistent_knobs.ts";
 
 /** The report doesn't show waits shorter than this as delays. */
-const NORMAL_DELAY_MIN_MS = 100;
+const MIN_REPORTED_DELAY_MS = 100;
 /** An exponential delay rarely exceeds this multiple of its mean. */
 const TAIL_FACTOR = 5;
 
 /** The number of servers, unless an option or a swarm sets it. */
-const DEFAULT_SERVERS = 3;
+const DEFAULT_SERVER_COUNT = 3;
 
 const TIME_COSTS_HEADING = "times, in units of the run's mean message delay";
 
-/** The description of each cost. */
-const PERSISTENT_COSTS = {
+const COST_DESCRIPTIONS = {
   delivery: `from the store into a member's log, without faults (${TIME_COSTS_HEADING})`,
   slowDelivery: `the same for the slowest 5 % (${TIME_COSTS_HEADING})`,
   return: `from a member's reconnection until it has caught up (${TIME_COSTS_HEADING})`,
@@ -83,13 +82,13 @@ export function planPersistentCampaign(
     ],
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
-      const baseOptions = baseRun(
+      const baseOptions = baseRunOptions(
         seed,
         isSwarm,
         usesServers(options, bug) ?? (isSwarm && drawIsReplicated(seed)),
       );
-      const overrides = PERSISTENT_KNOBS.apply(baseOptions, options);
-      const run = bug === null ? overrides : { ...overrides, makers: bug.makers };
+      const withOverrides = PERSISTENT_KNOBS.apply(baseOptions, options);
+      const run = bug === null ? withOverrides : { ...withOverrides, makers: bug.makers };
       if (isSwarm || options["--fault-period"] !== undefined) return run;
       return { ...run, faultPeriodMs: defaultFaultPeriodMs(run) };
     },
@@ -99,7 +98,7 @@ export function planPersistentCampaign(
       optionalViolations: [],
     }),
     writeArtifacts: (keptRuns, terminal) => reportCampaign(keptRuns, PERSISTENT_REPORTER, terminal),
-    costs: PERSISTENT_COSTS,
+    costs: COST_DESCRIPTIONS,
     zeroCounts: noPersistentFaultCounts(),
     listCountRows: (faults) => [
       ["connections broken", faults.broken],
@@ -150,8 +149,8 @@ export function planPersistentCampaign(
 serveRuns(planPersistentCampaign);
 
 /**
- * Returns whether the store is on servers; undefined if neither the options nor the bug determine
- * that.
+ * Returns whether the store is on replicated servers; undefined if neither the options nor the
+ * injected bug determine that.
  */
 function usesServers(
   { "--coordinators": coordinators, "--servers": servers }: SimulatePersistentOptions,
@@ -163,13 +162,16 @@ function usesServers(
 }
 
 /** Returns a seed's simulation options, before command-line overrides are applied. */
-function baseRun(
+function baseRunOptions(
   seed: number,
   isSwarm: boolean,
   isReplicated: boolean,
 ): PersistentSimulationOptions {
   if (isSwarm) return isReplicated ? drawReplicatedRun(seed) : drawPersistentRun(seed);
-  return { ...defaultPersistentRun(seed), ...(isReplicated ? { servers: DEFAULT_SERVERS } : {}) };
+  return {
+    ...defaultPersistentRun(seed),
+    ...(isReplicated ? { servers: DEFAULT_SERVER_COUNT } : {}),
+  };
 }
 
 /** Returns the violations of a run: those in its history, and those that the simulator detected. */
@@ -201,5 +203,5 @@ function normalDelayMs(
   { faults: { delayMinMs, delayMeanMs }, syncMaxMs }: PersistentSimulationOptions,
 ): number {
   const delayMs = delayMinMs + TAIL_FACTOR * (delayMeanMs - delayMinMs);
-  return Math.max(NORMAL_DELAY_MIN_MS, Math.ceil(delayMs + syncMaxMs));
+  return Math.max(MIN_REPORTED_DELAY_MS, Math.ceil(delayMs + syncMaxMs));
 }

@@ -1,17 +1,17 @@
 /**
- * The config files of coordinators and participants, with either one value per line or named
+ * The config files of coordinators and participants. A file has either one value per line or named
  * settings.
  *
  * ```text
- * 5000
- * 60
- * ```
+ *  5000
+ *  60
+ *  ```
  *
  * ```text
- * id = alice
- * log = alice.log
- * coordinator = 127.0.0.1:5000
- * ```
+ *  id = alice
+ *  log = alice.log
+ *  coordinator = 127.0.0.1:5000
+ *  ```
  *
  * See cli/config_files/config_file.ts for the other accepted syntaxes.
  */
@@ -193,7 +193,7 @@ function withPort(host: string, port: string | undefined): string {
   return port === undefined ? host : `${host} ${port}`;
 }
 
-/** Reads a setting. `label` names the setting in the error message if it is missing. */
+/** Reads a setting. If the setting is missing, the error message calls it `label`. */
 function readSetting<Field extends string, T>(
   config: Entry<Field>,
   path: string,
