@@ -4,9 +4,9 @@
  * Each run is enclosed by two markers:
  *
  * ```json
- *  {"event":"start","run":"1234567890ab","order":"lamport","process":0,"peers":3,"name":"a"}
- *  {"event":"end","run":"1234567890ab","process":0,"complete":true}
- *  ```
+ * {"event":"start","run":"1234567890ab","order":"lamport","process":0,"peers":3,"name":"a"}
+ * {"event":"end","run":"1234567890ab","process":0,"complete":true}
+ * ```
  *
  * A missing end marker means that the process was killed, or the disk was full. Writing the file
  * never blocks the run.

@@ -3,15 +3,15 @@
  * settings.
  *
  * ```text
- *  5000
- *  60
- *  ```
+ * 5000
+ * 60
+ * ```
  *
  * ```text
- *  id = alice
- *  log = alice.log
- *  coordinator = 127.0.0.1:5000
- *  ```
+ * id = alice
+ * log = alice.log
+ * coordinator = 127.0.0.1:5000
+ * ```
  *
  * See cli/config_files/config_file.ts for the other accepted syntaxes.
  */
