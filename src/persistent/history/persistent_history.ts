@@ -12,7 +12,7 @@ export interface StoredEvent {
   readonly sender: MemberNumber;
   /** The ID of the request that sent the message. */
   readonly request: string;
-  /** The session that the request named, if any. */
+  /** The session ID in the request, if any. */
   readonly session?: string | undefined;
   readonly text: string;
   /** The timestamp assigned to the message. */
@@ -26,13 +26,13 @@ export interface MembershipChange {
   readonly event: "register" | "reconnect" | "disconnect" | "deregister";
   readonly member: MemberNumber;
   readonly request: string;
-  /** The log of the requesting process; omitted if the member has only one process. */
+  /** The number of the requesting process's log; omitted if the member has only one process. */
   readonly log?: MemberNumber;
   /** Whether the request may replace a live process. */
   readonly takeOver?: boolean;
-  /** The session that the request named, unless it started a new one. */
+  /** The session ID in the request, unless the request started a new session. */
   readonly session?: string | undefined;
-  /** The number of the latest message handled before the request. */
+  /** The sequence number of the latest message handled before the request. */
   readonly lastSeq: number;
   /** The coordinator's clock when the request was handled. */
   readonly at: Millis;
@@ -55,22 +55,25 @@ export interface LoggedEvent {
 export interface RestoredEvent {
   readonly event: "restored";
   /**
-   * The latest change that the restored state includes: a grant, `markedOffline` or an earlier restore.
-   * Null for an empty store. An earlier restore may have lost this change.
+   * The latest change that the restored state includes: a granted request, `markedOffline` or an
+   * earlier restore. Null for an empty store. An earlier restore may have lost this change.
    */
   readonly lastIncluded: PersistentEvent | null;
   /** Whether the next coordinator can detect the restore without any member's log. */
   readonly isRecorded: boolean;
 }
 
-/** An operator deleted messages from the store. Their numbers aren't reused. */
+/**
+ * An operator deleted the messages from `first` to `lastIncluded` from the store. Their sequence
+ * numbers aren't reused.
+ */
 export interface DeletedEvent {
   readonly event: "deleted";
   readonly first: number;
   readonly lastIncluded: number;
   /**
-   * Whether the stored replies to their requests were lost too, so that a retry may be stored
-   * again.
+   * Whether the cached replies to the requests for these messages were lost too, so that a retry
+   * may store a message again.
    */
   readonly hasLostAnswers?: boolean;
 }
@@ -82,7 +85,7 @@ export interface DeletedEvent {
 export type ReconciledEvent =
   & { readonly member: MemberNumber; readonly log: MemberNumber; readonly lastSeq: number }
   & (
-    /** The member is offline since `since`, and needs the messages above `after`. */
+    /** The member has been offline since the time `since`, and needs the messages above `after`. */
     | { readonly event: "readmitted"; readonly after: number; readonly since: Millis }
     | { readonly event: "removed" }
   );
@@ -106,16 +109,19 @@ export type PersistentEvent =
   | DeletedEvent
   | ReconciledEvent
   | MarkerEvent
-  /** The coordinator detected a restore and renamed the store, at `at` by its clock. */
+  /**
+   * The coordinator detected a restore and renamed the store. `at` is the time on the coordinator's
+   * clock.
+   */
   | { readonly event: "renamed"; readonly at: Millis }
-  /** A participant's process sent a new request. It has at most one outstanding. */
+  /** A participant's process sent a new request. A process has at most one outstanding request. */
   | { readonly event: "requested"; readonly member: MemberNumber; readonly request: string }
   /** The process received a refusal of its request. */
   | { readonly event: "refused"; readonly member: MemberNumber; readonly request: string }
   /**
    * A member's heartbeat reached the coordinator. `session` is the ID of the request that started
-   * the session, and `at` is by the coordinator's clock. If `isUnsaved`, a crash may have made the
-   * coordinator forget the heartbeat.
+   * the session, and `at` is the time on the coordinator's clock. If `isUnsaved`, a crash may have
+   * made the coordinator forget the heartbeat.
    */
   | {
     readonly event: "alive";
@@ -134,8 +140,8 @@ export type PersistentEvent =
    */
   | { readonly event: "dismissed"; readonly member: MemberNumber; readonly session: string }
   /**
-   * The coordinator restarted after a crash, or woke up after sleeping for `sleptMs`. `at` is by
-   * its clock.
+   * The coordinator restarted after a crash, or woke up after sleeping for `sleptMs`. `at` is the
+   * time on the coordinator's clock.
    */
   | { readonly event: "restart"; readonly at: Millis; readonly sleptMs?: Millis }
   /** A sender received the acknowledgement that its message is stored. */
@@ -146,8 +152,8 @@ export type PersistentEvent =
     readonly seq: number;
   }
   /**
-   * A participant accepted a message for writing to its log. `at` distinguishes it from other
-   * messages that got the same number after a restore.
+   * A participant accepted a message for writing to its log. The timestamp `at` distinguishes the
+   * message from others that got the same sequence number after a restore.
    */
   | {
     readonly event: "accepted";
@@ -158,8 +164,8 @@ export type PersistentEvent =
   | LoggedEvent;
 
 /**
- * The subject of a wait: a message, a reply, a heartbeat, the detection of a dead connection, or
- * the next connection attempt, which must come neither too late (`connection`) nor too soon
+ * What was waited for: a message, a reply, a heartbeat, the detection of a dead connection, or the
+ * next connection attempt, which must come neither too late (`connection`) nor too soon
  * (`backoff`).
  */
 export type WaitKind = "message" | "reply" | "heartbeat" | "detection" | "connection" | "backoff";
@@ -184,18 +190,25 @@ export interface TermRecord {
   /** How far the group's time was ahead of the observer's clock during the term. */
   readonly aheadMs: Millis;
   /**
-   * The term that the leader last synchronized its clock with, and the round trip of that exchange;
-   * null if it never did. A leader's own earlier term has a round trip of 0.
+   * The term with whose leader this leader last synchronized its clock, and the round-trip time of
+   * that exchange; null if it never synchronized. The round-trip time is 0 if the same coordinator
+   * led that term.
    */
   readonly lastClockSync: { readonly term: number; readonly roundTripMs: Millis } | null;
-  /** The latest-arriving request that the leader replied to; null if it replied to nothing. */
+  /**
+   * Of the requests that the leader replied to, the one that arrived last; null if it sent no
+   * replies.
+   */
   readonly lastAnswered: { readonly kind: "request" | "status"; readonly arrivedAt: Millis } | null;
 }
 
 export interface PersistentHistory {
   /** The names of the members, followed by those of duplicate processes. Each has its own log. */
   readonly members: readonly string[];
-  /** The member number behind each of these names; omitted if there are no duplicates. */
+  /**
+   * For each name in `members`, the member that the process runs as; omitted if there are no
+   * duplicate processes.
+   */
   readonly owners?: readonly MemberNumber[];
   /** For each kind of wait, the worst one relative to its bound. */
   readonly waits?: readonly Wait[];
@@ -206,7 +219,10 @@ export interface PersistentHistory {
   readonly offlineTimeoutMs?: Millis;
   /** In chronological order. */
   readonly events: readonly PersistentEvent[];
-  /** In the order of their first entries; omitted for a single coordinator with a file. */
+  /**
+   * The leaders' terms, in the order of their first entries; omitted for a single coordinator with
+   * a file store.
+   */
   readonly terms?: readonly TermRecord[];
   /** Whether all faults had healed by the end, with enough time to recover. */
   readonly isSettled: boolean;

@@ -1,7 +1,7 @@
 /**
  * The timelines of a store. Each restore starts a new timeline, which inherits a prefix of an
- * earlier one and reuses the later numbers for other messages. Checkers therefore identify a
- * message by its `stored` event.
+ * earlier timeline and reuses the later sequence numbers for other messages. Checkers therefore
+ * identify a message by its `stored` event.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -12,17 +12,24 @@ export interface Timeline {
   /** The events that led to the restored state, oldest first. */
   readonly inheritedEvents: readonly PersistentEvent[];
   /**
-   * The indexes of the restores among those events, and of the restore that started this timeline.
+   * The indexes of the restores among the inherited events, and of the restore that started this
+   * timeline.
    */
   readonly restoreIndexes: readonly number[];
-  /** Inherited and new messages, by number. If two have the same number, the first one wins. */
+  /**
+   * Inherited and new messages, by sequence number. If two have the same number, the first one is
+   * kept.
+   */
   readonly messages: ReadonlyMap<number, StoredEvent>;
 }
 
 /** A restore that the store has recorded. Indexes are positions in the history's events. */
 export interface RecordedRestore {
   readonly restoredIndex: number;
-  /** When the restore was recorded: immediately, or once a member's log revealed it. */
+  /**
+   * The index of the event that recorded the restore: the restore itself, or a later event if a
+   * member's log revealed the restore.
+   */
   readonly recordedIndex: number;
 }
 
@@ -36,7 +43,7 @@ interface MutableTimeline extends Timeline {
 interface MessageOrigin {
   readonly index: number;
   readonly timeline: Timeline;
-  /** The latest restore that the store had recorded. */
+  /** The latest restore that the store had recorded when it stored the message. */
   readonly lastRecordedRestore: RecordedRestore | undefined;
   /** The index of the first restore that lost the message. */
   lostIndex: number;
@@ -52,8 +59,8 @@ export class Timelines {
     messages: new Map(),
   }];
   readonly #origins = new Map<StoredEvent, MessageOrigin>();
-  readonly #bySeq = new Map<number, StoredEvent[]>();
-  /** By the event that recorded the restore. */
+  readonly #messagesBySeq = new Map<number, StoredEvent[]>();
+  /** The recorded restores, keyed by the event that recorded them. */
   readonly #recordedRestores = new Map<PersistentEvent, RecordedRestore>();
   /** The latest restore that the store has recorded at the end of the run. */
   readonly lastRecordedRestore: RecordedRestore | undefined;
@@ -64,7 +71,9 @@ export class Timelines {
     for (let index = 0; index < events.length; index++) {
       const event = events[index]!;
       if (event.event === "restored") {
-        lastRecordedRestore = this.inheritedRecordedRestores(this.#restore(event, index)).at(-1);
+        lastRecordedRestore = this.inheritedRecordedRestores(this.#startTimeline(event, index)).at(
+          -1,
+        );
       }
       const timeline = this.#timelines.at(-1)!;
       const recordsRestore = event.event === "restored"
@@ -76,7 +85,7 @@ export class Timelines {
       }
       if (event.event !== "stored") continue;
       timeline.messages.getOrInsert(event.seq, event);
-      this.#bySeq.getOrInsert(event.seq, []).push(event);
+      this.#messagesBySeq.getOrInsert(event.seq, []).push(event);
       this.#origins.set(event, {
         index,
         timeline,
@@ -87,22 +96,24 @@ export class Timelines {
     this.lastRecordedRestore = lastRecordedRestore;
   }
 
-  /** Returns whether the store lost everything, possibly including its name, before this event. */
+  /**
+   * Returns whether the store lost everything, possibly including its name, before event `index`.
+   */
   wasEmptied(index: number): boolean {
     return this.#timelines.slice(1).some(({ startIndex, inheritedEvents }) =>
       startIndex < index && inheritedEvents.length === 0
     );
   }
 
-  #restore({ lastIncluded }: RestoredEvent, startIndex: number): Timeline {
-    const end = lastIncluded === null ? -1 : this.#events.indexOf(lastIncluded);
-    if (lastIncluded !== null && end < 0) {
+  #startTimeline({ lastIncluded }: RestoredEvent, startIndex: number): Timeline {
+    const lastIncludedIndex = lastIncluded === null ? -1 : this.#events.indexOf(lastIncluded);
+    if (lastIncluded !== null && lastIncludedIndex < 0) {
       throw new RangeError("A backup ends with an unknown event");
     }
-    const source = this.#at(Math.max(0, end));
+    const parentTimeline = this.#mutableTimelineAt(Math.max(0, lastIncludedIndex));
     const inheritedEvents = [
-      ...source.inheritedEvents,
-      ...this.#events.slice(source.startIndex, end + 1),
+      ...parentTimeline.inheritedEvents,
+      ...this.#events.slice(parentTimeline.startIndex, lastIncludedIndex + 1),
     ];
     const messages = new Map<number, StoredEvent>();
     for (const event of inheritedEvents) {
@@ -116,7 +127,7 @@ export class Timelines {
     this.#timelines.push({
       startIndex,
       inheritedEvents,
-      restoreIndexes: [...source.restoreIndexes, startIndex],
+      restoreIndexes: [...parentTimeline.restoreIndexes, startIndex],
       messages,
     });
     return this.#timelines.at(-1)!;
@@ -127,22 +138,23 @@ export class Timelines {
     return this.#timelines[1]?.startIndex ?? Infinity;
   }
 
-  /** Returns the timeline that is current at an event. */
+  /** Returns the timeline that is current at event `index`. */
   at(index: number): Timeline {
-    return this.#at(index);
+    return this.#mutableTimelineAt(index);
   }
 
-  #at(index: number): MutableTimeline {
+  #mutableTimelineAt(index: number): MutableTimeline {
     return this.#timelines.findLast(({ startIndex }) => startIndex <= index)!;
   }
 
   /** Returns all messages that ever had number `seq`, oldest first. */
   withSeq(seq: number): readonly StoredEvent[] {
-    return this.#bySeq.get(seq) ?? [];
+    return this.#messagesBySeq.get(seq) ?? [];
   }
 
   /**
-   * Finds the message that a participant has at an event: the latest matching one stored before it.
+   * Finds the message that a participant refers to at event `index`: the latest matching message
+   * stored before that event, or else the first matching message.
    */
   find(index: number, seq: number, at?: Millis, text?: string): StoredEvent | undefined {
     const matching = this.withSeq(seq).filter((message) =>
@@ -156,8 +168,8 @@ export class Timelines {
    * number, if any.
    */
   keyOf(message: StoredEvent): string {
-    const earlier = this.withSeq(message.seq).indexOf(message);
-    return earlier === 0 ? String(message.seq) : `${message.seq}/${earlier}`;
+    const earlierCount = this.withSeq(message.seq).indexOf(message);
+    return earlierCount === 0 ? String(message.seq) : `${message.seq}/${earlierCount}`;
   }
 
   /** Returns the index of the event that stored a message. */

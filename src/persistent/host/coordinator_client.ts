@@ -1,7 +1,7 @@
 /**
  * A client that sends each request to a coordinator on a new connection.
  *
- * An unanswered request is resent with the same ID until it is answered or times out; the
+ * A request is resent with the same ID until a reply arrives or the request times out; the
  * coordinator executes it only once. Several coordinators are tried in rounds, with a backoff
  * between rounds.
  */
@@ -52,7 +52,7 @@ export interface RequestOptions {
   readonly signal?: AbortSignal;
   /** Called once with the reason if the first round of attempts fails and the client retries. */
   readonly onWarning?: (reason: string) => void;
-  /** Called once per cause when a coordinator explains why it can't answer. */
+  /** Called once per cause when a coordinator explains why it can't handle the request. */
   readonly onCause?: (cause: string) => void;
 }
 
@@ -67,7 +67,7 @@ export function newRequestId(): string {
 }
 
 /**
- * Returns a member's state for display, in which a suspected member counts as offline. Older
+ * Returns the state to display for a member. A suspected member is shown as offline, though older
  * coordinators don't report suspicion.
  */
 export function displayState(
@@ -96,7 +96,7 @@ export class CoordinatorClient {
   readonly #authenticator: Authenticator | undefined;
 
   /**
-   * Doesn't connect yet.
+   * Creates a client without connecting.
    *
    * @param authenticator Encrypts the connections if the group is closed.
    */
@@ -106,7 +106,7 @@ export class CoordinatorClient {
   }
 
   /**
-   * Sends a request until it is answered.
+   * Sends a request, retrying until a reply arrives.
    *
    * @throws {Error} with a one-line message on timeout or abort. The request may or may not have
    * been executed.
@@ -128,8 +128,8 @@ export class CoordinatorClient {
   }
 
   /**
-   * Starts looking for the cause whenever one of the caller's requests stalls. Dispose of the
-   * result to stop.
+   * Starts monitoring the caller's requests, and looks for the cause whenever one stalls. Dispose
+   * of the result to stop.
    */
   diagnose(options: StallOptions): StallDiagnosis {
     return new StallDiagnosis(
@@ -142,27 +142,27 @@ export class CoordinatorClient {
   /**
    * Requests the coordinator's status.
    *
-   * @throws {Error} with a one-line message if there is no answer or no leader.
+   * @throws {Error} with a one-line message if there is no reply or no leader.
    */
   status(options: RequestOptions = {}): Promise<CoordinatorStatus> {
     return this.#withRetries(options, exchangeStatus);
   }
 
   /**
-   * Returns the local address of the route to the coordinators, at which all of them can probably
-   * reach this machine.
+   * Returns the local address of the route to the coordinators. All coordinators can probably reach
+   * this machine at that address.
    *
-   * @throws {Error} with a one-line message if none can be reached.
+   * @throws {Error} with a one-line message if no coordinator can be reached.
    */
   async localHost(options: RequestOptions = {}): Promise<string> {
     const { candidates, addresses } = this.#selector;
-    const remote = candidates.filter(({ host }) => !isLoopback(host));
-    if (remote.length === 0) return candidates[0]!.host;
+    const remoteAddresses = candidates.filter(({ host }) => !isLoopback(host));
+    if (remoteAddresses.length === 0) return candidates[0]!.host;
     const host = await this.#withRetries(options, getLocalHost);
     if (!isLoopback(host) || addresses.length === 1) return host;
-    // The coordinator that answered is on this machine, but a remote one may become the leader.
+    // The coordinator that was reached is on this machine, but a remote one may become the leader.
     let isAnyUnreachable = false;
-    for (const address of remote) {
+    for (const address of remoteAddresses) {
       const candidateHost = await this.#attempt(
         address,
         this.#selector.attemptTimeoutMs(REQUEST_TIMEOUT_MS),
@@ -225,11 +225,14 @@ export class CoordinatorClient {
       authenticator: this.#authenticator,
       ...(signal === undefined ? {} : { signal }),
     });
-    using _stop = signal && addAbortListener(signal, () => connection.close());
+    using _abortListener = signal && addAbortListener(signal, () => connection.close());
     return await operation(connection, address);
   }
 
-  /** If there is only one address, adds what kind of server is listening there to the error. */
+  /**
+   * If there is only one address, extends the error with the kind of server that is listening
+   * there.
+   */
   async #explainMismatch(error: Error): Promise<Error> {
     const [address, ...otherAddresses] = this.#selector.addresses;
     if (otherAddresses.length > 0 || error instanceof UnexpectedReplyError) return error;

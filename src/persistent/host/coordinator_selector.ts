@@ -1,5 +1,5 @@
 /**
- * Client-side failover between a group's coordinators: use the one that last answered, and move to
+ * Client-side failover between a group's coordinators: use the one that last replied, and move to
  * the next when it fails.
  */
 
@@ -17,7 +17,7 @@ export type Coordinators = Address | readonly Address[];
  */
 const ATTEMPT_TIMEOUT_MS: Millis = 3000;
 
-/** A coordinator was reached but didn't answer. */
+/** A coordinator was reached but didn't reply. */
 export class NoAnswerError extends Error {
   constructor(address: Address, readonly reason: string) {
     super(`No answer from the coordinator at ${formatAddress(address)} (${reason})`);
@@ -53,8 +53,8 @@ export class CoordinatorSelector {
 
   /** All addresses, in the order in which to try them now. */
   get candidates(): readonly Address[] {
-    const first = this.addresses.indexOf(this.#current);
-    return [...this.addresses.slice(first), ...this.addresses.slice(0, first)];
+    const currentIndex = this.addresses.indexOf(this.#current);
+    return [...this.addresses.slice(currentIndex), ...this.addresses.slice(0, currentIndex)];
   }
 
   /**
@@ -96,13 +96,13 @@ export class AttemptErrors {
   get error(): Error {
     const errors = [...this.#errors.values()];
     if (this.#addresses.length === 1) return errors[0]!;
-    const noLeader = errors.find((error) => error instanceof NoLeaderError);
-    if (noLeader !== undefined) return noLeader;
-    const attempts = this.#addresses.flatMap((address) => {
+    const noLeaderError = errors.find((error) => error instanceof NoLeaderError);
+    if (noLeaderError !== undefined) return noLeaderError;
+    const attemptSummaries = this.#addresses.flatMap((address) => {
       const error = this.#errors.get(address);
       return error === undefined ? [] : [`${formatAddress(address)} (${summarizeError(error)})`];
     });
-    return new Error(`No coordinator answers at ${attempts.join(", ")}`);
+    return new Error(`No coordinator answers at ${attemptSummaries.join(", ")}`);
   }
 
   add(address: Address, error: Error): void {
@@ -114,7 +114,7 @@ export class AttemptErrors {
     this.#errors.set(address, error);
   }
 
-  /** Called after a successful reply. */
+  /** Forgets all errors. Called after a successful reply. */
   clear(): void {
     this.#errors.clear();
   }

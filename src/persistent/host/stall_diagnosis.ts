@@ -1,10 +1,10 @@
 /**
  * Finds out why a request is stalled.
  *
- * A coordinator that can't use its store leaves requests unanswered: an error reply promises that
+ * A coordinator that can't use its store doesn't reply to requests: an error reply promises that
  * the request had no effect, which the coordinator can't guarantee. Only its reply to `status`
- * gives the cause. The client therefore requests the status while it is still waiting, which
- * doesn't extend its timeout.
+ * gives the cause. The client therefore requests the status while the stalled request is still
+ * pending, so the diagnosis doesn't extend the client's timeout.
  */
 
 import type { Address } from "../../base/address.ts";
@@ -18,12 +18,12 @@ import { NoAnswerError, NoLeaderError } from "./coordinator_selector.ts";
 const STALL_THRESHOLD_MS: Millis = 3000;
 const MIN_STALL_THRESHOLD_MS: Millis = 100;
 
-/** A coordinator answers `status`, or explains why it can't, within this time. */
+/** Within this time, a coordinator returns its status or explains why it can't. */
 const STATUS_TIMEOUT_MS: Millis = 2500;
 
 /**
- * The delay before a coordinator is probed again. One that returned its status is merely busy, and
- * gets the longer delay.
+ * The delay before a coordinator is probed again. A coordinator that returned its status is merely
+ * busy, so the longer delay applies to it.
  */
 const RETRY_MS: Millis = 500;
 const BUSY_RETRY_MS: Millis = 5000;
@@ -32,8 +32,8 @@ export interface StallOptions {
   /** The client's timeout. */
   readonly timeoutMs: Millis;
   /**
-   * Returns since when the client has been waiting for a reply (by `performance.now`), or null if
-   * it isn't waiting.
+   * Returns the time (by `performance.now`) at which the client started waiting for a reply, or
+   * null if it isn't waiting.
    */
   readonly waitingSince: () => Millis | null;
   /** Called once for each cause of a stall. */
@@ -72,7 +72,7 @@ export class StallDiagnosis implements Disposable {
       MIN_STALL_THRESHOLD_MS,
       Math.min(STALL_THRESHOLD_MS, options.timeoutMs - STATUS_TIMEOUT_MS),
     );
-    this.#timer = setTimeout(() => this.#check(), this.#stallThresholdMs);
+    this.#timer = setTimeout(() => this.#probeIfStalled(), this.#stallThresholdMs);
   }
 
   /**
@@ -81,8 +81,8 @@ export class StallDiagnosis implements Disposable {
   explain(error: Error): Error {
     const causes = new Set(this.#currentStall?.causes.values());
     if (causes.size === 0) return error;
-    const sentences = [`${error.message}, so the outcome is unknown`, ...causes];
-    return new Error(sentences.join(". "), { cause: error });
+    const messageParts = [`${error.message}, so the outcome is unknown`, ...causes];
+    return new Error(messageParts.join(". "), { cause: error });
   }
 
   [Symbol.dispose](): void {
@@ -94,12 +94,12 @@ export class StallDiagnosis implements Disposable {
     return this.#stall?.since === this.#options.waitingSince() ? this.#stall : null;
   }
 
-  #check(): void {
+  #probeIfStalled(): void {
     const now = performance.now();
     const since = this.#options.waitingSince() ?? now;
     const remainingMs = since + this.#stallThresholdMs - now;
     this.#timer = setTimeout(
-      () => this.#check(),
+      () => this.#probeIfStalled(),
       remainingMs > 0 ? Math.ceil(remainingMs) : RETRY_MS,
     );
     if (remainingMs > 0) return;

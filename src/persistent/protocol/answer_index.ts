@@ -1,6 +1,6 @@
 /**
- * Deduplicates requests: a fixed-size hash table of the answers to the last million requests, which
- * evicts the oldest entry. An answer is the sequence number in a request's reply.
+ * Deduplicates requests: a fixed-size hash table of the replies to the last million requests, which
+ * evicts the oldest entry. Only the sequence number of each reply is cached.
  *
  * The table uses 32 bytes per request and allocates no objects, so its cost is independent of load.
  * Requests that share a slot form a chain from newest to oldest, like the hash chains of an LZ77
@@ -19,16 +19,18 @@ export const DEFAULT_ANSWER_CAPACITY = 2 ** 20;
  */
 const ENTRY_WORDS = 4;
 
-/** Maps request keys to sequence numbers. Answers are numbered from 1. */
+/**
+ * Maps request keys to sequence numbers. Entries are numbered from 1, in the order of insertion.
+ */
 export class AnswerIndex {
   readonly #mask: number;
   readonly #seed: number;
-  /** The newest answer in each slot, or 0 if the slot is empty. */
+  /** The number of the newest entry in each slot, or 0 if the slot is empty. */
   readonly #chainHeads: Float64Array;
   readonly #entries: Int32Array;
   readonly #seqs: Float64Array;
   #count = 0;
-  /** Answers up to this one have been overwritten. */
+  /** Entries up to this number have been overwritten. */
   #evictedUpTo = 0;
   /**
    * The most recently hashed request. It is cached because `add` usually follows `find` for the
@@ -38,7 +40,7 @@ export class AnswerIndex {
   readonly #hash = new Int32Array(3);
 
   /**
-   * @param capacity The number of answers to keep. Must be a power of two.
+   * @param capacity The number of replies to keep. Must be a power of two.
    * @param seed Makes the hashes hard to predict.
    */
   constructor(capacity: number, seed: number) {
@@ -49,47 +51,50 @@ export class AnswerIndex {
     this.#seqs = new Float64Array(capacity);
   }
 
-  /** The number of answers added so far. */
+  /** The number of replies added so far. */
   get count(): number {
     return this.#count;
   }
 
   add(request: string, seq: number): void {
     const hash = this.#computeHash(request);
-    const answer = ++this.#count;
+    const entryNumber = ++this.#count;
     const capacity = this.#mask + 1;
     const slot = hash[0]! & this.#mask;
-    const offset = ENTRY_WORDS * (answer & this.#mask);
+    const offset = ENTRY_WORDS * (entryNumber & this.#mask);
     this.#entries[offset] = hash[0]!;
     this.#entries[offset + 1] = hash[1]!;
     this.#entries[offset + 2] = hash[2]!;
-    this.#entries[offset + 3] = Math.min(answer - this.#chainHeads[slot]!, capacity);
-    this.#seqs[answer & this.#mask] = seq;
-    this.#chainHeads[slot] = answer;
-    this.#evictedUpTo = Math.max(this.#evictedUpTo, answer - capacity);
+    this.#entries[offset + 3] = Math.min(entryNumber - this.#chainHeads[slot]!, capacity);
+    this.#seqs[entryNumber & this.#mask] = seq;
+    this.#chainHeads[slot] = entryNumber;
+    this.#evictedUpTo = Math.max(this.#evictedUpTo, entryNumber - capacity);
   }
 
   /**
-   * Returns the sequence number that answered a request, or undefined if the request is unknown or
-   * has been evicted.
+   * Returns the sequence number in the cached reply to a request, or undefined if the request is
+   * unknown or has been evicted.
    */
   find(request: string): number | undefined {
     const hash = this.#computeHash(request);
     const entries = this.#entries;
-    for (let answer = this.#chainHeads[hash[0]! & this.#mask]!; answer > this.#evictedUpTo;) {
-      const offset = ENTRY_WORDS * (answer & this.#mask);
+    for (
+      let entryNumber = this.#chainHeads[hash[0]! & this.#mask]!;
+      entryNumber > this.#evictedUpTo;
+    ) {
+      const offset = ENTRY_WORDS * (entryNumber & this.#mask);
       if (
         entries[offset] === hash[0] && entries[offset + 1] === hash[1] &&
         entries[offset + 2] === hash[2]
       ) {
-        return this.#seqs[answer & this.#mask];
+        return this.#seqs[entryNumber & this.#mask];
       }
-      answer -= entries[offset + 3]!;
+      entryNumber -= entries[offset + 3]!;
     }
     return undefined;
   }
 
-  /** Removes all answers except the first `count`. */
+  /** Removes all entries except the first `count`. */
   truncate(count: number): void {
     if (count < this.#evictedUpTo) {
       this.#chainHeads.fill(0);

@@ -7,14 +7,15 @@
  * and then opens and closes connections and pushes messages. A reply therefore means that the
  * request is on disk, and no participant sees data that could still be lost.
  *
- * - Getters: `deadline`, `delivered`, `members`, `expectsConnection`.
+ * - Getters: `deadline`, `deliveredCount`, `members`, `expectsConnection`.
  * - Network input: `request`, `linkOpened`, `linkFailed`, `acknowledged`, `linkClosed`. A link is a
  *   member's delivery connection.
  * - Store input: `messagesLoaded`.
  * - Time: `tick` when the deadline is reached, before `endTurn`; `clockSetAhead`.
  *
  * Times are milliseconds since the epoch, on a clock that never goes back during a run. The clock
- * may jump ahead, either because the machine slept or because it was set, which the host reports.
+ * may jump ahead, either because the machine slept or because the clock was set. The host reports
+ * the latter with `clockSetAhead`.
  */
 
 import type { Address } from "../../base/address.ts";
@@ -46,9 +47,10 @@ import { cursorAfterReconnect, latestTime, prunableUpTo, SteadyClock } from "./t
 const LINK_TIMEOUT_HEARTBEATS = 10;
 
 /**
- * When there are no messages to prune, old answers are pruned this many times per retention period.
+ * When there are no messages to prune, old cached replies are pruned this many times per retention
+ * period.
  */
-const ANSWER_PRUNINGS_PER_RETENTION = 5;
+const REPLY_PRUNINGS_PER_RETENTION = 5;
 
 /** The parts of a coordinator that the simulator replaces to inject bugs. */
 export interface CoordinatorParts {
@@ -84,7 +86,7 @@ export interface MemberView {
   /** The address that the member listens on, or listened on before it went offline. */
   readonly address: Address;
   readonly state: "online" | "offline";
-  /** Whether its delivery connection is open. */
+  /** Whether the member's delivery connection is open. */
   readonly connected: boolean;
   /**
    * The number of stored messages that the member hasn't acknowledged. For an offline member, the
@@ -99,8 +101,9 @@ export interface MemberView {
    */
   readonly lastAckAgeMs: Millis | null;
   /**
-   * How long the member has counted as offline, or null if it doesn't. A suspected process also
-   * counts as offline although its state is `online`; it resumes if it turns out to be alive.
+   * How long the member has counted as offline, or null if it counts as online. A suspected member
+   * also counts as offline although its state is `online`; its session continues if the process
+   * turns out to be alive.
    */
   readonly offlineMs: Millis | null;
 }
@@ -136,7 +139,7 @@ export class Coordinator {
   readonly #log: MessageLog;
   readonly #outbox: CoordinatorOutbox;
   readonly #parts: CoordinatorParts;
-  readonly #presence: MemberLiveness;
+  readonly #liveness: MemberLiveness;
   /** Looks up messages by their real age, correcting for clock jumps. */
   readonly #ageIndex: Pick<MessageLog, "firstSince">;
   readonly #startedAt: Millis;
@@ -153,13 +156,16 @@ export class Coordinator {
   /** The messages of the open batch. */
   #batch: Message[] = [];
   #isBatchOpen = false;
-  #replies: HeldReply[] = [];
+  #heldReplies: HeldReply[] = [];
   /**
    * The members that had a message refused in this turn because the store is full, with the reason.
    */
   readonly #refusedSenders = new Map<MemberId, string>();
-  #maintenanceAt: Millis;
-  /** Reset to 0 after a failed batch, which may have included the pruning. */
+  #nextMaintenanceAt: Millis;
+  /**
+   * Messages up to this one have been pruned. Reset to 0 after a failed batch, which may have
+   * included the pruning.
+   */
   #prunedUpTo = 0;
   #prunedAt: Millis;
 
@@ -185,7 +191,7 @@ export class Coordinator {
     this.#startedAt = clock.read(now);
     this.#ageIndex = { firstSince: (time) => log.firstSince(clock.readingAt(time)) };
     this.#roster = new Roster(log, this.#startedAt);
-    this.#presence = new MemberLiveness(this.#roster, clock, this.#startedAt, limits.heartbeatMs);
+    this.#liveness = new MemberLiveness(this.#roster, clock, this.#startedAt, limits.heartbeatMs);
     this.#tokens = parts.makeTokens(options.epoch);
     this.#recovery = parts.makeRecovery(
       log,
@@ -199,18 +205,18 @@ export class Coordinator {
       this.#roster,
       parts.cursorAfterReconnect,
       this.#ageIndex,
-      this.#presence,
+      this.#liveness,
       this.#recovery,
     );
     this.#pushScheduler = new PushScheduler(log, outbox, options, limits);
     this.#offlineTimeoutMs = Math.max(options.tdMs, limits.offlineTimeoutMs);
     this.#prunedAt = this.#startedAt;
-    this.#maintenanceAt = now + limits.heartbeatMs;
+    this.#nextMaintenanceAt = now + limits.heartbeatMs;
     this.#links = new DeliveryLinks({
       recovery: this.#recovery,
       outbox,
       roster: this.#roster,
-      presence: this.#presence,
+      liveness: this.#liveness,
       pushScheduler: this.#pushScheduler,
       makeLink: parts.makeLink,
     });
@@ -219,7 +225,7 @@ export class Coordinator {
 
   /** When `tick` must be called next, on the host's clock. */
   get deadline(): Millis {
-    return Math.min(this.#maintenanceAt, this.#links.deadline, this.#pushScheduler.deadline);
+    return Math.min(this.#nextMaintenanceAt, this.#links.deadline, this.#pushScheduler.deadline);
   }
 
   /** The number of messages acknowledged since the start, counted once per member. */
@@ -229,13 +235,13 @@ export class Coordinator {
 
   /** Returns all members, sorted by ID. */
   members(now: Millis): MemberView[] {
-    const at = this.#presence.readClock(now);
-    const views: MemberView[] = [];
+    const at = this.#liveness.readClock(now);
+    const summaries: MemberView[] = [];
     for (const member of this.#roster.values()) {
       const { record, link } = member;
       if (record === null) continue;
       const offlineSince = record.state === "online" ? member.suspectedSince : record.offlineSince;
-      views.push({
+      summaries.push({
         id: member.id,
         address: record.address,
         state: record.state,
@@ -248,7 +254,7 @@ export class Coordinator {
         offlineMs: offlineSince === null ? null : Math.max(0, at - offlineSince),
       });
     }
-    return views.sort((one, other) => (one.id < other.id ? -1 : 1));
+    return summaries.sort((one, other) => (one.id < other.id ? -1 : 1));
   }
 
   /**
@@ -264,27 +270,27 @@ export class Coordinator {
 
   /** Handles a request. The reply is sent at the end of the turn. */
   request(connection: number, request: Request, now: Millis): void {
-    const token = this.#tokens.check(request);
-    if (token !== null) {
+    const retryToken = this.#tokens.check(request);
+    if (retryToken !== null) {
       const reason = "Repeat the request with the current fencing token";
-      const reply: Reply = { type: "error", request: request.request, reason, token };
-      this.#replies.push({ connection, reply, request });
+      const reply: Reply = { type: "error", request: request.request, reason, token: retryToken };
+      this.#heldReplies.push({ connection, reply, request });
       return;
     }
     const key = requestKey(request);
-    const seq = this.#findAnswer(request, key);
-    if (seq !== undefined) PERSISTENT_COVERAGE_POINTS.duplicateRequest.hit();
-    const reply = seq === undefined
-      ? this.#execute(request, key, this.#presence.readClock(now))
-      : this.#okReply(request.request, seq);
-    this.#replies.push({ connection, reply, request });
+    const cachedSeq = this.#findCachedReply(request, key);
+    if (cachedSeq !== undefined) PERSISTENT_COVERAGE_POINTS.duplicateRequest.hit();
+    const reply = cachedSeq === undefined
+      ? this.#execute(request, key, this.#liveness.readClock(now))
+      : this.#okReply(request.request, cachedSeq);
+    this.#heldReplies.push({ connection, reply, request });
   }
 
-  /** Returns the sequence number of the earlier answer if the request is a duplicate. */
-  #findAnswer(request: Request, key: string): number | undefined {
+  /** Returns the sequence number in the cached reply if the request is a duplicate. */
+  #findCachedReply(request: Request, key: string): number | undefined {
     if (request.type === "msend" && request.queued) {
-      const queued = this.#roster.get(request.id)?.record?.queued;
-      if (queued?.request === request.request) return queued.seq;
+      const queuedReply = this.#roster.get(request.id)?.record?.queued;
+      if (queuedReply?.request === request.request) return queuedReply.seq;
     }
     return this.#log.findAnswer(key);
   }
@@ -309,8 +315,8 @@ export class Coordinator {
 
   /**
    * Reserves space for a message. Returns the reason if the store is full, otherwise null. After a
-   * refusal, the sender's other messages in this turn are refused too, so that a smaller one can't
-   * overtake.
+   * refusal, the sender's other messages in this turn are refused too, so that a smaller message
+   * can't overtake the refused one.
    */
   #reserveSpace({ id, payload }: MsendRequest): string | null {
     const reason = this.#refusedSenders.get(id) ?? this.#log.reserveSpace?.(payload.length) ?? null;
@@ -338,8 +344,9 @@ export class Coordinator {
    * Handles a newly opened delivery connection. The participant has all messages up to
    * `loggedUpTo`.
    *
-   * @param at The send time of that message, if the participant reports it.
-   * @param divergedEnd The end of the participant's log, if it contradicts the store's history.
+   * @param at The send time of message `loggedUpTo`, if the participant reports it.
+   * @param divergedEnd The end of the participant's log, if the log contradicts the store's
+   * history.
    */
   linkOpened(
     link: number,
@@ -382,17 +389,17 @@ export class Coordinator {
 
   /**
    * Called when the system clock has been set ahead by `ms`. See {@linkcode
-   * Presence.clockSetAhead}.
+   * MemberLiveness.clockSetAhead}.
    */
   clockSetAhead(ms: Millis, now: Millis): void {
-    this.#presence.clockSetAhead(ms, now);
+    this.#liveness.clockSetAhead(ms, now);
   }
 
   /** Runs the periodic maintenance of members, connections and the store, if it is due. */
   tick(now: Millis): void {
-    if (now < this.#maintenanceAt) return;
-    this.#maintenanceAt = now + this.#limits.heartbeatMs;
-    const at = this.#presence.readClock(now);
+    if (now < this.#nextMaintenanceAt) return;
+    this.#nextMaintenanceAt = now + this.#limits.heartbeatMs;
+    const at = this.#liveness.readClock(now);
     for (const member of this.#roster.values()) {
       if (member.record?.state === "online") this.#checkMember(member, at, now);
     }
@@ -401,9 +408,9 @@ export class Coordinator {
 
   #checkMember(member: Member, at: Millis, now: Millis): void {
     const silentMs = at - member.lastHeartbeatAt;
-    if (silentMs > this.#presence.timeoutMs) {
+    if (silentMs > this.#liveness.timeoutMs) {
       PERSISTENT_COVERAGE_POINTS.suspected.hit();
-      this.#presence.suspect(member);
+      this.#liveness.suspect(member);
     }
     if (silentMs > LINK_TIMEOUT_HEARTBEATS * this.#limits.heartbeatMs && member.link !== null) {
       PERSISTENT_COVERAGE_POINTS.silentLinkClosed.hit();
@@ -428,17 +435,19 @@ export class Coordinator {
       prunableUpTo(this.#roster.values(), this.#log, tdMs, this.#ageIndex),
       this.#recovery.retentionBoundary(tdMs, this.#offlineTimeoutMs, this.#ageIndex),
     );
-    const hasPrunable = upTo > this.#prunedUpTo;
+    const hasPrunableMessages = upTo > this.#prunedUpTo;
     const { answerRetentionMs } = this.#limits;
-    if (!hasPrunable && at - this.#prunedAt < answerRetentionMs / ANSWER_PRUNINGS_PER_RETENTION) {
+    if (
+      !hasPrunableMessages && at - this.#prunedAt < answerRetentionMs / REPLY_PRUNINGS_PER_RETENTION
+    ) {
       return;
     }
-    // Keep old answers for a while after a restart: clients of the previous run may still be
+    // Keep old cached replies for a while after a restart: clients of the previous run may still be
     // retrying.
-    const mayPruneAnswers = at - this.#startedAt > answerRetentionMs;
-    if (hasPrunable) PERSISTENT_COVERAGE_POINTS.pruned.hit();
-    if (mayPruneAnswers) PERSISTENT_COVERAGE_POINTS.answersPruned.hit();
-    this.#log.prune(upTo, mayPruneAnswers ? at - answerRetentionMs : 0);
+    const mayPruneReplies = at - this.#startedAt > answerRetentionMs;
+    if (hasPrunableMessages) PERSISTENT_COVERAGE_POINTS.pruned.hit();
+    if (mayPruneReplies) PERSISTENT_COVERAGE_POINTS.answersPruned.hit();
+    this.#log.prune(upTo, mayPruneReplies ? at - answerRetentionMs : 0);
     for (const member of this.#roster.values()) {
       if (member.record === null || member.cursor >= upTo) continue;
       PERSISTENT_COVERAGE_POINTS.prunedPastCursor.hit();
@@ -463,15 +472,15 @@ export class Coordinator {
     const failure = isChanged ? this.#commit(now) : null;
     this.#history = this.#log.history;
     const changedMembers = failure === null ? this.#roster.commit() : this.#roster.rollBack();
-    const replies = this.#replies;
-    this.#replies = [];
+    const replies = this.#heldReplies;
+    this.#heldReplies = [];
     if (this.#refusedSenders.size > 0) this.#refusedSenders.clear();
     for (const held of replies) {
       const reply = failure === null ? held.reply : this.#replyAfterFailure(held, failure);
-      const isGranted = reply.type === "ok" && startsSession(held.request);
+      const isSessionGranted = reply.type === "ok" && startsSession(held.request);
       this.#outbox.reply(
         held.connection,
-        isGranted ? { ...reply, ...this.#recovery.timeline } : reply,
+        isSessionGranted ? { ...reply, ...this.#recovery.timeline } : reply,
       );
     }
     this.#links.reconcile(changedMembers, this.#log.store, now);
@@ -500,7 +509,7 @@ export class Coordinator {
    * batch still succeeds.
    */
   #replyAfterFailure({ reply, request }: HeldReply, failure: string): Reply {
-    const isCommitted = this.#findAnswer(request, requestKey(request)) !== undefined;
+    const isCommitted = this.#findCachedReply(request, requestKey(request)) !== undefined;
     if (reply.type === "error" || isCommitted) return reply;
     return notStoredReply(reply.request, failure);
   }

@@ -1,6 +1,6 @@
 /**
- * The coordinator's side of one delivery connection: a sliding window of sent and acknowledged
- * messages.
+ * The coordinator's side of one delivery connection: a sliding window of messages that have been
+ * sent but not yet acknowledged.
  */
 
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
@@ -34,8 +34,8 @@ export class DeliveryLink {
   #inFlightBytes = 0;
   #missingUpTo: number | null = null;
 
-  constructor(link: number, session: string, position: number) {
-    this.linkId = link;
+  constructor(linkId: number, session: string, position: number) {
+    this.linkId = linkId;
     this.session = session;
     this.#sentUpTo = this.#acknowledgedUpTo = position;
   }
@@ -51,8 +51,8 @@ export class DeliveryLink {
   }
 
   /**
-   * If the store has lost the next messages and all earlier ones are acknowledged, the last lost
-   * sequence number. Otherwise null.
+   * If the store has lost the next messages and all earlier ones are acknowledged, the sequence
+   * number of the last lost message. Otherwise null.
    */
   get skipTo(): number | null {
     return this.inFlightCount === 0 ? this.#missingUpTo : null;
@@ -65,9 +65,9 @@ export class DeliveryLink {
   takeNextPage({ log, recent }: MessageSource, window: WindowLimits): readonly Message[] | null {
     this.#missingUpTo = null;
     if (this.#sentUpTo >= recent.lastSeq) return null;
-    const messages = window.messages - this.inFlightCount;
-    const bytes = window.bytes - this.#inFlightBytes;
-    if (messages <= 0 || bytes <= 0) {
+    const availableMessages = window.messages - this.inFlightCount;
+    const availableBytes = window.bytes - this.#inFlightBytes;
+    if (availableMessages <= 0 || availableBytes <= 0) {
       PERSISTENT_COVERAGE_POINTS.windowFull.hit();
       return null;
     }
@@ -75,16 +75,16 @@ export class DeliveryLink {
     if (page === null) {
       PERSISTENT_COVERAGE_POINTS.readFromStore.hit();
       page = log.read(this.#sentUpTo, window.messages, window.bytes);
-      this.#missingUpTo = missingUpTo(this.#sentUpTo + 1, page, log);
+      this.#missingUpTo = findGapEnd(this.#sentUpTo + 1, page, log);
       if (this.#missingUpTo !== null) return null;
     }
     // Members share pages, and each page is encoded once. So don't split a page that will fit the
     // window later.
     if (page.length > window.messages) page = page.slice(0, window.messages);
     const pageBytes = payloadBytes(page);
-    const fits = page.length <= messages && pageBytes <= bytes;
+    const fits = page.length <= availableMessages && pageBytes <= availableBytes;
     if (page.length === 0 || (!fits && this.inFlightCount > 0)) return null;
-    this.#send(page, pageBytes);
+    this.#markSent(page, pageBytes);
     return page;
   }
 
@@ -102,7 +102,7 @@ export class DeliveryLink {
     return true;
   }
 
-  #send(page: readonly Message[], bytes: number): void {
+  #markSent(page: readonly Message[], bytes: number): void {
     this.#sentUpTo = page.at(-1)!.seq;
     this.#inFlightPages.push({ last: this.#sentUpTo, bytes });
     this.#inFlightBytes += bytes;
@@ -110,7 +110,7 @@ export class DeliveryLink {
 }
 
 /** Returns the end of the gap if the store no longer has message `seq`, otherwise null. */
-function missingUpTo(seq: number, [next]: readonly Message[], log: MessageLog): number | null {
+function findGapEnd(seq: number, [next]: readonly Message[], log: MessageLog): number | null {
   if (next !== undefined) return next.seq > seq ? next.seq - 1 : null;
   return log.history.deletions.find(({ first, last }) => first <= seq && seq <= last)?.last ?? null;
 }

@@ -19,7 +19,7 @@ export interface DeliveryLinksContext {
   readonly recovery: Recovery;
   readonly outbox: CoordinatorOutbox;
   readonly roster: Roster;
-  readonly presence: MemberLiveness;
+  readonly liveness: MemberLiveness;
   readonly pushScheduler: PushScheduler;
   makeLink(link: number, session: string, position: number): DeliveryLink;
 }
@@ -35,7 +35,9 @@ export class DeliveryLinks {
   readonly #context: DeliveryLinksContext;
   /** The members by the IDs of their open connections. */
   readonly #membersByLink = new Map<number, Member>();
-  /** Connections that are no longer needed, unless the batch fails. */
+  /**
+   * Connections to close at the end of the turn. Their sessions have ended, unless the batch fails.
+   */
   #lateLinks: LateLink[] = [];
   #retryAt: Millis = Infinity;
   #deliveredCount = 0;
@@ -74,13 +76,13 @@ export class DeliveryLinks {
     at?: Millis,
     divergedEnd?: LogPosition,
   ): void {
-    const { outbox, roster, presence, pushScheduler, makeLink } = this.#context;
+    const { outbox, roster, liveness, pushScheduler, makeLink } = this.#context;
     const member = roster.get(id);
     if (member?.connectingSession === session) member.connectingSession = null;
     if (member === undefined || !isCurrentSession(member, session) || member.link !== null) {
       PERSISTENT_COVERAGE_POINTS.openedTooLate.hit();
       this.#lateLinks.push({ link, id, session });
-    } else if (!this.#isConsistent(member, loggedUpTo, presence.readClock(now), at, divergedEnd)) {
+    } else if (!this.#isConsistent(member, loggedUpTo, liveness.readClock(now), at, divergedEnd)) {
       outbox.closeLink(link, "invalid");
       this.#retryLater(member, now);
     } else {
@@ -89,7 +91,7 @@ export class DeliveryLinks {
       this.#membersByLink.set(link, member);
       pushScheduler.wake(member);
       member.backoff.reset();
-      presence.recordHeartbeat(member, presence.readClock(now));
+      liveness.recordHeartbeat(member, liveness.readClock(now));
     }
   }
 
@@ -100,40 +102,41 @@ export class DeliveryLinks {
   #isConsistent(
     member: Member,
     loggedUpTo: number,
-    time: Millis,
-    at: Millis | undefined,
+    coordinatorTime: Millis,
+    lastLoggedAt: Millis | undefined,
     divergedEnd: LogPosition | undefined,
   ): boolean {
     const { recovery, pushScheduler } = this.#context;
     if (divergedEnd !== undefined) {
-      recovery.checkLog(divergedEnd, time);
+      recovery.checkLog(divergedEnd, coordinatorTime);
       return false;
     }
-    return member.dialedStore === this.#store && !recovery.checkLastMessage(loggedUpTo, at, time) &&
+    return member.dialedStore === this.#store &&
+      !recovery.checkLastMessage(loggedUpTo, lastLoggedAt, coordinatorTime) &&
       loggedUpTo <= pushScheduler.lastSeq;
   }
 
   /** See {@linkcode Coordinator.linkFailed}. */
   failed(id: MemberId, session: string, now: Millis, hasExited: boolean): void {
-    const { roster, presence } = this.#context;
+    const { roster, liveness } = this.#context;
     const member = roster.get(id);
     if (member === undefined || member.connectingSession !== session) return;
     member.connectingSession = null;
     if (!isCurrentSession(member, session)) return;
-    presence.readClock(now);
+    liveness.readClock(now);
     member.hasExited = hasExited;
-    presence.suspect(member);
+    liveness.suspect(member);
     this.#retryLater(member, now);
   }
 
   /** See {@linkcode Coordinator.acknowledged}. */
   acknowledged(link: number, seq: number, now: Millis): void {
-    const { presence, pushScheduler } = this.#context;
+    const { liveness, pushScheduler } = this.#context;
     const member = this.#membersByLink.get(link);
-    if (member === undefined) return; // Closed in the meantime.
+    if (member === undefined) return; // The connection has closed in the meantime.
     if (!member.link!.acknowledge(seq, pushScheduler.lastSeq)) {
       this.reopen(member, "invalid", now);
-      presence.suspect(member);
+      liveness.suspect(member);
       return;
     }
     // Acknowledgements from an old session don't apply to the current one.
@@ -141,19 +144,19 @@ export class DeliveryLinks {
     this.#deliveredCount += Math.max(0, seq - member.cursor);
     member.cursor = Math.max(member.cursor, seq);
     if (member.link!.sentUpTo < pushScheduler.lastSeq) pushScheduler.wake(member);
-    presence.recordHeartbeat(member, presence.readClock(now));
+    liveness.recordHeartbeat(member, liveness.readClock(now));
   }
 
   closed(link: number, now: Millis): void {
-    const { presence } = this.#context;
+    const { liveness } = this.#context;
     const member = this.#membersByLink.get(link);
     if (member === undefined) return; // The coordinator closed it.
     const { session } = member.link!;
     this.#membersByLink.delete(link);
     member.link = null;
     if (!isCurrentSession(member, session)) return;
-    presence.readClock(now);
-    presence.suspect(member);
+    liveness.readClock(now);
+    liveness.suspect(member);
     this.#retryLater(member, now);
   }
 
@@ -161,13 +164,13 @@ export class DeliveryLinks {
 
   /** Closes a member's connection and schedules a reconnection. */
   reopen(member: Member, reason: LinkCloseReason, now: Millis): void {
-    this.#drop(member, reason);
+    this.#closeLink(member, reason);
     this.#retryLater(member, now);
   }
 
   /**
    * Skips a member's messages up to `last`, which are no longer in the store. The participant
-   * learns of the gap from the new connection, which starts after them.
+   * learns of the gap from the new connection, which starts after the skipped messages.
    */
   skip(member: Member, last: number, now: Millis): void {
     PERSISTENT_COVERAGE_POINTS.deletedMessagesSkipped.hit();
@@ -195,7 +198,7 @@ export class DeliveryLinks {
   #reconcileMember(member: Member): void {
     const { record, link } = member;
     if (link !== null && !isCurrentSession(member, link.session)) {
-      this.#drop(member, endReason(member));
+      this.#closeLink(member, endReason(member));
     }
     if (record?.state !== "online") {
       member.retryAt = Infinity;
@@ -203,7 +206,7 @@ export class DeliveryLinks {
       member.dialedSession !== record.session ||
       member.awaitsParticipant !== isOutbound(record.address)
     ) {
-      if (member.link !== null) this.#drop(member, "invalid"); // The direction has changed.
+      if (member.link !== null) this.#closeLink(member, "invalid"); // The other side now opens the connection.
       member.backoff.reset();
       this.#connect(member);
     } else if (
@@ -233,7 +236,7 @@ export class DeliveryLinks {
     this.#context.outbox.connect(id, address, session, member.cursor, timeline);
   }
 
-  #drop(member: Member, reason: LinkCloseReason): void {
+  #closeLink(member: Member, reason: LinkCloseReason): void {
     const { linkId } = member.link!;
     this.#context.outbox.closeLink(linkId, reason);
     this.#membersByLink.delete(linkId);
@@ -241,8 +244,8 @@ export class DeliveryLinks {
   }
 
   #retryLater(member: Member, now: Millis): void {
-    // No backoff is needed for an outbound participant: waiting is free, and the participant backs
-    // off itself.
+    // No backoff is needed if the participant opens the connection: waiting for it costs nothing,
+    // and the participant has its own backoff.
     member.retryAt = member.awaitsParticipant ? now : member.backoff.nextAttemptAt(now);
     this.#retryAt = Math.min(this.#retryAt, member.retryAt);
   }

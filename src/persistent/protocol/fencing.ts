@@ -1,15 +1,15 @@
 /**
  * Fencing tokens, which prevent a request that its client has abandoned from taking effect after a
- * later one.
+ * later request.
  *
  * On each new connection, a client sends its first request with an empty token. The coordinator
  * doesn't execute that request. It issues a new token for the member and refuses all other tokens
  * from then on. Requests still in flight on earlier connections are thus fenced off before the new
  * connection has any effect.
  *
- * A client that is refused and is still waiting retries with the current token, so several
- * processes can send for one member. This also makes it safe to forget tokens: they aren't stored,
- * and a restart or a new leader fences off all earlier requests.
+ * If a client is still waiting when its request is refused, it retries with the current token, so
+ * several processes can send for one member. This also makes it safe to forget tokens: they aren't
+ * stored, and a restart or a new leader fences off all earlier requests.
  */
 
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
@@ -36,10 +36,10 @@ export class FencingTokens {
   /** Returns null if the request may be executed, otherwise the token to retry it with. */
   check({ id, token }: Request): string | null {
     if (token === undefined) return null; // The client doesn't use tokens.
-    const current = this.#tokens.get(id);
-    if (token === current) return null;
+    const currentToken = this.#tokens.get(id);
+    if (token === currentToken) return null;
     if (token !== NO_TOKEN) PERSISTENT_COVERAGE_POINTS.fenced.hit();
-    return token === NO_TOKEN || current === undefined ? this.#issue(id) : current;
+    return token === NO_TOKEN || currentToken === undefined ? this.#issue(id) : currentToken;
   }
 
   #issue(id: MemberId): string {

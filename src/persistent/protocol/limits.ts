@@ -1,6 +1,7 @@
 /**
- * The coordinator's timeouts and size limits. Hosts use the defaults. The simulator also draws
- * smaller values, because a run is too short to reach an hour or a thousand messages.
+ * The coordinator's timeouts and size limits. Hosts use the defaults. The simulator also uses
+ * smaller random values, because a simulated run is too short to last an hour or send a thousand
+ * messages.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -9,7 +10,10 @@ import { MAX_PAYLOAD_BYTES } from "./messages.ts";
 export interface CoordinatorLimits {
   /** The participants' heartbeat interval. The heartbeat timeouts are multiples of it. */
   readonly heartbeatMs: Millis;
-  /** How long answers are kept to deduplicate retries. Must be longer than any client retries. */
+  /**
+   * How long replies are cached to deduplicate retries. Must be longer than the time for which any
+   * client keeps retrying.
+   */
   readonly answerRetentionMs: Millis;
   /**
    * An online member is marked offline after a silence of td or of this time, whichever is longer.
@@ -23,7 +27,7 @@ export interface CoordinatorLimits {
    * fits a nearly full window.
    */
   readonly pageMessages: number;
-  /** How many recent messages to cache in memory: many turns' worth. */
+  /** How many recent messages to cache in memory. The cache covers many turns. */
   readonly cachedMessages: number;
 }
 

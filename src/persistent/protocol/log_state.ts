@@ -1,5 +1,5 @@
 /**
- * The metadata in a participant's log: its marker lines, the state that they add up to, and the
+ * The metadata in a participant's log: its marker lines, the state that results from them, and the
  * gaps that are reported to the user.
  */
 
@@ -19,13 +19,13 @@ import {
 export interface LogState {
   /** The store that the latest messages came from, or null for a new log. */
   readonly store: string | null;
-  /** The log needs no message from that store up to and including this one. */
+  /** The log needs no message from `store` up to and including this sequence number. */
   readonly logged: number;
-  /** The send time of that message, if it is in the log. */
+  /** The send time of message `logged`, if that message is in the log. */
   readonly at?: Millis | undefined;
   /** Whether the participant was a member when its process exited. */
   readonly isMember: boolean;
-  /** That store's latest epochs, if a coordinator has sent any. */
+  /** The latest epochs of `store`, if a coordinator has sent any. */
   readonly epochs?: readonly Epoch[] | undefined;
 }
 
@@ -51,9 +51,12 @@ export type LossMarker =
   | ({ readonly type: "restored" } & Loss)
   | ({ readonly type: "deleted" } & Deletion);
 
-/** Messages that are missing from a participant's log when it comes online. */
+/** Messages that are missing from a participant's log when the participant comes online. */
 export type Gap =
-  /** Messages from the log's own store that are older than td or predate a new membership. */
+  /**
+   * Messages from the store that the log follows, which are older than td or predate a new
+   * membership.
+   */
   | {
     readonly type: "missed";
     readonly first: number;
@@ -82,7 +85,10 @@ export const NO_UPDATE: LogUpdate = { markers: [], gaps: [] };
 export interface Offer extends Timeline {
   readonly id: MemberId;
   readonly after: number;
-  /** The request being granted, which included the end of the log. Null within a session. */
+  /**
+   * The type of the request that this offer grants. Such a request included the log's end position.
+   * Null for an offer within a session.
+   */
   readonly grantedRequest: "register" | "reconnect" | null;
 }
 
@@ -126,7 +132,8 @@ export function logEndPosition(state: LogState): LogPosition | undefined {
 }
 
 /**
- * Applies an offer to a log. Returns null if the store was restored and hasn't recorded that yet.
+ * Applies an offer to a log. Returns null if the store was restored and hasn't recorded the restore
+ * yet.
  */
 export function applyOffer(state: LogState, offer: Offer): OfferResult | null {
   const position = logEndPosition(state);
@@ -146,12 +153,16 @@ export function applyOffer(state: LogState, offer: Offer): OfferResult | null {
   if (relation.type === "unrelated" && state.store !== null) markers.push({ type: "replaced" });
 
   const { store, id, after } = offer;
-  const isNewSection = relation.type !== "same" || !state.isMember || after > agreedUpTo;
-  if (isNewSection) markers.push({ type: "store", store, after: Math.max(after, agreedUpTo), id });
+  const needsStoreMarker = relation.type !== "same" || !state.isMember || after > agreedUpTo;
+  if (needsStoreMarker) {
+    markers.push({ type: "store", store, after: Math.max(after, agreedUpTo), id });
+  }
 
-  const previousEpochs = isNewSection ? [] : state.epochs ?? [];
-  // A log without epochs may have diverged unnoticed, unless the coordinator has checked its end.
-  const isVerified = previousEpochs.length > 0 || isNewSection || offer.grantedRequest !== null ||
+  const previousEpochs = needsStoreMarker ? [] : state.epochs ?? [];
+  // A log without epochs may have diverged unnoticed, unless the coordinator has checked the log's
+  // end position.
+  const isVerified = previousEpochs.length > 0 || needsStoreMarker ||
+    offer.grantedRequest !== null ||
     after === agreedUpTo;
   const epochs = offer.history?.epochs ?? [];
   if (isVerified && epochs.at(-1)?.id !== previousEpochs.at(-1)?.id) {
@@ -168,7 +179,8 @@ function findGaps(state: LogState, offer: Offer, relation: LogRelation, agreedUp
   const isNewMember = grantedRequest === "register";
   if (isNewMember && !state.isMember) return gaps;
   if (state.store === null) {
-    // A member that has acknowledged nothing since a restore may not have been notified of it.
+    // A member that has acknowledged nothing since a restore may not have been notified of the
+    // restore.
     for (const restore of history?.restores ?? []) {
       if (after > restore.after) continue;
       gaps.push({ type: "restored", after: restore.after, upTo: restore.upTo });

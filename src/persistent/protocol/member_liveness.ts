@@ -8,8 +8,8 @@ import type { SteadyClock } from "./td_rule.ts";
 
 /**
  * The coordinator reads the clock at least once per heartbeat interval. A gap of more than this
- * many intervals means that it was suspended or its machine slept, so it couldn't receive
- * heartbeats.
+ * many intervals means that the coordinator was suspended or its machine slept, so it couldn't
+ * receive heartbeats.
  */
 const PAUSE_THRESHOLD_HEARTBEATS = 1.5;
 
@@ -35,7 +35,8 @@ export class MemberLiveness {
     const at = this.#clock.read(now);
     if (at - this.#lastReadAt > this.#pauseThresholdMs) {
       PERSISTENT_COVERAGE_POINTS.pauseDetected.hit();
-      // Don't count the pause as silence: members that appeared alive still do, as after a restart.
+      // Don't count the pause as silence: members that appeared alive before it still count as
+      // alive, as they do after a restart.
       for (const member of this.#roster.values()) {
         if (member.suspectedSince === null) member.lastHeartbeatAt = at;
       }

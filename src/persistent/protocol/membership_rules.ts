@@ -31,7 +31,7 @@ export class MembershipRules {
   readonly #roster: Roster;
   readonly #cursorAfterReconnect: typeof cursorAfterReconnect;
   readonly #ageIndex: Pick<MessageLog, "firstSince">;
-  readonly #presence: MemberLiveness;
+  readonly #liveness: MemberLiveness;
   readonly #recovery: Recovery;
 
   constructor(
@@ -40,11 +40,11 @@ export class MembershipRules {
     roster: Roster,
     tdRule: typeof cursorAfterReconnect,
     ageIndex: Pick<MessageLog, "firstSince">,
-    presence: MemberLiveness,
+    liveness: MemberLiveness,
     recovery: Recovery,
   ) {
     this.#recovery = recovery;
-    this.#presence = presence;
+    this.#liveness = liveness;
     this.#ageIndex = ageIndex;
     this.#tdMs = Math.floor(tdMs);
     this.#log = log;
@@ -68,12 +68,13 @@ export class MembershipRules {
       this.#remove(member);
       return;
     }
-    // A log that ends before the backup belongs to a member that was removed before the backup.
+    // A log that ends before the backup was taken belongs to a member that had already been removed
+    // by then.
     const { restore, isAhead } = relation;
     const cursor = restore.membersAfter ?? restore.after;
-    const hasJoinedSince = position.isMember &&
+    const hasJoinedSinceBackup = position.isMember &&
       (isAhead || position.logged >= Math.min(cursor, restore.after));
-    if (!hasJoinedSince || this.#refuseIfFull() !== null) return;
+    if (!hasJoinedSinceBackup || this.#refuseIfFull() !== null) return;
     PERSISTENT_COVERAGE_POINTS.readmitted.hit();
     const session = request.request;
     const offlineSince = restore.at;
@@ -93,16 +94,16 @@ export class MembershipRules {
       return { reason: `${id} is not registered: register first`, standing: "unknown" };
     }
     if (type === "register" || type === "reconnect") {
-      const isAlive = this.#presence.isAlive(member, now);
+      const isAlive = this.#liveness.isAlive(member, now);
       return (isAlive ? refuseSecondProcess(member, request) : null) ??
-        this.#refuseIfPending(member, request, now);
+        this.#refuseIfMessagesPending(member, request, now);
     }
     if (request.session !== undefined && request.session !== record.session) {
       PERSISTENT_COVERAGE_POINTS.replacedProcessRefused.hit();
       return { reason: `Another process has taken over ${id}`, standing: "replaced" };
     }
     const isLeaving = type === "disconnect" || type === "deregister";
-    if (isLeaving && request.session === undefined && this.#presence.isAlive(member, now)) {
+    if (isLeaving && request.session === undefined && this.#liveness.isAlive(member, now)) {
       PERSISTENT_COVERAGE_POINTS.sessionlessRefused.hit();
       return refuseWithoutSession(member, type);
     }
@@ -121,7 +122,7 @@ export class MembershipRules {
     return this.#log.lastSeq - this.#resumeCursor(member, now);
   }
 
-  #refuseIfPending(
+  #refuseIfMessagesPending(
     member: Member,
     request: RegisterRequest | ReconnectRequest,
     now: Millis,
@@ -129,8 +130,8 @@ export class MembershipRules {
     if (request.type === "reconnect" || !request.unlessWaiting) return null;
     const count = this.pendingCount(member, now);
     if (count === 0) return null;
-    const waiting = count === 1 ? "1 message is" : `${count} messages are`;
-    const reason = `${waiting} waiting for ${member.id}: join to get them, or deregister first`;
+    const countPhrase = count === 1 ? "1 message is" : `${count} messages are`;
+    const reason = `${countPhrase} waiting for ${member.id}: join to get them, or deregister first`;
     return { reason, standing: "offline" };
   }
 
@@ -191,19 +192,22 @@ export class MembershipRules {
   }
 
   /**
-   * Returns the time since which a member counts as offline: `now` if it appears alive, and its
-   * last heartbeat if it has died.
+   * Returns the time since which a member counts as offline: the stored time if it is offline,
+   * `now` if it appears alive, and the time of its last heartbeat if it appears dead.
    */
   #offlineSince(member: Member, now: Millis): Millis {
     const { state, offlineSince } = member.record!;
     if (state === "offline") return offlineSince!;
-    return this.#presence.isAlive(member, now)
+    return this.#liveness.isAlive(member, now)
       ? now
       : member.suspectedSince ?? member.lastHeartbeatAt;
   }
 }
 
-/** Refuses a second process for a live member, unless it takes over or has the same address. */
+/**
+ * Refuses a second process for a live member, unless the request sets `takeOver` or has the live
+ * process's address.
+ */
 function refuseSecondProcess(
   liveMember: Member,
   { id, address, takeOver }: RegisterRequest | ReconnectRequest,
@@ -215,7 +219,8 @@ function refuseSecondProcess(
 }
 
 /**
- * A request without a session may come from an old process, so it must not disconnect a live one.
+ * A request without a session may come from an old process, so the request must not disconnect a
+ * live process.
  */
 function refuseWithoutSession({ id, record }: Member, type: "disconnect" | "deregister"): Refusal {
   const { address } = record!;

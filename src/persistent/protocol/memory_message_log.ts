@@ -8,7 +8,7 @@ import type { MemberRecord, MessageLog } from "./message_log.ts";
 import type { MemberId, Message } from "./messages.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "./store_history.ts";
 
-interface Answer {
+interface ReplyRecord {
   readonly seq: number;
   readonly at: Millis;
 }
@@ -23,13 +23,13 @@ export class MemoryMessageLog implements MessageLog {
   #messages: Message[] = [];
   #firstSeq = 1;
   #lastAt: Millis = 0;
-  #answers = new Map<string, Answer>();
+  #cachedReplies = new Map<string, ReplyRecord>();
   #members = new Map<MemberId, MemberRecord>();
   /** The undo log of the open batch, applied in reverse order. */
   #undoLog: (() => void)[] = [];
-  /** The range to prune when the batch is committed. */
+  /** What to prune when the batch is committed. */
   #pruneUpTo = 0;
-  #pruneAnswersBefore: Millis = 0;
+  #pruneRepliesBefore: Millis = 0;
 
   constructor(store: string) {
     this.store = store;
@@ -51,22 +51,22 @@ export class MemoryMessageLog implements MessageLog {
   }
 
   append(message: Message, request: string): void {
-    const previous = this.#lastAt;
+    const previousLastAt = this.#lastAt;
     this.#messages.push(message);
     this.#lastAt = message.at;
     this.#undoLog.push(() => {
       this.#messages.pop();
-      this.#lastAt = previous;
+      this.#lastAt = previousLastAt;
     });
     this.recordAnswer(request, message.seq, message.at);
   }
 
   recordAnswer(request: string, seq: number, at: Millis): void {
-    setWithUndo(this.#answers, request, { seq, at }, this.#undoLog);
+    setWithUndo(this.#cachedReplies, request, { seq, at }, this.#undoLog);
   }
 
   findAnswer(request: string): number | undefined {
-    return this.#answers.get(request)?.seq;
+    return this.#cachedReplies.get(request)?.seq;
   }
 
   read(after: number, maxMessages: number, maxBytes: number): Message[] {
@@ -104,9 +104,9 @@ export class MemoryMessageLog implements MessageLog {
     setWithUndo(this.#members, id, undefined, this.#undoLog);
   }
 
-  prune(upTo: number, answersBefore: Millis): void {
+  prune(upTo: number, repliesBefore: Millis): void {
     this.#pruneUpTo = Math.min(upTo, this.lastSeq);
-    this.#pruneAnswersBefore = answersBefore;
+    this.#pruneRepliesBefore = repliesBefore;
   }
 
   commit(): void {
@@ -125,16 +125,16 @@ export class MemoryMessageLog implements MessageLog {
     this.#messages = [...other.#messages];
     this.#firstSeq = other.#firstSeq;
     this.#lastAt = other.#lastAt;
-    this.#answers = new Map(other.#answers);
+    this.#cachedReplies = new Map(other.#cachedReplies);
     this.#members = new Map(other.#members);
-    this.#pruneUpTo = this.#pruneAnswersBefore = 0;
+    this.#pruneUpTo = this.#pruneRepliesBefore = 0;
   }
 
   /** Drops the open batch. */
   rollBack(): void {
     for (const undo of this.#undoLog.reverse()) undo();
     this.#undoLog = [];
-    this.#pruneUpTo = this.#pruneAnswersBefore = 0;
+    this.#pruneUpTo = this.#pruneRepliesBefore = 0;
   }
 
   #prune(): void {
@@ -143,11 +143,11 @@ export class MemoryMessageLog implements MessageLog {
       this.#messages.splice(0, prunedCount);
       this.#firstSeq += prunedCount;
     }
-    if (this.#pruneAnswersBefore === 0) return;
-    for (const [request, { at }] of this.#answers) {
-      if (at < this.#pruneAnswersBefore) this.#answers.delete(request);
+    if (this.#pruneRepliesBefore === 0) return;
+    for (const [request, { at }] of this.#cachedReplies) {
+      if (at < this.#pruneRepliesBefore) this.#cachedReplies.delete(request);
     }
-    this.#pruneAnswersBefore = 0;
+    this.#pruneRepliesBefore = 0;
   }
 }
 
@@ -156,10 +156,10 @@ function setWithUndo<K, V>(
   map: Map<K, V>,
   key: K,
   value: V | undefined,
-  undo: (() => void)[],
+  undoLog: (() => void)[],
 ): void {
   const previous = map.get(key);
-  undo.push(() => previous === undefined ? map.delete(key) : map.set(key, previous));
+  undoLog.push(() => previous === undefined ? map.delete(key) : map.set(key, previous));
   if (value === undefined) map.delete(key);
   else map.set(key, value);
 }

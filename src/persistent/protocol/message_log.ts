@@ -9,22 +9,23 @@ export interface MemberRecord {
   readonly id: MemberId;
   /** The address that the member listens on, or listened on before it went offline. */
   readonly address: Address;
-  /** As of the member's last request. A process that crashed is still `online`. */
+  /** The state as of the member's last request. A process that crashed is still `online`. */
   readonly state: "online" | "offline";
   /** The ID of the request that started the session. */
   readonly session: string;
   /**
-   * The member needs no message up to this sequence number. The last second's acknowledgements may
-   * be missing; after a restart those messages are resent, and the participant drops them.
+   * The member needs no message up to this sequence number. Acknowledgements from the most recent
+   * second may be missing; after a restart those messages are resent, and the participant drops
+   * them.
    */
   readonly cursor: number;
   /**
-   * The time since which the member counts as offline, in milliseconds since the epoch: its
-   * disconnection, or its last acknowledgement if its process is suspected. Null while it appears
-   * alive.
+   * The time since which the member counts as offline, in milliseconds since the epoch: the time of
+   * its disconnection, or of its last acknowledgement if its process is suspected. Null while the
+   * process appears alive.
    */
   readonly offlineSince: number | null;
-  /** The answer to the member's latest queued request. */
+  /** The cached reply to the member's latest request from its offline queue. */
   readonly queued?: Answer | undefined;
 }
 
@@ -35,7 +36,7 @@ export interface Answer {
 }
 
 /**
- * A store of messages, members and answered requests, for one coordinator at a time. All writes go
+ * A store of messages, members and cached replies, for one coordinator at a time. All writes go
  * into an open batch, which `commit` makes durable atomically. Reads see the open batch.
  */
 export interface MessageLog extends HistoryLog {
@@ -53,27 +54,27 @@ export interface MessageLog extends HistoryLog {
    */
   reserveSpace?(payloadBytes: number): string | null;
   /**
-   * Appends a message with sequence number `lastSeq + 1`, and records it as the answer to
+   * Appends a message with sequence number `lastSeq + 1`, and caches that number as the reply to
    * `request`.
    */
   append(message: Message, request: string): void;
   /**
-   * Records the answer to a request that creates no message. `at` is the time of the answer, in ms
+   * Caches the reply to a request that creates no message. `at` is the time of the reply, in ms
    * since the epoch.
    */
   recordAnswer(request: string, seq: number, at: number): void;
   /**
-   * Returns the sequence number that answered the request with this key, or undefined if it is
-   * unknown or has been pruned.
+   * Returns the sequence number in the cached reply to the request with this key, or undefined if
+   * the request is unknown or its reply has been pruned.
    */
   findAnswer(request: string): number | undefined;
 
   /**
    * Returns consecutive messages after `after`, starting at the first one that the store still has.
    * The result is within both limits, but has at least one message if any exists. A remote store
-   * may return nothing while it fetches them, and then calls `Coordinator.messagesLoaded`. A store
-   * that has lost messages records that in its history, so that members can be told why they are
-   * skipped.
+   * may return nothing while it fetches the messages, and then calls `Coordinator.messagesLoaded`.
+   * A store that has lost messages records the loss in its history, so that members can learn why
+   * those messages are skipped.
    */
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[];
   /**
@@ -89,10 +90,10 @@ export interface MessageLog extends HistoryLog {
   removeMember(id: MemberId): void;
 
   /**
-   * Allows the store to delete the messages up to `upTo` and the answers older than
-   * `answersBefore`. It may do so later and incrementally.
+   * Allows the store to delete the messages up to `upTo` and the cached replies older than
+   * `repliesBefore`. The store may do so later and incrementally.
    */
-  prune(upTo: number, answersBefore: number): void;
+  prune(upTo: number, repliesBefore: number): void;
 
   /**
    * Makes the open batch durable.
@@ -112,19 +113,19 @@ export interface CoordinatorOutbox {
   /**
    * Connects to a participant and sends `open` with these fields. Within a few seconds, the host
    * makes exactly one call: `linkOpened` with the participant's reply, or `linkFailed` after any
-   * failure, including a refusal. The coordinator makes no second attempt for a session before
-   * that.
+   * failure, including a refusal. The coordinator makes no second attempt for a session before that
+   * call.
    *
    * For an outbound address, the host waits indefinitely for the participant to connect. If another
-   * attempt follows for the same member and either is outbound, the earlier one is dropped without
-   * a call.
+   * attempt follows for the same member and either attempt is outbound, the earlier one is dropped
+   * without a call.
    *
    * @param after Delivery starts after this sequence number.
    */
   connect(id: MemberId, address: Address, session: string, after: number, timeline: Timeline): void;
   /**
    * Sends consecutive messages. All members at the same position get the same array, so that it can
-   * be encoded once. The host must not modify it.
+   * be encoded once. The host must not modify the array.
    */
   deliver(link: number, messages: readonly Message[]): void;
   /** Sends the reason and closes the connection. The host need not call `linkClosed`. */

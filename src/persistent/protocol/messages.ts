@@ -28,9 +28,11 @@ export const MAX_PAYLOAD_BYTES = 1024 * 1024 - 1024;
 export const MAX_MEMBERS = 1000;
 
 /**
- * The durability levels of an acknowledgement, from weakest to strongest: the message is in the
- * coordinator's memory; a majority of the servers has it, possibly not on disk; it is on disk, at a
- * majority of the servers if the store is replicated.
+ * The durability levels of an acknowledgement, from weakest to strongest:
+ *
+ * - `memory`: the message is in the coordinator's memory.
+ * - `majority`: a majority of the servers has the message, possibly not on disk.
+ * - `disk`: the message is on disk, on a majority of the servers if the store is replicated.
  */
 export const DURABILITY_LEVELS = ["memory", "majority", "disk"] as const;
 
@@ -65,8 +67,8 @@ interface SessionRequest extends RequestBase {
 /** A request within a session. */
 interface RequestInSession extends RequestBase {
   /**
-   * The request is refused if another session has started since. If this field is omitted, only
-   * `msend` is allowed while the member has a live process.
+   * The session ID. The request is refused if another session has started since. If this field is
+   * omitted, only `msend` is allowed while the member has a live process.
    */
   readonly session?: string;
 }
@@ -75,8 +77,9 @@ interface RequestInSession extends RequestBase {
 export interface RegisterRequest extends SessionRequest {
   readonly type: "register";
   /**
-   * Whether to refuse the request if the member has pending messages. Otherwise they are discarded,
-   * as for older clients that don't send this field.
+   * Whether to refuse the request if the member has pending messages. If this is false or omitted
+   * (older clients omit it), the pending messages are discarded. The name is part of the wire
+   * format.
    */
   readonly unlessWaiting?: boolean;
 }
@@ -92,8 +95,8 @@ export interface MsendRequest extends RequestInSession {
   readonly payload: Uint8Array;
   /**
    * Whether the message comes from a participant's offline queue, and so may be retried at any
-   * later time. The coordinator keeps the answer to a member's latest queued request for the whole
-   * membership.
+   * later time. The coordinator caches the reply to a member's latest queued request for as long as
+   * the membership lasts.
    */
   readonly queued?: boolean;
 }
@@ -138,7 +141,7 @@ export interface OkReply {
   readonly seq: number;
   /** Identifies the store. Sequence numbers from different stores aren't comparable. */
   readonly store: string;
-  /** For `register` and `reconnect`. */
+  /** The store's history. Only set in replies to `register` and `reconnect`. */
   readonly history?: History | undefined;
 }
 
@@ -146,7 +149,7 @@ export interface OkReply {
 export interface ErrorReply {
   readonly type: "error";
   readonly request: string;
-  /** One sentence. */
+  /** A one-sentence explanation for the user. */
   readonly reason: string;
   /** Identifies the error for programs. Only `no_leader` is defined; clients accept unknown codes. */
   readonly code?: string | undefined;
@@ -164,7 +167,7 @@ export interface Message {
   readonly seq: number;
   /**
    * When the request was handled: whole milliseconds since the epoch on the coordinator's clock.
-   * It never decreases.
+   * The time never decreases from one message to the next.
    */
   readonly at: number;
   readonly sender: MemberId;

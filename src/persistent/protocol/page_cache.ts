@@ -17,7 +17,7 @@ const MAX_CACHED_PAGES = 128;
 const MAX_CACHED_BYTES = 8 * 1024 * 1024;
 
 export class PageCache {
-  /** In the order in which they were read. */
+  /** The cached pages, in the order in which they were read. */
   readonly #pages: Page[] = [];
   #bytes = 0;
 

@@ -2,16 +2,17 @@
  * A participant in a persistent multicast. It builds the requests, and decides which messages go
  * into the log.
  *
- * The host owns the log. It writes the messages that `deliver` returns, syncs them, calls `logged`,
- * and then sends the `acknowledgement`. Acknowledged messages are therefore on disk, and duplicates
- * aren't written again. `open` and `answered` return markers, which the host appends in the same
- * order.
+ * The host owns the log. It writes the messages that `deliver` returns, syncs them, calls
+ * `markSynced`, and then sends the result of `takeAcknowledgement`. Acknowledged messages are
+ * therefore on disk, and duplicates aren't written again. `open` and `handleReply` return markers,
+ * which the host appends in the same order.
  *
- * - Getters: `state`, `isListening`, `queues`, `session`, `sessionStart`, `deadline`.
- * - User commands: `command`, followed by `answered` or `unanswered`.
- * - Status: `stateVersion` before the request; `statusFrom`, `applyStatus` and `move` after the reply.
+ * - Getters: `state`, `isListening`, `isQueueing`, `session`, `sessionStart`, `deadline`.
+ * - User commands: `startCommand`, followed by `handleReply` or `handleTimeout`.
+ * - Status: `stateVersion` before the request; `statusFrom`, `applyStatus` and `move` after the
+ *   reply.
  * - Delivery connections: `open`, `deliver`, `linkClosed`.
- * - Log and clock: `logged`, `acknowledgement`.
+ * - Log and clock: `markSynced`, `takeAcknowledgement`.
  */
 
 import { type Address, isUnspecified } from "../../base/address.ts";
@@ -61,7 +62,9 @@ export type ParticipantCommand =
   | {
     readonly type: "msend";
     readonly payload: Uint8Array;
-    /** The request ID that was assigned when the message was queued, if it was. */
+    /**
+     * For a message from the offline queue, the request ID that was assigned when it was queued.
+     */
     readonly queued?: string;
   };
 
@@ -87,7 +90,7 @@ export type OpenResult =
     readonly replaces: number | null;
   }
   /**
-   * The log shows that the store was restored. The host reports this to the coordinator, which
+   * The log shows that the store was restored. The host reports this to the coordinator, which then
    * opens another connection.
    */
   | { readonly type: "diverged"; readonly position: LogPosition }
@@ -111,14 +114,15 @@ export class Participant {
   /** The addresses announced in the current session. The coordinator may have any of them. */
   #addresses: Address[] = [];
   /**
-   * The log state including everything passed to the host, synced or not. Its end is never below
-   * `#syncedUpTo`.
+   * The log state including everything passed to the host, whether synced or not. Its `logged` is
+   * never below `#syncedUpTo`.
    */
   #logState: LogState;
   /** The log is on disk up to this message. */
   #syncedUpTo = 0;
   /**
-   * The log's position when the current session started. Null until a coordinator has confirmed it.
+   * The log's position when the current session started. Null until a coordinator has confirmed the
+   * session.
    */
   #sessionStart: number | null = null;
   /** Counts the state changes that can make a `status` reply stale. */
@@ -126,25 +130,25 @@ export class Participant {
   #link: number | null = null;
   /** Whether the coordinator's latest `open` was for a different session. */
   #hasSessionMismatch = false;
-  /** Whether another process has taken over, and this one hasn't been online since. */
+  /** Whether another process has taken over, and this process hasn't been online since. */
   #isReplaced = false;
   #acknowledgedUpTo = -1;
   #acknowledgeAt: Millis = Infinity;
 
   /** @param heartbeatMs How often to send a heartbeat when there is nothing to acknowledge. */
-  constructor(id: MemberId, log: LogState, heartbeatMs: Millis = HEARTBEAT_MS) {
+  constructor(id: MemberId, logState: LogState, heartbeatMs: Millis = HEARTBEAT_MS) {
     this.#heartbeatMs = heartbeatMs;
     this.#id = id;
     this.#state = this.#previousState = "unregistered";
-    this.#logState = log;
-    this.resetFromLog(log);
+    this.#logState = logState;
+    this.resetFromLog(logState);
   }
 
   /** Initializes the state from the log. Called again if another process has used the log since. */
-  resetFromLog(log: LogState): void {
-    this.#state = this.#previousState = log.isMember ? "offline" : "unregistered";
-    this.#logState = log;
-    this.#syncedUpTo = log.logged;
+  resetFromLog(logState: LogState): void {
+    this.#state = this.#previousState = logState.isMember ? "offline" : "unregistered";
+    this.#logState = logState;
+    this.#syncedUpTo = logState.logged;
   }
 
   /** The local state, which may differ from the coordinator's view. */
@@ -153,8 +157,8 @@ export class Participant {
   }
 
   /**
-   * Whether the port must be open. The host opens it before `register` or `reconnect`, and closes
-   * it once this is false.
+   * Whether the port must be open. The host opens the port before `register` or `reconnect`, and
+   * closes it once this getter returns false.
    */
   get isListening(): boolean {
     return LISTENING_STATES.has(this.#state);
@@ -162,7 +166,7 @@ export class Participant {
 
   /**
    * Whether `msend` goes to the offline queue. False after another process has taken over, so that
-   * a script that continues here learns that its messages won't be sent.
+   * a script that keeps using this process learns that its messages won't be sent.
    */
   get isQueueing(): boolean {
     return "queues" in COMMAND_TABLE[this.#state].msend && !this.#isReplaced;
@@ -178,7 +182,7 @@ export class Participant {
     return this.#sessionStart;
   }
 
-  /** When `acknowledgement` must be called next. */
+  /** When `takeAcknowledgement` must be called next. */
   get deadline(): Millis {
     return this.#link === null ? Infinity : this.#acknowledgeAt;
   }
@@ -197,7 +201,7 @@ export class Participant {
   }
 
   /**
-   * Starts a command. Returns the request, which the host resends until it is answered.
+   * Starts a command. Returns the request, which the host resends until a reply arrives.
    *
    * @param request The ID for the new request.
    * @throws {BrokenInvariant} If the command isn't allowed.
@@ -234,7 +238,7 @@ export class Participant {
     return { type: "reconnect", ...fields };
   }
 
-  /** Handles a reply. */
+  /** Handles a reply, and returns the resulting log update. */
   handleReply(reply: Reply): LogUpdate {
     let update = NO_UPDATE;
     if (reply.request === this.#pendingRequest) {
@@ -256,7 +260,8 @@ export class Participant {
       this.#logState = applyMarker(this.#logState, marker);
       return { markers: [marker], gaps: [] };
     }
-    // If the delivery connection opened before the reply arrived, its information is more recent.
+    // If the delivery connection opened before the reply arrived, the information in `open` is more
+    // recent.
     if (this.#pendingSessionType === null || this.#sessionStart !== null) return NO_UPDATE;
     return this.#continueLog({ store, history, after }) ?? NO_UPDATE;
   }
@@ -288,7 +293,7 @@ export class Participant {
     return { markers: result.markers, gaps: result.gaps };
   }
 
-  /** Handles a request that timed out. It may or may not have been executed. */
+  /** Handles a timeout. The request may or may not have been executed. */
   handleTimeout(request: string): void {
     if (request !== this.#pendingRequest) return;
     this.#pendingRequest = null;
@@ -311,17 +316,18 @@ export class Participant {
   }
 
   /**
-   * Returns a `move` request with this process's current address, for a coordinator that isn't
-   * connecting. Returns null if the coordinator already has the address. If the request is refused,
-   * the host passes the reply's `standing` to `applyStatus`.
+   * Returns a `move` request with this process's current address, for use when the coordinator
+   * isn't connecting to this process. Returns null if the coordinator already has the address. If
+   * the request is refused, the host passes the reply's `standing` to `applyStatus`.
    *
-   * @param coordinatorView The address in the coordinator's status.
+   * @param knownAddress The address in the coordinator's status.
    * @param request The ID for the new request.
    */
-  move(address: Address, coordinatorView: Address, request: string): MoveRequest | null {
-    const isSame = ({ host, port }: Address) => host === address.host && port === address.port;
-    if (this.#state !== "online" || isSame(coordinatorView)) return null;
-    if (!this.#addresses.some(isSame)) this.#addresses.push(address);
+  move(address: Address, knownAddress: Address, request: string): MoveRequest | null {
+    const isCurrentAddress = ({ host, port }: Address) =>
+      host === address.host && port === address.port;
+    if (this.#state !== "online" || isCurrentAddress(knownAddress)) return null;
+    if (!this.#addresses.some(isCurrentAddress)) this.#addresses.push(address);
     return { type: "move", request, id: this.#id, session: this.#session!, address };
   }
 
@@ -330,27 +336,27 @@ export class Participant {
    * the status was requested.
    */
   applyStatus(status: MemberStatus, stateVersion: number): void {
-    const isSettled = this.#state === "online" || this.#state === "offline";
-    if (!isSettled || stateVersion !== this.#stateVersion) return;
+    const isStableState = this.#state === "online" || this.#state === "offline";
+    if (!isStableState || stateVersion !== this.#stateVersion) return;
     this.#adoptStatus(status === "online" && this.#hasSessionMismatch ? "replaced" : status);
   }
 
   /**
    * Returns a request's `session` field. The field is omitted while this process has no session:
-   * the current one may belong to an earlier process or to another live one, and the coordinator
-   * decides which.
+   * the member's current session may belong to an earlier process or to another live process, and
+   * the coordinator decides which is the case.
    */
   #sessionField(): { session?: string } {
     return this.#session === null ? {} : { session: this.#session };
   }
 
-  /** The coordinator's view overrides the local state. */
-  #adoptStatus(standing: MemberStatus | undefined): void {
+  /** Overrides the local state with the status that the coordinator reported. */
+  #adoptStatus(status: MemberStatus | undefined): void {
     const previousState = this.#state;
-    if (standing === "unknown") this.#enterState("unregistered");
-    if (standing === "replaced") this.#enterState("offline");
-    this.#isReplaced ||= standing === "replaced";
-    if (standing === "offline" && this.#state === "online") this.#enterState("offline");
+    if (status === "unknown") this.#enterState("unregistered");
+    if (status === "replaced") this.#enterState("offline");
+    this.#isReplaced ||= status === "replaced";
+    if (status === "offline" && this.#state === "online") this.#enterState("offline");
     if (this.#state !== previousState) PERSISTENT_COVERAGE_POINTS.stateCorrected.hit();
   }
 
@@ -367,8 +373,8 @@ export class Participant {
   open(link: number, { store, history, id, session, after }: OpenParams, now: Millis): OpenResult {
     if (id !== this.#id) return refuse(`This is ${this.#id}, not ${id}`);
     if (!this.isListening || session !== this.#session) {
-      // The attempt predates a disconnection, or is meant for an earlier process. If it recurs, the
-      // coordinator's store was restored from an older copy.
+      // The connection attempt predates a disconnection, or is meant for an earlier process. If
+      // such attempts recur, the coordinator's store was restored from an older copy.
       PERSISTENT_COVERAGE_POINTS.attemptRefused.hit();
       this.#hasSessionMismatch = this.#link === null;
       return refuse(`${this.#id} hasn't asked for this session`);
@@ -390,10 +396,10 @@ export class Participant {
    */
   deliver(link: number, messages: readonly Message[]): readonly Message[] | null {
     if (link !== this.#link) return [];
-    const first = messages[0]!.seq;
+    const firstSeq = messages[0]!.seq;
     const receivedUpTo = this.#logState.logged;
-    if (first > receivedUpTo + 1) return null;
-    const newMessages = messages.slice(receivedUpTo + 1 - first);
+    if (firstSeq > receivedUpTo + 1) return null;
+    const newMessages = messages.slice(receivedUpTo + 1 - firstSeq);
     if (newMessages.length < messages.length) PERSISTENT_COVERAGE_POINTS.duplicatesDropped.hit();
     const last = newMessages.at(-1);
     if (last !== undefined) this.#logState = { ...this.#logState, logged: last.seq, at: last.at };
@@ -415,7 +421,9 @@ export class Participant {
     return { link: this.#link, seq: this.#syncedUpTo };
   }
 
-  /** Handles a closed delivery connection. `reason` is the coordinator's, if it gave one. */
+  /**
+   * Handles a closed delivery connection. `reason` is the reason that the coordinator sent, if any.
+   */
   linkClosed(link: number, reason: LinkCloseReason | null): void {
     if (link !== this.#link) return;
     this.#link = null;
@@ -426,7 +434,8 @@ export class Participant {
 }
 
 /**
- * Whether the coordinator has the announced address. It fills in the host if that was unspecified.
+ * Whether the coordinator has the announced address. The coordinator fills in the host if the
+ * announced host was unspecified.
  */
 function matchesAddress(announced: Address, { host, port }: Address): boolean {
   return port === announced.port && (host === announced.host || isUnspecified(announced.host));

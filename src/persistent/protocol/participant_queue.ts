@@ -4,9 +4,9 @@
  * Each message is stored exactly once, because:
  *
  * - its request ID is on disk before `msend` succeeds, so every attempt uses the same ID;
- * - the next message is sent only after this one is marked done on disk, so only the first can be
- *   in doubt;
- * - the coordinator keeps its answer to a member's latest queued request.
+ * - a message is sent only after the previous one is marked done on disk, so only the first message
+ *   in the queue can be in doubt;
+ * - the coordinator caches its reply to a member's latest queued request.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -27,7 +27,7 @@ export interface QueuedMessage {
   readonly mayHaveBeenSent: boolean;
 }
 
-/** A FIFO queue. The host applies each change after writing it to disk. */
+/** A FIFO queue. The host writes each change to disk before applying it here. */
 export class MessageQueue {
   readonly #messages: QueuedMessage[] = [];
   #bytes = 0;
@@ -38,12 +38,13 @@ export class MessageQueue {
 
   /** Returns the reason why this payload doesn't fit, or null if it does. */
   refusalReason(payload: Uint8Array): string | null {
-    const limit = this.#messages.length >= MAX_QUEUE_MESSAGES
+    const exceededLimit = this.#messages.length >= MAX_QUEUE_MESSAGES
       ? `${MAX_QUEUE_MESSAGES} messages`
       : this.#bytes + payload.length > MAX_QUEUE_BYTES
       ? `${MAX_QUEUE_BYTES / 2 ** 20} MiB`
       : null;
-    return limit && `The queue holds at most ${limit}: join to send the queued messages`;
+    return exceededLimit &&
+      `The queue holds at most ${exceededLimit}: join to send the queued messages`;
   }
 
   add(message: QueuedMessage): void {

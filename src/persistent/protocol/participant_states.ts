@@ -3,7 +3,10 @@
  * generated from it.
  */
 
-/** The participant's local states. In those that end in "ing", it is waiting for a reply. */
+/**
+ * The participant's local states. In the states that end in "ing", the participant is waiting for a
+ * reply.
+ */
 export const PARTICIPANT_STATES = [
   "unregistered",
   "registering",
@@ -30,8 +33,8 @@ export type CommandName = (typeof PARTICIPANT_COMMANDS)[number];
 
 /**
  * The effect of each command in one state. A command either sends a request and enters the state
- * `pendingState` until the reply arrives, or is refused with a reason. A command that `queues` sends
- * nothing yet.
+ * `pendingState` until the reply arrives, or is refused with a reason. If `queues` is set, the
+ * command is queued instead of being sent.
  */
 export type CommandRow = Readonly<
   Record<
@@ -104,8 +107,8 @@ export const STATE_AFTER_OK: Readonly<Partial<Record<ParticipantState, Participa
 };
 
 /**
- * The states in which messages may arrive. The participant listens from before its request until
- * its departure is confirmed.
+ * The states in which messages may arrive. The participant starts listening before it requests a
+ * session, and stops when the coordinator confirms the disconnection or deregistration.
  */
 export const LISTENING_STATES: ReadonlySet<ParticipantState> = new Set(
   ["registering", "reconnecting", "online", "disconnecting", "deregistering"] as const,

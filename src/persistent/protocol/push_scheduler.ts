@@ -1,11 +1,11 @@
 /**
  * Schedules the delivery of new messages to members.
  *
- * A single message goes to all members immediately. Under a steady load, members are served
+ * An isolated message goes to all members immediately. Under a steady load, members are served
  * round-robin in time slots, and each gets the messages that have accumulated since its last slot.
  * This batching saves work on both sides, and members on the coordinator's machine don't all
- * compete for a CPU at the same moment. A member that is more than half a window behind skips the
- * wait, so that it doesn't fall further behind.
+ * compete for a CPU at the same moment. A member that is more than half a window behind is served
+ * without waiting for its slot, so that it doesn't fall further behind.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -16,8 +16,8 @@ import type { Message } from "./messages.ts";
 import { RecentMessages } from "./recent_messages.ts";
 import type { Member } from "./roster.ts";
 
-/** The maximum duration of a round, regardless of the number of members. */
-const MAX_ROUND_MS: Millis = 10;
+/** The maximum duration of one round-robin cycle, regardless of the number of members. */
+const MAX_CYCLE_MS: Millis = 10;
 
 /**
  * The coordinator counts as busy if the moving average of the gap between batches is below this.
@@ -38,8 +38,8 @@ export interface PushOptions {
    */
   readonly windowMessages?: number;
   /**
-   * The pause between two members' slots, shortened so that a round takes at most ten milliseconds
-   * (default: 0).
+   * The pause between two members' slots, shortened so that one round-robin cycle takes at most ten
+   * milliseconds (default: 0).
    */
   readonly pushPauseMs?: Millis;
   /**
@@ -63,11 +63,11 @@ export class PushScheduler {
   /** Members that may need a push, in round-robin order. */
   readonly #readyMembers = new Set<Member>();
   /** Whether any ready member may be far behind. */
-  #mayBeUrgent = false;
+  #mayHaveLaggingMember = false;
   /** The number of recipients of the latest messages. */
   #recipientCount = 1;
   /**
-   * When the slots used so far would have ended if taken one after another. Up to one round of
+   * When the slots used so far would have ended if taken one after another. Up to one cycle of
    * slots may be used in advance.
    */
   #slotsUsedUntil: Millis = -Infinity;
@@ -106,7 +106,7 @@ export class PushScheduler {
     return message?.seq === seq ? message : undefined;
   }
 
-  /** Adds committed messages for these members. */
+  /** Adds committed messages, and schedules their delivery to `members`. */
   add(messages: readonly Message[], members: Iterable<Member>, now: Millis): void {
     this.#recentMessages.add(messages);
     const previousGapMs = Math.min(this.#averageGapMs, 2 * BUSY_GAP_MS);
@@ -121,10 +121,10 @@ export class PushScheduler {
     this.#recipientCount = Math.max(1, count);
   }
 
-  /** Schedules a member that may need older messages, or has room in its window. */
+  /** Schedules a push to a member that may need older messages, or has room in its window. */
   wake(member: Member): void {
     this.#readyMembers.add(member);
-    this.#mayBeUrgent ||= this.#isBehind(member);
+    this.#mayHaveLaggingMember ||= this.#isLagging(member);
   }
 
   /**
@@ -134,41 +134,41 @@ export class PushScheduler {
    */
   push(now: Millis, onMissing: (member: Member, last: number) => void): void {
     for (const member of this.#readyMembers) {
-      const isUrgent = this.#isBehind(member);
-      if (isUrgent || now >= this.#nextSlotAt) {
+      const isLagging = this.#isLagging(member);
+      if (isLagging || now >= this.#nextSlotAt) {
         this.#readyMembers.delete(member);
         const hasPushed = this.#pushTo(member);
-        const last = member.link?.skipTo ?? null;
-        if (last !== null) onMissing(member, last);
-        if (hasPushed && !isUrgent) {
+        const lastMissingSeq = member.link?.skipTo ?? null;
+        if (lastMissingSeq !== null) onMissing(member, lastMissingSeq);
+        if (hasPushed && !isLagging) {
           this.#slotsUsedUntil = Math.max(this.#slotsUsedUntil, now) + this.#slotMs;
         }
-      } else if (!this.#mayBeUrgent) break;
+      } else if (!this.#mayHaveLaggingMember) break;
     }
-    this.#mayBeUrgent = false;
+    this.#mayHaveLaggingMember = false;
   }
 
   get #slotMs(): Millis {
     const factor = this.#averageGapMs < BUSY_GAP_MS ? this.#busyFactor : 1;
-    return factor * Math.min(this.#pauseMs, MAX_ROUND_MS / this.#recipientCount);
+    return factor * Math.min(this.#pauseMs, MAX_CYCLE_MS / this.#recipientCount);
   }
 
   /**
-   * The start of the next slot. It is half a slot early, so that rounding can't keep the last
-   * member of a round waiting.
+   * The start of the next slot. It is half a slot early, so that rounding errors can't keep the
+   * last member of a cycle waiting.
    */
   get #nextSlotAt(): Millis {
     return this.#slotsUsedUntil - (this.#recipientCount - 0.5) * this.#slotMs;
   }
 
-  #isBehind({ link }: Member): boolean {
+  #isLagging({ link }: Member): boolean {
     if (link === null) return false;
     const { messages, bytes } = this.#window;
     return this.lastSeq - link.sentUpTo > messages / 2 ||
       this.#recentMessages.bytesAfter(link.sentUpTo) > bytes / 2;
   }
 
-  /** Returns whether there was anything to send. */
+  /** Pushes pending messages to a member. Returns whether anything was sent. */
   #pushTo({ link }: Member): boolean {
     if (link === null) return false; // The connection has closed in the meantime.
     const source = { log: this.#log, recent: this.#recentMessages };

@@ -25,13 +25,13 @@ export function splitIntoPages(messages: readonly Message[], pageMessages: numbe
   let bytes = 0;
   let start = 0;
   for (let i = 0; i < messages.length; i++) {
-    const length = messages[i]!.payload.length;
-    if (i > start && (i - start >= pageMessages || bytes + length > MAX_PAGE_BYTES)) {
+    const payloadBytes = messages[i]!.payload.length;
+    if (i > start && (i - start >= pageMessages || bytes + payloadBytes > MAX_PAGE_BYTES)) {
       pages.push({ messages: messages.slice(start, i), bytes });
       start = i;
       bytes = 0;
     }
-    bytes += length;
+    bytes += payloadBytes;
   }
   if (start < messages.length) pages.push({ messages: messages.slice(start), bytes });
   return pages;
@@ -75,10 +75,10 @@ export class RecentMessages {
    * Returns the rest of the page after `seq`, or null if the messages must be read from the store.
    */
   messagesAfter(seq: number): readonly Message[] | null {
-    const page = this.#find(seq + 1);
+    const page = this.#findPage(seq + 1);
     if (page === null) return null;
-    const first = page.messages[0]!.seq;
-    return first === seq + 1 ? page.messages : page.messages.slice(seq + 1 - first);
+    const firstSeq = page.messages[0]!.seq;
+    return firstSeq === seq + 1 ? page.messages : page.messages.slice(seq + 1 - firstSeq);
   }
 
   /**
@@ -106,7 +106,7 @@ export class RecentMessages {
   }
 
   /** Finds the page that contains `seq` by binary search. */
-  #find(seq: number): Page | null {
+  #findPage(seq: number): Page | null {
     let low = this.#firstPageIndex;
     let high = this.#pages.length - 1;
     if (low > high || seq < this.#pages[low]!.messages[0]!.seq || seq > this.#lastSeq) return null;

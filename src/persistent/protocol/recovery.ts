@@ -22,7 +22,7 @@ import {
 
 /**
  * The maximum number of restores that one run records, so that a faulty participant can't keep
- * disturbing the others.
+ * disrupting the other participants.
  */
 const MAX_RESTORES_PER_RUN = 4;
 
@@ -33,7 +33,8 @@ const MAX_RESTORES_PER_RUN = 4;
 export class Recovery {
   readonly #log: MessageLog;
   /**
-   * This run's first epoch. It is stored with its first message, so that startup writes nothing.
+   * This run's first epoch. The epoch is stored with the run's first message, so that startup
+   * writes nothing.
    */
   readonly #epoch: Epoch;
   readonly #messageAt: (seq: number) => Message | undefined;
@@ -66,8 +67,8 @@ export class Recovery {
   }
 
   /**
-   * The number of restores recorded in this run; each starts an epoch `ID+COUNT`. Null if no epoch
-   * of this run is stored.
+   * The number of restores recorded in this run; each starts an epoch named `ID+COUNT`. Null if no
+   * epoch of this run is stored.
    */
   get #restoresInRun(): number | null {
     const [id, count = 0] = this.#log.history.epochs.at(-1)?.id.split("+") ?? [];
@@ -85,19 +86,27 @@ export class Recovery {
     // If the log has an epoch that starts at `loss.after`, the log itself may have branched off
     // after an earlier restore. The store's messages before this run may then predate the
     // registration of a lost member.
-    const mayBeOlder = position.epochs.some(({ after }) => after === loss.after);
-    this.#recordRestore(mayBeOlder ? { ...loss, membersAfter: this.#epoch.after } : loss, now);
+    const mayHaveBranchedEarlier = position.epochs.some(({ after }) => after === loss.after);
+    this.#recordRestore(
+      mayHaveBranchedEarlier ? { ...loss, membersAfter: this.#epoch.after } : loss,
+      now,
+    );
     return true;
   }
 
-  /** Like `checkLog`, for a log of this store of which only the last message is known. */
+  /**
+   * Like `checkLog`, but for when only the log's last message is known. The log must be from this
+   * store.
+   */
   checkLastMessage(seq: number, at: Millis | undefined, now: Millis): boolean {
-    const stored = at === undefined ? undefined : this.#messageAt(seq);
-    if (seq <= this.#log.lastSeq && (stored === undefined || stored.at === at)) return false;
+    const storedMessage = at === undefined ? undefined : this.#messageAt(seq);
+    if (seq <= this.#log.lastSeq && (storedMessage === undefined || storedMessage.at === at)) {
+      return false;
+    }
     // The restore most likely happened at the last restart before that message.
     const after = this.#epochs.findLast((epoch) => epoch.after < seq)?.after ?? 0;
-    // After the first restore, no log can have an earlier state of the store under its current
-    // name.
+    // Once a restore has been recorded, the store has a new name, so no log can hold an earlier
+    // state of the store under the current name.
     if (!this.#restoresInRun) this.#recordRestore({ after, upTo: seq }, now);
     return true;
   }
@@ -117,13 +126,13 @@ export class Recovery {
 
   /**
    * Returns the restore that may have undone the membership recorded in a log. Returns undefined if
-   * there was no restore, or if the member has registered or deregistered since.
+   * there was no restore, or if the member has registered or deregistered since the restore.
    */
   findUndoingRestore(
     id: MemberId,
     position: LogPosition | undefined,
   ): Extract<LogRelation, { type: "restored" }> | undefined {
-    if (position === undefined || this.#hasChanged(id)) return undefined;
+    if (position === undefined || this.#hasChangedSinceRestore(id)) return undefined;
     const relation = compareLogWithStore(position, this.timeline);
     return relation.type === "restored" ? relation : undefined;
   }
@@ -131,31 +140,33 @@ export class Recovery {
   /** Records in the open batch that a member has registered or deregistered. */
   recordChange(id: MemberId): void {
     const { store, history } = this.#log;
-    if (history.restores.length === 0 || this.#hasChanged(id)) return;
+    if (history.restores.length === 0 || this.#hasChangedSinceRestore(id)) return;
     this.#log.saveHistory(store, { ...history, changed: [...history.changed, id] });
   }
 
-  #hasChanged(id: MemberId): boolean {
+  #hasChangedSinceRestore(id: MemberId): boolean {
     const { changed } = this.#log.history;
     return changed.length >= MAX_CHANGED_MEMBERS || changed.includes(id);
   }
 
   /**
    * Returns the sequence number above which messages are retained for members that joined after the
-   * backup, which the store has therefore lost. Those members count as offline since the restore,
-   * and get the same timeout as a silent member. Like {@linkcode prunableUpTo}, this uses the time
-   * of the latest message.
+   * backup. The restored store doesn't know those members. They count as offline since the restore,
+   * and get the same timeout as a silent member. Like {@linkcode prunableUpTo}, this method
+   * measures age from the time of the latest message.
    */
   retentionBoundary(
     tdMs: Millis,
     offlineTimeoutMs: Millis,
     ageIndex: Pick<MessageLog, "firstSince">,
   ): number {
-    const now = this.#log.lastAt;
+    const lastMessageAt = this.#log.lastAt;
     let boundary = Infinity;
     for (const { at, after, membersAfter = after } of this.#log.history.restores) {
-      if (now - at > offlineTimeoutMs) continue;
-      const expiredUpTo = now - at > tdMs ? ageIndex.firstSince(now - Math.floor(tdMs)) - 1 : 0;
+      if (lastMessageAt - at > offlineTimeoutMs) continue;
+      const expiredUpTo = lastMessageAt - at > tdMs
+        ? ageIndex.firstSince(lastMessageAt - Math.floor(tdMs)) - 1
+        : 0;
       boundary = Math.min(boundary, Math.max(membersAfter, expiredUpTo));
     }
     return boundary;

@@ -24,9 +24,9 @@ export interface StreamPosition {
   /** The latest message's sequence number and time, or 0 before the first. */
   readonly lastSeq: number;
   readonly lastAt: Millis;
-  /** The group time when the entry was written. */
+  /** The group time (see `group_clock.ts`) when the entry was written. */
   readonly time: Millis;
-  /** The number of requests answered so far. The name is part of the stored format. */
+  /** The number of replies cached so far. The name is part of the stored format. */
   readonly answered: number;
   /** Messages up to this sequence number are no longer needed. */
   readonly prunedUpTo: number;
@@ -44,8 +44,9 @@ export interface Leader {
 export interface Entry extends StreamPosition {
   /** Identifies the writer's term as leader. A term writes at most one entry per index. */
   readonly term: string;
-  /** The last message has the sequence number `lastSeq`. */
+  /** The entry's messages, the last of which has the sequence number `lastSeq`. */
   readonly messages: readonly Message[];
+  /** The cached replies, which deduplicate retries. The name is part of the stored format. */
   readonly answers: readonly Answer[];
   /** Updated records and removed members. No member is in both lists. */
   readonly members: readonly MemberRecord[];
@@ -57,27 +58,35 @@ export interface Entry extends StreamPosition {
   /** Set only in the first entry of a term. */
   readonly leader: Leader | null;
   /**
-   * A snapshot has the whole roster and supersedes all earlier entries. Any messages and answers in
-   * it are copies from deleted entries. Older mpcomm versions write no snapshots.
+   * Whether this entry is a snapshot, which has the whole roster and supersedes all earlier
+   * entries. Any messages and cached replies in a snapshot are copies from deleted entries. Older
+   * mpcomm versions write no snapshots.
    */
   readonly isSnapshot?: boolean | undefined;
   /**
-   * The index of the last earlier entry that changed the roster, not counting members' progress. A
-   * reader uses it to decide whether missing entries matter. Older mpcomm versions omit it.
+   * The index of the last earlier entry that changed the roster, ignoring changes to members'
+   * delivery progress. A reader uses this index to decide whether missing entries matter. Older
+   * mpcomm versions omit it.
    */
   readonly rosterIndex?: number | undefined;
-  /** Reserves space, which is freed by deleting the entry when the store is full. */
+  /**
+   * Filler bytes that reserve space. When the store is full, the space is freed by deleting the
+   * entry.
+   */
   readonly padding?: Uint8Array | undefined;
   /**
    * The indexes of the earlier padding entries that may still exist. Set only if the list changes.
+   * The name is part of the stored format.
    */
   readonly reserve?: readonly number[] | undefined;
 }
 
-/** The state that results from the entries up to a position, without messages and answers. */
+/**
+ * The state that results from the entries up to a position, without messages and cached replies.
+ */
 export interface Checkpoint extends StreamPosition {
   readonly term: string;
-  /** Identifies the store. Empty until a migration to it has finished. */
+  /** Identifies the store. Empty until a migration into this store has finished. */
   readonly store: string;
   /** Omitted by older mpcomm versions. */
   readonly history?: StoreHistory | undefined;
@@ -87,11 +96,14 @@ export interface Checkpoint extends StreamPosition {
   readonly reserve?: readonly number[] | undefined;
 }
 
-/** A coordinator's reply when a follower asks whether it is still the leader. */
+/**
+ * A coordinator's reply to a follower's ping, which checks whether that coordinator is still the
+ * leader.
+ */
 export interface Pong {
-  /** Its term, or null if it isn't the leader. */
+  /** The coordinator's term, or null if it isn't the leader. */
   readonly term: string | null;
-  /** The index of its latest entry. */
+  /** The index of the coordinator's latest entry. */
   readonly index: number;
   /** The group time. */
   readonly time: Millis;

@@ -1,7 +1,6 @@
 /**
- * The stream of entries, on top of calls that can fail and servers that can lag. It provides
- * appends with a definite outcome, reads, and binary search. Any entry may have been deleted or
- * damaged.
+ * The stream of entries, built on calls that can fail and servers that can lag. It provides appends
+ * with a definite outcome, reads, and binary search. Any entry may have been deleted or damaged.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -42,12 +41,12 @@ export interface ReadResult {
 }
 
 /**
- * The methods are tasks, which throw a {@linkcode StreamFailure} after retrying for the step-down
- * timeout.
+ * Accesses the stream. The methods are tasks, which throw a {@linkcode StreamFailure} once they
+ * have retried for as long as the step-down timeout.
  */
 export class EntryStream {
   readonly #context: StreamContext;
-  readonly #batchMessages: number;
+  readonly #messagesPerRead: number;
   /**
    * The positions of a sample of entries, sorted by index. Recent entries are sampled more densely.
    */
@@ -57,18 +56,21 @@ export class EntryStream {
   #holeCount = 0;
   /** The latest entry that this coordinator has deleted individually. */
   #deletedUpTo = 0;
-  /** The indexes of another program's messages, and those that a refused append may have used up. */
+  /**
+   * The indexes that hold another program's messages, and those that a refused append may have used
+   * up.
+   */
   readonly #foreignIndexes = new Set<number>();
   /** Set if the stream didn't exist at the last `bounds` call. */
   #missingFailure: MissingFailure | null = null;
   #wasDeleted = false;
   /** The number of entries to request in the next read. */
-  #batchLength = 2;
+  #entriesPerRead = 2;
 
-  /** @param batchMessages The approximate number of messages or answers per read. */
-  constructor(context: StreamContext, batchMessages: number = MAX_LOAD_MESSAGES) {
+  /** @param messagesPerRead The approximate number of messages or cached replies per read. */
+  constructor(context: StreamContext, messagesPerRead: number = MAX_LOAD_MESSAGES) {
     this.#context = context;
-    this.#batchMessages = batchMessages;
+    this.#messagesPerRead = messagesPerRead;
   }
 
   /**
@@ -93,10 +95,10 @@ export class EntryStream {
 
   /**
    * Appends an entry. Returns false if another coordinator has written in the meantime, or if the
-   * stream has lost its tail. The entry may be stored even then.
+   * stream has lost its tail. The entry may have been stored even if the result is false.
    *
    * Retrying is safe, since only one attempt can find the stream's end at the expected index. If a
-   * retry is refused, the entry at that index shows who wrote it.
+   * retry is refused, the entry at that index shows which term wrote it.
    *
    * @throws {FullFailure} Immediately, if the servers are full. Another entry may then take the
    * index.
@@ -175,7 +177,7 @@ export class EntryStream {
   }
 
   /**
-   * Returns the index to try next when a server doesn't have an entry. That is the same index if
+   * Returns the index to try next when a server doesn't have an entry. Returns the same index if
    * the server may be lagging.
    *
    * @param startedAt When the entry was first requested.
@@ -183,7 +185,7 @@ export class EntryStream {
   protected *skipDeleted(index: number, startedAt: Millis): Task<number> {
     const { last, holes } = yield* this.bounds();
     if (index < this.#firstIndex) return this.#firstIndex;
-    // A server that can't read a block of its disk may still count the entries in it.
+    // A server that can't read a disk block may still count the entries in that block.
     const isOverdue = this.#context.now() - startedAt >= this.#context.limits.leaderTimeoutMs;
     if (index > last || holes === 0 && !isOverdue) return index;
     return (yield* call("locate", { index })) ?? index + 1;
@@ -202,10 +204,10 @@ export class EntryStream {
   *readBatch(from: number, last: number): Task<Entry[]> {
     from = Math.max(from, this.#firstIndex);
     if (from > last) return [];
-    const length = Math.min(this.#batchLength, last - from + 1);
+    const length = Math.min(this.#entriesPerRead, last - from + 1);
     const outcomes = yield Array.from({ length }, (_, i) => ({ type: "get", index: from + i }));
     const entries: Entry[] = [];
-    let batchFraction = 0;
+    let readBudgetFraction = 0;
     for (const [i, outcome] of outcomes.entries()) {
       if (from + i <= (entries.at(-1)?.index ?? 0)) continue; // Skipped as deleted.
       const entry = isEntry(outcome)
@@ -213,16 +215,16 @@ export class EntryStream {
         : yield* this.readNext(from + i, last);
       if (entry === null) break;
       entries.push(entry);
-      // Entries written by a store copy have answers without their messages.
-      batchFraction += Math.max(0, entry.answers.length - entry.messages.length) /
-        this.#batchMessages;
+      // Entries written by a store copy have cached replies without the corresponding messages.
+      readBudgetFraction += Math.max(0, entry.answers.length - entry.messages.length) /
+        this.#messagesPerRead;
       for (const { payload } of entry.messages) {
-        batchFraction += Math.max(payload.length / MAX_LOAD_BYTES, 1 / this.#batchMessages);
+        readBudgetFraction += Math.max(payload.length / MAX_LOAD_BYTES, 1 / this.#messagesPerRead);
       }
     }
-    this.#batchLength = Math.max(
+    this.#entriesPerRead = Math.max(
       1,
-      Math.min(MAX_READ_ENTRIES, Math.floor(length / batchFraction) || 1),
+      Math.min(MAX_READ_ENTRIES, Math.floor(length / readBudgetFraction) || 1),
     );
     return entries;
   }
@@ -230,9 +232,12 @@ export class EntryStream {
   /** Reads the messages that follow `after`, which must be less than `end.lastSeq`. */
   *messagesAfter(after: number, end: StreamPosition): Task<ReadResult> {
     const hasLaterMessages = (position: StreamPosition) => position.lastSeq > after;
-    // A member that is catching up usually needs the entries right after its last read.
-    const previous = this.#findEntryEndingWith(after);
-    let entries = previous === undefined ? [] : yield* this.readBatch(previous + 1, end.index);
+    // A member that is catching up usually needs the entries right after those that were last read
+    // for it.
+    const previousIndex = this.#findEntryEndingWith(after);
+    let entries = previousIndex === undefined
+      ? []
+      : yield* this.readBatch(previousIndex + 1, end.index);
     if (!entries.some(hasLaterMessages)) {
       entries = yield* this.readBatch(yield* this.bisect(hasLaterMessages, end.index), end.index);
     }
@@ -262,7 +267,7 @@ export class EntryStream {
 
   /**
    * Finds by binary search the index from which all remaining entries satisfy `hasReached`. The
-   * entry `last` must satisfy it.
+   * entry at index `last` must satisfy the predicate.
    */
   *bisect(hasReached: (position: StreamPosition) => boolean, last: number): Task<number> {
     const leadingCount = this.#countWhile((position) => !hasReached(position));

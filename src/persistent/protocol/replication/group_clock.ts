@@ -1,6 +1,7 @@
 /**
- * The clock that the td rule uses in a replicated store: the leader's clock, which the next leader
- * continues. The coordinators' system clocks therefore needn't agree.
+ * The clock that the td rule uses in a replicated store. It is the leader's clock, and each new
+ * leader continues from its predecessor's time. The coordinators' system clocks therefore needn't
+ * agree.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -24,8 +25,8 @@ export class GroupClock {
 
   /**
    * Adds a sample: the leader's clock showed `time` between the host times `sentAt` and `now`. If
-   * the sample allows the clocks to be equal, they are assumed to be. The error is at most one
-   * round trip.
+   * the sample is consistent with an offset of zero, the offset is set to zero. The error is at
+   * most one round trip.
    */
   addSample(time: Millis, sentAt: Millis, now: Millis): void {
     const minOffsetMs = time - now;

@@ -18,29 +18,34 @@ import {
 import { MAX_ENTRY_BYTES, type ReplicationLimits } from "./limits.ts";
 
 /**
- * The maximum distance between checkpoint candidates, as a fraction of the answers kept. A starting
- * coordinator reads at most that fraction more than it needs.
+ * The maximum distance between checkpoint candidates, as a fraction of the reply cache's capacity.
+ * At startup, a coordinator reads at most that fraction more than it needs.
  */
 const CANDIDATE_SPACING = 1 / 16;
 
-/** The maximum number of candidates: more than are created during the answers' retention period. */
+/**
+ * The maximum number of checkpoint candidates. It exceeds the number created during the retention
+ * period of cached replies.
+ */
 const MAX_CANDIDATES = 128;
 
-/** The approximate memory overhead of an entry, or of an answer with its message. */
+/** The approximate memory overhead of an entry, or of a cached reply with its message. */
 const ITEM_OVERHEAD_BYTES = 64;
 
-/** The members, answers and leader as of an entry. */
+/** The members, cached replies and leader as of an entry. */
 export class Ledger {
   readonly #limits: ReplicationLimits;
   readonly #members = new Map<MemberId, MemberRecord>();
-  readonly #answers: AnswerIndex;
-  /** Checkpoints that can be written once their answers have expired, oldest first. */
+  readonly #replyCache: AnswerIndex;
+  /**
+   * Checkpoints that can be written once the replies cached before them have expired, oldest first.
+   */
   #checkpointCandidates: Checkpoint[] = [];
   /** The latest checkpoint that can be written. */
   #eligibleCheckpoint: Checkpoint | undefined;
   /**
-   * The latest entries with messages or answers, in two generations of about one maximum entry
-   * size.
+   * The latest entries with messages or cached replies, in two generations of about
+   * `MAX_ENTRY_BYTES` each.
    */
   #recentEntries: Entry[] = [];
   #previousRecentEntries: Entry[] = [];
@@ -60,7 +65,7 @@ export class Ledger {
    */
   constructor(checkpoint: Checkpoint, limits: ReplicationLimits, seed: number) {
     this.#limits = limits;
-    this.#answers = new AnswerIndex(limits.maxAnswers, seed);
+    this.#replyCache = new AnswerIndex(limits.maxAnswers, seed);
     this.adopt(checkpoint);
     if (this.#isComplete) {
       this.#checkpointCandidates.push(this.#eligibleCheckpoint = checkpoint);
@@ -95,16 +100,16 @@ export class Ledger {
   }
 
   /**
-   * Returns the sequence number that answered a request, or undefined if the request is unknown or
-   * has expired.
+   * Returns the sequence number in the cached reply to a request, or undefined if the request is
+   * unknown or its reply has expired.
    */
   findAnswer(request: string): number | undefined {
-    return this.#answers.find(request);
+    return this.#replyCache.find(request);
   }
 
   /**
-   * An upper bound on the index of the last entry that changed the roster, not counting members'
-   * progress.
+   * An upper bound on the index of the last entry that changed the roster, ignoring changes to
+   * members' delivery progress.
    */
   get rosterIndex(): number {
     return this.#rosterIndex;
@@ -115,30 +120,29 @@ export class Ledger {
     return this.#paddingIndexes;
   }
 
-  /** The number of members. */
   get memberCount(): number {
     return this.#members.size;
   }
 
-  /** False if entries were skipped that may have changed the roster. */
+  /** Whether the roster is complete. False if skipped entries may have changed it. */
   get isComplete(): boolean {
     return this.#isComplete;
   }
 
-  /** The state without the answers. */
+  /** The state without the cached replies. */
   get state(): Checkpoint {
     const { position, term, store, history, leader, reserve } = this;
     return { ...position, term, store, history, leader, reserve, members: [...this.members()] };
   }
 
-  /** The latest entries that have messages or answers, oldest first. */
+  /** The latest entries that have messages or cached replies, oldest first. */
   get recentEntries(): readonly Entry[] {
     return [...this.#previousRecentEntries, ...this.#recentEntries];
   }
 
   /**
    * Whether an entry continues this ledger. Skipped entries are allowed if they only recorded
-   * members' progress.
+   * members' delivery progress.
    */
   isContinuedBy(entry: Entry): boolean {
     const { index, lastSeq, answered } = this.#position;
@@ -148,19 +152,20 @@ export class Ledger {
     if (entry.lastSeq - entry.messages.length !== lastSeq) return false;
     if (entry.leader === null && entry.term !== this.#term) return false;
     return entry.index === index + 1 || entry.index > index &&
-        this.#hasRosterBefore(entry) && entry.answered - entry.answers.length === answered;
+        this.#hasAllRosterChangesBefore(entry) &&
+        entry.answered - entry.answers.length === answered;
   }
 
-  #hasRosterBefore({ index, rosterIndex = index - 1 }: Entry): boolean {
+  #hasAllRosterChangesBefore({ index, rosterIndex = index - 1 }: Entry): boolean {
     return rosterIndex <= this.#position.index;
   }
 
   /** Applies a later entry, which is the next one unless entries are missing. */
   apply(entry: Entry): void {
     if (entry.isSnapshot) this.#resetForSnapshot(entry);
-    else if (!this.#hasRosterBefore(entry)) this.#isComplete = false;
+    else if (!this.#hasAllRosterChangesBefore(entry)) this.#isComplete = false;
     if (this.#changesRoster(entry)) this.#rosterIndex = entry.index;
-    for (const { request, seq } of entry.answers) this.#answers.add(request, seq);
+    for (const { request, seq } of entry.answers) this.#replyCache.add(request, seq);
     for (const record of entry.members) this.#members.set(record.id, record);
     for (const id of entry.removed) this.#members.delete(id);
     this.#position = copyPosition(entry);
@@ -181,7 +186,7 @@ export class Ledger {
     }
   }
 
-  /** Replaces all state except the answers. */
+  /** Replaces all state except the cached replies. */
   adopt(state: Checkpoint): void {
     this.#members.clear();
     for (const record of state.members) this.#members.set(record.id, record);
@@ -206,10 +211,10 @@ export class Ledger {
 
   #changesRoster({ store, members, removed }: Entry): boolean {
     return store !== null || removed.length > 0 || members.some((record) => {
-      const current = this.#members.get(record.id);
-      return current?.session !== record.session || current.state !== record.state ||
-        current.address.host !== record.address.host ||
-        current.address.port !== record.address.port;
+      const currentRecord = this.#members.get(record.id);
+      return currentRecord?.session !== record.session || currentRecord.state !== record.state ||
+        currentRecord.address.host !== record.address.host ||
+        currentRecord.address.port !== record.address.port;
     });
   }
 
@@ -227,14 +232,14 @@ export class Ledger {
   }
 
   /**
-   * Returns the latest checkpoint whose answers have all been evicted or are older than
-   * `answersBefore`. Falls back to the checkpoint that the ledger started from.
+   * Returns the latest checkpoint before which all cached replies have been evicted or are older
+   * than `repliesBefore`. Falls back to the checkpoint that the ledger started from.
    */
-  selectCheckpoint(answersBefore: Millis): Checkpoint | undefined {
+  selectCheckpoint(repliesBefore: Millis): Checkpoint | undefined {
     if (this.#checkpointCandidates.at(-1)?.index !== this.#position.index) this.#addCandidate();
     const evictedUpTo = this.#position.answered - this.#limits.maxAnswers;
     const eligibleIndex = this.#checkpointCandidates.findLastIndex(({ time, answered }) =>
-      time < answersBefore || answered <= evictedUpTo
+      time < repliesBefore || answered <= evictedUpTo
     );
     if (eligibleIndex < 0) return this.#eligibleCheckpoint;
     this.#checkpointCandidates.splice(0, eligibleIndex);
@@ -252,7 +257,8 @@ export class Ledger {
   #addCandidate(): void {
     if (!this.#isComplete) return;
     this.#checkpointCandidates.push(this.state);
-    // Keep the oldest candidate. Otherwise none might ever become old enough to be written.
+    // Keep the oldest candidate. Otherwise it is possible that no candidate ever becomes old enough
+    // to be written.
     if (this.#checkpointCandidates.length > MAX_CANDIDATES) this.#checkpointCandidates.splice(1, 1);
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The timeouts and size limits for the coordinators of a replicated store. Safety doesn't depend on
- * their values. The simulator also draws smaller ones.
+ * their values. The simulator also uses smaller random values.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -10,26 +10,26 @@ export interface ReplicationLimits {
   /** How often followers ping the leader and read its new entries. */
   readonly pingIntervalMs: Millis;
   /**
-   * A leader that neither answers nor writes for this long is replaced. A lower value replaces a
-   * paused leader sooner, but may replace a busy one needlessly. A leader whose process has exited
-   * is replaced immediately.
+   * A leader that neither replies to pings nor writes for this long is replaced. A lower value
+   * replaces a paused leader sooner, but may replace a busy one needlessly. A leader whose process
+   * has exited is replaced immediately.
    */
   readonly leaderTimeoutMs: Millis;
   /** The delay before a failed call is retried. */
   readonly retryMs: Millis;
   /**
-   * A leader that can't reach the stream for this long steps down. It must exceed the servers' own
-   * leader election, which takes up to nine seconds.
+   * A leader that can't reach the stream for this long steps down. The timeout must exceed the
+   * duration of the servers' own leader election, which takes up to nine seconds.
    */
   readonly stepDownTimeoutMs: Millis;
   /**
-   * How often a coordinator reads its clock. A gap of twice this interval means that it was paused.
-   * That gap must be shorter than the time after which clients fail over.
+   * How often a coordinator reads its clock. A gap of twice this interval means that the
+   * coordinator was paused. That gap must be shorter than the time after which clients fail over.
    */
   readonly pauseCheckMs: Millis;
   /**
-   * How long a coordinator neither follows nor takes over after a pause. It must exceed the time
-   * for which its host keeps a connection waiting for a leader.
+   * How long a coordinator neither follows nor takes over after a pause. The quarantine must exceed
+   * the time for which the host keeps a connection waiting for a leader.
    */
   readonly quarantineMs: Millis;
   /** How often the leader looks for entries to delete. */
@@ -44,11 +44,11 @@ export interface ReplicationLimits {
   readonly entryBytes: number;
   /**
    * The space reserved for everything except messages when the servers are full, in addition to the
-   * space per member. A quarter of it holds the latest answers when their entries are deleted
-   * early.
+   * space per member. A quarter of the reserve holds the latest cached replies when their entries
+   * are deleted early.
    */
   readonly reserveBytes: number;
-  /** The maximum number of answers kept. Must be a power of two. */
+  /** The maximum number of cached replies. Must be a power of two. */
   readonly maxAnswers: number;
   /**
    * The maximum number of cached entry positions. With fewer, finding an old entry takes more

@@ -15,27 +15,29 @@ import { MAX_ENTRY_BYTES } from "./limits.ts";
 /** Upper bounds on the encoded sizes, excluding strings and payloads. */
 const HEADER_BYTES = 285;
 const MESSAGE_BYTES = 16;
-const ANSWER_BYTES = 12;
+const REPLY_BYTES = 12;
 const RECORD_BYTES = 132;
 
 /** An upper bound on the encoded size of a store's name and history. */
 const HISTORY_BYTES = 64 * 1024;
 
-/** An upper bound on the size of a snapshot entry's leader and reserve. */
+/** An upper bound on the size of a snapshot entry's `leader` and `reserve` fields. */
 const SNAPSHOT_BYTES = 2048;
 
 /** The maximum number of UTF-8 bytes per UTF-16 code unit. */
 const MAX_BYTES_PER_CODE_UNIT = 3;
 
-/** An upper bound on the size of an answer with its key: a member ID, a space and a request ID. */
-const MAX_ANSWER_BYTES = ANSWER_BYTES +
+/**
+ * An upper bound on the size of a cached reply with its key: a member ID, a space and a request ID.
+ */
+const MAX_REPLY_BYTES = REPLY_BYTES +
   MAX_BYTES_PER_CODE_UNIT * (MAX_ID_LENGTH + MAX_REQUEST_ID_LENGTH) + 1;
 
 /** The contents of one entry. */
 interface EntryDraft {
   readonly messages: Message[];
   readonly answers: Answer[];
-  /** Null for a removed member. */
+  /** The new record of each changed member, or null for a removed member. */
   readonly changes: Map<MemberId, MemberRecord | null>;
   identity: StoreIdentity | null;
   bytes: number;
@@ -48,14 +50,16 @@ interface StoreIdentity {
 
 /** The writes since the last commit. */
 export class OpenBatch {
-  /** The most recently saved name and history, if any. */
+  /** The store name and history that were most recently saved in this batch, if any. */
   identity: StoreIdentity | null = null;
   prunedUpTo = 0;
   readonly messages: Message[] = [];
   readonly #seqByRequest = new Map<string, number>();
   readonly #drafts: EntryDraft[] = [emptyDraft()];
   readonly #entryBytes: number;
-  /** The sequence number of the last appended message. Reset when a record changes. */
+  /**
+   * The sequence number of the last appended message. Reset to null when a member's record changes.
+   */
   #justAppendedSeq: number | null = null;
 
   /** @param entryBytes An entry of this size accepts no more messages. */
@@ -73,7 +77,7 @@ export class OpenBatch {
     return this.#drafts[0]!.bytes > HEADER_BYTES || this.prunedUpTo > prunedUpTo;
   }
 
-  /** Appends a message and records it as the answer to `request`. */
+  /** Appends a message and caches its sequence number as the reply to `request`. */
   append(message: Message, request: string): void {
     this.#draftWithRoom(messageBytes(message), this.#entryBytes).messages.push(message);
     this.messages.push(message);
@@ -81,23 +85,23 @@ export class OpenBatch {
     this.#justAppendedSeq = message.seq;
   }
 
-  /** Adds an answer to the entry that holds its request's changes. */
+  /** Adds a cached reply to the entry that holds the request's changes. */
   recordAnswer(request: string, seq: number): void {
     const draft = this.#drafts.at(-1)!;
     draft.answers.push({ request, seq });
-    draft.bytes += answerBytes(request);
+    draft.bytes += replyBytes(request);
     this.#seqByRequest.set(request, seq);
   }
 
   /** Replaces a member's record, or removes the member if `record` is null. */
   setMember(id: MemberId, record: MemberRecord | null): void {
     const bytes = recordBytes(id, record);
-    // The record update for a queued message belongs in that message's entry, and no answer follows
-    // that would need space.
+    // The record update for a queued message belongs in that message's entry. No cached reply
+    // follows the update, so no space is reserved for one.
     const seq = this.#justAppendedSeq;
     const belongsToMessage = seq !== null && record?.queued?.seq === seq;
     this.#justAppendedSeq = null;
-    const limitBytes = MAX_ENTRY_BYTES - (belongsToMessage ? 0 : MAX_ANSWER_BYTES);
+    const limitBytes = MAX_ENTRY_BYTES - (belongsToMessage ? 0 : MAX_REPLY_BYTES);
     this.#draftWithRoom(bytes, limitBytes).changes.set(id, record);
   }
 
@@ -108,18 +112,18 @@ export class OpenBatch {
     const bytes = this.#drafts.at(-1)!.identity === null ? HISTORY_BYTES : 0;
     const draft = bytes === 0
       ? this.#drafts.at(-1)!
-      : this.#draftWithRoom(bytes, MAX_ENTRY_BYTES - MAX_ANSWER_BYTES);
+      : this.#draftWithRoom(bytes, MAX_ENTRY_BYTES - MAX_REPLY_BYTES);
     this.identity = draft.identity = { store, history };
   }
 
-  /** Returns the sequence number that answered a request in this batch, if any. */
+  /** Returns the sequence number in this batch's reply to a request, if any. */
   findAnswer(request: string): number | undefined {
     return this.#seqByRequest.get(request);
   }
 
   /**
-   * Returns the batch's entries, at least one, to follow `previous`. Only the last entry prunes
-   * messages, because it has the cursors that allow it.
+   * Returns the batch's entries (at least one), positioned after `previous`. Only the last entry
+   * prunes messages, because it has the cursors that allow the pruning.
    */
   toEntries(previous: StreamPosition, term: string, time: Millis): Entry[] {
     return this.#drafts.map((draft) => {
@@ -154,8 +158,8 @@ export class OpenBatch {
 }
 
 /**
- * Copies into a snapshot entry as many of the latest answers and messages of `sources` as fit. It
- * only copies unpruned messages that lead up to the snapshot's `lastSeq` without a gap.
+ * Copies the latest cached replies and messages of `sources` into a snapshot entry, as far as they
+ * fit. Only unpruned messages that lead up to the snapshot's `lastSeq` without a gap are copied.
  *
  * @param maxBytes The maximum size of the copies.
  */
@@ -164,31 +168,33 @@ export function withCopies(snapshot: Entry, sources: readonly Entry[], maxBytes 
   for (const record of snapshot.members) freeBytes -= recordBytes(record.id, record);
   freeBytes = Math.min(freeBytes, maxBytes);
   const messages: Message[] = [];
-  const answers = new Map<string, Answer>();
+  const replies = new Map<string, Answer>();
   for (const source of sources.toReversed()) {
-    for (const answer of source.answers.toReversed()) {
-      if (answers.has(answer.request) || answerBytes(answer.request) > freeBytes) continue;
-      freeBytes -= answerBytes(answer.request);
-      answers.set(answer.request, answer);
+    for (const reply of source.answers.toReversed()) {
+      if (replies.has(reply.request) || replyBytes(reply.request) > freeBytes) continue;
+      freeBytes -= replyBytes(reply.request);
+      replies.set(reply.request, reply);
     }
     for (const message of source.messages.toReversed()) {
-      const isNext = message.seq === snapshot.lastSeq - messages.length;
-      if (!isNext || message.seq <= snapshot.prunedUpTo || messageBytes(message) > freeBytes) {
+      const isContiguous = message.seq === snapshot.lastSeq - messages.length;
+      if (
+        !isContiguous || message.seq <= snapshot.prunedUpTo || messageBytes(message) > freeBytes
+      ) {
         continue;
       }
       freeBytes -= messageBytes(message);
       messages.push(message);
     }
   }
-  return { ...snapshot, messages: messages.reverse(), answers: [...answers.values()].reverse() };
+  return { ...snapshot, messages: messages.reverse(), answers: [...replies.values()].reverse() };
 }
 
 function messageBytes({ sender, payload }: Message): number {
   return MESSAGE_BYTES + maxUtf8Bytes(sender) + payload.length;
 }
 
-function answerBytes(request: string): number {
-  return ANSWER_BYTES + maxUtf8Bytes(request);
+function replyBytes(request: string): number {
+  return REPLY_BYTES + maxUtf8Bytes(request);
 }
 
 function recordBytes(id: MemberId, record: MemberRecord | null): number {

@@ -1,18 +1,18 @@
 /**
- * Leader election among the coordinators that share a replicated store. The leader answers requests
+ * Leader election among the coordinators that share a replicated store. The leader handles requests
  * and delivers messages (`term.ts`). The followers read its entries, ping it, and take over if it
  * fails.
  *
- * A coordinator takes over by appending an entry, which only succeeds if it has read all earlier
- * entries. The previous leader's next append is then refused. Safety thus depends on neither clocks
- * nor leases, and a false suspicion only causes a short delay.
+ * A coordinator takes over by appending an entry, which only succeeds if the coordinator has read
+ * all earlier entries. The previous leader's next append is then refused. Safety thus depends on
+ * neither clocks nor leases, and a false suspicion only causes a short delay.
  *
  * A coordinator that was paused may have buffered requests whose clients have long since failed
- * over and sent later requests elsewhere. Relaying such a stale `register` would undo those. So
- * unless it is still the leader, it enters a quarantine: it reports no leader for a while, and its
- * host closes these connections.
+ * over and sent later requests elsewhere. Relaying a stale request such as `register` would undo
+ * the later requests. So unless the coordinator is still the leader, it enters a quarantine: it
+ * reports no leader for a while, and its host closes those clients' connections.
  *
- * - Input: `answered`, `handlePing`, `moved`, `clockSetAhead`.
+ * Input: `callCompleted`, `handlePing`, `setAddress`, `clockSetAhead`.
  */
 
 import { type Address, formatAddress } from "../../../base/address.ts";
@@ -55,7 +55,7 @@ export interface ReplicaOptions extends Omit<CoordinatorOptions, "log" | "epoch"
    * most 40 printable ASCII characters, without spaces or `+`.
    */
   readonly name: string;
-  /** The address at which other coordinators reach this one, until `moved` is called. */
+  /** The address at which other coordinators reach this one, until `setAddress` is called. */
   readonly address: Address;
   /** An arbitrary 32-bit hash seed. */
   readonly seed: number;
@@ -65,7 +65,8 @@ export interface ReplicaOptions extends Omit<CoordinatorOptions, "log" | "epoch"
 
 export interface ReplicaOutbox {
   /**
-   * Starts a call. The host calls `answered` exactly once, asynchronously and within a few seconds.
+   * Starts a call. The host calls `callCompleted` exactly once, asynchronously and within a few
+   * seconds.
    */
   call(callId: number, call: Call): void;
   /**
@@ -126,7 +127,7 @@ export class Replica {
   #previousLedger: Ledger | undefined;
   /**
    * When the stream was first found missing, and when it was first found to have lost its tail.
-   * Null while that isn't the case.
+   * Each is null while the stream doesn't have that problem.
    */
   #missingSince: Millis | null = null;
   #damagedSince: Millis | null = null;
@@ -135,7 +136,7 @@ export class Replica {
   /** This coordinator's latest term as leader, and the earliest time for its next takeover. */
   #lastOwnTerm: string | null = null;
   #nextTermAt: Millis = -Infinity;
-  readonly #lastFull: LastFullFailure = { at: -Infinity, reason: "" };
+  readonly #lastFullFailure: LastFullFailure = { at: -Infinity, reason: "" };
   readonly #backoff = new ReconnectBackoff();
   /** This coordinator's term, from the start of a takeover attempt. Null while it is a follower. */
   #term: string | null = null;
@@ -182,7 +183,7 @@ export class Replica {
     this.#tasks.callCompleted(callId, outcome);
   }
 
-  /** Answers a follower's ping. */
+  /** Returns the reply to a follower's ping. */
   handlePing(now: Millis): Pong {
     return {
       term: this.#term,
@@ -240,8 +241,9 @@ export class Replica {
     for (;;) {
       const failure = yield* catchFailure(this.#followAndTakeOver());
       yield* this.#waitOutQuarantine();
-      // Each deletion restarts both grace periods: first the operator's, to restore the stream, and
-      // then the previous leader's, to repair it.
+      // Each deletion of the stream restarts both grace periods: first the one in which the
+      // operator can restore the stream, and then the one in which the previous leader can repair
+      // it.
       if (failure instanceof MissingFailure) this.#damagedSince = null;
       else this.#missingSince = null;
       if (failure === null && this.#term !== null) return this.#lead();
@@ -257,7 +259,7 @@ export class Replica {
 
   /** Frees space when the first entry of a term doesn't fit. */
   *#freeSpace({ message }: FullFailure): Task<void> {
-    Object.assign(this.#lastFull, { at: this.#now, reason: message });
+    Object.assign(this.#lastFullFailure, { at: this.#now, reason: message });
     if (this.#reader === null) return;
     const { stream, ledger } = this.#reader;
     if (yield* releaseReserve(stream, ledger.reserve)) return;
@@ -266,8 +268,8 @@ export class Replica {
   }
 
   /**
-   * Recreates a missing stream after a delay. NATS only restores a snapshot where no stream exists,
-   * so the operator needs time for that.
+   * Recreates a missing stream after a delay. NATS only restores a snapshot if the stream doesn't
+   * exist, so the delay gives the operator time to restore it.
    */
   *#recreate({ message }: MissingFailure): Task<void> {
     const { recreateDelayMs } = this.#context.limits;
@@ -298,23 +300,26 @@ export class Replica {
     if (!this.#isQuarantined) yield* this.#takeOver(reader);
   }
 
-  /** Returns when the leader is suspected, or when this coordinator has been paused. */
+  /**
+   * Follows a leader. Returns when the leader is suspected, or when this coordinator has been
+   * paused.
+   */
   *#follow(reader: StoreReader, { name }: Leader, term: string): Task<void> {
     const { pingIntervalMs, leaderTimeoutMs } = this.#context.limits;
     let lastPongAt = this.#now;
-    for (let wasAbsent = false;;) {
+    for (let wasLeaderAbsent = false;;) {
       const sentAt = this.#now;
       const pong = yield* tryCall("ping", { name });
       if (this.#isQuarantined) return;
       if (pong instanceof StreamFailure) {
-        // A process that was suspended has pinged only once, which isn't enough to suspect the
-        // leader.
+        // A follower that was suspended has sent only one ping since, which isn't enough to suspect
+        // the leader.
         if (
           sentAt - lastPongAt >= leaderTimeoutMs / 2 && this.#now - lastPongAt >= leaderTimeoutMs
         ) return;
       } else if (pong === null) {
-        // Allow one miss: the leader may be reconnecting to another server.
-        if (wasAbsent) return;
+        // Tolerate one missed ping: the leader may be reconnecting to another server.
+        if (wasLeaderAbsent) return;
       } else {
         if (pong.term !== term) return;
         this.#clock.addSample(pong.time, sentAt, this.#now);
@@ -325,31 +330,31 @@ export class Replica {
         yield* this.#readOrReopen(reader.readTo(pong.index));
         lastPongAt = this.#now;
       }
-      wasAbsent = pong === null;
-      yield* call("pause", { ms: wasAbsent ? pingIntervalMs / 2 : pingIntervalMs });
+      wasLeaderAbsent = pong === null;
+      yield* call("pause", { ms: wasLeaderAbsent ? pingIntervalMs / 2 : pingIntervalMs });
     }
   }
 
   *#takeOver(reader: StoreReader): Task<void> {
     const { retryMs } = this.#context.limits;
     yield* this.#readOrReopen(reader.verify());
-    const salvage = this.#parts.planRecovery(reader, this.#lastOwnTerm);
-    if (this.#mustWait(salvage)) return void (yield* call("pause", { ms: retryMs }));
+    const recoveryPlan = this.#parts.planRecovery(reader, this.#lastOwnTerm);
+    if (this.#mustWait(recoveryPlan)) return void (yield* call("pause", { ms: retryMs }));
     const { name, tdMs } = this.#options;
     const term = this.#term = `${name}-${++this.#termCount}`;
-    const { lastAt, time, members } = salvage.state;
+    const { lastAt, time, members } = recoveryPlan.state;
     this.#clock.startTerm(
       Math.max(time, latestTime({ lastAt, members: () => members })),
       this.#now,
     );
     const leader = { name, address: this.#address, tdMs };
-    const start = { term, leader, time: Math.floor(this.#groupTime()), name: this.#epoch };
-    if (yield* reader.startTerm(salvage, start)) {
-      if (salvage.loss !== null) REPLICATION_COVERAGE_POINTS.restoreRecorded.hit();
+    const termStart = { term, leader, time: Math.floor(this.#groupTime()), name: this.#epoch };
+    if (yield* reader.startTerm(recoveryPlan, termStart)) {
+      if (recoveryPlan.loss !== null) REPLICATION_COVERAGE_POINTS.restoreRecorded.hit();
       this.#lastOwnTerm = term;
       this.#damagedSince = null;
-      if (salvage.problems.length > 0) {
-        this.#outbox.warn(describeSalvage(salvage, reader.missingMessages));
+      if (recoveryPlan.problems.length > 0) {
+        this.#outbox.warn(describeRecovery(recoveryPlan, reader.missingMessages));
       }
       return;
     }
@@ -363,8 +368,8 @@ export class Replica {
    * first chance to repair the store without loss.
    */
   #mustWait({ state, loss, problems }: RecoveryPlan): boolean {
-    const isUnknown = state.store === "" && problems.length > 0;
-    if (loss === null && !isUnknown) this.#damagedSince = null;
+    const isRosterUnknown = state.store === "" && problems.length > 0;
+    if (loss === null && !isRosterUnknown) this.#damagedSince = null;
     else if (state.term !== this.#lastOwnTerm) {
       const { leaderTimeoutMs } = this.#context.limits;
       // Time spent waiting for the servers mostly doesn't count toward the grace period, because
@@ -413,7 +418,7 @@ export class Replica {
   #lead(): void {
     const { ledger, stream } = this.#reader!;
     const startedAt = this.#now;
-    const space = this.#parts.makeSpace(this.#context, ledger, stream, this.#lastFull);
+    const space = this.#parts.makeSpace(this.#context, ledger, stream, this.#lastFullFailure);
     const log = this.#parts.makeLog(ledger, stream, space, this.#context.limits.entryBytes);
     const address = formatAddress(ledger.leader!.address);
     const context: TermContext = {
@@ -469,7 +474,7 @@ export class Replica {
 }
 
 /** Describes the damage to a store, and how the new term recovered from it. */
-function describeSalvage(
+function describeRecovery(
   { state, loss, problems }: RecoveryPlan,
   missing: readonly Deletion[],
 ): string {

@@ -36,7 +36,7 @@ const MAX_LOOKUPS = 4;
 
 /** The log of one term. */
 export class ReplicatedLog implements MessageLog {
-  /** The positions after which reads missed the cache, oldest first. */
+  /** The `after` arguments of the reads that missed the cache, oldest first. */
   readonly cacheMisses = new Set<number>();
   readonly #ledger: Ledger;
   readonly #stream: EntryStream;
@@ -46,11 +46,11 @@ export class ReplicatedLog implements MessageLog {
   readonly #pageCache = new PageCache();
   #lookups: TimeLookup[] = [];
   #batch: OpenBatch;
-  #answersBefore: Millis = 0;
+  #pruneRepliesBefore: Millis = 0;
   /** Missing messages that aren't recorded in the history yet. */
   #unrecordedDeletions: Deletion[] = [];
   /** The argument of the pending `requestSnapshot` call, or null if no snapshot is due. */
-  #snapshotCopiesBefore: number | null = null;
+  #snapshotCopyBeforeIndex: number | null = null;
 
   /** Creates the log for the term that the ledger's latest entry started. */
   constructor(ledger: Ledger, stream: EntryStream, space: StoreSpace, entryBytes: number) {
@@ -88,14 +88,14 @@ export class ReplicatedLog implements MessageLog {
     return lastSeq - prunedUpTo;
   }
 
-  /** Answers older than this are no longer needed. */
+  /** Cached replies older than this are no longer needed. */
   get answersBefore(): Millis {
-    return this.#answersBefore;
+    return this.#pruneRepliesBefore;
   }
 
   /** Whether a write is due even without input. */
   get isWriteDue(): boolean {
-    return this.#snapshotCopiesBefore !== null || this.#unrecordedDeletions.length > 0 ||
+    return this.#snapshotCopyBeforeIndex !== null || this.#unrecordedDeletions.length > 0 ||
       this.#space.isCheckDue;
   }
 
@@ -104,16 +104,16 @@ export class ReplicatedLog implements MessageLog {
   /**
    * Makes the next write end with a snapshot entry.
    *
-   * @param copiesBefore The snapshot gets copies of the latest answers in the entries before this
-   * index.
+   * @param copyBeforeIndex The snapshot gets copies of the latest cached replies in the entries
+   * before this index.
    */
-  requestSnapshot(copiesBefore = 0): void {
-    this.#snapshotCopiesBefore = Math.max(copiesBefore, this.#snapshotCopiesBefore ?? 0);
+  requestSnapshot(copyBeforeIndex = 0): void {
+    this.#snapshotCopyBeforeIndex = Math.max(copyBeforeIndex, this.#snapshotCopyBeforeIndex ?? 0);
   }
 
   /**
    * Records the missing messages in the history, and returns them. Call this only during a turn:
-   * between turns, it would overlook the history of a batch that is being written.
+   * between turns, the method would overlook the history in a batch that is being written.
    */
   recordMissing(): Deletion[] {
     const recorded: Deletion[] = [];
@@ -153,9 +153,9 @@ export class ReplicatedLog implements MessageLog {
   }
 
   /** The latest message is never pruned, as in a file store. */
-  prune(upTo: number, answersBefore: Millis): void {
+  prune(upTo: number, repliesBefore: Millis): void {
     this.#batch.prunedUpTo = Math.min(upTo, this.lastSeq - 1);
-    this.#answersBefore = answersBefore;
+    this.#pruneRepliesBefore = repliesBefore;
   }
 
   /**
@@ -173,10 +173,10 @@ export class ReplicatedLog implements MessageLog {
       this.#batch = new OpenBatch(this.#entryBytes);
       for (const entry of entries) yield* this.#space.append(entry);
     }
-    const copyBefore = this.#snapshotCopiesBefore;
-    if (copyBefore === null) return;
-    this.#snapshotCopiesBefore = null;
-    const sources = this.#ledger.recentEntries.filter(({ index }) => index < copyBefore);
+    const copyBeforeIndex = this.#snapshotCopyBeforeIndex;
+    if (copyBeforeIndex === null) return;
+    this.#snapshotCopyBeforeIndex = null;
+    const sources = this.#ledger.recentEntries.filter(({ index }) => index < copyBeforeIndex);
     yield* this.#space.appendSnapshot(sources, this.#entryBytes);
   }
 
@@ -246,8 +246,8 @@ export class ReplicatedLog implements MessageLog {
     if (lastSeq === 0 || at > lastAt) return;
     let lookup = this.#lookups.find(({ from, to }) => from <= at && at <= to);
     if (lookup === undefined) {
-      const from = yield* this.#stream.bisect((position) => position.lastAt >= at, index);
-      const entry = yield* this.#stream.readNext(from, index);
+      const startIndex = yield* this.#stream.bisect((position) => position.lastAt >= at, index);
+      const entry = yield* this.#stream.readNext(startIndex, index);
       if (entry === null) return; // The stream has lost its tail, so the next append will be refused.
       // A member that resumes here must be notified of lost messages that it would have received.
       yield* this.#checkMissingBefore(entry);

@@ -23,27 +23,27 @@ export interface MaintenanceContext extends StreamContext {
 
 /**
  * The maintenance during one term. It is safe even after a takeover, because the new leader needs
- * no entry that this one doesn't.
+ * only entries that this leader needs too.
  */
 export class StoreMaintenance {
   readonly #context: MaintenanceContext;
   /** The bucket is known to have the roster as of this entry. */
   #savedIndex = 0;
-  /** Turns don't wait for the bucket while it is failing. */
+  /** Whether the bucket is failing. While it is, turns don't wait for it. */
   #isBucketFailing = false;
   /** When the bucket was first found missing, or null while it exists. */
   #bucketMissingSince: Millis | null = null;
   /** The stream's bounds at the last check for lost messages. */
-  #checkedFirst = 1;
-  #checkedHoles: number | null = null;
+  #checkedFirstIndex = 1;
+  #checkedHoleCount: number | null = null;
 
   constructor(context: MaintenanceContext) {
     this.#context = context;
   }
 
   /**
-   * Copies a roster change to the bucket before it is acknowledged. The change then survives if its
-   * entry is trimmed from the stream, which an append wouldn't detect.
+   * Copies a roster change to the bucket before the change is acknowledged. The change then
+   * survives even if its entry is deleted from the stream, which an append wouldn't detect.
    */
   *saveRoster(): Task<void> {
     if (this.#isBucketFailing || this.#context.ledger.rosterIndex <= this.#savedIndex) return;
@@ -62,16 +62,17 @@ export class StoreMaintenance {
     const { first, last, holes } = yield* stream.bounds();
     if (last < index || last > ledger.position.index || first > ledger.position.index) return false;
     if (
-      first > space.snapshotIndex || holes > (this.#checkedHoles ?? holes) && !space.isNearlyFull
+      first > space.snapshotIndex ||
+      holes > (this.#checkedHoleCount ?? holes) && !space.isNearlyFull
     ) {
       REPLICATION_COVERAGE_POINTS.trimDetected.hit();
       warn("entries have been deleted from the stream: storing the members again");
       log.requestSnapshot(holes > 0 ? Infinity : first);
     }
-    this.#checkedHoles = holes;
+    this.#checkedHoleCount = holes;
     space.recordFirstIndex(first);
-    if (first > this.#checkedFirst) yield* log.checkOldest();
-    this.#checkedFirst = Math.max(this.#checkedFirst, first);
+    if (first > this.#checkedFirstIndex) yield* log.checkOldest();
+    this.#checkedFirstIndex = Math.max(this.#checkedFirstIndex, first);
     const checkpoint = yield* this.#updateBucket();
     if (checkpoint !== undefined && checkpoint.index > first) yield* this.#purge(checkpoint, first);
     return true;
@@ -100,8 +101,8 @@ export class StoreMaintenance {
   }
 
   /**
-   * Saves the `latest` checkpoint. Tries twice, because a conflict is usually with this leader's
-   * own maintenance.
+   * Saves the `latest` checkpoint. Tries twice, because a conflicting write usually comes from this
+   * leader's own maintenance.
    */
   *#saveLatest(): Task<void> {
     const { state } = this.#context.ledger;
@@ -114,7 +115,7 @@ export class StoreMaintenance {
    * Purges unneeded entries, but keeps a snapshot, so that the stream can be read without the
    * bucket.
    */
-  *#purge(checkpoint: Checkpoint, first: number): Task<void> {
+  *#purge(checkpoint: Checkpoint, firstIndex: number): Task<void> {
     const { stream, ledger, log, space } = this.#context;
     const { index, lastSeq, prunedUpTo } = ledger.position;
     const firstNeededIndex = lastSeq === 0
@@ -123,9 +124,9 @@ export class StoreMaintenance {
     const purgeableBefore = Math.min(checkpoint.index, firstNeededIndex);
     if (purgeableBefore > space.snapshotIndex) log.requestSnapshot();
     const before = Math.min(purgeableBefore, space.snapshotIndex);
-    if (before <= Math.max(1, first)) return;
+    if (before <= Math.max(1, firstIndex)) return;
     REPLICATION_COVERAGE_POINTS.purged.hit();
-    this.#checkedFirst = before;
+    this.#checkedFirstIndex = before;
     yield* call("purge", { before });
     space.recordFirstIndex(before);
   }
