@@ -1,17 +1,18 @@
 /**
  * A DNS cache for datagram senders, which can't block: lookups run in the background, and datagrams
- * sent before the first one succeeds are lost.
+ * sent before the first lookup succeeds are lost.
  *
  * A name may have several addresses, and they change when its process moves. The address book
- * learns from the socket which of them answer:
+ * learns from the socket which addresses reply:
  *
- * - While one address answers, datagrams go only there, even if the name no longer resolves to it.
- * - While the peer is silent, datagrams go to all addresses of the name and to the one that
- *   answered last, and the name is resolved again every few seconds.
+ * - While one address replies, datagrams go only there, even if the name no longer resolves to it.
+ * - While the peer is silent, datagrams go to all addresses of the name and to the one that replied
+ *   last, and the name is resolved again every few seconds.
  * - An address that the name no longer resolves to is dropped once it is known to belong to another
- *   process, because then the answers aren't the peer's. Schedulers reuse addresses.
+ *   process, because then the replies don't come from the peer. This happens because cluster
+ *   schedulers reuse addresses.
  *
- * Sending drives all of this, without timers, so an idle peer costs nothing.
+ * All of this work is triggered by sends rather than timers, so an idle peer costs nothing.
  */
 
 import { type Address, formatAddress } from "../base/address.ts";
@@ -26,8 +27,8 @@ export const SILENCE_TIMEOUT_MS = 1000;
 export const LOOKUP_RETRY_MS = 2000;
 
 /**
- * The interval between lookups of a name whose address answers. The address may have been
- * reassigned.
+ * The interval between lookups of a name whose peer replies. These lookups are needed because the
+ * address may have been reassigned.
  */
 export const REFRESH_MS = 30_000;
 
@@ -41,10 +42,11 @@ const MAX_ENTRIES = 2000;
 
 /** The resolved addresses of a `HOST:PORT`. */
 export interface Destination {
-  /** A dense index, from 0. */
+  /** Numbers the cached destinations consecutively, from 0. */
   readonly index: number;
   /**
-   * Send to all of these. The list changes over time, and is empty while the host is unresolved.
+   * The addresses to which each datagram must be sent. The list changes over time, and is empty
+   * while the host is unresolved.
    */
   readonly addresses: readonly Deno.NetAddr[];
 }
@@ -65,7 +67,7 @@ interface Entry extends Destination {
 interface NamedPeer extends Address {
   /** The result of the last successful lookup. */
   resolvedIps: readonly string[];
-  /** The address that answered last, even if the name no longer resolves to it. */
+  /** The address that replied last, even if the name no longer resolves to it. */
   activeIp: string | null;
   isSilent: boolean;
   /** Whether anything has arrived from `activeIp` since the last check. */
@@ -83,7 +85,9 @@ export class AddressBook {
   readonly #ownPort: number;
   readonly #system: AddressBookSystem;
   readonly #entries = new Map<string, Entry>();
-  /** The named entries, indexed by each of their resolved and active IP addresses. */
+  /**
+   * The entries whose host is a name, indexed by each of their resolved and active IP addresses.
+   */
   readonly #entriesByIp = new Map<string, Set<Entry>>();
 
   /** Overwrites the socket's `onAccepted`, so a socket can have only one address book. */
@@ -97,7 +101,7 @@ export class AddressBook {
     socket.onAccepted = (from) => this.#onReceive(from);
   }
 
-  /** Returns the current destination. Call it for each datagram. */
+  /** Returns the destination with its current addresses. Call this method for each datagram. */
   find(address: Address): Destination {
     const key = formatAddress(address);
     const entry = this.#entries.get(key) ?? this.#add(key, address);
@@ -125,7 +129,10 @@ export class AddressBook {
     return entry;
   }
 
-  /** When the cache is full, evicts the oldest entry and reuses its index. */
+  /**
+   * Returns the index for a new entry. When the cache is full, evicts the oldest entry and reuses
+   * its index.
+   */
   #allocateIndex(): number {
     const oldest = this.#entries.entries().next().value;
     if (oldest === undefined || this.#entries.size < MAX_ENTRIES) return this.#entries.size;
@@ -139,21 +146,21 @@ export class AddressBook {
     if (this.#entriesByIp.size === 0) return;
     const entries = this.#entriesByIp.get(hostname);
     if (entries === undefined) return;
-    // Collect first, because `#setActiveIp` modifies the set.
-    let answeredEntries: Entry[] | undefined;
+    // Collect the entries first, because `#setActiveIp` modifies the set.
+    let reactivatedEntries: Entry[] | undefined;
     for (const entry of entries) {
       const peer = entry.peer!;
       if (peer.port !== port) continue;
-      if (peer.isSilent) (answeredEntries ??= []).push(entry);
+      if (peer.isSilent) (reactivatedEntries ??= []).push(entry);
       else if (peer.activeIp === hostname) peer.hasReceived = true;
     }
-    answeredEntries?.forEach((entry) => this.#setActiveIp(entry, entry.peer!, hostname));
+    reactivatedEntries?.forEach((entry) => this.#setActiveIp(entry, entry.peer!, hostname));
   }
 
-  #setActiveIp(entry: Entry, peer: NamedPeer, hostname: string): void {
+  #setActiveIp(entry: Entry, peer: NamedPeer, ip: string): void {
     peer.isSilent = false;
     peer.hasReceived = true;
-    this.#updateAddresses(entry, peer, peer.resolvedIps, hostname);
+    this.#updateAddresses(entry, peer, peer.resolvedIps, ip);
   }
 
   #checkSilence(entry: Entry, peer: NamedPeer): void {
@@ -162,20 +169,20 @@ export class AddressBook {
     if (peer.isSilent) peer.round++;
     peer.isSilent = !peer.hasReceived;
     peer.hasReceived = false;
-    const isReassigned = this.#isReassigned(peer);
+    const isReassigned = this.#isActiveIpReassigned(peer);
     if (isReassigned) peer.isSilent = true;
     if (peer.isSilent) {
       this.#updateAddresses(entry, peer, peer.resolvedIps, isReassigned ? null : peer.activeIp);
     }
-    const intervalMs = peer.isSilent || this.#isShared(peer) ? LOOKUP_RETRY_MS : REFRESH_MS;
+    const intervalMs = peer.isSilent || this.#isActiveIpShared(peer) ? LOOKUP_RETRY_MS : REFRESH_MS;
     if (now - peer.resolvedAt >= intervalMs) void this.#lookUp(entry, peer);
   }
 
   /**
-   * Whether another name with the same port resolves to the active address, so that one of the two
-   * may be stale.
+   * Whether another name with the same port resolves to this peer's active address, in which case
+   * one of the two entries may be stale.
    */
-  #isShared(peer: NamedPeer): boolean {
+  #isActiveIpShared(peer: NamedPeer): boolean {
     for (const { peer: otherPeer } of this.#entriesByIp.get(peer.activeIp ?? "") ?? []) {
       if (
         otherPeer !== peer && otherPeer!.port === peer.port &&
@@ -188,10 +195,11 @@ export class AddressBook {
   }
 
   /** Whether the active address now belongs to another peer, or to this socket. */
-  #isReassigned(peer: NamedPeer): boolean {
+  #isActiveIpReassigned(peer: NamedPeer): boolean {
     const { activeIp, resolvedIps, port } = peer;
     if (activeIp === null || resolvedIps.includes(activeIp)) return false;
-    return this.#isShared(peer) || this.#entries.has(formatAddress({ host: activeIp, port })) ||
+    return this.#isActiveIpShared(peer) ||
+      this.#entries.has(formatAddress({ host: activeIp, port })) ||
       port === this.#ownPort && isOwnHost(activeIp);
   }
 
@@ -211,21 +219,21 @@ export class AddressBook {
     resolvedIps: readonly string[],
     activeIp: string | null,
   ): void {
-    for (const hostname of candidateAddresses(peer)) {
-      const entries = this.#entriesByIp.get(hostname)!;
+    for (const ip of candidateAddresses(peer)) {
+      const entries = this.#entriesByIp.get(ip)!;
       entries.delete(entry);
-      if (entries.size === 0) this.#entriesByIp.delete(hostname);
+      if (entries.size === 0) this.#entriesByIp.delete(ip);
     }
     peer.resolvedIps = resolvedIps;
     peer.activeIp = activeIp;
     const candidates = candidateAddresses(peer);
-    for (const hostname of candidates) {
-      this.#entriesByIp.set(hostname, (this.#entriesByIp.get(hostname) ?? new Set()).add(entry));
+    for (const ip of candidates) {
+      this.#entriesByIp.set(ip, (this.#entriesByIp.get(ip) ?? new Set()).add(entry));
     }
-    const hostnames = peer.isSilent || activeIp === null
-      ? selectForRound(candidates, peer.round)
+    const targetIps = peer.isSilent || activeIp === null
+      ? selectInRotation(candidates, peer.round)
       : [activeIp];
-    entry.addresses = hostnames.map((hostname) => udpAddress(hostname, peer.port));
+    entry.addresses = targetIps.map((ip) => udpAddress(ip, peer.port));
   }
 }
 
@@ -237,11 +245,14 @@ function candidateAddresses(
     : [...resolvedIps, activeIp];
 }
 
-/** Returns this round's addresses. They are sorted first, because name servers shuffle them. */
-function selectForRound(hostnames: readonly string[], round: number): readonly string[] {
-  if (hostnames.length <= MAX_FAN_OUT) return hostnames;
-  const start = round % Math.ceil(hostnames.length / MAX_FAN_OUT) * MAX_FAN_OUT;
-  return hostnames.toSorted().slice(start, start + MAX_FAN_OUT);
+/**
+ * Returns the addresses to try at this step of the rotation. They are sorted first, because name
+ * servers shuffle them.
+ */
+function selectInRotation(ips: readonly string[], step: number): readonly string[] {
+  if (ips.length <= MAX_FAN_OUT) return ips;
+  const start = step % Math.ceil(ips.length / MAX_FAN_OUT) * MAX_FAN_OUT;
+  return ips.toSorted().slice(start, start + MAX_FAN_OUT);
 }
 
 function udpAddress(hostname: string, port: number): Deno.NetAddr {

@@ -10,9 +10,13 @@ import type { Refusal, Refusals } from "../codec/refusals.ts";
 export type { Refusal, Refusals };
 
 /**
- * The refusals that suggest a misconfigured peer. `local` is the warning for this side, `remote` is
- * sent to the peer, and `mirrored` is the same refusal from the peer's point of view. Other
- * refusals are accidents or attacks, and are only counted. The `remote` texts are wire format.
+ * The refusals that suggest a misconfigured peer: it has no secret (`open`), has a different secret
+ * (`foreign`), or has a secret while this process has none (`sealed`). Other refusals are accidents
+ * or attacks, and are only counted.
+ *
+ * `local` is the warning for this side, `remote` is the text sent to the peer, and `mirrored` is
+ * the same refusal from the peer's point of view. The keys and the `remote` texts are part of the
+ * wire format.
  */
 const REPORTED_REFUSALS = {
   open: {
@@ -43,7 +47,10 @@ export type ByteStream =
 /** A server rejected this process. */
 export class RejectedError extends Error {}
 
-/** The server closed the connection without a reason, as a proxy does while its server is down. */
+/**
+ * The server closed the connection without giving a reason, as a proxy does while its backend is
+ * down.
+ */
 export class ClosedInHandshakeError extends RejectedError {}
 
 /** A refusal that is reported to both sides. */
@@ -59,8 +66,8 @@ function isReported(reason: string): reason is ReportedRefusal {
 }
 
 /**
- * The most hosts to warn about. A warning is repeated only after `REWARN_AFTER_MS` without a
- * refusal.
+ * The maximum number of hosts to warn about. A warning is repeated only after `REWARN_AFTER_MS`
+ * without a refusal.
  */
 const MAX_TRACKED_HOSTS = 100;
 const REWARN_AFTER_MS = 60_000;
@@ -110,9 +117,12 @@ export class Authenticator {
   readonly cipher: GroupCipher | null;
   readonly #onWarning: (line: string) => void;
   readonly #refusalCounts = new Map<Refusal, number>();
-  /** Our refusals, by host and reason. */
+  /** The refusals by this process, by host and reason. */
   readonly #localRefusals: OccurrenceCounts = new Map();
-  /** Refusals that peers report. They are kept apart because they are unauthenticated. */
+  /**
+   * The refusals that peers report. They are counted separately, because the reports are
+   * unauthenticated.
+   */
   readonly #remoteRefusals: OccurrenceCounts = new Map();
 
   /** @param onWarning Called with a one-line warning when a peer seems to be misconfigured. */
@@ -127,8 +137,8 @@ export class Authenticator {
   }
 
   /**
-   * Counts rejected traffic from a host, and returns whether to notify the host. Notices back off
-   * exponentially, because the source address may be spoofed.
+   * Counts rejected traffic from a host, and returns whether to notify the host. Notices are sent
+   * with exponential backoff, because the source address may be spoofed.
    */
   refuse(host: string, reason: Refusal): reason is ReportedRefusal {
     this.#refusalCounts.set(reason, (this.#refusalCounts.get(reason) ?? 0) + 1);
@@ -138,7 +148,7 @@ export class Authenticator {
     return Number.isInteger(Math.log2(count));
   }
 
-  /** Handles a host's notice that it rejects our traffic. */
+  /** Handles a host's notice that it rejects this process's traffic. */
   onRefusedBy(host: string, reason: ReportedRefusal): void {
     const mirroredReason = REPORTED_REFUSALS[reason].mirrored;
     const count = countOccurrence(this.#remoteRefusals, `${host} ${mirroredReason}`);

@@ -6,7 +6,7 @@ import { listenError } from "./tcp_errors.ts";
 
 /**
  * Calls `listen` with the first address of the host that belongs to this machine. A name may also
- * have others, such as that of the machine where the process ran before.
+ * resolve to other addresses, such as that of the machine where the process ran before.
  *
  * @throws {Error} naming the address, if binding fails.
  */

@@ -3,34 +3,41 @@
 import { isLoopback } from "../base/address.ts";
 
 /**
- * Fits every IPv6 path: 1280 bytes (RFC 8200, section 5) minus the IPv6 and UDP headers. Tunnels
- * often carry no more, and firewalls often drop the ICMP message that would report it.
+ * The datagram size that fits every IPv6 path: 1280 bytes (RFC 8200, section 5) minus the IPv6 and
+ * UDP headers. Tunnels often carry nothing larger, and firewalls often drop the ICMP message that
+ * would report an oversized packet.
  */
 export const SAFE_DATAGRAM_BYTES = 1232;
 
 /**
- * Sizes to try, largest first. macOS rejects more than 9216 bytes (`net.inet.udp.maxdgram`). Beyond
- * 16,000 bytes, larger datagrams save hardly any system calls.
+ * The sizes to try over loopback, largest first. macOS rejects more than 9216 bytes
+ * (`net.inet.udp.maxdgram`). Beyond 16,000 bytes, larger datagrams save hardly any system calls.
  */
 const LOOPBACK_DATAGRAM_BYTES = [16_000, 9216] as const;
 
-/** Encryption costs nearly the same for any datagram size, so closed groups try this size first. */
-const SEALED_DATAGRAM_BYTES = 60_000;
+/**
+ * Encryption costs nearly the same for any datagram size, so groups that encrypt their traffic try
+ * this size first.
+ */
+const ENCRYPTED_DATAGRAM_BYTES = 60_000;
 
 /** The IPv6 and UDP headers. */
 const HEADER_BYTES = 48;
 
-/** The MTU of Ethernet, and that with jumbo frames, which many clouds use. */
+/** The MTU of Ethernet, and that of jumbo frames, which many clouds use. */
 const COMMON_MTUS = [1500, 9000] as const;
 
-const probeResults = new Map<boolean, Promise<number>>();
+const loopbackSizeCache = new Map<boolean, Promise<number>>();
 
-/** Returns the largest datagram size worth using over loopback. The first call probes it. */
-export function loopbackDatagramBytes(isSealed: boolean): Promise<number> {
-  const sizes = isSealed
-    ? [SEALED_DATAGRAM_BYTES, ...LOOPBACK_DATAGRAM_BYTES]
+/**
+ * Returns the largest datagram size worth using over loopback. The first call finds the size by
+ * probing.
+ */
+export function loopbackDatagramBytes(isEncrypted: boolean): Promise<number> {
+  const sizes = isEncrypted
+    ? [ENCRYPTED_DATAGRAM_BYTES, ...LOOPBACK_DATAGRAM_BYTES]
     : LOOPBACK_DATAGRAM_BYTES;
-  return probeResults.getOrInsertComputed(isSealed, () => probeLoopback(sizes));
+  return loopbackSizeCache.getOrInsertComputed(isEncrypted, () => probeLoopback(sizes));
 }
 
 /**
@@ -46,8 +53,8 @@ export function largerDatagramBytes(host: string): readonly number[] {
 }
 
 /**
- * Returns the MTU of the interface with this address. If no interface has it, as behind NAT,
- * returns the smallest MTU of all.
+ * Returns the MTU of the interface with this address. If no interface has the address, as behind
+ * NAT, returns the smallest MTU of all interfaces.
  */
 function findMtu(host: string): number {
   try {

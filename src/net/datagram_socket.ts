@@ -16,12 +16,12 @@ import {
 import { bind } from "./bind.ts";
 
 /**
- * Datagrams are received back to back into blocks of this size, and payloads are views of them.
- * Nothing is copied, and a block is freed with its last payload.
+ * Datagrams are received back to back into blocks of this size, and payloads are views of these
+ * blocks. Nothing is copied, and a block is freed once none of its payloads is in use.
  */
 const BLOCK_BYTES = 1024 * 1024;
 
-/** The largest UDP payload, and so the minimum free space in a block. */
+/** The largest UDP payload. A block needs this much free space to receive another datagram. */
 const MAX_RECEIVED_BYTES = 65_536;
 
 /**
@@ -31,10 +31,10 @@ const MAX_RECEIVED_BYTES = 65_536;
 const MAX_DATAGRAMS_PER_TURN = 128;
 
 /**
- * The most additional sockets to open. If file descriptors run out, `RESERVED_DESCRIPTORS` of the
- * sockets are closed again.
+ * The maximum number of side sockets, which are additional sockets for receiving. If file
+ * descriptors run out, `RESERVED_DESCRIPTORS` of the sockets are closed again.
  */
-const MAX_EXTRA_SOCKETS = 7;
+const MAX_SIDE_SOCKETS = 7;
 const RESERVED_DESCRIPTORS = 4;
 
 /** With this many pending sends, the sender should back off. */
@@ -46,11 +46,14 @@ const MAX_PENDING_SENDS = 4096;
 export interface DatagramHandler {
   /** Called for each datagram. Its bytes are never reused. */
   receive(bytes: Uint8Array, from: Deno.NetAddr): void;
-  /** Called after all waiting datagrams have been delivered, so that replies can be batched. */
+  /**
+   * Called after all waiting datagrams have been passed to `receive`, so that replies can be
+   * batched.
+   */
   endTurn(): void;
   /**
-   * Whether the last datagram needs an `endTurn`; always, if omitted. A turn costs about a tenth as
-   * much as handling a datagram.
+   * Whether the last datagram requires a call to `endTurn`. If this method is omitted, every
+   * datagram does. A turn costs about a tenth as much as handling a datagram.
    */
   needsTurn?(): boolean;
 }
@@ -58,7 +61,7 @@ export interface DatagramHandler {
 export interface DatagramCounts {
   /** Datagrams sent. */
   datagrams: number;
-  /** Their payload bytes. */
+  /** The total payload size of the datagrams sent. */
   bytes: number;
   /**
    * Sends that the operating system rejected, or that were dropped because too many were pending.
@@ -74,7 +77,7 @@ export class DatagramSocket {
   readonly #cipher: DatagramCipher<Deno.NetAddr> | null;
   readonly #counts: DatagramCounts = { datagrams: 0, bytes: 0, unsent: 0 };
   readonly #receiveLoops: Promise<void>[];
-  #extraSockets: readonly Deno.DatagramConn[] = [];
+  #sideSockets: readonly Deno.DatagramConn[] = [];
   #isClosed = false;
   #pendingSends = 0;
   #isTurnScheduled = false;
@@ -115,7 +118,7 @@ export class DatagramSocket {
         null;
     const { hostname, port } = socket.addr as Deno.NetAddr;
     this.address = { host: hostname, port };
-    this.#receiveLoops = [this.#receiveAll(socket)];
+    this.#receiveLoops = [this.#runReceiveLoop(socket)];
   }
 
   get counts(): Readonly<DatagramCounts> {
@@ -127,19 +130,20 @@ export class DatagramSocket {
     return this.#cipher === null ? datagramBytes : datagramBytes - SEALED_OVERHEAD_BYTES;
   }
 
-  /** The ports of the additional sockets. */
+  /** The ports of the side sockets. */
   get sidePorts(): readonly number[] {
-    return this.#extraSockets.map(({ addr }) => (addr as Deno.NetAddr).port);
+    return this.#sideSockets.map(({ addr }) => (addr as Deno.NetAddr).port);
   }
 
   /**
-   * Opens additional receive ports, each with its own kernel buffer, unless they are open already.
-   * Returns their numbers, which may be fewer if the system runs out.
+   * Opens the side ports, unless they are open already: additional receive ports, each with its own
+   * kernel buffer. Returns the port numbers. There may be fewer than `MAX_SIDE_SOCKETS` if file
+   * descriptors run out.
    */
   openSidePorts(): readonly number[] {
-    if (this.#extraSockets.length === 0 && !this.#isClosed) {
-      this.#extraSockets = this.#openExtraSockets();
-      for (const socket of this.#extraSockets) this.#receiveLoops.push(this.#receiveAll(socket));
+    if (this.#sideSockets.length === 0 && !this.#isClosed) {
+      this.#sideSockets = this.#openSideSockets();
+      for (const socket of this.#sideSockets) this.#receiveLoops.push(this.#runReceiveLoop(socket));
     }
     return this.sidePorts;
   }
@@ -162,8 +166,8 @@ export class DatagramSocket {
   }
 
   /**
-   * Encrypts a datagram in a closed group. Returns null if it is queued until a handshake
-   * completes.
+   * Encrypts a datagram if the group is closed. Returns null if the datagram is queued until a
+   * handshake completes.
    */
   #encrypt(bytes: Uint8Array, to: Deno.NetAddr, isBroadcast = false): Uint8Array | null {
     if (this.#cipher === null) return bytes;
@@ -185,7 +189,7 @@ export class DatagramSocket {
   sendFromAllPorts(bytes: Uint8Array, to: Deno.NetAddr): void {
     this.send(bytes, to);
     if (this.#isClosed) return;
-    for (const socket of this.#extraSockets) {
+    for (const socket of this.#sideSockets) {
       const datagram = this.#encrypt(bytes, to);
       if (datagram !== null) socket.send(datagram, to).catch(() => {});
     }
@@ -201,7 +205,7 @@ export class DatagramSocket {
   async close(): Promise<void> {
     if (!this.#isClosed) {
       this.#isClosed = true;
-      for (const socket of [this.#socket, ...this.#extraSockets]) socket.close();
+      for (const socket of [this.#socket, ...this.#sideSockets]) socket.close();
     }
     await Promise.all(this.#receiveLoops);
   }
@@ -221,11 +225,11 @@ export class DatagramSocket {
     if (!this.#isClosed) this.#handler.endTurn();
   };
 
-  #openExtraSockets(): Deno.DatagramConn[] {
+  #openSideSockets(): Deno.DatagramConn[] {
     const sockets: Deno.DatagramConn[] = [];
     const address = { transport: "udp", hostname: this.address.host, port: 0 } as const;
     try {
-      while (sockets.length < MAX_EXTRA_SOCKETS) sockets.push(Deno.listenDatagram(address));
+      while (sockets.length < MAX_SIDE_SOCKETS) sockets.push(Deno.listenDatagram(address));
     } catch {
       for (const socket of sockets.splice(-RESERVED_DESCRIPTORS)) socket.close();
     }
@@ -252,7 +256,7 @@ export class DatagramSocket {
     }
   }
 
-  async #receiveAll(socket: Deno.DatagramConn): Promise<void> {
+  async #runReceiveLoop(socket: Deno.DatagramConn): Promise<void> {
     let block = new Uint8Array(BLOCK_BYTES);
     let usedBytes = 0;
     while (!this.#isClosed) {

@@ -30,12 +30,12 @@ export function resolveMembershipOptions(
   run: OrderSimulationOptions,
 ): MembershipOptions & FaultPlans {
   const defaults: MembershipOptions & FaultPlans = { ...FIXED_MEMBERSHIP, ...NO_PLANS };
-  const changes = Object.keys(defaults).flatMap((name) => {
+  const overrides = Object.keys(defaults).flatMap((name) => {
     const value = run[name as keyof typeof defaults];
     return value === undefined ? [] : [[name, value]];
   });
   const resolved = withoutAbsentProcesses(
-    { ...defaults, ...Object.fromEntries(changes) },
+    { ...defaults, ...Object.fromEntries(overrides) },
     run.processes,
   );
   if (resolved.failureTimeoutMs !== null && run.order !== "none") return resolved;
@@ -51,25 +51,25 @@ export function resolveMembershipOptions(
 }
 
 /**
- * Returns the number of addresses that a run can use: for its initial members, its joiners and its
- * moves.
+ * Returns the number of slots that a run can use. A slot is a machine address; each initial member
+ * and each joiner needs one, as does each process that restarts at a new address.
  */
 export function countSlots(size: number, { joins, restarts, moveRate }: MembershipOptions): number {
   return size + joins + (moveRate > 0 ? restarts : 0);
 }
 
 /**
- * Removes planned faults of processes that don't exist, which can happen because a swarm draws the
- * group's size.
+ * Removes the planned faults of processes that don't exist. A plan can name such a process because
+ * a swarm draws the group's size.
  */
 function withoutAbsentProcesses(
-  changes: MembershipOptions & FaultPlans,
+  options: MembershipOptions & FaultPlans,
   size: number,
 ): MembershipOptions & FaultPlans {
-  const { crashPlan, restartPlan, pausePlan, cutPlan } = changes;
+  const { crashPlan, restartPlan, pausePlan, cutPlan } = options;
   const exists = ({ process }: { readonly process: number }) => process < size;
   return {
-    ...changes,
+    ...options,
     crashPlan: crashPlan.filter(exists),
     restartPlan: restartPlan.filter(exists),
     pausePlan: pausePlan.filter(exists),
@@ -86,11 +86,12 @@ export function lastPlannedFaultMs(run: Partial<FaultPlans>): Millis {
   return Math.max(0, ...eventTimesMs, ...[...pausePlan, ...cutPlan].map(({ untilMs }) => untilMs));
 }
 
-/** After the last planned fault, a group gets its failure timeout plus this time to recover. */
+/** After the last planned fault, a group may take its failure timeout plus this time to recover. */
 const RECOVERY_ALLOWANCE_MS: Millis = 1000;
 
 /**
- * Returns the earliest end of a run: after all planned faults, and the group's recovery from them.
+ * Returns the earliest time at which a run may end: after all planned faults are over and the group
+ * has had time to recover.
  */
 export function earliestEndMs(run: MembershipOptions & FaultPlans): Millis {
   const endMs = lastPlannedFaultMs(run);
@@ -101,13 +102,16 @@ export function earliestEndMs(run: MembershipOptions & FaultPlans): Millis {
 
 type TimedEvent = readonly [Micros, ScheduledEvent];
 
-/** The share of refusals that come from a proxy, while datagrams still pass. */
+/**
+ * The share of firewall faults that model a proxy, which refuses connections but lets datagrams
+ * pass.
+ */
 const PROXY_SHARE = 0.3;
 
 interface MembershipPlanInput {
   readonly options: OrderSimulationOptions;
   readonly changes: MembershipOptions & FaultPlans;
-  /** The number of machines, including those whose processes start later. */
+  /** The number of slots, including those whose processes start later. */
   readonly slots: number;
 }
 
@@ -129,8 +133,10 @@ export function planMembershipEvents(
   for (const process of sampleProcesses(size, Math.min(leaves, size - 1), random)) {
     plan.push([drawTime(), { kind: "leave", process }]);
   }
-  const cuts = { slots, periodMs: faultPeriodMs, maxMs: faults.partitionMaxMs };
-  for (const fault of [...drawLinkCuts(linkCuts, cuts, random), ...listPlannedFaults(changes)]) {
+  const cutOptions = { slots, periodMs: faultPeriodMs, maxMs: faults.partitionMaxMs };
+  for (
+    const fault of [...drawLinkCuts(linkCuts, cutOptions, random), ...listPlannedFaults(changes)]
+  ) {
     plan.push([fault.at, { kind: "fault", fault }]);
     if (fault.end !== Infinity) plan.push([fault.end, { kind: "recover", fault }]);
   }
@@ -143,41 +149,46 @@ export function planMembershipEvents(
 }
 
 /**
- * Draws a period in which connections between two sides are refused. A firewall drops their
- * datagrams too.
+ * Draws a period in which connections between two parts of the group are refused. Unless the fault
+ * models a proxy, datagrams between the parts are dropped too.
  */
 function drawFirewall(
   { faults, faultPeriodMs }: OrderSimulationOptions,
-  slots: number,
+  slotCount: number,
   random: Random,
 ): TimedEvent[] {
   const { at, end } = drawPeriod(faultPeriodMs, faults.partitionMaxMs, random);
-  const links = drawPartitionLinks("symmetric", slots, random);
+  const links = drawPartitionLinks("symmetric", slotCount, random);
   const fault: Fault = { kind: "partition", mode: "symmetric", links, at, end };
-  const refusals: TimedEvent[] = [[at, { kind: "add-firewall", fault }], [end, {
+  const firewallEvents: TimedEvent[] = [[at, { kind: "add-firewall", fault }], [end, {
     kind: "remove-firewall",
     fault,
   }]];
-  if (random.chance(PROXY_SHARE)) return refusals;
-  return [[at, { kind: "fault", fault }], ...refusals, [end, { kind: "recover", fault }]];
+  if (random.chance(PROXY_SHARE)) return firewallEvents;
+  return [[at, { kind: "fault", fault }], ...firewallEvents, [end, { kind: "recover", fault }]];
 }
 
 /**
  * Draws a permanent fault: a process can only send, can only receive, or can't reach one other
  * process. In the last case the group may exclude either of the two.
  */
-function drawOneWayFault(at: Micros, size: number, slots: number, random: Random): TimedEvent[] {
+function drawOneWayFault(
+  at: Micros,
+  size: number,
+  slotCount: number,
+  random: Random,
+): TimedEvent[] {
   const [slot, peer] = sampleProcesses(size, 2, random) as [number, number];
-  const isOneLink = random.chance(1 / 3);
+  const isSingleLink = random.chance(1 / 3);
   const isOutgoing = random.chance(0.5);
-  const otherSlots = isOneLink
+  const otherSlots = isSingleLink
     ? [peer]
-    : [...Array(slots).keys()].filter((other) => other !== slot);
+    : [...Array(slotCount).keys()].filter((other) => other !== slot);
   const links = otherSlots.map((other) =>
     isOutgoing ? { from: slot, to: other } : { from: other, to: slot }
   );
   const fault: Fault = { kind: "partition", mode: "one-way", links, at, end: Infinity };
-  const isolatedSlots = isOneLink ? [slot, peer] : [slot];
+  const isolatedSlots = isSingleLink ? [slot, peer] : [slot];
   return [
     [at, { kind: "fault", fault }],
     ...isolatedSlots.map((process): TimedEvent => [at, { kind: "isolate", process }]),
@@ -198,9 +209,12 @@ function drawLinkCuts(
 }
 
 function drawPeriod(periodMs: Millis, maxMs: Millis, random: Random): Pick<Fault, "at" | "end"> {
-  const period = toMicros(periodMs);
-  const at = Math.floor(random.between(0, period));
-  return { at, end: Math.min(period, at + 1 + Math.floor(random.between(0, toMicros(maxMs)))) };
+  const periodMicros = toMicros(periodMs);
+  const at = Math.floor(random.between(0, periodMicros));
+  return {
+    at,
+    end: Math.min(periodMicros, at + 1 + Math.floor(random.between(0, toMicros(maxMs)))),
+  };
 }
 
 function listPlannedFaults({ crashPlan, pausePlan, cutPlan }: FaultPlans): Fault[] {

@@ -58,7 +58,10 @@ import { type MemberStatus, ViewTracker } from "./view_tracker.ts";
 /** Independent PRNG streams. Changing a number changes the run that each seed produces. */
 const STREAMS = { links: 1, faults: 2, workload: 3, changes: 5, attacker: 8, ballots: 9 } as const;
 
-/** This long after the last fault, the run ends if the group has permanently lost its quorum. */
+/**
+ * This long after the last fault, the simulator checks the quorum, and ends the run if the group
+ * has permanently lost it.
+ */
 const QUORUM_CHECK_DELAY_MS: Millis = 10_000;
 
 /** Runs a simulation to completion. */
@@ -78,8 +81,8 @@ export class OrderSimulation extends Simulation {
   readonly #network: SimulatedNetwork;
   /** All processes, by number. */
   readonly #nodes: SimulatedNode[] = [];
-  /** The current or most recent node in each slot. */
-  readonly #slots: (SimulatedNode | undefined)[] = [];
+  /** The current or most recent node in each slot. A slot is a machine address. */
+  readonly #nodesBySlot: (SimulatedNode | undefined)[] = [];
   readonly #counts = zeroOrderCounts();
   readonly #traffic: OrderTraffic;
   readonly #datagrams = new SharedDatagramBuffers();
@@ -87,38 +90,38 @@ export class OrderSimulation extends Simulation {
   readonly #viewTracker = new ViewTracker();
   readonly #faultInjector: OrderFaultInjector;
   readonly #ballotFaults: BallotFaults;
-  readonly #ballots: BallotEvent[] = [];
+  readonly #ballotEvents: BallotEvent[] = [];
   /** The slots with slow receivers. */
   readonly #slowSlots: ReadonlySet<number>;
   /** The slots that a permanent fault has isolated. */
   readonly #isolatedSlots = new Set<number>();
-  /** Defects that the network has reported. */
-  readonly #defects: string[] = [];
+  /** The invariant violations that the network has reported. */
+  readonly #invariantViolations: string[] = [];
   /** The number of nodes for which `isDone` is set. */
   #doneCount = 0;
   /** The number of scheduled process starts, which the run waits for. */
   #pendingStarts = 0;
   #endAt: Micros;
-  /** The earliest end of the run, even if nothing is left to deliver. */
+  /** The run lasts at least until this time, even if nothing is left to deliver. */
   readonly #earliestEndAt: Micros;
 
   /** Creates the group and schedules the faults. An observer doesn't affect the run. */
   constructor(options: OrderSimulationOptions, observer: GroupObserver | null = null) {
     super();
     const { processes: size, faults, links, faultPeriodMs, livenessMs } = options;
-    const changes = this.#membershipOptions = resolveMembershipOptions(options);
-    const slots = countSlots(size, changes);
+    const membershipOptions = this.#membershipOptions = resolveMembershipOptions(options);
+    const slotCount = countSlots(size, membershipOptions);
     this.#options = options;
     this.#observer = observer;
     // With small protocol limits, the load needs many round trips, so allow time for them.
     const roundTripsMs = 2 * faults.delayMeanMs * estimateRoundTrips(options);
     const loadMs = options.messages * options.intervalMaxMs + roundTripsMs +
       estimateTransferMs(options);
-    const lastFaultMs = Math.max(faultPeriodMs, lastPlannedFaultMs(changes));
-    this.#earliestEndAt = earliestEndMs(changes) * 1000;
+    const lastFaultMs = Math.max(faultPeriodMs, lastPlannedFaultMs(membershipOptions));
+    this.#earliestEndAt = earliestEndMs(membershipOptions) * 1000;
     this.#endAt = Math.round((lastFaultMs + loadMs + livenessMs) * 1000);
     this.#network = new SimulatedNetwork({
-      size: slots,
+      size: slotCount,
       faults,
       links,
       capacity: linkCapacity(options),
@@ -127,40 +130,48 @@ export class OrderSimulation extends Simulation {
       attacker: {
         random: randomStream(options, STREAMS.attacker),
         makeCipher: options.makeCipher,
-        onDefect: (defect) => this.#defects.push(defect),
+        onDefect: (violation) => this.#invariantViolations.push(violation),
       },
     });
-    this.#traffic = this.#makeTraffic(slots);
-    const random = randomStream(options, STREAMS.faults);
-    const world = this.#makeWorld();
+    this.#traffic = this.#createTraffic(slotCount);
+    const faultRandom = randomStream(options, STREAMS.faults);
+    const faultWorld = this.#createFaultWorld();
     this.#faultInjector = new OrderFaultInjector(
-      world,
-      random,
+      faultWorld,
+      faultRandom,
       randomStream(options, STREAMS.changes, 1),
     );
-    this.#ballotFaults = new BallotFaults(world, randomStream(options, STREAMS.ballots));
-    const slow = this.#slowSlots = new Set(
-      sampleProcesses(size, Math.min(faults.slow, size), random),
+    this.#ballotFaults = new BallotFaults(faultWorld, randomStream(options, STREAMS.ballots));
+    const slowSlots = this.#slowSlots = new Set(
+      sampleProcesses(size, Math.min(faults.slow, size), faultRandom),
     );
     for (let p = 0; p < size; p++) this.#addNode(p);
     const members = this.#nodes.map(({ process }) => process.group.self);
-    this.#ballots.push({ kind: "founded", members });
+    this.#ballotEvents.push({ kind: "founded", members });
     for (const { process } of this.#nodes) process.bootstrap(members);
-    for (const p of slow) observer?.onSlowProcess(p, faultPeriodMs);
-    if (slow.size > 0) this.#faultFreeTracker.faultStarted(0);
-    // The slots that are reserved for moves get no faults, because they are mostly empty.
-    for (const drawnFault of scheduleFaults(faults, size + changes.joins, faultPeriodMs, random)) {
+    for (const p of slowSlots) observer?.onSlowProcess(p, faultPeriodMs);
+    if (slowSlots.size > 0) this.#faultFreeTracker.faultStarted(0);
+    // The slots that are reserved for restarts at a new address get no faults, because they are
+    // empty most of the time.
+    for (
+      const drawnFault of scheduleFaults(
+        faults,
+        size + membershipOptions.joins,
+        faultPeriodMs,
+        faultRandom,
+      )
+    ) {
       const fault = options.faultTargets?.includes("starts") ? moveToStart(drawnFault) : drawnFault;
       this.#schedule(fault.at, { kind: "fault", fault });
       if (fault.end !== Infinity) this.#schedule(fault.end, { kind: "recover", fault });
     }
-    const plan = planMembershipEvents(
-      { options, changes, slots },
+    const membershipEvents = planMembershipEvents(
+      { options, changes: membershipOptions, slots: slotCount },
       randomStream(options, STREAMS.changes),
     );
-    for (const [at, event] of plan) this.#schedule(at, event);
+    for (const [at, event] of membershipEvents) this.#schedule(at, event);
     this.#schedule(Math.round(faultPeriodMs * 1000), { kind: "heal" });
-    if (changes.failureTimeoutMs !== null) {
+    if (membershipOptions.failureTimeoutMs !== null) {
       this.#schedule(Math.round((lastFaultMs + QUORUM_CHECK_DELAY_MS) * 1000), {
         kind: "check-quorum",
       });
@@ -171,7 +182,7 @@ export class OrderSimulation extends Simulation {
   /** Returns the results so far. */
   result(): OrderSimulationResult {
     const crashed = new Set(this.#selectProcesses((node) => node.hasCrashed));
-    const left = this.#selectProcesses(({ process }) => process.group.hasLeft);
+    const departed = this.#selectProcesses(({ process }) => process.group.hasLeft);
     const unfinished = this.#selectProcesses(({ hasCrashed, isIsolated, process: { group } }) =>
       !hasCrashed && !group.hasLeft && (isIsolated || !group.areAllFinished)
     ).map((process): UnfinishedProcess => {
@@ -182,7 +193,7 @@ export class OrderSimulation extends Simulation {
       run: {
         processes: this.#nodes.length,
         journals: new Map(this.#nodes.map(({ process }, p) => [p, process.journal])),
-        incomplete: new Set([...crashed, ...left, ...unfinished.map(({ process }) => process)]),
+        incomplete: new Set([...crashed, ...departed, ...unfinished.map(({ process }) => process)]),
       },
       crashed,
       stuck: this.#findStuck(crashed, unfinished),
@@ -198,13 +209,13 @@ export class OrderSimulation extends Simulation {
       virtualMs: this.virtualMs,
       traceHash: this.traceHash,
       defects: [
-        ...this.#defects,
+        ...this.#invariantViolations,
         ...this.#nodes.flatMap(findDefects),
         ...findEarlyLeaves(this.#nodes),
       ],
       costs: this.#computeCosts(),
       latencyBounds: this.#faultFreeTracker.computeBounds(this.#options, this.time.now),
-      ballots: this.#ballots,
+      ballots: this.#ballotEvents,
     };
   }
 
@@ -220,7 +231,7 @@ export class OrderSimulation extends Simulation {
 
   // --- processes
 
-  /** Creates the next process, in `slot`. */
+  /** Creates a process with the next unused number, in `slot`. */
   #addNode(slot: number): SimulatedNode {
     const number = this.#nodes.length;
     const { failureTimeoutMs } = this.#membershipOptions;
@@ -240,7 +251,7 @@ export class OrderSimulation extends Simulation {
         onViewChange: (process, event) => this.#onViewEvent(process, event),
         interceptBallot: (...ballotArgs) => this.#ballotFaults.intercept(node, ...ballotArgs),
       },
-      ballots: this.#ballots,
+      ballots: this.#ballotEvents,
     });
     const node: SimulatedNode = {
       number,
@@ -261,14 +272,14 @@ export class OrderSimulation extends Simulation {
     };
     this.#nodes.push(node);
     this.#network.onProcessStart(slot);
-    this.#slots[slot] = node;
+    this.#nodesBySlot[slot] = node;
     return node;
   }
 
   /** Called when a process installs a view or is excluded. */
   #onViewEvent(process: ProcessId, viewEvent: ViewSyncEvent): void {
-    const isFirst = this.#viewTracker.record(process, viewEvent);
-    if (isFirst && this.#options.faultTargets?.includes("decisions")) {
+    const isFirstToInstall = this.#viewTracker.record(process, viewEvent);
+    if (isFirstToInstall && this.#options.faultTargets?.includes("decisions")) {
       this.#faultInjector.isolate(process);
     }
     if (this.#observer === null || viewEvent.type !== "view" || viewEvent.number === 1) return;
@@ -285,8 +296,8 @@ export class OrderSimulation extends Simulation {
 
   /** Starts a joiner in `slot`, unless a process is running there. */
   #startJoiner(slot: number): void {
-    if (this.#slots[slot]?.hasExited === false) return;
-    const contacts = this.#slots.flatMap((node) =>
+    if (this.#nodesBySlot[slot]?.hasExited === false) return;
+    const contacts = this.#nodesBySlot.flatMap((node) =>
       node === undefined || node.slot === slot ? [] : [node.process.group.self]
     );
     this.#counts.started++;
@@ -303,7 +314,7 @@ export class OrderSimulation extends Simulation {
 
   #isolatePermanently(slot: number): void {
     this.#isolatedSlots.add(slot);
-    const node = this.#slots[slot]!;
+    const node = this.#nodesBySlot[slot]!;
     node.isIsolated = true;
     this.#updateDone(node);
   }
@@ -326,8 +337,8 @@ export class OrderSimulation extends Simulation {
 
   /**
    * Returns the unfinished processes that should have finished. With fixed membership, a process
-   * that waits for a crashed one is excused. Otherwise, all processes are excused if the quorum is
-   * lost, and a joiner is excused if all its contacts have exited.
+   * that waits for a crashed one isn't required to finish. With dynamic membership, no process is
+   * required to finish if the quorum is lost, nor is a joiner whose contacts have all exited.
    */
   #findStuck(
     crashed: ReadonlySet<ProcessId>,
@@ -356,18 +367,19 @@ export class OrderSimulation extends Simulation {
     if (!hasExited && process.group.self.incarnation === incarnation) {
       return process.isLeaving ? "leaving" : "alive";
     }
-    // A later incarnation, or a new process at the same address, proves the exit by asking to join.
-    if (!this.#slots[slot]!.hasExited) return "proven-dead";
+    // A later incarnation, or a new process at the same address, proves by its join request that
+    // this member has exited.
+    if (!this.#nodesBySlot[slot]!.hasExited) return "proven-dead";
     const survivors = view.map(({ id }) => this.#nodes[id]!).filter(isReachable);
-    const isProven = !isSilentCrash &&
+    const isExitProven = !isSilentCrash &&
       survivors.every((other) => this.#faultInjector.shareHost(other, node));
-    return isProven ? "proven-dead" : "unreachable";
+    return isExitProven ? "proven-dead" : "unreachable";
   }
 
   /**
-   * Updates whether a node is done. With fixed membership, a complete process may exit, and the
-   * simulator makes it exit in the worst case: while another process is unfinished. With dynamic
-   * membership it keeps running, because a process may still join.
+   * Updates whether a node is done. With fixed membership, a process that is done may exit, and the
+   * simulator chooses the worst case: it makes the process exit while another one is unfinished.
+   * With dynamic membership the process keeps running, because another one may still join.
    */
   #updateDone(node: SimulatedNode): void {
     const { hasCrashed, process: { group } } = node;
@@ -377,7 +389,7 @@ export class OrderSimulation extends Simulation {
       node.hasExited = true;
       this.#faultInjector.notifyExit(node);
     }
-    if (hasCrashed || group.hasLeft) this.#ballots.push({ kind: "ended", member: group.self });
+    if (hasCrashed || group.hasLeft) this.#ballotEvents.push({ kind: "ended", member: group.self });
     const isDone = hasCrashed || node.isIsolated || group.hasLeft || group.areAllFinished;
     if (isDone === node.isDone) return;
     node.isDone = isDone;
@@ -428,7 +440,7 @@ export class OrderSimulation extends Simulation {
   #scheduleTick(p: ProcessId, at: Micros): void {
     const node = this.#nodes[p]!;
     if (at > this.time.now) {
-      if (at >= node.timerAt) return; // The earlier timer will reschedule.
+      if (at >= node.timerAt) return; // The earlier timer will schedule this tick.
       node.timerAt = at;
       this.time.atMicros(at, () => this.#onTimer(p));
     } else if (!node.isTickScheduled) {
@@ -456,7 +468,10 @@ export class OrderSimulation extends Simulation {
     this.#scheduleTick(p, Math.max(earliest, Math.ceil(deadline * 1000)));
   }
 
-  /** Called after a process has received a datagram. Most are heartbeats, which need no tick. */
+  /**
+   * Called after a process has received a datagram. Most datagrams are heartbeats, which need no
+   * tick.
+   */
   #onReceived(p: ProcessId): void {
     if (this.#nodes[p]!.process.group.hasLeft) this.#scheduleTick(p, this.time.now);
     else this.#scheduleTickAtDeadline(p, this.time.now);
@@ -477,7 +492,7 @@ export class OrderSimulation extends Simulation {
 
   // --- datagrams and faults
 
-  #makeTraffic(slots: number): OrderTraffic {
+  #createTraffic(slotCount: number): OrderTraffic {
     const world: TrafficWorld = {
       options: this.#options,
       observer: this.#observer,
@@ -485,13 +500,13 @@ export class OrderSimulation extends Simulation {
       counts: this.#counts,
       faultFreeTracker: this.#faultFreeTracker,
       time: this.time,
-      slots: this.#slots,
+      slots: this.#nodesBySlot,
       onReceived: (p: ProcessId) => this.#onReceived(p),
     };
-    return new OrderTraffic(world, slots);
+    return new OrderTraffic(world, slotCount);
   }
 
-  #makeWorld(): FaultWorld {
+  #createFaultWorld(): FaultWorld {
     return {
       options: this.#options,
       viewChangeOptions: this.#membershipOptions,
@@ -500,7 +515,7 @@ export class OrderSimulation extends Simulation {
       counts: this.#counts,
       faultFreeTracker: this.#faultFreeTracker,
       nodes: this.#nodes,
-      slots: this.#slots,
+      slots: this.#nodesBySlot,
       time: this.time,
       traffic: this.#traffic,
       schedule: (at, event) => this.#schedule(at, event),

@@ -51,7 +51,7 @@ import { FAILURE_TIMEOUT_MS } from "../protocol/views/failure_detector.ts";
 import { FAULT_TARGETS } from "./fault_targets.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
-/** Everything must be delivered within this time after the network heals. */
+/** All messages must be delivered within this time after the network heals. */
 export const LIVENESS_MS: Millis = 60_000;
 
 const LOAD_KNOBS = {
@@ -115,7 +115,7 @@ const LIMIT_KNOBS = {
   ),
 } satisfies KnobsFor<GroupLimits>;
 
-/** The group, its load and the protocol's limits. */
+/** The knobs for the group, its load and the protocol's limits. */
 export const ORDER_LOAD_KNOBS = { ...LOAD_KNOBS, ...LIMIT_KNOBS };
 
 const CAPACITY_KNOBS = {
@@ -276,7 +276,10 @@ export const ORDER_FAULT_KNOBS = {
       "How long faults occur; then the network heals (default: as long as there are messages to " +
       "multicast, at least 100ms)",
   },
-  /** The simulator adds the time that the remaining multicasts take under the limits. */
+  /**
+   * The simulator extends this bound by the time that the remaining multicasts take under the
+   * protocol's limits.
+   */
   livenessMs: setting(
     "--liveness",
     DEADLINE,
@@ -286,7 +289,7 @@ export const ORDER_FAULT_KNOBS = {
   ),
 };
 
-/** The failure timeout and the membership faults that only this simulator has. */
+/** The failure timeout, and the faults that can change the membership. */
 export type MembershipOptions = SettingValues<typeof MEMBERSHIP_KNOBS>;
 
 export type FaultPlans = Required<SettingValues<typeof PLAN_KNOBS>>;
@@ -316,13 +319,13 @@ export interface OrderSimulationOptions
   readonly faults: Faults;
   /** The links of a topology; null if links add no delay or loss. */
   readonly links: SimulatedLinks | null;
-  /** Creates the protocol, or a variant of it. */
+  /** Creates a process's group endpoint. A planted bug supplies a variant. */
   readonly makeGroup?: MakeGroup;
-  /** Creates the datagram cipher, or a variant of it. */
+  /** Creates the datagram cipher. A planted bug supplies a variant. */
   readonly makeCipher?: MakeCipher | undefined;
 }
 
-/** The default size of the queue of a link with a rate. */
+/** The default queue size of a rate-limited link. */
 const DEFAULT_QUEUE_BYTES = 64 * 1024;
 
 /** Returns the capacity of a run's links; undefined if it is unlimited. */
@@ -352,21 +355,24 @@ export function withoutLimits(run: OrderSimulationOptions): OrderSimulationOptio
   return Object.fromEntries(otherOptions) as unknown as OrderSimulationOptions;
 }
 
-/** The number of faults and membership changes that occurred in a run. */
+/**
+ * The number of faults and membership changes that occurred in a run. The keys are part of the JSON
+ * output.
+ */
 export interface OrderCounts extends FaultCounts {
   /** Processes that were started during the run, after a crash or for the first time. */
   started: number;
-  /** The processes that restarted at a new address. */
+  /** Processes that restarted at a new address. */
   moved: number;
   /** Refused connections to live processes. */
   refused: number;
-  /** One-way faults that never healed. */
+  /** Permanent one-way link cuts. */
   oneWay: number;
   /** Exclusions of live processes. */
   excluded: number;
   /** Views after the first. */
   views: number;
-  /** View change phases that a targeted fault hit. */
+  /** View change phases that a targeted fault interrupted. */
   interrupted: number;
   /** View change messages that were delivered in a later ballot. */
   stale: number;
@@ -402,12 +408,15 @@ export interface OrderSimulationResult {
   readonly unfinished: readonly UnfinishedProcess[];
   readonly faults: OrderCounts;
   readonly events: number;
-  /** Datagrams sent, and their bytes. */
+  /** The number of datagrams sent, and their total size. */
   readonly datagrams: number;
   readonly bytes: number;
   readonly virtualMs: Millis;
   readonly traceHash: string;
-  /** Defects that no history checker sees: malformed datagrams and corrupted payloads. */
+  /**
+   * Invariant violations that no history checker can detect, such as malformed datagrams and
+   * corrupted payloads.
+   */
   readonly defects: readonly string[];
   readonly costs: Costs;
   readonly latencyBounds: LatencyBounds;

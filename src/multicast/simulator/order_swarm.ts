@@ -31,18 +31,18 @@ const CONTENTION_STREAM = 10;
 const TRIVIAL_SHARE = 0.003;
 
 /**
- * The share of the other runs that have fixed membership, so that every process waits for all
- * others.
+ * Among the runs that aren't cost scenarios, the share with fixed membership, in which every
+ * process waits for all others.
  */
 const FIXED_MEMBERSHIP_SHARE = 0.3;
 
-/** The share of the runs with changing membership whose faults target view changes. */
+/** Among the runs with dynamic membership, the share whose faults target view changes. */
 const CONTENDED_SHARE = 0.25;
 
 /** Enough for each process to have its own host. */
 const MAX_HOSTS = 100;
 
-/** IPv6's minimum, Ethernet, and the jumbo frames of many clouds. */
+/** The minimum MTU of IPv6, the MTU of Ethernet, and that of jumbo frames in many clouds. */
 const MTUS = [1280, 1500, 9000];
 
 /**
@@ -52,8 +52,8 @@ const MTUS = [1280, 1500, 9000];
 const SCENARIO_SHARE = 0.2;
 
 /**
- * Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
- * command line can state them exactly.
+ * Draws a run from its seed. Times are rounded to microseconds and rates to thousandths, so that a
+ * command line can express them exactly.
  */
 export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions {
   const random = new Random([seed, OPTIONS_STREAM]);
@@ -65,10 +65,10 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
   const load = drawLoad(random, processes);
   const limits = load.messages < 1000 && random.chance(0.5) ? drawLimits(random, load) : {};
   // In long runs, some links are cut until the protocol has almost timed out.
-  const isLong = random.chance(0.05);
-  const faultTargets = drawFaultTargets(random, isLong);
+  const isLongRun = random.chance(0.05);
+  const faultTargets = drawFaultTargets(random, isLongRun);
   const loadMs = load.messages * load.intervalMaxMs / 2;
-  const periodMs = isLong
+  const periodMs = isLongRun
     ? roundToThousandths(random.between(10_000, 90_000))
     : roundToThousandths(random.between(0.3, 1.5) * Math.min(Math.max(loadMs, 700), 5000));
   const run: OrderSimulationOptions = {
@@ -77,11 +77,11 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
     processes,
     ...load,
     ...limits,
-    ...(isLong && faultTargets[0] !== "starts"
+    ...(isLongRun && faultTargets[0] !== "starts"
       ? { intervalMaxMs: spreadIntervalMs(load.messages, periodMs) }
       : {}),
     ...(faultTargets.length > 0 ? { faultTargets } : {}),
-    faults: drawFaults(seed, random, faultTargets.length > 0, isLong ? periodMs : null),
+    faults: drawFaults(seed, random, faultTargets.length > 0, isLongRun ? periodMs : null),
     links: null,
     faultPeriodMs: periodMs,
     livenessMs: LIVENESS_MS,
@@ -103,14 +103,18 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
 
 /** Draws a limited rate or MTU for some runs. */
 function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<LinkCapacity> {
-  // Sending the whole load takes up to a few seconds, and there is always room for heartbeats.
+  // Choose a rate at which the whole load takes up to a few seconds, and which always leaves
+  // bandwidth for heartbeats.
   const transferKbit = 8 * run.messages * (run.payloadBytes + 200) / 1000;
-  const kbit = Math.max(200, Math.ceil(transferKbit / random.between(0.1, 3)));
-  // A longer queueing delay would get processes suspected.
+  const kbitPerSecond = Math.max(200, Math.ceil(transferKbit / random.between(0.1, 3)));
+  // With a longer queueing delay, processes would suspect each other.
   const queueMs = random.between(10, (run.failureTimeoutMs ?? 1000) / 5);
   return {
     ...(random.chance(0.25)
-      ? { bytesPerSecond: 125 * kbit, queueBytes: 3000 + Math.round(kbit / 8 * queueMs) }
+      ? {
+        bytesPerSecond: 125 * kbitPerSecond,
+        queueBytes: 3000 + Math.round(kbitPerSecond / 8 * queueMs),
+      }
       : {}),
     ...(random.chance(0.25)
       ? {
@@ -138,18 +142,18 @@ function withDynamicMembership(
   const failureTimeoutMs = roundToThousandths(Math.max(drawnTimeoutMs, run.faultPeriodMs / 60));
   const crashes = chance(0.5) ? 1 + random.below(2) : 0;
   // Half of the runs last long enough for several view changes, and multicast throughout.
-  const isSteady = chance(0.5);
-  const periodMs = isSteady
+  const hasSustainedLoad = chance(0.5);
+  const periodMs = hasSustainedLoad
     ? Math.max(run.faultPeriodMs, roundToThousandths(failureTimeoutMs * random.between(3, 10)))
     : run.faultPeriodMs;
-  const aims: readonly FaultTarget[] = [
+  const faultTargets: readonly FaultTarget[] = [
     ...run.faultTargets ?? [],
     ...chance(0.3) ? ["decisions"] as const : [],
   ];
   return {
     ...run,
-    ...(isSteady ? { intervalMaxMs: spreadIntervalMs(run.messages, periodMs) } : {}),
-    ...(aims.length > 0 ? { faultTargets: [...new Set(aims)] } : {}),
+    ...(hasSustainedLoad ? { intervalMaxMs: spreadIntervalMs(run.messages, periodMs) } : {}),
+    ...(faultTargets.length > 0 ? { faultTargets: [...new Set(faultTargets)] } : {}),
     failureTimeoutMs,
     restarts: chance(0.6) ? crashes : 0,
     restartMaxMs: roundToThousandths(random.between(0, 3000)),
@@ -202,7 +206,7 @@ function withContendedViewChanges(
   };
 }
 
-/** Returns the largest interval with which the multicasts last nearly until the network heals. */
+/** Returns the `intervalMaxMs` that spreads the multicasts over most of the fault period. */
 function spreadIntervalMs(messages: number, periodMs: Millis): Millis {
   return roundToThousandths(1.5 * periodMs / Math.max(1, messages));
 }
@@ -216,26 +220,27 @@ function drawProcessCount(random: Random): number {
 /** Draws the load. Sizes and intervals vary widely, but a run is rarely large in every respect. */
 function drawLoad(random: Random, processes: number) {
   const isBurst = random.chance(0.2);
-  const isLong = random.chance(0.01);
+  const hasManyMessages = random.chance(0.01);
   const payloadBytes = random.chance(0.25)
     ? random.below(random.chance(0.5) ? 5000 : 1000)
     : random.below(64);
   const maxDatagramBytes = random.chance(0.3) ? 200 + random.below(400) : 1400;
-  const desiredMessages = isLong ? 3000 : 1 + random.below(isBurst ? 150 : 25);
-  const copies = fragmentCount(payloadBytes, maxDatagramBytes) * processes * (processes - 1);
+  const desiredMessages = hasManyMessages ? 3000 : 1 + random.below(isBurst ? 150 : 25);
+  const datagramsPerRound = fragmentCount(payloadBytes, maxDatagramBytes) * processes *
+    (processes - 1);
   const maxMessages = Math.ceil(
-    (isLong ? 6000 : random.chance(0.05) ? 2000 : 300) / Math.max(1, copies),
+    (hasManyMessages ? 6000 : random.chance(0.05) ? 2000 : 300) / Math.max(1, datagramsPerRound),
   );
   return {
     messages: random.chance(TRIVIAL_SHARE) ? 0 : Math.min(desiredMessages, maxMessages),
     intervalMinMs: 0,
-    intervalMaxMs: isBurst ? 0 : roundToThousandths(random.between(0, isLong ? 5 : 200)),
+    intervalMaxMs: isBurst ? 0 : roundToThousandths(random.between(0, hasManyMessages ? 5 : 200)),
     payloadBytes,
     maxDatagramBytes,
   };
 }
 
-/** Returns an upper bound on the fragments of a message, allowing for the header. */
+/** Returns an upper bound on the number of fragments of a message, allowing for the header. */
 function fragmentCount(payloadBytes: number, maxDatagramBytes: number): number {
   return Math.ceil((payloadBytes + 1) / Math.max(64, maxDatagramBytes - 130));
 }
@@ -245,26 +250,26 @@ function drawLimits(
   random: Random,
   { messages, payloadBytes, maxDatagramBytes }: ReturnType<typeof drawLoad>,
 ): Partial<GroupLimits> {
-  const chance = () => random.chance(0.5);
-  const drawPowerOfTwo = (max: number) => 2 ** (2 + random.below(max - 1));
-  // One message may fill half of the hold-back queue.
+  const flipCoin = () => random.chance(0.5);
+  const drawPowerOfTwo = (maxExponent: number) => 2 ** (2 + random.below(maxExponent - 1));
+  // A single message may fill at most half of the hold-back queue.
   const fragments = 2 ** Math.ceil(Math.log2(fragmentCount(payloadBytes, maxDatagramBytes)));
-  // A window is half of the buffer, so sending the load takes several windows.
+  // The send window is half of the buffer, so this size makes the load span several windows.
   const loadBytes = messages * (payloadBytes + 16);
   const bufferBytes = Math.round(2 * loadBytes / (2 + random.below(8)));
   return {
-    ...(chance() ? { holdbackLimit: Math.max(2 * fragments, drawPowerOfTwo(3)) } : {}),
-    ...(chance() ? { reorderLimit: drawPowerOfTwo(5) } : {}),
-    ...(chance() ? { sharedBufferBytes: Math.min(8192, Math.max(1024, bufferBytes)) } : {}),
-    ...(chance() ? { gapLimit: 1 + random.below(4) } : {}),
-    ...(chance() ? { positionLimit: 1 + random.below(2) } : {}),
-    ...(chance() ? { dedupWindow: 2 * drawPowerOfTwo(6) } : {}),
+    ...(flipCoin() ? { holdbackLimit: Math.max(2 * fragments, drawPowerOfTwo(3)) } : {}),
+    ...(flipCoin() ? { reorderLimit: drawPowerOfTwo(5) } : {}),
+    ...(flipCoin() ? { sharedBufferBytes: Math.min(8192, Math.max(1024, bufferBytes)) } : {}),
+    ...(flipCoin() ? { gapLimit: 1 + random.below(4) } : {}),
+    ...(flipCoin() ? { positionLimit: 1 + random.below(2) } : {}),
+    ...(flipCoin() ? { dedupWindow: 2 * drawPowerOfTwo(6) } : {}),
   };
 }
 
 /** Draws the targets of faults. In half of the long runs, processes or links start late. */
-function drawFaultTargets(random: Random, isLong: boolean): FaultTarget[] {
-  if (isLong && random.chance(0.5)) return ["starts"];
+function drawFaultTargets(random: Random, isLongRun: boolean): FaultTarget[] {
+  if (isLongRun && random.chance(0.5)) return ["starts"];
   if (!random.chance(0.25)) return [];
   const count = 1 + random.below(2);
   const targets = Array.from(
@@ -278,7 +283,7 @@ function drawFaultTargets(random: Random, isLong: boolean): FaultTarget[] {
  * Draws the faults. A third of the runs have only loss, duplication and delay, to show how long
  * loss recovery takes.
  *
- * @param longPeriodMs How long the faults of a long run last; null for a short run.
+ * @param longPeriodMs The fault period of a long run; null for a short run.
  */
 function drawFaults(
   seed: number,
@@ -286,15 +291,16 @@ function drawFaults(
   hasFaultTargets: boolean,
   longPeriodMs: Millis | null,
 ): Faults {
-  const chance = () => random.chance(0.6);
+  const drawIsEnabled = () => random.chance(0.6);
   const isNetworkOnly = !hasFaultTargets && longPeriodMs === null && random.chance(0.35);
   const maxDurationMs = longPeriodMs ?? 2000;
-  const drawCount = (max: number) => !isNetworkOnly && chance() ? 1 + random.below(max) : 0;
-  const drawRate = (max: number) => chance() ? roundToThousandths(random.between(0, max)) : 0;
-  const delayMinMs = chance() ? roundToThousandths(random.between(0, 30)) : 1;
+  const drawCount = (max: number) => !isNetworkOnly && drawIsEnabled() ? 1 + random.below(max) : 0;
+  const drawRate = (max: number) =>
+    drawIsEnabled() ? roundToThousandths(random.between(0, max)) : 0;
+  const delayMinMs = drawIsEnabled() ? roundToThousandths(random.between(0, 30)) : 1;
   const faults: Faults = {
     delayMinMs,
-    delayMeanMs: chance()
+    delayMeanMs: drawIsEnabled()
       ? Math.max(delayMinMs, roundToThousandths(random.between(30, 100)))
       : delayMinMs,
     lossRate: drawRate(0.3),
@@ -317,7 +323,7 @@ function drawFaults(
   return { ...faults, lossRate: roundToThousandths(random.between(0.05, 0.3)) };
 }
 
-/** Returns whether every datagram arrives promptly. */
+/** Returns whether no fault loses datagrams or stalls a link or process. */
 function isFaultFree({ lossRate, clogs, partitions, pauses, crashes, slow }: Faults): boolean {
   return lossRate === 0 && clogs + partitions + pauses + crashes + slow === 0;
 }

@@ -34,26 +34,26 @@ export interface TrafficWorld {
 
 export class OrderTraffic {
   readonly #world: TrafficWorld;
-  readonly #arrivals: ReorderDetector;
+  readonly #reorderDetector: ReorderDetector;
 
   /** The total bytes sent. */
   sentBytes = 0;
 
-  constructor(world: TrafficWorld, slots: number) {
+  constructor(world: TrafficWorld, slotCount: number) {
     this.#world = world;
-    this.#arrivals = new ReorderDetector(slots);
+    this.#reorderDetector = new ReorderDetector(slotCount);
   }
 
-  /** The total datagrams sent. */
+  /** The total number of datagrams sent. */
   get sentDatagrams(): number {
-    return this.#arrivals.sentCount;
+    return this.#reorderDetector.sentCount;
   }
 
   /** Sends a datagram to slot `to`. Targeted datagrams have a higher loss rate. */
   send(sender: SimulatedNode, to: number, bytes: Uint8Array, isTargeted: boolean): void {
     const { network, faultFreeTracker, observer, slots, time: { now } } = this.#world;
     const from = sender.slot;
-    const sequence = this.#arrivals.nextNumber();
+    const sequence = this.#reorderDetector.nextNumber();
     this.sentBytes += bytes.length;
     const outcome = network.transmit(
       from,
@@ -89,10 +89,11 @@ export class OrderTraffic {
     traceEvent(time, "arrive", to);
     const node = slots[to]!;
     if (node.hasExited) return this.drop(packet);
-    if (this.#arrivals.recordArrival(sequence, from, to)) counts.reordered++;
+    if (this.#reorderDetector.recordArrival(sequence, from, to)) counts.reordered++;
     time.addToTrace(bytes.length);
-    if (node.isSlow && time.now < options.faultPeriodMs * 1000) this.#bufferForSlow(node, packet);
-    else if (node.pauseCount > 0) this.#bufferForPaused(node, packet);
+    if (node.isSlow && time.now < options.faultPeriodMs * 1000) {
+      this.#bufferForSlowReceiver(node, packet);
+    } else if (node.pauseCount > 0) this.#bufferForPausedReceiver(node, packet);
     else this.deliver(packet);
   }
 
@@ -103,7 +104,7 @@ export class OrderTraffic {
     // The packet may have been buffered by an earlier process in this slot.
     node.bufferedBytes = Math.max(0, node.bufferedBytes - packet.bytes.length);
     if (node.hasExited) return this.drop(packet);
-    if (node.pauseCount > 0) this.#bufferForPaused(node, packet);
+    if (node.pauseCount > 0) this.#bufferForPausedReceiver(node, packet);
     else this.deliver(packet);
   }
 
@@ -125,7 +126,7 @@ export class OrderTraffic {
   }
 
   /** Buffers a packet until the slow receiver has handled the earlier ones. */
-  #bufferForSlow(node: SimulatedNode, packet: Packet): void {
+  #bufferForSlowReceiver(node: SimulatedNode, packet: Packet): void {
     if (!this.#reserveBuffer(node, packet)) return;
     const { time, options: { faults: { slowMs } } } = this.#world;
     node.busyUntil = Math.max(time.now, node.busyUntil) + Math.max(1, Math.round(slowMs * 1000));
@@ -133,7 +134,7 @@ export class OrderTraffic {
   }
 
   /** Buffers a packet for a paused process, as the kernel would. */
-  #bufferForPaused(node: SimulatedNode, packet: Packet): void {
+  #bufferForPausedReceiver(node: SimulatedNode, packet: Packet): void {
     if (this.#reserveBuffer(node, packet)) node.bufferedPackets.push(packet);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Planted bugs in how a group uses a network path. Each shows the effect on other traffic, and that
- * the checkers catch it.
+ * Planted bugs in how a group uses a network path. Each demonstrates its effect on other traffic,
+ * and shows that the checkers catch such a bug.
  */
 
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";

@@ -22,7 +22,7 @@ import {
 /** A tick ends after this many multicasts, as in a real host. */
 const MAX_MULTICASTS_PER_TICK = 512;
 
-/** The delay before the next tick of a process that has more work. */
+/** The delay before the next tick, if a process still has work after a tick. */
 const TICK_DELAY_MS: Millis = 0.05;
 
 /** Timers have a resolution of one millisecond, as in the runtime. */
@@ -32,7 +32,7 @@ interface PathMemberContext {
   readonly options: PathOptions;
   readonly time: VirtualTime;
   readonly datagrams: SharedDatagramBuffers;
-  /** Distinguishes the datagrams of different groups. */
+  /** The run number, which distinguishes the datagrams of different groups. */
   readonly run: number;
   /** The offset within a millisecond at which the process's timers fire. */
   readonly timerOffsetMs: Millis;
@@ -40,43 +40,45 @@ interface PathMemberContext {
 }
 
 export class PathMember {
-  readonly #world: PathMemberContext;
+  readonly #context: PathMemberContext;
   readonly #group: GroupProcess;
   readonly #channel: SimulatedChannel;
   readonly #payload: Uint8Array;
   #isTickScheduled = false;
   readonly #timer: DeadlineTimer;
-  /** For each sender, a flag per segment that has been received. */
+  /**
+   * For each sender, a flag per sequence number that is set once that segment has been received.
+   */
   readonly #receivedFlags: Uint8Array[];
 
-  constructor(self: ProcessId, world: PathMemberContext) {
-    const { processes: size, order, payloadBytes, maxDatagramBytes } = world.options;
-    const { makeProcess = makeRealProcess } = world.options;
-    this.#world = world;
-    this.#timer = new DeadlineTimer(world.time, () => this.#scheduleTick(0));
+  constructor(self: ProcessId, context: PathMemberContext) {
+    const { processes: size, order, payloadBytes, maxDatagramBytes } = context.options;
+    const { makeProcess = makeRealProcess } = context.options;
+    this.#context = context;
+    this.#timer = new DeadlineTimer(context.time, () => this.#scheduleTick(0));
     this.#payload = new Uint8Array(payloadBytes);
     this.#receivedFlags = Array.from({ length: size }, () => new Uint8Array(2 ** 16));
     const channel = this.#channel = new SimulatedChannel({
-      run: world.run,
+      run: context.run,
       members: Array.from({ length: size }, (_, p) => createMember(p, p)),
       self,
       order,
       faultTargets: [],
       maxDatagramBytes,
-      datagrams: world.datagrams,
-      transmit: (to, bytes) => world.transmit(to, bytes),
+      datagrams: context.datagrams,
+      transmit: (to, bytes) => context.transmit(to, bytes),
     });
     const outbox: GroupOutbox = {
       send: (to, frame) => channel.send(to, frame),
       multicast: (frame) => channel.multicast(frame),
       onMulticast() {},
       onReceive() {},
-      deliver: (sender, seq) => world.time.addToTrace(sender * 2 ** 32 + seq),
+      deliver: (sender, seq) => context.time.addToTrace(sender * 2 ** 32 + seq),
     };
     const fragmentBytes = maxDatagramBytes - maxHeaderBytes(size);
     const options = { self, size, order, fragmentBytes, datagramBytes: maxDatagramBytes };
     this.#group = makeProcess(
-      { ...options, largerDatagramSizes: listProbeSizes(world.options) },
+      { ...options, largerDatagramSizes: listProbeSizes(context.options) },
       outbox,
     );
     this.#scheduleTick(0);
@@ -91,66 +93,67 @@ export class PathMember {
   receive(bytes: Uint8Array, from: ProcessId): DatagramUsage {
     const reply = bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
     if (reply !== null) {
-      this.#world.transmit(from, reply);
+      this.#context.transmit(from, reply);
       return "new";
     }
     const { frame, reader } = this.#channel;
     if (reader.read(bytes, frame) !== "frame") return "new";
     const usage = this.#classify(frame);
-    this.#group.receive(frame, this.#world.time.nowMs);
+    this.#group.receive(frame, this.#context.time.nowMs);
     this.#scheduleTick(0);
     return usage;
   }
 
   #classify({ kind, from, firstSeq, timestamps }: Frame): DatagramUsage {
     if (timestamps.length === 0) return kind === FrameKind.parity ? "spare" : "new";
-    const end = firstSeq + timestamps.length;
+    const endSeq = firstSeq + timestamps.length;
     const received = this.#receivedFlags[from]!;
-    if (end > received.length) {
-      this.#receivedFlags[from] = new Uint8Array(Math.max(2 * received.length, end));
+    if (endSeq > received.length) {
+      this.#receivedFlags[from] = new Uint8Array(Math.max(2 * received.length, endSeq));
       this.#receivedFlags[from].set(received);
     }
-    let duplicates = 0;
-    for (let seq = firstSeq; seq < end; seq++) {
-      duplicates += this.#receivedFlags[from]![seq]!;
+    let duplicateCount = 0;
+    for (let seq = firstSeq; seq < endSeq; seq++) {
+      duplicateCount += this.#receivedFlags[from]![seq]!;
       this.#receivedFlags[from]![seq] = 1;
     }
-    return duplicates === timestamps.length ? "repeated" : "new";
+    return duplicateCount === timestamps.length ? "repeated" : "new";
   }
 
   #scheduleTick(delayMs: Millis): void {
     if (this.#isTickScheduled) return;
     this.#isTickScheduled = true;
-    this.#world.time.after(delayMs, () => {
+    this.#context.time.after(delayMs, () => {
       this.#isTickScheduled = false;
       this.#runTick();
     });
   }
 
   #runTick(): void {
-    const now = this.#world.time.nowMs;
+    const now = this.#context.time.nowMs;
     const group = this.#group;
     const isDue = group.deadline <= now;
     if (isDue) group.advance(now);
-    let count = 0;
-    for (; group.isWritable && count < MAX_MULTICASTS_PER_TICK; count++) {
+    let multicastCount = 0;
+    for (; group.isWritable && multicastCount < MAX_MULTICASTS_PER_TICK; multicastCount++) {
       group.multicast(this.#payload, now);
     }
-    if (count > 0 || isDue) group.tick(now);
+    if (multicastCount > 0 || isDue) group.tick(now);
     if (group.isWritable || group.deadline <= now) this.#scheduleTick(TICK_DELAY_MS);
-    else this.#wakeAt(group.deadline);
+    else this.#setTimer(group.deadline);
   }
 
-  #wakeAt(deadline: Millis): void {
-    const { timerOffsetMs } = this.#world;
+  #setTimer(deadline: Millis): void {
+    const { timerOffsetMs } = this.#context;
     if (deadline === Infinity) return;
     const at = Math.ceil((deadline - timerOffsetMs) / TIMER_RESOLUTION_MS) * TIMER_RESOLUTION_MS +
       timerOffsetMs;
-    // Virtual time is in whole microseconds, and timers don't fire early.
+    // Add a microsecond, because virtual time is rounded to whole microseconds and a timer must not
+    // fire early.
     this.#timer.fireBy(at + 0.001);
   }
 }
 
-function makeRealProcess(...process: Parameters<MakeProcess>): GroupProcess {
-  return new GroupProcess(...process);
+function makeRealProcess(...args: Parameters<MakeProcess>): GroupProcess {
+  return new GroupProcess(...args);
 }

@@ -37,10 +37,10 @@ export const CROSS_TRAFFIC_KINDS = ["nothing", "tcp", "group"] as const;
 /** `tcp`: a TCP connection; `group`: another mpcomm group. */
 export type CrossTraffic = (typeof CROSS_TRAFFIC_KINDS)[number];
 
-/** Creates a process, or a variant of it. */
+/** Creates a process. A planted bug supplies a variant. */
 export type MakeProcess = (options: GroupOptions, outbox: GroupOutbox) => GroupProcess;
 
-/** The path and its cross traffic. */
+/** The knobs for the path and its cross traffic. */
 export const PATH_KNOBS = {
   bytesPerSecond: setting("--rate", BIT_RATE, 2_500_000, "Bandwidth in each direction"),
   delayMs: setting("--delay", duration(0, 2000), 20, "One-way delay"),
@@ -83,7 +83,7 @@ export const PATH_KNOBS = {
   ),
 };
 
-/** The group, whose processes multicast as fast as flow control allows. */
+/** The knobs for the group, whose processes multicast as fast as flow control allows. */
 export const PATH_LOAD_KNOBS = {
   processes: setting("--peers", count(2, 100), 2, "Number of processes; each pair has such a path"),
   payloadBytes: { ...PAYLOAD_KNOB, default: 1000 },
@@ -150,37 +150,40 @@ export function queueSizeBytes(run: PathOptions): number {
  * 1.
  */
 export interface PathMeasurements {
-  /** The share of the rate that the group used in the steady state. */
+  /** The share of the bandwidth that the group used in the steady state. */
   readonly used: number;
   /** The group's mean throughput over the whole run. */
   readonly bytesPerSecond: number;
-  /** The share of the rate that the cross traffic used. */
+  /** The share of the bandwidth that the cross traffic used. */
   readonly usedByOther: number;
   /**
-   * The time until the group, or both flows together, used most of the rate; Infinity if they never
-   * did.
+   * The time until the group and any cross traffic together used most of the bandwidth; Infinity if
+   * they never did.
    */
   readonly reachedMs: Millis;
   /** The queueing delay. */
   readonly queueMs: { readonly median: Millis; readonly p99: Millis };
   /**
-   * If the second process is slow: the share of time that it was busy, and the share of datagrams
-   * that its buffer dropped.
+   * If the second process is slow: the share of time that it was busy (`busy`), and the share of
+   * datagrams that its receive buffer dropped (`dropped`).
    */
   readonly busy: number;
   readonly dropped: number;
   /** The share of data that arrived more than once. */
   readonly repeated: number;
   /**
-   * The time from the end of the cut until the group was as fast as before; Infinity if it never
-   * was, null without a cut.
+   * The time from the end of the link cut until the group regained its earlier throughput; Infinity
+   * if it never did, null if the link wasn't cut.
    */
   readonly recoveredMs: Millis | null;
   /** The first process's estimate of the path at the end of the load; null if it has none. */
   readonly estimate: PathState | null;
 }
 
-/** The measurements of one second: shares of the rate, and the median queueing delay. */
+/**
+ * The measurements of one second: each flow's share of the bandwidth, and the median queueing
+ * delay.
+ */
 export interface PathSecond {
   readonly used: number;
   readonly usedByOther: number;
@@ -188,8 +191,8 @@ export interface PathSecond {
 }
 
 /**
- * The datagram faults, and the sums of the measurements over all runs. Shares are in percent. The
- * keys are part of the JSON output.
+ * The number of datagram faults, and the sums of the `PathMeasurements` over all runs. Shares are
+ * in percent. The keys are part of the JSON output.
  */
 export interface PathCounts extends FaultCounts {
   paths: number;

@@ -27,7 +27,7 @@ import { SharedDatagramBuffers } from "./simulated_channels.ts";
 /** Independent PRNG streams. Changing a number changes the run that each seed produces. */
 const STREAMS = { links: 1, timers: 2 } as const;
 
-/** How long a run lasts after a cut. */
+/** How long a run continues after the cut links are restored. */
 const RECOVERY_MS: Millis = 10_000;
 
 /** Runs a simulation to completion. */
@@ -43,16 +43,17 @@ export class PathSimulation extends Simulation {
   readonly #counts = zeroFaultCounts();
   readonly #datagrams = new SharedDatagramBuffers();
   /**
-   * The traffic from the first process to the second: the group's own, and the competing flow's.
+   * The meters for the traffic from the first process to the second: one for the group, and one for
+   * the cross traffic.
    */
   readonly #groupFlow = new FlowMeter();
   readonly #crossFlow = new FlowMeter();
   readonly #queueDelaysMs: Millis[] = [];
   readonly #endMs: Millis;
   /** The second process's receive buffer; null unless that process is slow. */
-  readonly #buffer: ReceiveBuffer | null;
+  readonly #receiveBuffer: ReceiveBuffer | null;
   /** How long the second process had been busy when the load ended. */
-  #busyMs: Millis = 0;
+  #totalBusyMs: Millis = 0;
   /** The first process's estimate of the path to the second when the load ended. */
   #estimate: PathState | null = null;
 
@@ -71,11 +72,11 @@ export class PathSimulation extends Simulation {
       random: randomStream(options, STREAMS.links),
       counts: this.#counts,
     });
-    this.#buffer = busyMs === 0 ? null : new ReceiveBuffer(this.time, busyMs);
+    this.#receiveBuffer = busyMs === 0 ? null : new ReceiveBuffer(this.time, busyMs);
     const [firstMember] = this.#createGroup(1, this.#groupFlow);
     this.time.at(durationMs - 1, () => {
       this.#estimate = firstMember!.estimatePathTo(1);
-      this.#busyMs = this.#buffer?.busyMs ?? 0;
+      this.#totalBusyMs = this.#receiveBuffer?.busyMs ?? 0;
     });
     if (crossTraffic === "group") this.#createGroup(2, this.#crossFlow);
     if (crossTraffic === "tcp") this.#startTcpFlow();
@@ -103,8 +104,8 @@ export class PathSimulation extends Simulation {
       groupFlow: this.#groupFlow,
       crossFlow: this.#crossFlow,
       queueDelaysMs: this.#queueDelaysMs,
-      busyMs: this.#busyMs,
-      droppedShare: this.#buffer?.droppedShare ?? 0,
+      busyMs: this.#totalBusyMs,
+      droppedShare: this.#receiveBuffer?.droppedShare ?? 0,
       estimate: this.#estimate,
     };
     const measures = measurePath(this.#options, samples);
@@ -132,15 +133,15 @@ export class PathSimulation extends Simulation {
           run,
           timerOffsetMs: random.below(1000) / 1000,
           transmit: (to, bytes) => {
-            const size = bytes.length + IP_UDP_HEADER_BYTES;
+            const packetBytes = bytes.length + IP_UDP_HEADER_BYTES;
             const read = () => {
               const usage = members[to]!.receive(bytes, self);
-              if (self === 0 && to === 1) meter.add(this.time.nowMs, size, usage);
+              if (self === 0 && to === 1) meter.add(this.time.nowMs, packetBytes, usage);
             };
-            const buffer = run === 1 && to === 1 ? this.#buffer : null;
+            const buffer = run === 1 && to === 1 ? this.#receiveBuffer : null;
             const arrive = buffer === null ? read : () => buffer.enqueue(bytes.length, read);
             if (to === self) this.time.after(0, arrive);
-            else this.#send(self, to, size, arrive);
+            else this.#send(self, to, packetBytes, arrive);
           },
         }),
       );
@@ -192,7 +193,7 @@ const SK_BUFF_BYTES = 256;
 /** Models the kernel's receive buffer in front of a slow process. */
 export class ReceiveBuffer {
   readonly #time: VirtualTime;
-  readonly #busyMs: Millis;
+  readonly #busyMsPerDatagram: Millis;
   #usedBytes = 0;
   #busyUntil: Millis = 0;
   #readCount = 0;
@@ -203,12 +204,12 @@ export class ReceiveBuffer {
   /** @param busyMs How long a datagram keeps the process busy. */
   constructor(time: VirtualTime, busyMs: Millis) {
     this.#time = time;
-    this.#busyMs = busyMs;
+    this.#busyMsPerDatagram = busyMs;
   }
 
   /** The total time that the process has been busy. */
   get busyMs(): Millis {
-    return this.#readCount * this.#busyMs;
+    return this.#readCount * this.#busyMsPerDatagram;
   }
 
   get droppedShare(): number {
@@ -216,19 +217,19 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Queues a datagram and calls `read` once the process gets to it, or drops it if the buffer is
-   * full.
+   * Queues a datagram, and calls `read` when the process is ready to handle it. Drops the datagram
+   * if the buffer is full.
    */
   enqueue(bytes: number, read: () => void): void {
-    const size = SK_BUFF_BYTES + 2 ** (32 - Math.clz32(bytes + DATA_OVERHEAD_BYTES - 1));
-    if (this.#usedBytes + size > RECEIVE_BUFFER_BYTES) {
+    const chargedBytes = SK_BUFF_BYTES + 2 ** (32 - Math.clz32(bytes + DATA_OVERHEAD_BYTES - 1));
+    if (this.#usedBytes + chargedBytes > RECEIVE_BUFFER_BYTES) {
       this.droppedCount++;
       return;
     }
-    this.#usedBytes += size;
-    this.#busyUntil = Math.max(this.#time.nowMs, this.#busyUntil) + this.#busyMs;
+    this.#usedBytes += chargedBytes;
+    this.#busyUntil = Math.max(this.#time.nowMs, this.#busyUntil) + this.#busyMsPerDatagram;
     this.#time.at(this.#busyUntil, () => {
-      this.#usedBytes -= size;
+      this.#usedBytes -= chargedBytes;
       this.#readCount++;
       read();
     });

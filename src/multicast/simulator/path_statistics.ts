@@ -10,7 +10,7 @@ import type { PathCounts, PathMeasurements, PathOptions, PathSecond } from "./pa
 /** The steady state starts after this share of the load's duration. */
 const WARM_UP_SHARE = 1 / 4;
 
-/** A rate counts as reached once the throughput is this share of it. */
+/** A target rate counts as reached once the throughput is at least this share of the target. */
 const REACHED_THRESHOLD = 0.8;
 
 /** The interval at which the queue is sampled. */
@@ -23,7 +23,8 @@ export interface PathSamples {
   /** The queueing delay, sampled every {@linkcode SAMPLE_INTERVAL_MS}. */
   readonly queueDelaysMs: readonly Millis[];
   /**
-   * How long a slow receiver was busy before the cut, and the share of datagrams that it dropped.
+   * How long a slow receiver was busy before the link cut, and the share of datagrams that it
+   * dropped.
    */
   readonly busyMs: Millis;
   readonly droppedShare: number;
@@ -34,15 +35,15 @@ export interface PathSamples {
 export function measurePath(options: PathOptions, samples: PathSamples): PathMeasurements {
   const { bytesPerSecond, durationMs, cutMs, delayMs } = options;
   const { groupFlow, crossFlow, queueDelaysMs, busyMs, droppedShare, estimate } = samples;
-  const from = WARM_UP_SHARE * durationMs;
+  const steadyStartMs = WARM_UP_SHARE * durationMs;
   const windowMs = Math.max(100, 2 * delayMs);
-  const steadyDelaysMs = sortedSamplesBetween(queueDelaysMs, from, durationMs);
-  const groupRate = computeGoodput([groupFlow], from, durationMs);
+  const steadyDelaysMs = sortedSamplesBetween(queueDelaysMs, steadyStartMs, durationMs);
+  const groupGoodput = computeGoodput([groupFlow], steadyStartMs, durationMs);
   const cutEndMs = durationMs + cutMs;
   return {
-    used: groupRate / bytesPerSecond,
+    used: groupGoodput / bytesPerSecond,
     bytesPerSecond: computeGoodput([groupFlow], 0, durationMs),
-    usedByOther: computeGoodput([crossFlow], from, durationMs) / bytesPerSecond,
+    usedByOther: computeGoodput([crossFlow], steadyStartMs, durationMs) / bytesPerSecond,
     reachedMs: timeToReach(
       [groupFlow, crossFlow],
       0,
@@ -59,7 +60,7 @@ export function measurePath(options: PathOptions, samples: PathSamples): PathMea
       [groupFlow],
       cutEndMs,
       queueDelaysMs.length * SAMPLE_INTERVAL_MS,
-      REACHED_THRESHOLD * groupRate,
+      REACHED_THRESHOLD * groupGoodput,
       windowMs,
     ),
   };
@@ -81,8 +82,8 @@ export function measureSeconds(
   });
 }
 
-function sortedSamplesBetween(waitsMs: readonly Millis[], from: Millis, to: Millis): Millis[] {
-  return waitsMs.slice(from / SAMPLE_INTERVAL_MS, to / SAMPLE_INTERVAL_MS).sort((a, b) => a - b);
+function sortedSamplesBetween(delaysMs: readonly Millis[], from: Millis, to: Millis): Millis[] {
+  return delaysMs.slice(from / SAMPLE_INTERVAL_MS, to / SAMPLE_INTERVAL_MS).sort((a, b) => a - b);
 }
 
 /** Returns the nearest-rank quantile. */
@@ -108,7 +109,8 @@ function timeToReach(
 }
 
 /**
- * Returns the counters of a single run. A rate that was never reached counts as reached at the end.
+ * Returns the counters of a single run. If a target rate was never reached, the load's duration
+ * counts as the time to reach it.
  */
 export function toPathCounts(
   faults: FaultCounts,

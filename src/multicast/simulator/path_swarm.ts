@@ -1,6 +1,6 @@
 /**
- * Swarm testing for congestion control: each seed draws its own path, from slow and short to fast
- * and long.
+ * Swarm testing for congestion control: each seed draws its own path, from low bandwidth and short
+ * delay to high bandwidth and long delay.
  */
 
 import type { Order } from "../../base/process.ts";
@@ -25,11 +25,11 @@ export function drawPath(seed: number, order: Order): PathOptions {
   const random = new Random([seed, OPTIONS_STREAM]);
   const chance = (rate: number) => random.chance(rate);
   // Rates and delays are roughly log-uniform.
-  const mbit = roundToPositive(2 ** random.below(7) * random.between(1, 2));
+  const mbitPerSecond = roundToPositive(2 ** random.below(7) * random.between(1, 2));
   const delayMs = roundToPositive(2 ** random.below(7) * random.between(1, 2));
   const crossTraffic: CrossTraffic = chance(0.5) ? "nothing" : chance(0.6) ? "tcp" : "group";
   const durationMs = defaultDurationMs(crossTraffic);
-  const bytesPerSecond = Math.min(mbit * 125_000, MAX_RUN_BYTES / durationMs * 1000);
+  const bytesPerSecond = Math.min(mbitPerSecond * 125_000, MAX_RUN_BYTES / durationMs * 1000);
   const run: PathOptions = {
     ...DEFAULT_PATH,
     seed,
@@ -44,7 +44,7 @@ export function drawPath(seed: number, order: Order): PathOptions {
     cutMs: chance(0.25) ? 10_000 : 0,
     isCutOneWay: new Random([seed, CUT_STREAM]).chance(0.5),
   };
-  // A receiver that is slightly or much slower than the path.
+  // Sometimes make the receiver the bottleneck: 1.2 to 5 times slower than the path.
   if (crossTraffic === "nothing" && chance(0.2)) {
     const packetMs = run.maxDatagramBytes / bytesPerSecond * 1000;
     return { ...run, busyMs: roundToPositive(1000 * packetMs * random.between(1.2, 5)) / 1000 };

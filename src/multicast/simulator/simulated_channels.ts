@@ -12,18 +12,20 @@ import { decodeViewMessage, encodeViewMessage } from "../wire/view_messages.ts";
 import { type FaultTarget, isTargetedFrame } from "./fault_targets.ts";
 
 /**
- * Buffers and caches that all processes share, because creating them per process would dominate a
- * run.
+ * Buffers and caches that all processes share, because creating them per process would dominate the
+ * cost of a run.
  */
 export class SharedDatagramBuffers {
   readonly blocks = new BumpAllocator();
   readonly views = new ViewMessageCache();
 }
 
-/** Sends a datagram to a slot. The caller never modifies the bytes afterwards. */
-export type Transmit = (slot: number, bytes: Uint8Array, isTarget: boolean) => void;
+/**
+ * Sends a datagram to a slot (a machine address). The caller never modifies the bytes afterwards.
+ */
+export type Transmit = (slot: number, bytes: Uint8Array, isTargeted: boolean) => void;
 
-/** The MTUs of Ethernet and of jumbo frames in many clouds. */
+/** The MTU of Ethernet, and that of jumbo frames in many clouds. */
 const COMMON_MTUS = [1500, 9000] as const;
 
 /**
@@ -62,7 +64,7 @@ interface ChannelOptions {
   readonly transmit: Transmit;
 }
 
-/** Encodes and decodes one process's frames of one run. */
+/** Encodes and decodes the frames that one process sends and receives under one run number. */
 export class SimulatedChannel implements FrameOutbox {
   readonly #options: ChannelOptions;
   readonly #slots: readonly number[];
@@ -143,22 +145,25 @@ class ViewMessageCache {
   }
 }
 
-/** Returns an immutable object that, together with the type, determines the message's payload. */
+/** Returns an immutable object that, together with the message's type, determines its body. */
 function cacheKey(message: ViewMessage): object {
-  const payload = message.body;
-  switch (payload.type) {
+  const body = message.body;
+  switch (body.type) {
     case "alive":
       return message.from;
     case "decided":
-      return payload.successor;
+      return body.successor;
     case "inside":
-      return payload.members;
+      return body.members;
     default:
-      return payload;
+      return body;
   }
 }
 
-/** Returns whether two messages with the same cache key are equal. */
+/**
+ * Returns whether two messages have the same header. If they also have the same cache key, they are
+ * equal.
+ */
 function hasSameHeader(a: ViewMessage, b: ViewMessage): boolean {
   return a.group === b.group && a.view === b.view && a.from === b.from;
 }

@@ -1,6 +1,6 @@
 /**
- * The order simulator's events, its bookkeeping for each process, and checks for defects that a
- * history doesn't show.
+ * The order simulator's events, its bookkeeping for each process, and checks for invariant
+ * violations that a history doesn't show.
  */
 
 import type { ProcessId } from "../../base/process.ts";
@@ -45,8 +45,8 @@ export type ScheduledEvent =
   | { readonly kind: "heal" | "check-quorum" };
 
 /**
- * A refused connection from `process` to `from`, because `from` has exited or a firewall
- * intervenes.
+ * A refused connection from `process` to `from`, either because `from` has exited ("exit") or
+ * because a firewall blocks the connection ("refusal").
  */
 export interface Refusal {
   readonly kind: "exit" | "refusal";
@@ -54,7 +54,7 @@ export interface Refusal {
   readonly from: ProcessId;
 }
 
-/** One copy of a datagram, between two slots. */
+/** One copy of a datagram, in flight from one slot to another. */
 export interface Packet {
   readonly from: number;
   readonly to: number;
@@ -66,18 +66,25 @@ export interface Packet {
 /** A process, with the simulator's bookkeeping about it. */
 export interface SimulatedNode {
   readonly number: ProcessId;
-  /** Identifies the address. A restarted process gets the same slot, unless it moves. */
+  /**
+   * Identifies the machine address. A restarted process gets the same slot, unless it restarts at a
+   * new address.
+   */
   readonly slot: number;
   readonly process: SimulatedProcess;
   readonly isSlow: boolean;
   hasCrashed: boolean;
-  /** The whole machine crashed, so no connection is reset or refused. */
+  /** Whether the whole machine crashed, so that no connection is reset or refused. */
   isSilentCrash: boolean;
   /**
-   * Isolated by a permanent fault: the process needn't finish, and doesn't count towards a quorum.
+   * Whether a permanent fault has isolated the process. It then needn't finish, and doesn't count
+   * towards a quorum.
    */
   isIsolated: boolean;
-  /** Whether the process has crashed, is isolated, is complete, or has left the group. */
+  /**
+   * Whether the process has crashed, is isolated, has left the group, or knows that all members
+   * have finished.
+   */
   isDone: boolean;
   hasExited: boolean;
   /** The number of overlapping pauses in effect. */
@@ -92,14 +99,14 @@ export interface SimulatedNode {
   timerAt: Micros;
 }
 
-/** Returns whether a process can take part once the network has healed. */
+/** Returns whether the other processes can reach this one once the network has healed. */
 export function isReachable({ hasExited, isIsolated }: SimulatedNode): boolean {
   return !hasExited && !isIsolated;
 }
 
 /**
- * Lists the defects at a node that no network fault can explain: malformed datagrams, corrupted
- * payloads and dropped messages.
+ * Lists the invariant violations at a node, which no network fault can explain: malformed
+ * datagrams, corrupted payloads, dropped messages and inconsistent stop markers.
  */
 export function findDefects({ process, hasCrashed, number: p }: SimulatedNode): string[] {
   const { malformedCount, firstCorruptedMessage, firstDroppedMessage, group } = process;
@@ -124,9 +131,9 @@ export function findEarlyLeaves(nodes: readonly SimulatedNode[]): string[] {
   );
   return nodes.flatMap(({ number: p, hasCrashed, process: { group, journal } }) => {
     if (!group.hasLeft || hasCrashed) return [];
-    const count = countMulticast(journal);
+    const multicastCount = countMulticast(journal);
     const laggingNode = remainingNodes.find(({ process }) =>
-      countDelivered(process.journal, p) < count
+      countDelivered(process.journal, p) < multicastCount
     );
     return laggingNode === undefined
       ? []
@@ -142,18 +149,18 @@ export function excludeBlockedByCrash(
   crashed: ReadonlySet<ProcessId>,
   unfinished: readonly UnfinishedProcess[],
 ): UnfinishedProcess[] {
-  const excused = new Set(crashed);
-  for (let previousSize = -1; previousSize < excused.size;) {
-    previousSize = excused.size;
+  const crashedOrBlocked = new Set(crashed);
+  for (let previousSize = -1; previousSize < crashedOrBlocked.size;) {
+    previousSize = crashedOrBlocked.size;
     for (const { process, waitingFor } of unfinished) {
-      if (waitingFor.some((p) => excused.has(p))) excused.add(process);
+      if (waitingFor.some((p) => crashedOrBlocked.has(p))) crashedOrBlocked.add(process);
     }
   }
-  return unfinished.filter(({ process }) => !excused.has(process));
+  return unfinished.filter(({ process }) => !crashedOrBlocked.has(process));
 }
 
 /** Returns whether a process is trying to join, but all its contacts are unreachable. */
 export function hasNoContacts(p: ProcessId, nodes: readonly SimulatedNode[]): boolean {
   const { isNonMember, waitingFor } = nodes[p]!.process.group;
-  return isNonMember && waitingFor.every((laggingNode) => !isReachable(nodes[laggingNode]!));
+  return isNonMember && waitingFor.every((contact) => !isReachable(nodes[contact]!));
 }

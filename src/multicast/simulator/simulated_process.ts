@@ -32,7 +32,7 @@ import {
   type Transmit,
 } from "./simulated_channels.ts";
 
-/** The smallest fragment, even if datagrams then exceed their intended size. */
+/** The minimum fragment size. It applies even if datagrams then exceed their intended size. */
 const MIN_FRAGMENT_BYTES = 64;
 
 /** The ID of the only simulated group, which is also the run number of its first view. */
@@ -70,7 +70,7 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly limits: Partial<GroupLimits>;
   /** Draws the intervals between multicasts. */
   readonly random: Random;
-  /** Each delivery is added to the trace hash. */
+  /** The virtual time, to whose trace hash the process adds each delivery. */
   readonly time: VirtualTime;
   readonly faultTargets: readonly FaultTarget[];
   readonly datagrams: SharedDatagramBuffers;
@@ -87,10 +87,10 @@ export class SimulatedProcess implements ViewSyncOutbox {
   #channels: readonly SimulatedChannel[] = [];
   readonly #group: ViewSyncGroup;
   readonly #workload: Workload;
-  #isInProtocol = false;
+  #isInProtocolCall = false;
   /** The virtual time of the latest call into the protocol. */
   #now: Millis = 0;
-  /** The number of deliveries restored by state transfer, which count towards the next view. */
+  /** The number of deliveries restored by state transfer. It is recorded with the next view. */
   #restoredCount = 0;
 
   readonly journal: Journal;
@@ -101,11 +101,12 @@ export class SimulatedProcess implements ViewSyncOutbox {
   /** The first best-effort message that arrived but wasn't delivered; null if none. */
   firstDroppedMessage: string | null = null;
   /**
-   * For best-effort multicast: the highest number received from each sender, and all deliveries.
+   * For best-effort multicast: the highest sequence number received from each sender, and the keys
+   * of all delivered messages.
    */
   readonly #highestSeqs: number[];
   readonly #deliveredKeys = new Set<string>();
-  /** The number of invalid datagrams. In a simulation, each one is a defect. */
+  /** The number of invalid datagrams. In a simulation, each one is an invariant violation. */
   malformedCount = 0;
 
   constructor(options: SimulatedProcessOptions) {
@@ -138,7 +139,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
     this.#workload = new Workload(options, options.random);
   }
 
-  /** A read-only view of the protocol. */
+  /** Read-only access to the protocol's state. */
   get group(): Readonly<
     Pick<
       ViewSyncGroup,
@@ -168,7 +169,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
   join(contacts: readonly Member[], now: Millis): void {
     this.#enterProtocol(now);
     this.#group.join(contacts);
-    this.#isInProtocol = false;
+    this.#isInProtocolCall = false;
   }
 
   /** Stops multicasting, and leaves once all messages are delivered. */
@@ -177,21 +178,21 @@ export class SimulatedProcess implements ViewSyncOutbox {
     this.isLeaving = true;
     this.#group.leave();
     this.#group.tick(now); // Tick now, because no other deadline may ever trigger one.
-    this.#isInProtocol = false;
+    this.#isInProtocolCall = false;
   }
 
   /** Reports that the connection to `member` closed and a reconnect was refused. */
   suspect(member: Member, now: Millis): void {
     this.#enterProtocol(now);
     this.#group.suspect(member);
-    this.#isInProtocol = false;
+    this.#isInProtocolCall = false;
   }
 
   /** Reports proof that `member` has exited. */
   confirmExit(member: Member, now: Millis): void {
     this.#enterProtocol(now);
     this.#group.markDead(member);
-    this.#isInProtocol = false;
+    this.#isInProtocolCall = false;
   }
 
   receive(bytes: Uint8Array, now: Millis): void {
@@ -200,7 +201,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
       ? this.#receiveMessage(bytes, now)
       : this.#receiveFrame(bytes, now);
     if (!isValid) this.malformedCount++;
-    this.#isInProtocol = false;
+    this.#isInProtocolCall = false;
   }
 
   #receiveMessage(bytes: Uint8Array, now: Millis): boolean {
@@ -210,7 +211,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
     return this.#group.receive(message, now);
   }
 
-  /** Frames of other views are ignored. */
+  /** Returns whether the datagram is valid. Frames of other views are ignored. */
   #receiveFrame(bytes: Uint8Array, now: Millis): boolean {
     for (const { run, reader, frame } of this.#channels) {
       const result = reader.read(bytes, frame);
@@ -229,17 +230,17 @@ export class SimulatedProcess implements ViewSyncOutbox {
   #checkBestEffort({ from, bestEffortSeq, fragmentCount }: Frame): void {
     if (fragmentCount > 1) return;
     const { dedupWindow = GROUP_LIMITS.dedupWindow } = this.#options.limits;
-    const isOld = bestEffortSeq <= this.#highestSeqs[from]! - dedupWindow;
+    const isBeyondDedupWindow = bestEffortSeq <= this.#highestSeqs[from]! - dedupWindow;
     this.#highestSeqs[from] = Math.max(this.#highestSeqs[from]!, bestEffortSeq);
-    const name = `${from}:${bestEffortSeq}`;
-    if (!isOld && !this.#deliveredKeys.has(name)) this.firstDroppedMessage ??= name;
+    const key = `${from}:${bestEffortSeq}`;
+    if (!isBeyondDedupWindow && !this.#deliveredKeys.has(key)) this.firstDroppedMessage ??= key;
   }
 
   /** The next time at which the protocol or the workload has work. */
   get deadline(): Millis {
     const group = this.#group;
     const { nextAt } = this.#workload;
-    // The workload has yet to start, or to send its stop marker.
+    // The workload still has to start, or to send its stop marker, so work is due immediately.
     if (nextAt === Infinity && group.state === "running") return -Infinity;
     const { deadline } = group;
     return deadline <= nextAt || !group.isWritable ? deadline : nextAt;
@@ -262,7 +263,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
       group.multicast(makePayload(this.#self, group.multicastCount + 1, payloadBytes), now);
     }
     if (workload.remainingCount === 0) group.stop(now);
-    this.#isInProtocol = false;
+    this.#isInProtocolCall = false;
     return workload.remainingCount < previousRemaining || workload.remainingCount === 0;
   }
 
@@ -270,18 +271,18 @@ export class SimulatedProcess implements ViewSyncOutbox {
   advance(now: Millis): void {
     this.#enterProtocol(now);
     this.#group.advance(now);
-    this.#isInProtocol = false;
+    this.#isInProtocolCall = false;
   }
 
   tick(now: Millis): void {
     this.#enterProtocol(now);
     this.#group.tick(now);
-    this.#isInProtocol = false;
+    this.#isInProtocolCall = false;
   }
 
   #enterProtocol(now: Millis): void {
-    assert(!this.#isInProtocol, "an outbox doesn't call back into the protocol");
-    this.#isInProtocol = true;
+    assert(!this.#isInProtocolCall, "an outbox doesn't call back into the protocol");
+    this.#isInProtocolCall = true;
     this.#now = now;
   }
 
@@ -360,8 +361,8 @@ export class SimulatedProcess implements ViewSyncOutbox {
   }
 }
 
-function makeRealGroup(...group: Parameters<MakeGroup>): ViewSyncGroup {
-  return new ViewSyncGroup(...group);
+function makeRealGroup(...args: Parameters<MakeGroup>): ViewSyncGroup {
+  return new ViewSyncGroup(...args);
 }
 
 /** Payloads up to this size are slices of `BYTE_PATTERN`. */
@@ -371,8 +372,8 @@ const MAX_SLICE_BYTES = 8192;
 const BYTE_PATTERN = Uint8Array.from({ length: MAX_SLICE_BYTES + 256 }, (_, i) => i);
 
 /**
- * Returns the payload of message `seq` of `sender`. Each byte depends on the message and its
- * position.
+ * Returns the payload of message `seq` of `sender`. Each byte depends on the message and on the
+ * byte's offset.
  */
 function makePayload(sender: ProcessId, seq: number, sizeBytes: number): Uint8Array {
   const firstByte = (sender * 31 + seq * 7) & 0xff;

@@ -22,7 +22,10 @@ import {
 import type { PlantedBug } from "./planted_bug.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
-/** Each comment compares the correct behaviour with the bug. */
+/**
+ * Each entry's comment compares the correct behaviour with the bug. `freeze` is Paxos's prepare
+ * message, `frozen` is its promise, and b is a ballot.
+ */
 export const VIEW_BUGS: readonly PlantedBug[] = [
   {
     // correct: on freeze b: report the messages held, and accept no more in this view
@@ -119,8 +122,8 @@ export const VIEW_BUGS: readonly PlantedBug[] = [
       "a refused connection is treated as proof of death, so when a firewall rejects two " +
       "members' connections to each other, each continues alone",
     caughtBy: "views",
-    makeGroup: (...parts) => {
-      const group = new ViewSyncGroup(...parts);
+    makeGroup: (...args) => {
+      const group = new ViewSyncGroup(...args);
       return withOverrides(group, { suspect: (member) => group.markDead(member) });
     },
   },
@@ -147,8 +150,8 @@ export const VIEW_BUGS: readonly PlantedBug[] = [
       "the others, which wait for them forever",
     caughtBy: "liveness",
     makeGroup: withViewParts({
-      planSuccessor: (view, answers, leavers, joiners) =>
-        DEFAULT_VIEW_FACTORIES.planSuccessor(view, answers, leavers, joiners, Math.max),
+      planSuccessor: (view, promises, leavers, joiners) =>
+        DEFAULT_VIEW_FACTORIES.planSuccessor(view, promises, leavers, joiners, Math.max),
     }),
   },
   {
@@ -160,7 +163,7 @@ export const VIEW_BUGS: readonly PlantedBug[] = [
       "a member installs the next view without flushing the old one, so it never delivers " +
       "messages that others have delivered",
     caughtBy: "views",
-    makeGroup: withViewParts({ makeProcess: (...process) => new NoFlushGroup(...process) }),
+    makeGroup: withViewParts({ makeProcess: (...args) => new NoFlushGroup(...args) }),
   },
   {
     // correct: a sender resends its messages that the old view didn't deliver
@@ -171,7 +174,7 @@ export const VIEW_BUGS: readonly PlantedBug[] = [
       "messages that the old view didn't deliver are never resent, so their sender waits for " +
       "them forever",
     caughtBy: "liveness",
-    makeGroup: (...group) => withViewParts({ makeProcess: makeNoResendFactory() })(...group),
+    makeGroup: (...args) => withViewParts({ makeProcess: makeNoResendFactory() })(...args),
   },
   {
     // correct: flushed messages aren't resent
@@ -182,7 +185,7 @@ export const VIEW_BUGS: readonly PlantedBug[] = [
       "messages that were delivered at the end of a view are resent in the next one, so the " +
       "other members deliver them twice",
     caughtBy: "integrity",
-    makeGroup: withViewParts({ makeProcess: (...process) => new DoubleFlushGroup(...process) }),
+    makeGroup: withViewParts({ makeProcess: (...args) => new DoubleFlushGroup(...args) }),
   },
   {
     // correct: a message whose last fragment isn't in the view is resent as a whole
@@ -193,7 +196,7 @@ export const VIEW_BUGS: readonly PlantedBug[] = [
       "if only the first fragments of a message belong to the old view, they are delivered as if " +
       "they were the whole message",
     caughtBy: "defect",
-    makeGroup: withViewParts({ makeProcess: (...process) => new PartialMessageGroup(...process) }),
+    makeGroup: withViewParts({ makeProcess: (...args) => new PartialMessageGroup(...args) }),
   },
   {
     // correct: each view has a run number, and frames of other runs are ignored
@@ -204,7 +207,7 @@ export const VIEW_BUGS: readonly PlantedBug[] = [
       "frames don't identify their view, so late frames of the previous view are treated as new " +
       "messages",
     caughtBy: "defect",
-    makeGroup: (...group) => new SingleRunGroup(...group),
+    makeGroup: (...args) => new SingleRunGroup(...args),
   },
   {
     // correct: a restarted process is a new member, and has no vote in the old view
@@ -218,10 +221,10 @@ export const VIEW_BUGS: readonly PlantedBug[] = [
     makeGroup: withViewParts({
       makeViewChange: (view, self, context, ...rest) => {
         const forgetfulContext = withOverrides(context, {
-          sendViewMessage: (to, event) =>
+          sendViewMessage: (to, body) =>
             context.sendViewMessage(
               to,
-              event.type === "frozen" ? { ...event, accepted: null } : event,
+              body.type === "frozen" ? { ...body, accepted: null } : body,
             ),
         });
         return new OwnProposalViewChange(view, self, forgetfulContext, ...rest);
@@ -274,13 +277,13 @@ export const VIEW_BUGS: readonly PlantedBug[] = [
       "delivers a message before all have it, so some members have delivered more",
     caughtBy: "views",
     makeGroup: withViewParts({
-      planSuccessor: (view, answers, leavers, joiners) =>
-        DEFAULT_VIEW_FACTORIES.planSuccessor(view, answers, leavers, joiners, Math.min),
+      planSuccessor: (view, promises, leavers, joiners) =>
+        DEFAULT_VIEW_FACTORIES.planSuccessor(view, promises, leavers, joiners, Math.min),
     }),
   },
 ];
 
-/** Returns a factory for the real group, with some view-change parts replaced. */
+/** Returns a factory for the real group, with some view-change components replaced. */
 export function withViewParts(parts: Partial<ViewFactories>): MakeGroup {
   return (self, options, outbox) =>
     new ViewSyncGroup(self, options, outbox, { ...DEFAULT_VIEW_FACTORIES, ...parts });

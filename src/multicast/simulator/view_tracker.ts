@@ -7,18 +7,23 @@ import type { ViewSyncEvent } from "../protocol/views/view_sync_group.ts";
 type InstalledView = Extract<ViewSyncEvent, { readonly type: "view" }>;
 
 /**
- * The status of a member. It is `proven-dead` only if the others can prove its exit. A member that
- * they merely suspect, or that is permanently isolated, is `unreachable`.
+ * The status of a member. A member is `proven-dead` only if the others can prove its exit. If they
+ * merely suspect it, or if it is permanently isolated, it is `unreachable`.
  */
 export type MemberStatus = "alive" | "leaving" | "proven-dead" | "unreachable";
 
 /**
- * Returns whether the survivors must make progress: they are a majority, or one of two whose
- * partner is proven dead. This doesn't use the protocol's `isQuorum`, because a bug there would
- * lower the expectation too.
+ * Returns whether the survivors must make progress: either they are a majority, or the view has two
+ * members and the other one is proven dead. This function doesn't use the protocol's `isQuorum`,
+ * because a bug there would weaken this check too.
  */
-function mustMakeProgress(size: number, survivors: number, dead: number): boolean {
-  return 2 * survivors > size || (size === 2 && survivors === 1 && dead === 1);
+function mustMakeProgress(
+  viewSize: number,
+  survivorCount: number,
+  provenDeadCount: number,
+): boolean {
+  return 2 * survivorCount > viewSize ||
+    (viewSize === 2 && survivorCount === 1 && provenDeadCount === 1);
 }
 
 export class ViewTracker {
@@ -59,8 +64,8 @@ export class ViewTracker {
    * exits are known.
    *
    * If the newest view was installed only by processes that have since died, the members of the
-   * previous view have to decide it again. So both views need a quorum, with and without the
-   * members that are leaving.
+   * previous view have to decide on the next view again. So both views need a quorum, with and
+   * without the members that are leaving.
    */
   canMakeProgress(
     reachable: readonly ProcessId[],

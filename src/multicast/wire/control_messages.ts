@@ -2,12 +2,13 @@
  * The messages between the comparison server and a peer, on the peer's control address. Type
  * strings and field names are part of the wire format.
  *
- * One connection serves one run. The server sends `start`, and the peer answers `accepted` or
- * `refused`. The peer then sends any number of `progress` messages. Once it has delivered
- * everything, or has received `finish`, it sends its journal in `log` messages, and one `end`. In a
- * run without logs it sends only the `end`, with a digest. If `start` requests it, the beginning of
- * the journal is sent during the run. `release` means that the server has all journals, so that
- * this peer's retransmissions are no longer needed. `quit` makes the process exit.
+ * One connection serves one run. The server sends `start`, and the peer replies with `accepted` or
+ * `refused`. The peer then sends any number of `progress` messages. Once it has delivered all
+ * messages, or has received `finish`, it sends its journal in `log` messages, followed by one
+ * `end`. In a run without logs it sends only the `end`, with a digest. If `start` requests it, the
+ * first events of the journal are sent during the run. `release` means that the server has all
+ * journals, so that this peer's retransmissions are no longer needed. `quit` makes the process
+ * exit.
  */
 
 import type { Address } from "../../base/address.ts";
@@ -49,7 +50,7 @@ export const MAX_LIVE_EVENTS = 1_000_000;
 /** A comparison server that is silent for this long is considered dead. */
 export const SERVER_TIMEOUT_MS = 5000;
 
-/** A process of the run; its position is its number. */
+/** A process of the run. Its index in `StartRequest.members` is its process number. */
 export interface RunMember {
   readonly name: string;
   readonly udp: Address;
@@ -60,9 +61,11 @@ export interface RunMember {
 export interface RunWorkload extends Required<WorkloadOptions> {
   readonly order: Order;
   readonly payloadBytes: number;
-  /** Seeds the generator of pauses and payloads, 32 bits. */
+  /** The 32-bit seed for the random pauses and payloads. */
   readonly seed: number;
-  /** Whether to keep a journal of all events, or only a digest, which needs little memory. */
+  /**
+   * True to keep a journal of all events; false to keep only a digest, which needs little memory.
+   */
   readonly log: boolean;
 }
 
@@ -71,17 +74,18 @@ export interface StartRequest extends RunWorkload {
   readonly type: "start";
   /** Distinguishes this run's packets from earlier ones: 1 to 2^48 - 1. */
   readonly run: number;
-  /** The receiver's own number: its position in `members`. */
+  /** The receiver's process number: its index in `members`. */
   readonly process: ProcessId;
   readonly members: readonly RunMember[];
   /**
-   * How many of the journal's first events to stream during the run, for live viewers. None if
-   * omitted, or if the peer doesn't know this field.
+   * How many of the journal's first events to stream during the run, for live viewers. No events
+   * are streamed if this field is omitted, or if the peer is too old to support it.
    */
   readonly liveEvents?: number;
   /**
-   * The peer considers the server dead after this much silence. The server sends `alive` often
-   * enough to all peers that understand it. Older servers omit this field.
+   * The server timeout: the peer considers the server dead after receiving nothing for this long.
+   * To prevent that, the server sends `alive` to all peers that support heartbeats. Older servers
+   * omit this field.
    */
   readonly silenceMs?: number;
   /**
@@ -90,25 +94,25 @@ export interface StartRequest extends RunWorkload {
    */
   readonly patienceMs?: number;
   /**
-   * Whether all members support probes, side ports, rate limits and loss reports. Implied if
-   * `patienceMs` is set.
+   * Whether all members support path feedback: probes, side ports, rate limits and loss reports.
+   * Implied if `patienceMs` is set.
    */
   readonly probes?: boolean;
   /**
-   * Whether the run is already in progress. The receiver, the last of `members`, then requests to
-   * join.
+   * Whether the receiver is a late joiner. The run is then already in progress, and the receiver,
+   * the last of `members`, requests to join it.
    */
   readonly joins?: boolean;
   /**
-   * Whether to keep running after the last own message until the `stop` request, because faults may
-   * still be injected. Only with `patienceMs`.
+   * Whether the process waits for the `stop` request after multicasting its last message, because
+   * faults may still be injected. Valid only with `patienceMs`.
    */
   readonly stays?: boolean;
 }
 
 export type ControlRequest =
   | StartRequest
-  /** A heartbeat. Only for peers that have set `hearsAlive`. */
+  /** A heartbeat. Sent only to peers that support heartbeats (`hearsAlive`). */
   | { readonly type: "alive" }
   /**
    * Exit immediately, as if by `kill -9`. This and the next two requests are only for peers that
@@ -119,24 +123,27 @@ export type ControlRequest =
   | { readonly type: "pause"; readonly ms: number }
   /** Drop all datagrams from and to these processes for this long. */
   | { readonly type: "cut"; readonly from: readonly ProcessId[]; readonly ms: number }
-  /** No more faults follow, so a process that was started with `stays` may finish. */
+  /**
+   * All faults are over, so a process that was started with `stays` may finish. Unlike `finish`,
+   * this request doesn't abort the run.
+   */
   | { readonly type: "stop" }
-  /** Stop now and send the journal so far. */
+  /** Abort the run, and send the journal so far. */
   | { readonly type: "finish" }
   /** The server has all journals, so the run can be discarded. */
   | { readonly type: "release" }
   /** Exit. */
   | { readonly type: "quit" }
   /**
-   * A liveness connection from another member, if this TCP port has the same number as the UDP
-   * port.
+   * Opens a liveness connection from another member. It arrives here when the control port number
+   * equals the peer's UDP port number.
    */
   | WatchRequest;
 
 /** The peer has accepted the run, and starts it. */
 export interface AcceptedReply {
   readonly type: "accepted";
-  /** Equal for two processes exactly if they share a clock. */
+  /** A machine ID, which is equal for two processes if and only if they share a clock. */
   readonly machine: string;
   /** The process's region, even if it was assigned round-robin; null if it has none. */
   readonly region: string | null;
@@ -154,7 +161,7 @@ export interface AcceptedReply {
   readonly plays?: boolean;
 }
 
-/** A process's measurements of its network path to another one. */
+/** A process's measurements of its network path to another process. */
 export type ReportedPath = Omit<RunPath, "from">;
 
 export interface ProgressReply {
@@ -171,7 +178,10 @@ export interface ProgressReply {
    * by the wire format.
    */
   readonly haltedBy?: readonly ProcessId[];
-  /** The paths to the others so far. Peers that measure them send them periodically. */
+  /**
+   * The measurements so far of the paths to the other processes. Peers that measure paths send this
+   * field periodically.
+   */
   readonly paths?: readonly ReportedPath[];
 }
 
@@ -181,21 +191,25 @@ export interface ProgressReply {
  */
 export interface LogReply {
   readonly type: "log";
-  /** 8-bit: 0 multicast, 1 receive, 2 deliver. */
+  /** The event kinds, as 8-bit integers: 0 multicast, 1 receive, 2 deliver. */
   readonly kind: Uint8Array;
-  /** 32-bit unsigned. */
+  /** The senders' process numbers, as 32-bit unsigned integers. */
   readonly sender: Uint8Array;
-  /** 32-bit unsigned. */
+  /** The messages' sequence numbers, as 32-bit unsigned integers. */
   readonly seq: Uint8Array;
-  /** 64-bit floating point. */
+  /** The logical timestamps, as 64-bit floats. */
   readonly time: Uint8Array;
-  /** 64-bit floating point. */
+  /** The wall-clock times in milliseconds, as 64-bit floats. */
   readonly at: Uint8Array;
-  /** 32-bit signed. */
+  /** The payload sizes, as 32-bit signed integers. */
   readonly size: Uint8Array;
 }
 
-/** A view was installed, after all journal events sent so far. */
+/**
+ * Reports a view that was installed after all journal events sent so far. In `left`, `why` is the
+ * reason for a departure: the process left gracefully ("left"), exited ("ended") or timed out
+ * ("silent").
+ */
 export interface ViewInstalled extends ViewRecord {
   readonly type: "view";
 }
@@ -217,14 +231,14 @@ export interface EndReply {
   readonly corrupted: number;
   /** Segments sent more than once. */
   readonly retransmitted: number;
-  /** Replaces the journal if there is none. */
+  /** A summary of the deliveries, in a run without logs; otherwise null. */
   readonly digest: DigestSummary | null;
   /**
    * How far the machine's clock jumped during the run, because it was set or the machine slept.
    * Older peers omit it.
    */
   readonly clockJumpMs?: number;
-  /** The paths to the others. Older peers omit them. */
+  /** The measurements of the paths to the other processes. Older peers omit this field. */
   readonly paths?: readonly ReportedPath[];
   /**
    * Datagrams dropped by a full receive buffer, because the peer was too busy to read them. Older
@@ -262,8 +276,8 @@ const paths: Check<readonly ReportedPath[]> = array(
   MAX_GROUP_SIZE,
 );
 
-const seq = integer(0, 2 ** 32 - 1);
-const time = nullable(number(0, Number.MAX_SAFE_INTEGER));
+const sequenceNumber = integer(0, 2 ** 32 - 1);
+const nullableTime = nullable(number(0, Number.MAX_SAFE_INTEGER));
 
 const hash: Check<string> = (value, field) => {
   if (typeof value !== "string" || !/^[0-9a-f]{16}$/.test(value)) {
@@ -274,36 +288,39 @@ const hash: Check<string> = (value, field) => {
 
 const digestDelivery: Check<DigestDelivery | null> = nullable(record<DigestDelivery>({
   sender: integer(0, MAX_GROUP_SIZE - 1),
-  seq,
+  seq: sequenceNumber,
   position: count,
 }));
 
 const senderSummaryFields = record<SenderSummary>({
   delivered: count,
-  highest: seq,
+  highest: sequenceNumber,
   skips: count,
   repeated: count,
   unplaced: count,
 });
 
-/** Rejects impossible counts, since the checkers calculate with them. */
-const senderCounts: Check<SenderSummary> = (value, field) => {
+/**
+ * Rejects inconsistent counts, because the checkers rely on them. The wire field `unplaced` counts
+ * the deliveries beyond the deduplication window.
+ */
+const senderSummary: Check<SenderSummary> = (value, field) => {
   const checked = senderSummaryFields(value, field);
   const { delivered, highest, skips, repeated, unplaced } = checked;
   const distinctCount = delivered - repeated - unplaced;
-  const isPossible = distinctCount >= 0 && distinctCount <= highest && skips <= distinctCount &&
+  const isConsistent = distinctCount >= 0 && distinctCount <= highest && skips <= distinctCount &&
     (skips > 0 || (distinctCount === highest && unplaced === 0));
-  if (!isPossible) throw new TypeError(`Field ${field} must hold counts that fit each other`);
+  if (!isConsistent) throw new TypeError(`Field ${field} must hold counts that fit each other`);
   return checked;
 };
 
 const digest: Check<DigestSummary> = record<DigestSummary>({
-  multicast: seq,
-  senders: array(senderCounts, MAX_GROUP_SIZE),
+  multicast: sequenceNumber,
+  senders: array(senderSummary, MAX_GROUP_SIZE),
   sequenceHash: hash,
   setHash: hash,
-  firstAt: time,
-  lastAt: time,
+  firstAt: nullableTime,
+  lastAt: nullableTime,
   firstSkip: digestDelivery,
   firstRepeat: digestDelivery,
   firstEarly: digestDelivery,

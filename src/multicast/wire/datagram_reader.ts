@@ -54,8 +54,8 @@ export class DatagramReader {
   }
 
   /**
-   * Decodes a datagram into `frame`. Its payloads are views of `bytes`, which must not be reused.
-   * Unless the result is "frame", the contents of `frame` are undefined.
+   * Decodes a datagram into `frame`. The frame's payloads are views of `bytes`, so that buffer must
+   * not be reused. Unless the result is "frame", the contents of `frame` are undefined.
    */
   read(bytes: Uint8Array, frame: Frame): ReadResult {
     frame.clear();
@@ -80,7 +80,7 @@ export class DatagramReader {
 
   /**
    * Reads a text datagram: a rate limit, a loss report, or the reply to a path MTU probe. Any other
-   * text is meant for another reader.
+   * text is intended for another reader, and yields "other run".
    */
   #readTextDatagram(bytes: Uint8Array, frame: Frame): ReadResult {
     const feedback = decodeFeedback(bytes);
@@ -124,12 +124,12 @@ export class DatagramReader {
     frame.firstSeq = reader.uint(MAX_SEQ);
     const segmentsOffset = reader.position;
     this.#readSegments(frame);
-    const count = frame.timestamps.length;
-    const last = frame.firstSeq + count - 1;
-    if (count > 0 && (frame.firstSeq === 0 || last > frame.lastSentSeq)) reader.fail();
-    const parity = this.#parityDecoders[frame.from]!;
-    if (parity.isActive && reader.isOk && count > 0) {
-      parity.add(frame.firstSeq, count, bytes.subarray(segmentsOffset));
+    const segmentCount = frame.timestamps.length;
+    const lastSeq = frame.firstSeq + segmentCount - 1;
+    if (segmentCount > 0 && (frame.firstSeq === 0 || lastSeq > frame.lastSentSeq)) reader.fail();
+    const parityDecoder = this.#parityDecoders[frame.from]!;
+    if (parityDecoder.isActive && reader.isOk && segmentCount > 0) {
+      parityDecoder.add(frame.firstSeq, segmentCount, bytes.subarray(segmentsOffset));
     }
   }
 
@@ -138,10 +138,12 @@ export class DatagramReader {
     const reader = this.#reader;
     frame.clock = reader.uint(MAX_LOGICAL_TIME);
     frame.firstSeq = frame.lastSentSeq = reader.uint(MAX_SEQ);
-    const count = reader.array();
-    if (frame.firstSeq === 0 || count === 0 || count > MAX_STRIPE_DATAGRAMS) reader.fail();
+    const datagramCount = reader.array();
+    if (frame.firstSeq === 0 || datagramCount === 0 || datagramCount > MAX_STRIPE_DATAGRAMS) {
+      reader.fail();
+    }
     frame.segmentCounts.length = frame.recoveredDatagramCount = 0;
-    for (let i = 0; i < count && reader.isOk; i++) {
+    for (let i = 0; i < datagramCount && reader.isOk; i++) {
       frame.segmentCounts.push(reader.uint(MAX_SEGMENTS_PER_DATAGRAM));
       if (frame.segmentCounts[i] === 0) reader.fail();
       frame.lastSentSeq += frame.segmentCounts[i]!;
@@ -162,10 +164,12 @@ export class DatagramReader {
     frame.recoveredDatagramCount = recovered.parts.length;
     for (const [i, part] of recovered.parts.entries()) {
       reader.begin(part, 0, part.length);
-      const end = frame.timestamps.length + recovered.segmentCounts[i]!;
+      const expectedSegmentCount = frame.timestamps.length + recovered.segmentCounts[i]!;
       this.#readSegments(frame);
       // With a wrong count, the following segments would get wrong sequence numbers.
-      if (!reader.isOk || frame.timestamps.length !== end) return void reader.fail();
+      if (!reader.isOk || frame.timestamps.length !== expectedSegmentCount) {
+        return void reader.fail();
+      }
     }
     reader.skipRest(); // Only padding follows.
   }

@@ -21,7 +21,10 @@ export function maxHeaderBytes(groupSize: number): number {
   return 96 + 5 * groupSize;
 }
 
-/** Shared by all writers, since each datagram is handed over before the next is written. */
+/**
+ * Shared by all `DatagramWriter`s. This is safe because each datagram is transmitted before the
+ * next is written.
+ */
 const writer = new MsgpackWriter(MAX_DATAGRAM_BYTES);
 
 /** The maximum size of a segment without its payload. */
@@ -40,7 +43,8 @@ export class DatagramWriter {
   readonly #parityEncoder = new ParityEncoder();
 
   /**
-   * @param maxDatagramBytes Exceeded only if a frame allows more, or a single segment is larger.
+   * @param maxDatagramBytes The size limit. It is exceeded only if a frame's `datagramBytes` is
+   * higher, or if a single segment is larger.
    */
   constructor(run: number, maxDatagramBytes: number) {
     this.#runNumber = run;
@@ -124,7 +128,7 @@ export class DatagramWriter {
 
   /**
    * Writes as many segments as fit, but at least one if there are any. Returns the index of the
-   * first that wasn't written.
+   * first segment that wasn't written.
    */
   #writeSegments(frame: Frame, firstIndex: number): number {
     const { firstSeq, stripe } = frame;

@@ -15,10 +15,12 @@
  * See Blömer et al. 1995, "An XOR-Based Erasure-Resilient Coding Scheme".
  */
 
-/** The maximum number of data blocks, and of parity blocks. */
+/** The maximum number of data blocks. The same limit applies to parity blocks. */
 export const MAX_BLOCKS = 32;
 
-/** x^8 + x^4 + x^3 + x^2 + 1, of which x is a generator. */
+/**
+ * The polynomial that defines GF(256): x^8 + x^4 + x^3 + x^2 + 1. In that field, x is a generator.
+ */
 const POLYNOMIAL = 0x11d;
 
 const powers = new Uint8Array(510);
@@ -47,7 +49,7 @@ function multiplyAdd(target: Uint8Array, factor: number, source: Uint8Array): vo
   for (let i = 0; i < source.length; i++) target[i]! ^= products[source[i]!]!;
 }
 
-/** Returns parity j of this data, which is as long as the longest block. */
+/** Returns parity j of the data blocks. The parity is as long as the longest block. */
 export function computeParity(data: readonly Uint8Array[], j: number): Uint8Array {
   const parity = new Uint8Array(Math.max(...data.map(({ length }) => length)));
   data.forEach((block, i) => multiplyAdd(parity, coefficient(i, j), block));
@@ -55,8 +57,9 @@ export function computeParity(data: readonly Uint8Array[], j: number): Uint8Arra
 }
 
 /**
- * Reconstructs the missing (null) blocks, in order and padded with zeros. It needs one parity per
- * missing block, keyed by index. No block may be longer than the parities.
+ * Reconstructs the missing (null) blocks, and returns them in order, padded with zeros. `parities`
+ * must hold one parity per missing block, keyed by its index. No block may be longer than the
+ * parities.
  */
 export function reconstructBlocks(
   data: readonly (Uint8Array | null)[],

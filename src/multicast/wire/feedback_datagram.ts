@@ -33,12 +33,12 @@ export function encodeFeedback({ run, from, kind, value }: Feedback): Uint8Array
 /** Returns null if the datagram isn't feedback. */
 export function decodeFeedback(datagram: Uint8Array): Feedback | null {
   if (datagram.length > MAX_FEEDBACK_BYTES) return null;
-  const [, about, run, from, value] = PATTERN.exec(new TextDecoder().decode(datagram)) ?? [];
+  const [, kind, run, from, value] = PATTERN.exec(new TextDecoder().decode(datagram)) ?? [];
   if (run === undefined) return null;
   return {
     run: parseInt(run, 16),
     from: Number(from),
     value: Number(value),
-    kind: about === "lost" ? about : "pace",
+    kind: kind === "lost" ? kind : "pace",
   };
 }

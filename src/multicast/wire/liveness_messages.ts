@@ -1,12 +1,15 @@
-/** The messages on liveness connections, whose closing shows that a process may have crashed. */
+/**
+ * The messages on liveness connections. When such a connection closes, the process at its other end
+ * may have crashed.
+ */
 
 import { type ProcessIdentity, processIdentity } from "../../codec/process_identity.ts";
 import { integer, messages, optional, type Shape } from "../../codec/validation.ts";
 import { MAX_SEQ } from "../protocol/frame.ts";
 
 /**
- * Asks a process to confirm that it is the given member of the given group, as soon as it is, and
- * to keep the connection open.
+ * Asks a process to confirm that it is member `id` of `group`, and to keep the connection open. If
+ * the process isn't that member yet, it replies once it has become the member.
  */
 export interface WatchRequest {
   readonly type: "watch";
@@ -24,7 +27,10 @@ export interface HereReply {
   readonly identity?: ProcessIdentity | undefined;
 }
 
-/** The process with the requested identity ran on the sender's machine, and has exited. */
+/**
+ * Reports that the process with the requested identity ran on the replier's machine, and has
+ * exited.
+ */
 export interface ExitedReply {
   readonly type: "exited";
 }

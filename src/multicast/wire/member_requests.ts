@@ -19,14 +19,15 @@ import {
 import type { GroupStatus, RemovalResult } from "../protocol/discovery/group_status.ts";
 
 /**
- * `terms` (a wire name) is the hash of the group's title and settings. It guards against an address
- * that has passed to a member of another group.
+ * `terms` is the hash of the group's name and settings; the field name is part of the wire format.
+ * The hash protects against sending a request to an address that now belongs to a member of another
+ * group.
  */
 export type MemberRequest =
   | { readonly type: "status" }
   /** Declares the unreachable process of this name dead. */
   | { readonly type: "remove"; readonly terms: number; readonly name: string }
-  /** The sender's kernel has proved that these processes have exited. */
+  /** Reports that the sender's kernel has confirmed the exit of these processes. */
   | {
     readonly type: "exited";
     readonly terms: number;
@@ -58,7 +59,10 @@ export interface ReportedView {
   readonly members: readonly ViewEntry[];
 }
 
-/** A process's report on itself and its group. */
+/**
+ * A process's status, and that of its group. The field names are part of the wire format: `title`
+ * is the group's name, and `terms` is the hash of that name and the group's settings.
+ */
 export interface StatusReply extends Omit<GroupStatus, "view"> {
   readonly type: "status";
   readonly name: string;
@@ -76,7 +80,7 @@ export type MemberReply =
   | { readonly type: "ok" }
   | { readonly type: "error"; readonly reason: string };
 
-/** More entries than any view has. */
+/** The limit on lists in these messages, which exceeds the size of any view. */
 const MAX_LIST_LENGTH = 4096;
 
 const name = requireUtf8(text(1, 64));

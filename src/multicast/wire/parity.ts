@@ -1,14 +1,15 @@
 /**
- * Encodes and decodes FEC parities over a stripe of datagrams, from which a receiver reconstructs
- * lost datagrams without a retransmission. A parity covers only the datagrams' segments, which are
- * the same however often, and in whichever datagram, they are sent.
+ * Forward error correction (FEC): encodes and decodes parities over a stripe of datagrams. A
+ * receiver uses them to reconstruct lost datagrams without a retransmission. A parity covers only
+ * the datagrams' segments, because a segment's encoding stays the same when it is retransmitted or
+ * sent in another datagram.
  */
 
 import { computeParity, MAX_BLOCKS, reconstructBlocks } from "./erasure_code.ts";
 
-/** The fields of a parity datagram, besides its clock. */
+/** The fields of a parity datagram, except for its logical clock. */
 export interface Parity {
-  /** The first segment's number, and the number of segments in each datagram. */
+  /** The sequence number of the first segment, and the number of segments in each datagram. */
   readonly firstSeq: number;
   readonly segmentCounts: readonly number[];
   /** The parity's index within its stripe. */
@@ -27,7 +28,7 @@ interface Stripe {
 export class ParityEncoder {
   /**
    * The latest two stripes, by number. A stripe is split into several if it is too long or has a
-   * gap.
+   * gap in its sequence numbers.
    */
   readonly #stripes = new Map<number, Stripe[]>();
   #nextSeq = 0;
@@ -36,7 +37,12 @@ export class ParityEncoder {
     null;
 
   /** Adds an outgoing datagram's segments to the stripe with this number. */
-  add(stripeNumber: number, firstSeq: number, count: number, part: Uint8Array): void {
+  add(
+    stripeNumber: number,
+    firstSeq: number,
+    segmentCount: number,
+    encodedSegments: Uint8Array,
+  ): void {
     const stripes = this.#stripes.getOrInsertComputed(stripeNumber, () => []);
     if (this.#stripes.size > 2) this.#stripes.delete(this.#stripes.keys().next().value!);
     let stripe = stripes.at(-1);
@@ -44,9 +50,9 @@ export class ParityEncoder {
       stripe = { firstSeq, segmentCounts: [], parts: [] };
       stripes.push(stripe);
     }
-    this.#nextSeq = firstSeq + count;
-    stripe.segmentCounts.push(count);
-    stripe.parts.push(part.slice());
+    this.#nextSeq = firstSeq + segmentCount;
+    stripe.segmentCounts.push(segmentCount);
+    stripe.parts.push(encodedSegments.slice());
   }
 
   /** Returns the parities with this index for the stripe with this number. */
@@ -66,11 +72,11 @@ export class ParityEncoder {
   }
 }
 
-/** The limits of a receiver's memory per sender. */
+/** How many datagrams and stripes a receiver retains per sender. */
 const MAX_RETAINED_DATAGRAMS = 256;
 const MAX_RETAINED_STRIPES = 16;
 
-/** A receiver stops retaining datagrams after this many without a parity. */
+/** A receiver stops retaining datagrams once this number has arrived without a parity. */
 const MAX_DATAGRAMS_WITHOUT_PARITY = 1024;
 
 /** The reconstructed segments, and any received ones between them. */
@@ -89,7 +95,7 @@ interface StripeParities {
 
 /** Reconstructs one sender's lost datagrams. */
 export class ParityDecoder {
-  /** The recent datagrams, by their first segment. */
+  /** The recent datagrams, by the sequence number of their first segment. */
   readonly #recentDatagrams = new Map<
     number,
     { readonly count: number; readonly part: Uint8Array }
@@ -121,7 +127,7 @@ export class ParityDecoder {
   }
 
   /**
-   * Handles a parity. Returns the segments that it reconstructs, or null if none are missing or
+   * Handles a parity. Returns the reconstructed segments, or null if no segments are missing or
    * more parities are needed.
    */
   recover({ firstSeq, segmentCounts, index, bytes }: Parity): RecoveredSegments | null {

@@ -13,7 +13,7 @@
  * ```
  */
 
-/** A request or its reply. */
+/** A request for a member's side ports, or the reply to it. */
 export interface PortMessage {
   readonly run: number;
   /** The sender's process number. */

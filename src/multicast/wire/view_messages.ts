@@ -1,7 +1,7 @@
 /**
- * Encodes membership messages. The format is in docs/PROTOCOL.md.
+ * Encodes and decodes membership messages. The format is in docs/PROTOCOL.md.
  *
- * They are rare, so unlike frames they use the msgpack library.
+ * These messages are rare, so unlike frames they use the msgpack library.
  */
 
 import { MAX_GROUP_SIZE } from "../../base/process.ts";
@@ -24,7 +24,17 @@ import type {
   ViewMessageBody,
 } from "../protocol/views/view_messages.ts";
 
-/** The wire codes of membership messages, distinct from other protocols'. */
+/**
+ * The wire codes of membership messages, distinct from those of other protocols. The names are
+ * those of docs/PROTOCOL.md:
+ *
+ * - `alive`: a heartbeat; `ask`: a ping, which requests a heartbeat.
+ * - `missed`: reports silent or crashed members.
+ * - `freeze`, `frozen`, `outbid`: Paxos's prepare, promise and nack.
+ * - `inside`: lists the members of the sender's view.
+ * - `want`: requests missing segments.
+ * - `terms`: carries the settings hash of a group with a different member list.
+ */
 export const ViewMessageCode = {
   alive: 48,
   missed: 49,
@@ -47,11 +57,11 @@ const MESSAGE_CODES: ReadonlySet<unknown> = new Set(Object.values(ViewMessageCod
 /** The maximum length of a host, so that a view of a full group still fits into a datagram. */
 export const MAX_MEMBER_HOST_LENGTH = 64;
 
-const id = integer(0, MAX_SEQ);
+const uint32 = integer(0, MAX_SEQ);
 const ballot = integer(1, Number.MAX_SAFE_INTEGER);
 const position = integer(0, MAX_GROUP_SIZE - 1);
 const positionList = array(position, MAX_GROUP_SIZE);
-const uint32List = array(id, MAX_GROUP_SIZE);
+const uint32List = array(uint32, MAX_GROUP_SIZE);
 const time = integer(0, MAX_LOGICAL_TIME);
 
 const host: Check<string> = (value, field) => {
@@ -64,8 +74,8 @@ const host: Check<string> = (value, field) => {
 };
 
 const member = new Tuple<Member>({
-  id,
-  incarnation: id,
+  id: uint32,
+  incarnation: uint32,
   name: requireUtf8(text(1, 64)),
   host,
   port: integer(1, 65_535),
@@ -75,8 +85,11 @@ const member = new Tuple<Member>({
 const members: Codec<readonly Member[]> = {
   write: (memberList) => memberList.map((entry) => member.write(entry)),
   read(value, field) {
-    const read = array((entry) => member.read(expectArray(entry, member.length)), MAX_GROUP_SIZE);
-    const memberList = read(value, field);
+    const readList = array(
+      (entry) => member.read(expectArray(entry, member.length)),
+      MAX_GROUP_SIZE,
+    );
+    const memberList = readList(value, field);
     if (
       memberList.length > 0 &&
       new Set(memberList.map((entry) => entry.id)).size === memberList.length
@@ -93,20 +106,20 @@ const successor = new Tuple<Successor>({
   time,
 });
 
-/** An accepted proposal, or an empty array. */
+/** An accepted proposal. Null is encoded as an empty array. */
 const accepted: Codec<AcceptedProposal | null> = {
   write: (value) => value === null ? [] : [value.ballot, ...successor.write(value.successor)],
   read(value, field) {
     if (Array.isArray(value) && value.length === 0) return null;
-    const [first, ...rest] = expectArray(value, 1 + successor.length);
-    return { ballot: ballot(first, field), successor: successor.read(rest) };
+    const [ballotValue, ...successorFields] = expectArray(value, 1 + successor.length);
+    return { ballot: ballot(ballotValue, field), successor: successor.read(successorFields) };
   },
 };
 
-/** The fields that precede those of each kind. */
+/** The fields that all message types share. They precede the type-specific fields. */
 const envelope = new Tuple<Omit<ViewMessage, "body">>({
   group: integer(0, 2 ** 48 - 1),
-  view: id,
+  view: uint32,
   from: member,
 });
 
@@ -127,19 +140,19 @@ const body = new MessageTuples<ViewMessageBody>(ViewMessageCode, {
   terms: { terms: integer(0, 2 ** 32 - 1), members },
 });
 
-/** The fields follow the format version and the kind. */
+/** The index of the first field, which follows the format version and the message code. */
 const FIELDS_OFFSET = 2;
 
 export function encodeViewMessage(message: ViewMessage): Uint8Array {
-  const kind = ViewMessageCode[message.body.type];
-  const header = envelope.write(message, [DATAGRAM_VERSION, kind]);
+  const code = ViewMessageCode[message.body.type];
+  const header = envelope.write(message, [DATAGRAM_VERSION, code]);
   return encodeValue(body.write(message.body, header)).slice(); // The library reuses its buffer.
 }
 
 /** Whether a datagram claims to be a membership message rather than a frame. */
 export function isViewDatagram(bytes: Uint8Array): boolean {
-  // The offsets assume a one-byte array header. An array of 16 or more elements has a longer one,
-  // but none of these messages has that many.
+  // The offsets assume a one-byte array header. An array of 16 or more elements has a longer
+  // header, but all membership messages have fewer elements.
   return bytes[1] === DATAGRAM_VERSION && MESSAGE_CODES.has(bytes[2]);
 }
 

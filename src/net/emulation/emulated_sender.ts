@@ -1,4 +1,4 @@
-/** Sends datagrams over an emulated network whose links are all alike. */
+/** Sends datagrams over an emulated network whose links all have the same parameters. */
 
 import type { Address } from "../../base/address.ts";
 import { AddressBook, type Destination } from "../address_book.ts";

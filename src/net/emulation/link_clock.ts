@@ -11,7 +11,7 @@ import type { Millis } from "../../base/process.ts";
 export interface LinkClock {
   /** Monotonic time in milliseconds. */
   now(): Millis;
-  /** Calls back once, about `delayMs` from now: host timers are off by up to a millisecond. */
+  /** Calls back once, about `delayMs` from now. System timers are off by up to a millisecond. */
   startTimer(callback: () => void, delayMs: Millis): LinkTimer;
   /** Calls back once in the next turn of the event loop, which is far sooner than any timer. */
   nextTurn(callback: () => void): void;
@@ -23,12 +23,15 @@ export interface LinkTimer {
 
 /**
  * How late Deno's timers are on average, in milliseconds. They count whole milliseconds: a timer
- * for n (1 at least) fires n + 0.1 to n + 1.1 ms later, depending on where between two ticks it was
+ * for n ms (n ≥ 1) fires after n + 0.1 to n + 1.1 ms, depending on when between two ticks it was
  * started. Measured on Deno 2.9.6.
  */
 const MEAN_TIMER_LATENESS_MS = 0.6;
 
-/** The longest delay of a JavaScript timer. With a longer one, it fires immediately. */
+/**
+ * The longest delay that a JavaScript timer supports. A timer with a longer delay fires
+ * immediately.
+ */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** This machine's clock. A running timer keeps the program alive. */

@@ -6,12 +6,12 @@
  * the datagram's position among those of this pair. So the decisions for a pair repeat from run to
  * run, whatever the other pairs do. The actual timing depends on the machine and doesn't repeat.
  *
- * **Accuracy.** Timers are accurate to about a millisecond, which is fine for a wide-area network
- * but ten times a local one's 0.1 ms. So delays below {@linkcode POLL_MS} are awaited by polling
- * the clock in each turn of the event loop; all others by one timer for the earliest. Measured on
- * an idle machine, from send to receipt over loopback: 0.03 to 0.1 ms more than a polled delay, 0.4
- * to 0.9 ms more than a longer one (medians), and between 0.5 ms too early and 2 ms too late for
- * nearly all.
+ * **Accuracy.** Timers are accurate to about a millisecond. That is fine for a wide-area network,
+ * but ten times the 0.1 ms delay of a local one. So delays below {@linkcode POLLING_THRESHOLD_MS}
+ * are awaited by polling the clock in each turn of the event loop. All other delays share one
+ * timer, which is set for the earliest of them. On an idle machine, the median time from send to
+ * receipt over loopback exceeded a polled delay by 0.03 to 0.1 ms, and a longer delay by 0.4 to 0.9
+ * ms. Nearly all datagrams arrived between 0.5 ms early and 2 ms late.
  *
  * ```ts
  * import { LinkEmulator } from "./link_emulator.ts";
@@ -36,28 +36,28 @@ import { LinkModel } from "./link_model.ts";
 import { isPerfect, type LinkSpec } from "./link_spec.ts";
 
 /**
- * Shorter delays than this are polled, because a timer isn't accurate enough.
+ * Delays shorter than this are awaited by polling the clock, because a timer isn't accurate enough.
  *
- * Trade-off: polling keeps a core busy while anything is in flight. A process that sends every
- * millisecond takes a tenth of a core with delays of 0.1 ms, and a whole core with 1 ms. At that
- * point, processes on one machine would lose more accuracy by competing for cores than polling
- * gains.
+ * Trade-off: polling keeps a core busy while a polled datagram is in flight. A process that sends
+ * every millisecond uses a tenth of a core with delays of 0.1 ms, and a whole core with 1 ms. At
+ * that point, processes on one machine would lose more accuracy by competing for cores than they
+ * gain by polling.
  */
 export const POLLING_THRESHOLD_MS: Millis = 1;
 
 /**
- * Timed delays may end early by this much, because waiting for another timer would make them up to
- * 2 ms late.
+ * A delay that uses the timer may end early by this much, because waiting for another timer would
+ * make it up to 2 ms late.
  */
 export const EARLY_RELEASE_MS: Millis = 0.5;
 
 /**
- * The most bytes in flight from one process, including {@linkcode OVERHEAD_BYTES} per datagram.
- * Anything beyond is dropped, as by a router's queue.
+ * The maximum number of bytes in flight from one process, including {@linkcode OVERHEAD_BYTES} per
+ * datagram. Further datagrams are dropped, as by a router's full queue.
  */
 export const MAX_IN_FLIGHT_BYTES: number = 64 * 2 ** 20;
 
-/** A fixed cost per datagram, so that the limit also bounds the memory for small ones. */
+/** A fixed cost per datagram, so that the limit also bounds the memory used by small datagrams. */
 export const OVERHEAD_BYTES = 256;
 
 /**
@@ -114,7 +114,7 @@ export class LinkEmulator {
   readonly #counts: LinkCounts;
   readonly #options: LinkEmulatorOptions;
   readonly #clock: LinkClock;
-  /** Null if the link is perfect. */
+  /** The link model for each receiver; null if the link is perfect. */
   readonly #models = new Map<ProcessId, LinkModel | null>();
   readonly #queue = new DueQueue<InFlightDatagram>();
   #inFlightBytes = 0; // Invariant: the total cost of #queue, at most the limit.
@@ -209,12 +209,12 @@ export class LinkEmulator {
       if (isPolled) this.#polledCount++;
       this.#counts.delayed++;
     }
-    if (queuedCopy !== undefined) this.#schedule(now);
+    if (queuedCopy !== undefined) this.#scheduleWakeUp(now);
     while (immediateCount-- > 0 && !this.#isClosed) this.#options.transmit(to, datagram);
   }
 
-  /** Ensures that {@linkcode #release} is called when the first copy is due. */
-  #schedule(now: Millis): void {
+  /** Ensures that {@linkcode #transmitDueCopies} is called when the first copy is due. */
+  #scheduleWakeUp(now: Millis): void {
     const dueAt = this.#queue.nextDueAt;
     if (this.#polledCount > 0) {
       this.#stopTimer();
@@ -229,17 +229,16 @@ export class LinkEmulator {
 
   readonly #onTurn = (): void => {
     this.#isTurnScheduled = false;
-    this.#release();
+    this.#transmitDueCopies();
   };
 
   readonly #onTimer = (): void => {
     this.#timer = undefined;
     this.#timerDueAt = Infinity;
-    this.#release();
+    this.#transmitDueCopies();
   };
 
-  /** Transmits due copies. */
-  #release(): void {
+  #transmitDueCopies(): void {
     const now = this.#clock.now();
     while (this.#queue.nextDueAt <= now + (this.#polledCount > 0 ? 0 : EARLY_RELEASE_MS)) {
       const { to, datagram, isPolled } = this.#queue.pop()!;
@@ -247,7 +246,7 @@ export class LinkEmulator {
       if (isPolled) this.#polledCount--;
       this.#options.transmit(to, datagram);
     }
-    this.#schedule(now);
+    this.#scheduleWakeUp(now);
     if (this.#queue.size > 0) return;
     this.#drained.resolve();
     this.#drained = Promise.withResolvers();

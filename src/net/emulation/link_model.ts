@@ -72,7 +72,7 @@ export class LinkModel {
     return this.#singleDelay;
   }
 
-  /** How many copies of the last datagram are held back by `reorder`. */
+  /** How many copies of the last datagram are held back, so that later datagrams overtake them. */
   get heldBack(): number {
     return this.#heldBackCount;
   }

@@ -141,7 +141,7 @@ export function combineLinks(base: LinkSpec, override: Partial<LinkSpec>): LinkS
   return { ...base, ...override };
 }
 
-/** Whether datagrams cross the link unchanged and without delay. */
+/** Whether the link adds no delay, loss, duplication or reordering. */
 export function isPerfect(spec: LinkSpec): boolean {
   return spec.delayMs === 0 && spec.jitterMs === 0 && spec.lossRate === 0 &&
     spec.duplicateRate === 0 && spec.reorderRate === 0;
@@ -155,8 +155,8 @@ export function minOneWayDelayMs(
 }
 
 /**
- * The longest additional time for which `reorder` holds a datagram back, in milliseconds. The
- * minimum of 5 ms makes it work on links without delay.
+ * The longest additional time for which `reorder` holds a datagram back, in milliseconds. It is at
+ * least 5 ms, so that reordering also works on links without delay.
  */
 export function holdBackMs(spec: LinkSpec): Millis {
   return Math.max(spec.delayMs, 2 * spec.jitterMs, 5);

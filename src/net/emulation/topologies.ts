@@ -34,14 +34,14 @@ const ROUND_TRIPS_MS: readonly (readonly Millis[])[] = [
 ];
 
 /**
- * Jitter as a fraction of the one-way delay. It wasn't measured: 1 % is enough for datagrams to
- * overtake each other, as they do on such links.
+ * Jitter as a fraction of the one-way delay. This value is an assumption, not a measurement: 1 % is
+ * enough for datagrams to overtake each other, as they do between real regions.
  */
 const JITTER_SHARE = 0.01;
 
 /**
- * The topology `aws-2020`: nine regions, one-way delays of 0.05 to 169.05 ms. It has no loss,
- * since links between regions lose next to nothing; `--loss` adds some.
+ * The topology `aws-2020`: nine regions, with one-way delays of 0.05 to 169.05 ms. It has no loss,
+ * since links between regions lose almost no packets; `--loss` adds some.
  */
 export const AWS_2020: Topology = createTopology("aws-2020", awsLinks());
 

@@ -25,7 +25,7 @@ import { type LinkSpec, PERFECT_LINK } from "./link_spec.ts";
 export interface Topology {
   /** The built-in name or the file name. */
   readonly name: string;
-  /** At least one, in the order in which they are assigned to processes. */
+  /** The regions, in the order in which they are assigned to processes. There is at least one. */
   readonly regions: readonly string[];
   /**
    * Returns the link from a process in `from` to another process in `to`.
@@ -48,8 +48,9 @@ export interface DirectedLink {
 }
 
 /**
- * Creates a topology from directed links. A pair with only one direction is symmetric, and a region
- * without a link to itself gets a perfect one. Regions are ordered by first mention.
+ * Creates a topology from directed links. If only one direction of a pair is given, it applies to
+ * both. A region without a link to itself gets a perfect link. Regions are ordered by their first
+ * appearance in `links`.
  *
  * @throws {RangeError} if no links are given, or a pair of regions has no link.
  */
@@ -97,20 +98,20 @@ export function checkRegion(topology: Topology, region: string): string {
   return region;
 }
 
-/** Adds missing return links, and links within regions. */
+/** Adds the missing reverse links, and the missing links within regions. */
 function addMissingLinks(
   linksBySource: Map<string, Map<string, LinkSpec>>,
   regions: readonly string[],
 ): void {
   for (const [index, a] of regions.entries()) {
-    const fromA = linksBySource.get(a)!;
-    if (!fromA.has(a)) fromA.set(a, PERFECT_LINK);
+    const linksFromA = linksBySource.get(a)!;
+    if (!linksFromA.has(a)) linksFromA.set(a, PERFECT_LINK);
     for (const b of regions.slice(index + 1)) {
-      const fromB = linksBySource.get(b)!;
-      const link = fromA.get(b) ?? fromB.get(a);
+      const linksFromB = linksBySource.get(b)!;
+      const link = linksFromA.get(b) ?? linksFromB.get(a);
       if (link === undefined) throw new RangeError(`No link between ${a} and ${b}`);
-      fromA.set(b, link);
-      fromB.set(a, fromB.get(a) ?? link);
+      linksFromA.set(b, link);
+      linksFromB.set(a, linksFromB.get(a) ?? link);
     }
   }
 }
