@@ -10,7 +10,9 @@ import type { Writable } from "node:stream";
 import { waitAtMost } from "../../os/pause.ts";
 import type { Channel } from "./channel.ts";
 
-/** A program whose backlog exceeds this counts as behind until it has read everything. */
+/**
+ * A program whose backlog exceeds this size counts as lagging until it has read the whole backlog.
+ */
 const BACKPRESSURE_THRESHOLD_BYTES = 16 * 2 ** 20;
 
 /** How far a joiner's backlog may exceed its initial catch-up. */
@@ -19,12 +21,12 @@ const CATCH_UP_SLACK_BYTES = 256 * 2 ** 20;
 /** A program that blocks the group fails if it reads nothing for this long. */
 const READ_TIMEOUT_MS = 60_000;
 
-/** How long a program that was too slow gets to read its final events. */
+/** How long a program that was too slow may take to read its final events. */
 const FINAL_READ_TIMEOUT_MS = 2000;
 
 /**
- * The size of each write. The stream flushes its whole buffer at once and reports no partial
- * progress, so the buffer is kept to about twice this size.
+ * The size of each write. The stream flushes its whole buffer in one step and reports no partial
+ * progress, so the buffer is limited to about twice this size.
  */
 const WRITE_SIZE_BYTES = 2 ** 18;
 
@@ -51,8 +53,8 @@ export class ProgramOutput {
   #chunkTail: Uint8Array = new Uint8Array(0);
   #writtenBytes = 0;
   #markOffset = 0;
-  #isBehind = false;
-  #isAbandoned = false;
+  #isLagging = false;
+  #isTooSlow = false;
   #isEnded = false;
   /** The catch-up's offset in the output, and its size (Infinity until it is complete). */
   #catchUp: { readonly from: number; sizeBytes: number } | null = null;
@@ -88,7 +90,7 @@ export class ProgramOutput {
 
   /** Whether the backlog has exceeded 16 MiB, and hasn't been empty since. */
   get isBehind(): boolean {
-    return this.#isBehind;
+    return this.#isLagging;
   }
 
   /** Whether the program is a joiner that the group doesn't wait for. */
@@ -96,13 +98,18 @@ export class ProgramOutput {
     return this.#catchUp !== null;
   }
 
-  /** Called when the member isn't in any view: the following events are its catch-up. */
+  /**
+   * Called when the member isn't in any view. The events that follow are the program's catch-up.
+   */
   startCatchUp(): void {
     this.#catchUp = { from: this.#totalBytes, sizeBytes: Infinity };
-    this.#stopTimer();
+    this.#stopReadTimer();
   }
 
-  /** Called when the member is in a view: the backlog is bounded from now on. */
+  /**
+   * Called when the member is in a view. Records the size of the catch-up, which bounds the backlog
+   * from now on.
+   */
   limitCatchUp(): void {
     if (this.#catchUp?.sizeBytes !== Infinity) return;
     this.#catchUp.sizeBytes = this.#totalBytes - this.#catchUp.from;
@@ -113,12 +120,15 @@ export class ProgramOutput {
     this.#catchUp = null;
   }
 
-  /** Marks the end of the events so far. `progress` is called when the program has read them. */
+  /** Marks the end of the events so far. `onProgress` is called when the program has read them. */
   mark(): void {
     this.#markOffset = this.#totalBytes;
   }
 
-  /** Moves large output out of the channel, to keep chunks small. Call it between events. */
+  /**
+   * Takes the channel's output once it is large enough for a write, to keep chunks small. Must be
+   * called between events.
+   */
   takeChunkIfFull(): void {
     if (this.#channel.bufferedBytes >= WRITE_SIZE_BYTES) this.#takeChunk();
   }
@@ -130,11 +140,11 @@ export class ProgramOutput {
         this.#write();
       }}
     const { unreadBytes } = this;
-    this.#isBehind = !this.#isAbandoned &&
-      unreadBytes > (this.#isBehind ? 0 : BACKPRESSURE_THRESHOLD_BYTES);
+    this.#isLagging = !this.#isTooSlow &&
+      unreadBytes > (this.#isLagging ? 0 : BACKPRESSURE_THRESHOLD_BYTES);
     if (this.#catchUp !== null) {
       if (unreadBytes <= this.#catchUp.sizeBytes + this.#slackBytes) return;
-      return this.#abandon(
+      return this.#failAsTooSlow(
         "the program can't catch up: it reads more slowly than the group writes, and has fallen a " +
           `further ${
             this.#slackBytes / 2 ** 20
@@ -142,7 +152,7 @@ export class ProgramOutput {
           "or start it when the group is less busy",
       );
     }
-    if (!this.#isBehind) this.#stopTimer();
+    if (!this.#isLagging) this.#stopReadTimer();
     else if (this.#readTimer === undefined) this.#startReadTimer();
   }
 
@@ -152,11 +162,11 @@ export class ProgramOutput {
    */
   async end(): Promise<void> {
     this.#isEnded = true;
-    this.#stopTimer();
+    this.#stopReadTimer();
     if (this.#stream.destroyed) return;
     while (this.#unwrittenBytes > 0) this.#write();
     const flushed = new Promise<void>((resolve) => this.#stream.end(resolve));
-    if (!this.#isAbandoned) return await flushed;
+    if (!this.#isTooSlow) return await flushed;
     await waitAtMost(FINAL_READ_TIMEOUT_MS, flushed);
     this.#stream.destroy();
   }
@@ -185,7 +195,8 @@ export class ProgramOutput {
     this.#chunkTail = this.#chunkTail.subarray(WRITE_SIZE_BYTES);
     const isBeforeMark = this.#writtenBytes < this.#markOffset;
     this.#writtenBytes += piece.length;
-    // "drain" only follows a write that has filled the stream.
+    // "drain" is only emitted after a write that fills the stream, so progress towards the mark
+    // needs a write callback.
     this.#stream.write(piece, isBeforeMark ? () => this.#handleProgress() : undefined);
   }
 
@@ -206,7 +217,7 @@ export class ProgramOutput {
     const { readBytes } = this;
     this.#readTimer = setTimeout(() => {
       if (this.readBytes > readBytes) return this.#startReadTimer();
-      this.#abandon(
+      this.#failAsTooSlow(
         `the program hasn't read its input for ${
           READ_TIMEOUT_MS / 1000
         } s and is blocking the group`,
@@ -214,14 +225,14 @@ export class ProgramOutput {
     }, READ_TIMEOUT_MS);
   }
 
-  #stopTimer(): void {
+  #stopReadTimer(): void {
     clearTimeout(this.#readTimer);
     this.#readTimer = undefined;
   }
 
-  #abandon(reason: string): void {
-    this.#isAbandoned = true;
-    this.#isBehind = false;
+  #failAsTooSlow(reason: string): void {
+    this.#isTooSlow = true;
+    this.#isLagging = false;
     this.#catchUp = null;
     this.#discard();
     this.#listener.onTooSlow(reason);

@@ -12,14 +12,16 @@ const MAX_CAUGHT_UP_BACKLOG_BYTES = 2 ** 20;
 export type MemberPhase = "joining" | "loading" | "ready" | "cut-off" | "leaving";
 
 /**
- * The origin of a member's state: `joined`, from a running group; `first`, empty, with no earlier
- * run of the group known; `after-loss`, empty, although the group has run before.
+ * The origin of a member's state:
+ * - `joined`: it was transferred from a running group.
+ * - `first`: it is empty, and the group isn't known to have run before.
+ * - `after-loss`: it is empty, although the group has run before.
  */
 export type StateOrigin = "joined" | "first" | "after-loss";
 
 export interface ReadinessListener {
   /** Writes the `ready` event to the program. */
-  announceReady(start: StateOrigin): void;
+  announceReady(stateOrigin: StateOrigin): void;
   onPhaseChange(phase: MemberPhase): void;
 }
 
@@ -28,7 +30,7 @@ export class ProgramReadiness {
   readonly #listener: ReadinessListener;
   #phase: MemberPhase = "joining";
   /** Whether the `ready` event has been written since the member last entered the group. */
-  #isAnnounced = false;
+  #isReadyAnnounced = false;
 
   /** The `start` field of the next `ready` event. */
   start: StateOrigin = "joined";
@@ -52,13 +54,13 @@ export class ProgramReadiness {
   enterView(): void {
     this.#output.limitCatchUp();
     if (this.#phase !== "joining" && this.#phase !== "cut-off") return;
-    this.#isAnnounced = false;
+    this.#isReadyAnnounced = false;
     this.#setPhase("loading");
   }
 
   /**
-   * Called when the member can't deliver. `isExcluded` means that the others have removed it, so it
-   * has to catch up again.
+   * Called when the member can't deliver. `isExcluded` means that the other members have removed
+   * this member, so its program has to catch up again.
    */
   loseQuorum(isExcluded: boolean): void {
     if (isExcluded) this.#output.startCatchUp();
@@ -73,10 +75,10 @@ export class ProgramReadiness {
   /** Must be called after entering a view, and whenever the program has read something. */
   update(): void {
     if (this.#phase !== "loading" || this.#output.unreadBytes > MAX_CAUGHT_UP_BACKLOG_BYTES) return;
-    if (!this.#isAnnounced) {
+    if (!this.#isReadyAnnounced) {
       this.#listener.announceReady(this.start);
       this.start = "joined";
-      this.#isAnnounced = true;
+      this.#isReadyAnnounced = true;
       this.#output.mark();
     } else if (this.#output.hasReadMark) {
       this.#output.endCatchUp();

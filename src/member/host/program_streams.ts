@@ -44,16 +44,16 @@ function isPipe(fd: number): boolean {
 }
 
 /**
- * Returns whether the path is a socket left behind by a killed process. Connecting would use up a
- * live member's only connection, so this sends a datagram instead: Linux answers ECONNREFUSED if
- * nothing is listening, and EPROTOTYPE otherwise.
+ * Returns whether the path is a socket left behind by a killed process. A live member accepts only
+ * one connection, so this function probes with a datagram instead of connecting. On Linux, the send
+ * fails with ECONNREFUSED if nothing is listening, and with EPROTOTYPE otherwise.
  */
 async function isStaleSocket(path: string): Promise<boolean> {
   if (!existsSync(path) || !lstatSync(path).isSocket()) return false;
-  const name = "probe";
-  const folder = makeSocketFolder(name.length);
+  const probeName = "probe";
+  const folder = makeSocketFolder(probeName.length);
   try {
-    const socket = Deno.listenDatagram({ transport: "unixpacket", path: `${folder}/${name}` });
+    const socket = Deno.listenDatagram({ transport: "unixpacket", path: `${folder}/${probeName}` });
     try {
       await socket.send(new Uint8Array(), { transport: "unixpacket", path });
       return false;

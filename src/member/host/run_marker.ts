@@ -1,6 +1,6 @@
 /**
- * A small file that records that a member has been in a group. If that member later starts the
- * group with an empty state, the state was lost.
+ * A small file that records that a member has been in a group. If that member later bootstraps the
+ * group with an empty state, the marker shows that the previous state was lost.
  *
  * Only the file's existence matters, so later formats are accepted too. Its content is
  * informational.
@@ -14,7 +14,7 @@ import { stateFolder } from "../../os/state_folder.ts";
 
 const FORMAT_VERSION = 1;
 
-/** The maximum number of characters from the names that go into the file name. */
+/** The maximum length of the file name's readable part: the group's and the member's names. */
 const MAX_LABEL_LENGTH = 64;
 
 export interface MemberIdentity {
@@ -23,7 +23,7 @@ export interface MemberIdentity {
   /** Null for a generated name: all such members of a group share one marker. */
   readonly name: string | null;
   /**
-   * Distinguishes groups of the same name: the manager's address, or the member's own in the
+   * Distinguishes groups with the same name: the manager's address, or this member's address in the
    * members file.
    */
   readonly address: string;
@@ -34,7 +34,7 @@ export class RunMarker {
   readonly #member: MemberIdentity;
   readonly #warn: (reason: string) => void;
   readonly #path: string | null;
-  #skipsWrite: boolean;
+  #shouldSkipWrite: boolean;
 
   /** Whether an earlier process wrote the marker. */
   readonly existed: boolean;
@@ -43,13 +43,13 @@ export class RunMarker {
     this.#member = member;
     this.#warn = warn;
     this.#path = folder === null ? null : join(folder, "member", markerFileName(member));
-    this.existed = this.#skipsWrite = this.#exists();
+    this.existed = this.#shouldSkipWrite = this.#exists();
   }
 
   /** Records that the member is in the group. Only the first call has an effect. */
   write(): void {
-    if (this.#skipsWrite) return;
-    this.#skipsWrite = true;
+    if (this.#shouldSkipWrite) return;
+    this.#shouldSkipWrite = true;
     const consequence = "a later start may not notice that the group's state was lost";
     if (this.#path === null) {
       return this.#warn(`neither XDG_STATE_HOME nor HOME is set, so ${consequence}`);

@@ -10,7 +10,7 @@ export interface MessageRange {
   readonly last: number;
 }
 
-/** The part of a member's history that its group's state contradicts. */
+/** The part of a member's history that conflicts with the group's state. */
 export interface Divergence {
   /**
    * The messages that the group is missing. Empty if the group has the same messages in another
@@ -29,8 +29,8 @@ export function describeDivergence({ missing }: Divergence): string {
 }
 
 /**
- * Like `describeDivergence`, for a member that the other side didn't admit, so that the histories
- * couldn't be compared.
+ * Like `describeDivergence`, but for a member that the other side didn't admit. In that case the
+ * histories can't be compared.
  */
 export function describeFailedMerge(delivered: readonly MessageRange[]): string {
   return "the group was split, and this member stops because the other side didn't admit it; " +

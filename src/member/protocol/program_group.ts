@@ -1,9 +1,9 @@
 /**
- * The named group behind `mpcomm member`. It multicasts a program's messages, passes deliveries to
- * the program, and keeps the snapshot and the log that joiners need.
+ * The named group that `mpcomm member` uses. It multicasts a program's messages, passes deliveries
+ * to the program, and keeps the snapshot and the log that joiners need.
  *
  * A program that reads too slowly applies backpressure instead of losing messages: its member
- * notifies the others, which multicast nothing until it has caught up.
+ * notifies the other members, which stop multicasting until the program has caught up.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -30,7 +30,10 @@ import { ReplicaLog, type ReplicaState, type Snapshot } from "./replica_log.ts";
 /** A joiner that receives no part of the state for this long looks for another group. */
 const STATE_TIMEOUT_MS: Millis = 60_000;
 
-/** The maximum backlog that is handed to the `NamedGroup`. The rest stays in this queue. */
+/**
+ * The maximum size of the unsent messages in the `NamedGroup`. Further messages stay in
+ * `ProgramGroup`'s queue.
+ */
 const MAX_UNSENT_BYTES = 2 ** 18;
 
 /** The default for `logBytes`. */
@@ -38,14 +41,15 @@ const DEFAULT_LOG_BYTES = 16 * 2 ** 20;
 const LOG_SNAPSHOT_FACTOR = 2;
 
 /**
- * A snapshot is overdue once the log has grown by this many times `logBytes` since it was first
- * requested.
+ * A snapshot is overdue once the log has grown by this multiple of `logBytes` since the snapshot
+ * was first requested.
  */
 const OVERDUE_LOG_FACTOR = 4;
 
 /**
- * Without a snapshot, a program is blocked from sending once the log exceeds these multiples of
- * both `logBytes` and the last snapshot. The log is full at twice that size.
+ * A program that provides no snapshot is blocked from sending once the log exceeds both
+ * `BLOCKING_LOG_FACTOR` times `logBytes` and `BLOCKING_SNAPSHOT_FACTOR` times the last snapshot's
+ * size. The log is full at twice that threshold.
  */
 const BLOCKING_LOG_FACTOR = 16;
 const BLOCKING_SNAPSHOT_FACTOR = 8;
@@ -56,7 +60,8 @@ export interface Program {
    * Delivers a message. `programSeq` is its number among the sending program's messages, from 1.
    * `content` is only valid during the call.
    *
-   * @param isSelf Whether this process sent it, rather than an earlier one with the same name.
+   * @param isSelf Whether the sender is this process. False for an earlier process with the same
+   * name.
    */
   deliver(
     sender: string,
@@ -104,7 +109,7 @@ export interface ProgramGroupOptions extends
 
 export class ProgramGroup extends NamedGroup {
   readonly #replica: Replica;
-  /** The program's messages that haven't been handed to the group, from `#nextIndex` on. */
+  /** From `#nextIndex` on, the program's messages that haven't been passed to `multicast` yet. */
   #queue: {
     readonly programSeq: number;
     readonly isText: boolean;
@@ -113,11 +118,11 @@ export class ProgramGroup extends NamedGroup {
   #nextIndex = 0;
   #queuedBytes = 0;
   /**
-   * The number of messages that the program has submitted, and the sequence number of the latest
-   * one handed to the group.
+   * The number of messages that the program has submitted, and the `programSeq` of the latest
+   * message passed to `multicast`.
    */
   #submittedCount = 0;
-  #lastHandedOverSeq = 0;
+  #lastMulticastProgramSeq = 0;
   #isLeaving = false;
   #hasRefusedBootstrap = false;
 
@@ -164,22 +169,25 @@ export class ProgramGroup extends NamedGroup {
     return 2 * this.#replica.blockingThresholdBytes;
   }
 
-  /** Whether the log has grown a lot since a snapshot was requested. */
+  /**
+   * Whether the log has grown by `OVERDUE_LOG_FACTOR` times `logBytes` since a snapshot was
+   * requested.
+   */
   get isSnapshotOverdue(): boolean {
     return this.#replica.isSnapshotOverdue;
   }
 
   /**
-   * Whether the log must not grow further. A joiner that receives a full log first gets time to
-   * take a snapshot.
+   * Whether the log must not grow further. The snapshot has to be overdue too, so a joiner whose
+   * received log is already at the maximum size has time to take a snapshot.
    */
   get isLogFull(): boolean {
     return this.isSnapshotOverdue && this.logBytes >= this.maxLogBytes;
   }
 
   /**
-   * Whether another member is known to have the state: it isn't a joiner of this view, or it has
-   * multicast something since.
+   * Whether another member is known to have the state: that member either didn't join in this view,
+   * or has multicast a message since joining.
    */
   get hasOtherCopy(): boolean {
     const joiners = this.view?.joiners ?? [];
@@ -188,7 +196,7 @@ export class ProgramGroup extends NamedGroup {
     );
   }
 
-  /** The names of the members whose programs are behind with reading, in view order. */
+  /** The names of the members whose programs are lagging, in view order. */
   get laggingNames(): readonly string[] {
     const { laggingIds } = this.#replica;
     if (laggingIds.size === 0) return [];
@@ -211,11 +219,11 @@ export class ProgramGroup extends NamedGroup {
   }
 
   override get undeliveredCount(): number {
-    // Both terms are upper bounds: `inFlight` includes flow control messages, and the program's
-    // sequence numbers include rejected messages.
+    // Both terms are upper bounds: `inFlightCount` includes flow control messages, and the
+    // program's sequence numbers include rejected messages.
     const inFlightCount = Math.min(
       this.inFlightCount,
-      this.#lastHandedOverSeq - this.#replica.lastDeliveredOwnSeq,
+      this.#lastMulticastProgramSeq - this.#replica.lastDeliveredOwnSeq,
     );
     return Math.max(0, inFlightCount) + this.queuedCount;
   }
@@ -230,7 +238,7 @@ export class ProgramGroup extends NamedGroup {
   }
 
   override get deadline(): Millis {
-    return this.#canHandOver && this.unsentBytes === 0 ? -Infinity : super.deadline;
+    return this.#canMulticastNext && this.unsentBytes === 0 ? -Infinity : super.deadline;
   }
 
   /**
@@ -245,13 +253,14 @@ export class ProgramGroup extends NamedGroup {
   }
 
   /**
-   * Skips the number of a rejected message, since programs count every message that they submit.
+   * Skips the sequence number of a rejected message, since programs count every message that they
+   * submit.
    */
   skipSeq(): void {
     this.#submittedCount++;
   }
 
-  /** Drops the queued messages, and returns their number. */
+  /** Drops the queued messages, and returns how many there were. */
   discardQueue(): number {
     const { queuedCount } = this;
     this.#queue = [];
@@ -280,22 +289,22 @@ export class ProgramGroup extends NamedGroup {
   }
 
   /**
-   * Call this when the program has exited. Its queued messages are still sent, however long the log
-   * gets.
+   * Must be called when the program has exited. Its queued messages are still sent, regardless of
+   * the log's size.
    */
   expectNoSnapshot(): void {
     this.#replica.mayExpectSnapshot = false;
   }
 
-  /** Notifies the others that this program is behind with reading, or has caught up. */
-  setBehind(isBehind: boolean): void {
-    this.#replica.isBehind = isBehind;
-    this.#sendFlowControl(isBehind ? MessageKind.behind : MessageKind.ready);
+  /** Notifies the other members that this program is lagging, or has caught up. */
+  setBehind(isLagging: boolean): void {
+    this.#replica.isBehind = isLagging;
+    this.#sendFlowControl(isLagging ? MessageKind.behind : MessageKind.ready);
   }
 
   /**
-   * Responds to the `bootstrap` event by stopping. The member never counts as having been in the
-   * view, so its manager doesn't record that the group has run.
+   * Handles the `bootstrap` event by stopping the member. The member doesn't count as having been
+   * in the view, so the manager doesn't record that the group has run.
    */
   refuseBootstrap(): void {
     this.#hasRefusedBootstrap = true;
@@ -308,10 +317,10 @@ export class ProgramGroup extends NamedGroup {
 
   override tick(now: Millis): void {
     if (this.#replica.isInNewView) this.#onNewView();
-    while (this.#canHandOver && this.unsentBytes < MAX_UNSENT_BYTES) {
+    while (this.#canMulticastNext && this.unsentBytes < MAX_UNSENT_BYTES) {
       const { programSeq, isText, content } = this.#queue[this.#nextIndex++]!;
       this.#queuedBytes -= content.length;
-      this.#lastHandedOverSeq = programSeq;
+      this.#lastMulticastProgramSeq = programSeq;
       this.#multicast(isText ? MessageKind.text : MessageKind.bytes, content);
     }
     if (2 * this.#nextIndex > this.#queue.length) {
@@ -322,14 +331,16 @@ export class ProgramGroup extends NamedGroup {
     super.tick(now);
   }
 
-  /** Whether a queued message may be handed to the group. */
-  get #canHandOver(): boolean {
+  /** Whether the next queued message may be multicast. */
+  get #canMulticastNext(): boolean {
     const { laggingIds, needsSnapshot, hasConflict } = this.#replica;
     return this.#nextIndex < this.#queue.length && !needsSnapshot && !hasConflict && !this.isHeld &&
       (laggingIds.size === 0 || this.laggingNames.length === 0);
   }
 
-  /** Repeats this program's backpressure for joiners, and clears that of departed members. */
+  /**
+   * Notifies joiners if this program is lagging, and forgets the lagging members that have left.
+   */
   #onNewView(): void {
     const { laggingIds, isBehind } = this.#replica;
     this.#replica.isInNewView = false;
@@ -340,13 +351,13 @@ export class ProgramGroup extends NamedGroup {
   }
 
   #sendFlowControl(kind: number): void {
-    const isLeaveStarted = this.#isLeaving && this.#queue.length === 0;
-    if (!isLeaveStarted && !this.#replica.hasConflict) this.#multicast(kind, EMPTY_CONTENT);
+    const hasStartedLeaving = this.#isLeaving && this.#queue.length === 0;
+    if (!hasStartedLeaving && !this.#replica.hasConflict) this.#multicast(kind, EMPTY_CONTENT);
   }
 
   #multicast(kind: number, content: Uint8Array): void {
     this.multicast(
-      encodeProgramMessage(kind, this.sentCount + 1, this.#lastHandedOverSeq, content),
+      encodeProgramMessage(kind, this.sentCount + 1, this.#lastMulticastProgramSeq, content),
     );
   }
 }
@@ -355,18 +366,19 @@ const EMPTY_CONTENT = new Uint8Array(0);
 
 /** The replicated state of a program: its log, its snapshots and the backpressure flags. */
 class Replica implements Application {
-  readonly #self: number;
+  readonly #selfId: number;
   readonly #codec: StateCodec;
   readonly #program: Program;
   readonly #log: ReplicaLog;
-  readonly #logBytes: number;
+  readonly #minSnapshotThresholdBytes: number;
   /**
-   * The log positions of the pending snapshot requests; null if the program has been reset since.
+   * The log position of each pending snapshot request. An entry is null if a state has been
+   * restored since the request.
    */
   #snapshotRequests: (ReturnType<ReplicaLog["mark"]> | null)[] = [];
   #areRequestsSuspended = false;
-  /** The log's length at the first snapshot request that is still unanswered. */
-  #requestedAtBytes = Infinity;
+  /** The log's size when the oldest pending snapshot was first requested. */
+  #logBytesAtRequest = Infinity;
   /**
    * Staggers the thresholds of a group's members, so that their programs don't all take snapshots
    * at the same time.
@@ -374,7 +386,8 @@ class Replica implements Application {
   readonly #staggerFactor: number;
 
   /**
-   * The IDs of the members that are behind with reading. A restart with the same name has a new ID.
+   * The IDs of the members whose programs are lagging. A restarted member has a new ID, even if its
+   * name is the same.
    */
   readonly laggingIds = new Set<number>();
   /** The IDs of the members whose messages have been delivered in the current view. */
@@ -383,8 +396,8 @@ class Replica implements Application {
   isInNewView = false;
   mayExpectSnapshot = true;
   /**
-   * Whether the program has read messages that the group is missing. Nothing more is delivered to
-   * it.
+   * Whether the program has read messages that the group is missing. If so, nothing more is
+   * delivered to the program.
    */
   hasConflict = false;
 
@@ -392,8 +405,8 @@ class Replica implements Application {
     { self, codec, order, keepsLog, logBytes = DEFAULT_LOG_BYTES }: ProgramGroupOptions,
     program: Program,
   ) {
-    this.#logBytes = logBytes;
-    this.#self = self.id;
+    this.#minSnapshotThresholdBytes = logBytes;
+    this.#selfId = self.id;
     this.#codec = codec;
     this.#program = program;
     this.#log = new ReplicaLog(order === "lamport" || order === "sequencer", keepsLog);
@@ -408,9 +421,9 @@ class Replica implements Application {
     return this.#log.position;
   }
 
-  /** The sequence number of the program's latest delivered message. */
+  /** The `programSeq` of the latest delivered message that this program sent. */
   get lastDeliveredOwnSeq(): number {
-    return this.#log.getProgramSeq(this.#self);
+    return this.#log.getProgramSeq(this.#selfId);
   }
 
   get needsSnapshot(): boolean {
@@ -425,18 +438,19 @@ class Replica implements Application {
   /** The minimum log size at which a program without a snapshot may be blocked. */
   get blockingThresholdBytes(): number {
     return Math.max(
-      BLOCKING_LOG_FACTOR * this.#logBytes,
+      BLOCKING_LOG_FACTOR * this.#minSnapshotThresholdBytes,
       BLOCKING_SNAPSHOT_FACTOR * this.#log.snapshotBytes,
     );
   }
 
   get isSnapshotOverdue(): boolean {
-    return this.#log.lengthBytes - this.#requestedAtBytes >= OVERDUE_LOG_FACTOR * this.#logBytes;
+    return this.#log.lengthBytes - this.#logBytesAtRequest >=
+      OVERDUE_LOG_FACTOR * this.#minSnapshotThresholdBytes;
   }
 
   get #snapshotThresholdBytes(): number {
     return this.#staggerFactor *
-      Math.max(this.#logBytes, LOG_SNAPSHOT_FACTOR * this.#log.snapshotBytes);
+      Math.max(this.#minSnapshotThresholdBytes, LOG_SNAPSHOT_FACTOR * this.#log.snapshotBytes);
   }
 
   deliver(sender: Member, message: Uint8Array): number {
@@ -451,7 +465,7 @@ class Replica implements Application {
     const mark = this.#snapshotRequests.shift();
     if (mark === undefined) throw new Error("no snapshot was wanted");
     if (mark !== null) this.#log.compact(snapshot, mark);
-    this.#requestedAtBytes = Infinity;
+    this.#logBytesAtRequest = Infinity;
     this.#requestSnapshotIfDue();
   }
 
@@ -477,11 +491,11 @@ class Replica implements Application {
     const divergence = this.#log.findDivergence(state, isMerge);
     const { isReset, snapshot, ownCount, missedMessages, seq, toResend } = this.#log.restore(
       state,
-      this.#self,
+      this.#selfId,
     );
     this.#snapshotRequests = this.#snapshotRequests.map(() => null);
-    if (this.#requestedAtBytes < Infinity) {
-      this.#requestedAtBytes = Math.min(this.#requestedAtBytes, this.#log.lengthBytes);
+    if (this.#logBytesAtRequest < Infinity) {
+      this.#logBytesAtRequest = Math.min(this.#logBytesAtRequest, this.#log.lengthBytes);
     }
     this.hasConflict ||= divergence !== null;
     if (divergence !== null) {
@@ -514,7 +528,7 @@ class Replica implements Application {
     if (this.#snapshotRequests.length > 0 || this.#areRequestsSuspended || this.hasConflict) return;
     if (this.#log.lengthBytes < this.#snapshotThresholdBytes) return;
     this.#snapshotRequests.push(this.#log.mark());
-    this.#requestedAtBytes = Math.min(this.#requestedAtBytes, this.#log.lengthBytes);
+    this.#logBytesAtRequest = Math.min(this.#logBytesAtRequest, this.#log.lengthBytes);
     this.#program.requestSnapshot();
   }
 
@@ -525,7 +539,7 @@ class Replica implements Application {
     else if (!this.hasConflict) {
       const isText = kind === MessageKind.text;
       const content = message.subarray(MESSAGE_HEADER_BYTES);
-      this.#program.deliver(name, readProgramSeq(message), isText, content, id === this.#self);
+      this.#program.deliver(name, readProgramSeq(message), isText, content, id === this.#selfId);
     }
   }
 }

@@ -8,7 +8,7 @@ export const MessageKind = {
   text: 0,
   /** Any bytes. */
   bytes: 1,
-  /** Backpressure: the sender's program is behind with reading, and all others wait. */
+  /** Backpressure: the sender's program is lagging, so the other members must stop multicasting. */
   behind: 2,
   /** The sender's program has caught up. */
   ready: 3,
@@ -24,8 +24,8 @@ const UINT32_RANGE = 2 ** 32;
 /**
  * Encodes a message.
  *
- * @param seq Its number among all of its sender's messages, from 1.
- * @param programSeq Its number among the messages of the sender's program, from 1.
+ * @param seq The message's number among all of the sender's messages, from 1.
+ * @param programSeq The message's number among the messages of the sender's program, from 1.
  */
 export function encodeProgramMessage(
   kind: number,

@@ -1,8 +1,9 @@
 /**
- * The log of a replicated program: its latest snapshot, and all messages since.
+ * The log of a replicated program: its latest snapshot, and all later messages.
  *
- * Programs therefore needn't handle joiners themselves. A member that joins or rejoins receives the
- * snapshot and the messages that it is missing, and so reaches the same state.
+ * With this log, programs needn't handle joiners themselves. A member that joins or rejoins
+ * receives the snapshot and the messages that it is missing, and so reaches the same state as the
+ * other members.
  */
 
 import type { Member } from "../../multicast/protocol/views/view.ts";
@@ -15,8 +16,8 @@ export interface SenderCounts {
   readonly id: number;
   readonly name: string;
   /**
-   * `seq` counts the sender's delivered messages. `own` counts those that came from its program;
-   * the name is part of the wire format.
+   * `seq` counts all of the sender's delivered messages. `own` counts only the messages from the
+   * sender's program; this field name is part of the wire format.
    */
   readonly seq: number;
   readonly own: number;
@@ -46,7 +47,7 @@ export interface ReplicaState {
   readonly from: LogPosition;
   /** The messages since the snapshot; null if none are kept. */
   readonly log: Uint8Array | null;
-  /** The names of their senders, by ID. */
+  /** The names of the messages' senders, by member ID. */
   readonly names: ReadonlyMap<number, string>;
 }
 
@@ -56,14 +57,15 @@ export interface MissedMessage {
   readonly message: Uint8Array;
 }
 
-/** The steps that bring a program up to a transferred state. */
+/** The steps that bring a program up to date with a transferred state. */
 export interface CatchUpPlan {
   /**
-   * Whether the program has to be reset to the snapshot, or to its initial state if that is null.
+   * Whether the program has to be reset to the snapshot, or to its initial state if the snapshot is
+   * null.
    */
   readonly isReset: boolean;
   readonly snapshot: Snapshot | null;
-  /** The number of the program's own messages that the snapshot includes. */
+  /** The number of this program's messages that the snapshot includes. */
   readonly ownCount: number;
   /** The messages to deliver afterwards. */
   readonly missedMessages: readonly MissedMessage[];
@@ -76,7 +78,10 @@ export interface CatchUpPlan {
 /** Each log record starts with the sender's ID and the message's length. */
 const RECORD_HEADER_BYTES = 8;
 
-/** FNV-1a's prime, and another odd number, so that two digests rarely agree by chance. */
+/**
+ * The multipliers of the digest's two halves: FNV-1a's prime and another odd number. Using two
+ * makes collisions rare.
+ */
 const DIGEST_MULTIPLIERS = [0x01000193, 0x9e3779b1] as const;
 
 /** A log rarely gets this long if programs provide snapshots. */
@@ -95,7 +100,7 @@ export class ReplicaLog {
   #snapshot: Snapshot | null = null;
   #snapshotPosition: LogPosition = INITIAL_POSITION;
   #bytes = new Uint8Array(0);
-  #length = 0;
+  #lengthBytes = 0;
 
   /**
    * @param keepsLog Whether joiners receive the messages that were multicast before they joined.
@@ -107,7 +112,7 @@ export class ReplicaLog {
 
   /** The size of the log since the snapshot. */
   get lengthBytes(): number {
-    return this.#length;
+    return this.#lengthBytes;
   }
 
   get snapshotBytes(): number {
@@ -119,7 +124,7 @@ export class ReplicaLog {
     return this.#position;
   }
 
-  /** Whether the log keeps messages for joiners, and a program has sent any. */
+  /** Whether the log keeps messages for joiners, and some program has sent a message. */
   get hasHistory(): boolean {
     return this.#keepsLog && this.#senders.values().some(({ own }) => own > 0);
   }
@@ -130,17 +135,17 @@ export class ReplicaLog {
       .map(({ name, own }) => ({ name, first: 1, last: own }));
   }
 
-  /** Returns the number of the latest message from this member's program. */
+  /** Returns the `programSeq` of the latest message from the member with this ID, or 0. */
   getProgramSeq(id: number): number {
     return this.#senders.get(id)?.own ?? 0;
   }
 
   /**
-   * Returns the part of this process's history that a group's state contradicts, or null if the
-   * process is only behind.
+   * Returns the part of this process's history that conflicts with a group's state, or null if the
+   * process has only missed messages.
    *
-   * Without a total order, a member may deliver a message before the others have it. A message that
-   * the group is missing then only counts as divergence when two groups merge.
+   * Without a total order, a member may deliver a message before the other members have received
+   * it. So a message that the group is missing counts as divergence only when two groups merge.
    */
   findDivergence({ from, log }: ReplicaState, isMerge: boolean): Divergence | null {
     if (this.#position === 0 || (!this.#isTotalOrder && !isMerge)) return null;
@@ -178,36 +183,36 @@ export class ReplicaLog {
     return true;
   }
 
-  /** Returns the current position. */
+  /** Returns the current position and the log's size, to be passed to `compact` later. */
   mark(): LogPosition & { readonly lengthBytes: number } {
     const senders = [...this.#senders.values()].map((sender) => ({ ...sender }));
     const digest = [this.#digestA, this.#digestB] as const;
-    return { position: this.#position, digest, senders, lengthBytes: this.#length };
+    return { position: this.#position, digest, senders, lengthBytes: this.#lengthBytes };
   }
 
   /** Stores a snapshot taken at a mark, and discards the log before the mark. */
   compact(snapshot: Snapshot, { lengthBytes, ...mark }: ReturnType<ReplicaLog["mark"]>): void {
     this.#snapshot = snapshot;
     this.#snapshotPosition = mark;
-    this.#bytes.copyWithin(0, lengthBytes, this.#length);
-    this.#length -= lengthBytes;
+    this.#bytes.copyWithin(0, lengthBytes, this.#lengthBytes);
+    this.#lengthBytes -= lengthBytes;
   }
 
   get state(): ReplicaState {
     const names = new Map([...this.#senders.values()].map(({ id, name }) => [id, name]));
     if (!this.#keepsLog) return { snapshot: null, from: this.mark(), log: null, names };
-    const log = this.#bytes.subarray(0, this.#length);
+    const log = this.#bytes.subarray(0, this.#lengthBytes);
     return { snapshot: this.#snapshot, from: this.#snapshotPosition, log, names };
   }
 
   /**
    * Adopts the state of a group that has continued, or started, without this process.
    *
-   * @param self This process's member ID.
+   * @param selfId This process's member ID.
    */
   restore({ snapshot, from, log, names }: ReplicaState, selfId: number): CatchUpPlan {
     const records = parseRecords(log ?? EMPTY_LOG);
-    const oldRecords = parseRecords(this.#bytes.subarray(0, this.#length));
+    const oldRecords = parseRecords(this.#bytes.subarray(0, this.#lengthBytes));
     const deliveredSeqs = new Map([...this.#senders.values()].map(({ id, seq }) => [id, seq]));
     const allNames = new Map([...names, ...this.state.names]);
     const isReset = log !== null && !this.#isPrefixOf(from, records, deliveredSeqs);
@@ -221,26 +226,26 @@ export class ReplicaLog {
       if (this.add(sender, message) && isNew) missedMessages.push({ sender, message });
     };
     for (const record of records) replay(record);
-    const own = this.#senders.get(selfId)?.seq ?? 0;
+    const sentCountInState = this.#senders.get(selfId)?.seq ?? 0;
     const toResend = oldRecords.filter(({ id, message }) =>
-      id === selfId && readSeq(message) > own
+      id === selfId && readSeq(message) > sentCountInState
     );
-    // Without a total order, the others will still deliver the old log's messages. Add them back,
-    // so that this process doesn't deliver them twice.
+    // Without a total order, the other members will still deliver the old log's messages. Add these
+    // messages back, so that this process doesn't deliver them twice.
     if (!this.#isTotalOrder) { for (const record of oldRecords) replay(record); }
     return {
       isReset,
       snapshot,
       ownCount: from.senders.find(({ id }) => id === selfId)?.own ?? 0,
       missedMessages,
-      seq: own,
+      seq: sentCountInState,
       toResend: toResend.map(({ message }) => message),
     };
   }
 
   /**
-   * Whether this process's history is a prefix of a state's, and includes everything that the
-   * snapshot covers.
+   * Whether this process's history is a prefix of a transferred state's history, and includes
+   * everything that the state's snapshot covers.
    */
   #isPrefixOf(
     from: LogPosition,
@@ -251,10 +256,10 @@ export class ReplicaLog {
     if (!this.#isTotalOrder) {
       return from.senders.every(({ id, seq }) => (deliveredSeqs.get(id) ?? 0) >= seq);
     }
-    const missing = this.#position - from.position;
-    if (missing < 0 || missing > records.length) return false;
+    const countSinceSnapshot = this.#position - from.position;
+    if (countSinceSnapshot < 0 || countSinceSnapshot > records.length) return false;
     let [a, b] = from.digest;
-    for (const { id, message } of records.slice(0, missing)) {
+    for (const { id, message } of records.slice(0, countSinceSnapshot)) {
       a = extendDigest(a, id, readSeq(message), DIGEST_MULTIPLIERS[0]);
       b = extendDigest(b, id, readSeq(message), DIGEST_MULTIPLIERS[1]);
     }
@@ -267,28 +272,28 @@ export class ReplicaLog {
     this.#position = from.position;
     [this.#digestA, this.#digestB] = from.digest;
     this.#bytes = new Uint8Array(0);
-    this.#length = 0;
+    this.#lengthBytes = 0;
   }
 
   #append(id: number, message: Uint8Array): void {
-    const end = this.#length + RECORD_HEADER_BYTES + message.length;
+    const end = this.#lengthBytes + RECORD_HEADER_BYTES + message.length;
     if (end > this.#bytes.length) this.#grow(end);
-    writeUint32(this.#bytes, this.#length, id);
-    writeUint32(this.#bytes, this.#length + 4, message.length);
-    this.#bytes.set(message, this.#length + RECORD_HEADER_BYTES);
-    this.#length = end;
+    writeUint32(this.#bytes, this.#lengthBytes, id);
+    writeUint32(this.#bytes, this.#lengthBytes + 4, message.length);
+    this.#bytes.set(message, this.#lengthBytes + RECORD_HEADER_BYTES);
+    this.#lengthBytes = end;
   }
 
   /**
-   * Grows the buffer. Copying a large log needs twice its memory, so a large buffer grows tenfold;
-   * untouched pages cost nothing.
+   * Grows the buffer. Copying a log temporarily doubles its memory use, so a large buffer grows
+   * tenfold to make copies rare. Untouched pages use no memory.
    */
   #grow(neededBytes: number): void {
     const length = this.#bytes.length;
     const newBytes = new Uint8Array(
       Math.max(neededBytes, (length < LARGE_LOG_BYTES ? 2 : 10) * length, 4096),
     );
-    newBytes.set(this.#bytes.subarray(0, this.#length));
+    newBytes.set(this.#bytes.subarray(0, this.#lengthBytes));
     this.#bytes = newBytes;
   }
 }
@@ -325,6 +330,6 @@ function writeUint32(bytes: Uint8Array, offset: number, value: number): void {
 }
 
 /** Extends a digest by one message. */
-function extendDigest(digest: number, id: number, seq: number, prime: number): number {
-  return Math.imul(Math.imul(digest ^ id, prime) ^ seq, prime) ^ (digest >>> 15);
+function extendDigest(digest: number, id: number, seq: number, multiplier: number): number {
+  return Math.imul(Math.imul(digest ^ id, multiplier) ^ seq, multiplier) ^ (digest >>> 15);
 }

@@ -16,17 +16,17 @@ const ROLLOUT_POLL_MS: Millis = 250;
 /** A process that stopped with an error is restarted no sooner than this. */
 const RESTART_BACKOFF_MS: Millis = 1000;
 
-/** The first of the members' fixed ports, and the first port that a kernel assigns. */
+/** The first fixed port for members, and the first ephemeral port that a kernel assigns. */
 const FIRST_FIXED_PORT = 7001;
 const FIRST_EPHEMERAL_PORT = 40_000;
 
-/** A member that the scheduler keeps running. */
+/** The scheduler's entry for one member, which it keeps running. */
 interface Slot {
   name: string;
   /** The index of the member's name among all names so far, which determines its fixed port. */
   index: number;
   machine: Machine;
-  /** The latest process; null before the first. */
+  /** The latest process; null until one has been started. */
   process: SimulatedMember | null;
   /** Whether the member is never restarted, although it may still be in the members file. */
   isRetired: boolean;
@@ -56,7 +56,7 @@ export class Deployment {
         i % membersPerMachine === 0 ? network.addMachine() : this.#slots[i - 1]!.machine,
       );
     }
-    this.#writeFile();
+    this.#writeMembersFile();
     for (const slot of this.#slots) {
       time.after(processRandom.between(0, 100), () => this.#start(slot));
     }
@@ -84,20 +84,20 @@ export class Deployment {
     return this.#slots.every(isUpToDate) && this.supersededProcesses.length === 0;
   }
 
-  /** Starts a process with the same name on a new machine, without stopping this one. */
+  /** Starts a process with the same name on a new machine, without stopping the given process. */
   replace(process: SimulatedMember): void {
     const slot = this.#slots.find((candidate) => candidate.process === process);
     if (slot === undefined || !process.isRunning) return;
     this.#world.counts.replaced++;
     slot.process = null;
-    this.#move(slot);
+    this.#moveToNewMachine(slot);
     this.#start(slot);
   }
 
   /** Adds a member on a new machine. */
   addMember(): void {
     const slot = this.#addSlot(this.#world.network.addMachine());
-    this.#writeFile();
+    this.#writeMembersFile();
     this.#start(slot);
   }
 
@@ -106,7 +106,7 @@ export class Deployment {
     const remainingSlots = this.#slots.filter((slot) => slot.process !== process);
     if (remainingSlots.every(({ isRetired }) => isRetired)) return;
     this.#slots = remainingSlots;
-    this.#writeFile();
+    this.#writeMembersFile();
     process.leave();
   }
 
@@ -164,7 +164,7 @@ export class Deployment {
     if (slot.isRetired) return this.#world.note("is never restarted", exitedProcess);
     if (random.chance(faults.moveRate)) {
       if (discovery === "manager" && random.chance(0.5)) Object.assign(slot, this.#allocateName());
-      this.#move(slot);
+      this.#moveToNewMachine(slot);
     }
     this.#startAfter(slot, random.between(0, faults.downMaxMs));
   }
@@ -177,12 +177,12 @@ export class Deployment {
     });
   }
 
-  #move(slot: Slot): void {
+  #moveToNewMachine(slot: Slot): void {
     slot.machine = this.#world.network.addMachine();
-    if (this.#world.options.addressing === "ip") this.#writeFile();
+    if (this.#world.options.addressing === "ip") this.#writeMembersFile();
   }
 
-  #writeFile(): void {
+  #writeMembersFile(): void {
     const world = this.#world;
     if (world.options.discovery !== "file") return;
     const isChange = this.#membersFile !== null;
@@ -196,8 +196,8 @@ export class Deployment {
   }
 
   /**
-   * Restarts the processes that have an old file, one at a time, waiting for the others to be
-   * ready.
+   * Restarts the processes that have an old members file, one at a time. Each restart waits until
+   * the other members are ready.
    */
   #rollOut(): void {
     this.#isRollingOut = true;
@@ -211,7 +211,7 @@ export class Deployment {
       for (const process of outdatedProcesses) {
         if (!process.group?.view && process.program.sequence.length === 0) process.leave();
       }
-      if (this.#slots.every((slot) => this.#isReady(slot, outdatedProcesses))) {
+      if (this.#slots.every((slot) => this.#allowsRollout(slot, outdatedProcesses))) {
         outdatedProcesses[0]!.leave();
       }
       this.#rollOut();
@@ -219,12 +219,15 @@ export class Deployment {
   }
 
   /** Returns whether a rolling restart can proceed without waiting for this member. */
-  #isReady({ process, isRetired }: Slot, outdatedProcesses: readonly SimulatedMember[]): boolean {
+  #allowsRollout(
+    { process, isRetired }: Slot,
+    outdatedProcesses: readonly SimulatedMember[],
+  ): boolean {
     if (!process?.isRunning) return isRetired;
     if (process.isLeaving) return false;
     if (process.group?.status(process.now).state === "member") return true;
-    // Don't wait for a process that may never become ready: an old members file has its former
-    // address, or its own file has the former address of another member.
+    // Don't wait for a process that may never become ready: either an old members file lists this
+    // process's former address, or this process's file lists another member's former address.
     return outdatedProcesses.some((other) => other.hasStaleAddressFor(process)) ||
       this.managedProcesses.some((other) => process.hasStaleAddressFor(other));
   }

@@ -44,12 +44,12 @@ export class FaultInjector {
       [faults.addressChanges, () => this.#changeAddress()],
       [faults.pauses, () => this.#pause()],
       [faults.crashes, () => this.#crash(this.#pickProcesses(1))],
-      [faults.massCrashes, () => this.#crashMajority()],
+      [faults.massCrashes, () => this.#crashAtLeastHalf()],
       [faults.leaves, () => this.#pickProcesses(1)[0]?.leave()],
       [faults.shutdowns, () => this.#shutDown()],
-      [faults.replacements, () => this.#replace()],
+      [faults.replacements, () => this.#replaceUnreachable()],
       [faults.resizes, () => this.#resize()],
-      [faults.transferFaults, () => this.#triggerTransfer()],
+      [faults.transferFaults, () => this.#scheduleTransferFault()],
       [faults.managerRestarts, () => this.#restartManager()],
       [faults.removals, () => this.#simulateOperator(this.#random.chance(faults.wrongRemovalRate))],
       [faults.slowReads, () => this.#stallProgram()],
@@ -59,15 +59,17 @@ export class FaultInjector {
   #partition(): void {
     const { partitionModes, sideCrashRate } = this.#faults;
     const mode = partitionModes[this.#random.below(partitionModes.length)]!;
-    const side = this.#pickProcesses(mode === "isolate" ? 1 : this.#drawCount());
+    const side = this.#pickProcesses(mode === "isolate" ? 1 : this.#drawProcessCount());
     const durationMs = this.#partitionOff(side, mode, this.#random.chance(0.3));
     if (!this.#random.chance(sideCrashRate)) return;
     const machines = side.map(({ machine }) => machine);
-    const isIsolated = this.#random.chance(0.5);
+    const crashesIsolatedSide = this.#random.chance(0.5);
     this.#injectAfter(durationMs * this.#random.float(), () => {
       const { runningProcesses } = this.#deployment;
       this.#crash(
-        runningProcesses.filter(({ machine }) => machines.includes(machine) === isIsolated),
+        runningProcesses.filter(({ machine }) =>
+          machines.includes(machine) === crashesIsolatedSide
+        ),
       );
     });
   }
@@ -132,9 +134,9 @@ export class FaultInjector {
   }
 
   #failProxy(): void {
-    for (const process of this.#pickProcesses(this.#drawCount())) {
+    for (const process of this.#pickProcesses(this.#drawProcessCount())) {
       this.#world.counts.proxyFailures++;
-      this.#world.note("loses the proxy that carried its connections", process);
+      this.#world.note("loses the proxy that forwarded its connections", process);
       closeConnections(this.#world, process, this.#deployment.runningProcesses);
     }
   }
@@ -177,10 +179,10 @@ export class FaultInjector {
     }
   }
 
-  #crashMajority(): void {
+  #crashAtLeastHalf(): void {
     const count = this.#deployment.runningProcesses.length;
-    const survivors = this.#random.below(Math.floor(count / 2) + 1);
-    this.#crash(this.#pickProcesses(count - survivors));
+    const survivorCount = this.#random.below(Math.floor(count / 2) + 1);
+    this.#crash(this.#pickProcesses(count - survivorCount));
   }
 
   #shutDown(): void {
@@ -191,8 +193,8 @@ export class FaultInjector {
   }
 
   /** Simulates a scheduler that can't reach some members, and starts them again elsewhere. */
-  #replace(): void {
-    const side = this.#pickProcesses(this.#drawCount());
+  #replaceUnreachable(): void {
+    const side = this.#pickProcesses(this.#drawProcessCount());
     const durationMs = this.#partitionOff(side, "symmetric", false);
     const delayMs = this.#random.between(0, durationMs / 2);
     for (const process of side) {
@@ -212,7 +214,7 @@ export class FaultInjector {
       );}
   }
 
-  #triggerTransfer(): void {
+  #scheduleTransferFault(): void {
     this.#pendingTransferFaults++;
     this.#pickProcesses(1)[0]?.leave();
   }
@@ -226,16 +228,16 @@ export class FaultInjector {
     if (this.#pendingTransferFaults === 0 || joiners.length === 0) return;
     if (stateHolders[0]!.id !== donor.id) return;
     this.#pendingTransferFaults--;
-    const spanMs = 2 * this.#world.network.roundTripMs + 5 * this.#faults.transferDelayMs;
-    this.#injectAfter(this.#random.between(0, spanMs), () => {
+    const maxDelayMs = 2 * this.#world.network.roundTripMs + 5 * this.#faults.transferDelayMs;
+    this.#injectAfter(this.#random.between(0, maxDelayMs), () => {
       const { runningProcesses } = this.#deployment;
       const isHolder = ({ id }: SimulatedMember) => stateHolders.some((holder) => holder.id === id);
-      const joiners = runningProcesses.filter((process) => !isHolder(process));
+      const joinerProcesses = runningProcesses.filter((process) => !isHolder(process));
       const choices = [
         [donor],
         runningProcesses.filter(isHolder),
         runningProcesses.filter(isHolder),
-        joiners,
+        joinerProcesses,
       ];
       const victims = choices[this.#random.below(choices.length)]!;
       const draw = this.#random.float();
@@ -252,7 +254,7 @@ export class FaultInjector {
     manager?.restart(downMs, this.#random.chance(managerResetRate));
   }
 
-  /** Simulates an operator who keeps checking until a removal has been accepted. */
+  /** Simulates an operator who polls for a stuck member, until the group accepts a removal. */
   #simulateOperator(removesLiveMembers: boolean): void {
     const stuckProcess = this.#pickProcesses(Infinity).find((process) =>
       listAwaitedNames(process).length > 0
@@ -276,7 +278,7 @@ export class FaultInjector {
   }
 
   /** Draws a count from one to the number of running processes. */
-  #drawCount(): number {
+  #drawProcessCount(): number {
     return 1 + this.#random.below(Math.max(1, this.#deployment.runningProcesses.length));
   }
 

@@ -1,6 +1,6 @@
 /**
- * Simulates the liveness connections between members, which yield suspicions and proofs of exit.
- * The real ones are in `LivenessMonitor`.
+ * Simulates the liveness connections between members. A closed connection makes a member suspect
+ * its peer, or proves that the peer has exited. `LivenessMonitor` manages the real connections.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -12,7 +12,8 @@ const MAX_RECONNECT_DELAY_MS: Millis = 1000;
 
 /**
  * Closes the connections from `watchers` to a process, and refuses new ones. The cause is the
- * process's exit, a firewall or a proxy; only a watcher on the same machine can distinguish them.
+ * process's exit, a firewall or a proxy; only a watcher on the same machine can distinguish these
+ * causes.
  */
 export function closeConnections(
   { network, counts }: MemberWorld,

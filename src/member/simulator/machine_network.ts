@@ -9,17 +9,20 @@ import type { MemberCounts, MemberFaults } from "./member_options.ts";
 /** Only a state transfer produces datagrams above this size; program messages are small. */
 const BULK_THRESHOLD_BYTES = 1000;
 
-/** A full datagram that would wait longer than this for its sender's link is dropped. */
+/** A bulk datagram is dropped if it would wait longer than this for its sender's link. */
 const MAX_QUEUE_DELAY_MS: Millis = 300;
 
 /**
  * As in `AddressBook`: a peer counts as silent after `SILENCE_TIMEOUT_MS`, and its name is then resolved
  * again every `RESOLVE_INTERVAL_MS`.
  */
-const SILENCE_MS: Millis = 1000;
+const SILENCE_TIMEOUT_MS: Millis = 1000;
 const RESOLVE_INTERVAL_MS: Millis = 2000;
 
-/** Arrival order is tracked for this many machines. Further machines share their counters. */
+/**
+ * Arrival order is tracked separately for this many machines. Additional machines share counters
+ * with earlier ones.
+ */
 const TRACKED_MACHINES = 16;
 
 /** All host names end with this. */
@@ -28,11 +31,11 @@ export const HOST_NAME_SUFFIX = ".example";
 export class Machine {
   /** Machines are numbered from 1. */
   readonly number: number;
-  /** The machine's first IP address, which keeps routing to it. */
+  /** The machine's initial IP address. It routes to the machine even after an address change. */
   readonly ip: string;
-  /** The number of times that its IP address has changed. */
+  /** The number of times that the machine's IP address has changed. */
   addressChanges = 0;
-  /** When the machine's link will have sent all queued full datagrams. */
+  /** When the machine's link will have sent all queued bulk datagrams. */
   linkBusyUntil: Millis = 0;
   /** The receiver at each bound port. */
   readonly ports = new Map<number, (datagram: Datagram, from: Socket) => void>();
@@ -48,7 +51,7 @@ export interface Socket {
   readonly port: number;
 }
 
-/** Bytes, or a message that skips the codec. */
+/** Encoded bytes, or a message object that bypasses the codec. */
 export type Datagram = Uint8Array | object;
 
 /** Returns whether traffic from one machine to another is blocked. */
@@ -112,14 +115,16 @@ export class MachineNetwork {
   /** Sends a datagram, which may be lost, delayed or duplicated. */
   transmit(source: Socket, to: Machine, port: number, datagram: Datagram): void {
     const from = source.machine;
-    const number = this.#arrivalOrder.nextNumber();
+    const datagramNumber = this.#arrivalOrder.nextNumber();
     if (this.#isBlocked(from, to)) return void this.#counts.cut++;
     const queuedMs = this.#enqueue(from, datagram);
     if (queuedMs === null) return void this.#counts.overflowed++;
     const arrive = () => {
       const sender = from.number % TRACKED_MACHINES;
       const receiver = to.number % TRACKED_MACHINES;
-      if (this.#arrivalOrder.recordArrival(number, sender, receiver)) this.#counts.reordered++;
+      if (this.#arrivalOrder.recordArrival(datagramNumber, sender, receiver)) {
+        this.#counts.reordered++;
+      }
       to.ports.get(port)?.(datagram, source);
     };
     this.#links.transmit(0, 0, 0, (micros) => this.#time.after(queuedMs + micros / 1000, arrive));
@@ -157,7 +162,10 @@ interface DnsEntry {
   readonly resolvedAt: Millis;
 }
 
-/** One process's cache of host names. It keeps an address for as long as the peer answers. */
+/**
+ * One process's cache of resolved host names. It keeps an address for as long as datagrams arrive
+ * from the peer.
+ */
 export class DnsCache {
   readonly #network: MachineNetwork;
   readonly #entries = new Map<string, DnsEntry>();
@@ -178,13 +186,13 @@ export class DnsCache {
    * cached address.
    */
   resolve(host: string, port: number, now: Millis): Machine | undefined {
-    const name = `${host}:${port}`;
-    let entry = this.#entries.get(name);
+    const cacheKey = `${host}:${port}`;
+    let entry = this.#entries.get(cacheKey);
     if (entry === undefined || this.#needsRefresh(entry, port, now)) {
       const machine = this.#network.lookUp(host);
       if (machine === undefined) return undefined;
       entry = { machine, addressChanges: machine.addressChanges, resolvedAt: now };
-      this.#entries.set(name, entry);
+      this.#entries.set(cacheKey, entry);
     }
     return entry.addressChanges === entry.machine.addressChanges ? entry.machine : undefined;
   }
@@ -196,7 +204,7 @@ export class DnsCache {
   ): boolean {
     if (now - resolvedAt < RESOLVE_INTERVAL_MS) return false;
     const lastArrivalAt = this.#lastArrivalAt.get(socketKey(machine, port)) ?? -Infinity;
-    return addressChanges !== machine.addressChanges || now - lastArrivalAt >= SILENCE_MS;
+    return addressChanges !== machine.addressChanges || now - lastArrivalAt >= SILENCE_TIMEOUT_MS;
   }
 }
 

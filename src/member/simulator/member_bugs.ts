@@ -63,7 +63,7 @@ class SilentLeaveGroup extends ProgramGroup {
   }
 }
 
-/** Returns a program from which some events are hidden. */
+/** Wraps a program so that it doesn't receive the events that `isHidden` selects. */
 function hideEvents(isHidden: (event: NamedGroupEvent) => boolean, program: Program): Program {
   return withOverrides(program, {
     onEvent: (event) => {
@@ -73,8 +73,8 @@ function hideEvents(isHidden: (event: NamedGroupEvent) => boolean, program: Prog
 }
 
 /**
- * Creates a group that rejoins with a new protocol instance, whereas the real group would stop with
- * an error.
+ * Creates a group that rejoins with a new protocol instance in situations where the real group
+ * stops with an error.
  */
 const createSilentlyMergingGroup: MemberParts["makeGroup"] = (options, program, outbox, now) => {
   let hasFailed = false;
@@ -83,9 +83,9 @@ const createSilentlyMergingGroup: MemberParts["makeGroup"] = (options, program, 
     return type === "failed";
   }, program);
   let group = new ProgramGroup(options, filteredProgram, outbox, now);
-  let contacts: Parameters<ProgramGroup["setContacts"]> = [[]];
+  let setContactsArgs: Parameters<ProgramGroup["setContacts"]> = [[]];
   const overrides: Partial<ProgramGroup> = {
-    setContacts: (...list) => group.setContacts(...contacts = list),
+    setContacts: (...args) => group.setContacts(...setContactsArgs = args),
     tick: (now) => {
       group.tick(now);
       if (!hasFailed) return;
@@ -93,7 +93,7 @@ const createSilentlyMergingGroup: MemberParts["makeGroup"] = (options, program, 
       const self = { ...group.self, id: (group.self.id + 2 ** 16) % 2 ** 32 };
       program.restore(null, 0);
       group = new ProgramGroup({ ...options, self }, filteredProgram, outbox, now);
-      group.setContacts(...contacts);
+      group.setContacts(...setContactsArgs);
     },
     // The new instance didn't request the snapshots that are still in progress.
     snapshot: () => {},
@@ -135,8 +135,7 @@ const BUGS: readonly MemberBug[] = [
   {
     name: "leave-during-transfer",
     explanation:
-      "a leaving member doesn't wait until its joiner has the state, and takes the only copy " +
-      "with it",
+      "a leaving member doesn't wait until the joiner has the state, so the only copy is lost",
     caughtBy: "clean-leave",
     parts: { makeGroup: (...args) => new LeaveDuringTransferGroup(...args) },
   },
@@ -159,16 +158,16 @@ const BUGS: readonly MemberBug[] = [
   {
     name: "silent-merge",
     explanation:
-      "when two groups of one name meet, one side takes over the other's state without an " +
-      "error, which undoes what it had delivered",
+      "when two groups with the same name meet, one side adopts the other's state without an " +
+      "error, which undoes its earlier deliveries",
     caughtBy: "durability",
     parts: { makeGroup: createSilentlyMergingGroup },
   },
   {
     name: "new-file-new-group",
     explanation:
-      "a member whose file has other names belongs to another group, so a rolling change of the " +
-      "file can only end with empty state",
+      "a member whose members file lists different names counts as part of another group, so a " +
+      "rolling change of the file always loses the state",
     caughtBy: "self-recovery",
     parts: {
       makeGroup: ({ settingsHash: _, ...options }, ...rest) => new ProgramGroup(options, ...rest),
@@ -186,7 +185,7 @@ const BUGS: readonly MemberBug[] = [
     name: "no-search-for-second-group",
     explanation:
       "a running group doesn't announce itself to the contacts outside its view, so two groups " +
-      "of one name run side by side forever",
+      "with the same name run side by side forever",
     caughtBy: "split-detection",
     parts: {
       makeGroup: (options, program, outbox, now) => {

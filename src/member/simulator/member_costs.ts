@@ -15,7 +15,7 @@ export const MEMBER_COSTS = {
 /**
  * Returns the costs of a run.
  *
- * @param recoveredMs The time from healing until all members were in one view; null if unknown.
+ * @param recoveryTimeMs The time from healing until all members were in one view; null if unknown.
  */
 export function computeMemberCosts(
   history: MemberHistory,

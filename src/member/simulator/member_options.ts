@@ -41,7 +41,7 @@ export const MEMBER_LOAD_KNOBS = {
     "--per-machine",
     count(1, 16),
     1,
-    "Number of members on each machine; they get proof from its kernel when one of them exits",
+    "Number of members on each machine; when one exits, the kernel proves this to the others",
   ),
   discovery: setting(
     "--discovery",
@@ -92,7 +92,7 @@ export const MEMBER_LOAD_KNOBS = {
   interval: range(
     "--interval",
     { minMs: 0, maxMs: 2000 },
-    "Time between two messages of a program: a range such as 5-20ms to draw from, or a fixed time",
+    "Time between a program's messages: a range such as 5-20ms to draw from, or a fixed time",
   ),
   logBytes: setting(
     "--log",
@@ -104,7 +104,7 @@ export const MEMBER_LOAD_KNOBS = {
     "--state",
     bytes(0, 16 * MIB_BYTES),
     0,
-    "Size of a snapshot, plus four bytes for each message",
+    "Base size of a snapshot; each message adds four bytes",
   ),
 };
 
@@ -167,7 +167,7 @@ export const MEMBER_FAULT_KNOBS = {
     "--silent-crashes",
     SHARE,
     0,
-    "Share of crashes in which the machine loses power, and closes no connection",
+    "Share of crashes in which the machine loses power, so that its connections aren't closed",
   ),
   leaves: { ...MACHINE_KNOBS.leaves, help: "How often a member is asked to leave" },
   shutdowns: fault("--shutdowns", FAULT_COUNT, 0, "How often all members are asked to leave"),
@@ -191,7 +191,7 @@ export const MEMBER_FAULT_KNOBS = {
     "--replacements",
     FAULT_COUNT,
     0,
-    "How often members are cut off, and started again on other machines while they still run",
+    "How often members are cut off, and replaced on other machines while they are still running",
   ),
   resizes: fault(
     "--resizes",
@@ -210,7 +210,7 @@ export const MEMBER_FAULT_KNOBS = {
     "--transfer-delay",
     DURATION,
     0,
-    "How long each full datagram of a state transfer takes to send",
+    "How long each full-size datagram of a state transfer takes to send",
   ),
   managerRestarts: fault(
     "--manager-restarts",
@@ -269,7 +269,7 @@ export interface MemberSimulationOptions
   readonly parts?: Partial<MemberParts>;
 }
 
-/** Returns the run in which every knob has its default. */
+/** Returns the options of a run in which every knob has its default value. */
 export function defaultMemberRun(seed: number): MemberSimulationOptions {
   return {
     seed,
@@ -310,5 +310,13 @@ export function zeroMemberCounts() {
   } satisfies FaultCounts & Record<string, number>;
 }
 
-/** The number of events of each kind in a run. The keys are part of the JSON output. */
+/**
+ * The number of events of each kind in a run. The keys are part of the JSON output. The less
+ * obvious ones are:
+ * - `rebootstraps`: bootstraps after a message has been delivered.
+ * - `rejecting`: firewalls that refuse connections.
+ * - `oneWay`: one-way partitions and link cuts.
+ * - `proofs`: proofs that a process has exited.
+ * - `minorities`: minority warnings.
+ */
 export type MemberCounts = ReturnType<typeof zeroMemberCounts>;

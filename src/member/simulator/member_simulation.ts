@@ -1,5 +1,5 @@
 /**
- * Simulates a member group. Faults occur during a first period; then everything heals, and the
+ * Simulates a member group. Faults occur during the fault period; then everything heals, and the
  * group must recover.
  */
 
@@ -147,10 +147,10 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
   }
 }
 
-/** The registry's member limit; more than any run needs. */
+/** The registry's member limit, which no run reaches. */
 const MAX_REGISTERED_MEMBERS = 1000;
 
-/** The real registry, in a process that can be restarted or partitioned off. */
+/** The real registry, in a process that can be restarted or cut off by a partition. */
 class SimulatedManager implements ManagerProcess {
   readonly #world: MemberWorld;
   #registry: Registry<Registrant>;
@@ -159,7 +159,7 @@ class SimulatedManager implements ManagerProcess {
 
   readonly machine: Machine;
 
-  /** Creates a manager that has been up for a long time. */
+  /** Creates a manager that behaves as if it had been running for a long time. */
   constructor(world: MemberWorld) {
     this.#world = world;
     this.machine = world.network.addMachine();
@@ -170,7 +170,7 @@ class SimulatedManager implements ManagerProcess {
     return this.#world.time.nowMs - (this.#upSince ?? Infinity);
   }
 
-  /** Returns the registry if this machine can reach the manager now, or else null. */
+  /** Returns the registry if the machine `from` can reach the manager now, or else null. */
   connectFrom(from: Machine): Registry<Registrant> | null {
     const isReachable = this.#upSince !== null &&
       this.#world.network.canConnect(from, this.machine);

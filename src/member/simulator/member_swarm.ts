@@ -1,4 +1,6 @@
-/** Swarm testing for member groups: each seed draws its own deployment, load and faults. */
+/**
+ * Swarm testing for member groups: each seed also chooses the deployment, the load and the faults.
+ */
 
 import { Random } from "../../base/random.ts";
 import {
@@ -8,17 +10,17 @@ import {
   NO_MEMBER_FAULTS,
 } from "./member_options.ts";
 
-/** The PRNG stream for drawing options; distinct from those that the run uses. */
+/** The ID of the PRNG stream for drawing options. It differs from the IDs that the run uses. */
 const OPTIONS_STREAM = 6;
 
 /**
- * The main kind of fault in a run, with its share of runs. Runs specialize because one kind of
- * fault can mask another.
+ * The main kind of fault in a run, with its share of runs. Each run focuses on one kind, because
+ * one kind of fault can mask another.
  *
- * - `anything`: several kinds of faults, each of which may be off.
- * - `firewalls`: partitions and dying proxies; sometimes one side crashes behind the firewall.
- * - `scheduler`: members are replaced while they still run.
- * - `restarts`: crashes and leaves of some and of all members.
+ * - `anything`: several kinds of faults, each of which may be disabled.
+ * - `firewalls`: partitions and proxy failures; sometimes one side of a partition crashes.
+ * - `scheduler`: members are replaced while they are still running.
+ * - `restarts`: some or all members crash or leave.
  * - `transfers`: slow state transfers, and faults that target them.
  * - `resizes`: members are added and removed.
  * - `manager`: the manager restarts while members can't reach it.
@@ -38,8 +40,8 @@ const PROFILES = [
 type Profile = typeof PROFILES[number][0];
 
 /**
- * Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
- * command line can express them exactly.
+ * Draws a run's options from its seed. Times are rounded to microseconds and rates to thousandths,
+ * so that a command line can express them exactly.
  */
 export function drawMemberRun(seed: number): MemberSimulationOptions {
   const random = new Random([seed, OPTIONS_STREAM]);
@@ -50,7 +52,7 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
   const maybeRate = (probability = 0.4) => chance(probability) ? between(0.2, 1) : 0;
   const profile = drawProfile(random);
   const members = chance() ? 3 : chance() ? 2 : chance(0.95) ? 4 + random.below(2) : 1;
-  const hasState = profile === "transfers" || chance(0.1);
+  const hasLargeState = profile === "transfers" || chance(0.1);
   const run: MemberSimulationOptions = {
     ...defaultMemberRun(seed),
     members,
@@ -64,9 +66,9 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
     failureTimeoutMs: chance(0.7) ? 1000 : 1000 + 100 * random.below(15),
     leaseMs: chance() ? 10_000 : 1000 * (2 + random.below(5)),
     intervalMaxMs: between(1000, 4000),
-    logBytes: hasState || chance() ? 30 + random.below(200) : 16 * 2 ** 20,
-    stateBytes: hasState ? 1000 * (2 + random.below(20)) : 0,
-    faults: { ...drawNetwork(), ...drawFaults() },
+    logBytes: hasLargeState || chance() ? 30 + random.below(200) : 16 * 2 ** 20,
+    stateBytes: hasLargeState ? 1000 * (2 + random.below(20)) : 0,
+    faults: { ...drawBaseFaults(), ...drawFaults() },
     faultPeriodMs: 1000 * (profile === "manager" ? 14 : 5 + random.below(6)),
   };
   return {
@@ -75,7 +77,7 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
     replacesPredecessor: chance(0.1),
   };
 
-  function drawNetwork(): MemberFaults {
+  function drawBaseFaults(): MemberFaults {
     const isLossy = chance(profile === "anything" ? 0.5 : 0.15);
     const delayMinMs = chance(0.7) ? between(0.1, 1) : between(1, 30);
     return {
@@ -89,7 +91,7 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
       pauseMaxMs: 1000 * upTo(5),
       downMaxMs: chance(0.6) ? between(10, 800) : between(800, 5000),
       silentCrashRate: maybeRate(),
-      transferDelayMs: hasState ? between(5, 100) : 0,
+      transferDelayMs: hasLargeState ? between(5, 100) : 0,
     };
   }
 

@@ -25,7 +25,7 @@ export interface MemberWorld<Process extends MemberProcess = MemberProcess> {
   readonly parts: MemberParts;
   readonly Codec: DatagramCodecClass;
   readonly time: VirtualTime;
-  /** The PRNG stream of processes and their supervisors. */
+  /** The PRNG stream for the processes and the scheduler. */
   readonly processRandom: Random;
   readonly counts: MemberCounts;
   readonly network: MachineNetwork;
@@ -37,14 +37,14 @@ export interface MemberWorld<Process extends MemberProcess = MemberProcess> {
   record(event: UntimedEvent): void;
   /** Adds a note to the history, for the timeline. */
   note(text: string, process?: MemberProcess): void;
-  /** Returns the number of a new message. */
+  /** Allocates a number for a new message. */
   nextMessageNumber(): MessageNumber;
   /** Ends the run because of an internal error that the history doesn't show. */
   reportDefect(description: string): void;
 }
 
 /**
- * The view that a process's components have of it. `SimulatedMember` implements and documents this
+ * A simulated process, as its components see it. `SimulatedMember` implements and documents this
  * interface.
  */
 export interface MemberProcess {
@@ -78,7 +78,7 @@ export interface ManagerProcess {
 /** The possible members of the group, from a members file or the manager. */
 export interface ContactList {
   readonly contacts: readonly Contact[];
-  /** The listed processes that the local kernel proves dead. */
+  /** The listed processes that have exited, according to the local kernel. */
   readonly dead: readonly Contact[];
   readonly isComplete: boolean;
   readonly listedAt: Millis;

@@ -3,8 +3,8 @@
  * messages.
  *
  * The scheduler stops the processes that it has replaced. If the group stays stuck, an operator
- * does what `member status` recommends. Neither touches a split group before it has had time to
- * detect the split.
+ * does what `member status` recommends. If the group is split, both wait until the group has had
+ * time to detect the split.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -23,15 +23,15 @@ const INSPECTION_INTERVAL_MS: Millis = 250;
 const MAX_STOP_DELAY_MS: Millis = 3000;
 const KILL_GRACE_MS: Millis = 7000;
 
-/** After intervening, the operator checks again this often. */
+/** After intervening, the operator checks the group again at this interval. */
 const OPERATOR_POLL_MS: Millis = 2000;
 
 export interface RecoveryResult {
   /** Why the group hadn't recovered at the deadline; null if it had. */
   readonly unsettled: string | null;
   /**
-   * The time from healing until all members were in one view; null if that needed an operator or
-   * never happened.
+   * The time from healing until all members were in one view; null if the group needed an operator
+   * or never converged.
    */
   readonly recoveryTimeMs: Millis | null;
 }
@@ -48,7 +48,7 @@ export class RecoveryMonitor {
   #hasOperatorActed = false;
   #convergedAt: Millis | null = null;
   /** The processes that have sent their final message, or have been asked to leave. */
-  readonly #finishedProcesses = new Set<SimulatedMember>();
+  readonly #handledProcesses = new Set<SimulatedMember>();
 
   constructor(
     world: MemberWorld<SimulatedMember>,
@@ -85,20 +85,20 @@ export class RecoveryMonitor {
     const isAwaitingSplitDetection = this.#splitSince <= nowMs &&
       nowMs - this.#splitSince < MAX_SPLIT_DETECTION_MS;
     if (!isAwaitingSplitDetection) this.#intervene(reachable);
-    const unsettled = this.#checkCompletion();
-    if (unsettled !== null && nowMs - this.#healedAt < livenessMs) {
+    const unsettledReason = this.#tryToFinish();
+    if (unsettledReason !== null && nowMs - this.#healedAt < livenessMs) {
       return time.after(INSPECTION_INTERVAL_MS, () => this.#inspect());
     }
     const hasSelfRecovered = this.#convergedAt !== null && !this.#hasOperatorActed;
     this.#onEnd({
-      unsettled,
+      unsettled: unsettledReason,
       recoveryTimeMs: hasSelfRecovered ? this.#convergedAt! - this.#healedAt : null,
     });
   }
 
   /**
-   * Returns the running processes whose addresses the others have, from the manager or from their
-   * files.
+   * Returns the running processes whose current addresses the other processes know, from the
+   * manager or from their members files.
    */
   #findReachable(): SimulatedMember[] {
     const { runningProcesses, managedProcesses } = this.#deployment;
@@ -116,8 +116,8 @@ export class RecoveryMonitor {
     const { supersededProcesses, runningProcesses } = this.#deployment;
     const { nowMs } = world.time;
     for (const process of nowMs >= this.#stopSupersededAt ? supersededProcesses : []) {
-      if (this.#finishedProcesses.has(process)) continue;
-      this.#finishedProcesses.add(process);
+      if (this.#handledProcesses.has(process)) continue;
+      this.#handledProcesses.add(process);
       process.leave();
       world.time.after(KILL_GRACE_MS, () => process.exit("crashed", "the scheduler kills it"));
     }
@@ -136,21 +136,21 @@ export class RecoveryMonitor {
    * Makes each member send a last message once the group has converged. Returns the reason why the
    * run can't end yet, or null.
    */
-  #checkCompletion(): string | null {
+  #tryToFinish(): string | null {
     const { runningProcesses, isSettled } = this.#deployment;
     if (!isSettled || !haveConverged(runningProcesses)) {
       return runningProcesses.map(describeProcess).join("; ");
     }
     this.#convergedAt ??= this.#world.time.nowMs;
     for (const process of runningProcesses) {
-      if (!this.#finishedProcesses.has(process)) process.program.send();
-      this.#finishedProcesses.add(process);
+      if (!this.#handledProcesses.has(process)) process.program.send();
+      this.#handledProcesses.add(process);
     }
-    const longestSequence = Math.max(
+    const maxSequenceLength = Math.max(
       ...runningProcesses.map(({ program }) => program.sequence.length),
     );
     const laggingProcess = runningProcesses.find(({ program: { sequence, undelivered } }) =>
-      undelivered.size > 0 || sequence.length < longestSequence
+      undelivered.size > 0 || sequence.length < maxSequenceLength
     );
     return laggingProcess === undefined
       ? null
@@ -159,13 +159,13 @@ export class RecoveryMonitor {
 }
 
 /**
- * Returns whether all processes are in one view that has no other members, and all have a quorum.
+ * Returns whether the processes are exactly the members of one view, and each process has a quorum.
  */
 function haveConverged(processes: readonly SimulatedMember[]): boolean {
-  const first = processes[0]?.group?.view;
-  return first?.members.length === processes.length &&
+  const firstView = processes[0]?.group?.view;
+  return firstView?.members.length === processes.length &&
     processes.every(({ group, now }) =>
-      group?.view?.group === first.group && group.view.number === first.number &&
+      group?.view?.group === firstView.group && group.view.number === firstView.number &&
       group.status(now).state === "member"
     );
 }
@@ -182,7 +182,7 @@ function isSplit(processes: readonly SimulatedMember[]): boolean {
 }
 
 function describeProcess({ name, number, group, now }: SimulatedMember): string {
-  if (group === null) return `${name}#${number} hasn't heard from the manager`;
+  if (group === null) return `${name}#${number} hasn't received a reply from the manager`;
   const { state, view, waitingFor, reason } = group.status(now);
   const viewText = view === null ? "" : ` in view ${view.number} of ${view.members.length}`;
   const waitText = waitingFor.length === 0 ? "" : `, waiting for ${waitingFor} (${reason})`;

@@ -31,7 +31,7 @@ import type { ContactList, MemberProcess, MemberWorld } from "./member_world.ts"
 import { SimulatedProgram } from "./simulated_program.ts";
 import { SimulatedRegistration } from "./simulated_registration.ts";
 
-/** The ID of the PRNG streams that the protocols draw from, one stream per process. */
+/** The ID of the protocol's PRNG streams. Each process has a separate stream with this ID. */
 const PROTOCOL_STREAM = 5;
 
 /** A graceful leave times out after this long, as in `NamedGroupHost`. */
@@ -47,8 +47,8 @@ const MAX_TICKS_PER_INSTANT = 1000;
 const FLOOD_THRESHOLD_PER_SECOND = 3000;
 
 /**
- * Every Nth view message is encoded. The others skip the codec, which would take a quarter of a
- * run's time. N is prime so that every message type gets encoded.
+ * Only one in `ENCODE_INTERVAL` view messages is encoded. The others bypass the codec, which would
+ * take a quarter of a run's time. The interval is prime so that every message type gets encoded.
  */
 const ENCODE_INTERVAL = 13;
 
@@ -59,9 +59,9 @@ const SETTINGS_HASH = 0x7e57;
 export interface LaunchOptions {
   readonly contact: Contact;
   readonly machine: Machine;
-  /** Its members file; null with a manager. */
+  /** The process's members file; null with a manager. */
   readonly file: readonly Contact[] | null;
-  /** Called when the process has installed a view. It must not call the protocol. */
+  /** Called when the process has installed a view. The callback must not call the protocol. */
   onView(member: SimulatedMember, view: View): void;
   /** Called when the process has exited. */
   onExit(member: SimulatedMember): void;
@@ -75,25 +75,25 @@ export class SimulatedMember implements MemberProcess {
   readonly #routes: MemberRoutes;
   readonly #codec: DatagramCodec;
   readonly #registration: SimulatedRegistration | null;
-  /** Each process's clock starts with the process. */
+  /** The virtual time at which the process started, which is time 0 on its clock. */
   readonly #startedAt: Millis;
-  /** Null until the manager has answered. */
+  /** Null until the first list of contacts has arrived. */
   #group: ProgramGroup | null = null;
   #listedAt: Millis;
   #timerAt: Millis = Infinity;
-  /** The actions that wait for the end of a pause; null if the process isn't paused. */
+  /** The actions that are deferred until the process resumes; null if the process isn't paused. */
   #deferredActions: (() => void)[] | null = null;
-  #failure: string | null = null;
-  #isViewAnnounced = false;
+  #failureReason: string | null = null;
+  #hasUnrecordedView = false;
   #viewMessageCount = 0;
   /** When `#viewMessageCount` was last a multiple of `FLOOD_THRESHOLD_PER_SECOND`. */
   #floodWindowStart: Millis = 0;
 
   readonly number: ProcessNumber;
-  /** Its ID in views. */
+  /** The process's member ID in views. */
   readonly id: number;
   readonly program: SimulatedProgram;
-  /** The last view that it has installed; null until it has the group's state. */
+  /** The last view that the process has installed; null until the process has the group's state. */
   lastView: View | null = null;
   /** The latest list of possible members. */
   contacts: readonly Contact[] = [];
@@ -104,10 +104,10 @@ export class SimulatedMember implements MemberProcess {
   hasLostPower = false;
 
   /** Starts the process. */
-  constructor(world: MemberWorld<SimulatedMember>, launch: LaunchOptions) {
-    const { contact, machine, file } = launch;
+  constructor(world: MemberWorld<SimulatedMember>, launchOptions: LaunchOptions) {
+    const { contact, machine, file } = launchOptions;
     this.#world = world;
-    this.#launchOptions = launch;
+    this.#launchOptions = launchOptions;
     this.#startedAt = this.#listedAt = world.time.nowMs;
     this.#socket = { machine, port: contact.port };
     this.#routes = new MemberRoutes(file ?? []);
@@ -117,12 +117,19 @@ export class SimulatedMember implements MemberProcess {
       send: (to, bytes) => this.#send(this.#routes.addressOf(to), bytes),
     });
     this.number = world.processes.push(this) - 1;
-    // IDs are random, and the low bits keep them distinct.
+    // The high 16 bits of an ID are random. The low 16 bits hold the process number plus 1, which
+    // makes the ID unique.
     this.id = world.processRandom.below(2 ** 16) * 2 ** 16 + this.number + 1;
     this.program = new SimulatedProgram(world, this);
     const address = `${formatAddress(contact)} on machine ${machine.number}`;
-    const listed = file?.map(({ name }) => name) ?? null;
-    world.record({ event: "started", process: this.number, name: contact.name, address, listed });
+    const listedNames = file?.map(({ name }) => name) ?? null;
+    world.record({
+      event: "started",
+      process: this.number,
+      name: contact.name,
+      address,
+      listed: listedNames,
+    });
     machine.ports.set(contact.port, (datagram, from) => this.#receive(datagram, from));
     this.#registration = world.manager && new SimulatedRegistration(world, world.manager, this);
     attestPredecessor(world, this);
@@ -143,7 +150,7 @@ export class SimulatedMember implements MemberProcess {
     return this.#launchOptions.machine;
   }
 
-  /** The members file that it was started with; null with a manager. */
+  /** The members file that the process was started with; null with a manager. */
   get file(): readonly Contact[] | null {
     return this.#launchOptions.file;
   }
@@ -161,7 +168,7 @@ export class SimulatedMember implements MemberProcess {
     return this.#world.network.lookUp(this.contact.host) === this.machine;
   }
 
-  /** The protocol, for its getters; null until the manager has answered. */
+  /** The protocol instance, for reading only; null until the first list of contacts has arrived. */
   get group(): Readonly<ProgramGroup> | null {
     return this.#group;
   }
@@ -172,8 +179,8 @@ export class SimulatedMember implements MemberProcess {
   }
 
   /**
-   * Returns whether this process's members file has a former address of the other process, which it
-   * therefore can't reach.
+   * Returns whether this process's members file lists a former address of the other process. If so,
+   * this process can't reach the other one.
    */
   hasStaleAddressFor({ contact: { name, host } }: SimulatedMember): boolean {
     return this.file?.some((listed) => listed.name === name && listed.host !== host) ?? false;
@@ -181,10 +188,10 @@ export class SimulatedMember implements MemberProcess {
 
   /** Runs an action after a delay, unless the process has exited. A pause delays it further. */
   after(delayMs: Millis, action: () => void): void {
-    this.#world.time.after(delayMs, () => this.#run(action));
+    this.#world.time.after(delayMs, () => this.#runOrDefer(action));
   }
 
-  /** Calls the protocol, and then runs its timers. */
+  /** Runs an action on the protocol instance, and then runs the protocol's timers. */
   act(action: (group: ProgramGroup) => void): void {
     const group = this.#group;
     if (group === null || !this.isRunning) return;
@@ -205,7 +212,7 @@ export class SimulatedMember implements MemberProcess {
       for (const contact of dead) group.markContactDead(contact);
       group.setContacts(contacts, isComplete);
     });
-    // A running group needs no proof of death, as in the real host.
+    // As in the real host, proofs of exit aren't forwarded while the group is running.
     if (dead.length === 0 || this.#group.status(this.now).state === "member") return;
     this.sendToContacts((other) =>
       other.act((group) => {
@@ -215,8 +222,8 @@ export class SimulatedMember implements MemberProcess {
   }
 
   /**
-   * Sends a request over TCP to the process at each contact's address, skipping this process's own
-   * name.
+   * Sends a request over TCP to the process at each contact's address, except for the contact with
+   * this process's name.
    */
   sendToContacts(handle: (other: SimulatedMember) => void): void {
     const { network, processes } = this.#world;
@@ -240,7 +247,7 @@ export class SimulatedMember implements MemberProcess {
       if (this.#group === null) return this.exit("left");
       this.act((group) => group.leave());
       if (this.#group.isHandingOverState) this.#world.counts.leftMidTransfer++;
-      this.after(LEAVE_TIMEOUT_MS, () => this.exit("leave-failed", "it took too long"));
+      this.after(LEAVE_TIMEOUT_MS, () => this.exit("leave-failed", "the leave timed out"));
     });
   }
 
@@ -252,7 +259,7 @@ export class SimulatedMember implements MemberProcess {
   resume(): void {
     const deferred = this.#deferredActions ?? [];
     this.#deferredActions = null;
-    for (const action of deferred) this.#run(action);
+    for (const action of deferred) this.#runOrDefer(action);
   }
 
   /**
@@ -260,14 +267,14 @@ export class SimulatedMember implements MemberProcess {
    *
    * @param isSilent Whether its connections stay open, because the whole machine is down.
    */
-  exit(how: ExitKind, reason: string | null = null, isSilent = false): void {
+  exit(exitKind: ExitKind, reason: string | null = null, isSilent = false): void {
     if (!this.isRunning) return;
     const world = this.#world;
-    this.exitKind = how;
+    this.exitKind = exitKind;
     this.hasLostPower = isSilent;
     this.machine.ports.delete(this.contact.port);
-    world.record({ event: "ended", process: this.number, how, reason });
-    if (how !== "crashed") this.#registration?.close();
+    world.record({ event: "ended", process: this.number, how: exitKind, reason });
+    if (exitKind !== "crashed") this.#registration?.close();
     if (!isSilent) closeConnections(world, this, world.processes);
     this.#launchOptions.onExit(this);
   }
@@ -278,15 +285,15 @@ export class SimulatedMember implements MemberProcess {
     const process = this.number;
     switch (event.type) {
       case "view":
-        this.#isViewAnnounced = true;
+        this.#hasUnrecordedView = true;
         return this.recordView();
       case "bootstrap":
         return world.record({ event: "bootstrap", process, listedAt: this.#listedAt });
       case "failed":
-        this.#failure = event.reason;
+        this.#failureReason = event.reason;
         return;
       case "warning":
-        if (event.isNameTaken) this.#failure = event.reason;
+        if (event.isNameTaken) this.#failureReason = event.reason;
         else if (event.isMinority) world.record({ event: "minority", process });
         else world.note(`warns: ${event.reason}`, this);
         return;
@@ -302,13 +309,14 @@ export class SimulatedMember implements MemberProcess {
   }
 
   /**
-   * Records the latest announced view. A joiner's first view is announced just before the
-   * protocol's `view` getter returns it, so this may have to be called again.
+   * Records the view of the latest `view` event in the history. A joiner's first event comes just
+   * before the protocol's `view` getter returns the view, so this method may have to be called
+   * again.
    */
   recordView(): void {
     const { view } = this.#group!;
-    if (!this.#isViewAnnounced || view === null) return;
-    this.#isViewAnnounced = false;
+    if (!this.#hasUnrecordedView || view === null) return;
+    this.#hasUnrecordedView = false;
     const toProcessNumber = ({ id }: Member) => id % 2 ** 16 - 1;
     const members = view.members.map(toProcessNumber);
     const joiners = view.joiners.map((position) => members[position]!);
@@ -324,7 +332,7 @@ export class SimulatedMember implements MemberProcess {
     const codec = this.#codec;
     const outbox: NamedGroupOutbox = {
       open: (...channel) => codec.open(...channel),
-      close: (run) => codec.close(run),
+      close: (channelId) => codec.close(channelId),
       sendViewMessage: (to, message) => {
         this.#countViewMessage();
         if (this.#viewMessageCount % ENCODE_INTERVAL === 0) codec.sendViewMessage(to, message);
@@ -358,13 +366,14 @@ export class SimulatedMember implements MemberProcess {
     if (++this.#viewMessageCount % FLOOD_THRESHOLD_PER_SECOND !== 0) return;
     if (this.now - this.#floodWindowStart < 1000) {
       this.#world.reportDefect(
-        `${this.name}#${this.number} sent ${FLOOD_THRESHOLD_PER_SECOND} messages about views within a second`,
+        `${this.name}#${this.number} sent ${FLOOD_THRESHOLD_PER_SECOND} view messages within a ` +
+          "second",
       );
     }
     this.#floodWindowStart = this.now;
   }
 
-  #run(action: () => void): void {
+  #runOrDefer(action: () => void): void {
     if (!this.isRunning) return;
     if (this.#deferredActions === null) action();
     else this.#deferredActions.push(action);
@@ -399,13 +408,21 @@ export class SimulatedMember implements MemberProcess {
   #runTimers(group: ProgramGroup): void {
     const { now } = this;
     let deadline = -Infinity;
-    for (let ticks = 0; deadline <= now && this.#failure === null && !group.hasLeft; ticks++) {
-      if (ticks === MAX_TICKS_PER_INSTANT) throw new Error("its deadline never passes");
+    for (
+      let ticks = 0;
+      deadline <= now && this.#failureReason === null && !group.hasLeft;
+      ticks++
+    ) {
+      if (ticks === MAX_TICKS_PER_INSTANT) {
+        throw new Error(
+          "its deadline never advances past the current time",
+        );
+      }
       group.tick(now);
       this.recordView();
       deadline = group.deadline;
     }
-    if (this.#failure !== null) return this.exit("failed", this.#failure);
+    if (this.#failureReason !== null) return this.exit("failed", this.#failureReason);
     if (!group.hasLeft) return this.#setTimer(deadline);
     this.exit(group.leaveFailure === null ? "left" : "leave-failed", group.leaveFailure);
   }
@@ -413,7 +430,7 @@ export class SimulatedMember implements MemberProcess {
   #setTimer(deadline: Millis): void {
     if (deadline >= this.#timerAt) return;
     this.#timerAt = deadline;
-    // Virtual time is rounded to microseconds, and a timer must not be early.
+    // Virtual time is rounded to microseconds, so add one to keep the timer from firing early.
     this.after(deadline - this.now + 0.001, () => {
       if (this.#timerAt !== deadline) return;
       this.#timerAt = Infinity;

@@ -12,16 +12,16 @@ import { toRegistryName } from "./simulated_registration.ts";
 const REPLACE_POLL_MS: Millis = 250;
 
 /**
- * Which of the awaited names the operator removes.
+ * Determines which names the operator removes, among those that a stuck process waits for.
  *
  * - `safe`: the names whose running processes, if any, are reachable and have no state yet.
  * - `unsafe`: all names, which is wrong if a member is only partitioned.
- * - `healed`: the names whose running processes can reach all others, so that members can
- *   distinguish them from dead ones.
+ * - `healed`: the names whose running processes can reach all other processes, so that members can
+ *   distinguish them from dead processes.
  */
 export type RemovalPolicy = "safe" | "unsafe" | "healed";
 
-/** Returns the names that a process waits for, if a removal could unblock it. */
+/** Returns the names that a process waits for; empty unless a removal could unblock the process. */
 export function listAwaitedNames(process: SimulatedMember): readonly string[] {
   if (process.group === null || process.isPaused) return [];
   const { state, waitingFor, reason } = process.group.status(process.now);
@@ -30,8 +30,8 @@ export function listAwaitedNames(process: SimulatedMember): readonly string[] {
 }
 
 /**
- * Removes the members that `stuckProcess` waits for, at every process that can be reached from its
- * machine. Returns whether any process accepted a removal.
+ * Removes the members that `stuckProcess` waits for. The removal is sent to every process that is
+ * reachable from `stuckProcess`'s machine. Returns whether any process accepted a removal.
  */
 export function removeAwaitedMembers(
   world: MemberWorld<SimulatedMember>,
@@ -49,10 +49,10 @@ export function removeAwaitedMembers(
     const liveProcesses = running.filter((process) =>
       process.name === name && (process.lastView !== null || !connected.includes(process))
     );
-    const isWrong = liveProcesses.some((holder) =>
+    const isWrong = liveProcesses.some((liveProcess) =>
       policy !== "healed" ||
       running.some((otherProcess) =>
-        holder.hasStaleAddressFor(otherProcess) || otherProcess.hasStaleAddressFor(holder)
+        liveProcess.hasStaleAddressFor(otherProcess) || otherProcess.hasStaleAddressFor(liveProcess)
       )
     );
     if (isWrong && policy !== "unsafe") continue;
@@ -75,8 +75,9 @@ export function removeAwaitedMembers(
 }
 
 /**
- * Returns whether `member remove` refuses, as `GroupSurvey` does: a process of that name answers,
- * and isn't just the replacement of a suspected process.
+ * Returns whether `member remove` refuses to remove this name. Like `GroupSurvey`, it refuses if a
+ * process with that name replies, unless that process is only the replacement for a suspected
+ * process.
  */
 function isRemovalRefused(name: string, connected: readonly SimulatedMember[]): boolean {
   const responsive = connected.filter(({ isPaused }) => !isPaused);
@@ -101,16 +102,16 @@ function isRemovalRefused(name: string, connected: readonly SimulatedMember[]): 
         replies.every(({ id }) => id !== contact.id)
       )
     );
-  return replies.some(({ name: otherProcess, id, status: { state, reason, waitingFor } }) => {
-    if (waitingFor.includes(otherProcess)) return false;
+  return replies.some(({ name: replierName, id, status: { state, reason, waitingFor } }) => {
+    if (waitingFor.includes(replierName)) return false;
     const isJoiner = state === "joining" && members.every((member) => member.id !== id);
-    return otherProcess === name && !(isJoiner && (hasPredecessor || reason === "name-conflict"));
+    return replierName === name && !(isJoiner && (hasPredecessor || reason === "name-conflict"));
   });
 }
 
 /**
- * Makes a process declare its predecessor dead whenever it waits for the predecessor, as
- * `--replace` does.
+ * Simulates `--replace`: the process declares its predecessor dead whenever it has to wait for that
+ * predecessor.
  */
 export function replacePredecessor(
   world: MemberWorld<SimulatedMember>,

@@ -7,10 +7,10 @@ import type { Program } from "../protocol/program_group.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import type { MemberProcess, MemberWorld } from "./member_world.ts";
 
-/** A program sends nothing while this many of its messages are undelivered. */
+/** A program stops sending while this many of its messages are undelivered. */
 const MAX_UNDELIVERED = 3;
 
-/** The longest time that a program takes for a snapshot. */
+/** The longest time that a program needs to take a snapshot. */
 const MAX_SNAPSHOT_DELAY_MS: Millis = 200;
 
 export class SimulatedProgram implements Program {
@@ -18,7 +18,7 @@ export class SimulatedProgram implements Program {
   readonly #member: MemberProcess;
   /** The program's state. */
   sequence: MessageNumber[] = [];
-  /** The program's own messages that haven't been delivered to it. */
+  /** The messages that this program has sent, and that haven't been delivered to it yet. */
   readonly undelivered = new Set<MessageNumber>();
 
   constructor(world: MemberWorld, member: MemberProcess) {

@@ -1,6 +1,6 @@
 /**
- * Simulates a process's requests to the manager, as `GroupRegistration` and `Registration` make
- * them: it registers, renews its lease, reports its view, and reads the member list.
+ * Simulates the requests that `GroupRegistration` and `Registration` send to the manager: a process
+ * registers, renews its lease, reports its view, and reads the member list.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -12,16 +12,19 @@ import type { ManagerProcess, MemberProcess, MemberWorld } from "./member_world.
 const GROUP_NAME = "group";
 
 /**
- * How often the list is read while a process searches for others, and while it is the first member
- * of a view.
+ * How often a process reads the member list: while it searches for other members, and while it is
+ * the first member of a view.
  */
 const DISCOVERY_POLL_MS: Millis = 500;
 const FIRST_MEMBER_POLL_MS: Millis = 2000;
 
-/** A proven death stays in each list as long as reads are at most this far apart. */
+/**
+ * Processes that were proven dead are remembered as long as the member list is read at least this
+ * often.
+ */
 const DEATH_RETENTION_MS: Millis = 5000;
 
-/** The first and the longest delay after a failed request. */
+/** The initial and the maximum delay before a failed request is retried. */
 const INITIAL_RETRY_MS: Millis = 250;
 const MAX_RETRY_MS: Millis = 3000;
 
@@ -38,16 +41,16 @@ export class SimulatedRegistration {
   readonly #manager: ManagerProcess;
   readonly #member: MemberProcess;
   readonly #registrant: Registrant;
-  #lease: string | null = null;
+  #leaseId: string | null = null;
   #leaseCount = 0;
   /** Whether another process has registered under the same name. */
   #isReplaced = false;
   #failureCount = 0;
-  /** The proven deaths that each list includes. */
+  /** The contacts that were proven dead. They are included in every `ContactList`. */
   #deadContacts: readonly Contact[] = [];
   #listReadAt: Millis = -Infinity;
 
-  /** Starts registering. */
+  /** Starts registering the process with the manager. */
   constructor(world: MemberWorld, manager: ManagerProcess, member: MemberProcess) {
     const { contact: { name, host, port }, id, number } = member;
     this.#world = world;
@@ -73,9 +76,9 @@ export class SimulatedRegistration {
 
   /** Releases the lease, if the manager is reachable. */
   close(): void {
-    if (this.#lease === null) return;
+    if (this.#leaseId === null) return;
     const { name, id } = this.#registrant;
-    this.#manager.connectFrom(this.#member.machine)?.deregister(name, this.#lease, this.#now, id);
+    this.#manager.connectFrom(this.#member.machine)?.deregister(name, this.#leaseId, this.#now, id);
   }
 
   get #now(): Millis {
@@ -94,24 +97,24 @@ export class SimulatedRegistration {
   }
 
   #refresh(registry: Registry<Registrant>): void {
-    if (this.#lease === null) return this.#open(registry);
+    if (this.#leaseId === null) return this.#registerFirstTime(registry);
     if (!this.#isReplaced) {
-      const { type } = registry.renew(this.#registrant.name, this.#lease, this.#now);
+      const { type } = registry.renew(this.#registrant.name, this.#leaseId, this.#now);
       this.#isReplaced = type === "replaced";
       if (type === "unknown") this.#register(registry);
     }
     this.#reportView(registry);
   }
 
-  #open(registry: Registry<Registrant>): void {
+  #registerFirstTime(registry: Registry<Registrant>): void {
     if (this.#isNameTaken(registry)) {
       return this.#member.exit("failed", `${this.#member.name} is already in the group`);
     }
     this.#register(registry);
-    this.#poll(0);
+    this.#pollAfter(0);
   }
 
-  /** Returns whether the process that is listed under this name answers. */
+  /** Returns whether another process is registered under this name, and replies to requests. */
   #isNameTaken(registry: Registry<Registrant>): boolean {
     const { processes, network } = this.#world;
     const registration = registry.members(this.#now)
@@ -123,9 +126,9 @@ export class SimulatedRegistration {
   }
 
   #register(registry: Registry<Registrant>): void {
-    this.#lease = `${this.#member.number}.${++this.#leaseCount}`;
+    this.#leaseId = `${this.#member.number}.${++this.#leaseCount}`;
     this.#isReplaced = false;
-    registry.register(this.#registrant, this.#lease, this.#now);
+    registry.register(this.#registrant, this.#leaseId, this.#now);
     this.#world.record({ event: "registered", process: this.#member.number });
   }
 
@@ -144,11 +147,11 @@ export class SimulatedRegistration {
     );
   }
 
-  #poll(delayMs: Millis): void {
+  #pollAfter(delayMs: Millis): void {
     this.#member.after(delayMs + this.#world.network.roundTripMs, () => {
       const registry = this.#manager.connectFrom(this.#member.machine);
       if (registry !== null && this.#needsList) this.#readList(registry);
-      this.#poll(DISCOVERY_POLL_MS);
+      this.#pollAfter(DISCOVERY_POLL_MS);
     });
   }
 

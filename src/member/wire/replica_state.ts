@@ -15,7 +15,7 @@ import {
 import type { StateCodec } from "../protocol/program_group.ts";
 import type { LogPosition, ReplicaState, SenderCounts } from "../protocol/replica_log.ts";
 
-/** Far more senders than any real group has. */
+/** A sanity limit, far above the number of senders in any real group. */
 const MAX_SENDERS = 10_000_000;
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
@@ -23,7 +23,10 @@ const id = integer(1, 2 ** 32 - 1);
 const digest = integer(-(2 ** 31), 2 ** 31 - 1);
 const name = text(1, 64);
 
-/** All fields except the snapshot's content and the log. The names are part of the wire format. */
+/**
+ * All fields except the snapshot's content and the log. `isKept` is whether the state includes a
+ * log. The field names are part of the wire format.
+ */
 interface Header {
   readonly position: number;
   readonly digest: readonly number[];
@@ -33,7 +36,7 @@ interface Header {
   readonly isKept: boolean;
 }
 
-const header: Check<Header> = record<Header>({
+const checkHeader: Check<Header> = record<Header>({
   position: count,
   digest: array(digest, 2),
   senders: array(record<SenderCounts>({ id, name, seq: count, own: count }), MAX_SENDERS),
@@ -64,19 +67,19 @@ export const stateCodec: StateCodec = {
   },
   decode(bytes) {
     try {
-      const start = HEADER_BYTES + readFrameLength(bytes);
-      const { position, digest: [a = 0, b = 0], senders, names, snapshot, isKept } = header(
-        decodeValue(bytes.subarray(HEADER_BYTES, start)),
+      const snapshotStart = HEADER_BYTES + readFrameLength(bytes);
+      const { position, digest: [a = 0, b = 0], senders, names, snapshot, isKept } = checkHeader(
+        decodeValue(bytes.subarray(HEADER_BYTES, snapshotStart)),
         "state",
       );
-      const end = start + (snapshot?.bytes ?? 0);
-      if (end > bytes.length) return null;
+      const snapshotEnd = snapshotStart + (snapshot?.bytes ?? 0);
+      if (snapshotEnd > bytes.length) return null;
       const from: LogPosition = { position, digest: [a, b], senders };
       return {
         snapshot: snapshot &&
-          { isJson: snapshot.isJson, content: bytes.slice(start, end) },
+          { isJson: snapshot.isJson, content: bytes.slice(snapshotStart, snapshotEnd) },
         from,
-        log: isKept ? bytes.subarray(end) : null,
+        log: isKept ? bytes.subarray(snapshotEnd) : null,
         names: new Map(names.map(({ id, name }) => [id, name])),
       } satisfies ReplicaState;
     } catch {

@@ -1,14 +1,14 @@
 /**
  * Checks uniform agreement: if any process delivers a message, every correct process delivers it.
  *
- * "Uniform" means that a delivery counts even if the process crashes afterwards. Only a process
- * that finished the run can be shown never to have delivered a message. If a message is missing at
- * a process that didn't finish or left no log, the verdict is inconclusive.
+ * "Uniform" means that a delivery counts even if the process crashes afterwards. A missing delivery
+ * is a violation only at a process that finished the run. If a message is missing at a process that
+ * didn't finish or left no log, the verdict is inconclusive.
  *
- * If the membership changes, agreement applies to the members that stay. An excluded process
+ * If the membership changes, agreement applies to the members that remain. An excluded process
  * needn't deliver anything, but its deliveries still count if the order is uniform.
  *
- * A message that no process delivered violates its sender's validity, not agreement.
+ * A message that no process delivered violates validity, not agreement.
  *
  * Hadzilacos and Toueg 1994, section 4.
  */
@@ -50,10 +50,10 @@ function findPartialDelivery(
   index: MessageIndex,
   expectedLogs: readonly DeliveryLog[],
 ): Delivery | null {
-  const deliveredBy = index.countDeliveries(expectedLogs);
+  const deliveryCounts = index.countDeliveries(expectedLogs);
   for (const log of index.logs) {
     for (const m of log.firstDeliveries) {
-      if (deliveredBy[m]! < expectedLogs.length && !index.isDeliveredOnlyByExcluded(m)) {
+      if (deliveryCounts[m]! < expectedLogs.length && !index.isDeliveredOnlyByExcluded(m)) {
         return { log, m };
       }
     }

@@ -2,9 +2,9 @@
  * Checks latency bounds, a bounded liveness property: messages are delivered as soon as the network
  * allows.
  *
- * While faults are active, a delivery may take any time. Once they stop, all repairs must succeed
- * within a bound that depends only on the network. The simulator supplies both the fault-free
- * periods and the bound.
+ * While faults are active, a delivery may take arbitrarily long. Once the faults stop, recovery
+ * must complete within a bound that depends only on the network. The simulator supplies both the
+ * fault-free periods and the bound.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -13,7 +13,7 @@ import type { Run } from "../../history/run.ts";
 import type { FaultFreePeriod, LatencyBounds } from "../history/latency_bounds.ts";
 import type { WitnessEvent } from "../history/message_index.ts";
 
-/** A first multicast, a delivery or the end of the run came too late. */
+/** A process's first multicast, a delivery or the end of the run missed its deadline. */
 export interface LatencyBoundViolation {
   readonly sentence: string;
   /** The late delivery; empty for a late start or end. */
@@ -33,37 +33,39 @@ export function checkLatencyBounds(
   if (bounds.faultFreePeriods.every(({ from, to }) => to - from <= bounds.maxDeliveryMs)) {
     return null;
   }
-  const columns = [...run.journals].map(([process, journal]) => ({
+  const processColumns = [...run.journals].map(([process, journal]) => ({
     process,
     columns: journal.columns(),
   }));
-  const multicasts = new Map(
-    columns.map((entry) => [entry.process, multicastTimes(entry.columns)]),
+  const multicastTimesByProcess = new Map(
+    processColumns.map((entry) => [entry.process, multicastTimes(entry.columns)]),
   );
   // Joiners start later, so only the first view's members are checked.
-  const isFounder = (process: ProcessId) =>
+  const isInitialMember = (process: ProcessId) =>
     (run.journals.get(process)!.views[0]?.number ?? 1) === 1;
-  const firstMulticastAt = new Map([...multicasts].filter(([process]) => isFounder(process)));
-  const lateStart = findLateStart(firstMulticastAt, bounds);
+  const initialMembersTimes = new Map(
+    [...multicastTimesByProcess].filter(([process]) => isInitialMember(process)),
+  );
+  const lateStart = findLateStart(initialMembersTimes, bounds);
   if (lateStart !== null) return { sentence: lateStart, witnessEvents: [] };
   if (isReliable) {
-    for (const { process, columns: { kind, sender, seq, at } } of columns) {
+    for (const { process, columns: { kind, sender, seq, at } } of processColumns) {
       let position = -1;
       for (let i = 0; i < kind.length; i++) {
         if (kind[i] !== DELIVER) continue;
         position++;
-        const multicastAt = multicasts.get(sender[i]!)?.[seq[i]!];
+        const multicastAt = multicastTimesByProcess.get(sender[i]!)?.[seq[i]!];
         if (multicastAt === undefined) continue;
         const dueAt = findDeadline(multicastAt, bounds.faultFreePeriods, bounds.maxDeliveryMs);
-        // Messages received through a state transfer have no time.
+        // Messages received through a state transfer have no delivery time.
         if (!(at[i]! > dueAt)) continue;
         const message = `${sender[i]}:${seq[i]}`;
-        const sentence = describeLateDelivery(process, message, at[i]! - multicastAt, bounds);
-        return { sentence, witnessEvents: [{ process, position, message }] };
+        const description = describeLateDelivery(process, message, at[i]! - multicastAt, bounds);
+        return { sentence: description, witnessEvents: [{ process, position, message }] };
       }
     }
   }
-  const lateFinish = findLateFinish(run, [...multicasts.values()], bounds);
+  const lateFinish = findLateFinish(run, [...multicastTimesByProcess.values()], bounds);
   return lateFinish === null ? null : { sentence: lateFinish, witnessEvents: [] };
 }
 
@@ -98,43 +100,42 @@ function describeLateDelivery(
 ): string {
   return `process ${process} delivered ${message} ${
     formatSeconds(elapsedMs)
-  } after its multicast, although ` +
-    `nothing had gone wrong for more than ${
-      formatSeconds(maxDeliveryMs)
-    }, and that is enough in this network`;
+  } after its multicast, ` +
+    `although there had been no fault for more than ${formatSeconds(maxDeliveryMs)}, the bound ` +
+    "for this network";
 }
 
 /** Processes must start multicasting as soon as the handshake is done. */
 function findLateStart(
-  multicasts: ReadonlyMap<ProcessId, readonly Millis[]>,
+  multicastTimesByProcess: ReadonlyMap<ProcessId, readonly Millis[]>,
   { faultFreePeriods, maxStartMs }: LatencyBounds,
 ): string | null {
   const dueAt = findDeadline(0, faultFreePeriods, maxStartMs);
-  for (const [process, times] of multicasts) {
+  for (const [process, times] of multicastTimesByProcess) {
     const firstMulticastAt = times[1];
     if (firstMulticastAt === undefined || firstMulticastAt <= dueAt) continue;
     return `process ${process} didn't multicast before ${
       formatSeconds(firstMulticastAt)
-    }, although nothing had ` +
-      `gone wrong for more than ${formatSeconds(maxStartMs)}, and that is enough in this network`;
+    }, although ` +
+      `there had been no fault for more than ${formatSeconds(maxStartMs)}, the bound for this ` +
+      "network";
   }
   return null;
 }
 
 function findLateFinish(
   { incomplete }: Run,
-  multicasts: readonly Millis[][],
+  multicastTimesByProcess: readonly Millis[][],
   { faultFreePeriods, maxFinishMs }: LatencyBounds,
 ): string | null {
   const { from, to } = faultFreePeriods.at(-1)!;
   // A process that never finishes is a liveness violation, which is reported separately.
   if (incomplete.size > 0) return null;
-  const startedAt = Math.max(from, ...multicasts.map((times) => times.at(-1) ?? 0));
+  const startedAt = Math.max(from, ...multicastTimesByProcess.map((times) => times.at(-1) ?? 0));
   if (to - startedAt <= maxFinishMs) return null;
-  return `the last process finished ${
-    formatSeconds(to - startedAt)
-  } after the last multicast, although ` +
-    `nothing went wrong in that time, and ${formatSeconds(maxFinishMs)} are enough in this network`;
+  return `the last process finished ${formatSeconds(to - startedAt)} after the last multicast, ` +
+    "although there was no fault in that time, and the bound for this network is " +
+    `${formatSeconds(maxFinishMs)}`;
 }
 
 function formatSeconds(ms: Millis): string {

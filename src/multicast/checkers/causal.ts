@@ -3,23 +3,24 @@
  * delivers m' unless it has already delivered m.
  *
  * The "happened before" relation is computed from the journals alone, because the protocol's clocks
- * may be broken. m' depends on everything that its sender had multicast or *delivered* before it; a
- * message that was received but held back doesn't count. Direct dependencies suffice: if a chain m
- * → m1 → m' is delivered out of order somewhere, then so is m → m1 or m1 → m'.
+ * may be broken. m' depends on every message that its sender had multicast or *delivered* before
+ * multicasting m'; a message that was received but held back doesn't count. Direct dependencies
+ * suffice: if a chain m → m1 → m' is delivered out of order somewhere, then so is m → m1 or m1 →
+ * m'.
  *
- * As for FIFO, a dependency that is never delivered is a violation, like a late one. Holes in a
- * damaged journal prove nothing, and the dependencies of a message from a process without a journal
- * are unknown. Both make the verdict inconclusive.
+ * As with FIFO order, a dependency that is never delivered is a violation, just like one that is
+ * delivered late. Gaps in a damaged journal prove nothing, and the dependencies of a message from a
+ * process without a journal are unknown. Both cases make the verdict inconclusive.
  *
- * **Rejoining members.** An excluded member may have delivered messages that the group hadn't. If
- * it rejoins before the sender of such a message does, no other member can have the message that
- * its next ones depend on. So a delivery in a view that excluded the process counts as a dependency
- * only if the message belongs to that view for the others too.
+ * **Rejoining members.** An excluded member may have delivered a message m that the group hadn't
+ * delivered. If the member rejoins before m's sender does, the member's next messages depend on m,
+ * which no other member can have. So a delivery in a view that excluded the process counts as a
+ * dependency only if the message also belongs to that view at the other members.
  *
- * **Algorithm.** For a sender p and a process q, walk through p's journal and track the last
- * position at q of all messages that p has delivered or multicast so far. If p then multicasts a
- * message that q delivered before that position, q has violated the order. O(N·D) for N processes
- * and D deliveries.
+ * **Algorithm.** For a sender p and a receiver q, walk through p's journal. Among the messages that
+ * p has delivered or multicast so far, track the highest position in q's log. If p then multicasts
+ * a message that q delivered before that position, q has violated the order. This takes O(N·D) time
+ * for N processes and D deliveries.
  *
  * Hadzilacos and Toueg 1994, section 3.3; Lamport 1978, section 1.
  */
@@ -31,22 +32,25 @@ import { holdsUnless, type Verdict, violated } from "./verdict.ts";
 /**
  * Takes O(N·D) time for N processes and D deliveries.
  *
- * @param receivers The processes to check. The deliveries of all others still count as causes.
+ * @param receivers The processes to check. The deliveries of all other processes still count as
+ * dependencies.
  */
 export function checkCausal(index: MessageIndex, receivers = index.logs): Verdict {
-  const fifo = checkFifoFor("causal", index, receivers);
-  if (fifo.outcome === "violated") return fifo;
-  let inconclusiveReason = fifo.reason;
+  const fifoVerdict = checkFifoFor("causal", index, receivers);
+  if (fifoVerdict.outcome === "violated") return fifoVerdict;
+  let inconclusiveReason = fifoVerdict.reason;
   const senders = index.logs.map((log) => ({ log, actions: dependencyActions(log, index) }));
   const senderCount = (index.logs.at(-1)?.process ?? 0) + 1;
   for (const receiver of receivers) {
-    const counts = new Uint32Array(senderCount);
+    const deliveredCountBySender = new Uint32Array(senderCount);
     for (const m of receiver.firstDeliveries) {
-      if (index.multicastEvents[m]! >= 0) counts[index.senderOf(m)]!++;
+      if (index.multicastEvents[m]! >= 0) deliveredCountBySender[index.senderOf(m)]!++;
     }
     for (const { log: sender, actions } of senders) {
-      const count = counts[sender.process]!;
-      const violation = count === 0 ? null : findViolation(actions, count, receiver, index);
+      const deliveredCount = deliveredCountBySender[sender.process]!;
+      const violation = deliveredCount === 0
+        ? null
+        : findViolation(actions, deliveredCount, receiver, index);
       if (violation === null) continue;
       if (!violation.isInconclusive) return describeViolation(sender, receiver, violation, index);
       inconclusiveReason ??= `process ${receiver.process}'s damaged log has ` +
@@ -66,7 +70,10 @@ interface CausalViolation {
   isInconclusive: boolean;
 }
 
-/** Returns a process's actions, without the deliveries that don't count as dependencies. */
+/**
+ * Returns a process's multicasts and deliveries, without the deliveries that don't count as
+ * dependencies.
+ */
 function dependencyActions(log: DeliveryLog, index: MessageIndex): Int32Array {
   const nonUniformMessages = index.nonUniformDeliveries(log);
   return nonUniformMessages.size === 0
@@ -75,9 +82,9 @@ function dependencyActions(log: DeliveryLog, index: MessageIndex): Int32Array {
 }
 
 /**
- * Returns the receiver's first violation against one sender's actions, or null.
+ * Returns the receiver's first violation that involves one sender's messages, or null.
  *
- * @param remainingCount The number of the multicasts among `actions` that the receiver delivered.
+ * @param remainingCount How many of the multicasts in `actions` the receiver delivered.
  */
 function findViolation(
   actions: Int32Array,
@@ -86,10 +93,10 @@ function findViolation(
   index: MessageIndex,
 ): CausalViolation | null {
   const positions = index.positionsIn(receiver);
-  let lastPosition = -1; // The receiver's last position of any dependency so far.
+  let lastPosition = -1; // The highest position of any dependency so far in the receiver's log.
   let lastDependency = -1; // The dependency at that position.
   let undeliveredDependency = -1; // A dependency that the receiver never delivered.
-  let isInconclusive: CausalViolation | null = null;
+  let inconclusiveViolation: CausalViolation | null = null;
   for (const action of actions) {
     const m = action < 0 ? ~action : action;
     const position = positions[m]!;
@@ -104,7 +111,7 @@ function findViolation(
           isInconclusive: receiver.isDamaged,
         };
         if (!receiver.isDamaged) return violation;
-        isInconclusive ??= violation;
+        inconclusiveViolation ??= violation;
       }
       if (--remainingCount === 0) break;
     }
@@ -115,7 +122,7 @@ function findViolation(
       lastDependency = m;
     }
   }
-  return isInconclusive;
+  return inconclusiveViolation;
 }
 
 function describeViolation(
@@ -136,7 +143,10 @@ function describeViolation(
   );
 }
 
-/** Finds a delivered message whose multicast may have happened but is in no journal. */
+/**
+ * Describes a delivered message that may have been multicast, although no journal records the
+ * multicast; null if there is none.
+ */
 function findUnknownDependencies(index: MessageIndex): string | null {
   for (const log of index.logs) {
     for (const m of log.firstDeliveries) {

@@ -1,6 +1,6 @@
 /**
- * Checks a run without logs by its digests. A property that counts and fingerprints don't decide is
- * inconclusive, and a measure that can't be counted is null.
+ * Checks a run that kept no logs, using its digests. A property is inconclusive if counts and
+ * fingerprints don't decide it, and a measure is null if it can't be computed from them.
  *
  * Each verdict is either one that the journal checkers could have given for the same run, or
  * `inconclusive`. (This ignores the chance that two different sets or sequences share a 64-bit
@@ -49,9 +49,12 @@ import {
   violatedBy,
 } from "./verdict.ts";
 
-const NO_LOGS = "no logs were kept";
+const NO_LOGS_REASON = "no logs were kept";
 
-/** The `DisorderMeasures` that digests provide; null where they can't. */
+/**
+ * The `DisorderMeasures` that can be computed from digests. A measure is null if the digests don't
+ * determine it.
+ */
 export interface DigestMeasures {
   readonly compared: number;
   readonly messages: number | null;
@@ -82,9 +85,9 @@ export function checkDigests(run: DigestRun): DigestCheckResult {
     fifo: checkFifo("fifo", run, logs),
     causal: checkCausal(run, logs),
     total: checkTotal(run, logs),
-    prefix: inconclusive("prefix", NO_LOGS),
-    clock: inconclusive("clock", NO_LOGS),
-    views: inconclusive("views", NO_LOGS),
+    prefix: inconclusive("prefix", NO_LOGS_REASON),
+    clock: inconclusive("clock", NO_LOGS_REASON),
+    views: inconclusive("views", NO_LOGS_REASON),
   };
   return {
     verdicts: downgradeIfUnobserved(
@@ -108,15 +111,15 @@ function checkIntegrity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   for (const log of logs) {
     const { process, digest: { firstRepeat, firstEarly } } = log;
     if (firstRepeat !== null) {
-      const sentence = `process ${process} delivered ${formatMessage(firstRepeat)} twice`;
-      return violated("integrity", sentence, [toWitnessEvent(process, firstRepeat)]);
+      const description = `process ${process} delivered ${formatMessage(firstRepeat)} twice`;
+      return violated("integrity", description, [toWitnessEvent(process, firstRepeat)]);
     }
     // A message not known to have been multicast at all is handled below.
     if (firstEarly !== null && firstEarly.seq <= log.digest.multicast) {
-      const sentence = `process ${process} delivered its own ${
+      const description = `process ${process} delivered its own ${
         formatMessage(firstEarly)
       } before it multicast it`;
-      return violated("integrity", sentence, [toWitnessEvent(process, firstEarly)]);
+      return violated("integrity", description, [toWitnessEvent(process, firstEarly)]);
     }
     const unsentVerdict = findUnsentDelivery(run, log);
     if (unsentVerdict?.outcome === "violated") return unsentVerdict;
@@ -126,18 +129,18 @@ function checkIntegrity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   return holdsUnless("integrity", inconclusiveReason);
 }
 
-/** Finds a delivery that its sender is not known to have multicast. */
+/** Finds a delivered message that isn't known to have been multicast by its sender. */
 function findUnsentDelivery({ digests, incomplete }: DigestRun, { process, digest }: DigestLog) {
-  let inconclusiveReason: Verdict | null = null;
+  let inconclusiveVerdict: Verdict | null = null;
   for (const [sender, { highest }] of digest.senders.entries()) {
-    const multicast = digests.get(sender)?.multicast ?? 0;
-    if (highest <= multicast) continue;
+    const multicastCount = digests.get(sender)?.multicast ?? 0;
+    if (highest <= multicastCount) continue;
     const message = `${sender}:${highest}`;
     if (incomplete.has(sender) || !digests.has(sender)) {
-      inconclusiveReason ??= inconclusive(
+      inconclusiveVerdict ??= inconclusive(
         "integrity",
         `process ${process} delivered ${message}, and process ${sender} left no complete digest ` +
-          "to say whether it multicast it",
+          "to confirm the multicast",
       );
       continue;
     }
@@ -147,7 +150,7 @@ function findUnsentDelivery({ digests, incomplete }: DigestRun, { process, diges
       [], // Digests don't keep the delivery's position.
     );
   }
-  return inconclusiveReason;
+  return inconclusiveVerdict;
 }
 
 function describePossibleDuplicates({ process, digest }: DigestLog): string {
@@ -178,7 +181,8 @@ function checkValidity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
     }
     inconclusiveReason ??= isComplete
       ? `process ${process} may not have delivered all of its ${multicast} messages`
-      : `process ${process} didn't finish, and hasn't delivered all that it multicast`;
+      : `process ${process} didn't finish, and hasn't delivered all the messages that it ` +
+        "multicast";
   }
   const processWithoutDigest = findProcessWithoutDigest(run);
   if (processWithoutDigest !== undefined) {
@@ -201,16 +205,16 @@ function checkFifo(
     const { sender, seq } = firstSkip;
     if (seq > (digests.get(sender)?.multicast ?? 0)) {
       inconclusiveReason ??=
-        `no digest says that ${formatMessage(firstSkip)}, delivered by process ${process}, was ` +
-        "multicast";
+        `no digest confirms that ${formatMessage(firstSkip)}, delivered by process ${process}, ` +
+        "was multicast";
       continue;
     }
-    const sentence =
+    const description =
       `process ${process} delivered ${formatMessage(firstSkip)} before or without one of ` +
       `the messages that process ${sender} multicast earlier`;
-    return violated(property, sentence, [toWitnessEvent(process, firstSkip)]);
+    return violated(property, description, [toWitnessEvent(process, firstSkip)]);
   }
-  // If no number was skipped, every delivery was in sequence or a duplicate.
+  // If no sequence number was skipped, every delivery was either in sequence or a duplicate.
   return holdsUnless(property, inconclusiveReason);
 }
 
@@ -219,23 +223,25 @@ function checkFifo(
  */
 function checkCausal(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   const { processes, digests } = run;
-  const fifo = checkFifo("causal", run, logs);
-  if (fifo.outcome !== "holds") return fifo;
-  const multicasts = range(processes).map((p) => digests.get(p)?.multicast ?? 0);
-  const areMulticastsConfirmed = multicasts.every((count, p) => highestDelivered(p, logs) <= count);
-  const hasSingleSender = multicasts.filter((count) => count > 0).length <= 1;
-  // A message delivered before its multicast may be its own cause.
+  const fifoVerdict = checkFifo("causal", run, logs);
+  if (fifoVerdict.outcome !== "holds") return fifoVerdict;
+  const multicastCounts = range(processes).map((p) => digests.get(p)?.multicast ?? 0);
+  const areMulticastsConfirmed = multicastCounts.every((count, p) =>
+    highestDelivered(p, logs) <= count
+  );
+  const hasSingleSender = multicastCounts.filter((count) => count > 0).length <= 1;
+  // A message that was delivered before it was multicast may depend on itself.
   const hasEarlyDelivery = logs.some(({ digest }) => digest.firstEarly !== null);
   return areMulticastsConfirmed && hasSingleSender && !hasEarlyDelivery
-    ? fifo
-    : inconclusive("causal", NO_LOGS);
+    ? fifoVerdict
+    : inconclusive("causal", NO_LOGS_REASON);
 }
 
 // --- total order
 
 function checkTotal(run: DigestRun, allLogs: readonly DigestLog[]): Verdict {
-  const tooFewVerdict = inconclusiveIfTooFewLogs("total", run, allLogs, "digest");
-  if (tooFewVerdict !== null) return tooFewVerdict;
+  const tooFewLogsVerdict = inconclusiveIfTooFewLogs("total", run, allLogs, "digest");
+  if (tooFewLogsVerdict !== null) return tooFewLogsVerdict;
   // A process without deliveries agrees with all others.
   const [first, ...others] = allLogs.filter(({ digest }) => countDeliveries(digest) > 0);
   if (first === undefined || others.length === 0) return holds("total");
@@ -244,23 +250,23 @@ function checkTotal(run: DigestRun, allLogs: readonly DigestLog[]): Verdict {
     return inconclusive("total", describePossibleDuplicates(uncertainLog));
   }
   const logs = [first, ...others];
-  const pair = findReordered(logs);
+  const pair = findReorderedPair(logs);
   if (pair !== null) {
     const [a, b] = pair;
-    const sentence = `processes ${a} and ${b} delivered the same messages in different orders`;
-    return violatedBy("total", sentence, pair);
+    const description = `processes ${a} and ${b} delivered the same messages in different orders`;
+    return violatedBy("total", description, pair);
   }
-  const other = others.find(({ digest }) => digest.setHash !== first.digest.setHash);
-  if (other === undefined) return holds("total");
+  const differingLog = others.find(({ digest }) => digest.setHash !== first.digest.setHash);
+  if (differingLog === undefined) return holds("total");
   return inconclusive(
     "total",
-    `processes ${first.process} and ${other.process} did not deliver the same messages, and ` +
-      NO_LOGS,
+    `processes ${first.process} and ${differingLog.process} did not deliver the same messages, and ` +
+      NO_LOGS_REASON,
   );
 }
 
-/** Finds two processes that delivered the same set in different sequences. */
-function findReordered(logs: readonly DigestLog[]): [ProcessId, ProcessId] | null {
+/** Finds two processes that delivered the same set of messages in different orders. */
+function findReorderedPair(logs: readonly DigestLog[]): [ProcessId, ProcessId] | null {
   const firstLogBySetHash = new Map<string, DigestLog>();
   for (const log of logs) {
     const { setHash, sequenceHash } = log.digest;
@@ -275,28 +281,33 @@ function findReordered(logs: readonly DigestLog[]): [ProcessId, ProcessId] | nul
 
 function measureDigests(run: DigestRun, logs: readonly DigestLog[]): DigestMeasures {
   const areCountsExact = logs.every(({ digest }) => areDuplicatesKnown(digest));
-  const messages = countMessages(run, logs);
-  const total = messages === null ? null : sumBy(messages, (count) => count);
-  const repeated = sumBy(logs, ({ digest }) => sumBy(digest.senders, (counts) => counts.repeated));
+  const countsBySender = countMessages(run, logs);
+  const messageCount = countsBySender === null ? null : sumBy(countsBySender, (count) => count);
+  const duplicateCount = sumBy(
+    logs,
+    ({ digest }) => sumBy(digest.senders, (counts) => counts.repeated),
+  );
   const countLost = (selectedLogs: readonly DigestLog[]) => {
     const distinctCount = sumBy(selectedLogs, ({ digest }) => sumBy(digest.senders, minDistinct));
-    return areCountsExact && total !== null ? selectedLogs.length * total - distinctCount : null;
+    return areCountsExact && messageCount !== null
+      ? selectedLogs.length * messageCount - distinctCount
+      : null;
   };
   return {
     compared: logs.length,
-    messages: total,
+    messages: messageCount,
     rounds: Math.max(0, ...logs.map(({ digest }) => countDeliveries(digest))),
     roundsOutOfOrder: areCountsExact && areIdentical(logs) ? 0 : null,
     lost: countLost(logs),
     pending: countLost(logs.filter(({ isComplete }) => !isComplete)),
-    duplicated: areCountsExact ? repeated : null,
+    duplicated: areCountsExact ? duplicateCount : null,
   };
 }
 
 /**
- * Returns the number of messages that each process multicast; null unless it is known for all. For
- * a process without a digest, it is known if some process delivered all its messages up to the
- * highest delivered anywhere.
+ * Returns the number of messages that each process multicast, or null if any of these numbers is
+ * unknown. For a sender without a digest, the number is known if some process delivered all of that
+ * sender's messages, up to the highest sequence number delivered anywhere.
  */
 function countMessages({ processes, digests }: DigestRun, logs: readonly DigestLog[]) {
   const counts: number[] = [];

@@ -43,14 +43,15 @@ export type { LatencyEndpoint, Percentiles };
 export interface CheckResult {
   readonly verdicts: Readonly<Record<Property, Verdict>>;
   readonly measures: DisorderMeasures;
-  /** Latency in milliseconds; null if no message has both times. */
+  /** Latency in milliseconds; null if no message has both a multicast time and a delivery time. */
   readonly latencyMs: Percentiles | null;
   /**
-   * The number of messages that the latency covers: those with known times that were delivered by
-   * every process that finished the run, or by their senders.
+   * The number of messages in the latency statistics. A message is included if its times are known,
+   * and it was delivered by every process that finished the run (or by its sender, if latency is
+   * measured to that delivery).
    */
   readonly latencyMessageCount: number;
-  /** The latency to the sender's own delivery, using one clock. */
+  /** The latency from a multicast to its delivery at the sender, which involves only one clock. */
   readonly ownLatencyMs: Percentiles | null;
   /** The delivery rate of the slowest process; null if it can't be measured. */
   readonly deliveredPerSecond: number | null;
@@ -62,7 +63,7 @@ export interface CheckResult {
 export interface CheckOptions {
   /**
    * The group's delivery order. It matters after a crash or a partition: in `fifo` and `causal`
-   * order, the affected process may have delivered messages that the others don't.
+   * order, the affected process may have delivered messages that the other processes never deliver.
    */
   order?: string;
   /** The delivery that latency is measured to; `last-delivery` by default. */
@@ -90,7 +91,7 @@ const CHECKS: Readonly<Record<Property, (index: MessageIndex) => Verdict>> = {
   views: checkViews,
 };
 
-/** Checks a run by its journals alone, in about a second for a million deliveries. */
+/** Checks a run using only its journals. Takes about a second for a million deliveries. */
 export function checkRun(run: Run, options: CheckOptions = {}): CheckResult {
   const isUniform = options.order !== "fifo" && options.order !== "causal";
   const index = new MessageIndex(run, options.damaged, isUniform);

@@ -1,16 +1,16 @@
 /**
  * Checks Lamport's clock condition: if event a happened before event b, then C(a) < C(b).
  *
- * The clock counts multicasts and receipts from the network. So at each process the times of these
- * events strictly increase, and a message is received later than it was multicast. Deliveries only
- * read the clock. So their times never decrease, may equal each other and those of neighbouring
- * events, and never precede their own multicast. (Deliveries are only compared with deliveries,
- * because some logs record the message's timestamp instead of the process's clock, which is valid
- * too.)
+ * The clock advances when a process multicasts or receives a message. So at each process the times
+ * of these events strictly increase, and a message is received later than it was multicast.
+ * Deliveries only read the clock. So delivery times never decrease, may equal the times of
+ * neighbouring events, and are never earlier than the message's multicast. (Deliveries are only
+ * compared with deliveries, because some logs record the message's timestamp instead of the
+ * process's clock, which is valid too.)
  *
- * Events without a time are skipped. Without any time at all the verdict is inconclusive, since an
+ * Events without a time are skipped. If no event has a time, the verdict is inconclusive, since an
  * order without a clock neither satisfies nor violates the condition. Only recorded events are
- * checked, so crashed, truncated and damaged journals count as far as they go.
+ * checked, so incomplete, truncated and damaged journals are checked like any others.
  *
  * Lamport 1978, section 1, conditions C1 and C2.
  */
@@ -36,7 +36,7 @@ export function checkClock(index: MessageIndex): Verdict {
 /** C1: finds two events of one process between which the clock didn't advance. */
 function findC1Violation(log: DeliveryLog): Verdict | null {
   const { kind, time } = log.columns;
-  let lastClockEvent = -1; // The last multicast or receipt.
+  let lastClockEvent = -1; // The last multicast or receive event.
   let lastDelivery = -1;
   for (let event = 0; event < kind.length; event++) {
     if (Number.isNaN(time[event]!)) continue;
@@ -57,22 +57,25 @@ function findC1Violation(log: DeliveryLog): Verdict | null {
 
 function describeC1Violation(log: DeliveryLog, earlierEvent: number, laterEvent: number): Verdict {
   const { kind, time } = log.columns;
-  const first = formatEventMessage(log, earlierEvent);
-  const second = formatEventMessage(log, laterEvent);
+  const earlierMessage = formatEventMessage(log, earlierEvent);
+  const laterMessage = formatEventMessage(log, laterEvent);
   return violated(
     "clock",
-    `process ${log.process} ${VERBS[kind[earlierEvent]!]} ${first} at time ${
+    `process ${log.process} ${VERBS[kind[earlierEvent]!]} ${earlierMessage} at time ${
       time[earlierEvent]
     }, ` +
-      `then ${VERBS[kind[laterEvent]!]} ${second} at time ${time[laterEvent]}`,
+      `then ${VERBS[kind[laterEvent]!]} ${laterMessage} at time ${time[laterEvent]}`,
     [
-      { process: log.process, position: earlierEvent, message: first },
-      { process: log.process, position: laterEvent, message: second },
+      { process: log.process, position: earlierEvent, message: earlierMessage },
+      { process: log.process, position: laterEvent, message: laterMessage },
     ],
   );
 }
 
-/** C2: finds a message received no later, or delivered earlier, than it was multicast. */
+/**
+ * C2: finds a message whose receive time isn't after its multicast time, or whose delivery time is
+ * before its multicast time.
+ */
 function findC2Violation(log: DeliveryLog, index: MessageIndex): Verdict | null {
   const { kind, sender, seq, time } = log.columns;
   for (let event = 0; event < kind.length; event++) {

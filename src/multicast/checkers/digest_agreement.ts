@@ -1,11 +1,11 @@
 /**
  * Checks uniform agreement, as far as digests can prove it: if any process delivers a message,
- * every correct process does.
+ * every correct process delivers it.
  *
- * A violation is proven if, compared with a complete process, some process delivered a higher
- * number from a sender, or more distinct messages, or equally many but different ones. Agreement is
- * proven if every process delivered all messages of each sender up to the highest delivered
- * anywhere, or if all sets have the same fingerprint.
+ * A violation is proven if, compared with a process that finished the run, some process delivered a
+ * higher sequence number from a sender, or more distinct messages, or a different set of the same
+ * size. Agreement is proven if every process delivered all messages of each sender up to the
+ * highest sequence number delivered anywhere, or if all delivered sets have the same fingerprint.
  */
 
 import { sumBy } from "../../base/sum.ts";
@@ -41,7 +41,10 @@ export function checkDigestAgreement(run: DigestRun, logs: readonly DigestLog[])
   );
 }
 
-/** Finds a message beyond the highest number a complete process delivered of its sender. */
+/**
+ * Finds a delivered message whose sequence number is higher than any that a finished process
+ * delivered from the same sender.
+ */
 function findHigherSeq(logs: readonly DigestLog[]): Verdict | null {
   for (const completeLog of logs.filter(({ isComplete }) => isComplete)) {
     for (const { process, digest } of logs) {
@@ -50,9 +53,9 @@ function findHigherSeq(logs: readonly DigestLog[]): Verdict | null {
       );
       if (sender < 0) continue;
       const message = `${sender}:${digest.senders[sender]!.highest}`;
-      const sentence =
+      const description =
         `process ${process} delivered ${message}, but process ${completeLog.process} never did`;
-      return violated("agreement", sentence, [
+      return violated("agreement", description, [
         { process: completeLog.process, position: -1, message },
       ]);
     }
@@ -60,7 +63,7 @@ function findHigherSeq(logs: readonly DigestLog[]): Verdict | null {
   return null;
 }
 
-/** Finds a process that delivered more messages of a sender than a complete one. */
+/** Finds a process that delivered more messages from a sender than a finished process did. */
 function findHigherCount(logs: readonly DigestLog[]): Verdict | null {
   for (const completeLog of logs.filter(({ isComplete }) => isComplete)) {
     for (const log of logs) {
@@ -70,17 +73,17 @@ function findHigherCount(logs: readonly DigestLog[]): Verdict | null {
       if (sender < 0) continue;
       const higherCount = maxDistinct(log.digest.senders[sender]!);
       const lowerCount = maxDistinct(completeLog.digest.senders[sender]!);
-      const sentence = `process ${log.process} delivered ${higherCount} messages from process ` +
+      const description = `process ${log.process} delivered ${higherCount} messages from process ` +
         `${sender}, but process ${completeLog.process} only ${lowerCount}`;
-      return violatedBy("agreement", sentence, [log.process, completeLog.process]);
+      return violatedBy("agreement", description, [log.process, completeLog.process]);
     }
   }
   return null;
 }
 
 /**
- * Finds a complete process and another one with different sets of messages. If the complete
- * process's set isn't the larger one, that process is missing a message.
+ * Finds a finished process and another process that delivered different sets of messages. Unless
+ * the finished process's set is the larger one, the finished process is missing a message.
  */
 function findDifferentSet(logs: readonly DigestLog[]): Verdict | null {
   const exactLogs = logs.filter(({ digest }) => areDuplicatesKnown(digest));
@@ -88,9 +91,9 @@ function findDifferentSet(logs: readonly DigestLog[]): Verdict | null {
     for (const log of exactLogs) {
       const isDifferentSet = log.digest.setHash !== completeLog.digest.setHash;
       if (!isDifferentSet || distinctCount(log) < distinctCount(completeLog)) continue;
-      const sentence =
+      const description =
         `process ${log.process} delivered a message that process ${completeLog.process} never did`;
-      return violatedBy("agreement", sentence, [log.process, completeLog.process]);
+      return violatedBy("agreement", description, [log.process, completeLog.process]);
     }
   }
   return null;
@@ -101,7 +104,10 @@ function distinctCount({ digest }: DigestLog): number {
   return sumBy(digest.senders, minDistinct);
 }
 
-/** Whether each process delivered all messages up to the highest of each sender. */
+/**
+ * Whether every process delivered each sender's messages up to the highest sequence number
+ * delivered anywhere.
+ */
 function hasNoGaps(logs: readonly DigestLog[]): boolean {
   return logs[0]!.digest.senders.every((_, sender) => {
     const highest = highestDelivered(sender, logs);

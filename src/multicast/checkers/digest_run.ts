@@ -1,9 +1,9 @@
 /**
  * A run with digests instead of journals, and the facts that follow from one digest.
  *
- * As with journals, an event that a *complete* process doesn't record didn't happen, while an
- * *incomplete* process may have continued. A digest counts a delivery as *unplaced* if it came so
- * late that it may be a duplicate.
+ * As with journals, a process that finished the run (a *complete* process) has recorded all of its
+ * events, while an *incomplete* process may have had further events. A digest counts a delivery as
+ * `unplaced` if it came too late for the digest to determine whether it is a duplicate.
  */
 
 import type { ProcessId } from "../../base/process.ts";
@@ -20,7 +20,7 @@ export interface DigestRun {
   readonly incomplete: ReadonlySet<ProcessId>;
 }
 
-/** One process's digest, and whether it finished. */
+/** One process's digest, and whether the process finished the run. */
 export interface DigestLog {
   readonly process: ProcessId;
   readonly isComplete: boolean;
@@ -36,12 +36,12 @@ export function listDigestLogs({ digests, incomplete }: DigestRun): DigestLog[] 
   }));
 }
 
-/** Returns a lower bound of the distinct messages delivered from a sender. */
+/** Returns a lower bound on the number of distinct messages delivered from a sender. */
 export function minDistinct({ delivered, repeated, unplaced }: SenderSummary): number {
   return delivered - repeated - unplaced;
 }
 
-/** Returns an upper bound of the distinct messages delivered from a sender. */
+/** Returns an upper bound on the number of distinct messages delivered from a sender. */
 export function maxDistinct(counts: SenderSummary): number {
   return Math.min(counts.delivered - counts.repeated, counts.highest);
 }
@@ -51,7 +51,7 @@ export function countDeliveries({ senders }: DigestSummary): number {
   return sumBy(senders, ({ delivered }) => delivered);
 }
 
-/** Whether the digest can tell for every delivery if it was a duplicate. */
+/** Whether the digest has classified every delivery as either new or a duplicate. */
 export function areDuplicatesKnown({ senders }: DigestSummary): boolean {
   return senders.every(({ unplaced }) => unplaced === 0);
 }

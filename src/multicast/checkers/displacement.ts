@@ -11,7 +11,10 @@
  * ```
  */
 
-/** Returns the length minus that of the longest increasing subsequence, in O(n log n) time. */
+/**
+ * Returns the sequence's length minus the length of its longest increasing subsequence. Takes O(n
+ * log n) time.
+ */
 export function countMoved(sequence: Int32Array): number {
   // tails[k] is the smallest element that ends an increasing subsequence of length k + 1.
   const tails = new Int32Array(sequence.length);
@@ -45,7 +48,10 @@ export function countInversions(sequence: Int32Array): number {
   return inversions;
 }
 
-/** Merges two sorted neighbours of the given width; returns the inversions between them. */
+/**
+ * Merges two adjacent sorted ranges of the given width, and returns the number of inversions
+ * between them.
+ */
 function merge(source: Int32Array, target: Int32Array, start: number, width: number): number {
   const middle = Math.min(start + width, source.length);
   const end = Math.min(middle + width, source.length);

@@ -7,10 +7,10 @@
  * delivered. A gap is a violation even in an order that may lose messages, because the definition
  * requires that m was delivered.
  *
- * The same applies to a crashed process, whose journal is a true prefix. In a damaged journal a gap
- * may be an unreadable line, so the verdict is inconclusive. It is also inconclusive for a message
- * that follows a number that no log mentions, unless the sender's own log shows that the number was
- * unused.
+ * The same applies to a crashed process, whose journal ends early but omits no events. In a damaged
+ * journal a gap may be an unreadable line, so the verdict is inconclusive. The verdict is also
+ * inconclusive for a message that follows a sequence number that no log mentions, unless the
+ * sender's log shows that the number was unused.
  *
  * Hadzilacos and Toueg 1994, section 3.2.
  */
@@ -54,7 +54,7 @@ function findOutOfSequence(log: DeliveryLog, index: MessageIndex): FifoViolation
   let expectedRank = 0;
   for (const m of log.firstDeliveries) {
     const rank = sequences.rankOf(m);
-    if (rank < 0) continue; // The rank is unknown, or the message has no sender, which integrity reports.
+    if (rank < 0) continue; // Unknown rank, or no sender, which the integrity checker reports.
     if (index.senderOf(m) !== sender) {
       expectedRanks.set(sender, expectedRank);
       sender = index.senderOf(m);
@@ -82,7 +82,7 @@ function findLateDelivery(log: DeliveryLog, index: MessageIndex): FifoViolation 
   return null;
 }
 
-/** Describes a gap in a damaged log without late messages. */
+/** Describes the first gap in a damaged log that has no late messages; null if there is no gap. */
 function describeGap(log: DeliveryLog, index: MessageIndex): string | null {
   const gap = findOutOfSequence(log, index);
   return gap && `process ${log.process}'s damaged log has ${index.formatMessage(gap.delivered)} ` +

@@ -1,12 +1,13 @@
 /**
- * Checks integrity: a process delivers a message at most once, and only if it was multicast before.
+ * Checks integrity: a process delivers a message at most once, and only if the message was
+ * previously multicast.
  *
  * Every delivery counts, even by a process that crashed later. Only the sender's journal shows
  * whether a message was multicast. If that journal is missing, or is incomplete or damaged and
- * doesn't mention the message, the verdict is inconclusive. The same goes for logs that record no
- * multicasts at all. But an excluded process may have been killed before it could write its last
- * events, so its messages need no proof. This checker verifies that the multicast precedes the
- * delivery only at the sender; the causal checker does so across processes.
+ * doesn't mention the message, the verdict is inconclusive. The same applies if the logs record no
+ * multicasts at all. However, an excluded process may have been killed before it could write its
+ * last events, so its multicasts needn't be recorded. This checker verifies that the multicast
+ * precedes the delivery only at the sender; the causal checker verifies this across processes.
  *
  * Hadzilacos and Toueg 1994, section 3.1.
  */
@@ -79,7 +80,10 @@ function findEarlyDelivery(log: DeliveryLog, index: MessageIndex): Verdict | nul
   return null;
 }
 
-/** Finds a message whose multicast no journal confirms or denies. */
+/**
+ * Describes a delivered message whose multicast the journals neither confirm nor rule out; null if
+ * there is none.
+ */
 function findUnconfirmedMulticast(log: DeliveryLog, index: MessageIndex): string | null {
   for (const m of log.firstDeliveries) {
     const sender = index.senderOf(m);
@@ -88,7 +92,7 @@ function findUnconfirmedMulticast(log: DeliveryLog, index: MessageIndex): string
     return `process ${log.process} delivered ${
       index.formatMessage(m)
     }, and process ${sender} left no ` +
-      "complete log to say whether it multicast it";
+      "complete log to confirm the multicast";
   }
   return null;
 }

@@ -1,6 +1,6 @@
 /**
- * Checkers refer to processes by number. If the logs use other names, this module substitutes them
- * in the human-readable sentences.
+ * Checkers refer to processes by number. If the logs identify processes by name, this module
+ * replaces the numbers with those names in the verdicts' texts.
  */
 
 import { PROPERTIES, type Property, type Verdict } from "./verdict.ts";
@@ -8,10 +8,10 @@ import { PROPERTIES, type Property, type Verdict } from "./verdict.ts";
 /** The processes' names in the logs, by number; null if the logs use the same numbers. */
 export type LogNames = readonly string[] | null;
 
-/** Replaces process numbers in a sentence by the names in the logs. */
-export function withLogNames(sentence: string, names: LogNames): string {
-  if (names === null) return sentence;
-  return sentence.replace(
+/** Replaces the process numbers in a text with the names from the logs. */
+export function withLogNames(text: string, names: LogNames): string {
+  if (names === null) return text;
+  return text.replace(
     /\b(process )(\d+)\b|\b(\d+)(:\d+)\b/g,
     (match, prefix: string | undefined, process: string, sender: string, seq: string) => {
       const name = names[Number(process ?? sender)];

@@ -5,8 +5,9 @@
  * on its own, because one message lost early makes all later rounds differ. So this module also
  * counts lost and duplicated messages, moved messages, and inverted pairs.
  *
- * Only processes that left a whole journal, and stayed in the group or rejoined it, are compared.
- * The others' deliveries are at most partly known, so they never count as lost or out of order.
+ * A process is compared only if its journal is neither damaged nor truncated, and it stayed in the
+ * group or rejoined. The other processes' deliveries are at most partly known, so they never count
+ * as lost or out of order.
  */
 
 import { sum } from "../../base/sum.ts";
@@ -24,30 +25,32 @@ export interface DisorderMeasures {
   /** The length of the longest delivery log, duplicates included. */
   rounds: number;
   /**
-   * Rounds in which at least one compared process delivered something different. A log that has
-   * ended delivers nothing, which counts as different.
+   * The number of rounds in which the compared processes didn't all deliver the same message. A log
+   * that has already ended counts as different.
    */
   roundsOutOfOrder: number;
   /**
-   * Pairs of a multicast message and a compared process that never delivered it. A message doesn't
-   * count if its sender crashed before any survivor could deliver it.
+   * The number of missing deliveries: one for each multicast message and each compared process that
+   * never delivered it. A message doesn't count if its sender crashed before any survivor could
+   * deliver it.
    */
   lost: number;
   /**
-   * The part of `lost` at processes that didn't finish the run. They may have held the messages
-   * back, and might have delivered them later.
+   * The part of `lost` that is missing at processes that didn't finish the run. These processes may
+   * have held the messages back, and might have delivered them later.
    */
   pending: number;
   /** Deliveries of messages that the process had already delivered. */
   duplicated: number;
   /**
-   * Against the reference log: how many messages would have to be removed from each other log for
-   * the rest to be in the reference's order. Summed over the logs; only common messages count.
+   * How many messages would have to be removed from a log for the rest to be in the order of the
+   * reference log (see `measureDisorder`), summed over the logs. Only messages that are in both
+   * logs count.
    */
   moved: number;
   /**
-   * Against the reference log: pairs of common messages in the opposite order, summed over the
-   * logs.
+   * The number of message pairs that a log and the reference log have in opposite orders, summed
+   * over the logs.
    */
   inversions: number;
 }
@@ -79,43 +82,43 @@ export function measureDisorder(index: MessageIndex): DisorderMeasures {
 function countRoundsOutOfOrder(logs: readonly DeliveryLog[], rounds: number): number {
   const [reference, ...others] = logs;
   if (reference === undefined) return 0;
-  const differs = new Uint8Array(rounds);
-  let shortest = reference.messages.length;
-  let longest = reference.messages.length;
+  const isRoundDifferent = new Uint8Array(rounds);
+  let minLength = reference.messages.length;
+  let maxLength = reference.messages.length;
   for (const { messages } of others) {
-    const commonEntries = Math.min(messages.length, reference.messages.length);
-    for (let i = 0; i < commonEntries; i++) {
-      if (messages[i] !== reference.messages[i]) differs[i] = 1;
+    const commonLength = Math.min(messages.length, reference.messages.length);
+    for (let i = 0; i < commonLength; i++) {
+      if (messages[i] !== reference.messages[i]) isRoundDifferent[i] = 1;
     }
-    shortest = Math.min(shortest, messages.length);
-    longest = Math.max(longest, messages.length);
+    minLength = Math.min(minLength, messages.length);
+    maxLength = Math.max(maxLength, messages.length);
   }
-  differs.fill(1, shortest, longest); // One log has ended, and another hasn't.
-  return sum(differs);
+  isRoundDifferent.fill(1, minLength, maxLength); // One log has ended, and another hasn't.
+  return sum(isRoundDifferent);
 }
 
 function countLost(
   index: MessageIndex,
   comparedLogs: readonly DeliveryLog[],
 ): Pick<DisorderMeasures, "messages" | "lost" | "pending"> {
-  const deliveredBy = index.countDeliveries(index.logs);
+  const deliveryCounts = index.countDeliveries(index.logs);
   const deliveredByCompared = index.countDeliveries(comparedLogs);
   const unfinishedLogs = comparedLogs.filter(({ isComplete }) => !isComplete);
   const deliveredByUnfinished = index.countDeliveries(unfinishedLogs);
-  let messages = 0;
+  let messageCount = 0;
   let lost = 0;
   let pending = 0;
   for (let m = 0; m < index.messageCount; m++) {
-    // If the sender's journal doesn't show it, a delivery proves that the message was multicast.
+    // If the sender's journal doesn't record the multicast, a delivery proves that it happened.
     const wasMulticast = index.multicastEvents[m]! >= 0 ||
-      (deliveredBy[m]! > 0 && !index.wasNeverMulticast(m));
+      (deliveryCounts[m]! > 0 && !index.wasNeverMulticast(m));
     if (!wasMulticast) continue;
-    messages++;
+    messageCount++;
     if (deliveredByCompared[m] === 0 && index.isExcluded(index.senderOf(m))) continue;
     lost += comparedLogs.length - deliveredByCompared[m]!;
     pending += unfinishedLogs.length - deliveredByUnfinished[m]!;
   }
-  return { messages, lost, pending };
+  return { messages: messageCount, lost, pending };
 }
 
 function countDisplaced(index: MessageIndex): Pick<DisorderMeasures, "moved" | "inversions"> {
@@ -132,23 +135,26 @@ function countDisplaced(index: MessageIndex): Pick<DisorderMeasures, "moved" | "
   const positions = index.positionsIn(reference);
   for (const log of index.logs) {
     if (log === reference) continue;
-    const commonEntries = commonPositions(log, positions);
-    const movedInLog = countMoved(commonEntries);
+    const referencePositions = commonPositions(log, positions);
+    const movedInLog = countMoved(referencePositions);
     if (movedInLog === 0) continue; // In order: no pair is inverted.
     moved += movedInLog;
-    inversions += countInversions(commonEntries);
+    inversions += countInversions(referencePositions);
   }
   return { moved, inversions };
 }
 
-/** Returns the reference positions of the messages in both logs, in this log's order. */
+/**
+ * For each message that is in both logs, returns its position in the reference log. The result is
+ * in this log's order.
+ */
 function commonPositions({ firstDeliveries }: DeliveryLog, positions: Int32Array): Int32Array {
-  const commonEntries = new Int32Array(firstDeliveries.length);
+  const referencePositions = new Int32Array(firstDeliveries.length);
   let count = 0;
   for (const m of firstDeliveries) {
-    if (positions[m]! >= 0) commonEntries[count++] = positions[m]!;
+    if (positions[m]! >= 0) referencePositions[count++] = positions[m]!;
   }
-  return commonEntries.subarray(0, count);
+  return referencePositions.subarray(0, count);
 }
 
 /** Returns the highest number of messages that any process multicast. */

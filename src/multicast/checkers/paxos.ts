@@ -1,17 +1,17 @@
 /**
  * Checks the invariants of Paxos (Lamport 2001, "Paxos Made Simple", section 2) on the messages of
- * view changes. A violated invariant splits a group only after several more faults, so this finds
- * bugs far earlier than the view checker.
+ * view changes. A violated invariant splits a group only after several more faults, so this checker
+ * finds bugs far earlier than the view checker.
  *
- * - A process neither promises nor accepts below a ballot that it has promised (P1a).
+ * - A process neither promises nor accepts a ballot lower than one that it has promised (P1a).
  * - A promise reports the latest proposal that its sender has accepted.
  * - A ballot has one value, and only that value is accepted.
- * - A proposal has a quorum of promises for its own ballot, and repeats the highest proposal that
- *   this quorum has accepted (P2c). A coordinator may withdraw a value that it chose freely,
- *   because no other process can decide its ballot.
+ * - A proposal has a quorum of promises for its ballot, and repeats the highest proposal that this
+ *   quorum has accepted (P2c). A coordinator may withdraw a value that it chose freely, because no
+ *   other process can decide that coordinator's ballot.
  * - A decision has a quorum of accepts for one ballot, and a view has one decision.
  *
- * A quorum is a majority of the view, or includes every member that is really alive.
+ * A quorum either is a majority of the view, or includes every member that is actually alive.
  */
 
 import type { ProcessId } from "../../base/process.ts";
@@ -25,19 +25,22 @@ import type {
 
 /** Describes the first violated invariant, or returns null. */
 export function findPaxosViolation(log: readonly BallotEvent[]): string | null {
-  const views = new Map<number, PaxosInstance>();
+  const instancesByView = new Map<number, PaxosInstance>();
   const endedIncarnations = new Set<string>();
   const startView = (number: number, members: readonly Member[]) =>
-    views.getOrInsertComputed(number, () => new PaxosInstance(members, endedIncarnations));
+    instancesByView.getOrInsertComputed(
+      number,
+      () => new PaxosInstance(members, endedIncarnations),
+    );
   for (const event of log) {
     if (event.kind === "founded") startView(1, event.members);
     else if (event.kind === "ended") endedIncarnations.add(incarnationKey(event.member));
     else {
       const { view, from, body } = event.message;
       // A view has ballots only after the decision that names its members.
-      const instance = views.get(view);
+      const instance = instancesByView.get(view);
       if (instance === undefined) {
-        return `process ${from.id} voted in view ${view}, which never began`;
+        return `process ${from.id} voted in view ${view}, which was never decided`;
       }
       if (event.kind === "received") {
         instance.recordReceived(event.process, from.id, body);
@@ -62,7 +65,7 @@ class AcceptorState {
 class Ballot {
   coordinator: ProcessId | null = null;
   value: Successor | null = null;
-  /** Whether its value was chosen freely, rather than forced by an earlier proposal. */
+  /** Whether the ballot's value was chosen freely, rather than forced by an earlier proposal. */
   isFreelyChosen = false;
   /** The promises that reached the coordinator, each with the ballot that its sender had accepted. */
   readonly promises = new Map<ProcessId, number>();
@@ -70,7 +73,10 @@ class Ballot {
   readonly accepts = new Set<ProcessId>();
 }
 
-/** The Paxos instance of one view. Its checks describe the sender's violation, or return null. */
+/**
+ * The Paxos instance of one view. Each check returns a description of the sender's violation, or
+ * null.
+ */
 class PaxosInstance {
   readonly #members: readonly Member[];
   readonly #endedIncarnations: ReadonlySet<string>;
@@ -144,7 +150,8 @@ class PaxosInstance {
         formatProcesses(promises.keys())
       }`;
     }
-    // The coordinator may ignore some promises, so each quorum's highest proposal is allowed.
+    // The coordinator may ignore some promises, so it may repeat the highest proposal of any
+    // quorum.
     const allowedBallots = [...promises.values()].filter((highestBallot) =>
       this.#isQuorum(new Map([...promises].filter(([, accepted]) => accepted <= highestBallot)))
     );
@@ -162,7 +169,10 @@ class PaxosInstance {
     } when it proposed in ballot ${ballotNumber}`;
   }
 
-  /** Whether a coordinator may propose any value if this is the highest accepted ballot. */
+  /**
+   * Whether the coordinator `from` may propose any value, given the highest ballot that its quorum
+   * has accepted.
+   */
   #allowsFreeChoice(highestBallot: number, from: ProcessId): boolean {
     const { coordinator, isFreelyChosen } = this.#ballot(highestBallot);
     return highestBallot === 0 || (coordinator === from && isFreelyChosen);
@@ -183,8 +193,8 @@ class PaxosInstance {
     return isChosen ? null : "decided a value that no quorum had accepted in one ballot";
   }
 
-  #isQuorum(present: { has(process: ProcessId): boolean }): boolean {
-    const absent = this.#members.filter(({ id }) => !present.has(id));
+  #isQuorum(voters: { has(process: ProcessId): boolean }): boolean {
+    const absent = this.#members.filter(({ id }) => !voters.has(id));
     return 2 * absent.length < this.#members.length ||
       absent.every((member) => this.#endedIncarnations.has(incarnationKey(member)));
   }

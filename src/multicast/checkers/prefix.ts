@@ -1,10 +1,10 @@
 /**
  * Checks the prefix property: every delivery log is a prefix of the longest one.
  *
- * Total order and agreement together imply this at any point during a run. It is the strictest
- * property, since it compares position by position, including duplicates. A shorter log is fine. A
- * damaged journal may have lost a line in the middle, so a difference there makes the verdict
- * inconclusive.
+ * Total order and agreement together imply this property at any point during a run. It is the
+ * strictest property, since logs are compared position by position, including duplicates. A log may
+ * be shorter than the others. A damaged journal may have lost a line in the middle, so a difference
+ * in such a journal makes the verdict inconclusive.
  */
 
 import type { DeliveryLog, MessageIndex, WitnessEvent } from "../history/message_index.ts";
@@ -12,8 +12,8 @@ import { holdsUnless, inconclusiveIfTooFewLogs, type Verdict, violated } from ".
 
 /** Takes O(D) time for D deliveries. */
 export function checkPrefix(index: MessageIndex): Verdict {
-  const tooFewVerdict = inconclusiveIfTooFewLogs("prefix", index.run, index.logs, "log");
-  if (tooFewVerdict !== null) return tooFewVerdict;
+  const tooFewLogsVerdict = inconclusiveIfTooFewLogs("prefix", index.run, index.logs, "log");
+  if (tooFewLogsVerdict !== null) return tooFewLogsVerdict;
   const longestLog = findLongest(index.logs);
   let inconclusiveReason: string | null = null;
   for (const log of index.logs) {
@@ -36,7 +36,7 @@ export function checkPrefix(index: MessageIndex): Verdict {
   return holdsUnless("prefix", inconclusiveReason);
 }
 
-/** Returns the longest log, preferring undamaged ones, and the first among equals. */
+/** Returns the longest log, preferring undamaged logs. If there is a tie, returns the first. */
 function findLongest(logs: readonly DeliveryLog[]): DeliveryLog {
   return logs.reduce((best, log) => {
     if (log.isDamaged !== best.isDamaged) return best.isDamaged ? log : best;

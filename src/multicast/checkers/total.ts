@@ -1,10 +1,11 @@
 /**
- * Checks total order: all processes deliver their messages in one order.
+ * Checks total order: all processes deliver messages in the same order.
  *
- * There are two checks: no two processes deliver two messages in opposite orders, and the union of
- * the logs contains no cycle. The second implies the first and is cheaper, so it decides; the first
- * gives a simpler witness. A process that misses a message violates agreement, not total order. The
- * deliveries of crashed processes count, so the property is uniform.
+ * There are two conditions: no two processes deliver two messages in opposite orders, and the union
+ * of the logs contains no cycle. The cycle check is stronger and cheaper, so it determines the
+ * verdict; the pairwise check gives a simpler witness. A process that misses a message violates
+ * agreement, not total order. The deliveries of crashed processes count, so the property is
+ * uniform.
  *
  * Hadzilacos and Toueg 1994, section 3.4.
  */
@@ -14,29 +15,29 @@ import { holds, inconclusiveIfTooFewLogs, type Verdict, violated } from "./verdi
 
 /** Takes O(D) time, or O(N·D) after a violation, for N processes and D deliveries. */
 export function checkTotal(index: MessageIndex): Verdict {
-  const tooFewVerdict = inconclusiveIfTooFewLogs("total", index.run, index.logs, "log");
-  if (tooFewVerdict !== null) return tooFewVerdict;
-  const cycle = findCycle(index);
-  if (cycle === null) return holds("total");
-  return findOppositePair(index) ?? cycle;
+  const tooFewLogsVerdict = inconclusiveIfTooFewLogs("total", index.run, index.logs, "log");
+  if (tooFewLogsVerdict !== null) return tooFewLogsVerdict;
+  const cycleVerdict = findCycle(index);
+  if (cycleVerdict === null) return holds("total");
+  return findOppositePair(index) ?? cycleVerdict;
 }
 
 /**
  * Finds messages that were delivered in a cycle, in O(D) time for D deliveries.
  *
- * Comparing pairs of processes isn't enough. With p: 1 2, q: 2 3 and r: 3 1, no pair has two
- * messages in common, yet 1 precedes 2 precedes 3 precedes 1.
+ * Comparing pairs of processes isn't enough. If p delivers 1 2, q delivers 2 3 and r delivers 3 1,
+ * no pair has two messages in common, yet 1 precedes 2, 2 precedes 3, and 3 precedes 1.
  *
- * The logs are merged: a message is taken when it heads every log that still contains it. If all
- * logs are consumed, the merged order agrees with them all. If the merge gets stuck, every head is
- * behind the head of some other log. Following these edges from log to log yields the cycle, with
- * each process in it at most once.
+ * The logs are merged: a message is consumed when it is at the head of every log that contains it.
+ * If all logs are consumed, the merged order agrees with every log. If the merge gets stuck, each
+ * head message also occurs after the head of some other log. Following these edges from log to log
+ * yields a cycle, in which each process occurs at most once.
  */
 function findCycle(index: MessageIndex): Verdict | null {
   const heads = mergeLogs(index);
-  const start = index.logs.findIndex((log, i) => heads[i]! < log.firstDeliveries.length);
-  if (start < 0) return null;
-  return describeCycle(followCycle(index, heads, start), index);
+  const stuckLogIndex = index.logs.findIndex((log, i) => heads[i]! < log.firstDeliveries.length);
+  if (stuckLogIndex < 0) return null;
+  return describeCycle(followCycle(index, heads, stuckLogIndex), index);
 }
 
 /**
@@ -51,24 +52,24 @@ function mergeLogs(index: MessageIndex): Uint32Array {
   const firstLogByHead = new Int32Array(messageCount).fill(-1); // With the next array, a linked list of those logs.
   const nextLogWithSameHead = new Int32Array(logs.length).fill(-1);
   const readyMessages: number[] = [];
-  const exposeHead = (log: number) => {
-    const { firstDeliveries } = logs[log]!;
-    const head = heads[log]!;
+  const registerHead = (logIndex: number) => {
+    const { firstDeliveries } = logs[logIndex]!;
+    const head = heads[logIndex]!;
     if (head === firstDeliveries.length) return; // The log is consumed.
     const m = firstDeliveries[head]!;
-    nextLogWithSameHead[log] = firstLogByHead[m]!;
-    firstLogByHead[m] = log;
+    nextLogWithSameHead[logIndex] = firstLogByHead[m]!;
+    firstLogByHead[m] = logIndex;
     headCounts[m]!++;
     if (headCounts[m] === containingCounts[m]) readyMessages.push(m);
   };
-  logs.forEach((_, log) => exposeHead(log));
+  logs.forEach((_, log) => registerHead(log));
   for (let m = readyMessages.pop(); m !== undefined; m = readyMessages.pop()) {
-    let log = firstLogByHead[m]!;
-    while (log >= 0) {
-      const next = nextLogWithSameHead[log]!;
-      heads[log]!++;
-      exposeHead(log);
-      log = next;
+    let logIndex = firstLogByHead[m]!;
+    while (logIndex >= 0) {
+      const next = nextLogWithSameHead[logIndex]!;
+      heads[logIndex]!++;
+      registerHead(logIndex);
+      logIndex = next;
     }
   }
   return heads;
@@ -84,20 +85,20 @@ interface CycleEdge {
 function followCycle(
   { logs, messageCount }: MessageIndex,
   heads: Uint32Array,
-  start: number,
+  stuckLogIndex: number,
 ): CycleEdge[] {
-  const blockingLog = new Int32Array(messageCount).fill(-1);
-  for (const [log, { firstDeliveries }] of logs.entries()) {
-    for (let i = heads[log]! + 1; i < firstDeliveries.length; i++) {
-      blockingLog[firstDeliveries[i]!] = log;
+  const blockingLogByMessage = new Int32Array(messageCount).fill(-1);
+  for (const [logIndex, { firstDeliveries }] of logs.entries()) {
+    for (let i = heads[logIndex]! + 1; i < firstDeliveries.length; i++) {
+      blockingLogByMessage[firstDeliveries[i]!] = logIndex;
     }
   }
   const edges: CycleEdge[] = [];
   const edgeIndexByMessage = new Map<number, number>();
-  let after = logs[start]!.firstDeliveries[heads[start]!]!;
+  let after = logs[stuckLogIndex]!.firstDeliveries[heads[stuckLogIndex]!]!;
   while (!edgeIndexByMessage.has(after)) {
     edgeIndexByMessage.set(after, edges.length);
-    const logIndex = blockingLog[after]!;
+    const logIndex = blockingLogByMessage[after]!;
     const log = logs[logIndex]!;
     const before = log.firstDeliveries[heads[logIndex]!]!;
     edges.push({ log, before, after });
@@ -108,7 +109,7 @@ function followCycle(
 }
 
 function describeCycle(edges: readonly CycleEdge[], index: MessageIndex): Verdict {
-  const sentence = edges.map(({ log, before, after }) =>
+  const description = edges.map(({ log, before, after }) =>
     `process ${log.process} delivered ${index.formatMessage(before)} before ${
       index.formatMessage(after)
     }`
@@ -117,12 +118,13 @@ function describeCycle(edges: readonly CycleEdge[], index: MessageIndex): Verdic
     index.witnessEvent(log, before),
     index.witnessEvent(log, after),
   ]);
-  return violated("total", sentence, witnessEvents);
+  return violated("total", description, witnessEvents);
 }
 
 /**
- * Finds two processes that delivered two messages in opposite orders: each pair's positions of
- * common messages must strictly increase. In time O(N·D) for N processes and D deliveries.
+ * Finds two processes that delivered two messages in opposite orders. Their common messages, taken
+ * in one log's order, must have strictly increasing positions in the other log. Takes O(N·D) time
+ * for N processes and D deliveries.
  */
 function findOppositePair(index: MessageIndex): Verdict | null {
   for (const [second, reference] of index.logs.entries()) {

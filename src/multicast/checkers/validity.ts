@@ -2,8 +2,9 @@
  * Checks validity: a correct process delivers its own multicasts.
  *
  * The check uses each journal's multicast events. A process that didn't finish the run may have
- * crashed, or may deliver later. So its missing deliveries, or its missing journal, make the
- * verdict inconclusive, never violated. A process that was excluded and never rejoined is exempt.
+ * crashed, or may deliver its messages later. So if such a process is missing deliveries or left no
+ * journal, the verdict is inconclusive rather than violated. A process that was excluded and never
+ * rejoined is exempt.
  *
  * Hadzilacos and Toueg 1994, section 3.1.
  */
@@ -45,10 +46,10 @@ function findUndelivered(log: DeliveryLog, index: MessageIndex): number {
 }
 
 function findInconclusiveReason(index: MessageIndex): string | null {
-  const needsProof = (m: number) => !index.isExcluded(index.senderOf(m));
+  const needsRecordedMulticast = (m: number) => !index.isExcluded(index.senderOf(m));
   if (
     !index.hasMulticasts &&
-    index.logs.some(({ firstDeliveries }) => firstDeliveries.some(needsProof))
+    index.logs.some(({ firstDeliveries }) => firstDeliveries.some(needsRecordedMulticast))
   ) {
     return "no log records a multicast";
   }
