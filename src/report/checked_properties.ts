@@ -1,9 +1,12 @@
-/** Decides which properties a run is checked against, and at which violation the page opens. */
+/** Decides which properties a run is checked against, and which violation the page shows first. */
 
 import type { NetworkTrace } from "../history/network_trace.ts";
 import type { ReportedVerdict, ViolatingDelivery } from "./report_data.ts";
 
-/** Whether the protocol promises a property, and whether the run is required to have it. */
+/**
+ * Whether the protocol promises a property, and whether the run is required to satisfy that
+ * property.
+ */
 type PropertyStatus = Pick<ReportedVerdict, "isPromised" | "isRequired">;
 
 /** Whether the property is required, so that a violation fails the run. */
@@ -13,7 +16,10 @@ export function isPropertyRequired(
   return isRequired;
 }
 
-/** Returns "promised" or "not promised" or, with `--check`, whether the property was checked. */
+/**
+ * Returns "promised" or "not promised". If `--check` overrides the default, says whether the
+ * property was checked.
+ */
 export function describePropertyStatus(status: PropertyStatus): string {
   const { isPromised } = status;
   if (isPropertyRequired(status) === isPromised) return isPromised ? "promised" : "not promised";
@@ -21,8 +27,8 @@ export function describePropertyStatus(status: PropertyStatus): string {
 }
 
 /**
- * Whether the membership changed or a process crashed. If so, the page opens at that change, unless
- * a required property was violated.
+ * Whether the membership changed or a process crashed. If so, the page initially shows that change,
+ * unless a required property was violated.
  */
 export function hasMembershipChange(
   { trace, views }: { readonly trace: NetworkTrace | null; readonly views?: unknown },
@@ -31,7 +37,7 @@ export function hasMembershipChange(
 }
 
 /** The fraction of an excerpt that precedes the violation. */
-const FRACTION_BEFORE = 1 / 3;
+const FRACTION_BEFORE_VIOLATION = 1 / 3;
 
 /** Whether a property's violations are located by event index rather than by delivery index. */
 export function isLocatedByEvent(property: string): boolean {
@@ -46,17 +52,22 @@ export interface FirstViolation {
 
 /** Returns the first violating delivery, preferring required properties; null if there is none. */
 export function findFirstViolation(verdicts: readonly ReportedVerdict[]): FirstViolation | null {
-  const violated = verdicts.filter(({ violatingDeliveries }) => violatingDeliveries.length > 0);
-  const first = violated.find(isPropertyRequired) ?? violated[0];
+  const violatedVerdicts = verdicts.filter(({ violatingDeliveries }) =>
+    violatingDeliveries.length > 0
+  );
+  const first = violatedVerdicts.find(isPropertyRequired) ?? violatedVerdicts[0];
   return first === undefined
     ? null
     : { property: first.property, sighting: first.violatingDeliveries[0]! };
 }
 
-/** Returns the start of an excerpt of at most `max` items that contains the item at `position`. */
+/**
+ * Returns the start of an excerpt of at most `maxLength` items that contains the item at
+ * `position`.
+ */
 export function chooseExcerptStart(position: number, total: number, maxLength: number): number {
   return Math.max(
     0,
-    Math.min(position - Math.floor(maxLength * FRACTION_BEFORE), total - maxLength),
+    Math.min(position - Math.floor(maxLength * FRACTION_BEFORE_VIOLATION), total - maxLength),
   );
 }

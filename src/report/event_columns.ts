@@ -3,8 +3,8 @@
 export { DELIVER, MULTICAST, RECEIVE } from "../history/journal.ts";
 
 /**
- * The events of all processes in a linear order: each event comes after everything that could
- * have caused it, and the events of one process stay in their order. All columns have the same
+ * The events of all processes in a linear order: each event comes after everything that could have
+ * caused it, and the events of each process keep their original order. All columns have the same
  * length.
  */
 export interface EventColumns {

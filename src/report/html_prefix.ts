@@ -1,6 +1,9 @@
 /** The prefix of every page that mpcomm writes. */
 
-/** Hardly any other file starts with these lines, so mpcomm may overwrite a file that does. */
+/**
+ * The first lines of every page. Other files are very unlikely to start with these lines, so mpcomm
+ * may overwrite any file that does.
+ */
 export const HTML_PREFIX = [
   "<!DOCTYPE html>",
   '<html lang="en">',

@@ -55,7 +55,7 @@ export function renderLiveHtml(): string {
 
 interface DocumentOptions {
   readonly title: string;
-  /** Data for the page's script: JSON text by the id of its element. */
+  /** Data for the page's script: JSON text, keyed by the ID of the element that holds it. */
   readonly data: Readonly<Record<string, string>>;
   /** HTML to show when scripts are disabled. */
   readonly noscript: string;
@@ -64,11 +64,12 @@ interface DocumentOptions {
 }
 
 /**
- * Renders the document. The data is escaped so that it can't close an element, and the content
- * security policy's hash allows only the page's own script to run.
+ * Renders the document. The data is escaped so that it can't close an element, and the hash in the
+ * content security policy allows only the page's own script to run.
  */
 function renderDocument({ title, data, noscript, mayConnect }: DocumentOptions): string {
-  // `HTML_PREFIX` forbids loading anything. These are the exceptions.
+  // The policy in `HTML_PREFIX` forbids loading anything. These directives complete the policy with
+  // the exceptions.
   const policy = [
     `script-src 'sha256-${createHash("sha256").update(PAGE_SCRIPT).digest("base64")}'`,
     "style-src 'unsafe-inline'",

@@ -18,11 +18,12 @@ interface JournalCursor {
   /** The position of the next event in the journal. */
   next: number;
   /**
-   * The sort key of the next event: its time, clamped so that it never decreases. Without times,
-   * the length of the longest causal chain that leads to the event.
+   * The sort key of the next event: its timestamp, clamped so that it never decreases. If there are
+   * no usable timestamps, the key is the length of the longest causal chain that leads to the
+   * event.
    */
   key: number;
-  /** The message whose multicast must be merged first, or -1. */
+  /** The message whose multicast must be merged before the next event, or -1. */
   awaitedMessage: number;
 }
 
@@ -31,14 +32,14 @@ export class JournalMerge {
   readonly #usesTimestamps: boolean;
   readonly #cursors: JournalCursor[];
   readonly #messageNumbers: MessageNumbering;
-  /** By message: 1 while its multicast is in a journal but not merged yet. */
-  readonly #isAwaited: Uint8Array;
-  /** By message: the key of its multicast, once merged. */
+  /** Indexed by message: 1 while its multicast is in a journal but hasn't been merged yet. */
+  readonly #isMulticastPending: Uint8Array;
+  /** Indexed by message: the sort key of its multicast, once that has been merged. */
   readonly #multicastKeys: Float64Array;
   readonly #waitersByMessage = new Map<number, JournalCursor[]>();
   /** Cursors whose next event can be merged, ordered by key and then by index. */
   readonly #ready = new DueQueue<JournalCursor>();
-  /** Cursors that had to wait. Entries may be stale. */
+  /** Cursors that had to wait for a multicast. Some of them may have been released since. */
   readonly #blocked = new DueQueue<JournalCursor>();
 
   /** @param sharesClock Whether all processes used the same machine's clock. */
@@ -54,9 +55,9 @@ export class JournalMerge {
     this.#usesTimestamps = sharesClock &&
       this.#cursors.every(({ columns }) => !columns.at.some(isNaN));
     this.#messageNumbers = numberMulticasts(this.#cursors);
-    this.#isAwaited = new Uint8Array(this.#messageNumbers.size);
+    this.#isMulticastPending = new Uint8Array(this.#messageNumbers.size);
     forEachMulticast(this.#cursors, (sender, seq) => {
-      this.#isAwaited[this.#messageNumbers.find(sender, seq)] = 1;
+      this.#isMulticastPending[this.#messageNumbers.find(sender, seq)] = 1;
     });
     this.#multicastKeys = new Float64Array(this.#messageNumbers.size);
   }
@@ -67,7 +68,7 @@ export class JournalMerge {
     const processes = new Uint32Array(total);
     for (const cursor of this.#cursors) this.#enqueue(cursor);
     for (let position = 0; position < total; position++) {
-      const cursor = this.#shift();
+      const cursor = this.#popNextCursor();
       processes[position] = cursor.process;
       this.#advance(cursor);
       this.#enqueue(cursor);
@@ -76,10 +77,10 @@ export class JournalMerge {
   }
 
   /** Removes and returns the cursor of the next event. */
-  #shift(): JournalCursor {
+  #popNextCursor(): JournalCursor {
     const ready = this.#ready.pop();
     if (ready !== undefined) return ready;
-    // The cursors are waiting for each other in a cycle. Break it at the earliest one.
+    // The cursors are waiting for each other in a cycle. Break the cycle at the earliest cursor.
     for (;;) {
       const cursor = this.#blocked.pop()!;
       if (cursor.awaitedMessage >= 0) return cursor;
@@ -93,8 +94,8 @@ export class JournalMerge {
     cursor.awaitedMessage = -1;
     if (columns.kind[next] !== MULTICAST) return;
     const message = this.#messageNumbers.find(process, columns.seq[next]!);
-    if (this.#isAwaited[message] === 0) return; // A duplicate multicast; the first one counts.
-    this.#isAwaited[message] = 0;
+    if (this.#isMulticastPending[message] === 0) return; // A duplicate multicast; the first one counts.
+    this.#isMulticastPending[message] = 0;
     this.#multicastKeys[message] = cursor.key;
     const waiters = this.#waitersByMessage.get(message) ?? [];
     this.#waitersByMessage.delete(message);
@@ -109,17 +110,18 @@ export class JournalMerge {
     if (next === kind.length) return;
     cursor.key = this.#usesTimestamps ? Math.max(cursor.key, at[next]!) : cursor.key + 1;
     const message = this.#findCause(cursor);
-    if (message < 0 || this.#isAwaited[message] === 0) this.#release(cursor, message);
+    if (message < 0 || this.#isMulticastPending[message] === 0) this.#release(cursor, message);
     else this.#block(cursor, message);
   }
 
   /**
-   * Returns the message from another process whose multicast must precede the next event, or -1.
+   * Returns the message from another process whose multicast must precede the cursor's next event,
+   * or -1 if there is none.
    */
   #findCause({ process, columns: { kind, sender, seq }, next }: JournalCursor): number {
     // A process's own messages are already in order in its journal.
-    const isOwn = kind[next] === MULTICAST || sender[next] === process;
-    return isOwn ? -1 : this.#messageNumbers.find(sender[next]!, seq[next]!);
+    const isFromSameProcess = kind[next] === MULTICAST || sender[next] === process;
+    return isFromSameProcess ? -1 : this.#messageNumbers.find(sender[next]!, seq[next]!);
   }
 
   #release(cursor: JournalCursor, message: number): void {

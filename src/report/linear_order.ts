@@ -1,12 +1,12 @@
 /**
  * A linear extension of a run's happened-before order: the events of a process stay in journal
- * order, and a multicast precedes its receipts and deliveries elsewhere. Among the events that
- * could come next, the earliest is chosen or, if times are unknown, the one with the shortest
+ * order, and a multicast precedes its receipts and deliveries at other processes. Among the events
+ * that could come next, the earliest is chosen or, if times are unknown, the one with the shortest
  * causal past.
  *
- * Logs may come from anywhere, so they may be inconsistent. No event waits for a message that no
- * journal multicasts. If events wait for each other in a cycle, one of them is placed before its
- * cause.
+ * Logs may come from any source, so they may be inconsistent. If a message's multicast is in no
+ * journal, its other events don't wait for that multicast. If events wait for each other in a
+ * cycle, one of them is placed before its cause.
  */
 
 import type { ProcessId } from "../base/process.ts";
@@ -47,19 +47,19 @@ export class LinearOrder {
       time: new Float64Array(size),
       at: new Float64Array(size),
     };
-    const next = this.countBefore(first);
+    const nextIndexByProcess = this.countBefore(first);
     const journals = new Map(
       [...this.#run.journals].map(([p, journal]) => [p, columnsWithTimes(journal)]),
     );
     for (let i = 0; i < size; i++) {
       const process = columns.process[i]!;
       const journal = journals.get(process)!;
-      const event = next[process]!++;
-      columns.kind[i] = journal.kind[event]!;
-      columns.sender[i] = journal.sender[event]!;
-      columns.seq[i] = journal.seq[event]!;
-      columns.time[i] = journal.time[event]!;
-      columns.at[i] = journal.at[event]! - (this.startAt ?? 0);
+      const journalIndex = nextIndexByProcess[process]!++;
+      columns.kind[i] = journal.kind[journalIndex]!;
+      columns.sender[i] = journal.sender[journalIndex]!;
+      columns.seq[i] = journal.seq[journalIndex]!;
+      columns.time[i] = journal.time[journalIndex]!;
+      columns.at[i] = journal.at[journalIndex]! - (this.startAt ?? 0);
     }
     return columns;
   }
@@ -68,7 +68,7 @@ export class LinearOrder {
    * Converts an index in a process's journal to a position in this order; -1 if there is no such
    * event.
    */
-  positionOf(process: ProcessId, event: number): number {
+  positionOf(process: ProcessId, journalIndex: number): number {
     if (this.#positions === null) {
       const counts = this.countBefore(this.length);
       this.#positions = Array.from(counts, (count) => new Uint32Array(count));
@@ -77,7 +77,7 @@ export class LinearOrder {
         this.#positions[owner]![--counts[owner]!] = position;
       }
     }
-    return this.#positions[process]?.[event] ?? -1;
+    return this.#positions[process]?.[journalIndex] ?? -1;
   }
 
   /** Counts the events of each process before a position. */

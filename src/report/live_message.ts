@@ -1,6 +1,6 @@
 /**
  * The JSON messages that the live page receives while an experiment runs. A viewer that connects
- * late receives all messages that are still relevant, in the same order.
+ * late receives all messages that are still relevant, in their original order.
  */
 
 import type { ViewRecord } from "../history/journal.ts";
@@ -10,9 +10,11 @@ import type { RunSummary } from "./run_event.ts";
 /** An experiment starts, replacing any earlier one. */
 export interface LiveExperimentStart {
   readonly type: "begin";
-  /** The orders, which run one after the other. */
+  /** The delivery orders to test. They run one after the other. */
   readonly orders: readonly string[];
-  /** The number of processes to wait for; null to use the currently registered ones. */
+  /**
+   * The number of processes to wait for; null to use the processes that are currently registered.
+   */
   readonly expectedProcesses: number | null;
   /** How many messages each sender multicasts. */
   readonly messagesPerPeer: number;
@@ -40,7 +42,10 @@ export interface LiveRunStart {
   readonly processes: readonly LiveMember[];
   /** The number of messages that all processes will multicast in total. */
   readonly messages: number;
-  /** The maximum number of events to send live, for all processes together; 0 without logs. */
+  /**
+   * The maximum number of events to send live, for all processes together; 0 if the run keeps no
+   * logs.
+   */
   readonly maxEvents: number;
 }
 
@@ -54,17 +59,20 @@ export interface LiveJoined {
   readonly clock: number;
 }
 
-/** A process was restarted under the next free number. A `joined` message follows as usual. */
+/**
+ * A process was restarted, and got the next unused process number. A `joined` message follows as
+ * usual.
+ */
 export interface LiveRestarted extends LiveMember {
   readonly type: "returned";
   readonly process: number;
-  /** The number of its previous incarnation. */
+  /** The process number of its previous incarnation. */
   readonly previousIncarnation: number;
 }
 
 /**
- * A process installed a view, after all of its events sent so far. Times are on the same scale as
- * event times.
+ * A process installed a view. The installation follows all events of that process that have been
+ * sent so far. Times are on the same scale as event times.
  */
 export interface LiveView extends ViewRecord {
   readonly type: "view";
@@ -101,7 +109,7 @@ export interface LiveEvents {
 export interface LiveVerdict {
   readonly type: "verdict";
   readonly run: RunSummary;
-  /** Problems of individual processes, as sentences without a full stop. */
+  /** Problems of individual processes, each as a sentence without a full stop. */
   readonly problems: readonly string[];
 }
 

@@ -24,7 +24,9 @@ const MAX_REPORT_DELAY_MS = 250;
 /** The event counts of one process. */
 export interface LiveCounts {
   readonly multicast: number;
-  /** Null if unknown: without logs, and once the process has reached its limit of events. */
+  /**
+   * Null if unknown: when the run keeps no logs, or once the process has reached its event limit.
+   */
   readonly received: number | null;
   readonly delivered: number;
 }
@@ -37,16 +39,16 @@ export interface LiveSnapshot {
 
 export class LiveRun {
   readonly order: LiveRunStart;
-  /** By process and kind: how many events were reported. */
+  /** The number of reported events, indexed by process and then by event kind. */
   readonly #eventCounts: Uint32Array[];
   #progress: Omit<LiveProgress, "type"> = { multicast: [], delivered: [] };
   readonly #journals: Journal[];
   readonly #names: string[];
   readonly #previousIncarnations = new Map<number, number>();
   readonly #regions: (string | null)[];
-  readonly #clockCount = new Set<number>();
-  #newestAt = -Infinity;
-  #length = 0;
+  readonly #clockIds = new Set<number>();
+  #newestEventAt = -Infinity;
+  #eventCount = 0;
 
   constructor(order: LiveRunStart) {
     this.order = order;
@@ -69,12 +71,12 @@ export class LiveRun {
 
   /** The number of distinct clocks among the processes. */
   get clockCount(): number {
-    return this.#clockCount.size;
+    return this.#clockIds.size;
   }
 
   /** The number of events so far. */
   get length(): number {
-    return this.#length;
+    return this.#eventCount;
   }
 
   /** The region of each process, if known. */
@@ -85,7 +87,7 @@ export class LiveRun {
   /** Records that a process joined, and its region. */
   join({ process, region, clock }: Omit<LiveJoined, "type">): void {
     this.#regions[process] = region ?? this.#regions[process] ?? null;
-    this.#clockCount.add(clock);
+    this.#clockIds.add(clock);
   }
 
   /** Adds a restarted process. */
@@ -104,7 +106,8 @@ export class LiveRun {
   }
 
   /**
-   * Updates the counts. The reported events may be ahead of them, or may have stopped at the limit.
+   * Updates the progress counts. The reported events may be ahead of these counts, or may have
+   * stopped at the event limit.
    */
   progress(progress: Omit<LiveProgress, "type">): void {
     this.#progress = progress;
@@ -127,12 +130,12 @@ export class LiveRun {
     const eventCounts = this.#eventCounts[process];
     if (journal === undefined || eventCounts === undefined) return;
     for (let i = 0; i < kind.length; i++) {
-      const ms = at[i] ?? NaN;
-      journal.append(kind[i]!, sender[i]!, seq[i]!, time[i] ?? NaN, ms, -1);
-      if (ms > this.#newestAt) this.#newestAt = ms;
+      const atMs = at[i] ?? NaN;
+      journal.append(kind[i]!, sender[i]!, seq[i]!, time[i] ?? NaN, atMs, -1);
+      if (atMs > this.#newestEventAt) this.#newestEventAt = atMs;
       eventCounts[kind[i]!]!++;
     }
-    this.#length += kind.length;
+    this.#eventCount += kind.length;
   }
 
   /**
@@ -140,20 +143,23 @@ export class LiveRun {
    * that no older events can still arrive.
    */
   snapshot(isFinal: boolean): LiveSnapshot {
-    const until = isFinal ? Infinity : this.#newestAt - MAX_REPORT_DELAY_MS;
+    const until = isFinal ? Infinity : this.#newestEventAt - MAX_REPORT_DELAY_MS;
     const journals = this.#journals.map((journal) => truncateAt(journal, until));
     const run = {
       processes: journals.length,
       journals: new Map(journals.map((journal) => [journal.process, journal])),
       incomplete: new Set<number>(),
     };
-    const order = new LinearOrder(run, true);
-    const events = order.columns();
-    return { report: this.#buildReport(events.kind.length, reconstructViews(run, order)), events };
+    const linearOrder = new LinearOrder(run, true);
+    const events = linearOrder.columns();
+    return {
+      report: this.#buildReport(events.kind.length, reconstructViews(run, linearOrder)),
+      events,
+    };
   }
 
   /** Builds a report that has no verdicts yet. */
-  #buildReport(count: number, views: readonly ReportedView[] | null): MulticastRunReport {
+  #buildReport(eventCount: number, views: readonly ReportedView[] | null): MulticastRunReport {
     const { order } = this.order;
     const inconclusiveProperties = Object.fromEntries(
       REPORTED_PROPERTIES.map((property) => [property, "inconclusive"]),
@@ -190,9 +196,9 @@ export class LiveRun {
           : {}),
       })),
       log: {
-        total: count,
+        total: eventCount,
         first: 0,
-        count,
+        count: eventCount,
         startAt: null,
         base64: "",
         deliveredBefore: this.#names.map(() => 0),

@@ -1,8 +1,8 @@
 /**
  * A TCP-like connection: ordered and lossless until it is closed or breaks. Data sent before a
- * close still arrives. A break loses the data in flight, and both sides notice either eventually or
- * never (half-open). While a path is cut, its data waits, as if TCP retransmitted it until it got
- * through.
+ * close still arrives. When the connection breaks, the data in flight is lost, and either both
+ * sides eventually notice or neither does (half-open). While a path is cut, data on it is delayed,
+ * as if TCP retransmitted the data until the path was restored.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -14,12 +14,12 @@ import type { LogPosition } from "../protocol/store_history.ts";
 import { type Endpoints, Firewalls, type MachineNumber, type Route } from "./firewalls.ts";
 import type { PersistentFaultCounts, PersistentFaults } from "./persistent_simulation_options.ts";
 
-/** The longest time to notice a broken connection. */
+/** The maximum time that a side takes to detect a broken connection. */
 export const MAX_BREAK_DETECTION_MS: Millis = 200;
 
 /**
- * The callbacks of one side of a connection. There are no calls after `closed`, or after that side
- * has closed the connection.
+ * The callbacks of one side of a connection. Neither is called after `closed` has been called, or
+ * after that side has closed the connection.
  */
 export interface ConnectionEnd<In> {
   receive(message: In): void;
@@ -65,10 +65,10 @@ export class SimulatedTcpNetwork {
   readonly firewalls: Firewalls;
   /** The longest one-way delay so far, excluding cuts. */
   maxDelayMs: Millis = 0;
-  /** Until when each direction is cut, by participant machine. */
+  /** The time until which each direction is cut, indexed by participant machine. */
   readonly #toCoordinatorCutUntil: Millis[] = [];
   readonly #fromCoordinatorCutUntil: Millis[] = [];
-  /** Until when each coordinator is cut off from all participants. */
+  /** The time until which each coordinator is cut off from all participants. */
   readonly #coordinatorCutUntil: Millis[] = [];
   readonly #random: Random;
   #faults: PersistentFaults;
@@ -123,7 +123,10 @@ export class SimulatedTcpNetwork {
     return silentBreakRate > 0 && this.#random.chance(silentBreakRate);
   }
 
-  /** Draws whether this send breaks the connection, and after how long; null if it doesn't. */
+  /**
+   * Draws whether a send breaks the connection. Returns the delay until the break, or null for no
+   * break.
+   */
   drawBreakDelayMs(): Millis | null {
     const { breakRate } = this.#faults;
     if (breakRate === 0 || !this.#random.chance(breakRate)) return null;
@@ -140,7 +143,10 @@ export class SimulatedTcpNetwork {
 interface Side<In> {
   readonly end: ConnectionEnd<In>;
   readonly isCoordinator: boolean;
-  /** The earliest arrival of this side's next message, which keeps the order. */
+  /**
+   * The earliest time at which the next message may arrive at this side. This keeps messages in
+   * order.
+   */
   nextArrivalAt: Millis;
   isClosed: boolean;
 }
@@ -151,7 +157,7 @@ export class SimulatedConnection<ToCaller, ToCallee> {
   readonly #caller: Side<ToCaller>;
   readonly #callee: Side<ToCallee>;
   readonly #route: Route;
-  readonly #epoch: number;
+  readonly #firewallEpoch: number;
   #isBroken = false;
 
   constructor(
@@ -162,7 +168,7 @@ export class SimulatedConnection<ToCaller, ToCallee> {
   ) {
     this.#net = net;
     this.#route = route;
-    this.#epoch = net.firewalls.epoch;
+    this.#firewallEpoch = net.firewalls.epoch;
     const { isFromCoordinator } = route;
     this.#caller = {
       end: caller,
@@ -198,7 +204,10 @@ export class SimulatedConnection<ToCaller, ToCallee> {
     this.#close(this.#caller, this.#callee);
   }
 
-  /** Closes the caller's side without notifying the callee, which is already done. */
+  /**
+   * Closes the caller's side without notifying the callee, which has already finished with the
+   * connection.
+   */
   releaseCaller(): void {
     this.#caller.isClosed = true;
   }
@@ -221,7 +230,7 @@ export class SimulatedConnection<ToCaller, ToCallee> {
       return;
     }
     for (const side of [this.#caller, this.#callee]) {
-      this.#net.time.after(this.#net.drawDetectionDelayMs(), () => this.#finish(side));
+      this.#net.time.after(this.#net.drawDetectionDelayMs(), () => this.#notifyClosed(side));
     }
   }
 
@@ -238,22 +247,24 @@ export class SimulatedConnection<ToCaller, ToCallee> {
   #close(from: Side<unknown>, to: Side<unknown>): void {
     if (from.isClosed) return;
     from.isClosed = true;
-    this.#transmit(to, () => this.#finish(to));
+    this.#transmit(to, () => this.#notifyClosed(to));
   }
 
   #transmit(to: Side<unknown>, action: () => void): void {
     const { time, firewalls } = this.#net;
-    const block = this.#isBroken ? null : firewalls.findBlockMode(this.#route, this.#epoch);
-    if (block === "reject") this.#route.onRejected?.();
-    if (block !== null) return this.#break(block === "drop");
-    const arrivalMs = this.#net.drawArrivalTime(this.#route, to.isCoordinator);
-    to.nextArrivalAt = Math.max(to.nextArrivalAt, arrivalMs);
+    const blockMode = this.#isBroken
+      ? null
+      : firewalls.findBlockMode(this.#route, this.#firewallEpoch);
+    if (blockMode === "reject") this.#route.onRejected?.();
+    if (blockMode !== null) return this.#break(blockMode === "drop");
+    const arrivalAt = this.#net.drawArrivalTime(this.#route, to.isCoordinator);
+    to.nextArrivalAt = Math.max(to.nextArrivalAt, arrivalAt);
     time.at(to.nextArrivalAt, () => {
       if (!this.#isBroken && !to.isClosed) action();
     });
   }
 
-  #finish(side: Side<unknown>): void {
+  #notifyClosed(side: Side<unknown>): void {
     if (side.isClosed) return;
     side.isClosed = true;
     side.end.closed();

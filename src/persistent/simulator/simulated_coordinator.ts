@@ -26,7 +26,7 @@ import { type LinkInfo, SimulatedLinks } from "./simulated_links.ts";
 import { SimulatedStore } from "./simulated_store.ts";
 import { StoreOperator } from "./store_operator.ts";
 
-/** The longest turn of the event loop. */
+/** The maximum duration of an event loop turn. */
 const TURN_MAX_MS: Millis = 1;
 
 /** How soon after a store failure the members' state is stored again, in heartbeat intervals. */
@@ -40,16 +40,18 @@ export type CoordinatorStep = (typeof COORDINATOR_STEPS)[number];
 /** A process from its start to its crash. */
 interface Incarnation {
   readonly core: Coordinator;
-  /** The start time, in virtual time and by the machine's clock. */
+  /**
+   * The start time: `startedAtMs` in virtual time, and `wallMs` according to the machine's clock.
+   */
   readonly startedAtMs: Millis;
   readonly wallMs: Millis;
-  /** The expected reading of the coordinator's clock at the start. */
+  /** The expected reading of the coordinator's clock when the process started. */
   readonly clockMs: Millis;
   readonly connections: Map<number, RequestConnection>;
   readonly links: SimulatedLinks;
   /** The events that take effect when the open batch is committed. */
   batch: PersistentEvent[];
-  /** The heartbeats that a crash would make the coordinator forget. */
+  /** The heartbeats that the coordinator would forget in a crash. */
   unsavedHeartbeats: { isUnsaved: boolean }[];
   /** When the store last failed. */
   failedAtMs: Millis;
@@ -62,20 +64,23 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   readonly operator: StoreOperator;
   readonly #world: PersistentWorld;
   readonly #random: Random;
-  readonly #makers: PersistentFactories;
+  readonly #factories: PersistentFactories;
   /** The offset of the machine's clock. */
   #clockOffsetMs: Millis;
   /** Null while the process is down. */
   #process: Incarnation | null = null;
-  /** A planned crash, after `left` more steps of kind `step`, or of any kind if that is null. */
+  /**
+   * A planned crash. It happens after `remainingSteps` more steps of kind `step`, or of any kind if
+   * `step` is null.
+   */
   #plannedCrash: { readonly step: CoordinatorStep | null; remainingSteps: number } | null = null;
   /** Whether the coordinator is down or asleep. */
   #isUnavailable = false;
   /** Whether the coordinator is in its periodic tick. */
   #isTicking = false;
   /** The request being handled, if any. */
-  #request: Request | null = null;
-  #isDead = false;
+  #currentRequest: Request | null = null;
+  #hasCrashed = false;
   /** Paused while the machine sleeps. */
   #gate = new PauseGate();
   #asleepSince: Millis = 0;
@@ -83,22 +88,22 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   /** Called after a crash. */
   onCrash: () => void = () => {};
 
-  constructor(world: PersistentWorld, random: Random, makers: PersistentFactories) {
+  constructor(world: PersistentWorld, random: Random, factories: PersistentFactories) {
     this.#world = world;
     this.#random = random;
-    this.#makers = makers;
+    this.#factories = factories;
     this.#clockOffsetMs = 1_000_000 + random.below(1_000_000);
     this.store.host = {
       beforeCommit: () => this.#step("commit"),
       onCommitted: () => this.#onCommitted(),
       onCommitFailed: () => this.#onCommitFailed(),
-      onMemberSaved: (id, record) => this.#onSaved(id, record),
-      onRenamed: () => this.#observe({ event: "renamed", at: this.clockMs }),
+      onMemberSaved: (id, record) => this.#onMemberSaved(id, record),
+      onRenamed: () => this.#observeInBatch({ event: "renamed", at: this.clockMs }),
     };
     this.operator = new StoreOperator(world, random, this.store);
   }
 
-  /** The coordinator's view of its members; null while it is down. */
+  /** The coordinator's view of its members; null while the coordinator is down. */
   get members(): MemberView[] | null {
     return this.#process?.core.members(this.#hostNow()) ?? null;
   }
@@ -125,7 +130,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     const { time, options } = this.#world;
     if (clockStepMs !== 0) this.#world.counts.clockSteps++;
     this.#clockOffsetMs += clockStepMs;
-    this.#isDead = false;
+    this.#hasCrashed = false;
     const isFirstStart = this.#lastId === 0;
     const wallMs = time.nowMs + this.#clockOffsetMs;
     this.operator.runJobs(wallMs);
@@ -152,7 +157,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       log: this.store,
     };
     const incarnation: Incarnation = {
-      core: this.#makers.makeCoordinator(coordinatorOptions, outbox, wallMs),
+      core: this.#factories.makeCoordinator(coordinatorOptions, outbox, wallMs),
       startedAtMs: time.nowMs,
       wallMs,
       clockMs,
@@ -176,8 +181,8 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   }
 
   /**
-   * Crashes the process after `steps` more steps of kind `step` (any kind if null), or after a
-   * timeout if it takes fewer.
+   * Crashes the process after `steps` more steps of kind `step` (any kind if null). If the process
+   * takes fewer steps, it crashes after a timeout.
    */
   crashAfter(steps: number, step: CoordinatorStep | null): void {
     if (this.#process === null || this.#plannedCrash !== null) return;
@@ -207,28 +212,29 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#isUnavailable = false;
   }
 
-  /** A point at which the process may crash. Returns whether it survives. */
+  /** Marks a point at which the process may crash. Returns whether the process survives. */
   #step(step: CoordinatorStep): boolean {
     const plannedCrash = this.#plannedCrash;
-    if (this.#isDead || plannedCrash === null) return !this.#isDead;
+    if (this.#hasCrashed || plannedCrash === null) return !this.#hasCrashed;
     if (
       plannedCrash.step !== null && plannedCrash.step !== step || plannedCrash.remainingSteps-- > 0
     ) {
       return true;
     }
-    // Nothing that the process does from now on has any effect. It is torn down after the turn.
-    this.#isDead = true;
+    // Nothing that the process does from now on has any effect. The process is torn down after the
+    // turn.
+    this.#hasCrashed = true;
     this.#world.time.after(0, () => this.crash());
     return false;
   }
 
-  /** Kills the process, unless it is down. */
+  /** Kills the process, unless it is already down. */
   crash(): void {
     const incarnation = this.#process;
     if (incarnation === null) return;
     this.#world.counts.coordinatorCrashes++;
     this.#process = null;
-    this.#isDead = true;
+    this.#hasCrashed = true;
     this.#gate = new PauseGate();
     this.#plannedCrash = null;
     this.#markUnavailable();
@@ -244,7 +250,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.onCrash();
   }
 
-  /** The machine's clock as the process sees it. Clock steps only apply at the next start. */
+  /** Reads the machine's clock as the process sees it. Clock steps apply at the next start. */
   #hostNow(): Millis {
     const { startedAtMs, wallMs } = this.#process!;
     return wallMs + this.#world.time.nowMs - startedAtMs;
@@ -272,7 +278,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   /** Handles an input immediately, and ends the turn soon. */
   #handleInput(incarnation: Incarnation, handle: (core: Coordinator, now: Millis) => void): void {
-    if (this.#process !== incarnation || this.#isDead) return;
+    if (this.#process !== incarnation || this.#hasCrashed) return;
     handle(incarnation.core, this.#hostNow());
     this.#endTurnSoon();
   }
@@ -286,7 +292,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   }
 
   #endTurn(incarnation: Incarnation): void {
-    if (this.#process !== incarnation || this.#isDead) return;
+    if (this.#process !== incarnation || this.#hasCrashed) return;
     incarnation.isTurnDue = false;
     const { core } = incarnation;
     const now = this.#hostNow();
@@ -304,7 +310,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   #saveHeartbeats(incarnation: Incarnation): void {
     const { time, options: { heartbeatMs = DEFAULT_HEARTBEAT_MS } } = this.#world;
     const sinceFailureMs = time.nowMs - incarnation.failedAtMs;
-    if (this.#isDead || sinceFailureMs <= CATCH_UP_HEARTBEATS * heartbeatMs) return;
+    if (this.#hasCrashed || sinceFailureMs <= CATCH_UP_HEARTBEATS * heartbeatMs) return;
     incarnation.unsavedHeartbeats = [];
   }
 
@@ -325,13 +331,13 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   }
 
   /** Records membership changes that the member didn't request. */
-  #onSaved(id: MemberId, record: MemberRecord | null): void {
-    if (this.#request !== null) {
+  #onMemberSaved(id: MemberId, record: MemberRecord | null): void {
+    if (this.#currentRequest !== null) {
       const { lastSeq } = this.store;
-      const event = reconciledEvent(this.#world, this.#request, { id, record, lastSeq });
-      if (event !== null) this.#observe(event);
+      const event = reconciledEvent(this.#world, this.#currentRequest, { id, record, lastSeq });
+      if (event !== null) this.#observeInBatch(event);
     } else if (this.#isTicking && record?.state === "offline") {
-      this.#observe({
+      this.#observeInBatch({
         event: "markedOffline",
         member: this.#world.memberNumber(id),
         at: this.clockMs,
@@ -361,7 +367,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
         this.#gate.run(() =>
           this.#handleInput(
             incarnation,
-            (core, now) => this.#handle(core, connectionId, request, now),
+            (core, now) => this.#handleRequest(core, connectionId, request, now),
           )
         );
       },
@@ -369,24 +375,24 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     };
   }
 
-  #handle(core: Coordinator, connection: number, request: Request, now: Millis): void {
+  #handleRequest(core: Coordinator, connection: number, request: Request, now: Millis): void {
     const { store } = this;
     const { lastSeq } = store;
-    this.#request = request;
+    this.#currentRequest = request;
     core.request(connection, request, now);
-    this.#request = null;
-    const granted = store.takeGrant();
-    if (granted === null) return;
+    this.#currentRequest = null;
+    const grant = store.takeGrant();
+    if (grant === null) return;
     const event = grantedEvent(this.#world, request, {
-      message: granted.message,
+      message: grant.message,
       lastSeq,
       at: this.clockMs,
     });
-    if (event !== null) this.#observe(event);
+    if (event !== null) this.#observeInBatch(event);
   }
 
   /** Records an event that takes effect once the open batch is durable. */
-  #observe(event: PersistentEvent): void {
+  #observeInBatch(event: PersistentEvent): void {
     this.#world.observe(event);
     this.#process!.batch.push(event);
   }
@@ -409,36 +415,36 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   ): void {
     if (!this.#step("connect")) return;
     this.#world.waitTracker.recordDial(session);
-    const args = { ...timeline, id, session, after };
-    this.#process!.links.connect(++this.#lastId, address, args);
+    const openParams = { ...timeline, id, session, after };
+    this.#process!.links.connect(++this.#lastId, address, openParams);
   }
 
-  #makeLinks(owner: () => Incarnation): SimulatedLinks {
+  #makeLinks(getIncarnation: () => Incarnation): SimulatedLinks {
     return new SimulatedLinks(this.#world, {
       coordinator: 0,
       whenRunning: (action) => this.#gate.run(action),
-      onReply: (linkInfo, answer) =>
-        this.#handleInput(owner(), (core, now) => {
-          if (answer.type === "opened") return this.#onOpened(linkInfo, answer, now);
-          this.#observeAlive(linkInfo.id, linkInfo.session);
-          core.acknowledged(linkInfo.link, answer.seq, now);
+      onReply: (linkInfo, reply) =>
+        this.#handleInput(getIncarnation(), (core, now) => {
+          if (reply.type === "opened") return this.#onOpened(linkInfo, reply, now);
+          this.#observeHeartbeat(linkInfo.id, linkInfo.session);
+          core.acknowledged(linkInfo.link, reply.seq, now);
         }),
       onFailed: (linkInfo, hasExited) =>
-        this.#handleInput(owner(), (core, now) => {
-          this.#observeLost(linkInfo);
+        this.#handleInput(getIncarnation(), (core, now) => {
+          this.#observeLinkLost(linkInfo);
           core.linkFailed(linkInfo.id, linkInfo.session, now, hasExited);
         }),
       onClosed: (linkInfo) =>
-        this.#handleInput(owner(), (core, now) => {
-          this.#observeLost(linkInfo);
+        this.#handleInput(getIncarnation(), (core, now) => {
+          this.#observeLinkLost(linkInfo);
           core.linkClosed(linkInfo.link, now);
         }),
     });
   }
 
   /**
-   * If the coordinator closes the connection immediately because of a restore, the attempt counts
-   * as failed.
+   * Handles a participant's `opened` reply. If the coordinator closes the connection immediately
+   * because of a restore, the connection attempt counts as failed.
    */
   #onOpened(
     { link, id, session }: LinkInfo,
@@ -447,19 +453,19 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   ): void {
     const { core, links } = this.#process!;
     core.linkOpened(link, id, session, logged, now, at, diverged);
-    if (!links.has(link) || this.#isDead) return;
-    this.#observeAlive(id, session);
+    if (!links.has(link) || this.#hasCrashed) return;
+    this.#observeHeartbeat(id, session);
     this.#world.waitTracker.recordConnect(session, logged);
   }
 
   /** Records that a member's connection has ended or couldn't be opened. */
-  #observeLost({ id, session }: LinkInfo): void {
+  #observeLinkLost({ id, session }: LinkInfo): void {
     this.#world.waitTracker.recordDisconnect(session);
     this.#world.observe({ event: "lost", member: this.#world.memberNumber(id), session });
   }
 
-  /** Records a heartbeat, which counts as soon as it arrives. */
-  #observeAlive(id: MemberId, session: string): void {
+  /** Records a heartbeat. It takes effect as soon as it arrives, without waiting for a commit. */
+  #observeHeartbeat(id: MemberId, session: string): void {
     const member = this.#world.memberNumber(id);
     const heartbeat = {
       event: "alive" as const,

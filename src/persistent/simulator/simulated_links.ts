@@ -31,10 +31,10 @@ export interface LinksHost {
   /** Runs `action` as soon as the process isn't paused. */
   whenRunning(action: () => void): void;
   /** Called when the participant accepts the connection or sends an acknowledgement. */
-  onReply(linkInfo: LinkInfo, answer: Exclude<SimulatedDeliveryReply, { type: "refused" }>): void;
+  onReply(linkInfo: LinkInfo, reply: Exclude<SimulatedDeliveryReply, { type: "refused" }>): void;
   /**
-   * Called when the connection couldn't be opened; `hasExited` if the participant is known to have
-   * exited.
+   * Called when the connection couldn't be opened. `hasExited` is true if the participant is known
+   * to have exited.
    */
   onFailed(linkInfo: LinkInfo, hasExited: boolean): void;
   /** Called when an open connection has ended. */
@@ -76,13 +76,13 @@ export class SimulatedLinks {
       isAttemptOver = true;
       host.onFailed(linkInfo, hasExited);
     };
-    const end: ConnectionEnd<SimulatedDeliveryReply> = {
-      receive: (answer) =>
+    const callerEnd: ConnectionEnd<SimulatedDeliveryReply> = {
+      receive: (reply) =>
         host.whenRunning(() => {
           if (!this.#links.has(link)) return; // Timed out or closed.
-          if (answer.type === "refused") return void (hasExited = true);
+          if (reply.type === "refused") return void (hasExited = true);
           linkInfo.isOpened = isAttemptOver = true;
-          host.onReply(linkInfo, answer);
+          host.onReply(linkInfo, reply);
         }),
       closed: () =>
         host.whenRunning(() => {
@@ -91,10 +91,17 @@ export class SimulatedLinks {
           else fail();
         }),
     };
-    // A real host asks the kernel, whose answer is reliable.
+    // To find out whether the participant has exited, a real host queries the kernel, which is
+    // reliable.
     const { isProofOfExit = (refusal) => refusal === "absent" } = this.#world.options.makers!;
     const onRefused = (refusal: ConnectionRefusal) => hasExited = isProofOfExit(refusal);
-    const connection = connectToParticipant(this.#world, host.coordinator, address, end, onRefused);
+    const connection = connectToParticipant(
+      this.#world,
+      host.coordinator,
+      address,
+      callerEnd,
+      onRefused,
+    );
     const linkInfo = {
       link,
       id: openParams.id,
@@ -118,7 +125,10 @@ export class SimulatedLinks {
     this.#links.get(link)?.connection.sendToCallee({ type: "deliver", messages });
   }
 
-  /** Sends the reason and closes a connection. Returns the link, unless it was already closed. */
+  /**
+   * Sends the reason and closes a connection. Returns the link, or undefined if it was already
+   * closed.
+   */
   close(link: number, reason: LinkCloseReason): LinkInfo | undefined {
     const linkInfo = this.#links.get(link);
     this.#links.delete(link);
@@ -127,7 +137,10 @@ export class SimulatedLinks {
     return linkInfo;
   }
 
-  /** Closes all connections without a reason. Unless `isClean`, messages in flight are lost. */
+  /**
+   * Closes all connections without sending a reason. Unless `isClean` is true, messages in flight
+   * are lost.
+   */
   end(isClean: boolean): void {
     for (const { connection } of this.#links.values()) {
       if (isClean) connection.closeCaller();
@@ -137,14 +150,14 @@ export class SimulatedLinks {
 }
 
 /**
- * Opens a delivery connection. Whether a process is listening only shows when the first message
- * arrives.
+ * Opens a delivery connection. The caller only learns whether a process is listening once the first
+ * message has arrived.
  */
 function connectToParticipant(
   world: PersistentWorld,
   coordinator: number,
   address: Address,
-  end: ConnectionEnd<SimulatedDeliveryReply>,
+  callerEnd: ConnectionEnd<SimulatedDeliveryReply>,
   onRefused: (refusal: ConnectionRefusal) => void,
 ): DeliveryConnection {
   let callee: ConnectionEnd<Delivery> | null = null;
@@ -156,13 +169,15 @@ function connectToParticipant(
     onBreak: (isSilent: boolean) => world.waitTracker.recordBreak(machine.machineNumber, isSilent),
     onRejected: () => onRefused("blocked"),
   };
-  const connection: DeliveryConnection = new SimulatedConnection(world.net, route, end, {
+  const connection: DeliveryConnection = new SimulatedConnection(world.net, route, callerEnd, {
     receive: (message) => {
-      const block = callee === null ? machine.blockModeForHost(address.host) : null;
-      if (block === "drop") return;
-      if (message.type === "open" && block === null) callee = machine.accept(address, connection);
+      const blockMode = callee === null ? machine.blockModeForHost(address.host) : null;
+      if (blockMode === "drop") return;
+      if (message.type === "open" && blockMode === null) {
+        callee = machine.accept(address, connection);
+      }
       if (callee === null) {
-        onRefused(block === null ? "absent" : "blocked");
+        onRefused(blockMode === null ? "absent" : "blocked");
         connection.closeCallee();
       } else callee.receive(message);
     },

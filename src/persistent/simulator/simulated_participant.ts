@@ -21,11 +21,11 @@ import { SimulatedRequests } from "./simulated_requests.ts";
 
 const PORTS_PER_MACHINE = 5;
 
-/** The longest delay of the crash that follows a reconnect during a disk failure. */
+/** The maximum delay of the crash that is injected after a reconnect during a disk failure. */
 const FOLLOW_UP_CRASH_MAX_MS: Millis = 50;
 
 /**
- * How often an online participant without a delivery connection asks for its status, in heartbeat
+ * How often an online participant without a delivery connection requests its status, in heartbeat
  * intervals.
  */
 const STATUS_CHECK_HEARTBEATS = 5;
@@ -33,7 +33,7 @@ const STATUS_CHECK_HEARTBEATS = 5;
 /** A process from its start to its crash. */
 interface Incarnation {
   readonly core: Participant;
-  /** The address at which the process listens, if it does. */
+  /** The address at which the process listens, if it is listening. */
   address: Address;
   readonly links: Map<number, DeliveryConnection>;
   readonly requests: SimulatedRequests;
@@ -58,7 +58,10 @@ export class SimulatedParticipant implements MachineIdentity {
   readonly machineNumber: MemberNumber;
   readonly id: MemberId;
   readonly member: MemberNumber;
-  /** The coordinator that requests go to. The machines start with different ones. */
+  /**
+   * The coordinator that this machine sends its requests to. Different machines start with
+   * different coordinators.
+   */
   coordinator: number;
   readonly #world: PersistentWorld;
   readonly #random: Random;
@@ -68,8 +71,10 @@ export class SimulatedParticipant implements MachineIdentity {
   #linkCount = 0;
   readonly #heartbeatMs: Millis;
   /** How connections to each of the machine's earlier addresses are blocked. */
-  readonly #oldHosts = new Map<string, BlockMode>();
-  /** Whether the machine has moved, and no coordinator has reached it since. */
+  readonly #blockModeByOldHost = new Map<string, BlockMode>();
+  /**
+   * Whether the machine's address has changed, and no coordinator has reached the machine since.
+   */
   #isUnreachable = false;
   /** Whether requests always ask to take over from another process. */
   #alwaysTakesOver = false;
@@ -79,7 +84,9 @@ export class SimulatedParticipant implements MachineIdentity {
   #stepsUntilCrash: number | null = null;
   /** Called when a planned crash is due. */
   onPlannedCrash: () => void = () => {};
-  /** Called when the participant finds itself offline without having asked to be. */
+  /**
+   * Called when the participant discovers that it is offline although it didn't ask to disconnect.
+   */
   onForcedOffline: () => void = () => {};
 
   constructor(
@@ -106,12 +113,15 @@ export class SimulatedParticipant implements MachineIdentity {
   /** The current host name, in a form that is valid in an address. */
   get hostName(): string {
     const name = this.host.replace("/", "-");
-    return this.#oldHosts.size === 0 ? name : `${name}.${this.#oldHosts.size}`;
+    return this.#blockModeByOldHost.size === 0 ? name : `${name}.${this.#blockModeByOldHost.size}`;
   }
 
-  /** Gives the machine a new address. Connections to the old one are blocked by `block`. */
-  changeAddress(block: BlockMode): void {
-    this.#oldHosts.set(this.hostName, block);
+  /**
+   * Gives the machine a new address. `blockMode` says how connections to the old address are
+   * blocked.
+   */
+  changeAddress(blockMode: BlockMode): void {
+    this.#blockModeByOldHost.set(this.hostName, blockMode);
     if (this.#isUnreachable) return;
     this.#isUnreachable = true;
     this.#world.waitTracker.faultStarted(this.machineNumber);
@@ -119,7 +129,7 @@ export class SimulatedParticipant implements MachineIdentity {
   }
 
   blockModeForHost(host: string): BlockMode | null {
-    return this.#oldHosts.get(host) ?? null;
+    return this.#blockModeByOldHost.get(host) ?? null;
   }
 
   get isPaused(): boolean {
@@ -151,7 +161,8 @@ export class SimulatedParticipant implements MachineIdentity {
   }
 
   /**
-   * Crashes the process after `steps` more steps between receiving a message and acknowledging it.
+   * Crashes the process after `steps` more steps. Steps are the points between receiving a message
+   * and acknowledging it.
    */
   crashAfter(steps: number): void {
     if (this.#process !== null) this.#stepsUntilCrash ??= steps;
@@ -165,14 +176,14 @@ export class SimulatedParticipant implements MachineIdentity {
 
   // --- the process
 
-  /** Starts the process from its log. */
+  /** Starts the process, which recovers its state from its log. */
   start(): void {
-    const makers = this.#world.options.makers!;
+    const factories = this.#world.options.makers!;
     const { heartbeatMs } = this.#world.options;
     const gate = new PauseGate();
     const whenRunning = (action: () => void) => gate.run(action);
     const incarnation: Incarnation = {
-      core: makers.makeParticipant(this.id, this.#disk.durableState, heartbeatMs),
+      core: factories.makeParticipant(this.id, this.#disk.durableState, heartbeatMs),
       address: { host: this.hostName, port: 0 },
       links: new Map(),
       requests: new SimulatedRequests(this.#world, this.#random, this, whenRunning),
@@ -218,7 +229,7 @@ export class SimulatedParticipant implements MachineIdentity {
 
   // --- commands
 
-  /** Returns why a command would be refused, or null. */
+  /** Returns why a command would be refused, or null if it would be accepted. */
   refusalReason(command: CommandName): string | null {
     return this.#process === null ? "down" : this.#process.core.refusalReason(command);
   }
@@ -241,9 +252,9 @@ export class SimulatedParticipant implements MachineIdentity {
         member: this.machineNumber,
         request: request.request,
       });
-      const onAnswer = (reply: Reply | null) =>
+      const onReply = (reply: Reply | null) =>
         this.#onReply(incarnation, request, reply, onOutcome);
-      incarnation.requests.send(request, onAnswer);
+      incarnation.requests.send(request, onReply);
     });
   }
 
@@ -262,8 +273,8 @@ export class SimulatedParticipant implements MachineIdentity {
   }
 
   /**
-   * Handles a reply, or null if the request was abandoned. A membership change is complete once it
-   * is in the log.
+   * Handles a reply; `reply` is null if the request was abandoned. A membership change is complete
+   * once it is in the log.
    */
   #onReply(
     { core }: Incarnation,
@@ -289,7 +300,7 @@ export class SimulatedParticipant implements MachineIdentity {
 
   /**
    * Checks the status periodically, so that the participant doesn't wait forever for a coordinator
-   * that won't connect.
+   * that will never connect to it.
    */
   #scheduleStatusCheck(incarnation: Incarnation): void {
     this.#world.time.after(STATUS_CHECK_HEARTBEATS * this.#heartbeatMs, () => {
@@ -316,16 +327,16 @@ export class SimulatedParticipant implements MachineIdentity {
   }
 
   /**
-   * Listens at the machine's current address, and notifies the coordinator if its record has a
-   * different address. The next status check retries.
+   * Listens at the machine's current address, and notifies the coordinator if the coordinator has a
+   * different address on record. If that fails, the next status check retries.
    */
-  #reportAddress(incarnation: Incarnation, coordinatorView: Address): void {
+  #reportAddress(incarnation: Incarnation, recordedAddress: Address): void {
     const { core } = incarnation;
     const { stateVersion } = core;
     incarnation.address = { host: this.hostName, port: incarnation.address.port };
     const request = core.move(
       incarnation.address,
-      coordinatorView,
+      recordedAddress,
       `${this.host}-${this.#requestCount + 1}`,
     );
     if (request === null) return;
@@ -364,22 +375,22 @@ export class SimulatedParticipant implements MachineIdentity {
     const { core, links } = incarnation;
     switch (message.type) {
       case "open": {
-        const answer = core.open(link, message, this.#world.time.nowMs);
-        if (answer.type !== "opened") {
+        const openResult = core.open(link, message, this.#world.time.nowMs);
+        if (openResult.type !== "opened") {
           links.get(link)?.sendToCaller(
-            answer.type === "refused"
-              ? answer
-              : { type: "opened", logged: message.after, diverged: answer.position },
+            openResult.type === "refused"
+              ? openResult
+              : { type: "opened", logged: message.after, diverged: openResult.position },
           );
           return this.#closeLink(incarnation, link);
         }
-        if (answer.replaces !== null) this.#closeLink(incarnation, answer.replaces);
-        this.#disk.write(answer.update.markers);
-        const { logged } = answer;
+        if (openResult.replaces !== null) this.#closeLink(incarnation, openResult.replaces);
+        this.#disk.write(openResult.update.markers);
+        const { logged } = openResult;
         const { writtenState } = this.#disk;
         const at = writtenState.logged === logged ? writtenState.at : undefined;
         links.get(link)?.sendToCaller({ type: "opened", logged, at });
-        this.#injectCrash(incarnation);
+        this.#injectFollowUpCrash(incarnation);
         return incarnation.timer.fireBy(incarnation.core.deadline);
       }
       case "deliver": {
@@ -389,10 +400,10 @@ export class SimulatedParticipant implements MachineIdentity {
           this.#world.observe({ event: "accepted", member: this.machineNumber, seq, at });
         }
         this.#disk.write(newMessages);
-        // Only a participant with a planted bug has anything to acknowledge yet.
+        // At this point, only a participant with a planted bug has anything to acknowledge.
         this.#acknowledge(incarnation);
         this.#step();
-        return this.#injectReset(incarnation, link);
+        return this.#injectFollowUpReset(incarnation, link);
       }
       case "end": {
         const wasOnline = core.state === "online";
@@ -409,13 +420,13 @@ export class SimulatedParticipant implements MachineIdentity {
     incarnation.core.linkClosed(link, null);
   }
 
-  #injectReset(incarnation: Incarnation, link: number): void {
+  #injectFollowUpReset(incarnation: Incarnation, link: number): void {
     if (this.#followUpFault !== "reset" || !this.#disk.hasUnsynced) return;
     this.#followUpFault = "crash";
     this.#closeLink(incarnation, link);
   }
 
-  #injectCrash(incarnation: Incarnation): void {
+  #injectFollowUpCrash(incarnation: Incarnation): void {
     if (this.#followUpFault !== "crash") return;
     this.#followUpFault = null;
     if (!this.#disk.hasUnsynced) return;
@@ -426,7 +437,7 @@ export class SimulatedParticipant implements MachineIdentity {
 
   // --- acknowledgements
 
-  /** Called when more lines are durable. */
+  /** Called when more lines of the log have become durable. */
   #onSynced(): void {
     const incarnation = this.#process!;
     this.#step();
@@ -440,7 +451,10 @@ export class SimulatedParticipant implements MachineIdentity {
     });
   }
 
-  /** Sends a due acknowledgement, now or slightly later, so that a crash can happen in between. */
+  /**
+   * Sends any acknowledgement that is due. Sometimes delays it slightly, so that a crash can happen
+   * before it is sent.
+   */
   #acknowledgeSoon(incarnation: Incarnation): void {
     if (this.#random.chance(0.5)) return this.#acknowledge(incarnation);
     this.#world.time.after(1, () => incarnation.gate.run(() => this.#acknowledge(incarnation)));

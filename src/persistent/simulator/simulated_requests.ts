@@ -1,9 +1,9 @@
 /**
- * Sends a participant's requests as its host does: `msend` on a persistent connection, every other
- * request on a new one, and each connection with its own fencing token.
+ * Sends a participant's requests as a real host does: `msend` on a persistent connection, and every
+ * other request on a new connection. Each connection has its own fencing token.
  *
  * The network or a proxy may delay a request, and deliver it long after the process has abandoned
- * it or has crashed.
+ * the request or has crashed.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -20,14 +20,14 @@ import {
 } from "./simulated_connection.ts";
 
 /**
- * The number of attempts, each with a timeout of one heartbeat interval. A paused process makes
- * fewer.
+ * The maximum number of attempts, each with a timeout of one heartbeat interval. A paused process
+ * makes fewer attempts.
  */
 const MAX_ATTEMPTS = 8;
 /** The delay between attempts, in heartbeat intervals. */
 const RETRY_DELAY_HEARTBEATS = 0.1;
 
-/** How long a granted request may arrive again, in heartbeat intervals. */
+/** How long duplicates of a granted request may still arrive, in heartbeat intervals. */
 export const REQUEST_LIFETIME_HEARTBEATS: number = MAX_ATTEMPTS * (1 + RETRY_DELAY_HEARTBEATS) + 2;
 
 const TIME_RESOLUTION_MS: Millis = 0.001;
@@ -38,7 +38,7 @@ const IGNORE_REPLY: ConnectionEnd<Reply> = { receive: () => {}, closed: () => {}
 /** The machine that sends the requests. */
 export interface RequestSource {
   readonly machineNumber: MemberNumber;
-  /** The coordinator that requests go to. */
+  /** The coordinator that the machine sends its requests to. */
   coordinator: number;
 }
 
@@ -57,14 +57,17 @@ interface PendingRequest {
   readonly onAnswer: (reply: Reply | null) => void;
 }
 
-/** One attempt that waits for its reply. */
-interface Exchange {
+/** An attempt that is waiting for its reply. */
+interface Attempt {
   readonly pending: PendingRequest;
   readonly channel: Channel;
-  /** The request with its token. */
+  /** The request, stamped with the channel's fencing token. */
   readonly stampedRequest: Request;
   readonly sentAt: Millis;
-  /** Whether the request has neither arrived nor been delayed. */
+  /**
+   * Whether the request is still on its way: it hasn't arrived, and hasn't been rescheduled to
+   * arrive late.
+   */
   isInFlight: boolean;
 }
 
@@ -77,11 +80,14 @@ export class SimulatedRequests {
   readonly #heartbeatMs: Millis;
   /** The persistent connection for `msend`; null until the next `msend` opens it. */
   #persistentChannel: Channel | null = null;
-  #exchange: Exchange | null = null;
-  /** Whether the timeout timer is running, for this exchange or an earlier one. */
+  #currentAttempt: Attempt | null = null;
+  /** Whether the timeout timer is running, for the current attempt or an earlier one. */
   #isTimerSet = false;
 
-  /** @param whenRunning Runs an action once the process isn't paused; never, if it has crashed. */
+  /**
+   * @param whenRunning Runs an action as soon as the process isn't paused. If the process has
+   * crashed, the action never runs.
+   */
   constructor(
     world: PersistentWorld,
     random: Random,
@@ -99,7 +105,7 @@ export class SimulatedRequests {
    * Sends a request, with retries. The reply is null if all attempts fail. Only one request may be
    * outstanding.
    */
-  send(request: Request, onAnswer: (reply: Reply | null) => void): void {
+  send(request: Request, onReply: (reply: Reply | null) => void): void {
     if (request.type !== "msend") {
       // The next message must not overtake this request, so it needs a new token.
       this.#persistentChannel?.connection.releaseCaller();
@@ -107,11 +113,11 @@ export class SimulatedRequests {
     }
     const deadline = this.#world.time.nowMs +
       MAX_ATTEMPTS * (1 + RETRY_DELAY_HEARTBEATS) * this.#heartbeatMs;
-    this.#attempt({ request, deadline, onAnswer }, this.#persistentChannel);
+    this.#startAttempt({ request, deadline, onAnswer: onReply }, this.#persistentChannel);
   }
 
   /** Sends a request once, on a separate connection. There may be no reply. */
-  sendOnce(request: Request, onAnswer: (reply: Reply) => void): void {
+  sendOnce(request: Request, onReply: (reply: Reply) => void): void {
     const fence = new ConnectionFence();
     const connection = this.#connect(this.#machine.coordinator, {
       ...IGNORE_REPLY,
@@ -119,20 +125,20 @@ export class SimulatedRequests {
         this.#whenRunning(() => {
           if (fence.mustRetry(reply)) return connection.sendToCallee(fence.stamp(request));
           connection.releaseCaller();
-          onAnswer(reply);
+          onReply(reply);
         }),
     });
     connection.sendToCallee(fence.stamp(request));
   }
 
   crash(): void {
-    if (this.#exchange !== null) this.#abandon(this.#exchange);
+    if (this.#currentAttempt !== null) this.#abandon(this.#currentAttempt);
   }
 
   // --- attempts
 
-  /** Sends a request on `openChannel`, or on a new channel if that is null. */
-  #attempt(pending: PendingRequest, openChannel: Channel | null): void {
+  /** Sends a request on `openChannel`, or on a new channel if `openChannel` is null. */
+  #startAttempt(pending: PendingRequest, openChannel: Channel | null): void {
     const { time, options: { faults: { lateRate } } } = this.#world;
     if (time.nowMs > pending.deadline) {
       this.#persistentChannel = null;
@@ -141,84 +147,87 @@ export class SimulatedRequests {
     const channel = openChannel ?? this.#openChannel();
     if (pending.request.type === "msend") this.#persistentChannel = channel;
     const stampedRequest = channel.fence.stamp(pending.request);
-    const exchange = { pending, channel, stampedRequest, sentAt: time.nowMs, isInFlight: true };
-    this.#exchange = exchange;
+    const attempt = { pending, channel, stampedRequest, sentAt: time.nowMs, isInFlight: true };
+    this.#currentAttempt = attempt;
     if (lateRate > 0 && time.nowMs < this.#faultsEndAt && this.#random.chance(lateRate)) {
-      this.#delay(exchange);
+      this.#deliverLate(attempt);
       this.#world.counts.broken++;
       channel.connection.break();
       // The user may abort, as with Ctrl-C.
       if (this.#random.chance(0.5)) pending.deadline = time.nowMs;
     } else channel.connection.sendToCallee(stampedRequest);
-    this.#awaitAnswer();
+    this.#startReplyTimer();
   }
 
   #openChannel(): Channel {
     const { coordinator } = this.#machine;
-    const end: ConnectionEnd<Reply> = {
+    const callerEnd: ConnectionEnd<Reply> = {
       receive: (reply) => this.#whenRunning(() => this.#receive(channel, reply)),
       closed: () =>
         this.#whenRunning(() => {
           if (this.#persistentChannel === channel) this.#persistentChannel = null;
-          if (this.#exchange?.channel === channel) this.#retry(this.#exchange);
+          if (this.#currentAttempt?.channel === channel) this.#retry(this.#currentAttempt);
         }),
     };
-    const connection = this.#connect(coordinator, end, () => {
-      if (this.#exchange?.channel === channel) this.#exchange.isInFlight = false;
+    const connection = this.#connect(coordinator, callerEnd, () => {
+      if (this.#currentAttempt?.channel === channel) this.#currentAttempt.isInFlight = false;
     });
     const channel: Channel = { connection, coordinator, fence: new ConnectionFence() };
     return channel;
   }
 
   #receive(channel: Channel, reply: Reply): void {
-    const exchange = this.#exchange;
-    if (exchange?.channel !== channel) return; // The attempt was abandoned.
-    this.#exchange = null;
-    this.#world.waitTracker.recordReply(this.#machine.machineNumber, exchange.sentAt);
-    if (channel.fence.mustRetry(reply)) return this.#attempt(exchange.pending, channel);
+    const attempt = this.#currentAttempt;
+    if (attempt?.channel !== channel) return; // The attempt was abandoned.
+    this.#currentAttempt = null;
+    this.#world.waitTracker.recordReply(this.#machine.machineNumber, attempt.sentAt);
+    if (channel.fence.mustRetry(reply)) return this.#startAttempt(attempt.pending, channel);
     if (channel !== this.#persistentChannel) channel.connection.releaseCaller();
     const { repeatRate } = this.#world.options.faults;
-    if (reply.type === "ok" && this.#random.chance(repeatRate)) this.#sendDuplicate(exchange);
-    exchange.pending.onAnswer(reply);
+    if (reply.type === "ok" && this.#random.chance(repeatRate)) this.#sendDuplicate(attempt);
+    attempt.pending.onAnswer(reply);
   }
 
-  /** Retries a request that times out. One timer serves all exchanges. */
-  #awaitAnswer(): void {
+  /** Starts the timer that retries a request after a timeout. One timer serves all attempts. */
+  #startReplyTimer(): void {
     if (this.#isTimerSet) return;
     this.#isTimerSet = true;
     const { time, waitTracker } = this.#world;
-    time.at(this.#exchange!.sentAt + this.#heartbeatMs, () =>
+    time.at(this.#currentAttempt!.sentAt + this.#heartbeatMs, () =>
       this.#whenRunning(() => {
         this.#isTimerSet = false;
-        const exchange = this.#exchange;
-        if (exchange === null) return;
-        const { sentAt, channel } = exchange;
+        const attempt = this.#currentAttempt;
+        if (attempt === null) return;
+        const { sentAt, channel } = attempt;
         if (time.nowMs - sentAt < this.#heartbeatMs - TIME_RESOLUTION_MS) {
-          return this.#awaitAnswer();
+          return this.#startReplyTimer();
         }
         if (!channel.connection.isBroken) {
           waitTracker.recordReply(this.#machine.machineNumber, sentAt);
         }
-        this.#retry(exchange);
+        this.#retry(attempt);
       }));
   }
 
   /** Tries the next coordinator, after a delay. */
-  #retry(exchange: Exchange): void {
+  #retry(attempt: Attempt): void {
     const { time, options: { coordinators = 1 } } = this.#world;
-    this.#abandon(exchange);
+    this.#abandon(attempt);
     this.#machine.coordinator = (this.#machine.coordinator + 1) % coordinators;
-    const next = () => this.#attempt(exchange.pending, null);
-    time.after(RETRY_DELAY_HEARTBEATS * this.#heartbeatMs, () => this.#whenRunning(next));
+    const startNextAttempt = () => this.#startAttempt(attempt.pending, null);
+    time.after(
+      RETRY_DELAY_HEARTBEATS * this.#heartbeatMs,
+      () => this.#whenRunning(startNextAttempt),
+    );
   }
 
-  /** Ends an exchange without a reply. A request in flight is lost, or arrives late. */
-  #abandon(exchange: Exchange): void {
+  /** Ends an attempt without a reply. A request in flight is lost, or arrives late. */
+  #abandon(attempt: Attempt): void {
     const { time, options: { faults: { lateRate } } } = this.#world;
-    this.#exchange = this.#persistentChannel = null;
-    exchange.channel.connection.break();
-    const mayBeLate = exchange.isInFlight && lateRate > 0 && time.nowMs < this.#faultsEndAt;
-    if (mayBeLate && this.#random.chance(0.5)) this.#delay(exchange);
+    this.#currentAttempt = this.#persistentChannel = null;
+    attempt.channel.connection.break();
+    const mayBeLate = attempt.isInFlight && lateRate > 0 && time.nowMs < this.#faultsEndAt;
+    if (mayBeLate && this.#random.chance(0.5)) this.#deliverLate(attempt);
   }
 
   // --- faults
@@ -228,20 +237,20 @@ export class SimulatedRequests {
   }
 
   /** Delivers a request at a random later time in the fault period. */
-  #delay(exchange: Exchange): void {
+  #deliverLate(attempt: Attempt): void {
     const { time, counts, options: { faults } } = this.#world;
-    exchange.isInFlight = false;
+    attempt.isInFlight = false;
     const maxDelayMs = Math.min(faults.lateMaxMs, this.#faultsEndAt - time.nowMs);
     time.after(this.#random.between(0, maxDelayMs), () => {
       counts.lateRequests++;
-      this.#connect(exchange.channel.coordinator, IGNORE_REPLY).sendToCallee(
-        exchange.stampedRequest,
+      this.#connect(attempt.channel.coordinator, IGNORE_REPLY).sendToCallee(
+        attempt.stampedRequest,
       );
     });
   }
 
   /** Delivers a request again, some time after it was granted. */
-  #sendDuplicate({ stampedRequest }: Exchange): void {
+  #sendDuplicate({ stampedRequest }: Attempt): void {
     this.#world.time.after(this.#random.between(0, this.#heartbeatMs), () => {
       this.#world.counts.repeated++;
       this.#connect(this.#machine.coordinator, IGNORE_REPLY).sendToCallee(stampedRequest);
@@ -249,24 +258,30 @@ export class SimulatedRequests {
   }
 
   /**
-   * Opens a connection. Whether a process is listening only shows when the first request arrives.
+   * Opens a connection. The caller only learns whether a process is listening once the first
+   * request has arrived.
    */
   #connect(
     coordinator: number,
-    end: ConnectionEnd<Reply>,
+    callerEnd: ConnectionEnd<Reply>,
     onArrival?: () => void,
   ): RequestConnection {
     let callee: ConnectionEnd<Request> | null = null;
     const route = { machine: this.#machine.machineNumber, coordinator, isFromCoordinator: false };
-    const connection: RequestConnection = new SimulatedConnection(this.#world.net, route, end, {
-      receive: (request) => {
-        onArrival?.();
-        callee ??= this.#world.coordinatorGroup.accept(coordinator, connection);
-        if (callee === null) connection.closeCallee();
-        else callee.receive(request);
+    const connection: RequestConnection = new SimulatedConnection(
+      this.#world.net,
+      route,
+      callerEnd,
+      {
+        receive: (request) => {
+          onArrival?.();
+          callee ??= this.#world.coordinatorGroup.accept(coordinator, connection);
+          if (callee === null) connection.closeCallee();
+          else callee.receive(request);
+        },
+        closed: () => callee?.closed(),
       },
-      closed: () => callee?.closed(),
-    });
+    );
     return connection;
   }
 }

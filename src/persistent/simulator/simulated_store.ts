@@ -1,4 +1,7 @@
-/** The coordinator's disk. It outlives the coordinator's process; the open batch doesn't. */
+/**
+ * The coordinator's disk. Committed data survives a crash of the coordinator's process; the open
+ * batch is lost.
+ */
 
 import type { Millis } from "../../base/process.ts";
 import { MemoryMessageLog } from "../protocol/memory_message_log.ts";
@@ -8,7 +11,7 @@ import { type Deletion, recordDeletion, type StoreHistory } from "../protocol/st
 
 /** The hooks that the store calls around a commit. */
 export interface StoreHost {
-  /** Returns whether the process is still alive. If not, the commit doesn't happen. */
+  /** Returns whether the process is still alive. If it isn't, the commit is skipped. */
   beforeCommit(): boolean;
   /** The batch is durable. */
   onCommitted(): void;
@@ -27,11 +30,14 @@ export class SimulatedStore extends MemoryMessageLog {
   deletions: readonly Deletion[] = [];
   #pendingGrant: { readonly message: Message | null } | null = null;
 
-  /** Returns the grant since the last call, if any. Its message is null for a membership change. */
+  /**
+   * Returns the request granted since the last call, if any. `message` is null for a membership
+   * change.
+   */
   takeGrant(): { readonly message: Message | null } | null {
-    const granted = this.#pendingGrant;
+    const grant = this.#pendingGrant;
     this.#pendingGrant = null;
-    return granted;
+    return grant;
   }
 
   override append(message: Message, request: string): void {
@@ -63,15 +69,15 @@ export class SimulatedStore extends MemoryMessageLog {
     if (this.deletions.length === 0) return super.read(after, maxMessages, maxBytes);
     const first = this.#nextUndeletedSeq(Math.max(after + 1, super.firstSince(-Infinity)));
     const messages = super.read(first - 1, maxMessages, maxBytes);
-    const gap = messages.findIndex(({ seq }) => this.#nextUndeletedSeq(seq) !== seq);
-    return gap < 0 ? messages : messages.slice(0, gap);
+    const firstDeletedIndex = messages.findIndex(({ seq }) => this.#nextUndeletedSeq(seq) !== seq);
+    return firstDeletedIndex < 0 ? messages : messages.slice(0, firstDeletedIndex);
   }
 
   override firstSince(at: Millis): number {
     return this.#nextUndeletedSeq(super.firstSince(at));
   }
 
-  /** Returns the lowest number from `seq` on that isn't deleted. */
+  /** Returns the lowest sequence number that is at least `seq` and isn't deleted. */
   #nextUndeletedSeq(seq: number): number {
     const deletion = this.deletions.find(({ first, last }) => first <= seq && seq <= last);
     return deletion === undefined ? seq : this.#nextUndeletedSeq(deletion.last + 1);
@@ -88,7 +94,7 @@ export class SimulatedStore extends MemoryMessageLog {
     this.edit(() => recordDeletion(this, deletion));
   }
 
-  /** Makes a durable change while no coordinator runs. */
+  /** Makes a durable change while no coordinator is running. */
   edit(change: () => void): void {
     const { host, failure } = this;
     this.host = this.failure = null;

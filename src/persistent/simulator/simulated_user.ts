@@ -7,7 +7,7 @@ import { encodePayload } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import type { CommandOutcome, SimulatedParticipant } from "./simulated_participant.ts";
 
-/** The longest delay before retrying after a refusal or a timeout. */
+/** The maximum delay before retrying after a refusal or a timeout. */
 const RETRY_MAX_MS: Millis = 500;
 
 export class SimulatedUser {
@@ -19,9 +19,9 @@ export class SimulatedUser {
   #sentCount = 0;
   /** Whether a command still awaits its outcome. */
   #isWaiting = false;
-  /** Identifies the latest scheduled command, which cancels earlier ones. */
+  /** Increases whenever a command is scheduled, which cancels the commands scheduled earlier. */
   #generation = 0;
-  /** Whether the outcome of a command is unknown, and none has been granted since. */
+  /** Whether the outcome of a command is unknown, and no command has succeeded since. */
   #isInDoubt = false;
   #isHealed = false;
   /** Whether to use `join` rather than `register`. A refusal toggles it. */
@@ -57,8 +57,9 @@ export class SimulatedUser {
   }
 
   /**
-   * Ends the fault period. The user now only tries to get online, unless deregistered, and sends at
-   * most one more message to show that the group works again. Returns the delay before it starts.
+   * Ends the fault period. From now on, the user only tries to get online, unless it is
+   * deregistered, and sends at most one more message to show that the group works again. Returns
+   * the delay before the user's next command.
    */
   heal(): Millis {
     this.#isHealed = true;
@@ -136,7 +137,7 @@ export class SimulatedUser {
     if (outcome !== "ok") return this.#scheduleCommand(this.#random.between(0, RETRY_MAX_MS));
     if (this.#isHealed) return this.#scheduleCommand(this.#drawPauseMs());
     if (command === "disconnect") return this.#scheduleCommand(this.#drawOfflineMs());
-    // A deregistration must last a while for a restore to undo it.
+    // A restore can only undo a deregistration that lasts for some time.
     const { faults, faultPeriodMs } = this.#world.options;
     const staysDeregistered = command === "deregister" && faults.restores > 0 &&
       this.#random.chance(0.7);
@@ -152,9 +153,9 @@ export class SimulatedUser {
   }
 
   /**
-   * Draws an offline time that the coordinator often measures as exactly td, or a millisecond less
-   * or more, if delays are constant. That accounts for four one-way trips: one for the reply, and
-   * three for the next request, which first asks for a token.
+   * Draws how long to stay offline. If network delays are constant, the coordinator often measures
+   * the result as exactly td, or td ± 1 ms. To achieve that, four one-way delays are subtracted:
+   * one for the reply, and three for the next request, which first asks for a token.
    */
   #drawOfflineMs(): Millis {
     const { tdMs } = this.#world.options;

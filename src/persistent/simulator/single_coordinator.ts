@@ -1,4 +1,4 @@
-/** A single coordinator with a file, and the scheduling of its faults. */
+/** A single coordinator with a file store, and the scheduling of its faults. */
 
 import type { Random } from "../../base/random.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
@@ -8,7 +8,7 @@ import type { PersistentWorld } from "./persistent_world.ts";
 import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
 import { COORDINATOR_STEPS, SimulatedCoordinator } from "./simulated_coordinator.ts";
 
-/** A coordinator crashes within this many steps. */
+/** A planned crash of a coordinator happens within this many steps. */
 export const MAX_STEPS_BEFORE_CRASH = 12;
 
 export class SingleCoordinator implements CoordinatorGroup {
@@ -45,9 +45,9 @@ export class SingleCoordinator implements CoordinatorGroup {
     return this.#coordinator.accept(connection);
   }
 
-  status(_: number, onAnswer: (members: readonly MemberView[]) => void): void {
+  status(_: number, onReply: (members: readonly MemberView[]) => void): void {
     const members = this.#coordinator.isAwake ? this.members : null;
-    if (members !== null) onAnswer(members);
+    if (members !== null) onReply(members);
   }
 
   /** Crashes the coordinator after a random number of steps, or at a specific kind of step. */

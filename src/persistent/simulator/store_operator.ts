@@ -10,8 +10,8 @@ import { recordRestore } from "../protocol/store_history.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import { SimulatedStore } from "./simulated_store.ts";
 
-/** The share of restores that reuse the backup of an earlier restore. */
-const BACKUP_REUSE_SHARE = 0.3;
+/** The probability that a restore reuses the backup of an earlier restore. */
+const BACKUP_REUSE_PROBABILITY = 0.3;
 
 /** A copy of the store, and the latest change in it. */
 interface Backup {
@@ -27,7 +27,10 @@ export class StoreOperator {
   #lastChange: PersistentEvent | null = null;
   /** The backups to make after the next commit. */
   #dueBackups: Backup[] = [];
-  /** The jobs to run before the coordinator restarts. Each gets the machine's clock reading. */
+  /**
+   * The jobs to run before the coordinator restarts. Each job is passed the time on the machine's
+   * clock.
+   */
   #jobs: ((now: Millis) => void)[] = [];
   #restoreCount = 0;
 
@@ -40,9 +43,9 @@ export class StoreOperator {
   /**
    * Schedules the backups, restores and deletions of a run.
    *
-   * @param stop Kills the coordinator, unless it is down.
+   * @param killCoordinator Kills the coordinator, unless it is already down.
    */
-  scheduleActions(stop: () => void): void {
+  scheduleActions(killCoordinator: () => void): void {
     const { time, options: { faults, faultPeriodMs } } = this.#world;
     const random = this.#random;
     const drawTimes = (count: number) =>
@@ -50,16 +53,16 @@ export class StoreOperator {
     const schedule = (at: Millis, job: (now: Millis) => void) =>
       time.at(at, () => {
         this.#jobs.push(job);
-        stop();
+        killCoordinator();
       });
     const backups: Backup[] = [];
     for (const at of drawTimes(faults.restores)) {
-      const isReused = backups.length > 0 && random.chance(BACKUP_REUSE_SHARE);
+      const isReused = backups.length > 0 && random.chance(BACKUP_REUSE_PROBABILITY);
       const backup = isReused ? backups[random.below(backups.length)]! : this.#planBackup(at);
       backups.push(backup);
       schedule(at, (now) => this.#restore(backup, now));
     }
-    for (const at of drawTimes(faults.deletions)) schedule(at, () => this.#delete());
+    for (const at of drawTimes(faults.deletions)) schedule(at, () => this.#deleteMessages());
   }
 
   /** Called when the store has committed a batch with these changes. */
@@ -69,8 +72,8 @@ export class StoreOperator {
   }
 
   /**
-   * Runs the pending jobs. The coordinator is down, and about to start at `now` by its machine's
-   * clock.
+   * Runs the pending jobs. The coordinator is down, and is about to start at time `now` on its
+   * machine's clock.
    */
   runJobs(now: Millis): void {
     this.#makeBackups();
@@ -95,15 +98,22 @@ export class StoreOperator {
     const store = this.#store;
     const lastSeqBefore = store.lastSeq;
     store.copyFrom(copy);
-    const after = store.lastSeq;
+    const restoredLastSeq = store.lastSeq;
     const isRecorded = this.#random.chance(faults.recordedRestoreRate);
     if (isRecorded) {
       // A backup only shows where it ends. A marker file next to the store also shows how much was
       // lost.
-      const upTo = this.#random.chance(0.5) ? after : Math.max(after, lastSeqBefore);
+      const upTo = this.#random.chance(0.5)
+        ? restoredLastSeq
+        : Math.max(restoredLastSeq, lastSeqBefore);
       const name = `restored-${++this.#restoreCount}`;
       store.edit(() =>
-        recordRestore(store, name, { after, upTo }, Math.max(now, store.latestTime))
+        recordRestore(
+          store,
+          name,
+          { after: restoredLastSeq, upTo },
+          Math.max(now, store.latestTime),
+        )
       );
       counts.recordedRestores++;
     }
@@ -113,12 +123,12 @@ export class StoreOperator {
     for (const { first, last: lastIncluded } of store.deletions) {
       this.#world.observe({ event: "deleted", first, lastIncluded });
     }
-    waitTracker.recordRestore(after);
+    waitTracker.recordRestore(restoredLastSeq);
     spans.addInstantFault("restore", null);
   }
 
   /** Deletes the oldest messages, some in the middle, or all. */
-  #delete(): void {
+  #deleteMessages(): void {
     const random = this.#random;
     const store = this.#store;
     const oldest = store.firstSince(-Infinity);

@@ -1,8 +1,8 @@
 /**
- * Measures how long members wait for the messages that they are owed. It observes from outside,
- * through the logs and the network.
+ * Measures how long members wait for the messages that they should receive. The tracker observes
+ * from outside, through the logs and the network.
  *
- * No bound applies during a fault. After the fault there is a recovery time, and then the normal
+ * No bound applies during a fault. After the fault there is a recovery period, and then the normal
  * bounds apply again.
  */
 
@@ -29,22 +29,31 @@ interface TrackedProcess {
   faultFreeSince: Millis;
   /** The process's session, if the coordinator is serving it. */
   session: string | null;
-  /** Since when the delivery connection may be half-open; null if it isn't. */
+  /**
+   * The time since which the delivery connection may have been half-open; null if it isn't
+   * half-open.
+   */
   halfOpenSince: Millis | null;
   /** The log is complete up to this message. */
   loggedUpTo: number;
-  /** Since when the next message has been owed; null if the log is up to date. */
+  /**
+   * The time since which the process has been waiting for its next message; null if the log is up
+   * to date.
+   */
   owedSince: Millis | null;
   /** The number of consecutive failed connection attempts. */
   failures: number;
   /**
-   * Whether the coordinator must have counted those failures too, which it doesn't while its store
-   * is failing.
+   * Whether the coordinator must have counted those failures too. It doesn't count them while its
+   * store is failing.
    */
   areFailuresCounted: boolean;
-  /** When the last heartbeat arrived on the current connection; null if none has. */
+  /** When the last heartbeat arrived on the current connection; null if none has arrived. */
   lastHeartbeatAt: Millis | null;
-  /** Since when the next connection attempt has been pending; null if none is. */
+  /**
+   * The time since which the next connection attempt has been pending; null if no attempt is
+   * pending.
+   */
   redialSince: Millis | null;
 }
 
@@ -56,7 +65,7 @@ export class WaitTracker {
   readonly #worstWaits = new Map<WaitKind, Wait & { readonly excessMs: Millis }>();
   #lastSeq = 0;
   /** The number of faults that currently affect all processes. */
-  #globalFaults = 0;
+  #globalFaultCount = 0;
 
   constructor(options: PersistentSimulationOptions, net: SimulatedTcpNetwork) {
     this.#net = net;
@@ -74,14 +83,14 @@ export class WaitTracker {
     this.#processes.push({
       machineNumber: this.#processes.length,
       owner,
-      activeFaults: this.#globalFaults,
+      activeFaults: this.#globalFaultCount,
       faultFreeSince: 0,
       session: null,
       halfOpenSince: null,
       loggedUpTo: 0,
       owedSince: null,
       failures: 0,
-      areFailuresCounted: this.#globalFaults === 0,
+      areFailuresCounted: this.#globalFaultCount === 0,
       lastHeartbeatAt: null,
       redialSince: null,
     });
@@ -91,7 +100,7 @@ export class WaitTracker {
 
   /** Records the start of a fault that affects one process, or all if `machineNumber` is null. */
   faultStarted(machineNumber: MemberNumber | null): void {
-    if (machineNumber === null) this.#globalFaults++;
+    if (machineNumber === null) this.#globalFaultCount++;
     for (const tracked of this.#affectedProcesses(machineNumber)) {
       tracked.activeFaults++;
       if (machineNumber === null) {
@@ -103,7 +112,7 @@ export class WaitTracker {
 
   /** Records the end of a fault. See `faultStarted`. */
   faultEnded(machineNumber: MemberNumber | null): void {
-    if (machineNumber === null) this.#globalFaults--;
+    if (machineNumber === null) this.#globalFaultCount--;
     for (const tracked of this.#affectedProcesses(machineNumber)) {
       tracked.activeFaults--;
       // A coordinator that was asleep restarts its silence timers.
@@ -114,7 +123,7 @@ export class WaitTracker {
     }
   }
 
-  /** Records that a delivery connection broke; `isSilent` if neither side is notified. */
+  /** Records that a delivery connection broke. `isSilent` is true if neither side is notified. */
   recordBreak(machineNumber: MemberNumber, isSilent: boolean): void {
     const tracked = this.#processes[machineNumber]!;
     if (isSilent) tracked.halfOpenSince ??= this.#net.time.nowMs;
@@ -127,13 +136,13 @@ export class WaitTracker {
   }
 
   /**
-   * Suspends the bounds until the coordinator has had time to reconnect. It redials within
-   * `untilDialedMs`.
+   * Suspends the bounds until the coordinator has had time to reconnect. `maxRedialDelayMs` is the
+   * time within which the coordinator redials.
    */
-  #allowRecovery(tracked: TrackedProcess, untilDialedMs: Millis): void {
+  #allowRecovery(tracked: TrackedProcess, maxRedialDelayMs: Millis): void {
     const { maxDelayMs, time } = this.#net;
-    const silentMs = tracked.halfOpenSince === null ? 0 : this.#bounds.halfOpenDetectionMs;
-    const recoveryMs = untilDialedMs + silentMs + this.#bounds.maxConnectMs(maxDelayMs);
+    const detectionMs = tracked.halfOpenSince === null ? 0 : this.#bounds.halfOpenDetectionMs;
+    const recoveryMs = maxRedialDelayMs + detectionMs + this.#bounds.maxConnectMs(maxDelayMs);
     tracked.faultFreeSince = Math.max(tracked.faultFreeSince, time.nowMs + recoveryMs);
   }
 
@@ -204,9 +213,9 @@ export class WaitTracker {
     if (tracked === undefined || tracked.redialSince === null) return;
     const boundMs = this.#bounds.maxRetryDelayMs(tracked.failures);
     this.#recordWait("connection", tracked, tracked.redialSince, boundMs);
-    const pauseMs = this.#bounds.minRetryDelayMs(tracked.failures);
+    const minDelayMs = this.#bounds.minRetryDelayMs(tracked.failures);
     if (tracked.areFailuresCounted) {
-      this.#recordWait("backoff", tracked, tracked.redialSince, pauseMs);
+      this.#recordWait("backoff", tracked, tracked.redialSince, minDelayMs);
     }
     tracked.redialSince = null;
   }
@@ -230,12 +239,12 @@ export class WaitTracker {
     this.#allowRecovery(tracked, this.#bounds.maxRetryDelayMs(tracked.failures));
   }
 
-  /** Records a new delivery connection to a process whose log is complete up to `logged`. */
+  /** Records a new delivery connection to a process whose log is complete up to `loggedUpTo`. */
   recordConnect(session: string, loggedUpTo: number): void {
     const tracked = this.#findBySession(session);
     if (tracked === undefined) return;
     tracked.failures = 0;
-    tracked.areFailuresCounted = this.#globalFaults === 0;
+    tracked.areFailuresCounted = this.#globalFaultCount === 0;
     tracked.halfOpenSince = null;
     tracked.redialSince = null;
     this.#advanceLog(tracked, loggedUpTo);
@@ -297,8 +306,8 @@ export class WaitTracker {
 
   #advanceLog(tracked: TrackedProcess, loggedUpTo: number): void {
     tracked.loggedUpTo = Math.max(tracked.loggedUpTo, loggedUpTo);
-    const isOwed = tracked.session !== null && tracked.loggedUpTo < this.#lastSeq;
-    tracked.owedSince = isOwed ? this.#net.time.nowMs : null;
+    const isWaiting = tracked.session !== null && tracked.loggedUpTo < this.#lastSeq;
+    tracked.owedSince = isWaiting ? this.#net.time.nowMs : null;
   }
 
   /** Records a wait that ends now, if it is the worst of its kind. */

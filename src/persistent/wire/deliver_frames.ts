@@ -2,7 +2,7 @@
  * Encodes and decodes the `deliver` frames specified in docs/PROTOCOL.md.
  *
  * This is the hot path, so it bypasses the msgpack library, which would need an array of all fields
- * of all messages. The bytes are the same as the library's.
+ * of all messages. The output is byte for byte the same as the library's.
  */
 
 import { MAX_FRAME_BYTES } from "../../codec/framing.ts";
@@ -32,10 +32,10 @@ export class DeliverEncoder {
    */
   encode(messages: readonly Message[]): Uint8Array[] {
     const frames: Uint8Array[] = [];
-    for (let next = 0; next < messages.length;) {
-      const end = endOfFrame(messages, next);
-      frames.push(this.#encodeFrame(messages, next, end));
-      next = end;
+    for (let from = 0; from < messages.length;) {
+      const end = endOfFrame(messages, from);
+      frames.push(this.#encodeFrame(messages, from, end));
+      from = end;
     }
     return frames;
   }
@@ -54,8 +54,9 @@ export class DeliverEncoder {
 const reader = new MsgpackReader();
 
 /**
- * The fast path for a `deliver` in the layout written here, with ASCII sender IDs. Returns null for
- * anything else, which the library then decodes. Payloads are views into `body`.
+ * Decodes a `deliver` frame on the fast path, which requires the layout that `DeliverEncoder`
+ * writes and ASCII sender IDs. Returns null for any other frame, which the msgpack library then
+ * decodes. Payloads are views into `body`.
  */
 export function readDeliver(body: Uint8Array): Message[] | null {
   if (body.length < DELIVER_PREFIX.length || DELIVER_PREFIX.some((byte, i) => body[i] !== byte)) {

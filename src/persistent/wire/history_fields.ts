@@ -31,7 +31,10 @@ import { memberId } from "./message_columns.ts";
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 const store = text(1, 64);
 
-/** Restricted because epoch IDs are written to logs without escaping. */
+/**
+ * Validates an epoch ID. Its characters are restricted because epoch IDs are written to logs
+ * without escaping.
+ */
 const epochId: Check<string> = (value, field) => {
   if (typeof value === "string" && value.length <= MAX_EPOCH_ID_LENGTH && /^[!-~]+$/.test(value)) {
     return value;

@@ -25,7 +25,10 @@ const payload = bytes(MAX_PAYLOAD_BYTES);
  */
 export const MESSAGE_HEADER_BYTES = 9 + (2 + 3 * MAX_ID_LENGTH) + 5;
 
-/** Writes the columns of the messages from index `from` to `end`, without building the array. */
+/**
+ * Writes the columns of the messages from index `from` up to but excluding `end`, without building
+ * an intermediate array.
+ */
 export function writeColumns(
   out: MsgpackWriter,
   messages: readonly Message[],
@@ -65,7 +68,7 @@ export function fromColumns(first: number, columns: readonly unknown[]): Message
       i++;
     }
   } catch (error) {
-    // Build the element's name only on failure, since that costs more than the validation.
+    // Build the element's name only on failure, since building it costs more than the validation.
     throw new TypeError((error as Error).message.replace("Field ", `Field messages[${i}]`));
   }
   return result;

@@ -1,9 +1,9 @@
 /**
- * The error with which a replicated coordinator answers `status` while it has no working leader.
+ * The error that a replicated coordinator returns for `status` while there is no working leader.
  *
  * The error has the code `no_leader`. Older participants ignore the code and look for a form of the
- * word "lead" in the reason, and older coordinators send only the reason. The texts in this file are
- * therefore part of the wire format.
+ * word "lead" in the reason, and older coordinators send only the reason. The texts in this file
+ * are therefore part of the wire format.
  */
 
 import type { ErrorReply } from "../protocol/messages.ts";
@@ -12,7 +12,7 @@ const NO_LEADER_CODE = "no_leader";
 const NO_LEADER_PATTERN = /\blead(?:s|er|ing)?\b/i;
 const MAX_REASON_LENGTH = 1000;
 
-/** The reasons, or their fixed parts. Each must match `NO_LEADER_PATTERN`. */
+/** The error reasons, or the constant parts of them. Each must match `NO_LEADER_PATTERN`. */
 export const NO_LEADER_TEXTS = {
   noLeader: "No coordinator leads at the moment",
   storeUnavailable: "The leading coordinator waits for its store",

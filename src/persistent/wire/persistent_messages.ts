@@ -69,6 +69,7 @@ export interface ThroughputRates {
 /** A server of a replicated store. */
 export interface ServerView {
   readonly name: string;
+  /** `away` means that the server is unreachable. The values are part of the wire format. */
   readonly state: "leader" | "follower" | "away";
   /** Whether the server syncs writes to disk before confirming them, or null if that is unknown. */
   readonly syncs: boolean | null;
@@ -76,10 +77,11 @@ export interface ServerView {
 
 /** The durability that an acknowledgement guarantees. Field names are part of the wire format. */
 export interface Acknowledgement {
+  /** The durability level. */
   readonly means: (typeof DURABILITY_LEVELS)[number];
   /** Only for a replicated store. */
   readonly servers?: readonly ServerView[] | undefined;
-  /** Why the level isn't `disk` on these servers. */
+  /** Why these servers provide a durability level below `disk`. */
   readonly why?: string | undefined;
 }
 
@@ -123,8 +125,8 @@ export type CoordinatorReply = Reply | ({ readonly type: "status" } & Coordinato
 // --- deliveries: coordinator to participant
 
 /**
- * The first message of a participant that opens a delivery connection itself. The coordinator answers
- * with `open`, or with an `error` and closes.
+ * The first message of a participant that opens a delivery connection itself. The coordinator
+ * either replies with `open`, or replies with `error` and closes the connection.
  */
 export interface ReceiveMessage {
   readonly type: "receive";
@@ -132,7 +134,7 @@ export interface ReceiveMessage {
   readonly session: string;
 }
 
-/** Opens a delivery connection: messages after number `after` will follow. */
+/** Opens a delivery connection. The messages with sequence numbers above `after` will follow. */
 export interface OpenMessage extends OpenParams {
   readonly type: "open";
   /** Whether the coordinator will send `alive` every second to a participant that asks for it. */
@@ -145,8 +147,8 @@ export interface AliveMessage {
 }
 
 /**
- * Consecutive messages. The first may have any sequence number above the last one delivered. On the
- * wire they are columns in one flat array.
+ * Consecutive messages. The first message may have any sequence number above that of the last
+ * delivered message. On the wire, the messages are columns in one flat array.
  */
 export interface DeliverMessage {
   readonly type: "deliver";
@@ -165,8 +167,8 @@ export type DeliveryMessage = OpenMessage | DeliverMessage | CloseMessage | Aliv
 /** The participant's messages on a delivery connection. */
 export type DeliveryReply =
   /**
-   * Accepts `open`. All messages up to `logged` are in the participant's log, or weren't meant for
-   * it.
+   * Accepts `open`. Each message up to `logged` is either in the participant's log or wasn't meant
+   * for the participant.
    */
   | {
     readonly type: "opened";
@@ -185,6 +187,7 @@ export type DeliveryReply =
     readonly diverged?: LogPosition | undefined;
     /**
      * Whether the participant expects `alive`, and treats silence as a failure of the coordinator.
+     * The name is part of the wire format.
      */
     readonly watches?: boolean;
     /** Lets a coordinator on the same machine ask the kernel whether this process has exited. */
@@ -219,8 +222,8 @@ const LINK_CLOSE_REASONS = ["replaced", "left", "silent", "invalid"] as const;
 export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = messages<
   CoordinatorRequest
 >({
-  // Only `register` checks for valid UTF-8, so that members whose malformed ID an older coordinator
-  // stored keep working.
+  // Only `register` checks that the ID is valid UTF-8. An older coordinator may have stored a
+  // malformed ID, and that member must keep working.
   register: {
     request,
     id: requireUtf8(memberId),

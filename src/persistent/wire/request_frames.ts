@@ -1,9 +1,9 @@
 /**
  * The coordinator's fast path for the frames of a request connection.
  *
- * `msend` and `ok` are nearly all of its traffic, so they bypass the msgpack library, which would
- * allocate several objects for each. Anything unusual falls back to the library, which also reports
- * all errors.
+ * Nearly all of these frames are `msend` and `ok`, so those two bypass the msgpack library, which
+ * would allocate several objects per frame. Any unusual frame falls back to the library, which also
+ * reports all errors.
  */
 
 import { encodeFrame, HEADER_BYTES } from "../../codec/framing.ts";
@@ -36,8 +36,8 @@ export class MsendReader {
   #lastToken: string | null = null;
 
   /**
-   * Decodes the bytes from `start` to `end`. Returns null unless they are a valid `msend` with only
-   * the usual fields. The payload is a view into `bytes`.
+   * Decodes the bytes from `start` to `end`. Returns null unless they are a valid `msend` that has
+   * only the most common fields. The payload is a view into `bytes`.
    */
   read(bytes: Uint8Array, start: number, end: number): MsendRequest | null {
     const reader = this.#reader.begin(bytes, start, end);
@@ -79,8 +79,8 @@ const MAX_REPLY_BYTES = 16 * 1024;
 /** Buffers replies that are sent together. */
 export class ReplyFrames {
   readonly #out = new MsgpackWriter(64 * 1024 + MAX_REPLY_BYTES);
-  #store = "";
-  #storeBytes: Uint8Array = new Uint8Array();
+  #storeId = "";
+  #storeIdBytes: Uint8Array = new Uint8Array();
 
   /** Whether `take` must be called before another reply is added. */
   get isFull(): boolean {
@@ -90,7 +90,9 @@ export class ReplyFrames {
   add(reply: Reply): void {
     const out = this.#out;
     if (reply.type !== "ok" || reply.history !== undefined) return out.raw(encodeFrame(reply));
-    if (reply.store !== this.#store) this.#storeBytes = encoder.encode(this.#store = reply.store);
+    if (reply.store !== this.#storeId) {
+      this.#storeIdBytes = encoder.encode(this.#storeId = reply.store);
+    }
     const start = out.length;
     out.length += HEADER_BYTES;
     out.map(4);
@@ -101,7 +103,7 @@ export class ReplyFrames {
     out.string(SEQ);
     out.number(reply.seq);
     out.string(STORE);
-    out.string(this.#storeBytes);
+    out.string(this.#storeIdBytes);
     out.view.setUint32(start, out.length - start - HEADER_BYTES);
   }
 

@@ -1,9 +1,10 @@
 /**
- * The msgpack encoding of stored data: pages of messages and answers in a file (formats 2 and 3),
- * and the entries and checkpoints of a replicated store (format 1). It also covers the pongs
- * between coordinators.
+ * The msgpack encoding of stored data: pages of messages and of cached replies in a file (formats 2
+ * and 3), and the entries and checkpoints of a replicated store (format 1). This module also
+ * encodes the pongs that coordinators exchange.
  *
- * Messages and answers are stored as columns in one flat array, which avoids a map per item.
+ * Messages and cached replies are stored as columns in one flat array, which avoids a map per item.
+ * The stored format calls the cached replies `answers`.
  */
 
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
@@ -50,31 +51,36 @@ const name = text(0, 64);
 
 const ARRAY_HEADER_BYTES = 5;
 
-/** The maximum overhead of an answer: the length prefix of its request, and a number. */
+/**
+ * The maximum overhead of a cached reply: the length prefix of its request ID, and a sequence
+ * number.
+ */
 const ANSWER_HEADER_BYTES = 3 + 9;
 
 /** The maximum number of UTF-8 bytes per UTF-16 code unit. */
 const MAX_BYTES_PER_CODE_UNIT = 3;
 
 /**
- * Pages bypass the msgpack library, since every commit writes two. The buffer grows to fit the
- * largest page so far.
+ * The writer for all pages. Pages bypass the msgpack library, since every commit writes two pages.
+ * The buffer grows to fit the largest page so far.
  */
 let pageWriter = new MsgpackWriter(0);
 
-/** Returns the page writer, cleared and with room for an array of this size. */
-function resetPageWriter(bytes: number): MsgpackWriter {
-  const size = ARRAY_HEADER_BYTES + bytes;
-  if (size > pageWriter.buffer.length) pageWriter = new MsgpackWriter(2 * size);
+/**
+ * Returns the page writer, cleared and with room for an array whose elements take `contentBytes`.
+ */
+function resetPageWriter(contentBytes: number): MsgpackWriter {
+  const requiredBytes = ARRAY_HEADER_BYTES + contentBytes;
+  if (requiredBytes > pageWriter.buffer.length) pageWriter = new MsgpackWriter(2 * requiredBytes);
   pageWriter.length = 0;
   return pageWriter;
 }
 
 /** Encodes messages. The result is valid until the next page is encoded. */
 export function encodeMessages(messages: readonly Message[]): Uint8Array {
-  let bytes = 0;
-  for (const { payload } of messages) bytes += MESSAGE_HEADER_BYTES + payload.length;
-  const out = resetPageWriter(bytes);
+  let maxBytes = 0;
+  for (const { payload } of messages) maxBytes += MESSAGE_HEADER_BYTES + payload.length;
+  const out = resetPageWriter(maxBytes);
   writeColumns(out, messages, 0, messages.length);
   return out.buffer.subarray(0, out.length);
 }
@@ -88,13 +94,13 @@ export function decodeMessages(bytes: Uint8Array, lastSeq: number): Message[] {
   return toMessages(columns(3)(decodeValue(bytes), "messages"), lastSeq);
 }
 
-/** Encodes answers. The result is valid until the next page is encoded. */
+/** Encodes cached replies. The result is valid until the next page is encoded. */
 export function encodeAnswers(answers: readonly Answer[]): Uint8Array {
-  let bytes = 0;
+  let maxBytes = 0;
   for (const { request } of answers) {
-    bytes += ANSWER_HEADER_BYTES + MAX_BYTES_PER_CODE_UNIT * request.length;
+    maxBytes += ANSWER_HEADER_BYTES + MAX_BYTES_PER_CODE_UNIT * request.length;
   }
-  const out = resetPageWriter(bytes);
+  const out = resetPageWriter(maxBytes);
   out.array(2 * answers.length);
   for (const { request, seq } of answers) {
     out.text(request);
@@ -111,7 +117,7 @@ export function decodeAnswers(bytes: Uint8Array): Answer[] {
 /** Encodes an entry into a new buffer. */
 export function encodeEntry(entry: Entry): Uint8Array {
   const { messages, answers } = entry;
-  return encodeValue({ ...entry, messages: toColumns(messages), answers: answerColumns(answers) })
+  return encodeValue({ ...entry, messages: toColumns(messages), answers: toAnswerColumns(answers) })
     .slice();
 }
 
@@ -149,7 +155,7 @@ function toMessages(values: readonly unknown[], lastSeq: number): Message[] {
   return fromColumns(lastSeq - values.length / 3 + 1, values);
 }
 
-function answerColumns(answers: readonly Answer[]): unknown[] {
+function toAnswerColumns(answers: readonly Answer[]): unknown[] {
   const values: unknown[] = [];
   for (const { request, seq } of answers) values.push(request, seq);
   return values;

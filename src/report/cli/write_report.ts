@@ -13,7 +13,7 @@ import type { ReportData } from "../report_data.ts";
 export interface OutputFileType {
   /** Every file of this type starts with this text. */
   readonly prefix: string;
-  /** The name for error messages, with its article. */
+  /** The name of the type in error messages, including its article. */
   readonly name: string;
 }
 
@@ -73,7 +73,7 @@ async function readPrefix(file: string, option: string, length: number): Promise
 /**
  * Writes a report as a single HTML file, or sends it to the remote lab that requested it.
  *
- * @throws {Error} If writing fails. The message names the file.
+ * @throws {Error} If writing fails. The error message names the file.
  */
 export async function writeReport(
   file: string,

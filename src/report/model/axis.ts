@@ -2,9 +2,9 @@
  * Positions events from left to right, by their order or by real time.
  *
  * The order axis has columns. Events in the same column are concurrent: none could have caused
- * another. A message that is delivered as soon as it arrives has its delivery half a column after
- * its arrival. So 300 events of six processes need about a hundred columns, and the lines of
- * messages always lean to the right.
+ * another. If a message is delivered as soon as it arrives, the delivery is placed half a column
+ * after the arrival. As a result, 300 events of six processes need about a hundred columns, and
+ * message lines always slant to the right.
  */
 
 import { type EventIndex, NONE } from "./event_index.ts";
@@ -14,7 +14,7 @@ export type AxisKind = "order" | "time";
 /** The horizontal axis. Its unit is a column or a millisecond, depending on `kind`. */
 export interface Axis {
   readonly kind: AxisKind;
-  /** By event: its position. Positions never decrease along a lane. */
+  /** The position of each event. Positions never decrease along a lane. */
   readonly positions: Float64Array;
   /** The lowest and highest position. */
   readonly start: number;
@@ -40,24 +40,24 @@ export function buildOrderAxis(
   gapBefore: ReadonlyMap<number, number> = new Map(),
 ): Axis {
   const positions = new Float64Array(index.length);
-  const latest = new Float64Array(index.processes).fill(-1);
+  const lastPositions = new Float64Array(index.processes).fill(-1);
   let column = 0;
   for (let e = 0; e < index.length; e++) {
     const p = index.columns.process[e]!;
     column += gapBefore.get(e) ?? 0;
     if (!isShown(e)) {
-      positions[e] = Math.max(latest[p]!, column);
+      positions[e] = Math.max(lastPositions[p]!, column);
       continue;
     }
     const cause = index.causeOf[e]!;
     const arrival = index.arrivalOf[e]!;
     const isImmediate = arrival !== NONE && !index.isHeldBack(e);
-    if (isImmediate && positions[arrival] === column && latest[p] === column) {
-      positions[e] = latest[p] = column + IMMEDIATE_OFFSET;
+    if (isImmediate && positions[arrival] === column && lastPositions[p] === column) {
+      positions[e] = lastPositions[p] = column + IMMEDIATE_OFFSET;
       continue;
     }
-    if (latest[p]! >= column || (cause !== NONE && positions[cause]! >= column)) column++;
-    positions[e] = latest[p] = column;
+    if (lastPositions[p]! >= column || (cause !== NONE && positions[cause]! >= column)) column++;
+    positions[e] = lastPositions[p] = column;
   }
   const end = column + IMMEDIATE_OFFSET;
   return {
@@ -73,14 +73,14 @@ export function buildOrderAxis(
 export function buildTimeAxis(index: EventIndex): Axis | null {
   const { at, process } = index.columns;
   const positions = new Float64Array(index.length);
-  const latest = new Float64Array(index.processes).fill(-Infinity);
+  const lastPositions = new Float64Array(index.processes).fill(-Infinity);
   let start = Infinity;
   let end = -Infinity;
   for (let e = 0; e < index.length; e++) {
     const p = process[e]!;
     if (Number.isNaN(at[e]!)) return null;
     // If a clock was set back, clamp the position so that lanes still run from left to right.
-    const position = positions[e] = latest[p] = Math.max(latest[p]!, at[e]!);
+    const position = positions[e] = lastPositions[p] = Math.max(lastPositions[p]!, at[e]!);
     if (position < start) start = position;
     if (position > end) end = position;
   }
@@ -102,18 +102,18 @@ function createTimeInterpolator(
   end: number,
 ): (atMs: number) => number {
   const times = new Float64Array(at.length);
-  let latest = -Infinity;
+  let latestTime = -Infinity;
   for (let e = 0; e < at.length; e++) {
-    if (at[e]! > latest) latest = at[e]!; // False for NaN, an unknown time.
-    times[e] = latest;
+    if (at[e]! > latestTime) latestTime = at[e]!; // False for NaN, an unknown time.
+    times[e] = latestTime;
   }
   return (atMs) => {
-    const next = upperBound(times, atMs);
-    if (next === 0) return 0;
-    const before = positions[next - 1]!;
-    if (next === times.length) return atMs > times[next - 1]! ? end : before;
-    const fraction = (atMs - times[next - 1]!) / (times[next]! - times[next - 1]!);
-    return before + fraction * Math.max(0, positions[next]! - before);
+    const nextEvent = upperBound(times, atMs);
+    if (nextEvent === 0) return 0;
+    const previousPosition = positions[nextEvent - 1]!;
+    if (nextEvent === times.length) return atMs > times[nextEvent - 1]! ? end : previousPosition;
+    const fraction = (atMs - times[nextEvent - 1]!) / (times[nextEvent]! - times[nextEvent - 1]!);
+    return previousPosition + fraction * Math.max(0, positions[nextEvent]! - previousPosition);
   };
 }
 

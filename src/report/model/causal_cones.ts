@@ -1,9 +1,9 @@
 /**
  * The causal past and future of an event: what could have caused it, and what it could have caused.
  *
- * An event comes before the next one of its process, and a multicast comes before the message's
- * first event at each other process. Lamport 1978, section 1: "happened before" is the transitive
- * closure of these two relations, and events that it doesn't order are concurrent.
+ * An event precedes the next event of its process, and a multicast precedes the message's first
+ * event at each other process. Lamport 1978, section 1: "happened before" is the transitive closure
+ * of these two relations, and events that it doesn't order are concurrent.
  */
 
 import { type EventIndex, NONE } from "./event_index.ts";
@@ -21,7 +21,8 @@ export const SELECTED = 3;
 export interface CausalCones {
   readonly event: number;
   /**
-   * By event: {@linkcode CONCURRENT}, {@linkcode PAST}, {@linkcode FUTURE} or {@linkcode SELECTED}.
+   * The relation of each event: {@linkcode CONCURRENT}, {@linkcode PAST}, {@linkcode FUTURE} or
+   * {@linkcode SELECTED}.
    */
   readonly relations: Uint8Array;
   /** The number of events for each relation. */
@@ -39,7 +40,9 @@ export function findCausalCones(index: EventIndex, event: number): CausalCones {
   return { event, relations, counts };
 }
 
-/** Walks backwards through the linear order, in which causes come first. */
+/**
+ * Marks the causal past by walking backwards through the linear order, in which causes come first.
+ */
 function markPast(index: EventIndex, event: number, relations: Uint8Array): void {
   relations[event] = PAST;
   for (let e = event; e >= 0; e--) {
@@ -51,7 +54,10 @@ function markPast(index: EventIndex, event: number, relations: Uint8Array): void
   }
 }
 
-/** Walks forwards: an event is in the future if its cause or an earlier event of its process is. */
+/**
+ * Marks the causal future by walking forwards. An event is in the future if its cause, or an
+ * earlier event of its process, is in the future.
+ */
 function markFuture(index: EventIndex, event: number, relations: Uint8Array): void {
   const { process } = index.columns;
   const isReached = new Uint8Array(index.processes);

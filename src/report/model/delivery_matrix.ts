@@ -1,7 +1,7 @@
 /**
- * The deliveries of each process in each round, and the rounds in which they differ.
+ * The deliveries of each process in each round, and the rounds in which the processes differ.
  *
- * Columns are the rounds in the report; `first` is the round of column 0.
+ * Each column is one of the rounds that the report contains; `first` is the round of column 0.
  */
 
 import type { DeliveredRounds } from "../event_columns.ts";
@@ -19,14 +19,14 @@ export class DeliveryMatrix {
   readonly #rounds: readonly DeliveredRounds[];
   readonly #hasLog: readonly boolean[];
   readonly #senderNames: readonly string[];
-  /** By process: the ranges of rounds that it received by state transfer. */
+  /** For each process, the ranges of rounds that it received by state transfer. */
   readonly #restoredRanges: readonly (readonly (readonly [from: number, to: number])[])[];
   readonly #hasLeft: readonly boolean[];
   readonly #isOutOfOrder: Uint8Array;
   /** The number of processes, including those without a log. */
   readonly processes: number;
   readonly columns: number;
-  /** The round of the first column, from 0. */
+  /** The round of the first column. Rounds are counted from 0. */
   readonly first: number;
   /** The number of rounds in the run. */
   readonly total: number;
@@ -40,11 +40,11 @@ export class DeliveryMatrix {
     this.#rounds = rounds;
     this.#hasLog = processes.map(({ hasLog }) => hasLog);
     this.#senderNames = senderNames(processes);
-    const starts = views.flatMap((view) => view.installations).filter(({ restored }) =>
+    const stateTransfers = views.flatMap((view) => view.installations).filter(({ restored }) =>
       restored > 0
     );
     this.#restoredRanges = processes.map((_, process) =>
-      starts.filter((start) => start.process === process)
+      stateTransfers.filter((transfer) => transfer.process === process)
         .map(({ delivered, restored }) => [delivered - restored, delivered])
     );
     const lastView = views.at(-1);
@@ -60,7 +60,10 @@ export class DeliveryMatrix {
     return this.#hasLog[process] ?? false;
   }
 
-  /** Whether the process had left the group by this column, and so had nothing to deliver. */
+  /**
+   * Whether the process had left the group before this column's round, and so had nothing to
+   * deliver.
+   */
   hasLeft(process: number, column: number): boolean {
     return this.#hasLeft[process] === true && column >= this.#rounds[process]!.sender.length;
   }
@@ -84,14 +87,14 @@ export class DeliveryMatrix {
     return message && `${this.#senderNames[message.sender] ?? message.sender}:${message.seq}`;
   }
 
-  /** Returns a name at least as long as any message's, for sizing cells. */
+  /** Returns a name that is at least as long as any message name, for sizing cells. */
   longestName(): string {
     const maxSeq = this.#rounds.reduce(
       (max, { seq }) => seq.reduce((a, b) => Math.max(a, b), max),
       0,
     );
-    const longest = this.#senderNames.reduce((a, b) => b.length > a.length ? b : a, "");
-    return `${longest}:${maxSeq}`;
+    const longestSenderName = this.#senderNames.reduce((a, b) => b.length > a.length ? b : a, "");
+    return `${longestSenderName}:${maxSeq}`;
   }
 
   /** Returns the sender of the message in a cell, or -1. */
@@ -100,7 +103,8 @@ export class DeliveryMatrix {
   }
 
   /**
-   * Whether the processes delivered different messages in a column. Ignores those without a log.
+   * Whether the processes delivered different messages in a column. Ignores processes without a
+   * log.
    */
   isOutOfOrder(column: number): boolean {
     return this.#isOutOfOrder[column] === 1;
@@ -126,11 +130,11 @@ export class DeliveryMatrix {
     const isOutOfOrder = new Uint8Array(this.columns);
     const loggedProcesses = [...this.#rounds.keys()].filter((process) => this.hasLog(process));
     // Use a process that stayed until the end as the reference, because its log is the longest.
-    const [first, ...otherProcesses] = loggedProcesses.sort((a, b) =>
+    const [referenceProcess, ...otherProcesses] = loggedProcesses.sort((a, b) =>
       Number(this.#hasLeft[a]) - Number(this.#hasLeft[b])
     );
-    if (first === undefined) return isOutOfOrder;
-    const reference = this.#rounds[first]!;
+    if (referenceProcess === undefined) return isOutOfOrder;
+    const reference = this.#rounds[referenceProcess]!;
     for (const process of otherProcesses) {
       const { sender, seq } = this.#rounds[process]!;
       const end = this.#hasLeft[process] ? Math.min(sender.length, this.columns) : this.columns;

@@ -1,9 +1,9 @@
 /**
  * An index of a run's events by process, message and cause.
  *
- * Events and messages are numbers: an event is its index in the columns, and `messageOf` numbers
- * the messages. Logs may come from anywhere, so they may be inconsistent. An event that precedes
- * its cause is treated as having no cause.
+ * Events and messages are identified by numbers. An event's number is its index in the columns, and
+ * `messageOf` gives the number of its message. Logs may come from any source, so they may be
+ * inconsistent. An event that precedes its cause is treated as having no cause.
  */
 
 import { MessageNumbering } from "../../history/message_numbering.ts";
@@ -21,23 +21,27 @@ export class EventIndex {
   readonly length: number;
   /** The number of processes. Process numbers start at 0. */
   readonly processes: number;
-  /** By event: its message. */
+  /** The message number of each event. */
   readonly messageOf: Int32Array;
   /**
-   * By event: the multicast at another process that caused it, or {@linkcode NONE}. A receipt has a
-   * cause; a delivery has one only if no receipt precedes it.
+   * For each event, the multicast at another process that caused it, or {@linkcode NONE}. A receipt
+   * has a cause; a delivery has a cause only if no receipt precedes it.
    */
   readonly causeOf: Int32Array;
   /**
-   * By event: for a delivery, the event with which the message became available: its receipt, or
-   * its multicast by the same process. {@linkcode NONE} for other events, and if unknown.
+   * For each delivery, the event that made the message available to the process: its receipt, or
+   * its multicast by the same process. {@linkcode NONE} for other events, and if the arrival is
+   * unknown.
    */
   readonly arrivalOf: Int32Array;
-  /** By event: for an arrival, the matching delivery; otherwise {@linkcode NONE}. */
+  /** For each arrival, the matching delivery. {@linkcode NONE} for other events. */
   readonly deliveryOf: Int32Array;
-  /** By event: for a delivery, its position in the process's delivery log, from 0; otherwise -1. */
+  /**
+   * For each delivery, its position in the process's delivery log, from 0. It is -1 for other
+   * events.
+   */
   readonly positionOf: Int32Array;
-  /** By event: the number of earlier events of its process. */
+  /** For each event, the number of earlier events of its process. */
   readonly rankOf: Int32Array;
   readonly #lanes: readonly Int32Array[];
   readonly #deliveries: readonly Int32Array[];
@@ -72,13 +76,13 @@ export class EventIndex {
     ({ senders: this.#senders, seqs: this.#seqs } = this.#messageNumbers.messageIds());
     this.rankOf = new Int32Array(this.length);
     this.positionOf = new Int32Array(this.length).fill(NONE);
-    ({ lanes: this.#lanes, deliveries: this.#deliveries } = this.#sortByProcess());
-    ({ firstOf: this.#messageOffsets, grouped: this.#eventsByMessage } = this.#sortByMessage());
+    ({ lanes: this.#lanes, deliveries: this.#deliveries } = this.#groupByProcess());
+    ({ firstOf: this.#messageOffsets, grouped: this.#eventsByMessage } = this.#groupByMessage());
     this.causeOf = new Int32Array(this.length).fill(NONE);
     this.arrivalOf = new Int32Array(this.length).fill(NONE);
     this.deliveryOf = new Int32Array(this.length).fill(NONE);
     this.#multicasts = new Int32Array(this.messages).fill(NONE);
-    this.#link();
+    this.#linkEvents();
   }
 
   /** An upper bound for message numbers; some have no events. */
@@ -134,8 +138,8 @@ export class EventIndex {
 
   /** Returns the delivery at a position in a process's delivery log, or {@linkcode NONE}. */
   deliveryAt(process: number, position: number): number {
-    const before = this.#deliveredBefore[process] ?? 0;
-    return this.#deliveries[process]?.[position - before] ?? NONE;
+    const deliveredBefore = this.#deliveredBefore[process] ?? 0;
+    return this.#deliveries[process]?.[position - deliveredBefore] ?? NONE;
   }
 
   /**
@@ -147,8 +151,8 @@ export class EventIndex {
   }
 
   /**
-   * Whether a message waited between its arrival and this delivery: other events of the process
-   * came first, or time passed. False if its arrival is unknown.
+   * Whether a message waited between its arrival and this delivery: either other events of the
+   * process came in between, or time passed. False if the arrival is unknown.
    */
   isHeldBack(delivery: number): boolean {
     const arrival = this.arrivalOf[delivery]!;
@@ -165,7 +169,7 @@ export class EventIndex {
     return Int32Array.from(sender, (process, e) => this.#messageNumbers.add(process, seq[e]!));
   }
 
-  #sortByProcess(): { lanes: Int32Array[]; deliveries: Int32Array[] } {
+  #groupByProcess(): { lanes: Int32Array[]; deliveries: Int32Array[] } {
     const { process, kind } = this.columns;
     const lanes: number[][] = Array.from({ length: this.processes }, () => []);
     const deliveries: number[][] = Array.from({ length: this.processes }, () => []);
@@ -183,18 +187,18 @@ export class EventIndex {
     return { lanes: toTypedArrays(lanes), deliveries: toTypedArrays(deliveries) };
   }
 
-  #sortByMessage(): { firstOf: Uint32Array; grouped: Int32Array } {
+  #groupByMessage(): { firstOf: Uint32Array; grouped: Int32Array } {
     const firstOf = new Uint32Array(this.messages + 1);
     for (const message of this.messageOf) firstOf[message + 1]!++;
     for (let m = 0; m < this.messages; m++) firstOf[m + 1]! += firstOf[m]!;
-    const next = firstOf.slice();
+    const nextOffsets = firstOf.slice();
     const grouped = new Int32Array(this.length);
-    for (let e = 0; e < this.length; e++) grouped[next[this.messageOf[e]!]!++] = e;
+    for (let e = 0; e < this.length; e++) grouped[nextOffsets[this.messageOf[e]!]!++] = e;
     return { firstOf, grouped };
   }
 
   /** Fills in causes, arrivals and deliveries, one message at a time. */
-  #link(): void {
+  #linkEvents(): void {
     const { kind, process } = this.columns;
     const arrivals = new Int32Array(this.processes);
     for (let m = 0; m < this.messages; m++) {
@@ -206,8 +210,8 @@ export class EventIndex {
         const arrival = arrivals[p]!;
         if (kind[e] === MULTICAST && multicast === NONE) multicast = e;
         else if (kind[e] === RECEIVE || arrival === NONE) {
-          const isElsewhere = multicast !== NONE && process[multicast] !== p;
-          if (isElsewhere && kind[e] !== MULTICAST) this.causeOf[e] = multicast;
+          const isFromOtherProcess = multicast !== NONE && process[multicast] !== p;
+          if (isFromOtherProcess && kind[e] !== MULTICAST) this.causeOf[e] = multicast;
         }
         if (kind[e] !== DELIVER && arrival === NONE) arrivals[p] = e;
         if (kind[e] !== DELIVER || arrival === NONE || this.deliveryOf[arrival] !== NONE) continue;

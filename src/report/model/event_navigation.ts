@@ -24,8 +24,8 @@ export function nextInLane(
 
 /**
  * Returns an event of the same message in the nearest lane below (`step` 1) or above (-1), or
- * {@linkcode NONE}. Prefers a delivery if the given event is a delivery, and any other kind
- * otherwise.
+ * {@linkcode NONE}. If the given event is a delivery, prefers a delivery; otherwise prefers an
+ * event that isn't a delivery.
  */
 export function nextEventOfMessage(
   index: EventIndex,
@@ -36,8 +36,8 @@ export function nextEventOfMessage(
   const { process, kind } = index.columns;
   const events = index.eventsOf(index.messageOf[event]!);
   const isSameKind = (e: number) => (kind[e] === DELIVER) === (kind[event] === DELIVER);
-  const current = lanes.indexOf(process[event]!);
-  for (let lane = current + step; lane >= 0 && lane < lanes.length; lane += step) {
+  const currentLane = lanes.indexOf(process[event]!);
+  for (let lane = currentLane + step; lane >= 0 && lane < lanes.length; lane += step) {
     const candidates = events.filter((e) => process[e] === lanes[lane]);
     if (candidates.length > 0) return candidates.find(isSameKind) ?? candidates[0]!;
   }
@@ -54,9 +54,9 @@ export function nextEventCyclic(events: Iterable<number>, current: number, step:
 }
 
 /**
- * Sorts overlapping events, given nearest first, by how prominently they are drawn: violations
- * (which have a ring), immediate deliveries inside a multicast, the multicast (which has a label),
- * other deliveries, and finally receipts.
+ * Sorts overlapping events by how prominently they are drawn: violations (which have a ring),
+ * immediate deliveries inside a multicast, the multicast (which has a label), other deliveries, and
+ * finally receipts. `events` must be ordered nearest first.
  */
 export function sortByStackingOrder(
   { index, violations }: Pick<Scene, "index" | "violations">,
@@ -64,20 +64,21 @@ export function sortByStackingOrder(
 ): number[] {
   const { kind } = index.columns;
   const violatingEvents = new Set(violations.map(({ event }) => event));
-  const isOwnDelivery = (event: number) =>
+  const isInsideMulticast = (event: number) =>
     kind[index.arrivalOf[event]!] === MULTICAST && events.includes(index.arrivalOf[event]!);
   const stackDepth = (event: number) => {
     if (violatingEvents.has(event)) return 0;
     if (kind[event] === MULTICAST) return 2;
-    if (kind[event] === DELIVER) return isOwnDelivery(event) ? 1 : 3;
+    if (kind[event] === DELIVER) return isInsideMulticast(event) ? 1 : 3;
     return 4;
   };
   return events.toSorted((a, b) => stackDepth(a) - stackDepth(b));
 }
 
 /**
- * Returns the event that a click selects: the topmost one, or the one below the current selection,
- * wrapping around. Returns {@linkcode NONE} if there are no events.
+ * Returns the event that a click selects. If an event of the stack is selected, that is the event
+ * below it, wrapping around; otherwise it is the topmost event. Returns {@linkcode NONE} if there
+ * are no events.
  */
 export function nextInStack(stack: readonly number[], selected: number): number {
   return stack[(stack.indexOf(selected) + 1) % stack.length] ?? NONE;

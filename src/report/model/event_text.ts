@@ -8,7 +8,7 @@ import { CONCURRENT } from "./causal_cones.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 import type { GroupHistory } from "./group_history.ts";
 
-/** Whether the events are a whole run, a part of one, or those of a run in progress. */
+/** Whether the events cover a whole run, part of a run, or a run in progress. */
 export type RunExtent = "whole" | "part" | "growing";
 
 /** The information that event descriptions need. */
@@ -20,8 +20,8 @@ export interface EventContext {
   readonly sharesClock: boolean;
   readonly extent: RunExtent;
   /**
-   * Names other causes of deliveries that logs don't record, such as acknowledgements; null if
-   * there are none.
+   * A description of the other causes of deliveries, such as acknowledgements, that logs don't
+   * record; null if there are none.
    */
   readonly unloggedCauses: string | null;
   /** The views; null if the membership never changed. */
@@ -55,7 +55,7 @@ export function formatEventHeadline({ index, names }: EventContext, event: numbe
   return `${name} ${verb} ${index.nameOf(index.messageOf[event]!)}`;
 }
 
-/** Describes the sizes of the causal past and future, without the final full stop. */
+/** Describes the sizes of the causal past and future. The text has no final full stop. */
 export function describeCones(
   { extent, unloggedCauses }: Pick<EventContext, "extent" | "unloggedCauses">,
   { counts }: CausalCones,
@@ -95,12 +95,12 @@ function describeMulticast(context: EventContext, event: number): string[] {
   const isDeliveredByAll = delivererCount === index.processes;
   const suffix = isDeliveredByAll ? "" : EXTENT_SUFFIX[extent];
   // Omit the total, because not all processes were in the group at the same time.
-  const processes = group !== null
+  const deliverersText = group !== null
     ? plural(delivererCount, "process", "processes")
     : `${delivererCount} of ${index.processes} processes`;
-  const details = [`delivered by ${processes}${suffix}`];
-  const last = deliveries.at(-1);
-  const elapsedMs = last === undefined ? NaN : at[last]! - at[event]!;
+  const details = [`delivered by ${deliverersText}${suffix}`];
+  const lastDelivery = deliveries.at(-1);
+  const elapsedMs = lastDelivery === undefined ? NaN : at[lastDelivery]! - at[event]!;
   if (sharesClock && elapsedMs >= 0) details.push(`the last one ${formatMillis(elapsedMs)} later`);
   return details;
 }
@@ -125,10 +125,10 @@ function describeDelivery(context: EventContext, event: number): string[] {
   const { index } = context;
   const { at, kind } = index.columns;
   const arrival = index.arrivalOf[event]!;
-  const round = `round ${formatInteger(index.positionOf[event]! + 1)}`;
-  if (isRestored(context, event)) return [round, "missed, and recovered by state transfer"];
+  const roundText = `round ${formatInteger(index.positionOf[event]! + 1)}`;
+  if (isRestored(context, event)) return [roundText, "missed, and recovered by state transfer"];
   const details = [
-    round,
+    roundText,
     ...describeTimeSinceMulticast(context, event),
   ];
   if (arrival === NONE || kind[arrival] === MULTICAST) return details;

@@ -1,6 +1,6 @@
 /**
- * Chooses the processes and messages that a diagram shows initially if the run is too large to
- * read.
+ * Chooses the processes and messages that a diagram initially shows if the whole run would be too
+ * large to be legible.
  */
 
 import { MULTICAST } from "../event_columns.ts";
@@ -19,19 +19,20 @@ export interface Excerpt {
 
 const MAX_PROCESSES = 12;
 /**
- * The maximum number of message lines for showing a run in full. The count depends only on the
- * numbers of processes and messages, so all orders of a report open with the same extent.
+ * A run is shown in full only if it has at most this many message lines. The number of lines
+ * depends only on the numbers of processes and messages, so all runs in a report initially show the
+ * same extent.
  */
 const MAX_LINES = 400;
 /**
- * The maximum number of events in an excerpt. A dozen messages among six processes can still be
- * followed on a projector.
+ * The maximum number of events in an excerpt. An audience can still follow a dozen messages among
+ * six processes on a projector.
  */
 const MAX_EVENTS = 150;
 
 /**
  * Returns the excerpt around an event ({@linkcode NONE} for the start of the run), or null if the
- * whole run fits. Events that a violation names take priority over nearby ones.
+ * whole run fits. Events that are involved in a violation take priority over nearby events.
  */
 export function chooseExcerpt(
   { index, violations }: Pick<Scene, "index" | "violations">,
@@ -44,8 +45,8 @@ export function chooseExcerpt(
     : violationEvents.size > 0
     ? "around a violation"
     : "around the selected event";
-  const multicasts = index.columns.kind.filter((kind) => kind === MULTICAST).length;
-  const isSmall = multicasts * (index.processes - 1) <= MAX_LINES;
+  const multicastCount = index.columns.kind.filter((kind) => kind === MULTICAST).length;
+  const isSmall = multicastCount * (index.processes - 1) <= MAX_LINES;
   if (index.processes <= MAX_PROCESSES && isSmall) return null;
   const { process } = index.columns;
   const senders = priorityEvents.map((e) => index.senderOf(index.messageOf[e]!));
@@ -63,8 +64,8 @@ export function chooseExcerpt(
 }
 
 /**
- * Selects as many messages of the shown processes as fit: those of `priorityEvents` first, then
- * those multicast closest to them.
+ * Selects as many messages of the shown processes as fit: first the messages of `priorityEvents`,
+ * then the messages that were multicast closest to those events.
  */
 function selectNearbyMessages(
   index: EventIndex,
@@ -78,9 +79,9 @@ function selectNearbyMessages(
   const priorityRanks = multicasts.flatMap((event, rank) =>
     priorityMessages.has(index.messageOf[event]!) ? [rank] : []
   );
-  const middle = priorityRanks[0] ??
+  const centerRank = priorityRanks[0] ??
     multicasts.findLastIndex((event) => event <= (priorityEvents[0] ?? 0));
-  const distance = (rank: number) => Math.abs(rank - middle);
+  const distance = (rank: number) => Math.abs(rank - centerRank);
   const messagesByDistance = [...multicasts.keys()].sort((a, b) => distance(a) - distance(b))
     .map((rank) => index.messageOf[multicasts[rank]!]!);
   // Each message has a receipt and a delivery at each process.

@@ -1,5 +1,6 @@
 /**
- * Prepares faults for drawing as bands: gives them labels, and rows in which they don't overlap.
+ * Prepares faults for drawing as bands: gives each fault a label, and assigns rows so that the
+ * bands don't overlap.
  */
 
 import type { NetworkTrace, TracedFault } from "../../history/network_trace.ts";
@@ -8,7 +9,7 @@ import { formatMillis } from "./event_text.ts";
 /** A fault as a band over the lanes. */
 export interface FaultBand {
   readonly fault: TracedFault;
-  /** In milliseconds since the run's first event; the end may be Infinity. */
+  /** The start and end, in milliseconds since the run's first event. The end may be Infinity. */
   readonly from: number;
   readonly to: number;
   /** For example, "p2 paused" or "p0, p1 | p2 cut". */
@@ -17,7 +18,7 @@ export interface FaultBand {
   readonly row: number;
 }
 
-/** The maximum number of rows; faults that don't fit share the last one. */
+/** The maximum number of rows; faults that don't fit share the last row. */
 const MAX_ROWS = 3;
 
 /** Prepares the faults of a trace; `startAt` is when the run's first event happened. */
@@ -54,7 +55,7 @@ function allocateRow(rowEnds: number[], from: number, to: number): number {
   return row;
 }
 
-const FAULT_STATES: Readonly<Record<TracedFault["kind"], string>> = {
+const FAULT_ADJECTIVES: Readonly<Record<TracedFault["kind"], string>> = {
   pause: "paused",
   crash: "crashed",
   slow: "slow",
@@ -63,7 +64,7 @@ const FAULT_STATES: Readonly<Record<TracedFault["kind"], string>> = {
 };
 
 function faultLabel(fault: TracedFault, names: readonly string[]): string {
-  return `${describeAffected(fault, names)} ${FAULT_STATES[fault.kind]}`;
+  return `${describeAffected(fault, names)} ${FAULT_ADJECTIVES[fault.kind]}`;
 }
 
 /** Names the affected process or links: "p2", "p0 → p1", "p0, p1 | p2", "4 links". */
@@ -73,9 +74,9 @@ export function describeAffected(
 ): string {
   const nameOf = (p: number) => names[p] ?? `p${p}`;
   if (process !== null) return nameOf(process);
-  const [first] = links;
-  if (links.length === 1) return `${nameOf(first!.from)} → ${nameOf(first!.to)}`;
-  const sides = first === undefined ? null : findSides(links, names.length, first.from);
+  const [firstLink] = links;
+  if (links.length === 1) return `${nameOf(firstLink!.from)} → ${nameOf(firstLink!.to)}`;
+  const sides = firstLink === undefined ? null : findSides(links, names.length, firstLink.from);
   if (sides === null) return `${links.length} links`;
   const formatSide = (side: readonly number[]) => side.map(nameOf).join(", ");
   return `${formatSide(sides.sourceSide)} ${sides.isOneWay ? "→" : "|"} ${
@@ -89,21 +90,21 @@ export function describeAffected(
  */
 function findSides(
   links: TracedFault["links"],
-  processes: number,
-  member: number,
+  processCount: number,
+  sourceProcess: number,
 ): { sourceSide: number[]; targetSide: number[]; isOneWay: boolean } | null {
-  const linkKeys = new Set(links.map(({ from, to }) => from * processes + to));
-  const allProcesses = Array.from({ length: processes }, (_, p) => p);
-  const targetSide = allProcesses.filter((p) => linkKeys.has(member * processes + p));
+  const linkKeys = new Set(links.map(({ from, to }) => from * processCount + to));
+  const allProcesses = Array.from({ length: processCount }, (_, p) => p);
+  const targetSide = allProcesses.filter((p) => linkKeys.has(sourceProcess * processCount + p));
   const sourceSide = allProcesses.filter((p) => !targetSide.includes(p));
   const countLinks = (from: readonly number[], to: readonly number[]) =>
-    from.flatMap((p) => to.filter((q) => linkKeys.has(p * processes + q))).length;
-  const forward = countLinks(sourceSide, targetSide);
-  const backward = countLinks(targetSide, sourceSide);
-  const pairs = sourceSide.length * targetSide.length;
+    from.flatMap((p) => to.filter((q) => linkKeys.has(p * processCount + q))).length;
+  const forwardCount = countLinks(sourceSide, targetSide);
+  const backwardCount = countLinks(targetSide, sourceSide);
+  const pairCount = sourceSide.length * targetSide.length;
   if (
-    forward !== pairs || forward + backward !== linkKeys.size ||
-    (backward !== 0 && backward !== pairs)
+    forwardCount !== pairCount || forwardCount + backwardCount !== linkKeys.size ||
+    (backwardCount !== 0 && backwardCount !== pairCount)
   ) return null;
-  return { sourceSide, targetSide, isOneWay: backward === 0 };
+  return { sourceSide, targetSide, isOneWay: backwardCount === 0 };
 }

@@ -1,9 +1,10 @@
 /**
- * The process of a replicated coordinator, from its start to its crash, driven as a host would
- * drive it.
+ * The process of a replicated coordinator, from its start to its crash. This class drives the
+ * `Replica` as a real host would.
  *
- * A leader handles requests in its term. A follower relays them to the leader, and closes those
- * connections when the leader changes. Without a leader, requests wait for a while.
+ * A leader handles requests in its term. A follower relays requests to the leader, and closes the
+ * relayed connections when the leader changes. While there is no leader, requests wait for a
+ * limited time.
  */
 
 import type { Address } from "../../../base/address.ts";
@@ -27,12 +28,15 @@ import { type Requester, SimulatedTerm, type TermProcess } from "./simulated_ter
 import type { ClockSync, TermTracker, TrackedTerm } from "./term_tracker.ts";
 
 /**
- * How long a request waits for a leader, in heartbeat intervals. As on real hosts, this is less
- * than a participant waits before it tries the next coordinator.
+ * How long a request waits for a leader, in heartbeat intervals. As on real hosts, this is shorter
+ * than the timeout after which a participant tries the next coordinator.
  */
 const LEADER_WAIT_HEARTBEATS = 2 / 3;
 
-/** Smaller than in a real store, so that a run uses it up and compacts. */
+/**
+ * The size of the stream's reserve. It is smaller than in a real store, so that a run exhausts the
+ * reserve and triggers compaction.
+ */
 const RESERVE_BYTES = 8192;
 
 /** A planned crash happens after this time, even if the process has taken too few steps. */
@@ -49,7 +53,10 @@ export interface ReplicaMachine {
   address(): Address;
   /** Returns the process that is reachable at `address`, if any. */
   processAt(address: Address): SimulatedReplica | undefined;
-  /** Called after the process has crashed. Its peers are notified only if `isClean`. */
+  /**
+   * Called after the process has crashed. `isClean` says whether its peers were notified of the
+   * crash.
+   */
   onCrash(isClean: boolean): void;
 }
 
@@ -68,15 +75,13 @@ export class SimulatedReplica implements TermProcess {
   readonly #send: SendCall;
   readonly #replica: Replica;
   #clock = new GroupClock();
-  /**
-   * The term that the process last tried to start, and the term that it last synchronized its clock
-   * with.
-   */
+  /** The term that the process last tried to start. */
   #proposedTerm: TrackedTerm | null = null;
+  /** The latest clock synchronization with the leader of a term. */
   #lastClockSync: ClockSync | null = null;
   /** The state that the process last recovered from the store. */
   #recoveryPlan: RecoveryPlan | null = null;
-  /** The requests that were relayed to the leader, and those that wait for a leader. */
+  /** The requests that were relayed to the leader, and those that are waiting for a leader. */
   readonly #relayedRequests = new Set<Requester>();
   readonly #waitingRequests = new Set<Requester>();
   readonly #gate = new PauseGate();
@@ -115,18 +120,18 @@ export class SimulatedReplica implements TermProcess {
           this.term = new SimulatedTerm(cluster, this.#proposedTerm!, this);
           this.#lastClockSync = { name: this.#proposedTerm!.name, roundTripMs: 0 };
           this.term.start(createTerm);
-          this.#serveWaiting();
+          this.#serveWaitingRequests();
         },
         follow: (leader) => this.#follow(leader),
         reportFailure: (reason) => this.storeError = reason,
         warn: () => {}, // The checkers only look at what members receive.
       },
       this.now(),
-      this.#makeParts(),
+      this.#makeReplicaParts(),
     );
   }
 
-  #makeParts(): ReplicaParts {
+  #makeReplicaParts(): ReplicaParts {
     const { world } = this.#cluster;
     const parts = { ...REPLICA_PARTS, ...world.options.makers!.replicaParts };
     return {
@@ -134,9 +139,14 @@ export class SimulatedReplica implements TermProcess {
       planRecovery: (...args) => this.#recoveryPlan = parts.planRecovery(...args),
       makeClock: () => this.#clock = parts.makeClock(),
       makeCoordinator: (...args) => {
-        const host = this.term!;
-        const arrivalTime = (connection: number) => host.arrivalTime(connection);
-        const context = { world, termTracker: this.#termTracker, term: host.record, arrivalTime };
+        const simulatedTerm = this.term!;
+        const arrivalTime = (connection: number) => simulatedTerm.arrivalTime(connection);
+        const context = {
+          world,
+          termTracker: this.#termTracker,
+          term: simulatedTerm.record,
+          arrivalTime,
+        };
         return new ObservedCoordinator(context, ...args).coordinator;
       },
     };
@@ -192,8 +202,8 @@ export class SimulatedReplica implements TermProcess {
   }
 
   /**
-   * Nothing that the process does from now on has any effect. Its connections are closed after the
-   * current step.
+   * Crashes the process: nothing that it does from now on has any effect. Its connections are
+   * closed after the current step.
    */
   #crash(): void {
     this.#gate.crash();
@@ -235,10 +245,10 @@ export class SimulatedReplica implements TermProcess {
   }
 
   /** A pong counts as a clock synchronization only if the process follows the pong's term. */
-  #onPong(outcome: unknown, leaderBefore: Leader | null, roundTripMs: Millis): void {
+  #onPong(outcome: unknown, leaderBeforeCall: Leader | null, roundTripMs: Millis): void {
     const { term = null } = (outcome ?? {}) as Partial<Pong>;
     if (term === null || this.leader === null) return;
-    if (this.leader !== leaderBefore || term === this.#lastClockSync?.name) {
+    if (this.leader !== leaderBeforeCall || term === this.#lastClockSync?.name) {
       this.#lastClockSync = { name: term, roundTripMs };
     }
   }
@@ -261,7 +271,7 @@ export class SimulatedReplica implements TermProcess {
   #relay(requester: Requester, { address }: Leader): void {
     if (!this.step()) return;
     const { world: { time }, servers } = this.#cluster;
-    const answer: Requester["answer"] = (answer) =>
+    const relayReply: Requester["answer"] = (answer) =>
       time.after(servers.drawDelayMs(), () =>
         this.whenRunning(() => {
           if (this.#relayedRequests.delete(requester) && this.step()) requester.answer(answer);
@@ -270,9 +280,11 @@ export class SimulatedReplica implements TermProcess {
     time.after(servers.drawDelayMs(), () => {
       if (!this.#relayedRequests.has(requester)) return; // The connection was closed while connecting.
       const leader = this.#machine.processAt(address);
-      if (leader === undefined) return answer(null);
+      if (leader === undefined) return relayReply(null);
       leader.whenRunning(() =>
-        leader.term === null ? answer(null) : leader.handleRequest({ ...requester, answer })
+        leader.term === null
+          ? relayReply(null)
+          : leader.handleRequest({ ...requester, answer: relayReply })
       );
     });
   }
@@ -284,23 +296,24 @@ export class SimulatedReplica implements TermProcess {
     this.leader = leader;
     for (const requester of this.#relayedRequests) requester.answer(null);
     this.#relayedRequests.clear();
-    if (leader !== null) this.#serveWaiting();
+    if (leader !== null) this.#serveWaitingRequests();
   }
 
-  #serveWaiting(): void {
-    const requests = [...this.#waitingRequests];
+  #serveWaitingRequests(): void {
+    const requesters = [...this.#waitingRequests];
     this.#waitingRequests.clear();
-    for (const requester of requests) this.handleRequest(requester);
+    for (const requester of requesters) this.handleRequest(requester);
   }
 }
 
 /**
- * Returns the replication limits for a run. The answer index is large enough never to evict, but
- * far below a million entries, whose allocation would take longer than most runs. Simulated
- * participants wait one heartbeat interval for a reply, so a pause of that length must be detected.
+ * Returns the replication limits for a run. The index of cached replies is large enough never to
+ * evict an entry. It is far smaller than a million entries, because allocating that many would take
+ * longer than most runs. Simulated participants wait one heartbeat interval for a reply, so a pause
+ * of that length must be detected.
  */
 function replicationLimits(options: PersistentSimulationOptions): ReplicationLimits {
-  const answers = Math.max(1024, 8 * options.participants * options.messages);
+  const replyCapacity = Math.max(1024, 8 * options.participants * options.messages);
   const heartbeatMs = options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
   const limits = {
     ...REPLICATION_LIMITS,
@@ -312,5 +325,8 @@ function replicationLimits(options: PersistentSimulationOptions): ReplicationLim
   for (const name of Object.keys(limits) as (keyof SimulatedLimits)[]) {
     limits[name] = options[name] ?? limits[name];
   }
-  return { ...limits, maxAnswers: Math.min(limits.maxAnswers, 2 ** (32 - Math.clz32(answers))) };
+  return {
+    ...limits,
+    maxAnswers: Math.min(limits.maxAnswers, 2 ** (32 - Math.clz32(replyCapacity))),
+  };
 }

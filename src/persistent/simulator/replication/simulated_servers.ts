@@ -1,9 +1,9 @@
 /**
- * The servers of a replicated store, modelled on what JetStream guarantees and no more.
+ * The servers of a replicated store. They provide only the guarantees that JetStream provides.
  *
- * Writes take effect in one order, and only while a majority is connected and has elected a leader.
- * An unanswered write may take effect at any later time, or never. Any server may answer a read,
- * from its own possibly stale state.
+ * Writes take effect in a total order, and only while a majority is connected and has elected a
+ * leader. A write that got no reply may take effect at any later time, or never. Any server may
+ * serve a read from its own state, which may be stale.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -27,7 +27,7 @@ export type Outage = "crashed" | "stopped" | "cut";
 
 export interface Server {
   outage: Outage | null;
-  /** The number of crashes so far. Each one breaks all connections to the server. */
+  /** The number of crashes so far. Each crash breaks all connections to the server. */
   crashCount: number;
   /** The period in which the server lags behind the others. */
   behindSince: Millis;
@@ -37,7 +37,7 @@ export interface Server {
 /** A call that has reached a server. */
 export interface IncomingCall<Type = WriteCall | ReadCall> {
   readonly call: Type;
-  /** Whether the call has already failed at the caller. */
+  /** Whether the caller already considers the call failed. */
   readonly hasFailed: boolean;
   answer(outcome: unknown): void;
 }
@@ -60,8 +60,8 @@ export class SimulatedServers {
   /** Increases with each change that cancels an election or the leader's pending writes. */
   #epoch = 0;
   /**
-   * The append that the leader has accepted but not yet stored, and the number of appends refused
-   * meanwhile.
+   * The conditional append that the leader has accepted but not yet stored, if any. `refused`
+   * counts the appends that were refused while it was pending.
    */
   #pendingAppend: { refused: number } | null = null;
   #fullUntil: Millis = 0;
@@ -97,7 +97,7 @@ export class SimulatedServers {
       const hasLeader = this.#leader !== null && server.outage !== "cut";
       if (hasLeader) incoming.answer(readFromState(this.states.latest, incoming.call as ReadCall));
     } else if (type === "get" || type === "bounds" || type === "getCheckpoint") {
-      incoming.answer(this.#read(this.#stateFor(server), incoming.call as ReadCall));
+      incoming.answer(this.#read(this.#drawStateForRead(server), incoming.call as ReadCall));
     } else this.#write(server, incoming as IncomingCall<WriteCall>);
   }
 
@@ -117,10 +117,10 @@ export class SimulatedServers {
   }
 
   /**
-   * Returns the state that answers a read sent to `contactedServer`. Any server connected to it may
-   * answer.
+   * Returns the state that serves a read sent to `contactedServer`. Any server connected to that
+   * server may serve the read.
    */
-  #stateFor(contactedServer: Server): StoreState {
+  #drawStateForRead(contactedServer: Server): StoreState {
     const { time: { nowMs }, options: { faults: { lagRate, lagMaxMs } } } = this.#world;
     const server = contactedServer.outage === "cut"
       ? contactedServer
@@ -176,19 +176,22 @@ export class SimulatedServers {
 
   // --- faults
 
-  /** Fails a server, often the leader, until `until`. Returns false if no server is left. */
+  /**
+   * Starts an outage of one server, often the leader, that lasts until `until`. Returns false if
+   * all servers already have an outage.
+   */
   fail(outage: Outage, until: Millis): boolean {
     const leader = this.#random.chance(0.5) ? this.#leader : null;
     const server = leader ?? this.#pickServer(this.#connectedServers);
-    if (server !== undefined) this.#fail(server, outage, until);
+    if (server !== undefined) this.#startOutage(server, outage, until);
     return server !== undefined;
   }
 
-  /** Crashes all servers. Each restarts at `until` or somewhat earlier. */
+  /** Crashes all servers. Each server restarts at `until` or somewhat earlier. */
   cutPower(until: Millis): void {
     const { time: { nowMs }, options } = this.#world;
     for (const server of this.all) {
-      this.#fail(server, "crashed", this.#random.between((nowMs + until) / 2, until));
+      this.#startOutage(server, "crashed", this.#random.between((nowMs + until) / 2, until));
     }
     if (options.faults.isSynced) return;
     this.states.rollBackTo(this.#random.between(Math.max(0, nowMs - SYNC_INTERVAL_MS), nowMs));
@@ -200,29 +203,29 @@ export class SimulatedServers {
     this.#fullUntil = Math.max(this.#fullUntil, until);
   }
 
-  /** Stops the random losses. Outages end on their own schedule. */
+  /** Stops the random losses. Outages still end at their scheduled times. */
   heal(): void {
     this.#isHealed = true;
   }
 
-  #fail(server: Server, outage: Outage, until: Millis): void {
+  #startOutage(server: Server, outage: Outage, until: Millis): void {
     const { time, options } = this.#world;
     if (time.nowMs >= server.behindUntil) server.behindSince = time.nowMs;
     server.behindUntil = Infinity;
     server.outage = outage;
     if (outage === "crashed") server.crashCount++;
     const { crashCount } = server;
-    this.#elect();
+    this.#electIfNeeded();
     time.at(until, () => {
       if (server.crashCount !== crashCount) return; // A power cut has superseded this outage.
       server.outage = null;
       server.behindUntil = time.nowMs + this.#random.between(0, options.faults.lagMaxMs);
-      this.#elect();
+      this.#electIfNeeded();
     });
   }
 
   /** Elects a new leader if one is needed and a majority is connected. */
-  #elect(): void {
+  #electIfNeeded(): void {
     const { time, options, spans, counts } = this.#world;
     const hasMajority = 2 * this.#connectedServers.length > this.all.length;
     if (hasMajority && this.#leader?.outage === null) return;

@@ -1,5 +1,6 @@
 /**
- * Hosts a leader's term: it drives the turns and owns the connections, which all end with the term.
+ * Hosts a leader's term: drives its event loop turns and owns its connections. All connections are
+ * closed when the term ends.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -11,14 +12,19 @@ import { type LinksHost, SimulatedLinks } from "../simulated_links.ts";
 import type { Cluster } from "./server_connection.ts";
 import type { TrackedTerm } from "./term_tracker.ts";
 
-/** The longest turn of the event loop. */
+/** The maximum duration of an event loop turn. */
 const TURN_MAX_MS: Millis = 1;
 
-/** A client that waits on a connection: a participant, or a coordinator that relays a request. */
+/**
+ * A client that is waiting for a reply on a connection: a participant, or a coordinator that relays
+ * a request.
+ */
 export interface Requester {
   /** Null for a status request. */
   readonly request: Request | null;
-  /** Replies and closes the connection. Null closes it without a reply. */
+  /**
+   * Sends the reply and closes the connection. If the reply is null, only closes the connection.
+   */
   answer(answer: Reply | readonly MemberView[] | null): void;
 }
 
@@ -27,9 +33,12 @@ export interface TermProcess {
   readonly coordinator: number;
   /** Reads the host's clock. */
   now(): Millis;
-  /** Runs `action` as soon as the process isn't paused; never, if it has crashed. */
+  /**
+   * Runs `action` as soon as the process isn't paused. If the process has crashed, `action` never
+   * runs.
+   */
   whenRunning(action: () => void): void;
-  /** A point at which the process may crash. Returns whether it survives. */
+  /** Marks a point at which the process may crash. Returns whether the process survives. */
   step(): boolean;
 }
 
@@ -45,8 +54,8 @@ export class SimulatedTerm {
   #term: Term | null = null;
   /** Connection attempts that the coordinator made while the term was still being constructed. */
   readonly #pendingDials: (() => void)[] = [];
-  #lastConnection = 0;
-  #turnAt: Millis = Infinity;
+  #lastConnectionId = 0;
+  #turnEndsAt: Millis = Infinity;
 
   constructor(cluster: Cluster, record: TrackedTerm, process: TermProcess) {
     this.#cluster = cluster;
@@ -59,7 +68,10 @@ export class SimulatedTerm {
     return this.#term!.members(this.#process.now());
   }
 
-  /** Whether the term is waiting for the servers, which may have stored more than it has seen. */
+  /**
+   * Whether the term is waiting for the servers, which may have stored entries that the term
+   * doesn't know about yet.
+   */
   get isInTurn(): boolean {
     return this.#term!.deadline === Infinity;
   }
@@ -80,7 +92,10 @@ export class SimulatedTerm {
     this.scheduleDeadline();
   }
 
-  /** Closes all connections without replying. Unless `isClean`, messages in flight are lost. */
+  /**
+   * Ends the term, and closes all connections without replying. Unless `isClean` is true, messages
+   * in flight are lost.
+   */
   end(isClean: boolean): void {
     this.record.isActingLeader = false;
     this.#links.end(isClean);
@@ -93,18 +108,18 @@ export class SimulatedTerm {
     const { confirmLeadership = (term, onConfirmed) => term.confirmLeadership(onConfirmed) } = this
       .#cluster.world
       .options.makers!;
-    const connection = ++this.#lastConnection;
+    const connection = ++this.#lastConnectionId;
     this.#requesters.set(connection, {
       requester,
       arrivedAt: this.#cluster.world.time.nowMs,
     });
     this.#handleInput((term) => {
       if (requester.request !== null) term.request(connection, requester.request);
-      else confirmLeadership(term, () => this.#answer(connection, this.members));
+      else confirmLeadership(term, () => this.#sendReply(connection, this.members));
     });
   }
 
-  #answer(connection: number, answer: Reply | readonly MemberView[]): void {
+  #sendReply(connection: number, answer: Reply | readonly MemberView[]): void {
     if (!this.#process.step()) return;
     const { requester, arrivedAt } = this.#requesters.get(connection)!;
     this.#requesters.delete(connection);
@@ -135,13 +150,13 @@ export class SimulatedTerm {
   #endTurnAfter(delayMs: Millis): void {
     const { time } = this.#cluster.world;
     const at = time.nowMs + delayMs;
-    if (at >= this.#turnAt) return;
-    this.#turnAt = at;
+    if (at >= this.#turnEndsAt) return;
+    this.#turnEndsAt = at;
     time.at(at, () =>
       this.#process.whenRunning(() => {
         // An earlier timer may have replaced this one.
-        if (this.#turnAt !== at || !this.record.isActingLeader) return;
-        this.#turnAt = Infinity;
+        if (this.#turnEndsAt !== at || !this.record.isActingLeader) return;
+        this.#turnEndsAt = Infinity;
         this.#term!.endTurn(this.#process.now());
         this.scheduleDeadline();
       }));
@@ -153,10 +168,10 @@ export class SimulatedTerm {
     return {
       coordinator: this.#process.coordinator,
       whenRunning: (action) => this.#process.whenRunning(action),
-      onReply: ({ link, id, session }, answer) =>
+      onReply: ({ link, id, session }, reply) =>
         this.#handleInput((term, now) => {
-          if (answer.type === "logged") return term.acknowledged(link, answer.seq);
-          term.linkOpened(link, id, session, answer.logged, now, answer.at, answer.diverged);
+          if (reply.type === "logged") return term.acknowledged(link, reply.seq);
+          term.linkOpened(link, id, session, reply.logged, now, reply.at, reply.diverged);
         }),
       onFailed: ({ id, session }, hasExited) =>
         this.#handleInput((term, now) => term.linkFailed(id, session, now, hasExited)),
@@ -167,13 +182,13 @@ export class SimulatedTerm {
   #makeOutbox(): CoordinatorOutbox {
     const { world } = this.#cluster;
     const outbox: CoordinatorOutbox = {
-      reply: (connection, reply) => this.#answer(connection, reply),
+      reply: (connection, reply) => this.#sendReply(connection, reply),
       connect: (id, address, session, after, timeline) => {
         if (this.#term === null) {
           this.#pendingDials.push(() => outbox.connect(id, address, session, after, timeline));
         } else if (this.#process.step()) {
-          const open = { ...timeline, id, session, after };
-          this.#links.connect(++this.#lastConnection, address, open);
+          const openParams = { ...timeline, id, session, after };
+          this.#links.connect(++this.#lastConnectionId, address, openParams);
         }
       },
       deliver: (link, messages) => {

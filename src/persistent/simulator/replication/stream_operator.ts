@@ -1,11 +1,11 @@
 /**
  * The operator of a replicated store's servers. It purges, trims, deletes and restores the stream
- * and the bucket, and limits the stream's size, either while coordinators run or after killing them
- * all.
+ * and the bucket, and limits the stream's size. It does so either while the coordinators run or
+ * after killing all of them.
  *
- * The roster is stored twice. If both copies and all coordinators are destroyed, no protocol can
- * keep its guarantees. The operator therefore leaves one copy alone until the other has been
- * repaired.
+ * The roster is stored in both the stream and the bucket. If both copies and all coordinators are
+ * destroyed, no protocol can keep its guarantees. After damaging one copy, the operator therefore
+ * doesn't touch the other until the damage has been repaired.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -28,13 +28,13 @@ import {
 } from "./stream_states.ts";
 import type { OperatorObserver } from "./term_tracker.ts";
 
-/** The share of actions after which all coordinators are killed. */
-const KILL_SHARE = 0.4;
+/** The probability that the operator kills all coordinators after an action. */
+const KILL_PROBABILITY = 0.4;
 
-/** The longest delay between a request and a trim that was waiting for one. */
+/** The maximum delay between a membership request and the trim that it triggers. */
 const TRIM_DELAY_MAX_MS: Millis = 100;
 
-/** A size limit leaves at most this much room. */
+/** The maximum free space that a new size limit leaves in the stream. */
 const MAX_HEADROOM_BYTES = 2000;
 
 /**
@@ -45,7 +45,7 @@ const MIN_PERMANENT_LIMIT_BYTES = 8192;
 
 /** The coordinators, as the operator sees them. */
 export interface OperatedCoordinators {
-  /** Returns whether there is a leader that has replied to everything it has stored. */
+  /** Returns whether there is a leader, and it has replied to all requests that it has stored. */
   isIdle(): boolean;
   /** Returns the names of all terms so far. */
   terms(): Iterable<string>;
@@ -63,16 +63,16 @@ export class StreamOperator implements OperatorObserver {
    */
   #hasLostTail = false;
   /** Whether the operator killed all coordinators after its latest action. */
-  #hasKilled = false;
+  #hasKilledCoordinators = false;
   /** Whether the stream's size limit is never lifted. */
   #isLimitPermanent = false;
   /** Whether any leader has written a reserve. */
-  #hasPadded = false;
-  /** The number of trims that wait for a membership request. */
-  #waitingTrims = 0;
+  #hasWrittenReserve = false;
+  /** The number of trims that are waiting for a membership request to trigger them. */
+  #waitingTrimCount = 0;
   /** The latest entry that changed a member or stored a reply. */
   #lastChange: StreamPosition | null = null;
-  /** Runs once the next entry is stored. */
+  /** An action to run when the next entry is stored. */
   #followUp: (() => void) | null = null;
 
   constructor(
@@ -93,7 +93,7 @@ export class StreamOperator implements OperatorObserver {
     const { time, options: { faults, faultPeriodMs } } = world;
     world.scheduleFaults(faults.purges, () => this.#purge());
     world.scheduleFaults(faults.trims, () => {
-      if (this.#random.chance(0.3)) this.#waitingTrims++;
+      if (this.#random.chance(0.3)) this.#waitingTrimCount++;
       else this.#trim();
     });
     world.scheduleFaults(faults.bucketLosses, () => this.#loseBucket());
@@ -114,25 +114,28 @@ export class StreamOperator implements OperatorObserver {
     const { counts } = this.#world;
     const stream = this.#states.latest.stream!;
     do index--; while (entryAt(stream, index) === "foreign");
-    // A leader that dies between releasing its reserve and writing its next entry leaves a stream
-    // that looks as if it had lost its tail. A leader that was ahead of a restored stream may only
-    // record the restore after another leader's term.
+    // If a leader crashes between releasing its reserve and writing its next entry, the stream
+    // looks as if it had lost its tail. If a leader was ahead of a restored stream, it may not
+    // record the restore until after another leader's term.
     return this.#hasLostTail || isRecorded && counts.snapshotRestores > 0 ||
       counts.sizeLimits > 0 && entryAt(stream, index) === null;
   }
 
   onStored(entry: Entry): void {
     this.#hasLostTail = false;
-    this.#hasPadded ||= entry.padding !== undefined;
+    this.#hasWrittenReserve ||= entry.padding !== undefined;
     const { members, removed, answers, messages, store } = entry;
-    const isRequest = answers.length > messages.length;
-    const isOffline = members.some(({ state }) => state === "offline");
-    if (isRequest || isOffline || removed.length > 0 || store !== null) {
+    const hasMembershipRequest = answers.length > messages.length;
+    const hasOfflineMember = members.some(({ state }) => state === "offline");
+    if (hasMembershipRequest || hasOfflineMember || removed.length > 0 || store !== null) {
       this.#lastChange = copyPosition(entry);
     }
-    if (isRequest && this.#waitingTrims > 0) {
-      this.#waitingTrims--;
-      this.#world.time.after(this.#random.between(0, TRIM_DELAY_MAX_MS), () => this.#trimToLast());
+    if (hasMembershipRequest && this.#waitingTrimCount > 0) {
+      this.#waitingTrimCount--;
+      this.#world.time.after(
+        this.#random.between(0, TRIM_DELAY_MAX_MS),
+        () => this.#trimAllButLastEntry(),
+      );
     }
     const followUp = this.#followUp;
     this.#followUp = null;
@@ -140,9 +143,10 @@ export class StreamOperator implements OperatorObserver {
   }
 
   isBucketAhead(position: StreamPosition): boolean {
-    const latest = this.#latestInBucket;
-    // A starting coordinator must read the bucket. A running one continues if that read fails.
-    const isBucketRead = this.#hasKilled || this.#world.counts.failedCalls === 0;
+    const latest = this.#latestBucketPosition;
+    // A coordinator that is starting must read the bucket. A running coordinator continues even if
+    // that read fails.
+    const isBucketRead = this.#hasKilledCoordinators || this.#world.counts.failedCalls === 0;
     return isBucketRead && latest !== null && latest.time > position.time;
   }
 
@@ -166,11 +170,13 @@ export class StreamOperator implements OperatorObserver {
     if (this.#random.chance(0.5)) this.#states.purge(Infinity, this.#now);
     else this.#replaceStream(null);
     this.#states.dropEarlierStates();
-    // An append can't detect a purge if it follows padding that the leader has deleted itself.
+    // An append can't detect a purge if the preceding entry is padding that the leader itself has
+    // deleted.
     if (this.#random.chance(0.5) || this.#world.counts.sizeLimits > 0) return this.#maybeKillAll();
-    // The next acknowledgement must depend on nothing but the stream.
+    // After the next entry, destroy everything else, to check that its acknowledgement depends only
+    // on the stream.
     this.#followUp = () => {
-      this.#replace({ bucket: {} });
+      this.#replaceParts({ bucket: {} });
       this.#coordinators.killAll();
     };
   }
@@ -187,14 +193,16 @@ export class StreamOperator implements OperatorObserver {
       this.#states.purge(index, this.#now);
     } else {
       this.#reportRemoval(stream, index, index);
-      // Appends can't detect a damaged entry, so only damage one that isn't the latest.
+      // An append can't detect a damaged entry, so never damage the latest entry.
       if (kind === 3 || index === stream.last) this.#states.delete(index, this.#now);
-      else this.#replace({ stream: { ...stream, slots: stream.slots.with(index - 1, "damaged") } });
+      else {this.#replaceParts({
+          stream: { ...stream, slots: stream.slots.with(index - 1, "damaged") },
+        });}
     }
     this.#maybeKillAll();
   }
 
-  #trimToLast(): void {
+  #trimAllButLastEntry(): void {
     const stream = this.#damageableStream;
     if (stream === null || this.#now >= this.#world.options.faultPeriodMs) return;
     this.#world.counts.trims++;
@@ -206,8 +214,8 @@ export class StreamOperator implements OperatorObserver {
   #loseBucket(): void {
     if (this.#hasLostTail || !isRecoverable(this.#states.latest.stream)) return;
     this.#world.counts.bucketLosses++;
-    const older = this.#states.at(this.#random.between(0, this.#now)).bucket;
-    this.#replace({ bucket: [null, {}, older][this.#random.below(3)] ?? null });
+    const olderBucket = this.#states.at(this.#random.between(0, this.#now)).bucket;
+    this.#replaceParts({ bucket: [null, {}, olderBucket][this.#random.below(3)] ?? null });
     this.#maybeKillAll();
   }
 
@@ -216,7 +224,7 @@ export class StreamOperator implements OperatorObserver {
     this.#world.counts.snapshotRestores++;
     this.#hasLostTail = true;
     this.#replaceStream({ ...stream, isRestored: this.#random.chance(0.2) });
-    if (this.#random.chance(0.7)) this.#replace({ bucket });
+    if (this.#random.chance(0.7)) this.#replaceParts({ bucket });
     this.#maybeKillAll();
   }
 
@@ -228,24 +236,24 @@ export class StreamOperator implements OperatorObserver {
     const end = world.drawFaultEnd(world.options.faultPeriodMs);
     if (this.#isLimitPermanent) return;
     this.#states.limit = limit;
-    this.#isLimitPermanent = world.counts.sizeLimits === 1 && this.#canRecover;
+    this.#isLimitPermanent = world.counts.sizeLimits === 1 && this.#mustRecoverUnderLimit;
     if (!this.#isLimitPermanent) world.time.at(end, () => this.#states.limit = null);
   }
 
   // --- helpers
 
   /**
-   * Whether the group must recover under a limit at the stream's current size. The stream must have
-   * messages, and therefore a reserve that no other action deletes, and enough other data that
-   * compaction makes room.
+   * Whether the group is required to recover if the stream is limited to its current size. For
+   * that, the stream must have messages, which implies a reserve, and no other action may delete
+   * that reserve. The stream must also have enough other data for compaction to free some space.
    */
-  get #canRecover(): boolean {
+  get #mustRecoverUnderLimit(): boolean {
     const { purges, trims, snapshotRestores } = this.#world.options.faults;
     if (purges + trims + snapshotRestores > 0) return false;
     const entries = readAllEntries(this.#states.latest.stream!);
     const paddingBytes = sumBy(entries, ({ padding }) => padding?.length ?? 0);
     // A leader whose maintenance has just deleted the reserve writes a new one in its next turn.
-    if (this.#hasPadded && paddingBytes < MIN_PERMANENT_LIMIT_BYTES) return false;
+    if (this.#hasWrittenReserve && paddingBytes < MIN_PERMANENT_LIMIT_BYTES) return false;
     return entries.some(({ lastSeq }) => lastSeq > 0) &&
       this.#states.usedBytes - paddingBytes >= MIN_PERMANENT_LIMIT_BYTES;
   }
@@ -254,7 +262,7 @@ export class StreamOperator implements OperatorObserver {
     return this.#world.time.nowMs;
   }
 
-  get #latestInBucket(): StreamPosition | null {
+  get #latestBucketPosition(): StreamPosition | null {
     const state = this.#states.latest;
     if (state.bucket === null) return null;
     const stored = readFromState(state, { type: "getCheckpoint", key: "latest" }) as
@@ -264,12 +272,12 @@ export class StreamOperator implements OperatorObserver {
   }
 
   /**
-   * The stream, if it may be damaged: it has entries, and the roster is in the bucket or the leader
-   * has had every chance to put it there.
+   * The stream if the operator may damage it, otherwise null. The stream must have entries, and
+   * either the roster is in the bucket or nothing has prevented the leader from saving it there.
    */
   get #damageableStream(): StreamState | null {
     const { stream } = this.#states.latest;
-    const latest = this.#latestInBucket;
+    const latest = this.#latestBucketPosition;
     if (this.#hasLostTail || stream === null || stream.first > stream.last) return null;
     if (this.#lastChange === null) return null;
     const { failedCalls, staleReads, bucketLosses, snapshotRestores } = this.#world.counts;
@@ -287,7 +295,7 @@ export class StreamOperator implements OperatorObserver {
     }
     this.#hasLostTail ||= readAllEntries(stream).every(({ index }) => index <= last);
     this.#world.spans.addInstantFault("deletion", null);
-    // The bucket is read through its leader, which has everything from before this action.
+    // Reads of the bucket go through its leader, which has all changes made before this action.
     this.#states.dropEarlierStates();
   }
 
@@ -297,20 +305,23 @@ export class StreamOperator implements OperatorObserver {
     }
   }
 
-  /** A deletion or restore applies to all servers, so no server answers from an earlier state. */
-  #replace(parts: Partial<StoreState>): void {
+  /**
+   * Replaces parts of the store. A deletion or restore applies to all servers, so no server serves
+   * reads from an earlier state.
+   */
+  #replaceParts(parts: Partial<StoreState>): void {
     this.#states.change(parts, this.#now);
     this.#states.dropEarlierStates();
   }
 
   #replaceStream(stream: StreamState | null): void {
     for (const term of this.#coordinators.terms()) this.#states.fencedTerms.add(term);
-    this.#replace({ stream });
+    this.#replaceParts({ stream });
   }
 
   #maybeKillAll(): void {
-    this.#hasKilled = this.#random.chance(KILL_SHARE);
-    if (this.#hasKilled) this.#coordinators.killAll();
+    this.#hasKilledCoordinators = this.#random.chance(KILL_PROBABILITY);
+    if (this.#hasKilledCoordinators) this.#coordinators.killAll();
   }
 }
 
@@ -323,7 +334,7 @@ function readAllEntries(stream: StreamState): Entry[] {
   return entries;
 }
 
-/** Whether a stream has a snapshot entry, and all entries after it. */
+/** Whether a stream has a snapshot entry, and none of the later entries is missing or damaged. */
 function isRecoverable(stream: StreamState | null): boolean {
   for (let index = stream?.last ?? 0; index > 0; index--) {
     const entry = entryAt(stream!, index);

@@ -1,6 +1,6 @@
 /**
  * The agreed state of a replicated store, now and at every earlier time, so that a lagging server
- * can answer from the past. All data is kept as the bytes that a real server would store.
+ * can serve stale reads. All data is kept as the bytes that a real server would store.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -20,7 +20,7 @@ import {
   encodeMetadata,
 } from "../../wire/stored_data.ts";
 
-/** The calls that change the store, and those that don't. */
+/** A call that changes the store. */
 export type WriteCall =
   & Extract<Call, { type: "append" | "putCheckpoint" | "purge" | "delete" | "create" }>
   & {
@@ -29,7 +29,10 @@ export type WriteCall =
 export type ReadCall = Extract<Call, { type: "get" | "locate" | "bounds" | "getCheckpoint" }>;
 
 export interface StreamState {
-  /** The entry at each index, from 1. States share the array, so it may extend beyond `last`. */
+  /**
+   * The entries; the entry with index i is in slot i - 1. Several states share the array, so it may
+   * extend beyond `last`.
+   */
   readonly slots: (Uint8Array | UnreadableReason)[];
   readonly first: number;
   readonly last: number;
@@ -42,7 +45,7 @@ export type BucketState = Partial<
   Record<CheckpointKey, { readonly bytes: Uint8Array; readonly revision: number }>
 >;
 
-/** The stream and the bucket from time `since` on. Each is null if it doesn't exist. */
+/** The stream and the bucket, as of time `since`. Each is null if it doesn't exist. */
 export interface StoreState {
   readonly since: Millis;
   readonly stream: StreamState | null;
@@ -53,8 +56,8 @@ export class StreamStates {
   /** The terms whose hosts have been notified that the stream was deleted. */
   readonly fencedTerms = new Set<string>();
   /**
-   * The stream's size limit. Unless `isExact`, one entry may exceed it, as with a server's own
-   * limit.
+   * The stream's size limit. Unless `isExact` is true, one entry may exceed the limit, as it may
+   * with a real server's own limit.
    */
   limit: { readonly bytes: number; readonly isExact: boolean } | null = null;
   readonly #states: StoreState[] = [{ since: -Infinity, stream: emptyStream(), bucket: {} }];
@@ -78,7 +81,10 @@ export class StreamStates {
     return this.#states.findLast(({ since }) => since <= time)!;
   }
 
-  /** Returns whether the latest state accepts a write: false if the write's condition fails. */
+  /**
+   * Returns true if the latest state accepts a write, false if the write's condition fails, or a
+   * failure.
+   */
   check(call: WriteCall): boolean | StreamFailure {
     const { stream, bucket } = this.latest;
     if (call.type === "create") return true;
@@ -94,8 +100,8 @@ export class StreamStates {
       return false;
     }
     if (this.limit === null) return true;
-    const bytes = this.limit.isExact ? encodeEntry(entry).length : 0;
-    return this.usedBytes + bytes <= this.limit.bytes || SERVERS_FULL;
+    const addedBytes = this.limit.isExact ? encodeEntry(entry).length : 0;
+    return this.usedBytes + addedBytes <= this.limit.bytes || SERVERS_FULL;
   }
 
   /** Performs a write, and returns its outcome. */
@@ -154,7 +160,7 @@ export class StreamStates {
     this.#states.push({ ...this.latest, ...parts, since: now });
   }
 
-  /** Drops the earlier states, so that no server answers from the past. */
+  /** Drops the earlier states, so that no server serves stale reads. */
   dropEarlierStates(): void {
     this.#states.splice(0, Infinity, { ...this.latest, since: -Infinity });
   }
@@ -165,7 +171,7 @@ export class StreamStates {
   }
 }
 
-/** Answers a read from this state. */
+/** Returns the result of a read in the given state. */
 export function readFromState({ stream, bucket }: StoreState, call: ReadCall): unknown {
   if (call.type === "getCheckpoint") {
     if (bucket === null) return NO_BUCKET;
@@ -181,7 +187,7 @@ export function readFromState({ stream, bucket }: StoreState, call: ReadCall): u
   return index <= last ? index : null;
 }
 
-/** Reads an entry; null if the stream doesn't have it. */
+/** Returns the entry at `index`, or null if the stream has no entry there. */
 export function entryAt(stream: StreamState, index: number): Entry | UnreadableReason | null {
   if (!hasEntry(stream, index)) return null;
   const slot = stream.slots[index - 1]!;

@@ -1,6 +1,6 @@
 /**
- * Tracks the terms of a replicated store: whose entries are stored, and therefore which of the
- * coordinators' grants take effect.
+ * Tracks the terms of a replicated store. It records which terms' entries are stored, and therefore
+ * which of the requests that coordinators have granted take effect.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -23,7 +23,7 @@ export interface TrackedTerm {
   lastAnswered: TermRecord["lastAnswered"];
   /** Whether the term's coordinator believes that it is the leader. */
   isActingLeader: boolean;
-  /** The events that take effect once an entry contains them. */
+  /** The events that take effect once a stored entry contains them. */
   pendingGrants: PendingGrant[];
   /** The recovered state that the term starts from. */
   readonly recoveryPlan: RecoveryPlan;
@@ -42,7 +42,9 @@ export interface ClockSync {
   readonly roundTripMs: Millis;
 }
 
-/** An event, and a test for the entry that commits it. */
+/**
+ * An event that hasn't taken effect yet, and a predicate that recognizes the entry that commits it.
+ */
 interface PendingGrant {
   readonly event: PersistentEvent;
   readonly isCommittedBy: (entry: Entry) => boolean;
@@ -54,7 +56,7 @@ export interface OperatorObserver {
    * Returns whether the operator's actions explain a loss of the stream's tail before this entry.
    */
   excusesLoss(entry: Entry, isRecorded: boolean): boolean;
-  /** Returns whether the bucket shows that the store was beyond `position`. */
+  /** Returns whether the bucket shows that the store had advanced beyond `position`. */
   isBucketAhead(position: StreamPosition): boolean;
   /**
    * Called when the store has been rolled back to a state that may be missing some of its messages.
@@ -66,11 +68,11 @@ export interface OperatorObserver {
 export class TermTracker implements StreamObserver {
   readonly #world: PersistentWorld;
   readonly #proposedTerms = new Map<string, TrackedTerm>();
-  /** The terms whose first entry is stored, and when it was. */
+  /** The terms whose first entry is stored, each with the time at which that entry was stored. */
   readonly #startedTerms: { readonly term: TrackedTerm; readonly storedAt: Millis }[] = [];
   /** The events that each entry committed. */
-  readonly #events: PersistentEvent[][] = [];
-  /** The entries of all timelines. Only kept if the run has an operator. */
+  readonly #eventsByEntry: PersistentEvent[][] = [];
+  /** The stored entries of all timelines. They are only kept if the run has an operator. */
   readonly #entries: StoredEntry[] = [];
   #lastChange: PersistentEvent | null = null;
   /** The operator, which is notified of each stored entry. */
@@ -94,10 +96,12 @@ export class TermTracker implements StreamObserver {
   get records(): TermRecord[] {
     return this.#startedTerms.map(
       ({ term: { leader, aheadMs, lastClockSync, lastAnswered }, storedAt }) => {
-        const term = this.#startedTerms.findIndex(({ term }) => term.name === lastClockSync?.name);
+        const syncedTermIndex = this.#startedTerms.findIndex(({ term }) =>
+          term.name === lastClockSync?.name
+        );
         const clockSync = lastClockSync === null
           ? null
-          : { term, roundTripMs: lastClockSync.roundTripMs };
+          : { term: syncedTermIndex, roundTripMs: lastClockSync.roundTripMs };
         return { leader: leader + 1, storedAt, aheadMs, lastClockSync: clockSync, lastAnswered };
       },
     );
@@ -125,7 +129,7 @@ export class TermTracker implements StreamObserver {
     return this.#proposedTerms.getOrInsert(name, term);
   }
 
-  /** Records an event of a leader, which takes effect only if a stored entry contains it. */
+  /** Records a leader's event. The event takes effect only once a stored entry contains it. */
   grant(
     term: TrackedTerm,
     event: PersistentEvent,
@@ -152,7 +156,7 @@ export class TermTracker implements StreamObserver {
     ) => event);
     term.pendingGrants = term.pendingGrants.filter(({ event }) => !events.includes(event));
     for (const event of events) this.#world.redo(event);
-    this.#events.push(events);
+    this.#eventsByEntry.push(events);
     if (this.operator === null) return;
     this.#lastChange = events.at(-1) ?? this.#lastChange;
     this.#entries.push({
@@ -165,17 +169,17 @@ export class TermTracker implements StreamObserver {
 
   /**
    * Records a restore. Only the next term shows how far the operator has rolled the store back,
-   * because a coordinator may still remember entries that the stream has lost. Without an operator
-   * action, the checkers excuse no loss.
+   * because a coordinator may still remember entries that the stream has lost. The checkers accept
+   * a loss only if an operator action explains it.
    */
   #recordRollback({ state, loss }: RecoveryPlan, operator: OperatorObserver): void {
-    const stored = this.#entries.findLast(({ position, term }) =>
+    const recoveredEntry = this.#entries.findLast(({ position, term }) =>
       term === state.term && position.answered === state.answered && position.time <= state.time
     );
-    const lastIncluded = stored?.lastChange ?? null;
+    const lastIncluded = recoveredEntry?.lastChange ?? null;
     if (lastIncluded === this.#lastChange && loss === null) return;
     const isRecorded = loss !== null ||
-      stored !== undefined && operator.isBucketAhead(stored.position);
+      recoveredEntry !== undefined && operator.isBucketAhead(recoveredEntry.position);
     this.#lastChange = { event: "restored", lastIncluded, isRecorded };
     this.#world.observe(this.#lastChange);
     this.#world.spans.addInstantFault("restore", null);
@@ -183,6 +187,6 @@ export class TermTracker implements StreamObserver {
   }
 
   onLostAfter(index: number): void {
-    this.#world.undo(this.#events.splice(index).flat());
+    this.#world.undo(this.#eventsByEntry.splice(index).flat());
   }
 }
