@@ -1,6 +1,6 @@
 /**
- * Identifies the server at a TCP port, so that a client that got an unexpected answer can report
- * what it found.
+ * Identifies the server at a TCP port, so that a client that got an unexpected reply can report
+ * what kind of server it reached.
  *
  * The probe is a message of an unknown type. Each mpcomm server rejects it with a list of the types
  * that it knows, and other servers reject it in their own way.
@@ -12,7 +12,7 @@ import { decodeValue } from "../codec/msgpack.ts";
 import { type Authenticator, remoteReason } from "./authenticator.ts";
 import { openTcp } from "./tcp_client.ts";
 
-/** The timeout for connecting, and again for the answer. */
+/** The timeout for connecting. Waiting for the reply has a separate timeout of the same length. */
 const PROBE_TIMEOUT_MS = 1000;
 
 /**
@@ -63,9 +63,9 @@ export async function identifyServer(
     });
     timer = setTimeout(() => connection.close(), PROBE_TIMEOUT_MS);
     await connection.write(encodeFrame({ type: "who" }));
-    const answer = new Uint8Array(1024);
-    const bytesRead = await connection.read(answer);
-    return bytesRead === null ? null : describeAnswer(answer.subarray(0, bytesRead));
+    const reply = new Uint8Array(1024);
+    const bytesRead = await connection.read(reply);
+    return bytesRead === null ? null : describeAnswer(reply.subarray(0, bytesRead));
   } catch {
     return null;
   } finally {
@@ -73,7 +73,7 @@ export async function identifyServer(
   }
 }
 
-/** Identifies a server from its answer to the probe. */
+/** Identifies a server from its reply to the probe. */
 export function describeAnswer(bytes: Uint8Array): string | null {
   const text = new TextDecoder("latin1").decode(bytes);
   if (text.startsWith("SSH-")) return "an SSH server";
@@ -81,10 +81,10 @@ export function describeAnswer(bytes: Uint8Array): string | null {
   if (text.startsWith("\x15\x03")) return "a server that speaks TLS, such as HTTPS";
   const line = /^[\x20-\x7e]{3,}/.exec(text)?.[0];
   if (line !== undefined) return `a server that says ${JSON.stringify(line.slice(0, 60))}`;
-  return describeMpcommServer(bytes);
+  return identifyMpcommServer(bytes);
 }
 
-function describeMpcommServer(bytes: Uint8Array): string | null {
+function identifyMpcommServer(bytes: Uint8Array): string | null {
   try {
     const reader = new FrameReader();
     reader.push(bytes);

@@ -44,7 +44,7 @@ export class MetricsServer implements AsyncDisposable {
       port,
       signal: this.#closeController.signal,
       onListen() {
-        // The caller announces the address.
+        // The caller prints the address.
       },
       onError: (error) => textResponse(500, (error as Error).message),
     }, (request) => this.#handle(request));
@@ -62,7 +62,7 @@ export class MetricsServer implements AsyncDisposable {
     });
   }
 
-  /** Stops without waiting for open requests. */
+  /** Stops the server without waiting for requests in progress. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closeController.abort();
     await this.#server.finished;

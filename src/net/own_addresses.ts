@@ -12,7 +12,10 @@ import { isLoopback } from "../base/address.ts";
 
 export type NetworkInterface = Pick<Deno.NetworkInterfaceInfo, "name" | "family" | "address">;
 
-/** Interfaces to local containers and virtual machines, which other machines can't reach. */
+/**
+ * Matches the names of interfaces for local containers and virtual machines. Other machines can't
+ * reach their addresses.
+ */
 const VIRTUAL_INTERFACE =
   /^(?:docker|br-|veth|virbr|cni|flannel|cali|lxc|lxd|podman|vmnet|vboxnet|bridge\d{3}|vEthernet)/;
 
@@ -21,11 +24,11 @@ const LINK_LOCAL = /^(?:169\.254\.|fe[89ab][\da-f]:)/i;
 /**
  * Returns the addresses at which other machines may reach this one, one per interface, in the
  * system's order. Unless `family` is given, they are IPv4, or IPv6 as a fallback. Behind NAT and in
- * most clouds, distant machines need a different address, which no interface has.
+ * most clouds, remote machines must use a public address that isn't assigned to any interface.
  */
 export function externalHosts(
   family: 0 | 4 | 6 = 0,
-  interfaces: readonly NetworkInterface[] = ownInterfaces(),
+  interfaces: readonly NetworkInterface[] = listInterfaces(),
 ): readonly string[] {
   if (family === 0) {
     const hosts = externalHosts(4, interfaces);
@@ -47,13 +50,13 @@ export function externalHosts(
 /** Whether the host is an address of this machine. */
 export function isOwnHost(
   host: string,
-  interfaces: readonly NetworkInterface[] = ownInterfaces(),
+  interfaces: readonly NetworkInterface[] = listInterfaces(),
 ): boolean {
   return isLoopback(host) || interfaces.some(({ address }) => address === host);
 }
 
 /** Returns an empty list where interfaces can't be read: on some phones, and without permission. */
-function ownInterfaces(): readonly NetworkInterface[] {
+function listInterfaces(): readonly NetworkInterface[] {
   try {
     return Deno.networkInterfaces();
   } catch {

@@ -22,9 +22,9 @@ export interface Frame {
 export const RELAY_MARKER = "mpcomm relays from here on";
 
 const HEADER_BYTES = 5;
-/** Longer payloads are split. */
+/** Longer payloads are split into several frames. */
 const MAX_PAYLOAD_BYTES = 65_536;
-/** The most that shells may print before the marker. */
+/** The maximum amount of shell output before the marker. */
 const MAX_PREAMBLE_BYTES = 1_048_576;
 
 /** Encodes bytes as one or more consecutive frames. */
@@ -53,19 +53,21 @@ export class FrameDecoder {
    * @throws {TypeError} if the data is malformed.
    */
   *push(bytes: Uint8Array): Generator<Frame> {
-    let rest = this.#partialFrame.length === 0 ? bytes : Buffer.concat([this.#partialFrame, bytes]);
-    while (rest.length >= HEADER_BYTES) {
-      const view = new DataView(rest.buffer, rest.byteOffset);
+    let remainingBytes = this.#partialFrame.length === 0
+      ? bytes
+      : Buffer.concat([this.#partialFrame, bytes]);
+    while (remainingBytes.length >= HEADER_BYTES) {
+      const view = new DataView(remainingBytes.buffer, remainingBytes.byteOffset);
       const kind = FRAME_KINDS[view.getUint8(0) - 1];
       const end = HEADER_BYTES + view.getUint32(1);
       if (kind === undefined || end > HEADER_BYTES + MAX_PAYLOAD_BYTES) {
         throw new TypeError("Received something that isn't a frame");
       }
-      if (rest.length < end) break;
-      yield { kind, bytes: rest.subarray(HEADER_BYTES, end) };
-      rest = rest.subarray(end);
+      if (remainingBytes.length < end) break;
+      yield { kind, bytes: remainingBytes.subarray(HEADER_BYTES, end) };
+      remainingBytes = remainingBytes.subarray(end);
     }
-    this.#partialFrame = rest.slice();
+    this.#partialFrame = remainingBytes.slice();
   }
 
   /** Whether the stream is at a frame boundary. */

@@ -2,14 +2,15 @@
 
 export interface ResolveOptions {
   /**
-   * The address family: 4, 6, or 0 for either. A socket supports only one, so a caller with a bound
-   * socket passes its family.
+   * The address family: 4, 6, or 0 for either. A socket supports only one family, so a caller with
+   * a bound socket passes that socket's family.
    *
    * @default {0}
    */
   readonly family?: 0 | 4 | 6;
   /**
-   * The operating system may take half a minute to notice that no name server answers.
+   * How long to wait for the lookup. The operating system may take half a minute to notice that no
+   * name server responds.
    *
    * @default {5000}
    */
@@ -39,7 +40,7 @@ export class Resolver {
   readonly #lookUp: (name: string) => Promise<readonly string[]>;
   readonly #runningLookups = new Map<string, Lookup>();
   readonly #queuedLookups = new Map<string, Lookup>();
-  /** The cache, with the least recently resolved name first. */
+  /** Each name's addresses, with the least recently resolved name first. */
   readonly #cache = new Map<string, readonly string[]>();
 
   constructor(lookUp: (name: string) => Promise<readonly string[]>) {
@@ -48,9 +49,9 @@ export class Resolver {
 
   /**
    * Returns all addresses of a host, which may already be an IP literal. IPv4 addresses come first,
-   * so that all processes of a group agree.
+   * so that all processes of a group choose the same address family.
    *
-   * @throws {Error} naming the host, if no address of that family is known.
+   * @throws {Error} naming the host, if no address of the requested family is known.
    */
   async resolve(host: string, options: ResolveOptions = {}): Promise<readonly string[]> {
     const { family = 0, timeoutMs = 5000 } = options;
@@ -61,11 +62,11 @@ export class Resolver {
     }
 
     const waitMs = this.#cache.has(host) ? Math.min(timeoutMs, CACHED_NAME_TIMEOUT_MS) : timeoutMs;
-    const isAnswered = await this.#refresh(host, waitMs);
+    const finishedInTime = await this.#refresh(host, waitMs);
     const addresses = this.#cache.get(host);
     if (addresses === undefined) {
       throw new Error(
-        isAnswered
+        finishedInTime
           ? `Unknown host ${host}`
           : `No name server knows ${host} (${timeoutMs} ms passed)`,
       );
@@ -77,7 +78,7 @@ export class Resolver {
     return matchingAddresses;
   }
 
-  /** Resolves to whether the lookup finished in time. */
+  /** Looks up a name and updates the cache. Resolves to whether the lookup finished in time. */
   async #refresh(name: string, timeoutMs: number): Promise<boolean> {
     let lookup = this.#runningLookups.get(name) ?? this.#queuedLookups.get(name);
     if (lookup === undefined) {
@@ -88,12 +89,15 @@ export class Resolver {
     const timeout = Promise.withResolvers<boolean>();
     const timer = setTimeout(() => timeout.resolve(false), timeoutMs);
     lookup.waiterCount++;
-    const isAnswered = await Promise.race([lookup.done.promise.then(() => true), timeout.promise]);
+    const finishedInTime = await Promise.race([
+      lookup.done.promise.then(() => true),
+      timeout.promise,
+    ]);
     clearTimeout(timer);
     if (--lookup.waiterCount === 0 && this.#queuedLookups.get(name) === lookup) {
       this.#queuedLookups.delete(name);
     }
-    return isAnswered;
+    return finishedInTime;
   }
 
   #startQueued(): void {
@@ -101,11 +105,11 @@ export class Resolver {
       if (this.#runningLookups.size >= MAX_CONCURRENT_LOOKUPS) return;
       this.#queuedLookups.delete(name);
       this.#runningLookups.set(name, lookup);
-      void this.#run(name, lookup);
+      void this.#runLookup(name, lookup);
     }
   }
 
-  async #run(name: string, lookup: Lookup): Promise<void> {
+  async #runLookup(name: string, lookup: Lookup): Promise<void> {
     // An unknown name can't be distinguished reliably from an unreachable name server.
     const addresses = await this.#lookUp(name).catch(() => []);
     if (addresses.length > 0) {
@@ -132,17 +136,18 @@ export function resolveAll(host: string, options: ResolveOptions = {}): Promise<
 }
 
 /**
- * Returns the first address of {@linkcode resolveAll}. To reach a host, try all of them instead.
+ * Returns the first address from {@linkcode resolveAll}. To connect to a host, use `resolveAll`
+ * instead and try every address.
  */
 export async function resolveHost(host: string, options: ResolveOptions = {}): Promise<string> {
   return (await resolveAll(host, options))[0]!;
 }
 
-const ZONE = /%[\da-z.:-]+$/i;
+const ZONE_SUFFIX = /%[\da-z.:-]+$/i;
 
 /**
- * Returns the IP version of an address, or 0 for any other text. `node:net` has this too, but it
- * takes longer to load than everything else that most commands need.
+ * Returns the IP version of an address, or 0 for any other text. `node:net` has the same function,
+ * but that module takes longer to load than everything else that most commands need.
  */
 export function isIP(text: string): 0 | 4 | 6 {
   return isIPv4(text) ? 4 : isIPv6(text) ? 6 : 0;
@@ -150,13 +155,13 @@ export function isIP(text: string): 0 | 4 | 6 {
 
 /** Whether this is an IPv6 address, with or without a zone. */
 export function isIPv6(text: string): boolean {
-  const address = text.replace(ZONE, "");
+  const address = text.replace(ZONE_SUFFIX, "");
   return /^[\da-f:.]+$/i.test(address) && URL.canParse(`http://[${address}]`);
 }
 
 /**
- * Whether this is a dotted-quad IPv4 address. URLs accept other forms, such as 127.1, but normalize
- * them, so those don't compare equal.
+ * Whether this is a dotted-quad IPv4 address. The URL parser also accepts other forms, such as
+ * 127.1, but normalizes them, so they fail the comparison with the original text.
  */
 function isIPv4(text: string): boolean {
   return /^\d[\d.]*\d$/.test(text) && URL.parse(`http://${text}`)?.hostname === text;

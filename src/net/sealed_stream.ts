@@ -38,7 +38,7 @@ const GREETING_BYTES = PROLOGUE.length + HANDSHAKE_BYTES;
 
 const EMPTY: Uint8Array = new Uint8Array(0);
 
-/** Creates the encryption for a group's 32-byte secret. */
+/** Creates the cipher for a group's 32-byte secret. */
 export function createGroupCipher(secret: Uint8Array): GroupCipher {
   const key = deriveConnectionKey(secret);
   return {
@@ -61,16 +61,16 @@ async function connect(
 ): Promise<ByteStream> {
   const initiator = new Initiator(key, { prologue: PROLOGUE });
   await writeAll(stream, concat(PROLOGUE, initiator.message));
-  const answer = await readGreeting(stream);
-  if (answer === null) {
+  const reply = await readGreeting(stream);
+  if (reply === null) {
     throw new ClosedInHandshakeError("it may have no secret, or be about to end");
   }
-  if (!startsWithPrologue(answer)) throw new RejectedError(parseRefusal(answer));
-  if (answer.length < GREETING_BYTES) throw new Error("it closed the connection too early");
-  const keys = initiator.finish(answer.subarray(PROLOGUE.length, GREETING_BYTES));
+  if (!startsWithPrologue(reply)) throw new RejectedError(parseRefusal(reply));
+  if (reply.length < GREETING_BYTES) throw new Error("it closed the connection too early");
+  const keys = initiator.finish(reply.subarray(PROLOGUE.length, GREETING_BYTES));
   if (keys === null) throw new RejectedError(remoteReason("foreign")!);
-  const encryptedStream = new SealedStream(stream, keys, {
-    initialBytes: answer.subarray(GREETING_BYTES),
+  const encryptedStream = new EncryptedStream(stream, keys, {
+    initialBytes: reply.subarray(GREETING_BYTES),
     onTampered,
   });
   // The server waits for a first record, because an attacker could have replayed our handshake
@@ -88,13 +88,13 @@ async function accept(
   if (greeting === null) return null;
   if (!startsWithPrologue(greeting)) return "open";
   if (greeting.length < GREETING_BYTES) return null;
-  const answer = respond(key, greeting.subarray(PROLOGUE.length, GREETING_BYTES), {
+  const response = respond(key, greeting.subarray(PROLOGUE.length, GREETING_BYTES), {
     prologue: PROLOGUE,
   });
-  if (answer === null) return "foreign";
-  await writeAll(stream, concat(PROLOGUE, answer.message));
+  if (response === null) return "foreign";
+  await writeAll(stream, concat(PROLOGUE, response.message));
   const initialBytes = greeting.subarray(GREETING_BYTES);
-  const encryptedStream = new SealedStream(stream, answer.keys, {
+  const encryptedStream = new EncryptedStream(stream, response.keys, {
     initialBytes,
     onTampered,
   });
@@ -102,8 +102,9 @@ async function accept(
 }
 
 /**
- * Reads the peer's first bytes: a complete greeting and possibly more, or whatever else it sends.
- * Returns null if the peer closes the connection without sending anything.
+ * Reads the peer's first bytes: a complete greeting (the prologue and a handshake message) and
+ * possibly more, or whatever else the peer sends. Returns null if the peer closes the connection
+ * without sending anything.
  */
 async function readGreeting(stream: ByteStream): Promise<Uint8Array | null> {
   // Read more than a greeting: closing a connection with unread data would discard our reply too.
@@ -132,7 +133,7 @@ function parseRefusal(bytes: Uint8Array): string {
   }
 }
 
-interface SealedStreamOptions {
+interface EncryptedStreamOptions {
   /** Bytes that were read along with the handshake. */
   readonly initialBytes: Uint8Array;
   /** Called when a third party has injected data. */
@@ -140,7 +141,7 @@ interface SealedStreamOptions {
 }
 
 /** One end of an encrypted connection. */
-class SealedStream implements ByteStream {
+class EncryptedStream implements ByteStream {
   readonly localAddr: Deno.NetAddr;
   readonly remoteAddr: Deno.NetAddr;
   readonly #stream: ByteStream;
@@ -156,7 +157,7 @@ class SealedStream implements ByteStream {
   constructor(
     stream: ByteStream,
     keys: ConnectionKeys,
-    { initialBytes, onTampered }: SealedStreamOptions,
+    { initialBytes, onTampered }: EncryptedStreamOptions,
   ) {
     this.#onTampered = onTampered;
     this.#buffer.set(initialBytes);
@@ -206,8 +207,8 @@ class SealedStream implements ByteStream {
   }
 
   /**
-   * Waits for the first record, which proves that the peer has the secret and isn't a replay.
-   * Returns whether it arrives.
+   * Waits for the first record, which proves that the peer has the secret and that its handshake
+   * wasn't replayed. Returns false if the stream ends first.
    */
   async awaitFirstRecord(): Promise<boolean> {
     while (!this.#decryptNextRecord()) {
@@ -218,15 +219,17 @@ class SealedStream implements ByteStream {
 
   /** Decrypts the next record, which may be empty. Returns false if it is incomplete. */
   #decryptNextRecord(): boolean {
-    const end = this.#start + RECORD_HEADER_BYTES + this.#nextLength();
+    const end = this.#start + RECORD_HEADER_BYTES + this.#nextRecordLength();
     if (end > this.#end) return false;
-    const text = this.#cipher.open(this.#buffer.subarray(this.#start + RECORD_HEADER_BYTES, end));
-    if (text === null) {
+    const plaintext = this.#cipher.open(
+      this.#buffer.subarray(this.#start + RECORD_HEADER_BYTES, end),
+    );
+    if (plaintext === null) {
       this.#onTampered();
       throw new Error("its data has been tampered with");
     }
     this.#start = end;
-    this.#plaintext = text;
+    this.#plaintext = plaintext;
     return true;
   }
 
@@ -240,14 +243,14 @@ class SealedStream implements ByteStream {
   }
 
   /** Returns the next record's length, or the minimum if its header is incomplete. */
-  #nextLength(): number {
+  #nextRecordLength(): number {
     const hasHeader = this.#end - this.#start >= RECORD_HEADER_BYTES;
     return hasHeader ? recordLength(this.#buffer, this.#start) : TAG_BYTES;
   }
 
   /** Compacts the buffer, and grows it if the next record doesn't fit. */
   #makeRoom(): void {
-    const neededBytes = RECORD_HEADER_BYTES + this.#nextLength();
+    const neededBytes = RECORD_HEADER_BYTES + this.#nextRecordLength();
     const pendingBytes = this.#buffer.subarray(this.#start, this.#end);
     const buffer = neededBytes > this.#buffer.length
       ? new Uint8Array(Math.max(neededBytes, 64 * 1024))

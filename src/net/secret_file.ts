@@ -22,7 +22,7 @@ export async function readSecretLine(path: string): Promise<string> {
   return formatSecret(await readSecretBytes(path));
 }
 
-/** Creates the encryption for a secret in the format of {@linkcode newSecret}. */
+/** Creates the cipher for a secret in the text format that {@linkcode newSecret} returns. */
 export function cipherFromSecretLine(line: string): GroupCipher {
   return createGroupCipher(parseSecret(line) as Uint8Array);
 }
@@ -34,8 +34,8 @@ async function readSecretBytes(path: string): Promise<Uint8Array> {
 }
 
 /**
- * Whether other users of this machine can read a file. Always false on Windows, where the mode
- * doesn't show it.
+ * Whether other users of this machine can read a file. Always false on Windows, where the file mode
+ * doesn't reflect access rights.
  */
 export async function isReadableByOthers(path: string): Promise<boolean> {
   if (Deno.build.os === "windows") return false;

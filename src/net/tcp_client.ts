@@ -8,26 +8,29 @@ import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_co
 import { connectError } from "./tcp_errors.ts";
 
 /**
- * This variable holds the host by which others know this machine. Connections to that host use
- * loopback, because many machines behind NAT can't reach their own external address.
+ * The environment variable that holds this machine's externally known host. Connections to that
+ * host use loopback, because many machines behind NAT can't reach their own external address.
  */
 export const OWN_HOST_VARIABLE = "MPCOMM_OWN_HOST";
 
-/** How long an attempt may go unanswered before the next address is tried too (RFC 8305, section 5). */
+/**
+ * How long a connection attempt may be pending before the next address is tried in parallel (RFC
+ * 8305, section 5).
+ */
 const ATTEMPT_DELAY_MS = 250;
 
-/** How long to probe a name's addresses for a live one. */
+/** How long to probe a host's addresses for one that accepts connections. */
 const PROBE_TIMEOUT_MS = 2000;
 
 export interface ConnectOptions extends ConnectionOptions {
   /**
-   * Without a timeout, the operating system tries for two minutes.
+   * The timeout for connecting. Without one, the operating system would try for two minutes.
    *
    * @default {5000}
    */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
-  /** Encrypts the connection if the group is closed. */
+  /** Encrypts the connection if the group has a secret. */
   readonly authenticator?: Authenticator | undefined;
   /**
    * Whether users start the peer with `--listen`, so that the error can suggest that option.
@@ -99,8 +102,8 @@ export async function hasAddressChanged(
 }
 
 /**
- * Picks one address of a host. If its name has several, returns the first that accepts a TCP
- * connection on the port, or else the first.
+ * Picks one address of a host. If the host has several, returns the first that accepts a TCP
+ * connection on the port. If none does, returns the first address.
  *
  * @throws {Error} naming the host, if it has no address of that family.
  */
@@ -116,7 +119,7 @@ export async function resolveReachable({ host, port }: Address, family: 4 | 6): 
     );
     return conn.remoteAddr.hostname;
   } catch {
-    return hostnames[0]!; // The host may be open only to UDP.
+    return hostnames[0]!; // The host's firewall may allow only UDP.
   }
 }
 
@@ -163,8 +166,8 @@ export async function connectToAny<Connection extends { close(): void }>(
 }
 
 /**
- * Callers take "connection refused" to mean that no server is listening. That holds only if every
- * routable address refuses.
+ * Picks the most informative error. Callers take "connection refused" to mean that no server is
+ * listening, so that error is picked only if every routable address refused.
  */
 function pickError(errors: readonly unknown[]): unknown {
   const isRefused = (error: unknown) => error instanceof Deno.errors.ConnectionRefused;
@@ -211,9 +214,9 @@ async function handshake(
 }
 
 /**
- * Whether the socket is connected to itself. TCP allows that if the operating system picks the
- * target port, on which no server listens, for our end. Such a connection would keep a restarting
- * server from binding the port.
+ * Whether the socket is connected to itself. That can happen if no server listens on the target
+ * port and the operating system picks the same port for our end. Such a connection would keep a
+ * restarting server from binding the port.
  */
 function isSelfConnection({ localAddr, remoteAddr }: Deno.TcpConn): boolean {
   return localAddr.port === remoteAddr.port && localAddr.hostname === remoteAddr.hostname;

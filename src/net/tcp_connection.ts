@@ -41,8 +41,9 @@ export interface ConnectionOptions {
   /**
    * How long the peer may take to send its whole next message, counted from when we start waiting,
    * and to accept what we send. After that the connection is closed, so a client that stalls or
-   * trickles bytes can't hold a slot. Links of 64 kbit/s or more get the time that they need.
-   * Infinity suits sessions where silence is normal; TCP keepalive then detects a dead machine.
+   * trickles bytes can't hold a connection slot. Traffic extends the deadline enough for links of
+   * 64 kbit/s or more. Infinity suits sessions where silence is normal; TCP keepalive then detects
+   * a dead machine.
    *
    * @default {Infinity}
    */
@@ -77,7 +78,10 @@ interface Batch {
  */
 const INITIAL_READ_BUFFER_BYTES = 4 * 1024;
 const READ_BUFFER_BYTES = 64 * 1024;
-/** From this average size on, concatenating frames costs more than writing each separately. */
+/**
+ * If frames are at least this large on average, writing each separately is cheaper than
+ * concatenating them.
+ */
 const LARGE_FRAME_BYTES = 32 * 1024;
 /** How long `finish` waits for the peer to read the queued data. */
 const LINGER_MS = 2000;
@@ -101,7 +105,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   #readBuffer = new Uint8Array(INITIAL_READ_BUFFER_BYTES);
   #isReceiving = false;
   #nextBatch: Batch = newBatch();
-  /** Bytes that were sent but not yet fully written. */
+  /** Bytes that were queued but haven't been fully written yet. */
   #queuedBytes = 0;
   #writeLoop: Promise<void> | undefined;
   #closeReason: string | null = null;
@@ -142,7 +146,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     return this.#hasReceived;
   }
 
-  /** Whether the peer started an encryption handshake on this plain connection. */
+  /** Whether the peer started an encryption handshake on this unencrypted connection. */
   get isPeerEncrypted(): boolean {
     return !this.#hasReceived && this.#reader.isSealed;
   }
@@ -182,8 +186,8 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   }
 
   /**
-   * Returns the next decoded message, or undefined once the connection has closed. Binaries in it
-   * are views of memory that belongs to this message alone.
+   * Returns the next decoded message, or undefined once the connection has closed. Byte arrays in
+   * the message are views of a buffer that no other message shares.
    *
    * @throws {Error} if a receive is already pending: a connection has one reader.
    */
@@ -192,7 +196,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     return body === undefined ? undefined : this.decode(body);
   }
 
-  /** Like {@linkcode receive}, but undecoded. */
+  /** Like {@linkcode receive}, but returns the message's bytes without decoding them. */
   receiveBody(): Promise<Uint8Array | undefined> {
     return this.#receiveNext(false);
   }
@@ -219,10 +223,10 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   }
 
   /**
-   * Passes every further message to `onMessage`, undecoded, until the connection closes. The bytes
-   * are reused once `onMessage` returns. This is cheaper than `receive` for many small messages.
+   * Passes every further message to `onMessage`, undecoded, until the connection closes. The buffer
+   * is reused once `onMessage` returns. This is cheaper than `receive` for many small messages.
    *
-   * @throws {Error} like {@linkcode receive}.
+   * @throws {Error} if a receive is already pending.
    */
   async receiveAll(onMessage: (body: Uint8Array) => void): Promise<void> {
     if (this.#isReceiving) throw new Error("The connection is already being read");
@@ -232,7 +236,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
       while (this.#closeReason === null) {
         // The read is inlined, because an extra promise costs as much as handling a small message.
         const byteCount = await this.#conn.read(this.#readBuffer);
-        if (byteCount === null) this.#handleEnd();
+        if (byteCount === null) this.#handleEndOfStream();
         else if (this.#reader.pendingBytes === 0 && this.#isOneFrame(byteCount)) {
           this.#hasReceived = true;
           onMessage(this.#readBuffer.subarray(HEADER_BYTES, byteCount));
@@ -348,14 +352,14 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   }
 
   #handleRead(byteCount: number | null): void {
-    if (byteCount === null) return this.#handleEnd();
+    if (byteCount === null) return this.#handleEndOfStream();
     this.#reader.push(this.#readBuffer.subarray(0, byteCount));
     if (byteCount === INITIAL_READ_BUFFER_BYTES) {
       this.#readBuffer = new Uint8Array(READ_BUFFER_BYTES);
     }
   }
 
-  #handleEnd(): void {
+  #handleEndOfStream(): void {
     // The connection is only half closed, so replies can still be sent.
     if (this.#reader.pendingBytes === 0) this.#closeReason ??= CLOSED_BY_PEER;
     else this.#failMalformed(new Error("it ended in the middle of a frame"));
@@ -368,7 +372,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
 
   /** Writes batches until nothing is queued. */
   async #writeBatches(): Promise<void> {
-    // Sends in this turn go out together.
+    // Wait, so that all messages sent in this turn of the event loop go into one batch.
     await Promise.resolve();
     while (this.#nextBatch.frames.length > 0 && !this.#isClosed) {
       const batch = this.#nextBatch;
@@ -401,11 +405,11 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     }
   }
 
-  #startDeadline(timeoutMs: number, failure: string): TransferDeadline | null {
+  #startDeadline(timeoutMs: number, timeoutReason: string): TransferDeadline | null {
     if (timeoutMs === Infinity) return null;
     return new TransferDeadline(
       timeoutMs,
-      () => this.#closeWith(`${failure} within ${timeoutMs} ms`),
+      () => this.#closeWith(`${timeoutReason} within ${timeoutMs} ms`),
     );
   }
 

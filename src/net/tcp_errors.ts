@@ -50,11 +50,11 @@ function connectHint(error: unknown, { host, port }: Address, isServer: boolean)
     const wildcardAddress = formatAddress({ host: wildcardHostFor(host), port });
     return `: is it running, and open to other machines with --listen ${wildcardAddress}?`;
   }
-  return isUnanswered(error) ? `: is the address right, and TCP port ${port} open there?` : "";
+  return isUnreachable(error) ? `: is the address right, and TCP port ${port} open there?` : "";
 }
 
-/** Whether the host itself didn't answer, although a router or a firewall may have. */
-function isUnanswered(error: unknown): boolean {
+/** Whether the host itself didn't respond, although a router or a firewall may have. */
+function isUnreachable(error: unknown): boolean {
   const { name, code } = error as Error & { readonly code?: string };
   return name === "TimeoutError" ||
     ["ETIMEDOUT", "EHOSTUNREACH", "ENETUNREACH"].includes(code ?? "");

@@ -13,14 +13,15 @@ export type ConnectionHandler = (connection: TcpConnection) => Promise<void>;
 
 export interface ServerOptions extends ConnectionOptions {
   /**
-   * At the limit, a new connection evicts the oldest one that hasn't sent anything yet. If all
-   * have, the new one is closed right after it is accepted, so that the others keep being served.
-   * Each connection needs 64 KiB and a file descriptor, of which a process often has 1024.
+   * The maximum number of open connections. At the limit, a new connection evicts the oldest one
+   * that hasn't sent anything yet. If there is no such connection, the new one is closed right
+   * after it is accepted, so that the others keep being served. Each connection needs 64 KiB and a
+   * file descriptor, and a process is often limited to 1024 descriptors.
    *
    * @default {256}
    */
   readonly maxConnections?: number;
-  /** Admits connections. The default admits all. */
+  /** Authenticates connections. By default, all are admitted. */
   readonly authenticator?: Authenticator | undefined;
   /** Called when a handler throws. That is a bug, but it closes only the handler's connection. */
   readonly onError?: (error: unknown, remote: Address) => void;
@@ -106,7 +107,7 @@ export class TcpServer {
     this.#maxConnections = options.maxConnections ?? 256;
     this.address = { host: listener.addr.hostname, port: listener.addr.port };
     this.counters = this.#counters;
-    this.#acceptLoop = this.#acceptAll();
+    this.#acceptLoop = this.#acceptUntilClosed();
   }
 
   /** Number of open connections. */
@@ -126,7 +127,7 @@ export class TcpServer {
     await Promise.all(this.#runningHandlers);
   }
 
-  async #acceptAll(): Promise<void> {
+  async #acceptUntilClosed(): Promise<void> {
     while (!this.#isClosed) {
       try {
         this.#admit(await this.#listener.accept());
@@ -146,16 +147,17 @@ export class TcpServer {
     }
     const client: Client = { conn, connection: null };
     this.#clients.add(client);
-    const handler = this.#serve(client).then(() => {
+    const handlerDone = this.#serve(client).then(() => {
       this.#clients.delete(client);
-      this.#runningHandlers.delete(handler);
+      this.#runningHandlers.delete(handlerDone);
     });
-    this.#runningHandlers.add(handler);
+    this.#runningHandlers.add(handlerDone);
   }
 
   /**
-   * Evicts the oldest silent client, preferring one from the new connection's own host. That way a
-   * flood from one host can't evict a distant member whose handshake is slow.
+   * Evicts the oldest client that hasn't sent anything, preferring one from the same host as the
+   * new connection. That way a flood from one host can't evict a distant member whose handshake is
+   * slow. Returns whether a client was evicted.
    */
   #evictSilent(incoming: Deno.TcpConn): boolean {
     const isEstablished = ({ connection }: Client) =>
@@ -200,13 +202,13 @@ export class TcpServer {
   }
 
   /** Runs the server's handshake. Returns null if the connection closes meanwhile. */
-  async #handshake(client: Client, seal: GroupCipher): Promise<ByteStream | Refusal | null> {
+  async #handshake(client: Client, cipher: GroupCipher): Promise<ByteStream | Refusal | null> {
     const timer = setTimeout(() => {
       this.#authenticator.refuse(remoteHost(client), "silent");
       closeClient(client);
     }, HANDSHAKE_TIMEOUT_MS);
     try {
-      return await seal.accept(
+      return await cipher.accept(
         client.conn,
         () => this.#authenticator.refuse(remoteHost(client), "changed"),
       );

@@ -1,4 +1,7 @@
-/** Defers callbacks until the protocol has returned, because they may re-enter it. */
+/**
+ * Defers callbacks until the call into the protocol has returned, because they may re-enter the
+ * protocol.
+ */
 
 export class CallbackQueue {
   #callbacks: (() => void)[] = [];

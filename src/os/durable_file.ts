@@ -14,8 +14,8 @@ export interface ReplaceOptions {
 
 /**
  * Errors that mean that a folder can't be synced at all: it is writable but not readable, or its
- * file system doesn't support it. Any other error, such as EIO or ENOSPC, means that the change may
- * be lost.
+ * file system doesn't support syncing folders. Any other error, such as EIO or ENOSPC, means that
+ * the change may be lost.
  */
 const UNSYNCABLE_ERRNOS: ReadonlySet<unknown> = new Set(["EACCES", "EBADF", "EINVAL", "ENOTSUP"]);
 
@@ -45,8 +45,8 @@ export function replaceDurably(
 }
 
 /**
- * Makes the creation, renaming and removal of files in a folder durable, where the system supports
- * it.
+ * Makes the creation, renaming and removal of files in a folder durable, if the system can sync
+ * folders.
  *
  * @throws {Error} from Deno, if those changes may be lost.
  */

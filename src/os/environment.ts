@@ -26,18 +26,21 @@ const USER_PREFIX = "MPCOMM_USER_";
 const ENVIRON_PREFIX = "MPCOMM_ENVIRON_";
 const EQUALS_SIGN = 0x3d;
 
-/** Without the second variable, Deno adds itself to PATH as `node` if Node.js is missing. */
+/**
+ * Variables that mpcomm sets for itself by default. Without DENO_DISABLE_NODE_SHIM, Deno adds
+ * itself to PATH as `node` if Node.js is missing.
+ */
 const OWN_DEFAULTS = [["DENO_NO_UPDATE_CHECK", "1"], ["DENO_DISABLE_NODE_SHIM", "1"]] as const;
 
 /** The variables that were set for mpcomm itself. */
 const ownValues = new Map<string, string>(OWN_DEFAULTS);
-/** The user's variables that are hidden because Deno would obey them. */
+/** The user's variables that are hidden because they would affect Deno. */
 const hiddenValues = new Map<string, string>();
 /** The decoded entries of MPCOMM_ENVIRON_<n>, if present. */
 let environSnapshot: Uint8Array[] | null = null;
 
 /**
- * Restores the user's environment, except for variables that Deno would obey. Call it once at
+ * Restores the user's environment, except for variables that would affect Deno. Call it once at
  * startup, because changing the environment isn't safe while other threads read it.
  */
 export function separateEnvironment(): void {
@@ -115,7 +118,7 @@ function parseEntry(bytes: Uint8Array): [name: string, value: string] | null {
   return equalsIndex > 0 ? [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)] : null;
 }
 
-/** Returns a variable that may have been set for mpcomm alone. */
+/** Returns a variable's value: the one that was set for mpcomm itself, or else the user's. */
 export function ownVariable(name: string): string | undefined {
   return ownValues.get(name) ?? Deno.env.get(name);
 }
@@ -142,9 +145,9 @@ export function childVariables(extra: Variables = {}): Variables {
   return variables;
 }
 
-/** A user's variable that isn't valid UTF-8. */
+/** One of the user's environment variables that isn't valid UTF-8. */
 export interface BinaryVariable {
-  /** With U+FFFD for invalid bytes. */
+  /** The name, with invalid bytes replaced by U+FFFD. */
   readonly name: string;
   /** Whether child processes inherit it, even through a shell. */
   readonly isInherited: boolean;

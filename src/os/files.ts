@@ -14,7 +14,11 @@ export function describeFileError(error: unknown): string {
   return error.message.replace(/ \(os error \d+\).*$/s, "").toLowerCase();
 }
 
-/** @throws {Error} naming the parent folder, which Deno's error doesn't. */
+/**
+ * Creates a temporary folder.
+ *
+ * @throws {Error} naming the parent folder, which Deno's own error omits.
+ */
 export function makeTemporaryFolder(prefix = "mpcomm-"): string {
   try {
     return Deno.makeTempDirSync({ prefix });
@@ -29,10 +33,10 @@ export function makeTemporaryFolder(prefix = "mpcomm-"): string {
   }
 }
 
-/** The longest path of a Unix socket, without the final NUL. */
+/** The maximum length of a Unix socket's path, without the final NUL. */
 const MAX_SOCKET_PATH_BYTES = Deno.build.os === "linux" ? 107 : 103;
 
-/** The longest name that Deno generates for the folder, with a slash on each side. */
+/** The maximum length of the temporary folder's name, plus a slash on each side. */
 const SOCKET_FOLDER_BYTES = "/mpcomm-0123456789abcdef/".length;
 
 /**
@@ -62,8 +66,8 @@ export function makeSocketFolder(nameBytes: number, allowedPath?: RegExp): strin
 }
 
 /**
- * The paths of standard input. Linux can't open them if stdin is a socket, as under Node.js or
- * systemd, or another user's pipe, as under sudo.
+ * The paths of standard input. On Linux, opening them fails if stdin is a socket (as under Node.js
+ * or systemd) or another user's pipe (as under sudo).
  */
 const STDIN_PATHS = ["/dev/stdin", "/dev/fd/0", "/proc/self/fd/0"];
 
@@ -81,8 +85,8 @@ export async function openToRead(
 }
 
 /**
- * Reads a file or a pipe, or returns null if it has more than `maxBytes`. The limit holds whatever
- * size the file reports.
+ * Reads a file or a pipe, or returns null if it has more than `maxBytes`. The limit applies to the
+ * bytes actually read, regardless of the size that the file reports.
  */
 export async function readBoundedFile(path: string, maxBytes: number): Promise<Uint8Array | null> {
   using file = await openToRead(path);
@@ -119,8 +123,8 @@ export async function readTextFile(path: string, maxBytes: number): Promise<stri
 }
 
 /**
- * Returns `:N`, where N is the first line with invalid UTF-8, such as umlauts in a Windows code
- * page. Returns "" if no line can be named.
+ * Returns `:N`, where N is the number of the first line with invalid UTF-8, such as umlauts in a
+ * Windows code page. Returns "" if the line can't be determined.
  */
 function invalidLineSuffix(bytes: Uint8Array): string {
   if (bytes.includes(0) || bytes[0]! >= 0xfe) return ""; // Truncated UTF-16, or binary data.

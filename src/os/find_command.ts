@@ -45,7 +45,7 @@ export async function findCommand(
       transientError ??= new Error(`Cannot read ${candidate}: ${describeFileError(error)}`, {
         cause: error,
       });
-      return "missing"; // A later folder may have it.
+      return "missing"; // A later folder may contain the command.
     });
     if (problem === null) return candidate;
     if (failure.exitCode === EXIT_NOT_FOUND && problem !== "missing") {
@@ -56,8 +56,8 @@ export async function findCommand(
 }
 
 /**
- * Returns why a file can't be run, or null. Whether this particular user may run it shows only when
- * it is started.
+ * Returns why a file can't be run, or null. Whether this particular user may run the file isn't
+ * known until it is started.
  */
 async function checkExecutable(file: string): Promise<string | null> {
   try {

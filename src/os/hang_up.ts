@@ -7,7 +7,8 @@ import { libc, SIG_IGN } from "./libc.ts";
 const SIGHUP = 1;
 
 /**
- * A buffer size that exceeds `struct sigaction` on Linux and macOS. The handler is its first field.
+ * A buffer size, in 64-bit words, that exceeds `struct sigaction` on Linux and macOS. The handler
+ * is the struct's first field.
  */
 const SIGACTION_WORDS = 32;
 
@@ -19,8 +20,9 @@ export function ignoresHangUp(): boolean {
 }
 
 /**
- * Keeps SIGHUP ignored if it is. Call this before adding any signal listener: with the first one,
- * Deno handles SIGHUP too, and that signal would then terminate the process.
+ * If SIGHUP is currently ignored, keeps it ignored. Call this before adding any signal listener:
+ * once the first listener is added, Deno handles SIGHUP too, and that signal would then terminate
+ * the process.
  */
 export function keepIgnoringHangUp(): void {
   const action = new BigUint64Array(SIGACTION_WORDS);

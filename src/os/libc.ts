@@ -19,7 +19,7 @@ export const SIG_IGN = 1n;
 const loadedSymbols: Partial<Libc> = {};
 
 /**
- * Returns a symbol of the C library. Symbols are loaded on demand, because each takes half a
+ * Returns a symbol of the C library. Symbols are loaded on demand, because loading one takes half a
  * millisecond.
  *
  * @throws {Error} on Windows, or without permission to load native code.

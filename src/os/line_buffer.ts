@@ -18,8 +18,8 @@ const INITIAL_CAPACITY_BYTES = 4096;
 const MAX_SPARE_BYTES = 1024 * 1024;
 /** The number of digits of the largest safe integer. */
 const MAX_DIGITS = 16;
-/** The most UTF-8 bytes per UTF-16 code unit. */
-const MAX_CHARACTER_BYTES = 3;
+/** The maximum number of UTF-8 bytes per UTF-16 code unit. */
+const MAX_BYTES_PER_CODE_UNIT = 3;
 
 const encoder = new TextEncoder();
 
@@ -29,8 +29,8 @@ const SPACES = 0x20 * EACH_BYTE;
 const HIGH_BITS = 0x80 * EACH_BYTE | 0;
 
 /**
- * The set of bytes that need no escaping: printable ASCII with two exceptions. Each exception is
- * repeated to fill a word.
+ * The set of bytes that need no escaping: printable ASCII, except for two bytes. Each of the two is
+ * repeated four times, to fill a 32-bit word.
  */
 export interface UnescapedBytes {
   readonly firstException: number;
@@ -38,8 +38,8 @@ export interface UnescapedBytes {
 }
 
 /**
- * Returns printable ASCII with up to two exceptions. A space can't be an exception, because
- * `appendIfUnescaped` pads with spaces.
+ * Returns the set of printable ASCII bytes, minus up to two exceptions. A space can't be an
+ * exception, because `appendIfUnescaped` pads with spaces.
  */
 export function printableAscii(
   firstException = "\x7f",
@@ -74,7 +74,7 @@ export class LineBuffer {
     const start = this.#length;
     let end = start;
     do {
-      // Integer division is several times as fast.
+      // 32-bit integer division is several times faster than floating-point division.
       const quotient = value < 2 ** 31 ? (value | 0) / 10 | 0 : Math.floor(value / 10);
       bytes[end++] = value - 10 * quotient + 0x30;
       value = quotient;
@@ -88,7 +88,7 @@ export class LineBuffer {
   }
 
   text(text: string): void {
-    this.#reserve(MAX_CHARACTER_BYTES * text.length);
+    this.#reserve(MAX_BYTES_PER_CODE_UNIT * text.length);
     for (let i = 0; i < text.length; i++) {
       const code = text.charCodeAt(i);
       if (code >= 0x80) {
@@ -125,8 +125,9 @@ export class LineBuffer {
     this.#bytes.set(source, start);
     const view = this.#view;
     view.setInt32(end, SPACES); // Pad the last word.
-    // Participants run without TurboFan, so four bytes are checked at once. Each term sets
-    // a byte's high bit: if it is above 0x7f, below a space, DEL, or equal to an exception.
+    // Participants run without V8's optimizing compiler (TurboFan), so four bytes are checked per
+    // iteration. The terms set a byte's high bit if the byte is above 0x7f, below a space, DEL, or
+    // equal to an exception.
     let flags = 0;
     for (let offset = start; offset < end; offset += 4) {
       const word = view.getInt32(offset, true);
@@ -149,8 +150,8 @@ export class LineBuffer {
   }
 
   /**
-   * Like {@linkcode take}, but without the copy, which would pile up garbage under steady load. The
-   * bytes are valid until the next call.
+   * Like {@linkcode take}, but doesn't copy, because copies would create a lot of garbage under
+   * steady load. The returned bytes are valid until the next call.
    */
   borrow(): Uint8Array<ArrayBuffer> {
     const contents = this.#bytes.subarray(0, this.#length);

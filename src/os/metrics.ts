@@ -10,7 +10,10 @@ export interface Metric<State> {
   readonly help: string;
   /** The name of its label; null if it has a single value. */
   readonly label: string | null;
-  /** Returns the value, null if it is unknown, or one value for each value of the label. */
+  /**
+   * Returns the metric's value, or null if it is unknown. For a labeled metric, returns pairs of a
+   * label value and a number.
+   */
   readonly read: (state: State) => number | null | Iterable<readonly [string, number]>;
 }
 

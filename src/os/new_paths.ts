@@ -37,8 +37,8 @@ export function withNewFolder(folder: string, write: () => void): void {
 }
 
 /**
- * Call this before opening or creating a file that its users lock. Returns a function that removes
- * the file if it is new, empty and unlocked.
+ * Call this before opening or creating a file that processes lock while they use it. Returns a
+ * function that removes the file if it is new, empty and unlocked.
  */
 export function prepareFileRollback(path: string): () => void {
   const isNew = isMissing(path);

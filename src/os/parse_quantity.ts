@@ -50,8 +50,8 @@ export function parseDuration(text: string): Millis {
 }
 
 /**
- * Parses a duration, `20ms`, or a range, `5-20ms` or `500us-2ms`. The lower bound may omit a shared
- * unit.
+ * Parses a duration, such as `20ms`, or a range, such as `5-20ms` or `500us-2ms`. The lower bound
+ * may omit its unit if both bounds use the same one.
  *
  * @throws {SyntaxError} if the text is malformed, or the range is descending.
  */
@@ -73,8 +73,8 @@ export function parseDurationRange(text: string): DurationRange {
 }
 
 /**
- * Formats a duration in the largest of `us`, `ms` and `s` in which it is at least 1, or in `m` for
- * whole minutes. Rounds to the nanosecond.
+ * Formats a duration in `us`, `ms` or `s`, choosing the largest unit that gives a value of at least
+ * 1. Whole minutes are formatted in `m`. Rounds to the nanosecond.
  *
  * @throws {RangeError} if the duration is negative or not finite.
  */
@@ -156,7 +156,10 @@ function invalidPercentageError(text: string): SyntaxError {
   );
 }
 
-/** `0.01` is most likely a fraction, and `5` a percentage. */
+/**
+ * Suggests what the user meant by a bare number: `0.01` is most likely a fraction, and `5` a
+ * percentage.
+ */
 function percentHint(text: string): string {
   const value = Number(text);
   return value <= 1 ? `${formatPercentage(value)} for a share of ${text}` : `${text}%`;

@@ -26,15 +26,14 @@ export async function waitAtMost(ms: Millis, work: Promise<unknown>): Promise<vo
 }
 
 /**
- * Each transfer of this many bytes extends a deadline by 1 ms, so a link of 64 kbit/s never times
- * out.
+ * A deadline is extended by 1 ms each time this many bytes are transferred, so a link of 64 kbit/s
+ * never times out.
  */
 const BYTES_PER_MS = 8;
 
 /**
- * A timeout for the other end of a connection. Traffic extends it, so that a slow link gets the
- * time that it needs. Data that arrived while this process was suspended is read before the timeout
- * fires.
+ * A timeout for the other end of a connection. Traffic extends the timeout, to allow for slow
+ * links. Data that arrived while this process was suspended is read before the timeout fires.
  */
 export class TransferDeadline {
   readonly #onTimeout: () => void;
@@ -49,7 +48,7 @@ export class TransferDeadline {
     if (ms < Infinity) this.#startTimer(ms);
   }
 
-  /** Extends the deadline for the bytes transferred. */
+  /** Extends the deadline in proportion to the number of bytes transferred. */
   extend(bytes: number): void {
     this.#expiresAt += bytes / BYTES_PER_MS;
   }

@@ -1,6 +1,7 @@
 /**
  * This process's arguments and environment as raw bytes. Deno exposes them only as text: it
- * replaces invalid UTF-8 in an argument with U+FFFD, and omits a variable that contains any.
+ * replaces invalid UTF-8 in an argument with U+FFFD, and omits variables that contain invalid
+ * UTF-8.
  */
 
 /** Returns the whole command line, including Deno and its flags. Null except on Linux. */
@@ -41,14 +42,15 @@ export function decodeStrict(bytes: Uint8Array): string | null {
 
 /**
  * Returns the first of `Deno.args` that wasn't valid UTF-8, if any. Where the raw bytes can't be
- * read, any U+FFFD counts, except on Windows, whose arguments aren't bytes.
+ * read, any argument with U+FFFD counts as invalid. Windows is exempt, because its arguments aren't
+ * bytes.
  */
 export function findInvalidArgument(): string | undefined {
   const { args } = Deno;
   const hasReplacementCharacter = (arg: string) => arg.includes("\uFFFD");
   if (!args.some(hasReplacementCharacter) || Deno.build.os === "windows") return undefined;
-  const bytes = commandLineBytes()?.slice(-args.length);
+  const rawArgs = commandLineBytes()?.slice(-args.length);
   return args.find((arg, i) =>
-    hasReplacementCharacter(arg) && !(bytes?.[i] && decodeStrict(bytes[i]) === arg)
+    hasReplacementCharacter(arg) && !(rawArgs?.[i] && decodeStrict(rawArgs[i]) === arg)
   );
 }

@@ -4,7 +4,7 @@ import { listGroup } from "./process_table.ts";
 
 /** Signals a process group. Does nothing if it is empty, or no process in it may be signalled. */
 export function signalGroup(group: number, signal: Deno.Signal): void {
-  // 0 would mean this process's own group, and 1 all processes.
+  // Group 0 would mean this process's own group, and group 1 all processes.
   if (group <= 1) return;
   try {
     Deno.kill(-group, signal);
@@ -30,8 +30,8 @@ export function groupExists(group: number): boolean {
 }
 
 /**
- * Whether a process group has a live process other than `ignoredPid`. True if that can't be
- * determined.
+ * Whether a process group has a live process other than `ignoredPid`. Returns true if the processes
+ * can't be listed.
  */
 export async function isGroupAlive(group: number, ignoredPid = 0): Promise<boolean> {
   if (!groupExists(group)) return false;

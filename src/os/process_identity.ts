@@ -1,11 +1,11 @@
 /**
- * Proof from the local kernel that another process has exited. Unlike a refused connection, it
- * can't come from a firewall, a NAT or a proxy.
+ * Proof from the local kernel that another process has exited. Unlike a refused connection, this
+ * evidence can't come from a firewall, a NAT or a proxy.
  *
- * A running process sends its identity to its peers. Peers in the same scope can later query the
- * kernel about it. On Linux the scope consists of the boot ID, the PID namespace and the time
- * namespace, which shifts the start times in /proc. On macOS it is the boot session. Other systems
- * provide no identity.
+ * A running process sends its identity to its peers. The identity includes the scope in which its
+ * PID is valid, and peers in the same scope can later query the kernel about the process. On Linux
+ * the scope consists of the boot ID, the PID namespace and the time namespace, which shifts the
+ * start times in /proc. On macOS the scope is the boot session. Other systems provide no identity.
  */
 
 import type { ProcessIdentity } from "../codec/process_identity.ts";
@@ -35,8 +35,8 @@ export function hasExited(identity: ProcessIdentity): boolean {
 }
 
 /**
- * Queries the local kernel about a process. A stopped process counts as running, and so does one
- * whose ID is in use by a process that /proc hides.
+ * Queries the local kernel about a process. A stopped process counts as running. So does a process
+ * whose PID is in use but hidden in /proc.
  */
 export function processState(identity: ProcessIdentity): "running" | "exited" | "unknown" {
   if (identity.scope !== ownIdentity()?.scope) return "unknown";
@@ -71,8 +71,8 @@ function linuxIdentity(): ProcessIdentity {
   const bootId = Deno.readTextFileSync("/proc/sys/kernel/random/boot_id").trim();
   if (bootId === "") throw new Error("The boot ID is hidden");
   const scope = [bootId, Deno.readLinkSync("/proc/self/ns/pid"), timeNamespace()].join(" ");
-  // Several IDs mean that /proc belongs to an outer PID namespace, where our PIDs refer to other
-  // processes.
+  // Several PIDs on the NSpid line mean that /proc belongs to an outer PID namespace, where our
+  // PIDs refer to other processes.
   const isProcInOwnNamespace = /^NSpid:\s+\d+$/m.test(Deno.readTextFileSync("/proc/self/status"));
   const startTicks = isProcInOwnNamespace ? readStat(Deno.pid)?.startTicks ?? 0 : 0;
   return { scope: isProcInOwnNamespace ? scope : `${scope} outer`, pid: Deno.pid, startTicks };
@@ -87,7 +87,10 @@ function timeNamespace(): string {
   }
 }
 
-/** Without a start time, a reused process ID counts as running, which errs on the safe side. */
+/**
+ * Returns the identity on macOS. It has no start time, so a process whose PID has been reused
+ * counts as running, which errs on the safe side.
+ */
 function darwinIdentity(): ProcessIdentity | null {
   const name = new TextEncoder().encode("kern.bootsessionuuid\0");
   const value = new Uint8Array(64);
@@ -105,7 +108,7 @@ function readStat(pid: number): { isZombie: boolean; startTicks: number } | null
   } catch {
     return null;
   }
-  // The name before these fields may contain spaces and brackets.
+  // The process name before these fields may contain spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   const startTicks = Number(fields[START_TIME_FIELD]);
   if (!Number.isSafeInteger(startTicks)) return null;

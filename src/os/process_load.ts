@@ -2,10 +2,10 @@
  * Measures whether this process keeps up with incoming traffic: how many datagrams overflowed its
  * receive buffers, and how much of the time it was busy.
  *
- * Only Linux provides this. It counts each socket's dropped datagrams (the last column of
- * `/proc/net/udp`), and each thread's time spent running and waiting for a CPU
- * (`/proc/PID/schedstat`, in nanoseconds). The event loop runs on the main thread, whose ID is the
- * process's.
+ * Only Linux provides this data. The kernel counts each socket's dropped datagrams (the last column
+ * of `/proc/net/udp`), and each thread's time spent running and waiting for a CPU
+ * (`/proc/PID/schedstat`, in nanoseconds). The event loop runs on the main thread, whose thread ID
+ * equals the PID.
  */
 
 import type { Millis } from "../base/process.ts";
@@ -30,18 +30,18 @@ export async function readLoadCounts(): Promise<LoadCounts | null> {
 
 const NS_PER_MS = 1e6;
 
-/** Parses the concatenated contents of these files. */
+/** Parses the concatenated contents of the /proc files that {@linkcode readLoadCounts} reads. */
 export function parseLoadCounts(text: string): LoadCounts {
   const dropped = new Map<number, number>();
   let busyMs = 0;
   for (const line of text.split("\n")) {
-    const cells = line.trim().split(/\s+/);
-    const [, digits] = /:([\dA-F]{4})$/.exec(cells[1] ?? "") ?? [];
-    if (digits !== undefined) {
-      const port = parseInt(digits, 16);
-      dropped.set(port, (dropped.get(port) ?? 0) + Number(cells.at(-1)));
+    const columns = line.trim().split(/\s+/);
+    const [, hexPort] = /:([\dA-F]{4})$/.exec(columns[1] ?? "") ?? [];
+    if (hexPort !== undefined) {
+      const port = parseInt(hexPort, 16);
+      dropped.set(port, (dropped.get(port) ?? 0) + Number(columns.at(-1)));
     } else if (/^\d+ \d+ \d+$/.test(line)) {
-      busyMs = (Number(cells[0]) + Number(cells[1])) / NS_PER_MS;
+      busyMs = (Number(columns[0]) + Number(columns[1])) / NS_PER_MS;
     }
   }
   return { dropped, busyMs };
@@ -73,8 +73,8 @@ export class LoadMeter {
   readonly #initialCounts: LoadCounts | null;
   readonly #startedAt: Millis = performance.now();
 
-  private constructor(before: LoadCounts | null) {
-    this.#initialCounts = before;
+  private constructor(initialCounts: LoadCounts | null) {
+    this.#initialCounts = initialCounts;
   }
 
   static async start(): Promise<LoadMeter> {

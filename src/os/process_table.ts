@@ -13,10 +13,10 @@ export interface ProcessRow {
   readonly parent: number;
   /** Its process group. */
   readonly group: number;
-  /** Its terminal's foreground group; 0 or less without a terminal. */
+  /** The foreground process group of its terminal; 0 or less without a terminal. */
   readonly terminalGroup: number;
   readonly isZombie: boolean;
-  /** Includes shared memory; 0 if it wasn't listed. */
+  /** The resident set size, including shared memory; 0 if unavailable. */
   readonly residentBytes: number;
 }
 
@@ -25,16 +25,19 @@ export type ProcessTable = ReadonlyMap<number, ProcessRow>;
 
 const PS_ARGS = "-A -o pid= -o stat= -o ppid= -o pgid= -o tpgid= -o rss=";
 
-/** A shell command that lists all processes. It is no error if some exit during the listing. */
+/**
+ * A shell command that lists all processes. Processes may exit while it runs, which isn't an error.
+ */
 export const LIST_PROCESSES_SCRIPT =
   `if [ -r /proc/self/stat ]; then cat /proc/[0-9]*/stat; else ps ${PS_ARGS}; fi`;
 
-/** The most files of /proc to open concurrently. */
+/** The maximum number of /proc files to open concurrently. */
 const MAX_CONCURRENT_READS = 32;
 
 /**
- * pid (name) state ppid pgrp session tty tpgid, 15 more, rss in pages, ...: see proc_pid_stat(5).
- * The name may contain spaces, brackets and line breaks.
+ * Matches a line of /proc/PID/stat: pid (name) state ppid pgrp session tty tpgid, 15 more fields,
+ * rss in pages, and so on. See proc_pid_stat(5). The name may contain spaces, parentheses and line
+ * breaks.
  */
 const PROC_STAT_LINE =
   /^(\d+) \(.{0,64}?\) (\S) (\d+) (\d+) -?\d+ -?\d+ (-?\d+) (?:(?:\S+ ){15}(\d+))?[^\n]*$/gms;
@@ -54,13 +57,14 @@ export async function listProcesses(): Promise<ProcessTable> {
 }
 
 /**
- * Lists the processes of one process group, which is much faster on Linux.
+ * Lists the processes of one process group. On Linux this is much faster than listing all
+ * processes.
  *
  * @throws {Error} if /proc and `ps` are both missing.
  */
 export async function listGroup(group: number): Promise<ProcessRow[]> {
-  const members = listPids()?.filter((pid) => libc("getpgid")(pid) === group);
-  const table = members === undefined ? await listProcesses() : await readProcesses(members);
+  const memberPids = listPids()?.filter((pid) => libc("getpgid")(pid) === group);
+  const table = memberPids === undefined ? await listProcesses() : await readProcesses(memberPids);
   return [...table.values()].filter((row) => row.group === group);
 }
 
@@ -102,15 +106,17 @@ async function runPs(): Promise<ProcessTable> {
 /** Parses the output of /proc or `ps`, skipping unreadable lines. */
 export function parseProcesses(text: string, pageBytes = 4096): ProcessTable {
   const table = new Map<number, ProcessRow>();
-  const format = /^\d+ \(/.test(text) ? PROC_STAT_LINE : PS_LINE;
-  for (const [, pid, state, parent, group, terminalGroup, resident = 0] of text.matchAll(format)) {
+  const linePattern = /^\d+ \(/.test(text) ? PROC_STAT_LINE : PS_LINE;
+  for (
+    const [, pid, state, parent, group, terminalGroup, resident = 0] of text.matchAll(linePattern)
+  ) {
     table.set(Number(pid), {
       pid: Number(pid),
       parent: Number(parent),
       group: Number(group),
       terminalGroup: Number(terminalGroup),
       isZombie: state === "Z",
-      residentBytes: Number(resident) * (format === PS_LINE ? 1024 : pageBytes),
+      residentBytes: Number(resident) * (linePattern === PS_LINE ? 1024 : pageBytes),
     });
   }
   return table;
@@ -151,8 +157,7 @@ export function canPassTerminal(table: ProcessTable, selfPid: number): boolean {
 }
 
 /**
- * Whether another process group has the process's terminal, because the process was started with
- * `&`.
+ * Whether the process is outside its terminal's foreground group, because it was started with `&`.
  */
 export function isInBackground(table: ProcessTable, selfPid: number): boolean {
   const ownRow = table.get(selfPid);

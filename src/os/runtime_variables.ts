@@ -16,7 +16,10 @@ export const RUNTIME_VARIABLES: readonly string[] = [
   "SSLKEYLOGFILE",
 ];
 
-/** The exceptions: they choose the certificates that mpcomm trusts when it connects to NATS. */
+/**
+ * The exceptions to {@linkcode RUNTIME_VARIABLES}. They select the certificates that mpcomm trusts
+ * when it connects to NATS.
+ */
 export const CERTIFICATE_VARIABLES: readonly string[] = [
   "DENO_CERT",
   "DENO_TLS_CA_STORE",

@@ -5,15 +5,15 @@
 
 /**
  * Defines the shell function `mpcomm_secure FOLDER [ENTRY...]`, to be called in a command
- * substitution. On success it prints the absolute path FOLDER with symbolic links resolved, and
- * returns 0. It returns 2 if FOLDER doesn't exist yet; check again after creating it. On failure it
- * prints the problem and returns 1. It starts one process, `ls`.
+ * substitution. On success the function prints the absolute path FOLDER with symbolic links
+ * resolved, and returns 0. It returns 2 if FOLDER doesn't exist yet; check again after creating the
+ * folder. On failure it prints the problem and returns 1. It starts one process, `ls`.
  *
- * FOLDER and those of its entries that exist must belong to this user or to root. Their parents,
- * both as written and as resolved, may also belong to the owner of `/`, which is how root appears
- * in a user namespace. No other user may write to any of them, except to a sticky parent such as
- * /tmp. A group with the owner's name counts as the owner, since many systems have such groups and
- * umask 002.
+ * FOLDER and each ENTRY that exists must belong to this user or to root. Their parent folders, both
+ * as written and as resolved, may also belong to the owner of `/`, which is how root appears in a
+ * user namespace. No other user may write to any of these paths, except to a parent with the sticky
+ * bit, such as /tmp. Group write permission is allowed if the group has the owner's name, since
+ * many systems use such private groups with umask 002.
  */
 export const SECURE_FOLDER: string = `# shellcheck disable=SC2046,SC2086,SC2254
 mpcomm_secure() {

@@ -11,9 +11,9 @@ import { childVariables, type Variables } from "./environment.ts";
 import { startChild } from "./subprocess.ts";
 
 /**
- * The flags with which `deno run` starts the bundle. They keep it from using the network or a stray
- * configuration file. A list of permissions would protect nothing, since mpcomm runs other
- * programs, and it would make Deno refuse files in /dev, /proc and /sys.
+ * The flags with which `deno run` starts the bundle. They keep Deno from downloading modules or
+ * using a stray configuration file. Restricting permissions would protect nothing, since mpcomm
+ * runs other programs, and it would make Deno deny access to files in /dev, /proc and /sys.
  */
 export const BUNDLE_FLAGS: readonly string[] = [
   "--quiet",
@@ -22,7 +22,7 @@ export const BUNDLE_FLAGS: readonly string[] = [
   "--no-remote",
   "--no-npm",
   "--unstable-net",
-  // Otherwise Deno reads every module that any import() names at each start.
+  // Otherwise Deno would read every dynamically imported module at each start.
   "--unstable-lazy-dynamic-imports",
   "--allow-all",
 ];
@@ -53,8 +53,8 @@ const SOURCE_PATH = "/src/os/self_command.ts";
  * Returns the command that starts mpcomm with `args`, in the same way as the running process was
  * started.
  *
- * The source tree starts its own `main.ts` rather than the running program's main module, which
- * differs in a test. `runtime` is for tests.
+ * When running from the source tree, the command starts `main.ts` rather than the current main
+ * module, which is a different file in a test. Tests may also override `runtime`.
  */
 export function selfCommand(args: readonly string[], runtime = currentRuntimeInfo()): SelfCommand {
   const { standalone, execPath, moduleUrl, mainUrl } = runtime;
@@ -71,9 +71,11 @@ export function selfCommand(args: readonly string[], runtime = currentRuntimeInf
 }
 
 export interface SpawnSelfOptions extends Omit<Deno.CommandOptions, "args"> {
-  /** Variables for the child alone. Programs that it starts don't inherit them. */
+  /**
+   * Environment variables for the child only. Programs that the child starts don't inherit them.
+   */
   readonly ownEnv?: Variables;
-  /** A command that launches the child, whose command line is appended to it. */
+  /** A command that launches the child. The child's command line is appended to it. */
   readonly wrapper?: readonly string[];
 }
 

@@ -27,13 +27,14 @@ export function shellSplit(line: string): string[] {
   let isInWord = false;
   for (let offset = 0; offset < line.length; offset = WORD_PIECE.lastIndex) {
     WORD_PIECE.lastIndex = offset;
-    const [match, blank, unquoted, singleQuoted, doubleQuoted, escaped] = WORD_PIECE.exec(line) ??
-      [];
+    const [match, whitespace, unquoted, singleQuoted, doubleQuoted, escaped] =
+      WORD_PIECE.exec(line) ??
+        [];
     if (match === undefined) throw new SyntaxError(`a ${line[offset]} isn't closed`);
     const piece = unquoted ?? singleQuoted ?? doubleQuoted?.replace(/\\([$`"\\])/g, "$1") ??
       escaped;
     if (piece !== undefined) words.push((isInWord ? words.pop() : "") + piece);
-    isInWord = blank === undefined;
+    isInWord = whitespace === undefined;
   }
   return words;
 }

@@ -1,9 +1,10 @@
 /**
- * Takes SIGUSR1 away from Deno, which would open its debugger on port 9229.
+ * Prevents Deno from handling SIGUSR1, which would open its debugger on port 9229.
  *
- * Deno has no flag against that, and a listener doesn't prevent it: half a second after startup,
- * Deno adds its own. But it installs a signal handler only for a signal's first listener. So mpcomm
- * adds the first listener and then replaces the handler, after which no listener receives SIGUSR1.
+ * Deno has no flag to disable that, and a listener doesn't prevent it: half a second after startup,
+ * Deno adds its own listener. But Deno installs a native signal handler only for a signal's first
+ * listener. So mpcomm adds the first listener and then replaces the handler, after which no
+ * listener receives SIGUSR1.
  *
  * A signal handler can't be JavaScript, so functions of the C library serve as handlers.
  */
@@ -14,7 +15,8 @@ import { commandLineBytes } from "./process_bytes.ts";
 const SIGUSR1 = Deno.build.os === "darwin" ? 30 : 10;
 
 /**
- * Deno adds its listener after 500 ms. A start that took longer than this may have lost the race.
+ * Deno adds its listener after 500 ms. If startup took longer than this threshold, Deno's listener
+ * may have been added before ours.
  */
 const SLOW_START_MS = 400;
 
@@ -48,9 +50,9 @@ function mayHaveInspectFlag(): boolean {
 }
 
 /**
- * Calls `spawn` so that its child starts with the default action for SIGUSR1. A child inherits an
- * ignored signal, but not a handler. Child mpcomm processes are spawned without this, so that they
- * survive the signal during startup.
+ * Calls `spawn` so that its child starts with the default action for SIGUSR1. A child inherits
+ * SIG_IGN, but not a handler. Child mpcomm processes are spawned without this function, so that
+ * they survive the signal during startup.
  */
 export function withDefaultSigusr1<Child>(spawn: () => Child): Child {
   if (sigusr1State !== "ignored") return spawn();
@@ -65,8 +67,9 @@ export function withDefaultSigusr1<Child>(spawn: () => Child): Child {
 /**
  * Calls `listener` shortly after each SIGUSR1, until the result is disposed.
  *
- * The handler is sigignore(3), so the signal changes its own action to SIG_IGN. Reinstalling the
- * handler returns the previous action, which shows whether the signal arrived.
+ * The handler is sigignore(3), so receiving the signal changes its action to SIG_IGN. A timer
+ * reinstalls the handler, which returns the previous action and so reveals whether the signal
+ * arrived.
  */
 export function watchSigusr1(listener: () => void): Disposable {
   const handler = Deno.UnsafePointer.value(libc("sigignore"));

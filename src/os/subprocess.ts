@@ -1,6 +1,6 @@
 /**
- * Starts all child processes. Programs other than mpcomm get the user's environment. As PID 1 of a
- * container, this process also reaps orphans.
+ * The functions through which all child processes are started. Programs other than mpcomm get the
+ * user's environment. As PID 1 of a container, this process also reaps orphans.
  */
 
 import { hiddenVariables } from "./environment.ts";
@@ -25,13 +25,16 @@ export async function programOutput(
   return await startProgram(command, { ...options, ...streams }).output();
 }
 
-/** The part of a child of `node:child_process` that is used here. */
+/** The part of `node:child_process`'s `ChildProcess` that is used here. */
 interface NodeChild {
   readonly pid?: number | undefined;
   once(event: "exit", listener: () => void): unknown;
 }
 
-/** Calls `start`, which starts a program through `node:child_process`. */
+/**
+ * Calls `start`, which starts a program through `node:child_process`, and tracks the child so that
+ * it isn't reaped as an orphan.
+ */
 export function startNodeChild<Child extends NodeChild>(start: () => Child): Child {
   const child = withDefaultSigusr1(start);
   const { pid } = child;
@@ -62,7 +65,8 @@ const SIGINFO_WORDS = 32;
 const SI_PID = 4;
 
 /**
- * waitid reports one zombie at a time. If Deno is about to reap that one, retry after this delay.
+ * The delay before retrying if waitid, which reports one zombie at a time, reports one that Deno is
+ * about to reap.
  */
 const REAP_RETRY_MS = 10;
 

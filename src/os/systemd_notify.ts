@@ -4,8 +4,8 @@
  */
 
 /**
- * A path, or an abstract socket after `@`. Other address types, which virtual machines use to reach
- * their hosts, are ignored.
+ * Matches a socket path, or `@` followed by an abstract socket's name. Other address types, which
+ * virtual machines use to reach their hosts, are ignored.
  */
 const SUPPORTED_ADDRESS = /^[/@]./;
 
@@ -32,7 +32,7 @@ export async function notifyServiceManager(
 
 /**
  * Until the process is ready, systemd's start timeout is extended by this much. The extension is
- * renewed at half time.
+ * renewed when half of it has passed.
  */
 const TIMEOUT_EXTENSION_MS = 3_600_000;
 
@@ -42,7 +42,7 @@ export class ServiceNotifier {
   readonly #address: string;
   #sendChain: Promise<void> = Promise.resolve();
   #status = "";
-  #wasReady = false;
+  #hasSentReady = false;
   #hasFailed = false;
   #extensionTimer: ReturnType<typeof setInterval> | undefined;
 
@@ -54,15 +54,15 @@ export class ServiceNotifier {
 
   /**
    * Sends `READY=1` the first time that the process is ready, and extends the start timeout until
-   * then. systemd can't revoke readiness, so later changes show only in the status.
+   * then. systemd has no way to revoke readiness, so later changes appear only in the status text.
    */
   report(isReady: boolean, status: string): void {
     if (!SUPPORTED_ADDRESS.test(this.#address)) return;
     if (status !== this.#status) this.#send(`STATUS=${status.replaceAll("\n", " ")}`);
     this.#status = status;
-    if (this.#wasReady) return;
+    if (this.#hasSentReady) return;
     if (isReady) {
-      this.#wasReady = true;
+      this.#hasSentReady = true;
       clearInterval(this.#extensionTimer);
       this.#send("READY=1");
     } else if (this.#extensionTimer === undefined) {

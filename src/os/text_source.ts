@@ -10,7 +10,7 @@ type Encoding = "utf-8" | "utf-16le" | "utf-16be";
 
 /**
  * How to detect UTF-16: only by a byte order mark, or also by the zero bytes next to ASCII
- * characters. Input with arbitrary bytes, such as messages, must use "mark".
+ * characters. Input that may contain arbitrary bytes, such as messages, must use "mark".
  */
 export type Utf16Detection = "mark" | "mark-or-zeros";
 
@@ -89,7 +89,7 @@ function detectEncoding(head: Uint8Array, detection: Utf16Detection): Encoding |
   if (head.length < 3 && a === 0xef && b === 0xbb) return null;
   if (detection === "mark" || (a !== 0 && b !== undefined && b !== 0)) return "utf-8";
   if (d === undefined) return null;
-  // Two ASCII characters.
+  // In UTF-16, two ASCII characters are alternating zero and nonzero bytes.
   if (a !== 0 && b === 0 && c !== 0 && d === 0) return "utf-16le";
   if (a === 0 && b !== 0 && c === 0 && d !== 0) return "utf-16be";
   return "utf-8";
@@ -118,7 +118,7 @@ async function* gunzipIfNeeded(source: AsyncIterable<Uint8Array>): AsyncGenerato
     import("node:stream"),
   ]);
   const gunzip = createGunzip();
-  pipeline(Readable.from(allChunks()), gunzip, () => {}); // The reader of `gunzip` gets its errors.
+  pipeline(Readable.from(allChunks()), gunzip, () => {}); // Errors surface when `gunzip` is read.
   yield* gunzip;
 }
 

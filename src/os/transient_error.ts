@@ -4,9 +4,10 @@
 export class TransientError extends Error {}
 
 /**
- * The errno values that blame the path or the file. All others describe the state of the machine or
- * the network (ENOSPC, EDQUOT, EIO, EROFS, EMFILE, ENOMEM, EADDRINUSE, ESTALE, ...). An unlisted
- * value counts as transient, because a needless restart costs less than a missed one.
+ * The errno values that indicate a problem with the path or the file. All others describe the state
+ * of the machine or the network (ENOSPC, EDQUOT, EIO, EROFS, EMFILE, ENOMEM, EADDRINUSE, ESTALE,
+ * ...). An unlisted value counts as transient, because an unnecessary restart costs less than a
+ * missed one.
  */
 const PERMANENT_ERRNOS: ReadonlySet<string> = new Set([
   "EACCES",

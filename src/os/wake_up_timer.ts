@@ -4,11 +4,11 @@ import { setImmediate } from "node:timers";
 import type { Millis } from "../base/process.ts";
 
 /**
- * A timer that may fire early: the callback checks what is due and sets the timer again. So it only
- * needs resetting for an earlier deadline.
+ * A timer that may fire early: the callback checks what is due and sets the timer again. So the
+ * timer needs to be reset only when a deadline moves earlier.
  *
- * It fires at the end of a turn of the event loop, after pending input, so that a process that was
- * suspended doesn't mistake unread messages for silence.
+ * It fires at the end of a turn of the event loop, after pending input has been handled, so that a
+ * process that was suspended doesn't mistake unread messages for silence.
  */
 export class WakeUpTimer {
   readonly #onWake: () => void;
@@ -19,7 +19,7 @@ export class WakeUpTimer {
     this.#onWake = onWake;
   }
 
-  /** When it fires; Infinity if not set, -Infinity if stopped. */
+  /** When the timer fires; Infinity if it isn't set, -Infinity if it is stopped. */
   get at(): Millis {
     return this.#dueAt;
   }

@@ -34,32 +34,32 @@ const SYSTEM_CLOCKS: MachineClocks = {
 };
 
 /**
- * How often to compare the clocks exactly. Where the system slews only one of them (macOS,
- * Windows), they drift apart by less than 0.5 ms in that time.
+ * How often to measure the exact offset between the system clock and the monotonic clock. Where the
+ * system slews only one of them (macOS, Windows), they drift apart by less than 0.5 ms in that
+ * time.
  */
 const RESYNC_INTERVAL_MS: Millis = 1000;
 
-/** The coarse clock may deviate by this much before an exact comparison is triggered. */
+/** If the coarse clock deviates by more than this, the offset is measured again immediately. */
 const COARSE_TOLERANCE_MS: Millis = 2;
 
 /** Smaller corrections don't count as jumps. */
 const MIN_JUMP_MS: Millis = 10;
 
 /**
- * Corrections below this fraction of the time since the last comparison count as drift, not as
- * jumps.
+ * Corrections below this fraction of the time since the last resync count as drift, not as jumps.
  */
 const MAX_DRIFT_RATE = 0.001;
 
 /**
- * After the system clock is set back, this clock runs a tenth slower until the system clock has
- * caught up: 10 s after a correction of 1 s, ten hours after one of an hour. Time keeps advancing,
- * and intervals measured meanwhile are off by at most a tenth.
+ * After the system clock is set back, this clock runs 10% slower until the system clock has caught
+ * up. That takes 10 s for a correction of 1 s, and ten hours for a correction of one hour. Time
+ * keeps advancing, and intervals measured meanwhile are off by at most 10%.
  */
 const SLOWDOWN = 0.1;
 
-/** A slow comparison is inexact, so it is repeated, up to this many times. */
-const MAX_COMPARISONS = 10;
+/** A slow measurement of the offset is inexact, so it is repeated, up to this many times. */
+const MAX_MEASUREMENTS = 10;
 const TARGET_UNCERTAINTY_MS: Millis = 0.002;
 
 /**
@@ -76,14 +76,14 @@ export class WallClock {
   #readAt: Millis;
   /** The last reading. Rounding in sums of such large numbers must not make the clock go back. */
   #lastReading: Millis = 0;
-  #comparedAt: Millis;
+  #resyncedAt: Millis;
   #forwardJumpsMs: Millis = 0;
   #backwardJumpsMs: Millis = 0;
 
   constructor(clocks: MachineClocks = SYSTEM_CLOCKS) {
     this.#clocks = clocks;
     this.#offsetMs = this.#measureOffset().offset;
-    this.#readAt = this.#comparedAt = clocks.monotonic();
+    this.#readAt = this.#resyncedAt = clocks.monotonic();
   }
 
   /**
@@ -109,7 +109,7 @@ export class WallClock {
   at(monotonicMs: Millis): Millis {
     const readAt = Math.max(monotonicMs, this.#readAt);
     if (
-      readAt - this.#comparedAt >= RESYNC_INTERVAL_MS ||
+      readAt - this.#resyncedAt >= RESYNC_INTERVAL_MS ||
       Math.abs(this.#clocks.coarse() - this.#offsetMs - readAt) > COARSE_TOLERANCE_MS
     ) this.#resync();
     if (this.#leadMs > 0) {
@@ -121,9 +121,9 @@ export class WallClock {
 
   #resync(): void {
     const { offset, uncertainty } = this.#measureOffset();
-    const comparedAt = this.#clocks.monotonic();
-    const elapsedMs = comparedAt - this.#comparedAt;
-    this.#comparedAt = comparedAt;
+    const resyncedAt = this.#clocks.monotonic();
+    const elapsedMs = resyncedAt - this.#resyncedAt;
+    this.#resyncedAt = resyncedAt;
     const jumpMs = offset - this.#offsetMs;
     if (Math.abs(jumpMs) <= uncertainty) return;
     this.#offsetMs = offset;
@@ -134,13 +134,13 @@ export class WallClock {
   }
 
   /**
-   * Measures the offset several times and keeps the quickest, because the process may be preempted
-   * during a measurement.
+   * Measures the offset several times and keeps the fastest measurement, because the process may be
+   * preempted during one.
    */
   #measureOffset(): { readonly offset: Millis; readonly uncertainty: Millis } {
     let offset = 0;
     let uncertainty = Infinity;
-    for (let i = 0; i < MAX_COMPARISONS && uncertainty > TARGET_UNCERTAINTY_MS; i++) {
+    for (let i = 0; i < MAX_MEASUREMENTS && uncertainty > TARGET_UNCERTAINTY_MS; i++) {
       const before = this.#clocks.monotonic();
       const exact = this.#clocks.exact();
       const durationMs = this.#clocks.monotonic() - before;

@@ -18,9 +18,9 @@ const PROGRESS_INTERVAL_MS = 200;
 export interface MsendOptions {
   readonly id: string;
   readonly coordinator: Coordinators;
-  /** Fail after this time without an acknowledgement. */
+  /** The command fails if no acknowledgement arrives within this time. */
   readonly timeoutMs: number;
-  /** Encrypts the connection if the group is closed. */
+  /** Encrypts the connection if the group has a secret. */
   readonly authenticator?: Authenticator | undefined;
 }
 
@@ -58,12 +58,12 @@ export async function msendLines(
       await stream.waitForCapacity();
       if (tracker.hasFailed) break;
       const request = `${requestPrefix}-${lineNumber}`;
-      const answer = tracker.track(
+      const pendingReply = tracker.track(
         lineNumber,
         stream.send({ type: "msend", request, id, payload }),
       );
-      pendingReplies.add(answer);
-      void answer.then(() => pendingReplies.delete(answer));
+      pendingReplies.add(pendingReply);
+      void pendingReply.then(() => pendingReplies.delete(pendingReply));
     }
     await Promise.all(pendingReplies);
     if (onlyLine.includes("\r")) {
@@ -97,21 +97,21 @@ class SendTracker {
   }
 
   /** Records that a line can't be sent. Only the first failure is reported. */
-  fail(line: number, reason: string): void {
-    this.#failure ??= `line ${line}: ${reason}`;
+  fail(lineNumber: number, reason: string): void {
+    this.#failure ??= `line ${lineNumber}: ${reason}`;
   }
 
   /** Awaits and records the outcome of a line. */
-  async track(line: number, answer: ReturnType<RequestStream["send"]>): Promise<void> {
+  async track(lineNumber: number, pendingReply: ReturnType<RequestStream["send"]>): Promise<void> {
     try {
-      const reply = await answer;
-      if (reply.type === "error") return this.fail(line, reply.reason);
+      const reply = await pendingReply;
+      if (reply.type === "error") return this.fail(lineNumber, reply.reason);
       this.#acknowledgedCount++;
       this.#firstSeq ??= reply.seq;
       this.#lastSeq = reply.seq;
     } catch (error) {
       this.#unknownCount++;
-      this.fail(line, (error as Error).message);
+      this.fail(lineNumber, (error as Error).message);
     }
   }
 
@@ -128,13 +128,13 @@ class SendTracker {
   /** Reports the result, and returns the exit code. */
   finish(): number {
     this.#terminal.progress("");
-    const messages = this.#acknowledgedCount;
-    const fields = { messages, first: this.#firstSeq, last: this.#lastSeq };
-    const rangeNote = messages === 0 ? "" : `, numbers ${this.#firstSeq} to ${this.#lastSeq}`;
-    const count = messages === 1 ? "1 message" : `${messages} messages`;
+    const storedCount = this.#acknowledgedCount;
+    const fields = { messages: storedCount, first: this.#firstSeq, last: this.#lastSeq };
+    const rangeNote = storedCount === 0 ? "" : `, numbers ${this.#firstSeq} to ${this.#lastSeq}`;
+    const countText = storedCount === 1 ? "1 message" : `${storedCount} messages`;
     if (this.#failure === null) {
       this.#terminal.event({ event: "ok", command: "msend", ...fields });
-      this.#terminal.print(`${this.#terminal.green("ok:")} ${count} stored${rangeNote}`);
+      this.#terminal.print(`${this.#terminal.green("ok:")} ${countText} stored${rangeNote}`);
       return 0;
     }
     const unknownNote = this.#unknownCount === 0
@@ -142,7 +142,7 @@ class SendTracker {
       : `; ${this.#unknownCount} more may or may not be stored`;
     const event = { event: "error", command: "msend", reason: this.#failure };
     this.#terminal.event({ ...event, ...fields, unknown: this.#unknownCount });
-    this.#terminal.error(`msend: ${this.#failure} (${count} stored${rangeNote}${unknownNote})`);
+    this.#terminal.error(`msend: ${this.#failure} (${countText} stored${rangeNote}${unknownNote})`);
     return 1;
   }
 }

@@ -26,8 +26,8 @@ export interface ParticipantOptions extends SecretOptions, ServiceOptions, Outpu
 export const EXEC_HINT = "commands go into --exec, as in --exec 'join; msend hello'";
 
 /**
- * Whether the lines of stdin are to be multicast. Without a config file, the parser reads `msend`
- * as the config argument.
+ * Whether the command multicasts the lines of stdin. If no config file is given, the parser takes
+ * the word `msend` for the config argument.
  */
 export function isStdinSendMode({ config, action, stdin }: ParticipantOptions): boolean {
   return action !== undefined || stdin && config === "msend";

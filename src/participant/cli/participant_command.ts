@@ -152,9 +152,9 @@ export const command: Command<ParticipantOptions> = {
     if (action !== undefined && action !== "msend") {
       throw new UsageError(`${quote(action)}: ${EXEC_HINT}`);
     }
-    const isSending = isStdinSendMode(options);
-    if (isSending && !stdin) throw new UsageError("msend: needs --stdin");
-    if (stdin && !isSending) {
+    const isStdinSend = isStdinSendMode(options);
+    if (isStdinSend && !stdin) throw new UsageError("msend: needs --stdin");
+    if (stdin && !isStdinSend) {
       throw new UsageError("--stdin: only works with msend, as in msend --stdin");
     }
     for (const name of ["listen", "advertise"] as const) {
@@ -162,12 +162,12 @@ export const command: Command<ParticipantOptions> = {
       throw new UsageError(`--${name}: can't be used with --no-listen`);
     }
     for (const name of ["exec", "metrics", "rotate"] as const) {
-      if (!isSending || options[name] === undefined) continue;
+      if (!isStdinSend || options[name] === undefined) continue;
       throw new UsageError(`--${name}: can't be used with msend --stdin`);
     }
-    if (config !== undefined && !(isSending && action === undefined)) return;
+    if (config !== undefined && !(isStdinSend && action === undefined)) return;
     for (const name of ["id", "log", "coordinator"] as const) {
-      if (options[name] !== undefined || isSending && name === "log") continue;
+      if (options[name] !== undefined || isStdinSend && name === "log") continue;
       throw new UsageError(`--${name} is missing (or a config file)`);
     }
   },

@@ -17,7 +17,7 @@ import type {
 } from "../host/participant_host.ts";
 import { decodeUtf8 } from "../host/participant_log_line.ts";
 
-/** The bytes that `printable` leaves unchanged. */
+/** The bytes that `escapeControls` leaves unchanged. */
 const PRINTABLE_BYTES = printableAscii();
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -26,8 +26,8 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 export function toMessageEvent({ seq, sender, payload, at }: Message): Record<string, unknown> {
   const text = decoder.decode(payload);
   const event = { event: "message", seq, sender, text, at };
-  const isExact = !text.includes("\ufffd") || decodeUtf8(payload) !== null;
-  return isExact ? event : { ...event, base64: payload.toBase64() };
+  const isValidUtf8 = !text.includes("\ufffd") || decodeUtf8(payload) !== null;
+  return isValidUtf8 ? event : { ...event, base64: payload.toBase64() };
 }
 
 /** Returns the JSON event for messages that the store has lost. */
@@ -38,26 +38,29 @@ export function toLossEvent(loss: LossMarker): Record<string, unknown> {
 }
 
 export class ParticipantOutput extends SessionOutput {
-  /** Whether an outage has been reported and its end hasn't been yet. */
+  /** Whether an outage has been reported, but not yet its end. */
   #isOutageReported = false;
   #logPath = "";
-  /** The label is cached, because consecutive messages often have the same sender. */
+  /**
+   * The sender whose label is cached in `#senderLabel`. Consecutive messages often have the same
+   * sender.
+   */
   #lastSender = "";
   #senderLabel = "";
 
   /** Prints the initial state. */
   reportReady(
-    { state, lastSeq: logged, queued, logLockError: lockError }: Pick<
+    { state, lastSeq, queued, logLockError: lockError }: Pick<
       ParticipantHost,
       "state" | "lastSeq" | "queued" | "logLockError"
     >,
-    log: string,
+    logPath: string,
   ): void {
-    this.event({ event: "ready", id: this.self, state, logged, queued });
-    this.#logPath = log;
+    this.event({ event: "ready", id: this.self, state, logged: lastSeq, queued });
+    this.#logPath = logPath;
     if (lockError !== null) return this.terminal.error(`--log: ${lockError}`);
     const summary = state === "offline"
-      ? `${this.self} has ${describeLogged(logged)} in ${log}; join continues there`
+      ? `${this.self} has ${describeLogged(lastSeq)} in ${logPath}; join continues there`
       : "this log belongs to no member; type join to begin";
     this.terminal.notice(escapeControls(summary));
     this.printQueueReminder(queued);
@@ -126,10 +129,10 @@ export class ParticipantOutput extends SessionOutput {
     switch (gap.type) {
       case "missed": {
         const { first, last, isNewMember } = gap;
-        const why = isNewMember
+        const reason = isNewMember
           ? `${this.self} is a new member, and receives only later messages`
           : "older than td, or removed from the log";
-        return `${this.#logPath} lacks ${describeRange(first, last)}: ${why}`;
+        return `${this.#logPath} lacks ${describeRange(first, last)}: ${reason}`;
       }
       case "new log":
         return `${this.#logPath} is new: the messages that ${this.self} received up to number ` +
@@ -205,8 +208,8 @@ export class ParticipantOutput extends SessionOutput {
 }
 
 /**
- * Describes how messages arrive: at the listening address, or over an outbound connection if it is
- * null.
+ * Describes how messages arrive: at the listening address, or over an outbound connection if
+ * `address` is null.
  */
 export function describeRoute(address: Address | null): string {
   return address === null
@@ -214,8 +217,8 @@ export function describeRoute(address: Address | null): string {
     : `listening at ${formatAddress(address)}`;
 }
 
-function describeLogged(logged: number): string {
-  return logged === 0 ? "no messages yet" : `messages up to ${logged}`;
+function describeLogged(lastLoggedSeq: number): string {
+  return lastLoggedSeq === 0 ? "no messages yet" : `messages up to ${lastLoggedSeq}`;
 }
 
 function describeStatus(id: string, status: ParticipantStatus): string {

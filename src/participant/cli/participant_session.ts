@@ -1,6 +1,6 @@
 /**
  * A participant's command session: executes the commands from the terminal or a script one at a
- * time, and responds to each once.
+ * time, and prints one response for each.
  */
 
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
@@ -83,8 +83,8 @@ export class ParticipantSession {
   readonly output: ParticipantOutput;
   readonly #host: SessionHost;
   readonly #encoder = new TextEncoder();
-  readonly #quit = Promise.withResolvers<void>();
-  #lastCommand: Promise<unknown> = Promise.resolve();
+  readonly #quitDone = Promise.withResolvers<void>();
+  #commandChain: Promise<unknown> = Promise.resolve();
   #routeDescription = "";
   /** Whether a command is waiting for the coordinator without a timeout. */
   #isWaitingForCoordinator = false;
@@ -92,16 +92,16 @@ export class ParticipantSession {
   #shouldRejoin = false;
   #hasQuit = false;
   /** Whether the input has ended. The session then continues only while messages may arrive. */
-  #isInputEnded = false;
+  #hasInputEnded = false;
 
   constructor(host: SessionHost, output: ParticipantOutput) {
     this.#host = host;
     this.output = output;
   }
 
-  /** Resolves after `quit` or its equivalent. */
+  /** Resolves once the session has quit, whether by `quit`, a signal or the end of the input. */
   get quit(): Promise<void> {
-    return this.#quit.promise;
+    return this.#quitDone.promise;
   }
 
   /** Handles an event from the participant's host. */
@@ -111,10 +111,12 @@ export class ParticipantSession {
     this.output.report(event);
     if (event.type !== "changed" || event.state === "online") return;
     if (event.why !== "replaced") void this.#enqueue(() => this.#goOnlineAgain());
-    if (this.#isInputEnded) void this.endOfInput();
+    if (this.#hasInputEnded) void this.endOfInput();
   }
 
-  /** Executes a command line after all earlier ones. Resolves once it has been answered. */
+  /**
+   * Executes a command line after all earlier ones. Resolves once its response has been printed.
+   */
   feed(line: string): Promise<void> {
     // `quit` interrupts the running command. This only happens in interactive use, since a script's
     // next line isn't read until the command finishes.
@@ -127,7 +129,7 @@ export class ParticipantSession {
 
   /** Handles the end of the input. Quits unless messages may still arrive. */
   endOfInput(): Promise<void> {
-    this.#isInputEnded = true;
+    this.#hasInputEnded = true;
     return this.#enqueue(async () => {
       if (this.#host.state === "online") return;
       if (this.output.refused > 0) {
@@ -142,7 +144,7 @@ export class ParticipantSession {
     this.#hasQuit = true;
     this.#host.stopRetryingLog();
     this.#host.cancel();
-    await this.#lastCommand;
+    await this.#commandChain;
     this.#hasQuit = false;
     await this.disconnectAndQuit();
   }
@@ -155,9 +157,9 @@ export class ParticipantSession {
       this.#isWaitingForCoordinator = false
     );
     if (outcome.ok) this.#shouldRejoin = command === "join";
-    const describe = (seq: number) =>
+    const describeSuccess = (seq: number) =>
       `${command}ed, ${this.#routeDescription}; you will get the messages after ${seq}`;
-    this.#respond(command, outcome, describe);
+    this.#respond(command, outcome, describeSuccess);
     if (outcome.ok && this.#host.queued > 0 && !this.#hasQuit) await this.#host.sendQueued();
   }
 
@@ -178,7 +180,10 @@ export class ParticipantSession {
     );
   }
 
-  /** Multicasts the text after one space verbatim, or an empty message if there is none. */
+  /**
+   * Multicasts everything after the first space, verbatim. Without an argument, multicasts an empty
+   * message.
+   */
   async msend(argumentText: string): Promise<void> {
     // After a tab, it would be ambiguous whether the tab is part of the message.
     if (!/^( |$)/.test(argumentText)) {
@@ -195,11 +200,11 @@ export class ParticipantSession {
     if (!("waiting" in outcome)) {
       return this.#respond("msend", outcome, (seq) => `message ${seq} is stored`);
     }
-    const { waiting } = outcome;
+    const { waiting: queuedCount } = outcome;
     const summary = `queued; it goes out after join${
-      waiting === 1 ? "" : `, as the last of ${waiting}`
+      queuedCount === 1 ? "" : `, as the last of ${queuedCount}`
     }`;
-    this.output.ok("msend", summary, { queued: true, waiting });
+    this.output.ok("msend", summary, { queued: true, waiting: queuedCount });
   }
 
   async status(): Promise<void> {
@@ -213,9 +218,9 @@ export class ParticipantSession {
   }
 
   /**
-   * Disconnects and quits, so that the coordinator knows when the member went offline.
+   * Disconnects, so that the coordinator knows when the member went offline, and then quits.
    *
-   * @param failure The error to respond with instead of ok.
+   * @param failure An error to print as the response instead of "ok".
    */
   async disconnectAndQuit(failure: string | null = null): Promise<void> {
     if (this.#hasQuit) return;
@@ -232,7 +237,7 @@ export class ParticipantSession {
     this.output.printQueueReminder(this.#host.queued);
     if (failure === null) this.output.ok("quit", "goodbye");
     else this.output.refuse("quit", failure);
-    this.#quit.resolve();
+    this.#quitDone.resolve();
   }
 
   /**
@@ -253,7 +258,8 @@ export class ParticipantSession {
   }
 
   /**
-   * Retries a command that was refused because a restore had undone the session.
+   * Runs a command, and retries it if it was refused because the coordinator's store was restored
+   * to a state without this session.
    *
    * @param mayRejoin Whether to retry even without evidence of a restore, with a new membership if
    * necessary.
@@ -269,22 +275,26 @@ export class ParticipantSession {
   }
 
   #enqueue(action: () => Promise<void>): Promise<void> {
-    const completion = this.#lastCommand.then(async () => {
+    const completion = this.#commandChain.then(async () => {
       if (!this.#hasQuit) await action();
     });
-    this.#lastCommand = completion;
+    this.#commandChain = completion;
     return completion;
   }
 
-  #respond(command: string, outcome: CommandOutcome, describe: (seq: number) => string): void {
+  #respond(
+    command: string,
+    outcome: CommandOutcome,
+    describeSuccess: (seq: number) => string,
+  ): void {
     if (!outcome.ok) this.output.refuse(command, outcome.reason);
-    else this.output.ok(command, describe(outcome.seq), outcomeFields(command, outcome.seq));
+    else this.output.ok(command, describeSuccess(outcome.seq), outcomeFields(command, outcome.seq));
   }
 }
 
 /**
- * `seq` is a message's own sequence number only for `msend`. For the other commands, delivery
- * starts after it.
+ * Returns the JSON fields for a successful command. For `msend`, `seq` is the sequence number of
+ * the sent message. For the commands that go online, delivery starts after `seq`.
  */
 function outcomeFields(command: string, seq: number): Readonly<Record<string, unknown>> {
   if (command === "msend") return { seq };

@@ -30,7 +30,7 @@ export async function printLog(path: string, terminal: Terminal): Promise<number
 class LogPrinter {
   readonly #terminal: Terminal;
   #outputBuffer = "";
-  #store: string | null = null;
+  #storeId: string | null = null;
   /** The sequence number after which the next message is expected. */
   #lastSeq: number | null = null;
   #isMember = true;
@@ -42,8 +42,8 @@ class LogPrinter {
   print(entries: readonly LogEntry[]): void {
     for (const entry of entries) {
       if (entry.type === "message") this.#printMessage(entry.message);
-      else if (entry.type === "store") this.#startStore(entry);
-      else if (entry.type === "deregistered") this.#endMembership();
+      else if (entry.type === "store") this.#handleStoreMarker(entry);
+      else if (entry.type === "deregistered") this.#handleDeregistration();
       else if (entry.type === "restored" || entry.type === "deleted") this.#reportLoss(entry);
       else if (entry.type === "torn") {
         const description = entry.hidesLines
@@ -57,22 +57,22 @@ class LogPrinter {
 
   #printMessage(message: Message): void {
     const { seq, at, sender, payload } = message;
-    this.#checkGap(seq - 1);
+    this.#warnIfGap(seq - 1);
     this.#lastSeq = seq;
     if (this.#terminal.json) return this.#printEvent(toMessageEvent(message));
     const text = escapeControls(`${sender}: ${decoder.decode(payload)}`);
     this.#outputBuffer += `${seq} ${new Date(at).toISOString()} ${text}\n`;
   }
 
-  #startStore({ store, after, id, isHead }: LogEntry & { readonly type: "store" }): void {
-    if (isHead && store === this.#store && after === this.#lastSeq) return;
-    if (store === this.#store && this.#isMember) this.#checkGap(after);
-    else if (this.#store !== null && store !== this.#store) {
+  #handleStoreMarker({ store, after, id, isHead }: LogEntry & { readonly type: "store" }): void {
+    if (isHead && store === this.#storeId && after === this.#lastSeq) return;
+    if (store === this.#storeId && this.#isMember) this.#warnIfGap(after);
+    else if (this.#storeId !== null && store !== this.#storeId) {
       this.#warn(
         "the messages from here on are from another store, with different sequence numbers",
       );
     }
-    this.#store = store;
+    this.#storeId = store;
     this.#lastSeq = after;
     this.#isMember = true;
     this.#printEvent({ event: "store", store, after, id });
@@ -81,22 +81,22 @@ class LogPrinter {
   /** Reports a loss, so that the `store` marker that follows needs no separate warning. */
   #reportLoss(loss: LossMarker): void {
     if (loss.type === "restored") {
-      this.#store = null;
-    } else if (this.#store !== null) {
-      this.#checkGap(loss.first - 1);
+      this.#storeId = null;
+    } else if (this.#storeId !== null) {
+      this.#warnIfGap(loss.first - 1);
       this.#lastSeq = loss.last;
     }
     this.#printEvent(toLossEvent(loss));
     this.#warn(describeLoss(loss));
   }
 
-  #endMembership(): void {
+  #handleDeregistration(): void {
     if (this.#isMember) this.#printEvent({ event: "deregistered" });
     this.#isMember = false;
   }
 
-  /** Warns of a gap if the log continues after `seq`. */
-  #checkGap(seq: number): void {
+  /** Warns of a gap if the log skips the messages from `#lastSeq + 1` to `seq`. */
+  #warnIfGap(seq: number): void {
     if (this.#lastSeq === null || seq <= this.#lastSeq) return;
     this.#warn(`the log lacks ${describeRange(this.#lastSeq + 1, seq)}`);
   }
@@ -107,9 +107,12 @@ class LogPrinter {
     this.#terminal.warn(reason);
   }
 
-  /** JSON leaves some characters unescaped that a terminal would interpret. */
-  #printEvent(object: Readonly<Record<string, unknown>>): void {
-    if (this.#terminal.json) this.#outputBuffer += `${escapeControls(JSON.stringify(object))}\n`;
+  /**
+   * Buffers a JSON event. Control characters are escaped, because JSON leaves some unescaped that a
+   * terminal would interpret.
+   */
+  #printEvent(event: Readonly<Record<string, unknown>>): void {
+    if (this.#terminal.json) this.#outputBuffer += `${escapeControls(JSON.stringify(event))}\n`;
   }
 
   #flush(): void {

@@ -92,7 +92,8 @@ function warnAboutAddress(
   terminal: Terminal,
 ): void {
   warnIfExposed(host, authenticator, terminal);
-  // A local coordinator can reach any local address. It may be given by the machine's name.
+  // A coordinator on this machine can reach any local address. It may be configured with one of
+  // this machine's other addresses instead of loopback.
   const remoteCoordinator = coordinator.find(({ host }) => !isLoopback(host) && !isOwnHost(host));
   if (listen === undefined && advertise === undefined || remoteCoordinator === undefined) return;
   warnIfUnreachable(advertise?.host ?? host, remoteCoordinator, terminal);

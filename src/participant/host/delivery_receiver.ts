@@ -1,5 +1,5 @@
 /**
- * The participant's side of a delivery connection, whichever side opened it. It answers `open`,
+ * The participant's side of a delivery connection, whichever side opened it. It replies to `open`,
  * logs the messages, and acknowledges them.
  */
 
@@ -20,20 +20,21 @@ import {
 import type { ParticipantLog } from "./participant_log.ts";
 
 /**
- * A coordinator that sends heartbeats every second counts as unreachable after this much silence.
+ * If the coordinator sends heartbeats (one every second), it counts as unreachable after this much
+ * silence.
  */
 const HEARTBEAT_TIMEOUT_MS: Millis = 10_000;
 
 export interface DeliveryEvents {
   /** A delivery connection has opened. */
   readonly onConnected: () => void;
-  /** The update must be written to the log before the messages that follow. */
+  /** Called with an update that must be written to the log before the messages that follow. */
   readonly onUpdate: (update: LogUpdate) => void;
   /** The last open connection has closed. */
   readonly onDisconnected: (reason: string) => void;
   /**
-   * A delivery connection has closed, with the coordinator's reason if it gave one. The protocol
-   * state has already been updated.
+   * A delivery connection has closed. `closeReason` is the coordinator's reason, if it gave one.
+   * The protocol state has already been updated.
    */
   readonly onLinkClosed: (closeReason: LinkCloseReason | null) => void;
 }
@@ -42,11 +43,11 @@ export class DeliveryReceiver {
   readonly #participant: Participant;
   readonly #log: ParticipantLog;
   readonly #events: DeliveryEvents;
-  /** The delivery connections, by the IDs that the `Participant` uses. */
+  /** The delivery connections, by the link IDs that the `Participant` uses. */
   readonly #links = new Map<number, TcpConnection>();
   readonly #heartbeatTimeoutMs: Millis;
   #lastLinkId = 0;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #acknowledgementTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
     participant: Participant,
@@ -66,7 +67,7 @@ export class DeliveryReceiver {
 
   /** Stops the periodic acknowledgements until the next connection. */
   stop(): void {
-    clearTimeout(this.#timer);
+    clearTimeout(this.#acknowledgementTimer);
   }
 
   /** Acknowledges the messages up to `seq`, which are now on disk. */
@@ -76,39 +77,39 @@ export class DeliveryReceiver {
   }
 
   /**
-   * Answers `open`, and logs the messages that follow until the connection closes. Returns the
+   * Replies to `open`, and logs the messages that follow until the connection closes. Returns the
    * coordinator's reason for closing, if it gave one.
    */
   async serve(connection: TcpConnection, open: OpenMessage): Promise<LinkCloseReason | null> {
-    const link = ++this.#lastLinkId;
-    const result = this.#participant.open(link, open, performance.now());
+    const linkId = ++this.#lastLinkId;
+    const result = this.#participant.open(linkId, open, performance.now());
     if (result.type === "refused") {
       void connection.send({ type: "error", reason: result.reason } satisfies DeliveryReply);
       return null;
     }
     if (result.type === "diverged") {
-      const { id, session, after: logged } = open;
-      const diverged = result.position;
+      const { id, session, after: lastLoggedSeq } = open;
+      const divergedPosition = result.position;
       void connection.send(
         {
           type: "opened",
           id,
           session,
-          logged,
-          diverged,
+          logged: lastLoggedSeq,
+          diverged: divergedPosition,
         } satisfies DeliveryReply,
       );
       return null;
     }
-    this.#links.set(link, connection);
+    this.#links.set(linkId, connection);
     this.#acceptOpen(connection, open, result);
     let closeReason: LinkCloseReason | null = null;
     using idleTimeout = open.alive ? new IdleTimeout(connection, this.#heartbeatTimeoutMs) : null;
     try {
-      closeReason = await this.#deliverAll(link, connection, idleTimeout);
+      closeReason = await this.#deliverAll(linkId, connection, idleTimeout);
     } finally {
-      this.#links.delete(link);
-      this.#participant.linkClosed(link, closeReason);
+      this.#links.delete(linkId);
+      this.#participant.linkClosed(linkId, closeReason);
     }
     // Another connection may have replaced this one.
     if (!this.isConnected) {
@@ -129,13 +130,13 @@ export class DeliveryReceiver {
     this.#events.onUpdate(update);
     if (replaces !== null) this.#links.get(replaces)?.close();
     const { logged: lastLogged, at } = this.#log.state;
-    const process = ownIdentity();
+    const processIdentity = ownIdentity();
     const opened: DeliveryReply = {
       type: "opened",
       id,
       session,
       logged,
-      ...(process === null ? {} : { process }),
+      ...(processIdentity === null ? {} : { process: processIdentity }),
       ...(lastLogged === logged && at !== undefined ? { at } : {}),
       ...(alive ? { watches: true } : {}),
     };
@@ -144,9 +145,12 @@ export class DeliveryReceiver {
     if (this.#links.size === 1) this.#events.onConnected();
   }
 
-  /** Logs messages until the connection closes. Returns the coordinator's reason. */
+  /**
+   * Logs messages until the connection closes. Returns the coordinator's reason for closing, if it
+   * gave one.
+   */
   async #deliverAll(
-    link: number,
+    linkId: number,
     connection: TcpConnection,
     idleTimeout: IdleTimeout | null,
   ): Promise<LinkCloseReason | null> {
@@ -158,7 +162,7 @@ export class DeliveryReceiver {
       if (message.type === "close") return message.why;
       const newMessages = message.type === "open"
         ? null
-        : this.#participant.deliver(link, message.messages);
+        : this.#participant.deliver(linkId, message.messages);
       if (newMessages === null) {
         await connection.reject("it sent an unexpected message");
         return null;
@@ -175,10 +179,10 @@ export class DeliveryReceiver {
   }
 
   #scheduleAcknowledgement(): void {
-    clearTimeout(this.#timer);
+    clearTimeout(this.#acknowledgementTimer);
     const { deadline } = this.#participant;
     if (deadline === Infinity) return;
-    this.#timer = setTimeout(() => {
+    this.#acknowledgementTimer = setTimeout(() => {
       this.#acknowledge();
       this.#scheduleAcknowledgement();
     }, Math.max(0, deadline - performance.now()));

@@ -32,7 +32,10 @@ import type { ParticipantLog } from "./participant_log.ts";
 import type { ParticipantHostOptions } from "./participant_options.ts";
 import type { ParticipantRequests } from "./participant_requests.ts";
 
-/** Only the coordinator connects. The limit leaves room for its stale connections. */
+/**
+ * Only the coordinator connects to the port. The limit leaves room for the coordinator's stale
+ * connections.
+ */
 const MAX_CONNECTIONS = 32;
 
 /**
@@ -69,8 +72,9 @@ class DeliveryPort {
   }
 
   /**
-   * Listens on `address` instead of the previous address, and returns it with the actual port. If
-   * `isStillNeeded` returns false once the port is open, changes nothing and returns null.
+   * Listens on `address` instead of the previous address, and returns the bound address, with the
+   * actual port. If `isStillNeeded` returns false once the port is open, changes nothing and
+   * returns null.
    *
    * @throws {Error} with a one-line message that names the address.
    */
@@ -109,14 +113,14 @@ class DeliveryPort {
 }
 
 /**
- * How long the coordinator has to connect after `join`: a few round trips, even between continents.
- * An unnecessary fallback is harmless.
+ * How long the coordinator is given to connect after `join`: enough for a few round trips, even
+ * between continents. Falling back to an outbound connection unnecessarily is harmless.
  */
 const JOIN_GRACE_MS: Millis = 1000;
 
 /**
- * The delay before the first poll after a lost connection. It is longer than a change of leader, so
- * that the members of a large group don't all poll the new leader simultaneously.
+ * The delay before the first poll after a lost connection. It is longer than a leader failover
+ * takes, so that the members of a large group don't all poll the new leader simultaneously.
  */
 const RECONNECT_GRACE_MS: Millis = 3000;
 
@@ -134,12 +138,12 @@ export interface RouteContext {
   readonly participant: Participant;
   readonly log: ParticipantLog;
   readonly requests: ParticipantRequests;
-  /** Requests the coordinator's status, and applies its view of this member. */
+  /** Requests the coordinator's status, and updates this member's state to match it. */
   refreshStatus(): Promise<CoordinatorStatus | Error>;
-  /** The update must be written to the log before the messages that follow. */
+  /** Called with an update that must be written to the log before the messages that follow. */
   onUpdate(update: LogUpdate): void;
   /** Called when the participant's state may have changed. */
-  onStateChange(why: LinkCloseReason | null): Promise<void>;
+  onStateChange(closeReason: LinkCloseReason | null): Promise<void>;
 }
 
 type Diagnosis = "unanswered" | "blocked" | "move refused";
@@ -150,17 +154,17 @@ class Outage {
   /** Resolves when the outage has ended, or when nothing more can be done about it. */
   readonly diagnosed = Promise.withResolvers<void>();
   /**
-   * How long the coordinator has been answering requests without connecting. Null if it isn't known
-   * to be answering.
+   * How long the coordinator has been replying to requests without opening a delivery connection.
+   * Null if it isn't known to be replying.
    */
   blockedMs: Millis | null = null;
   /** This member's address in the coordinator's latest status. */
   #registeredAddress: string | null = null;
-  readonly #reported = new Set<Diagnosis>();
+  readonly #reportedDiagnoses = new Set<Diagnosis>();
 
   /**
    * Records a status reply in which this member has `registeredAddress`. Returns how long that
-   * address has been unreachable, which is 0 for a new one.
+   * address has been unreachable, or 0 if the address is new.
    */
   recordAnswer(registeredAddress: Address): Millis {
     const address = formatAddress(registeredAddress);
@@ -173,8 +177,8 @@ class Outage {
 
   /** Records a diagnosis, and returns true if it is new, so that each warning is shown once. */
   markReported(diagnosis: Diagnosis): boolean {
-    if (this.#reported.has(diagnosis)) return false;
-    this.#reported.add(diagnosis);
+    if (this.#reportedDiagnoses.has(diagnosis)) return false;
+    this.#reportedDiagnoses.add(diagnosis);
     return true;
   }
 }
@@ -184,9 +188,9 @@ export class DeliveryRoute {
   readonly #context: RouteContext;
   readonly #receiver: DeliveryReceiver;
   readonly #port: DeliveryPort;
-  /** The session's address if it is outbound, otherwise null. */
+  /** The placeholder address of an outbound session; null if the session uses a port. */
   #outboundAddress: Address | null = null;
-  #outbound: OutboundConnection | null = null;
+  #outboundConnection: OutboundConnection | null = null;
   /** The requested port, or 0 for any. */
   #requestedPort = 0;
   #mayFallBack = false;
@@ -211,8 +215,8 @@ export class DeliveryRoute {
         this.update();
         if (participant.state === "online") options.onEvent({ type: "unconnected", reason });
       },
-      // Not awaited: closing the route waits for this connection.
-      onLinkClosed: (why) => void context.onStateChange(why),
+      // This isn't awaited, because closing the route waits for this connection's handler.
+      onLinkClosed: (closeReason) => void context.onStateChange(closeReason),
     }, options.heartbeatTimeoutMs);
     this.#port = new DeliveryPort(this.#receiver, options.authenticator);
   }
@@ -257,7 +261,7 @@ export class DeliveryRoute {
       await this.#listen(listen?.host ?? await requests.localHost());
     }
     this.#isOpen = true;
-    return this.#ownAddress;
+    return this.#deliveryAddress;
   }
 
   /** Reacts to a change of the participant's state or connection. */
@@ -295,12 +299,15 @@ export class DeliveryRoute {
   // --- port and outbound connection
 
   /** The address to which the coordinator should deliver. */
-  get #ownAddress(): Address {
+  get #deliveryAddress(): Address {
     const { advertise } = this.#context.options;
     return this.#outboundAddress ?? advertisedAddress(this.#port.address!, advertise);
   }
 
-  /** Returns false if the port is no longer needed once it is open. */
+  /**
+   * Listens on the requested port. Returns false if the port turns out to be no longer needed once
+   * it is open.
+   */
   async #listen(host: string, isStillNeeded?: () => boolean): Promise<boolean> {
     const address = await this.#port.listen({ host, port: this.#requestedPort }, isStillNeeded);
     if (address === null) return false;
@@ -316,11 +323,11 @@ export class DeliveryRoute {
   }
 
   #connectOutbound(): void {
-    if (!this.isOutbound || this.#outbound !== null) return;
+    if (!this.isOutbound || this.#outboundConnection !== null) return;
     const { options: { id, authenticator }, participant, requests } = this.#context;
-    const receive = { type: "receive", id, session: participant.session! } as const;
-    this.#outbound = new OutboundConnection(
-      receive,
+    const receiveRequest = { type: "receive", id, session: participant.session! } as const;
+    this.#outboundConnection = new OutboundConnection(
+      receiveRequest,
       this.#receiver,
       requests.selector,
       authenticator,
@@ -328,8 +335,8 @@ export class DeliveryRoute {
   }
 
   async #closeOutbound(): Promise<void> {
-    if (this.#outbound !== null) this.#closing = this.#outbound.close();
-    this.#outbound = this.#outboundAddress = null;
+    if (this.#outboundConnection !== null) this.#closing = this.#outboundConnection.close();
+    this.#outboundConnection = this.#outboundAddress = null;
     await this.#closing;
   }
 
@@ -338,22 +345,22 @@ export class DeliveryRoute {
   async #diagnose(outage: Outage): Promise<void> {
     const { signal } = outage.endController;
     const { disconnectedPollMs = POLL_INTERVAL_MS } = this.#context.options;
-    // A coordinator that has just granted the session is known to be up. A restarting coordinator
-    // answers requests before it connects, so after a lost connection the port is blamed only after
-    // two status replies.
+    // A coordinator that has just granted the session is known to be up. But a restarting
+    // coordinator replies to requests before it opens delivery connections. So after a lost
+    // connection, the port counts as blocked only after two status replies.
     outage.blockedMs = this.#hasConnected ? null : 0;
     const firstWaitMs = this.#hasConnected
       ? RECONNECT_GRACE_MS
       : this.#mayFallBack
       ? JOIN_GRACE_MS
       : POLL_INTERVAL_MS;
-    for (let waitMs = firstWaitMs, round = 1; !signal.aborted; round++) {
+    for (let waitMs = firstWaitMs, pollNumber = 1; !signal.aborted; pollNumber++) {
       await pause(Math.min(waitMs, disconnectedPollMs), signal);
       if (signal.aborted) return;
       if (outage.blockedMs !== null) outage.blockedMs += waitMs;
       await this.#poll(outage);
-      if (!this.isOutbound || round > 1) outage.diagnosed.resolve();
-      const isPortSuspected = round === 1 && outage.blockedMs === 0 && this.#mayFallBack;
+      if (!this.isOutbound || pollNumber > 1) outage.diagnosed.resolve();
+      const isPortSuspected = pollNumber === 1 && outage.blockedMs === 0 && this.#mayFallBack;
       waitMs = isPortSuspected ? COORDINATOR_RETRY_MS : POLL_INTERVAL_MS;
     }
   }
@@ -370,12 +377,12 @@ export class DeliveryRoute {
     const registeredAddress = status.members.find(({ id }) => id === options.id)?.address;
     if (registeredAddress === undefined) return; // A command was in progress, so the status wasn't applied.
     const blockedMs = outage.recordAnswer(registeredAddress);
-    const hasMoved = status.acceptsMove === true && await this.#rebind(status, isWaiting);
+    const hasNewPort = status.acceptsMove === true && await this.#rebind(status, isWaiting);
     if (!isWaiting()) return;
-    const isFallback = !hasMoved && blockedMs > 0 && this.#mayFallBack &&
+    const shouldFallBack = !hasNewPort && blockedMs > 0 && this.#mayFallBack &&
       !this.isOutbound && status.acceptsReceive === true;
-    if (isFallback) this.#fallBack(registeredAddress);
-    if (hasMoved || isFallback) outage.blockedMs = null;
+    if (shouldFallBack) this.#fallBack(registeredAddress);
+    if (hasNewPort || shouldFallBack) outage.blockedMs = null;
     if (status.acceptsMove) await this.#announceAddress(outage, registeredAddress);
     this.update();
     if (isWaiting() && (outage.blockedMs ?? 0) >= POLL_INTERVAL_MS) {
@@ -396,15 +403,15 @@ export class DeliveryRoute {
   }
 
   /**
-   * Opens a new port if this machine's address has changed, or if an older coordinator has taken
-   * over an outbound session. Returns whether it did.
+   * Opens a new port if this machine's address has changed, or if an outbound session has been
+   * taken over by a coordinator of an earlier version. Returns whether a port was opened.
    */
   async #rebind(status: CoordinatorStatus, isWaiting: () => boolean): Promise<boolean> {
     const { options: { listen, noListen }, requests } = this.#context;
-    const isUnaffected = this.isOutbound
+    const isRouteFixed = this.isOutbound
       ? noListen || status.acceptsReceive
       : listen !== undefined && isIP(listen.host) !== 0;
-    if (isUnaffected) return false;
+    if (isRouteFixed) return false;
     const host = listen?.host ?? await requests.localHostOnce();
     if (host === null) return false;
     try {
@@ -417,15 +424,15 @@ export class DeliveryRoute {
     }
   }
 
-  /** Sends the delivery address to the coordinator, unless it already has it. */
+  /** Sends the delivery address to the coordinator, unless that address is already registered. */
   async #announceAddress(outage: Outage, registeredAddress: Address): Promise<void> {
     const { participant, requests } = this.#context;
     const { stateVersion } = participant;
-    const ownAddress = this.#ownAddress;
+    const deliveryAddress = this.#deliveryAddress;
     // For an unspecified host, the coordinator uses the request's source address.
-    const address = isUnspecified(ownAddress.host) && isOwnHost(registeredAddress.host)
+    const address = isUnspecified(deliveryAddress.host) && isOwnHost(registeredAddress.host)
       ? registeredAddress
-      : ownAddress;
+      : deliveryAddress;
     const request = participant.move(address, registeredAddress, newRequestId());
     const reply = request === null ? null : await requests.sendOnce(request);
     if (reply?.type !== "error") return;
@@ -444,7 +451,7 @@ export class DeliveryRoute {
     }
   }
 
-  /** Warns that no messages arrive although the coordinator answers. */
+  /** Warns that no messages arrive although the coordinator replies to requests. */
   #reportBlocked(
     outage: Outage,
     registeredAddress: Address,
@@ -453,7 +460,7 @@ export class DeliveryRoute {
     if (!outage.markReported("blocked")) return;
     if (this.isOutbound) {
       const cause = acceptsReceive
-        ? this.#outbound?.failure ?? "no answer yet"
+        ? this.#outboundConnection?.failure ?? "no answer yet"
         : PORT_REQUIRED_ERROR;
       return this.#warn(`the outbound connection fails, so no messages come: ${cause}`);
     }

@@ -1,10 +1,11 @@
 /**
- * The file of a participant's log. It always follows the log's path, like `tail -F`.
+ * The file of a participant's log. Like `tail -F`, it always uses whichever file is currently at
+ * the log's path.
  *
  * Other programs, such as `logrotate`, may move, delete or truncate the file at any time, so each
  * write is followed by a check. If another file is at the path or the file has shrunk, the write is
  * undone and repeated in the current file, after a marker that records where this part of the log
- * starts. The log can also rotate itself (`log_rotation.ts`).
+ * starts. mpcomm can also rotate the log itself (`log_rotation.ts`).
  */
 
 import { describeFileError } from "../../os/files.ts";
@@ -52,17 +53,17 @@ export class LogFile {
   #lockError: string | null = null;
   /** When rotation last failed, or null if the last rotation succeeded. */
   #rotationFailedAt: number | null = null;
-  /** Called when rotation fails, once until it succeeds again. */
+  /** Called when rotation fails. It isn't called again until a rotation has succeeded. */
   onRotationFailed: (reason: string) => void = () => {};
 
   /**
-   * Opens or creates a member's log. If another process holds the lock, the log can be claimed
-   * later.
+   * Opens or creates a member's log. If another process holds the lock, call {@linkcode claim}
+   * later to acquire it.
    *
    * @param beforeRepair Runs once the log is locked and found usable. If it throws, the log is
    * unchanged.
-   * @throws {Error} with a one-line message that names the file, if it isn't writable or isn't this
-   * member's log.
+   * @throws {Error} with a one-line message that names the file, if the file isn't writable or
+   * isn't this member's log.
    */
   static async open(
     path: string,
@@ -123,12 +124,16 @@ export class LogFile {
     this.#file = null;
   }
 
-  /** Returns false if the file has been replaced or truncated. */
+  /**
+   * Writes and syncs the bytes. If the file has been replaced or truncated, undoes the write and
+   * returns false.
+   */
   async #write(bytes: Uint8Array): Promise<boolean> {
     const file = this.#file!;
     let written = 0;
     try {
-      // Write synchronously: a handoff to another thread costs more than any step but the sync.
+      // Write synchronously: handing the write to another thread would cost more than any step
+      // except the sync.
       while (written < bytes.length) written += file.writeSync(bytes.subarray(written));
       await file.syncData();
       const info = file.statSync();
@@ -154,16 +159,19 @@ export class LogFile {
     ) {
       return false;
     }
-    const file = { length: this.#lengthBytes, writtenAt: this.#writtenAt };
-    return isRotationDue(this.#rotation, file, appendedBytes, Date.now());
+    const fileStats = { length: this.#lengthBytes, writtenAt: this.#writtenAt };
+    return isRotationDue(this.#rotation, fileStats, appendedBytes, Date.now());
   }
 
-  /** Starts a new file with these lines. Returns false if they still have to be written. */
+  /**
+   * Starts a new file that contains these lines. Returns false if the log wasn't rotated, in which
+   * case the caller must still write them.
+   */
   async #rotate(lines: Uint8Array, previousState: LogState): Promise<boolean> {
     const bytes = concatBytes(encoder.encode(this.#formatHeader(previousState)), lines);
     try {
       const info = await this.#file!.stat();
-      // Another program may just have rotated it.
+      // Another program may have just rotated the file.
       if (info.size < this.#lengthBytes || !isFileAtPath(info, this.#path)) return false;
       const file = await rotateLog(
         this.#path,
@@ -210,10 +218,10 @@ export class LogFile {
 }
 
 /** Removes the bytes just written, so that the next write starts on a new line. */
-async function undoWrite(file: Deno.FsFile, bytes: number): Promise<void> {
+async function undoWrite(file: Deno.FsFile, byteCount: number): Promise<void> {
   try {
     const { size } = await file.stat();
-    if (bytes > 0) await file.truncate(Math.max(0, size - bytes));
+    if (byteCount > 0) await file.truncate(Math.max(0, size - byteCount));
   } catch {
     // The caller reports the original error.
   }
@@ -234,8 +242,8 @@ async function openAndLock(
     const file = await openFile(path, mode);
     try {
       const { info, tail } = await lockAndReadTail(file, path, id);
-      // The previous owner may have rotated the file, releasing its lock, after this process opened
-      // it.
+      // The previous lock holder may have rotated the file and released the lock after this process
+      // opened the file.
       if (attempt === MAX_REPLACEMENTS || isFileAtPath(info, path)) {
         await beforeRepair?.();
         await undoRotation(path, info);

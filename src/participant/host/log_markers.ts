@@ -40,8 +40,8 @@ export function formatMarkerLine(marker: LogMarker): string {
     case "replaced":
       return `${REPLACED_LINE}\n`;
     case "restored": {
-      const lostRange = marker.upTo > marker.after ? `, at least up to ${marker.upTo}` : "";
-      return `# restored: the store lost all messages after ${marker.after}${lostRange}\n`;
+      const upToClause = marker.upTo > marker.after ? `, at least up to ${marker.upTo}` : "";
+      return `# restored: the store lost all messages after ${marker.after}${upToClause}\n`;
     }
     case "deleted":
       return `# deleted: the store lost messages ${marker.first} to ${marker.last}\n`;
@@ -88,8 +88,8 @@ export function describeLoss(loss: LossMarker): string {
       `before this member got ${pronoun}`;
   }
   const { after, upTo } = loss;
-  const endPosition = after === 0 ? "has no messages" : `ends at message ${after}`;
-  const lostRange = upTo > after ? `, including ${describeRange(after + 1, upTo)}` : "";
-  return `the coordinator's store was restored from an older copy, which ${endPosition}: messages sent after ` +
-    `that copy are lost${lostRange}, and their sequence numbers will be reused`;
+  const endDescription = after === 0 ? "has no messages" : `ends at message ${after}`;
+  const lostRangeClause = upTo > after ? `, including ${describeRange(after + 1, upTo)}` : "";
+  return `the coordinator's store was restored from an older copy, which ${endDescription}: messages sent after ` +
+    `that copy are lost${lostRangeClause}, and their sequence numbers will be reused`;
 }
