@@ -41,8 +41,8 @@ export class ByteWriter {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  #ensureCapacity(size: number): void {
-    if (this.#length + size <= this.#bytes.length) return;
+  #ensureCapacity(extraBytes: number): void {
+    if (this.#length + extraBytes <= this.#bytes.length) return;
     const larger = new Uint8Array(2 * this.#bytes.length);
     larger.set(this.#bytes);
     this.#bytes = larger;
@@ -50,8 +50,8 @@ export class ByteWriter {
 }
 
 /**
- * Reads the output of a {@linkcode ByteWriter}. Every method throws a RangeError at the end of the
- * data.
+ * Reads the output of a {@linkcode ByteWriter}. Every method throws a RangeError if it reads past
+ * the end of the data.
  */
 export class ByteReader {
   readonly #bytes: Uint8Array<ArrayBuffer>;
@@ -64,11 +64,11 @@ export class ByteReader {
   /** Reads a non-negative integer. */
   unsigned(): number {
     let value = 0;
-    for (let unit = 1;; unit *= VARINT_BASE) {
+    for (let placeValue = 1;; placeValue *= VARINT_BASE) {
       const byte = this.#bytes[this.#offset++];
       if (byte === undefined) throw new RangeError("Unexpected end of packed data");
-      if (byte < VARINT_BASE) return value + byte * unit;
-      value += (byte - VARINT_BASE) * unit;
+      if (byte < VARINT_BASE) return value + byte * placeValue;
+      value += (byte - VARINT_BASE) * placeValue;
     }
   }
 
@@ -89,18 +89,18 @@ export class ByteReader {
 
 /** Compresses bytes with raw deflate and encodes them as base64. */
 export async function compressToBase64(bytes: Uint8Array<ArrayBuffer>): Promise<string> {
-  const packed = await pipeBytes(bytes, new CompressionStream("deflate-raw"));
-  let text = "";
-  for (let i = 0; i < packed.length; i += CHUNK_BYTES) {
-    text += String.fromCharCode(...packed.subarray(i, i + CHUNK_BYTES));
+  const compressed = await pipeBytes(bytes, new CompressionStream("deflate-raw"));
+  let binaryString = "";
+  for (let i = 0; i < compressed.length; i += CHUNK_BYTES) {
+    binaryString += String.fromCharCode(...compressed.subarray(i, i + CHUNK_BYTES));
   }
-  return btoa(text);
+  return btoa(binaryString);
 }
 
 /** Reverses {@linkcode compressToBase64}. */
 export async function decompressBase64(base64: string): Promise<Uint8Array<ArrayBuffer>> {
-  const packed = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
-  return await pipeBytes(packed, new DecompressionStream("deflate-raw"));
+  const compressed = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+  return await pipeBytes(compressed, new DecompressionStream("deflate-raw"));
 }
 
 async function pipeBytes(

@@ -1,9 +1,11 @@
 /**
  * Packs events and delivery logs for a report.
  *
- * The columns are stored one after the other, and are delta-encoded: sequence numbers relative to
- * the last one with the same sender, process and kind of event; logical clocks relative to the last
- * one of the same process; times, in microseconds, relative to the previous event.
+ * The columns are stored one after the other. Three of them are delta-encoded:
+ * - a sequence number, relative to the previous one with the same sender, process and kind of
+ *   event;
+ * - a logical clock, relative to the previous one of the same process;
+ * - a time, in microseconds, relative to that of the previous event.
  */
 
 import type { DeliveredRounds, EventColumns } from "./event_columns.ts";
@@ -18,12 +20,12 @@ const MICROS_PER_MS = 1000;
 const UNKNOWN = 0;
 const RAW_FLOAT = 1;
 const ESCAPE_CODE_COUNT = 2;
-/** A number with a larger delta is written as a float. */
+/** A number whose delta exceeds this is written as a float. */
 const MAX_DELTA = 2 ** 50;
 
 /**
- * Packs events; reading them also needs the counts in {@linkcode PackedLog}. Times are rounded to
- * microseconds.
+ * Packs events, rounding times to microseconds. Unpacking them also requires the event count in
+ * {@linkcode PackedLog}.
  */
 export async function packEvents(events: EventColumns): Promise<string> {
   const writer = new ByteWriter();
@@ -35,12 +37,17 @@ export async function packEvents(events: EventColumns): Promise<string> {
   seq.forEach((value, i) => {
     writer.signed(value - lastSeqs.replace(kind[i]!, process[i]!, sender[i]!, value));
   });
-  const lastTimes = new Map<number, number>();
+  const lastClockByProcess = new Map<number, number>();
   time.forEach((value, i) => {
-    lastTimes.set(process[i]!, writeNumber(writer, value, lastTimes.get(process[i]!) ?? 0));
+    lastClockByProcess.set(
+      process[i]!,
+      writeNumber(writer, value, lastClockByProcess.get(process[i]!) ?? 0),
+    );
   });
-  let last = 0;
-  for (const value of at) last = writeNumber(writer, Math.round(value * MICROS_PER_MS), last);
+  let lastMicros = 0;
+  for (const value of at) {
+    lastMicros = writeNumber(writer, Math.round(value * MICROS_PER_MS), lastMicros);
+  }
   return await compressToBase64(writer.bytes());
 }
 
@@ -63,14 +70,16 @@ export async function unpackLog(
     { length: count },
     (_, i) => lastSeqs.add(kind[i]!, process[i]!, sender[i]!, reader.signed()),
   );
-  const times = new Map<number, NumberReader>();
+  const clockReaderByProcess = new Map<number, NumberReader>();
   const time = Float64Array.from({ length: count }, (_, i) => {
-    let numbers = times.get(process[i]!);
-    if (numbers === undefined) times.set(process[i]!, numbers = new NumberReader(reader));
-    return numbers.next();
+    let clockReader = clockReaderByProcess.get(process[i]!);
+    if (clockReader === undefined) {
+      clockReaderByProcess.set(process[i]!, clockReader = new NumberReader(reader));
+    }
+    return clockReader.next();
   });
-  const micros = new NumberReader(reader);
-  const at = Float64Array.from({ length: count }, () => micros.next() / MICROS_PER_MS);
+  const microsReader = new NumberReader(reader);
+  const at = Float64Array.from({ length: count }, () => microsReader.next() / MICROS_PER_MS);
   return { kind, process, sender, seq, time, at };
 }
 
@@ -94,10 +103,10 @@ export async function packRounds(processes: readonly DeliveredRounds[]): Promise
  */
 export async function unpackMatrix(
   packed: Pick<PackedMatrix, "base64">,
-  processes: number,
+  processCount: number,
 ): Promise<DeliveredRounds[]> {
   const reader = new ByteReader(await decompressBase64(packed.base64));
-  return Array.from({ length: processes }, () => {
+  return Array.from({ length: processCount }, () => {
     const length = reader.unsigned();
     const sender = Uint32Array.from({ length }, () => reader.unsigned());
     const lastSeqs = new LastSeqs();
@@ -109,11 +118,11 @@ export async function unpackMatrix(
   });
 }
 
-/** The last sequence number of each kind of event, process and sender. */
+/** The last sequence number for each combination of event kind, process and sender. */
 class LastSeqs {
   readonly #seqs = new Map<string, number>();
 
-  /** Stores a new number and returns the previous one, or 0. */
+  /** Stores a sequence number and returns the previous one, or 0 if there was none. */
   replace(kind: number, process: number, sender: number, seq: number): number {
     const key = `${kind} ${process} ${sender}`;
     const last = this.#seqs.get(key) ?? 0;
@@ -121,7 +130,7 @@ class LastSeqs {
     return last;
   }
 
-  /** Adds a delta to the last number, and returns the sum. */
+  /** Adds a delta to the stored sequence number, and returns the new value. */
   add(kind: number, process: number, sender: number, delta: number): number {
     const seq = this.replace(kind, process, sender, 0) + delta;
     this.replace(kind, process, sender, seq);
@@ -130,16 +139,16 @@ class LastSeqs {
 }
 
 /** Writes a number, where NaN means unknown. Returns the base for the next delta. */
-function writeNumber(writer: ByteWriter, value: number, last: number): number {
+function writeNumber(writer: ByteWriter, value: number, base: number): number {
   if (Number.isNaN(value)) {
     writer.unsigned(UNKNOWN);
-    return last;
+    return base;
   }
-  const delta = value - last;
+  const delta = value - base;
   if (!Number.isSafeInteger(value) || Math.abs(delta) > MAX_DELTA) {
     writer.unsigned(RAW_FLOAT);
     writer.float(value);
-    return last;
+    return base;
   }
   writer.unsigned(ESCAPE_CODE_COUNT + (delta < 0 ? -2 * delta - 1 : 2 * delta));
   return value;
@@ -148,7 +157,7 @@ function writeNumber(writer: ByteWriter, value: number, last: number): number {
 /** Reads the output of {@linkcode writeNumber}. */
 class NumberReader {
   readonly #reader: ByteReader;
-  #last = 0;
+  #base = 0;
 
   constructor(reader: ByteReader) {
     this.#reader = reader;
@@ -159,6 +168,6 @@ class NumberReader {
     if (code === UNKNOWN) return NaN;
     if (code === RAW_FLOAT) return this.#reader.float();
     const zigzag = code - ESCAPE_CODE_COUNT;
-    return this.#last += zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
+    return this.#base += zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
   }
 }

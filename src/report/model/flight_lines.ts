@@ -9,8 +9,9 @@ import type { Axis } from "./axis.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 
 /**
- * How a copy is drawn. An "unheard" copy reached a crashed process, and an "underway" one was still
- * in flight when the run ended.
+ * How a copy is drawn. A "cut" copy was dropped by a partition, an "overflowed" one by the
+ * receiver's full buffer. An "unheard" copy reached a crashed process, and an "underway" one was
+ * still in flight when the run ended.
  */
 export type FlightStyle =
   | "message"
@@ -26,16 +27,19 @@ export type FlightStyle =
 export interface FlightLine {
   readonly flight: Flight;
   readonly style: FlightStyle;
-  /** {@linkcode NONE} if the message has no events. */
+  /** The message's number in the event index; {@linkcode NONE} if the message has no events. */
   readonly message: number;
-  /** The multicast that sent the copy; {@linkcode NONE} if the copy was sent later. */
+  /**
+   * The multicast event that sent the copy; {@linkcode NONE} if the copy was sent after the
+   * multicast.
+   */
   readonly sendEvent: number;
   /** The receipt (or delivery) that the copy caused, or {@linkcode NONE}. */
   readonly arrivalEvent: number;
   /**
-   * When the copy was sent, and when it arrived, in milliseconds since the run's first event. A
-   * lost copy is due after the link's typical delay, but no later than the end of the partition
-   * that dropped it.
+   * When the copy was sent, and when it arrived or would have arrived, in milliseconds since the
+   * run's first event. A lost copy is due after the link's typical delay, but no later than the end
+   * of the partition that dropped it.
    */
   readonly sentAt: number;
   readonly dueAt: number;
@@ -91,7 +95,7 @@ export function buildFlightLines(
   });
 }
 
-/** Whether a copy never arrived, so that it is drawn as a stub. */
+/** Whether a copy never arrived, and is therefore drawn as a stub (a shortened line). */
 export function isStub({ style }: FlightLine): boolean {
   return style === "lost" || style === "cut" || style === "underway";
 }
@@ -101,7 +105,9 @@ export function lineStart({ sendEvent, sentAt }: FlightLine, axis: Axis): number
   return sendEvent === NONE ? axis.positionAt(sentAt) : axis.positions[sendEvent]!;
 }
 
-/** Returns the axis position at which the line ends, or would have ended. */
+/**
+ * Returns the axis position at which a copy's line ends, or would have ended had the copy arrived.
+ */
 export function lineEnd({ arrivalEvent, dueAt }: FlightLine, axis: Axis): number {
   return arrivalEvent === NONE ? axis.positionAt(dueAt) : axis.positions[arrivalEvent]!;
 }
@@ -111,34 +117,35 @@ function flightStyle({ outcome, isDuplicate, isRetransmission }: Flight): Flight
   return isDuplicate ? "duplicate" : isRetransmission ? "retransmission" : "message";
 }
 
-function findArrival(index: EventIndex, message: number, to: number, atMs: number): number {
+function findArrival(index: EventIndex, message: number, receiver: number, atMs: number): number {
   if (message < 0) return NONE;
   const { kind, process, at } = index.columns;
   return index.eventsOf(message).find((e) =>
-    process[e] === to &&
+    process[e] === receiver &&
     (kind[e] === RECEIVE || (kind[e] === DELIVER && index.causeOf[e] !== NONE)) &&
     Math.abs(at[e]! - atMs) < TOLERANCE_MS
   ) ?? NONE;
 }
 
 /**
- * The typical delay of each link. Pauses and blocked links delay most copies, so this is the 10th
- * percentile of the copies that arrived on the link or, if none did, on any link.
+ * The typical delay of each link: the 10th percentile of the delays of the copies that arrived on
+ * the link or, if none did, on any link. The percentile is low because pauses and blocked links
+ * delay most copies.
  */
 class TypicalDelays {
   readonly #byLink = new Map<string, number>();
-  readonly #overall: number;
+  readonly #overallDelay: number;
 
   constructor(flights: readonly Flight[]) {
     const arrived = flights.filter(({ arrivedAt }) => arrivedAt !== null);
-    for (const [link, group] of Map.groupBy(arrived, linkKey)) {
-      this.#byLink.set(link, typicalDelay(group)!);
+    for (const [link, linkFlights] of Map.groupBy(arrived, linkKey)) {
+      this.#byLink.set(link, typicalDelay(linkFlights)!);
     }
-    this.#overall = typicalDelay(arrived) ?? 1;
+    this.#overallDelay = typicalDelay(arrived) ?? 1;
   }
 
   get(flight: Flight): number {
-    return this.#byLink.get(linkKey(flight)) ?? this.#overall;
+    return this.#byLink.get(linkKey(flight)) ?? this.#overallDelay;
   }
 }
 
@@ -147,13 +154,13 @@ function linkKey({ from, to }: Flight): string {
 }
 
 function typicalDelay(arrived: readonly Flight[]): number | undefined {
-  const durations = arrived.map(({ sentAt, arrivedAt }) => arrivedAt! - sentAt);
-  return durations.sort((a, b) => a - b)[Math.floor(durations.length * TYPICAL_QUANTILE)];
+  const delays = arrived.map(({ sentAt, arrivedAt }) => arrivedAt! - sentAt);
+  return delays.sort((a, b) => a - b)[Math.floor(delays.length * TYPICAL_QUANTILE)];
 }
 
 /**
- * Returns the end of the partition that dropped a copy; Infinity for other copies, or if it never
- * ended.
+ * Returns the end time of the partition that dropped a copy. Returns Infinity if no partition
+ * dropped the copy, or if the partition never ended.
  */
 function partitionEnd({ faults }: NetworkTrace, { outcome, from, to, sentAt }: Flight): number {
   if (outcome !== "cut") return Infinity;

@@ -4,21 +4,21 @@ import { formatInteger, plural } from "../../base/plural.ts";
 import type { ReportedProcess } from "../report_data.ts";
 import { formatMillis } from "./event_text.ts";
 
-const UNKNOWN = "–";
+const UNKNOWN_TEXT = "–";
 
 /** Formats a duration in milliseconds; a dash if unknown. */
 export function formatMs(ms: number | null | undefined): string {
-  return ms === null || ms === undefined ? UNKNOWN : formatMillis(ms);
+  return ms === null || ms === undefined ? UNKNOWN_TEXT : formatMillis(ms);
 }
 
 /** Formats a count with thousands separators; a dash if unknown. */
 export function formatCount(count: number | null): string {
-  return count === null ? UNKNOWN : formatInteger(count);
+  return count === null ? UNKNOWN_TEXT : formatInteger(count);
 }
 
 /** Formats an average, such as bytes per message; a dash if unknown. */
 export function formatAverage(total: number | null, count: number | null): string {
-  if (total === null || count === null || count === 0) return UNKNOWN;
+  if (total === null || count === null || count === 0) return UNKNOWN_TEXT;
   const average = total / count;
   if (average === 0) return "0";
   if (average < 1) return average.toPrecision(2);
@@ -28,23 +28,23 @@ export function formatAverage(total: number | null, count: number | null): strin
 /**
  * Describes the size of a run, such as `3 processes, 20 messages each`.
  *
- * @param processes Null if not known yet.
- * @param senders Only the first `senders` processes multicast; null if all do.
+ * @param processCount Null if not known yet.
+ * @param senderCount Only the first `senderCount` processes multicast; null if all do.
  */
 export function describeRunSize(
-  processes: number | null,
+  processCount: number | null,
   messagesPerSender: number,
-  senders: number | null,
+  senderCount: number | null,
 ): string {
-  const processesText = processes === null
+  const processesText = processCount === null
     ? "Processes"
-    : plural(processes, "process", "processes");
-  const messages = `${processesText}, ${plural(messagesPerSender, "message")}`;
-  if (processes === 1) return messages;
-  if (senders === null || senders >= (processes ?? Infinity)) return `${messages} each`;
-  return senders === 1
-    ? `${messages} from the first`
-    : `${messages} from each of the first ${senders}`;
+    : plural(processCount, "process", "processes");
+  const sizeText = `${processesText}, ${plural(messagesPerSender, "message")}`;
+  if (processCount === 1) return sizeText;
+  if (senderCount === null || senderCount >= (processCount ?? Infinity)) return `${sizeText} each`;
+  return senderCount === 1
+    ? `${sizeText} from the first`
+    : `${sizeText} from each of the first ${senderCount}`;
 }
 
 export function capitalize(text: string): string {
@@ -55,8 +55,8 @@ export function capitalize(text: string): string {
 export function formatPercent(fraction: number): string {
   const percent = 100 * fraction;
   if (percent === 0) return "0 %";
-  const digits = Math.max(0, 2 - Math.floor(Math.log10(Math.abs(percent))));
-  const text = percent.toFixed(digits);
+  const decimals = Math.max(0, 2 - Math.floor(Math.log10(Math.abs(percent))));
+  const text = percent.toFixed(decimals);
   return `${text.includes(".") ? text.replace(/\.?0+$/, "") : text} %`;
 }
 
@@ -78,15 +78,15 @@ export function formatSpan(ms: number): string {
   return `${ms.toFixed(ms < 10 ? 2 : ms < 100 ? 1 : 0)} ms`;
 }
 
-/** Returns the sender part of message names (the 0 in 0:3) for each process. */
+/** Returns, for each process, the prefix of its messages' names, such as the 0 in 0:3. */
 export function senderNames(processes: readonly Pick<ReportedProcess, "logName">[]): string[] {
   return processes.map(({ logName }, process) => logName ?? `${process}`);
 }
 
 /**
  * Returns a label for each process: "p0", "p1" and so on. If processes have other names, the label
- * includes the number, as in "berlin (0)", which explains why 0:3 is Berlin's message. A restarted
- * process is "p2 again (5)".
+ * includes the number, as in "berlin (0)", which shows that message 0:3 is from berlin. A restarted
+ * process is labelled like "p2 again (5)".
  */
 export function processLabels(
   processes: readonly Pick<ReportedProcess, "name" | "logName" | "previousIncarnation">[],
@@ -126,10 +126,13 @@ function firstIncarnation(
   process: number,
 ): number {
   let first = process;
-  // Later incarnations must have higher numbers, so a malformed file can't cause an endless loop.
-  for (let next = processes[first]?.previousIncarnation; next !== undefined && next < first;) {
-    first = next;
-    next = processes[first]?.previousIncarnation;
+  // Follow only links to lower numbers, so that a malformed file can't cause an endless loop.
+  for (
+    let previous = processes[first]?.previousIncarnation;
+    previous !== undefined && previous < first;
+  ) {
+    first = previous;
+    previous = processes[first]?.previousIncarnation;
   }
   return first;
 }

@@ -19,15 +19,15 @@ export interface LinkedView {
   readonly view: ReportedView;
   readonly installations: readonly LinkedInstallation[];
   /**
-   * The first event after the members started to stall; {@linkcode NONE} if there is none, and for
-   * the first view.
+   * The first event after the members started to stall for this view; {@linkcode NONE} if there is
+   * no such event, or if this is the first view.
    */
   readonly stallEvent: number;
 }
 
 /** The views of a run whose membership changed. */
 export class GroupHistory {
-  /** The views installed before or during these events, in order. */
+  /** The views installed before or during the indexed events, in order. */
   readonly views: readonly LinkedView[];
   /** By event: 1 for a delivery that was received by state transfer. */
   readonly isRestored: Uint8Array;
@@ -36,14 +36,17 @@ export class GroupHistory {
 
   constructor(index: EventIndex, views: readonly ReportedView[], log: MulticastRunReport["log"]) {
     this.#index = index;
-    const first = log?.first ?? 0;
-    const end = first + index.length;
-    // An excerpt doesn't show views that were installed after it.
-    const isLater = ({ installations }: ReportedView) =>
-      end < (log?.total ?? end) && installations.every(({ position }) => position >= end);
-    this.views = views.filter((view) => !isLater(view)).map((view, i) => ({
+    const excerptStart = log?.first ?? 0;
+    const excerptEnd = excerptStart + index.length;
+    // Omit the views that were installed after the end of the excerpt.
+    const isAfterExcerpt = ({ installations }: ReportedView) =>
+      excerptEnd < (log?.total ?? excerptEnd) &&
+      installations.every(({ position }) => position >= excerptEnd);
+    this.views = views.filter((view) => !isAfterExcerpt(view)).map((view, i) => ({
       view,
-      installations: view.installations.map((start) => this.#link(view, start, first)),
+      installations: view.installations.map((installation) =>
+        this.#linkInstallation(view, installation, excerptStart)
+      ),
       stallEvent: i === 0 ? NONE : firstEventAfter(
         index,
         Math.min(...view.installations.map(({ stalledSince }) => stalledSince)),
@@ -52,9 +55,9 @@ export class GroupHistory {
     const allInstallations = this.views.flatMap(({ installations }) => installations);
     this.#installationsByProcess = Array.from(
       { length: index.processes },
-      (_, process) => allInstallations.filter((start) => start.process === process),
+      (_, process) => allInstallations.filter((installation) => installation.process === process),
     );
-    this.isRestored = this.#findRestored(allInstallations);
+    this.isRestored = this.#findRestoredDeliveries(allInstallations);
   }
 
   /** Returns the view installations of a process, in order. */
@@ -84,9 +87,9 @@ export class GroupHistory {
   }
 
   /**
-   * Returns the event at which a process discarded a message that had arrived, or {@linkcode NONE}.
-   * That is its first event in a view that excludes the sender, or in which the process itself
-   * rejoined.
+   * Given a message's arrival event, returns the event at which the receiver discarded the message,
+   * or {@linkcode NONE}. That is the receiver's first event in a view that excludes the sender, or
+   * in which the receiver rejoined.
    */
   droppedAt(arrival: number): number {
     const { process } = this.#index.columns;
@@ -99,20 +102,24 @@ export class GroupHistory {
     )?.eventAfter ?? NONE;
   }
 
-  #link(view: ReportedView, start: ViewInstallation, first: number): LinkedInstallation {
-    const lane = this.#index.lane(start.process);
-    const next = lane.findIndex((event) => event + first >= start.position);
+  #linkInstallation(
+    view: ReportedView,
+    installation: ViewInstallation,
+    excerptStart: number,
+  ): LinkedInstallation {
+    const lane = this.#index.lane(installation.process);
+    const nextRank = lane.findIndex((event) => event + excerptStart >= installation.position);
     return {
-      ...start,
+      ...installation,
       view,
-      eventBefore: (next < 0 ? lane.at(-1) : lane[next - 1]) ?? NONE,
-      eventAfter: lane[next] ?? NONE,
+      eventBefore: (nextRank < 0 ? lane.at(-1) : lane[nextRank - 1]) ?? NONE,
+      eventAfter: lane[nextRank] ?? NONE,
     };
   }
 
-  #findRestored(starts: readonly LinkedInstallation[]): Uint8Array {
+  #findRestoredDeliveries(installations: readonly LinkedInstallation[]): Uint8Array {
     const isRestored = new Uint8Array(this.#index.length);
-    for (const { process, eventBefore, restored } of starts) {
+    for (const { process, eventBefore, restored } of installations) {
       if (restored === 0 || eventBefore === NONE) continue;
       const end = this.#index.rankOf[eventBefore]! + 1;
       const lane = this.#index.lane(process);

@@ -14,7 +14,10 @@ export interface AxisSpan {
   readonly to: number;
 }
 
-/** A view, from its first installation at any member until that of the next view. */
+/**
+ * The span of a view, from its first installation at any member until the next view's first
+ * installation.
+ */
 export interface ViewBand extends AxisSpan {
   readonly view: ReportedView;
 }
@@ -25,7 +28,7 @@ export interface InstallationSpan extends AxisSpan {
   readonly at: number;
 }
 
-/** A segment of a lane. */
+/** A stretch of a lane during which the process's membership didn't change. */
 export interface LaneSegment extends AxisSpan {
   /** Whether the process was in the group. */
   readonly isMember: boolean;
@@ -55,8 +58,10 @@ export interface GroupLayout {
 export function layOutGroup(scene: Scene, axis: Axis): GroupLayout | null {
   const { group, index } = scene;
   if (group === null) return null;
-  const spans = group.views.map((linked) =>
-    linked.installations.map((start) => layOutInstallation(axis, linked, start))
+  const spans = group.views.map((linkedView) =>
+    linkedView.installations.map((installation) =>
+      layOutInstallation(axis, linkedView, installation)
+    )
   );
   const bandStarts = group.views.map(({ view }, i) =>
     i === 0 ? -Infinity : Math.min(
@@ -97,14 +102,14 @@ function layOutInstallation(
   const to = stallEvent === NONE
     ? axis.positionAt(installation.stalledSince)
     : positions[stallEvent]! - 0.5;
-  const min = Math.max(
+  const minPosition = Math.max(
     to,
     installation.eventBefore === NONE ? -Infinity : positions[installation.eventBefore]!,
   );
-  const max = installation.eventAfter === NONE
+  const maxPosition = installation.eventAfter === NONE
     ? Infinity
     : positions[installation.eventAfter]! - 0.5;
-  const at = Math.max(min, Math.min(axis.positionAt(installation.at), max));
+  const at = Math.max(minPosition, Math.min(axis.positionAt(installation.at), maxPosition));
   return installation.isJoiner
     ? { installation, from: at, to: at, at }
     : { installation, from: to - STALL_COLUMNS + 1, to, at };
@@ -114,33 +119,33 @@ function buildLaneHistory(
   scene: Scene,
   axis: Axis,
   bands: readonly ViewBand[],
-  starts: readonly InstallationSpan[],
+  installationSpans: readonly InstallationSpan[],
   process: number,
 ): LaneHistory {
   const spansByView = new Map(
-    starts.filter(({ installation }) => installation.process === process)
-      .map((spans) => [spans.installation.view, spans]),
+    installationSpans.filter(({ installation }) => installation.process === process)
+      .map((span) => [span.installation.view, span]),
   );
   const segments: LaneSegment[] = [];
   for (const { view, from, to } of bands) {
     const last = segments.at(-1);
-    const start = spansByView.get(view);
+    const installationSpan = spansByView.get(view);
     // A joiner counts as a member only after its state transfer.
     const isMember = view.members.includes(process) &&
-      (start !== undefined || last?.isMember !== false);
+      (installationSpan !== undefined || last?.isMember !== false);
     if (last === undefined && !isMember) continue; // The process hadn't started yet.
-    const segmentStart = isMember && from !== -Infinity ? start?.at ?? from : from;
+    const segmentStart = isMember && from !== -Infinity ? installationSpan?.at ?? from : from;
     if (last !== undefined) segments[segments.length - 1] = { ...last, to: segmentStart };
-    if (last?.isMember === isMember && start?.installation.isJoiner !== true) {
+    if (last?.isMember === isMember && installationSpan?.installation.isJoiner !== true) {
       segments[segments.length - 1] = { ...last, to };
     } else segments.push({ from: segmentStart, to, isMember });
   }
-  const end = findLaneExit(scene, axis, process);
-  if (end === null) return { segments, end };
+  const exit = findLaneExit(scene, axis, process);
+  if (exit === null) return { segments, end: exit };
   return {
-    segments: segments.filter(({ from }) => from < end.at)
-      .map((segment) => ({ ...segment, to: Math.min(segment.to, end.at) })),
-    end,
+    segments: segments.filter(({ from }) => from < exit.at)
+      .map((segment) => ({ ...segment, to: Math.min(segment.to, exit.at) })),
+    end: exit,
   };
 }
 

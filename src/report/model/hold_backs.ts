@@ -1,8 +1,8 @@
 /**
  * Finds the messages that a process held back between their arrival and their delivery.
  *
- * A message that is delivered in the very next step wasn't held back. A process's own messages
- * arrive when it multicasts them.
+ * A message that is delivered in the very next step wasn't held back. At its sender, a message
+ * counts as arriving when it is multicast.
  */
 
 import { DELIVER } from "../event_columns.ts";
@@ -13,9 +13,9 @@ import type { FaultBand } from "./fault_bands.ts";
 /** A message that waited between its arrival and its delivery. */
 export interface HoldBack {
   readonly message: number;
-  /** Its receipt, or its multicast. */
+  /** The message's receipt or, at its sender, its multicast. */
   readonly arrivalEvent: number;
-  /** Its delivery; {@linkcode NONE} if it is missing. */
+  /** The message's delivery; {@linkcode NONE} if there is none. */
   readonly deliveryEvent: number;
   /**
    * For an undelivered message, the event at which it was discarded; {@linkcode NONE} if it waited
@@ -23,7 +23,7 @@ export interface HoldBack {
    */
   readonly droppedAt: number;
   /**
-   * The row of its bar, from 0. Bars in a row never overlap, and there are as few rows as
+   * The row of the message's bar, from 0. Bars in a row never overlap, and there are as few rows as
    * possible.
    */
   readonly row: number;
@@ -63,15 +63,15 @@ function findHoldBacksAt(
   /** By event: the rows that become free at that event. */
   const rowsFreedAt = new Map<number, number[]>();
   const freeRows: number[] = [];
-  let rows = 0;
+  let rowCount = 0;
   for (const e of index.lane(process)) {
     for (const row of rowsFreedAt.get(e) ?? []) insertSorted(freeRows, row);
     if (!isIncluded(index.messageOf[e]!) || !isHeldBack(index, e)) continue;
     const deliveryEvent = index.deliveryOf[e]!;
-    const row = freeRows.shift() ?? rows++;
+    const row = freeRows.shift() ?? rowCount++;
     const dropEvent = deliveryEvent === NONE ? droppedAt(e) : NONE;
-    const end = deliveryEvent === NONE ? dropEvent : deliveryEvent;
-    if (end !== NONE) rowsFreedAt.set(end, [...rowsFreedAt.get(end) ?? [], row]);
+    const endEvent = deliveryEvent === NONE ? dropEvent : deliveryEvent;
+    if (endEvent !== NONE) rowsFreedAt.set(endEvent, [...rowsFreedAt.get(endEvent) ?? [], row]);
     entries.push({
       message: index.messageOf[e]!,
       arrivalEvent: e,
@@ -80,7 +80,7 @@ function findHoldBacksAt(
       row,
     });
   }
-  return { holdBacks: entries, rows };
+  return { holdBacks: entries, rows: rowCount };
 }
 
 /** Whether the message that arrived or was multicast with this event had to wait. */
@@ -88,14 +88,14 @@ function isHeldBack(index: EventIndex, event: number): boolean {
   if (index.columns.kind[event] === DELIVER) return false;
   const delivery = index.deliveryOf[event]!;
   if (delivery !== NONE) return index.isHeldBack(delivery);
-  return isWaiting(index, event);
+  return isHeldBackUntilEnd(index, event);
 }
 
 /**
- * Whether the message is still waiting at the end: this is its first event at the process, and no
- * delivery follows.
+ * Whether this event's message is still held back at the end: this is the message's first event at
+ * the process, and no delivery follows.
  */
-function isWaiting(index: EventIndex, event: number): boolean {
+function isHeldBackUntilEnd(index: EventIndex, event: number): boolean {
   const { process, kind } = index.columns;
   return index.eventsOf(index.messageOf[event]!).every((otherEvent) =>
     process[otherEvent] !== process[event] || otherEvent === event ||
@@ -114,8 +114,8 @@ export function computeQueueLengths(
   const deltas = new Int32Array(events.length + 1);
   for (const { arrivalEvent, deliveryEvent, droppedAt } of lane.holdBacks) {
     deltas[index.rankOf[arrivalEvent]!]!++;
-    const end = deliveryEvent === NONE ? droppedAt : deliveryEvent;
-    if (end !== NONE) deltas[index.rankOf[end]!]!--;
+    const endEvent = deliveryEvent === NONE ? droppedAt : deliveryEvent;
+    if (endEvent !== NONE) deltas[index.rankOf[endEvent]!]!--;
   }
   let length = 0;
   for (let rank = 0; rank < events.length; rank++) lengths[rank] = length += deltas[rank]!;

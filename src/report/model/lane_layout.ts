@@ -4,7 +4,7 @@
 export interface LaneLayout {
   /** The processes that have a lane. */
   readonly shownProcesses: readonly number[];
-  /** By process: the position of its lane; NaN if it has none. */
+  /** By process: the vertical position of its lane; NaN if it has no lane. */
   readonly yByProcess: Float64Array;
   /** The distance between lanes. */
   readonly gap: number;
@@ -15,7 +15,7 @@ export interface LaneLayout {
 
 /** The space above the first lane for the axis, in pixels. */
 const AXIS_PX = 48;
-/** The height of a row of faults. */
+/** The height of one row in the fault area above the lanes. */
 export const FAULT_ROW_PX = 17;
 /** The target height of all lanes together, and limits for the distance between them. */
 const TARGET_HEIGHT_PX = 468;
@@ -31,7 +31,7 @@ const FOOTER_PX = 44;
  * @param height The target height of all lanes together.
  */
 export function layOutLanes(
-  processes: number,
+  processCount: number,
   shownProcesses: readonly number[],
   { faultRows, hasBars, height = TARGET_HEIGHT_PX }: {
     readonly faultRows: number;
@@ -42,7 +42,7 @@ export function layOutLanes(
   const idealGap = height / Math.max(1, shownProcesses.length);
   const gap = Math.round(Math.min(MAX_GAP_PX, Math.max(MIN_GAP_PX, idealGap)));
   const top = AXIS_PX + faultRows * FAULT_ROW_PX;
-  const yByProcess = new Float64Array(processes).fill(NaN);
+  const yByProcess = new Float64Array(processCount).fill(NaN);
   shownProcesses.forEach((process, i) => yByProcess[process] = top + i * gap + 0.5);
   const barSpace = Math.max(6, gap * 0.64);
   const footer = hasBars ? Math.max(FOOTER_PX, Math.ceil(barSpace)) : FOOTER_PX;
@@ -58,8 +58,9 @@ export function layOutLanes(
 export type PixelRange = readonly [from: number, to: number];
 
 /**
- * Returns the free position nearest to `preferredX` and at most `maxShift` away, or null. The label
- * must stay at least `minGap` from the other labels.
+ * Returns the free position for a label's centre that is nearest to `preferredX` and at most
+ * `maxShift` away, or null if there is none. The label must stay at least `minGap` from the
+ * `occupied` ranges.
  */
 export function findLabelPosition(
   preferredX: number,
@@ -67,13 +68,13 @@ export function findLabelPosition(
   occupied: readonly PixelRange[],
   { minGap, maxShift }: { readonly minGap: number; readonly maxShift: number },
 ): number | null {
-  const distance = halfWidth + minGap;
+  const clearance = halfWidth + minGap;
   const isFree = (x: number) =>
-    occupied.every(([from, to]) => x <= from - distance || x >= to + distance);
+    occupied.every(([from, to]) => x <= from - clearance || x >= to + clearance);
   if (isFree(preferredX)) return preferredX;
   if (maxShift === 0) return null;
-  const candidates = occupied.flatMap(([from, to]) => [from - distance, to + distance]);
-  const offset = (x: number) => Math.abs(x - preferredX);
-  return candidates.filter((x) => offset(x) <= maxShift && isFree(x))
-    .sort((a, b) => offset(a) - offset(b))[0] ?? null;
+  const candidates = occupied.flatMap(([from, to]) => [from - clearance, to + clearance]);
+  const shiftOf = (x: number) => Math.abs(x - preferredX);
+  return candidates.filter((x) => shiftOf(x) <= maxShift && isFree(x))
+    .sort((a, b) => shiftOf(a) - shiftOf(b))[0] ?? null;
 }

@@ -1,6 +1,6 @@
 /**
- * A filter for messages: `2:17`, `2:10-20`, or `2` or `p2` for all of a sender's; several are
- * separated by commas or spaces.
+ * A filter for messages: `2:17` selects one message, `2:10-20` a range, and `2` or `p2` all
+ * messages of a sender. Several terms are separated by commas or spaces.
  */
 
 /** A range of one sender's messages. */
@@ -25,19 +25,19 @@ export class MessageFilter {
   /**
    * Parses a filter.
    *
-   * @param names The names of the processes, by number, which can be used instead of numbers.
-   * @param exists Whether any of a sender's messages in a range exists.
-   * @throws {RangeError} If the text is invalid; the message says why.
+   * @param names The process names, by process number. The filter may use them instead of numbers.
+   * @param hasMessages Whether the sender has any message in the range.
+   * @throws {RangeError} If the text is invalid; the error message says why.
    */
   static parse(
     text: string,
     names: readonly string[],
-    exists: (sender: number, first: number, last: number) => boolean = () => true,
+    hasMessages: (sender: number, first: number, last: number) => boolean = () => true,
   ): MessageFilter {
     const terms = text.split(/[\s,;]+/).filter((term) => term !== "");
     const ranges = terms.map((term) => {
       const range = parseRange(term, names);
-      if (exists(range.sender, range.first, range.last)) return range;
+      if (hasMessages(range.sender, range.first, range.last)) return range;
       throw new RangeError(`No such message: ${term}`);
     });
     return new MessageFilter(terms.join(", "), ranges);
@@ -80,15 +80,15 @@ function bySenderAndSeq(
 }
 
 function parseRange(term: string, names: readonly string[]): MessageRange {
-  const colon = term.lastIndexOf(":");
+  const colonIndex = term.lastIndexOf(":");
   const bareSender = findSender(term, names);
   if (bareSender >= 0) return { sender: bareSender, first: 0, last: Infinity };
-  if (colon < 0) throw new RangeError(`No such process: ${term}`);
-  const sender = findSender(term.slice(0, colon), names);
-  if (sender < 0 && colon > 0) {
-    throw new RangeError(`No such process: ${term.slice(0, colon)}`);
+  if (colonIndex < 0) throw new RangeError(`No such process: ${term}`);
+  const sender = findSender(term.slice(0, colonIndex), names);
+  if (sender < 0 && colonIndex > 0) {
+    throw new RangeError(`No such process: ${term.slice(0, colonIndex)}`);
   }
-  const match = /^(\d+)(?:-(\d+))?$/.exec(term.slice(colon + 1));
+  const match = /^(\d+)(?:-(\d+))?$/.exec(term.slice(colonIndex + 1));
   if (match === null || sender < 0) {
     throw new RangeError(`Invalid message ${term}: expected 2:17, 2:10-20 or 2`);
   }
@@ -101,8 +101,8 @@ function parseRange(term: string, names: readonly string[]): MessageRange {
 function findSender(term: string, names: readonly string[]): number {
   const indexByName = names.indexOf(term);
   if (indexByName >= 0) return indexByName;
-  const number = /^p?(\d+)$/.exec(term)?.[1];
-  if (number === undefined) return -1;
-  const indexByNumber = names.indexOf(number);
-  return indexByNumber >= 0 ? indexByNumber : Number(number) < names.length ? Number(number) : -1;
+  const digits = /^p?(\d+)$/.exec(term)?.[1];
+  if (digits === undefined) return -1;
+  const indexByNumber = names.indexOf(digits);
+  return indexByNumber >= 0 ? indexByNumber : Number(digits) < names.length ? Number(digits) : -1;
 }

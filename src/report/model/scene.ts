@@ -22,13 +22,16 @@ export interface Scene extends EventContext {
   readonly axes: Readonly<Record<AxisKind, Axis | null>>;
   /** The events that are shown, in order. */
   readonly shownEvents: Int32Array;
-  /** Whether the diagram opens at a membership change, unless a required property was violated. */
+  /**
+   * Whether the diagram opens at a membership change. A violation of a required property takes
+   * precedence.
+   */
   readonly opensAtViewChange: boolean;
   /** The violation at which the diagram opens; null to open at the start. */
   readonly initialViolation: ViolationEvent | null;
   readonly violations: readonly ViolationEvent[];
   readonly flights: readonly FlightLine[];
-  /** By event: 1 if the network trace shows how its message arrived. */
+  /** By event: 1 if the network trace shows how the event's message arrived. */
   readonly isTraced: Uint8Array;
   /** The messages in transit, for a run in progress. */
   readonly inTransit: readonly MessageInTransit[];
@@ -47,8 +50,8 @@ export function createScene(report: MulticastRunReport, events: EventColumns): S
   );
   const names = processLabels(processes);
   const startAt = log?.startAt ?? 0;
-  const time = buildTimeAxis(index);
-  const sharesClock = report.summary.latencyOf === "last-delivery" && time !== null &&
+  const timeAxis = buildTimeAxis(index);
+  const sharesClock = report.summary.latencyOf === "last-delivery" && timeAxis !== null &&
     clocksAgree(index);
   const extent = runExtent(report, index);
   const flights = trace === null ? [] : buildFlightLines(index, trace, startAt, extent === "part");
@@ -62,7 +65,7 @@ export function createScene(report: MulticastRunReport, events: EventColumns): S
     sharesClock,
     extent,
     unloggedCauses: UNLOGGED_CAUSES.get(report.summary.order) ?? null,
-    axes: { order: buildOrderAxis(index, isVisible, stallGaps(group)), time },
+    axes: { order: buildOrderAxis(index, isVisible, stallGaps(group)), time: timeAxis },
     shownEvents: Int32Array.from(events.kind, (_, event) => event).filter(isVisible),
     opensAtViewChange,
     initialViolation: findInitialViolation(
@@ -71,7 +74,7 @@ export function createScene(report: MulticastRunReport, events: EventColumns): S
     ),
     violations: findViolationEvents(index, verdicts),
     flights,
-    isTraced: findTraced(index, flights),
+    isTraced: findTracedEvents(index, flights),
     inTransit: extent === "growing"
       ? findMessagesInTransit(
         index,
@@ -92,8 +95,8 @@ export function filterScene(scene: Scene, isShown: (event: number) => boolean): 
   if (shownEvents.length === index.length && scene.shownEvents.length === index.length) {
     return scene;
   }
-  const order = buildOrderAxis(index, isVisible, stallGaps(group));
-  return { ...scene, shownEvents, axes: { ...axes, order } };
+  const orderAxis = buildOrderAxis(index, isVisible, stallGaps(group));
+  return { ...scene, shownEvents, axes: { ...axes, order: orderAxis } };
 }
 
 function stallGaps(group: GroupHistory | null): ReadonlyMap<number, number> {
@@ -102,8 +105,8 @@ function stallGaps(group: GroupHistory | null): ReadonlyMap<number, number> {
 }
 
 /**
- * For each order, the causes of deliveries that logs don't record. Causal order has none, because a
- * vector clock travels with its message.
+ * For each ordering protocol, the causes of deliveries that the logs don't record. Causal order has
+ * none, because a vector clock travels with its message.
  */
 const UNLOGGED_CAUSES: ReadonlyMap<string, string> = new Map([
   ["lamport", "the acknowledgements and clocks"],
@@ -112,11 +115,11 @@ const UNLOGGED_CAUSES: ReadonlyMap<string, string> = new Map([
 
 function runExtent({ log, summary }: MulticastRunReport, index: EventIndex): RunExtent {
   if (log !== null && index.length < log.total) return "part";
-  // A run with logs gets its message count only when it finishes.
+  // In a run with logs, the message count is null until the run finishes.
   return log !== null && summary.messages === null ? "growing" : "whole";
 }
 
-function findTraced(index: EventIndex, flights: readonly FlightLine[]): Uint8Array {
+function findTracedEvents(index: EventIndex, flights: readonly FlightLine[]): Uint8Array {
   const traced = new Set(
     flights.map(({ message, flight }) => message * index.processes + flight.to),
   );

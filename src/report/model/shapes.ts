@@ -23,14 +23,17 @@ export function processShape(process: number): readonly OutlinePoint[] {
   return SHAPES[process % SHAPES.length]!;
 }
 
-/** Returns the corners clockwise. `rotation` is a fraction of the angle between two corners. */
+/**
+ * Returns a polygon's corners, clockwise. `rotation` is a fraction of the angle between two
+ * corners.
+ */
 function polygon(
-  corners: number,
+  cornerCount: number,
   radiusAt: (corner: number) => number,
   rotation = 0,
 ): OutlinePoint[] {
-  return Array.from({ length: corners }, (_, corner) => {
-    const angle = 2 * Math.PI * (corner + rotation) / corners;
+  return Array.from({ length: cornerCount }, (_, corner) => {
+    const angle = 2 * Math.PI * (corner + rotation) / cornerCount;
     return [radiusAt(corner) * Math.sin(angle), -radiusAt(corner) * Math.cos(angle)];
   });
 }

@@ -12,7 +12,7 @@ import {
 } from "./viewport.ts";
 import { violationsAt } from "./violation_events.ts";
 
-/** The number of events shown initially if they fit, and the width of one in pixels. */
+/** The number of events shown initially if they fit, and the width needed per event, in pixels. */
 const INITIAL_EVENTS = 300;
 const EVENT_PX = 3.4;
 /** The minimum number of events shown initially, on the narrowest screen. */
@@ -25,8 +25,11 @@ const PADDING = 0.015;
 const VIOLATION_MARGIN = 0.08;
 /** The minimum distance between a violation's events on one lane, so that both are visible. */
 const MIN_SEPARATION_PX = 12;
-/** A window this many times wider than the initial one is narrowed to reveal an event. */
-const WIDE_FACTOR = 4;
+/**
+ * To reveal an event, zoom in if the window is more than this many times as wide as the initial
+ * one.
+ */
+const ZOOM_IN_THRESHOLD = 4;
 
 /** The viewport of a diagram. All positions refer to the current axis. */
 export class TimeWindow {
@@ -36,12 +39,12 @@ export class TimeWindow {
   #viewport: Viewport = { start: 0, end: 1 };
   /** Whether to keep showing the whole run as it grows. */
   #showsAll = false;
-  readonly #width: () => number;
+  readonly #getWidthPx: () => number;
 
-  /** Opens at the scene's violation. `width` returns the width in pixels. */
-  constructor(scene: Scene, width: () => number, kind: AxisKind = "order") {
+  /** Opens the window at the scene's initial violation. `getWidthPx` returns the plot's width. */
+  constructor(scene: Scene, getWidthPx: () => number, kind: AxisKind = "order") {
     this.#scene = scene;
-    this.#width = width;
+    this.#getWidthPx = getWidthPx;
     this.#axisKind = scene.axes[kind] === null ? "order" : kind;
     const initialEvent = scene.initialViolation?.event ?? NONE;
     this.#updateFullRange();
@@ -64,17 +67,17 @@ export class TimeWindow {
 
   /**
    * Switches to a later scene of the same run. A window that shows the newest events follows them;
-   * otherwise it doesn't move.
+   * any other window stays where it is.
    */
   grow(scene: Scene): void {
     const { start, end } = this.#viewport;
     const isFollowing = end >= this.#fullRange.end;
-    const showedAll = isFollowing && start <= this.#fullRange.start;
+    const wasShowingAll = isFollowing && start <= this.#fullRange.start;
     this.#scene = scene;
     if (scene.axes[this.#axisKind] === null) this.#axisKind = "order";
     this.#updateFullRange();
     if (this.#showsAll) this.showAll();
-    else if (showedAll) this.#viewport = this.#viewportAround(scene.index.length - 1);
+    else if (wasShowingAll) this.#viewport = this.#viewportAround(scene.index.length - 1);
     else if (isFollowing) {
       this.setViewport({ start: this.#fullRange.end - (end - start), end: this.#fullRange.end });
     } else this.setViewport({ start, end });
@@ -82,17 +85,17 @@ export class TimeWindow {
 
   /** Switches to a differently filtered scene of the same run, staying at about the same events. */
   refilter(scene: Scene): void {
-    const middle = (this.edgeEvent("first") + this.edgeEvent("last")) >> 1;
+    const middleEvent = (this.edgeEvent("first") + this.edgeEvent("last")) >> 1;
     this.#scene = scene;
     if (this.#axisKind === "time") return;
     this.#updateFullRange();
     if (this.#showsAll) this.showAll();
-    else this.#viewport = this.#viewportAround(middle);
+    else this.#viewport = this.#viewportAround(middleEvent);
   }
 
   /**
-   * Changes the axis, if it is available. The same events stay visible, and so does `event`
-   * (unless it is -1).
+   * Switches to another axis, if the scene has it. The same events stay visible, and so does
+   * `event`, unless it is {@linkcode NONE}.
    */
   setAxis(kind: AxisKind, event: number): void {
     if (this.#scene.axes[kind] === null || kind === this.#axisKind) return;
@@ -118,15 +121,18 @@ export class TimeWindow {
     this.#showsAll = true;
   }
 
-  /** Returns the first or last visible event, or that of the whole run if none is visible. */
-  edgeEvent(end: "first" | "last"): number {
+  /**
+   * Returns the first or last visible event. If none is visible, returns the first or last event of
+   * the run.
+   */
+  edgeEvent(edge: "first" | "last"): number {
     const { positions } = this.axis;
     const { start, end: last } = this.#viewport;
     const isInside = (position: number) => position >= start && position <= last;
-    const event = end === "first"
+    const event = edge === "first"
       ? positions.findIndex(isInside)
       : positions.findLastIndex(isInside);
-    return event >= 0 ? event : end === "first" ? 0 : positions.length - 1;
+    return event >= 0 ? event : edge === "first" ? 0 : positions.length - 1;
   }
 
   /** Moves by a fraction of the window's width, to the left if negative. */
@@ -135,8 +141,8 @@ export class TimeWindow {
   }
 
   /**
-   * Shows `factor` times as much, keeping the point at `fraction` of the width fixed. Returns
-   * whether anything changed.
+   * Multiplies the window's span by `factor`, keeping the point at `fraction` of the width fixed.
+   * Returns whether the span changed.
    */
   zoom(factor: number, fraction: number): boolean {
     const { start, end } = this.#viewport;
@@ -145,11 +151,11 @@ export class TimeWindow {
   }
 
   /** Moves to the start or the end of the run. */
-  goTo(end: "first" | "last"): void {
+  goTo(edge: "first" | "last"): void {
     const span = this.#viewport.end - this.#viewport.start;
     const { start: first, end: last } = this.#fullRange;
     this.setViewport(
-      end === "first" ? { start: first, end: first + span } : { start: last - span, end: last },
+      edge === "first" ? { start: first, end: first + span } : { start: last - span, end: last },
     );
   }
 
@@ -161,22 +167,23 @@ export class TimeWindow {
 
   /** Moves to an event, and zooms in if necessary to distinguish it from others. */
   reveal(event: number): void {
-    const nearViewport = this.#viewportAround(event);
+    const closeUpViewport = this.#viewportAround(event);
     const { start, end } = this.#viewport;
-    const isWide = end - start > WIDE_FACTOR * (nearViewport.end - nearViewport.start);
+    const needsZoom =
+      end - start > ZOOM_IN_THRESHOLD * (closeUpViewport.end - closeUpViewport.start);
     this.setViewport(
-      isWide ? nearViewport : revealPosition(this.#viewport, this.axis.positions[event]!),
+      needsZoom ? closeUpViewport : revealPosition(this.#viewport, this.axis.positions[event]!),
     );
   }
 
   /**
-   * Like `reveal`, but for all events of a violation. If some of them coincide in real time,
-   * switches to the order axis.
+   * Like `reveal`, but for all events of a violation. Switches to the order axis if some of those
+   * events overlap on the time axis.
    */
   revealViolation(event: number): void {
     this.reveal(event);
     this.#widenToViolations(event);
-    if (this.#axisKind === "order" || !this.#hasOverlap(event)) return;
+    if (this.#axisKind === "order" || !this.#hasOverlappingEvents(event)) return;
     this.setAxis("order", event);
     this.#widenToViolations(event);
   }
@@ -205,10 +212,10 @@ export class TimeWindow {
   }
 
   /** Whether two events of a violation at this event are too close to distinguish. */
-  #hasOverlap(event: number): boolean {
+  #hasOverlappingEvents(event: number): boolean {
     const { violations, index: { columns: { process } } } = this.#scene;
     const { start, end } = this.#viewport;
-    const minSeparation = MIN_SEPARATION_PX / this.#width() * (end - start);
+    const minSeparation = MIN_SEPARATION_PX / this.#getWidthPx() * (end - start);
     const { positions } = this.axis;
     return violationsAt(violations, event).some((events) =>
       events.some((a) =>
@@ -233,8 +240,11 @@ export class TimeWindow {
     const { shownEvents } = this.#scene;
     const shownCount = shownEvents.length;
     if (shownCount === 0) return this.#fullRange;
-    const padding = Math.max(MIN_INITIAL_EVENTS, Math.round(this.#width() / EVENT_PX));
-    const count = Math.min(INITIAL_EVENTS, padding);
+    const fittingEventCount = Math.max(
+      MIN_INITIAL_EVENTS,
+      Math.round(this.#getWidthPx() / EVENT_PX),
+    );
+    const count = Math.min(INITIAL_EVENTS, fittingEventCount);
     const rank = upperBound(shownEvents, event) - 1;
     const first = Math.max(0, Math.min(rank - (count >> 1), shownCount - count));
     const window = this.#viewportBetween(

@@ -20,7 +20,7 @@ export function describeMembershipChanges(
 ): string[] {
   const isRejoining = (process: number) =>
     views.some((view) => view.number < number && view.members.includes(process));
-  const describeGroup = (
+  const describeProcesses = (
     processes: readonly number[],
     [singularVerb, pluralVerb]: readonly [string, string],
   ) =>
@@ -29,12 +29,12 @@ export function describeMembershipChanges(
     }`;
   return [
     ...Map.groupBy(left, ({ why }) => why).entries()
-      .map(([why, group]) =>
-        describeGroup(group.map(({ process }) => process), DEPARTURE_VERBS[why])
+      .map(([why, departures]) =>
+        describeProcesses(departures.map(({ process }) => process), DEPARTURE_VERBS[why])
       ),
     ...Map.groupBy(joined, isRejoining).entries()
-      .map(([rejoined, group]) =>
-        describeGroup(group, rejoined ? ["rejoined", "rejoined"] : ["joined", "joined"])
+      .map(([hasRejoined, joiners]) =>
+        describeProcesses(joiners, hasRejoined ? ["rejoined", "rejoined"] : ["joined", "joined"])
       ),
   ];
 }
@@ -48,15 +48,18 @@ export function memberNames({ members }: ReportedView, names: readonly string[])
   return members.map((process) => processName(names, process)).join(", ");
 }
 
-/** Summarizes the cost of all view changes, without a full stop. Returns null if it is unknown. */
+/**
+ * Summarizes the cost of all view changes, without a full stop. Returns null if the cost is
+ * unknown.
+ */
 export function describeViewChangeCosts(views: readonly ReportedView[]): string | null {
   const costs = views.slice(1).flatMap((view) => computeViewChangeCost(view) ?? []);
   if (costs.length === 0) return null;
-  const max = (select: (cost: ViewChangeCost) => number) => Math.max(...costs.map(select));
-  return `the longest stall was ${formatMillis(max((cost) => cost.stallMs))}` +
-    (max((cost) => cost.waitingMessages) === 0
+  const maxOf = (select: (cost: ViewChangeCost) => number) => Math.max(...costs.map(select));
+  return `the longest stall was ${formatMillis(maxOf((cost) => cost.stallMs))}` +
+    (maxOf((cost) => cost.waitingMessages) === 0
       ? ""
-      : `, and messages waited for up to ${formatMillis(max((cost) => cost.longestWaitMs))}`);
+      : `, and messages waited for up to ${formatMillis(maxOf((cost) => cost.longestWaitMs))}`);
 }
 
 /** Describes a view, in a sentence without a full stop. */
@@ -102,7 +105,10 @@ export interface ViewChangeCost {
   readonly longestWaitMs: number;
 }
 
-/** Returns the cost of a view change to the surviving members, or null if no log records it. */
+/**
+ * Returns the cost of a view change to the surviving members, or null if no log records a
+ * survivor's installation.
+ */
 export function computeViewChangeCost({ installations }: ReportedView): ViewChangeCost | null {
   const survivors = installations.filter(({ isJoiner }) => !isJoiner);
   if (survivors.length === 0) return null;

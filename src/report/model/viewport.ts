@@ -11,7 +11,7 @@ export interface Viewport {
 
 /**
  * Moves and resizes a window so that it lies within `fullRange` and is at least `minSpan` wide. A
- * window that touches an end snaps to it.
+ * window that reaches an end of `fullRange` is aligned exactly with that end.
  */
 export function clampViewport(
   fullRange: Viewport,
@@ -22,15 +22,15 @@ export function clampViewport(
   if (span >= fullRange.end - fullRange.start) {
     return { start: fullRange.start, end: fullRange.end };
   }
-  const first = (start + end - span) / 2;
+  const newStart = (start + end - span) / 2;
   const tolerance = span * TOLERANCE;
-  if (first <= fullRange.start + tolerance) {
+  if (newStart <= fullRange.start + tolerance) {
     return { start: fullRange.start, end: fullRange.start + span };
   }
-  if (first + span >= fullRange.end - tolerance) {
+  if (newStart + span >= fullRange.end - tolerance) {
     return { start: fullRange.end - span, end: fullRange.end };
   }
-  return { start: first, end: first + span };
+  return { start: newStart, end: newStart + span };
 }
 
 /** Returns a window `factor` times as wide, in which `anchor` keeps its screen position. */
@@ -44,7 +44,10 @@ export function panViewport({ start, end }: Viewport, fraction: number): Viewpor
   return { start: start + distance, end: end + distance };
 }
 
-/** Centres the window on a position, unless the position is already well within it. */
+/**
+ * Centres the window on a position, unless the position is already in the middle 80 % of the
+ * window.
+ */
 export function revealPosition(viewport: Viewport, position: number): Viewport {
   const { start, end } = viewport;
   const margin = (end - start) * 0.1;

@@ -5,7 +5,10 @@ import { DELIVER } from "../event_columns.ts";
 import type { ReportedVerdict, ViolatingDelivery } from "../report_data.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 
-/** Returns the event that a checker pointed to, or {@linkcode NONE} if it is missing. */
+/**
+ * Returns the event of a delivery that a checker reported, or {@linkcode NONE} if the index doesn't
+ * contain it.
+ */
 export function findDeliveryEvent(
   index: EventIndex,
   property: string,
@@ -16,8 +19,10 @@ export function findDeliveryEvent(
     ? index.lane(process)[position] ?? NONE
     : index.deliveryAt(process, position);
   if (event === NONE) return NONE;
-  const m = index.messageOf[event]!;
-  return `${index.senderOf(m)}:${index.seqOf(m)}` === message ? event : NONE;
+  const messageNumber = index.messageOf[event]!;
+  return `${index.senderOf(messageNumber)}:${index.seqOf(messageNumber)}` === message
+    ? event
+    : NONE;
 }
 
 /**
@@ -26,25 +31,26 @@ export function findDeliveryEvent(
  */
 export function findVerdictEvent(index: EventIndex, verdict: ReportedVerdict): number {
   const { property, violatingDeliveries } = verdict;
-  const deliveries = violatingDeliveries.map((sighting) =>
-    findDeliveryEvent(index, property, sighting)
+  const deliveries = violatingDeliveries.map((delivery) =>
+    findDeliveryEvent(index, property, delivery)
   );
-  return deliveries.find((event) => event !== NONE) ?? findMarkedEvents(index, verdict)[0] ?? NONE;
+  return deliveries.find((event) => event !== NONE) ?? findEventsOfVerdict(index, verdict)[0] ??
+    NONE;
 }
 
 /**
  * Returns the events of a violation. A missing delivery is represented by the message's last event
  * at that process, or else by its multicast.
  */
-function findMarkedEvents(
+function findEventsOfVerdict(
   index: EventIndex,
   { property, violatingDeliveries }: ReportedVerdict,
 ): number[] {
-  return violatingDeliveries.map((sighting) => {
-    if (sighting.position >= 0) return findDeliveryEvent(index, property, sighting);
-    const message = findMessage(index, sighting.message);
+  return violatingDeliveries.map((delivery) => {
+    if (delivery.position >= 0) return findDeliveryEvent(index, property, delivery);
+    const message = findMessage(index, delivery.message);
     if (message < 0) return NONE;
-    return lastEventAt(index, message, sighting.process) ?? index.multicastOf(message);
+    return lastEventAt(index, message, delivery.process) ?? index.multicastOf(message);
   }).filter((event) => event !== NONE);
 }
 
@@ -55,8 +61,8 @@ export interface ViolationEvent {
 }
 
 /**
- * Returns the violation at which a diagram opens: the earliest one of a required property, or else
- * of any property. Returns null if there is none.
+ * Returns the violation at which a diagram opens: the earliest violation of a required property or,
+ * failing that, of any property. Returns null if there is none.
  */
 export function findInitialViolation(
   index: EventIndex,
@@ -75,7 +81,7 @@ export function findViolationEvents(
   verdicts: readonly ReportedVerdict[],
 ): ViolationEvent[] {
   return verdicts.filter(({ outcome }) => outcome === "violated").flatMap((verdict) =>
-    findMarkedEvents(index, verdict).map((event) => ({ event, verdict }))
+    findEventsOfVerdict(index, verdict).map((event) => ({ event, verdict }))
   );
 }
 
@@ -89,30 +95,35 @@ export function violationsAt(violations: readonly ViolationEvent[], event: numbe
 }
 
 /**
- * Returns all events that the descriptions of an event's violations refer to: the violating events,
- * the multicasts and arrivals of their messages, and each sender's earlier deliveries of the other
- * messages.
+ * Returns all events that are mentioned in the descriptions of the violations at `event`: the
+ * violating events, the multicasts and arrivals of their messages, and each sender's earlier
+ * deliveries of the other messages.
  */
 export function findRelatedEvents(
   index: EventIndex,
   violations: readonly ViolationEvent[],
   event: number,
 ): ReadonlySet<number> {
-  const marked = violationsAt(violations, event).flat();
-  const messages = [...new Set(marked.map((markedEvent) => index.messageOf[markedEvent]!))];
+  const violatingEvents = violationsAt(violations, event).flat();
+  const messages = [
+    ...new Set(violatingEvents.map((violatingEvent) => index.messageOf[violatingEvent]!)),
+  ];
   const multicasts = messages.map((message) => index.multicastOf(message));
   const earlierDeliveries = multicasts.flatMap((multicast) =>
     messages.map((message) => deliveryBefore(index, message, multicast))
   );
-  const arrivals = [...marked, ...earlierDeliveries].map((markedEvent) =>
-    index.arrivalOf[markedEvent] ?? NONE
+  const arrivals = [...violatingEvents, ...earlierDeliveries].map((relatedEvent) =>
+    index.arrivalOf[relatedEvent] ?? NONE
   );
-  const related = new Set([...marked, ...multicasts, ...earlierDeliveries, ...arrivals]);
+  const related = new Set([...violatingEvents, ...multicasts, ...earlierDeliveries, ...arrivals]);
   related.delete(NONE);
   return related;
 }
 
-/** Returns the sender's delivery of a message before a multicast, or {@linkcode NONE}. */
+/**
+ * Returns the event at which the sender of `multicast` had earlier delivered `message`, or
+ * {@linkcode NONE}.
+ */
 function deliveryBefore(index: EventIndex, message: number, multicast: number): number {
   if (multicast === NONE) return NONE;
   const { kind, process } = index.columns;
@@ -125,7 +136,10 @@ function lastEventAt(index: EventIndex, message: number, process: number): numbe
   return index.eventsOf(message).findLast((event) => index.columns.process[event] === process);
 }
 
-/** Returns the number of a message named like "2:17", or -1 if it has no events. */
+/**
+ * Given a name such as "2:17", returns the message's number in the index, or -1 if the message has
+ * no events.
+ */
 function findMessage(index: EventIndex, name: string): number {
   const [sender, seq] = name.split(":").map(Number);
   return index.find(sender ?? NaN, seq ?? NaN);

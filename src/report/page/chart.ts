@@ -11,7 +11,7 @@ interface ChartCursor {
   readonly lanes?: readonly number[];
 }
 
-const RING_PX = 8;
+const RING_RADIUS_PX = 8;
 
 /**
  * Draws the cursor: a line with a triangle on top, and a ring in each lane involved. Only charts
@@ -25,17 +25,17 @@ function drawCursor(plot: Element, cursor: ChartCursor | null): void {
   const y = getScale("y");
   const [from, to] = x.domain as [number, number];
   if (cursor.x < from || cursor.x > to) return;
-  const at = x.apply(cursor.x);
+  const cursorPx = x.apply(cursor.x);
   const [top, bottom] = [...y.range as [number, number]].sort((a, b) => a - b);
   const group = svgElement("g", { class: "present", "pointer-events": "none" });
   group.append(
-    svgElement("path", { d: `M${at} ${top}V${bottom}`, class: "line" }),
-    svgElement("path", { d: `M${at - 6} ${top}h12l-6 9z`, class: "head" }),
+    svgElement("path", { d: `M${cursorPx} ${top}V${bottom}`, class: "line" }),
+    svgElement("path", { d: `M${cursorPx - 6} ${top}h12l-6 9z`, class: "head" }),
     ...(cursor.lanes ?? []).map((lane, i) =>
       svgElement("circle", {
-        cx: at,
+        cx: cursorPx,
         cy: y.apply(lane + 0.5),
-        r: i === 0 ? RING_PX : RING_PX / 2,
+        r: i === 0 ? RING_RADIUS_PX : RING_RADIUS_PX / 2,
         class: "ring",
       })
     ),
@@ -119,7 +119,7 @@ export function createChart(options: ChartOptions): Chart {
 /** Creates a collapsible table whose content is built when it is first opened. */
 export function collapsibleTable(
   title: string,
-  build: () => HTMLElement,
+  buildTable: () => HTMLElement,
   { summary = "As a table", isOpen = false } = {},
 ): HTMLElement {
   const container = h("div", {
@@ -130,7 +130,7 @@ export function collapsibleTable(
   });
   const details = h("details", {}, h("summary", {}, summary), container);
   details.addEventListener("toggle", () => {
-    if (details.open && container.childElementCount === 0) container.append(build());
+    if (details.open && container.childElementCount === 0) container.append(buildTable());
   });
   details.open = isOpen;
   return details;
@@ -170,5 +170,5 @@ export function dataTable(
   );
 }
 
-/** Matches a number with an optional error, unit and check mark, or an empty cell. */
+/** Matches a number with an optional margin of error, unit and check mark, or an empty cell. */
 const NUMERIC_CELL = /^[-+–]?[\d.,e-]*( ±\s[\d.]+)?( ?(ms|s|%|B|[kM]B\/s))?( [✓✗?])?$/;

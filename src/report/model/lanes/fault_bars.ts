@@ -29,18 +29,20 @@ const STYLES: Readonly<Record<FaultSpan["kind"], FaultStyle>> = {
   deletion: { label: "", fill: "var(--bad)", opacity: 1 },
 };
 
-/** Instantaneous faults have no room for a label. These are their names in tooltips and tables. */
-const INSTANT_NAMES: Readonly<Partial<Record<FaultSpan["kind"], string>>> = {
+/**
+ * The names of instantaneous faults in tooltips and tables. Their bars have no room for a label.
+ */
+const INSTANT_FAULT_NAMES: Readonly<Partial<Record<FaultSpan["kind"], string>>> = {
   clock: "clock changed",
   restore: "store restored",
   deletion: "messages deleted",
 };
 
-/** The number of link fault rows in a lane, and the maximum number of such lanes. */
-const LINK_ROWS = 2;
+/** The number of rows in each lane of link faults, and the maximum number of these lanes. */
+const ROWS_PER_LINK_LANE = 2;
 const MAX_LINK_LANES = 4;
-/** Faults that don't fit are drawn in the last row, over others. */
-const LAST_ROW = LINK_ROWS * MAX_LINK_LANES - 1;
+/** Link faults that don't fit are drawn in the last row, where they overlap. */
+const LAST_ROW = ROWS_PER_LINK_LANE * MAX_LINK_LANES - 1;
 
 /** Returns a full-height bar in the affected process's lane for each process fault. */
 export function buildProcessFaultBars(
@@ -82,8 +84,8 @@ export function buildServerFaultBars(
       top: 0.02,
       bottom: 0.98,
       ...STYLES[kind],
-      tooltip: kind in INSTANT_NAMES
-        ? `${name}: ${INSTANT_NAMES[kind]}\n${formatTimestamp(at)}`
+      tooltip: kind in INSTANT_FAULT_NAMES
+        ? `${name}: ${INSTANT_FAULT_NAMES[kind]}\n${formatTimestamp(at)}`
         : `${name}: ${STYLES[kind].label}\n${formatInterval(at, end)}`,
     })
   );
@@ -98,24 +100,24 @@ export function layOutLinkFaults(
   const spans = faults.filter(({ links }) => links.length > 0)
     .map((fault) => ({ ...fault, from: fault.at, to: fault.end ?? durationMs }));
   const rows = assignRows(spans, LAST_ROW + 1);
-  const lanes = Math.ceil((Math.max(-1, ...rows) + 1) / LINK_ROWS);
+  const laneCount = Math.ceil((Math.max(-1, ...rows) + 1) / ROWS_PER_LINK_LANE);
   const bars = spans.map(({ kind, links, at, end, from, to }, i) => {
     const { label, ...style } = STYLES[kind];
     const text = `${label}: ${describeLinks(links, names)}`;
     const row = rows[i]!;
     return createBar({
       kind: `link ${i}`,
-      lane: Math.floor(row / LINK_ROWS),
+      lane: Math.floor(row / ROWS_PER_LINK_LANE),
       from,
       to,
       ...style,
       label: row < LAST_ROW ? text : "",
       tooltip: `${text}\n${formatInterval(at, end)}`,
-      top: 0.04 + 0.94 * (row % LINK_ROWS) / LINK_ROWS,
-      bottom: 0.04 + 0.94 * (row % LINK_ROWS + 0.9) / LINK_ROWS,
+      top: 0.04 + 0.94 * (row % ROWS_PER_LINK_LANE) / ROWS_PER_LINK_LANE,
+      bottom: 0.04 + 0.94 * (row % ROWS_PER_LINK_LANE + 0.9) / ROWS_PER_LINK_LANE,
     });
   });
-  return { lanes: Array.from({ length: lanes }, (_, lane) => lane === 0 ? "links" : ""), bars };
+  return { lanes: Array.from({ length: laneCount }, (_, lane) => lane === 0 ? "links" : ""), bars };
 }
 
 /** Returns the vertical rules that mark when the faults ended and when the system had settled. */
@@ -131,7 +133,7 @@ export function buildFaultTableRows(
   serverName: string,
 ): string[][] {
   return faults.map(({ kind, process, links, at, end }) => [
-    INSTANT_NAMES[kind] ?? STYLES[kind].label,
+    INSTANT_FAULT_NAMES[kind] ?? STYLES[kind].label,
     links.length > 0
       ? describeLinks(links, names)
       : process === null
@@ -154,7 +156,7 @@ export function describeLinks(links: FaultSpan["links"], names: readonly string[
   const labels = pairs.map(({ from, to }) =>
     `${nameOf(from)} ${hasLink(to, from) ? "⇄" : "→"} ${nameOf(to)}`
   );
-  const isolated = findIsolated(links, names.length);
+  const isolated = findIsolatedProcess(links, names.length);
   if (isolated !== null && labels.length > 1) return `${nameOf(isolated)} ⇄ all others`;
   if (labels.length <= MAX_LINKS_NAMED) return labels.join(", ");
   return `${labels.slice(0, MAX_LINKS_NAMED).join(", ")} and ${
@@ -163,7 +165,7 @@ export function describeLinks(links: FaultSpan["links"], names: readonly string[
 }
 
 /** Returns the process that is cut off from all others in both directions, or null. */
-function findIsolated(links: FaultSpan["links"], processCount: number): number | null {
+function findIsolatedProcess(links: FaultSpan["links"], processCount: number): number | null {
   if (links.length !== 2 * (processCount - 1)) return null;
   for (let process = 0; process < processCount; process++) {
     if (links.every(({ from, to }) => from === process || to === process)) return process;

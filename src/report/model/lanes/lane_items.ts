@@ -4,7 +4,7 @@ import type { TimeSpan } from "./window_bounds.ts";
 
 /** An item with a duration. */
 export interface LaneBar {
-  /** Sub-pixel bars of the same kind are merged. */
+  /** Overlapping bars of the same kind are merged if they are narrower than a pixel. */
   readonly kind: string;
   readonly lane: number;
   readonly from: number;
@@ -71,32 +71,32 @@ export function createBar(
 }
 
 /**
- * Returns the bars in the window, clipped to it. Of overlapping bars shorter than `pixelMs`, only
- * one is kept for each kind and lane.
+ * Returns the bars in the window, clipped to its edges. Where bars of the same kind and lane
+ * overlap and are narrower than a pixel, only one is kept.
  */
 export function clipBars(
   bars: readonly LaneBar[],
   { from, to }: TimeSpan,
-  pixelMs: number,
+  msPerPixel: number,
 ): LaneBar[] {
-  const drawnTo = new Map<string, number>();
+  const drawnUntil = new Map<string, number>();
   const visible: LaneBar[] = [];
-  for (const item of bars) {
-    if (item.to < from || item.from > to) continue;
-    const key = `${item.kind} ${item.lane} ${item.top}`;
-    if (item.to - item.from < pixelMs && item.to < (drawnTo.get(key) ?? -Infinity)) continue;
+  for (const bar of bars) {
+    if (bar.to < from || bar.from > to) continue;
+    const key = `${bar.kind} ${bar.lane} ${bar.top}`;
+    if (bar.to - bar.from < msPerPixel && bar.to < (drawnUntil.get(key) ?? -Infinity)) continue;
     const clipped = {
-      ...item,
-      from: Math.max(item.from, from),
-      to: Math.min(Math.max(item.to, item.from + pixelMs / 2), to),
+      ...bar,
+      from: Math.max(bar.from, from),
+      to: Math.min(Math.max(bar.to, bar.from + msPerPixel / 2), to),
     };
-    drawnTo.set(key, clipped.from + pixelMs);
+    drawnUntil.set(key, clipped.from + msPerPixel);
     visible.push(clipped);
   }
   return visible;
 }
 
-/** Assigns each span to the first free row, using at most `max` rows. */
+/** Assigns each span to the first free row, using at most `maxRows` rows. */
 export function assignRows(
   spans: readonly { readonly from: number; readonly to: number }[],
   maxRows: number,
@@ -110,7 +110,7 @@ export function assignRows(
   });
 }
 
-/** A position in pixels, and a key for items that look the same. */
+/** An item's position in pixels. Items with the same `styleKey` look the same. */
 export interface DrawnPoint {
   readonly x: number;
   readonly y: number;
@@ -120,7 +120,7 @@ export interface DrawnPoint {
 /** Identical marks closer than this are indistinguishable. */
 const CELL_PX = 2;
 
-/** Keeps only the first of identical items that would be drawn on top of each other. */
+/** Where identical items would be drawn on top of each other, keeps only the first. */
 export function dropOverlapping<T>(items: readonly T[], locate: (item: T) => DrawnPoint): T[] {
   const occupiedCells = new Set<string>();
   return items.filter((item) => {
@@ -133,8 +133,8 @@ export function dropOverlapping<T>(items: readonly T[], locate: (item: T) => Dra
 }
 
 /**
- * Returns a domain for a logarithmic scale that spans at least a factor of ten; 1 to 10 without
- * values.
+ * Returns a domain for a logarithmic scale that spans at least a factor of ten. If there are no
+ * values, the domain is 1 to 10.
  */
 export function logDomain(values: readonly number[]): [number, number] {
   let min = Infinity;

@@ -7,7 +7,7 @@ export const CHAR_WIDTH_PX = 7;
 const LINE_HEIGHT_PX = 13;
 /** The gap around a label, and half the size of a mark, in pixels. */
 const GAP_PX = 4;
-const MARK_PX = 6;
+const MARK_RADIUS_PX = 6;
 
 export interface LaneScale {
   readonly msPerPixel: number;
@@ -21,7 +21,7 @@ export interface BarLabel {
   readonly at: number;
 }
 
-/** A box in pixels, from the left end and from the top of the first lane. */
+/** A box in pixels, measured from the left end of the timeline and the top of the first lane. */
 interface Box {
   readonly left: number;
   readonly right: number;
@@ -30,8 +30,8 @@ interface Box {
 }
 
 /**
- * Places each label in its bar, as far left as possible, or omits it if it doesn't fit. Labels with
- * the least slack are placed first.
+ * Places each label in its bar, as far left as possible, and omits labels that don't fit. Labels
+ * with the least spare room are placed first.
  */
 export function placeBarLabels(
   bars: readonly LaneBar[],
@@ -40,10 +40,10 @@ export function placeBarLabels(
 ): BarLabel[] {
   const occupied: Box[] = marks.filter(({ symbol }) => symbol !== "tick").map(
     ({ at, lane, y }) => ({
-      left: at / msPerPixel - MARK_PX,
-      right: at / msPerPixel + MARK_PX,
+      left: at / msPerPixel - MARK_RADIUS_PX,
+      right: at / msPerPixel + MARK_RADIUS_PX,
       middle: (lane + y) * laneHeight,
-      height: 2 * MARK_PX,
+      height: 2 * MARK_RADIUS_PX,
     }),
   );
   const slack = ({ from, to, label }: LaneBar) =>
@@ -75,7 +75,7 @@ function firstFreePosition(boxes: readonly Box[], left: number, width: number): 
   return position;
 }
 
-/** The label of a marked time, above the lanes. */
+/** The label of a rule (a vertical line that marks a time), above the lanes. */
 export interface RuleLabel {
   readonly rule: LaneRule;
   /** The number of label rows below this one. */

@@ -34,12 +34,12 @@ export function locateViolations(
     if (sentence === null || location === null) return [];
     const index = messages.findIndex(({ key }) => key === location.message);
     const message = messages[index];
-    const sentAt = location.at ?? message?.sentAt;
-    if (sentAt === undefined) return [];
+    const fallbackAt = location.at ?? message?.sentAt;
+    if (fallbackAt === undefined) return [];
     const points = location.processes.map((process) => {
       // If a process received the message more than once, use the last time.
       const arrival = message?.arrivals.findLast(([receiver]) => receiver === process);
-      return [process, location.at ?? arrival?.[1] ?? sentAt] as const;
+      return [process, location.at ?? arrival?.[1] ?? fallbackAt] as const;
     });
     return [{
       property,
@@ -47,7 +47,7 @@ export function locateViolations(
       isPromised,
       points,
       message: message === undefined ? null : index,
-      at: points[0]?.[1] ?? sentAt,
+      at: points[0]?.[1] ?? fallbackAt,
     }];
   });
 }

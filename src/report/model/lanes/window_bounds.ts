@@ -39,20 +39,23 @@ export class WindowBounds {
     return this.move(window, direction * STEP_FRACTION);
   }
 
-  /** Zooms by a factor, keeping `at` in place. */
+  /** Multiplies the window's duration by `factor`, keeping the time `at` in place. */
   scale({ from, to }: TimeSpan, factor: number, at = (from + to) / 2): TimeSpan {
     return this.clamp({ from: at - (at - from) * factor, to: at + (to - at) * factor });
   }
 
-  /** Returns a window that has `at` one third of the way in. */
+  /** Returns a window of `spanMs` in which `at` is one third of the way from the start. */
   around(at: number, spanMs: number): TimeSpan {
     return this.clamp({ from: at - spanMs / 3, to: at + 2 * spanMs / 3 });
   }
 
-  /** Returns the nearest window of the same duration within the run, or else the whole run. */
+  /**
+   * Returns the nearest window of the same duration within the run, or the whole run if that is
+   * shorter.
+   */
   clamp({ from, to }: TimeSpan): TimeSpan {
     const span = Math.min(Math.max(to - from, MIN_SPAN_MS), this.durationMs);
-    const first = Math.min(Math.max(from, 0), this.durationMs - span);
-    return { from: first, to: first + span };
+    const start = Math.min(Math.max(from, 0), this.durationMs - span);
+    return { from: start, to: start + span };
   }
 }

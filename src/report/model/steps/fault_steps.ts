@@ -9,8 +9,8 @@ import { sortByTime, type Step } from "./step.ts";
 type Fault = FaultSpan | TracedFault;
 
 /**
- * The text for the start and the end of each kind of fault; null for no step. A process name is put
- * before the text, and link names after it.
+ * The step text for the start and the end of each kind of fault; null if there is no such step. A
+ * process name is put before the text, and link names after it.
  */
 const FAULT_TEXTS: Readonly<
   Record<Fault["kind"], readonly [started: string | null, ended: string | null]>
@@ -42,7 +42,7 @@ export interface FaultSteps {
  * Returns the steps for the start and the end of each fault.
  *
  * @param nameOf Names the affected process or links.
- * @param numberOf Converts a fault's process to the number that steps use.
+ * @param toStepProcess Converts a fault's process to the process number that steps use.
  */
 export function buildFaultSteps<F extends Fault>(
   faults: readonly F[],
@@ -70,8 +70,9 @@ export function buildFaultSteps<F extends Fault>(
  * Merges the protocol steps, faults and violations of a simulated run in time order.
  *
  * @param violations The violations that have a position on the timeline.
- * @param names The process names, indexed by the numbers that steps use.
- * @param numberOf Converts the process of a fault or violation to the number that steps use.
+ * @param names The process names, indexed by the process numbers that steps use.
+ * @param toStepProcess Converts the process of a fault or violation to the process number that
+ * steps use.
  */
 export function buildSimulationSteps(
   { run, durationMs, healedAt, faults }: SimulatedRunReport,
@@ -98,16 +99,17 @@ export function buildSimulationSteps(
 }
 
 /**
- * Returns the kind and text of a violation's step. An unpromised property ranks only as a fault.
+ * Returns the kind and text of a violation's step. If the property wasn't promised, the kind is
+ * "fault", which is less important than "violation".
  */
 export function describeViolationStep(
   property: string,
-  sentence: string,
+  description: string,
   isPromised: boolean,
 ): Pick<Step, "kind" | "text"> {
   const verdict = isPromised ? "was violated" : "does not hold (not promised)";
   return {
     kind: isPromised ? "violation" : "fault",
-    text: `✗ ${property} ${verdict}: ${sentence}`,
+    text: `✗ ${property} ${verdict}: ${description}`,
   };
 }

@@ -21,9 +21,9 @@ import { sortByTime, type Step } from "./step.ts";
 
 /** A step, with the parts of the diagram that it refers to. */
 export interface OrderStep extends Step {
-  /** An arrival and its immediate delivery form one step. */
+  /** The step's events. An arrival and its immediate delivery form one step. */
   readonly events: readonly number[];
-  /** A copy of a message that caused no event; null for other steps. */
+  /** The message copy, if the step is about a copy rather than an event; otherwise null. */
   readonly flight: FlightLine | null;
 }
 
@@ -71,12 +71,12 @@ export function buildOrderSteps({ scene, isShown, layout }: ShownPart): OrderSte
  * come last.
  */
 function buildUnlocatedViolationSteps({ index, report }: Scene): Step[] {
-  const at = index.columns.at.reduce((latest, time) => time > latest ? time : latest, 0);
+  const lastEventAt = index.columns.at.reduce((latest, time) => time > latest ? time : latest, 0);
   return report.verdicts
     .filter((verdict) =>
       verdict.outcome === "violated" && findVerdictEvent(index, verdict) === NONE
     )
-    .map((verdict) => ({ at, processes: [], ...describeVerdict(verdict) }));
+    .map((verdict) => ({ at: lastEventAt, processes: [], ...describeVerdict(verdict) }));
 }
 
 function describeVerdict(verdict: ReportedVerdict): Pick<Step, "kind" | "text"> {
@@ -95,10 +95,10 @@ function insertViewSteps(
   if (group === null) return [...steps];
   let pending = buildViewSteps(group.views, names, report.views ?? []);
   const merged: OrderStep[] = [];
-  let latest = 0;
+  let latestAt = 0;
   const addViewStep = (step: ViewStep) => {
-    latest = Math.max(latest, step.at);
-    merged.push({ ...step, at: latest, events: [], flight: null });
+    latestAt = Math.max(latestAt, step.at);
+    merged.push({ ...step, at: latestAt, events: [], flight: null });
   };
   for (const step of steps) {
     const event = step.events[0]!;
@@ -108,8 +108,8 @@ function insertViewSteps(
       pending.filter(isDue).forEach(addViewStep);
       pending = pending.filter((pendingStep) => !isDue(pendingStep));
     }
-    latest = Math.max(latest, step.at);
-    merged.push({ ...step, at: latest });
+    latestAt = Math.max(latestAt, step.at);
+    merged.push({ ...step, at: latestAt });
   }
   pending.forEach(addViewStep);
   return merged;
@@ -124,10 +124,10 @@ function buildEventSteps(scene: Scene): OrderStep[] {
     (verdict) => findVerdictEvent(index, verdict),
   );
   // Clocks may disagree or be missing, but the event order is known, so times are made monotonic.
-  let latest = 0;
+  let latestAt = 0;
   return [...shownEvents].flatMap((event) => {
-    if (at[event]! > latest) latest = at[event]!;
-    const commonFields = { at: latest, processes: [process[event]!], flight: null };
+    if (at[event]! > latestAt) latestAt = at[event]!;
+    const commonFields = { at: latestAt, processes: [process[event]!], flight: null };
     const violations = (violationsByEvent.get(event) ?? []).map((verdict): OrderStep => ({
       ...commonFields,
       events: [event],
@@ -139,12 +139,12 @@ function buildEventSteps(scene: Scene): OrderStep[] {
       return violations.map((step) => ({ ...step, events: [arrival, event] }));
     }
     const delivery = index.deliveryOf[event]!;
-    const isDelivered = delivery !== NONE && isImmediateDelivery(scene, delivery);
+    const isDeliveredImmediately = delivery !== NONE && isImmediateDelivery(scene, delivery);
     const step: OrderStep = {
       ...commonFields,
-      events: isDelivered ? [event, delivery] : [event],
-      kind: index.columns.kind[event] === RECEIVE && !isDelivered ? "routine" : "normal",
-      text: describeEventStep(scene, event, isDelivered),
+      events: isDeliveredImmediately ? [event, delivery] : [event],
+      kind: index.columns.kind[event] === RECEIVE && !isDeliveredImmediately ? "routine" : "normal",
+      text: describeEventStep(scene, event, isDeliveredImmediately),
     };
     return [step, ...violations];
   });
@@ -156,15 +156,15 @@ function isImmediateDelivery({ index }: Scene, event: number): boolean {
   return arrival !== NONE && !index.isHeldBack(event);
 }
 
-function describeEventStep(scene: Scene, event: number, isDelivered: boolean): string {
+function describeEventStep(scene: Scene, event: number, isDeliveredImmediately: boolean): string {
   const { index } = scene;
   const { kind, at } = index.columns;
   const headline = formatEventHeadline(scene, event);
   if (kind[event] === MULTICAST) {
-    return isDelivered ? `${headline}, and delivered it to itself` : headline;
+    return isDeliveredImmediately ? `${headline}, and delivered it to itself` : headline;
   }
   if (kind[event] === RECEIVE) {
-    return `${headline}, and ${isDelivered ? "delivered it" : "held it back"}`;
+    return `${headline}, and ${isDeliveredImmediately ? "delivered it" : "held it back"}`;
   }
   const arrival = index.arrivalOf[event]!;
   if (arrival === NONE) return headline;
@@ -187,15 +187,15 @@ function buildFlightSteps(line: FlightLine, { index, names }: Scene): OrderStep[
   const { from, to, isRetransmission } = flight;
   const name = index.nameOf(message);
   const outcomeText = OUTCOME_TEXTS[style];
-  const step = (at: number, kind: Step["kind"], text: string): OrderStep[] => [
+  const makeStep = (at: number, kind: Step["kind"], text: string): OrderStep[] => [
     { at, processes: [from, to], kind, text, events: [], flight: line },
   ];
   const sendText = `${names[from]} sent ${name} to ${names[to]}${isRetransmission ? " again" : ""}`;
   return [
-    ...(outcomeText === undefined ? [] : step(sentAt, "fault", `${sendText}: ${outcomeText}`)),
-    ...(outcomeText === undefined && isRetransmission ? step(sentAt, "routine", sendText) : []),
+    ...(outcomeText === undefined ? [] : makeStep(sentAt, "fault", `${sendText}: ${outcomeText}`)),
+    ...(outcomeText === undefined && isRetransmission ? makeStep(sentAt, "routine", sendText) : []),
     ...(isIgnored
-      ? step(dueAt, "routine", `${names[to]} received ${name} again, and ignored it`)
+      ? makeStep(dueAt, "routine", `${names[to]} received ${name} again, and ignored it`)
       : []),
   ];
 }
@@ -209,8 +209,8 @@ interface ViewStep extends Step {
 }
 
 /**
- * Returns the steps for each view except the first: one for the membership when the first member
- * installs the view, and one for each installation.
+ * Returns the steps for each view except the first: one that announces the new membership, at the
+ * view's first installation, and one for each installation.
  */
 function buildViewSteps(
   linkedViews: readonly LinkedView[],
@@ -218,15 +218,15 @@ function buildViewSteps(
   views: readonly ReportedView[],
 ): ViewStep[] {
   return linkedViews.slice(1).flatMap(({ view, installations }) => {
-    const installs = installations.map((start): ViewStep => ({
-      at: start.at,
-      previousEvent: start.eventBefore,
-      nextEvent: start.eventAfter === NONE ? Infinity : start.eventAfter,
-      processes: [start.process],
+    const installationSteps = installations.map((installation): ViewStep => ({
+      at: installation.at,
+      previousEvent: installation.eventBefore,
+      nextEvent: installation.eventAfter === NONE ? Infinity : installation.eventAfter,
+      processes: [installation.process],
       kind: "routine",
-      text: describeInstallation(start, view, views, names),
+      text: describeInstallation(installation, view, views, names),
     })).sort((a, b) => a.at - b.at);
-    const [first] = installs;
+    const [first] = installationSteps;
     if (first === undefined) return [];
     const isFault = view.left.some(({ why }) => why !== "left");
     const viewStep: ViewStep = {
@@ -235,6 +235,6 @@ function buildViewSteps(
       kind: isFault ? "fault" : "normal",
       text: describeView(view, views, names),
     };
-    return [viewStep, ...installs];
+    return [viewStep, ...installationSteps];
   });
 }

@@ -1,8 +1,8 @@
 /** The steps of a run, and a cursor over them. Doesn't use the DOM. */
 
 /**
- * The kinds of step, by increasing importance: protocol chatter, events that users see, faults, and
- * violations of promised properties.
+ * The kinds of step, by increasing importance: routine protocol traffic, events that users see,
+ * faults, and violations of promised properties.
  */
 export const STEP_KINDS = ["routine", "normal", "fault", "violation"] as const;
 
@@ -24,7 +24,7 @@ export function sortByTime<S extends Step>(steps: readonly S[]): S[] {
   return steps.toSorted((a, b) => a.at - b.at);
 }
 
-/** How many steps before a violation the cursor starts. */
+/** The cursor starts this many steps before its target, such as a violation. */
 const LEAD_IN_STEPS = 6;
 
 export interface StepFilter {
@@ -48,11 +48,11 @@ export class StepCursor<S extends Step> {
    */
   constructor(
     steps: readonly S[],
-    setFilter: StepFilter = NO_FILTER,
+    filter: StepFilter = NO_FILTER,
     isTarget: (step: S) => boolean = isViolation,
   ) {
     this.#allSteps = steps;
-    this.#filteredSteps = filterSteps(steps, setFilter);
+    this.#filteredSteps = filterSteps(steps, filter);
     this.seek(this.#filteredSteps.findIndex(isTarget) - LEAD_IN_STEPS);
   }
 
@@ -99,10 +99,13 @@ export class StepCursor<S extends Step> {
     if (index >= 0) this.#index = index;
   }
 
-  /** Changes the filter, keeping the cursor at the same time. */
-  setFilter(setFilter: StepFilter): void {
+  /**
+   * Changes the filter. The cursor stays on its step or, if that step is filtered out, near the
+   * step's time.
+   */
+  setFilter(filter: StepFilter): void {
     const { current } = this;
-    this.#filteredSteps = filterSteps(this.#allSteps, setFilter);
+    this.#filteredSteps = filterSteps(this.#allSteps, filter);
     if (current === null) return this.seek(0);
     const newIndex = this.#filteredSteps.indexOf(current);
     if (newIndex >= 0) this.#index = newIndex;

@@ -25,12 +25,12 @@ const CLICK_HINT =
 /** Describes the selected event or, if there is none, the violation at which the diagram opened. */
 export function describeSelection(scene: Scene, cones: CausalCones | null): string {
   if (cones === null) return [...describeInitialViolation(scene), CLICK_HINT].join(" ");
-  const violations = new Set(
+  const violationTexts = new Set(
     scene.violations.filter(({ event }) => event === cones.event)
       .map(({ verdict: { property, sentence } }) => ` Violates ${property}: ${sentence}.`),
   );
   return `${describeEvent(scene, cones.event)}. ${describeCones(scene, cones)}.${
-    [...violations].join("")
+    [...violationTexts].join("")
   }`;
 }
 
@@ -42,10 +42,10 @@ export function formatDiagramLabel(
   const { kind } = index.columns;
   const countEvents = (wantedKind: number) =>
     formatInteger(sumBy(kind, (eventKind) => eventKind === wantedKind ? 1 : 0));
-  const lanes = shownProcesses.map((process) => names[process]).join(", ");
-  const deliveries = `${countEvents(DELIVER)} deliveries${EXTENT_SUFFIX[extent]}`;
-  return `Space-time diagram of the run with ${report.summary.order}: ${shownProcesses.length} lanes (${lanes}), ` +
-    `${countEvents(MULTICAST)} multicasts, ${deliveries}. Time runs to the right. ${KEY_HELP}`;
+  const laneNames = shownProcesses.map((process) => names[process]).join(", ");
+  const deliveriesText = `${countEvents(DELIVER)} deliveries${EXTENT_SUFFIX[extent]}`;
+  return `Space-time diagram of the run with ${report.summary.order}: ${shownProcesses.length} lanes (${laneNames}), ` +
+    `${countEvents(MULTICAST)} multicasts, ${deliveriesText}. Time runs to the right. ${KEY_HELP}`;
 }
 
 function describeInitialViolation({ initialViolation }: Scene): string[] {

@@ -15,7 +15,7 @@ export interface FilterChoices {
   /** The display names of the processes, and their names in the data. */
   readonly labels: readonly string[];
   readonly names: readonly string[];
-  /** Whether any message in a range exists. */
+  /** Whether the sender has any message in the range. */
   hasMessages(sender: number, first: number, last: number): boolean;
 }
 
@@ -37,7 +37,7 @@ export class FilterForm {
       spellcheck: "false",
       autocomplete: "off",
       "aria-describedby": "diagram-filter-help diagram-filter-error",
-      oninput: () => this.#readMessages(),
+      oninput: () => this.#applyMessagesInput(),
     });
     this.element = h(
       "details",
@@ -71,7 +71,7 @@ export class FilterForm {
     );
   }
 
-  /** Sets up the form for a run, optionally keeping a filter. */
+  /** Sets up the form for a run, with `filter` as its initial state. */
   setChoices(choices: FilterChoices, filter = NO_FILTER): void {
     this.#choices = choices;
     this.set(filter);
@@ -99,7 +99,7 @@ export class FilterForm {
         const hidden = new Set(this.#filter.hiddenProcesses);
         if (checkbox.checked) hidden.delete(process);
         else hidden.add(process);
-        this.#setHidden(hidden);
+        this.#setHiddenProcesses(hidden);
       },
     });
     return h("label", {}, checkbox, ` ${label}`);
@@ -110,17 +110,17 @@ export class FilterForm {
     return h(
       "span",
       {},
-      h("button", { type: "button", onclick: () => this.#setHidden(new Set()) }, "All"),
+      h("button", { type: "button", onclick: () => this.#setHiddenProcesses(new Set()) }, "All"),
       " ",
       h(
         "button",
-        { type: "button", onclick: () => this.#setHidden(new Set(allProcesses())) },
+        { type: "button", onclick: () => this.#setHiddenProcesses(new Set(allProcesses())) },
         "None",
       ),
     );
   }
 
-  #setHidden(hiddenProcesses: ReadonlySet<number>): void {
+  #setHiddenProcesses(hiddenProcesses: ReadonlySet<number>): void {
     this.#filter = { ...this.#filter, hiddenProcesses };
     this.#processCheckboxes.querySelectorAll("input").forEach((checkbox, process) => {
       checkbox.checked = !hiddenProcesses.has(process);
@@ -128,7 +128,7 @@ export class FilterForm {
     this.#onChange(this.#filter);
   }
 
-  #readMessages(): void {
+  #applyMessagesInput(): void {
     try {
       const { names, hasMessages } = this.#choices;
       const messages = MessageFilter.parse(this.#messagesInput.value, names, hasMessages);

@@ -14,10 +14,16 @@ export const FLIGHT_DASHES: Readonly<Record<FlightStyle, number[]>> = {
   underway: [2, 3],
 };
 
-/** Adds a marker to the current path. `angle` is the angle of the marker's line. */
+/**
+ * Adds a marker to the current path. `angle` is the direction of the message line that the marker
+ * is on.
+ */
 type DrawMarker = (context: CanvasRenderingContext2D, x: number, y: number, angle: number) => void;
 
-/** The markers at the end of a line or, for a retransmission, near its start. */
+/**
+ * The marker for each style. It is drawn at the end of the line or, for a retransmission, near the
+ * start.
+ */
 export const MARKERS: Readonly<Record<Exclude<FlightStyle, "message" | "duplicate">, DrawMarker>> =
   {
     retransmission: drawRetransmission,
@@ -56,7 +62,7 @@ function drawBarrier(
   context.lineTo(x + dx, y + dy);
 }
 
-/** An empty square, for copies that arrived but weren't accepted. */
+/** An empty square, for copies that arrived but were ignored. */
 export function drawSquare(context: CanvasRenderingContext2D, x: number, y: number): void {
   context.rect(x - 2.5, y - 2.5, 5, 5);
 }

@@ -1,4 +1,4 @@
-/** The content of one frame, which is all that the painters read. */
+/** The input for painting one animation frame. The paint functions read no other state. */
 
 import type { Axis } from "../../model/axis.ts";
 import { type CausalCones, CONCURRENT } from "../../model/causal_cones.ts";
@@ -14,7 +14,7 @@ import type { Palette } from "./palette.ts";
 export interface BarLayout {
   /** The number of rows that fit. */
   readonly rows: number;
-  /** Only every Nth row has bars. */
+  /** Only every `stride`-th row has bars. */
   readonly stride: number;
 }
 
@@ -34,13 +34,16 @@ export interface Frame {
   readonly holdBackLanes: readonly HoldBackLane[];
   /** The layout of the bars of held-back messages. */
   readonly bars: BarLayout;
-  /** The causal past and future of the selected event; null if there is none. */
+  /** The causal past and future of the selected event; null if no event is selected. */
   readonly cones: CausalCones | null;
-  /** If the selected event is part of a violation, all events that the description refers to. */
+  /**
+   * If the selected event is part of a violation, all events that the violation's description
+   * mentions.
+   */
   readonly relatedEvents: ReadonlySet<number>;
   /** The stepper's current step; null if there is no stepper. */
   readonly currentStep: OrderStep | null;
-  /** Whether the window is moving, so that frames must be cheap. */
+  /** Whether the window is moving, in which case frames must be cheap to paint. */
   readonly isMoving: boolean;
   /** The event under the pointer; -1 if there is none. */
   readonly hoveredEvent: number;
@@ -50,12 +53,13 @@ export interface Frame {
 export function xScale(
   { viewport: { start, end }, width }: Frame,
 ): (position: number) => number {
-  const factor = width / (end - start);
-  return (position) => (position - start) * factor;
+  const pxPerUnit = width / (end - start);
+  return (position) => (position - start) * pxPerUnit;
 }
 
 /**
- * Whether an event's message and lane are shown. Deliveries received by state transfer never are.
+ * Whether an event is shown, which requires that its message and its lane are shown. Deliveries
+ * received by state transfer are always hidden.
  */
 export function isEventShown(
   { scene, isShown, layout }: Pick<Frame, "scene" | "isShown" | "layout">,

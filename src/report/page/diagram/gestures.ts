@@ -2,27 +2,31 @@
  * Pointer gestures and the wheel: drag to pan, pinch or use the wheel to zoom, tap to select.
  *
  * Vertical swipes are left to the browser (`touch-action` in the style sheet), so that the page can
- * be scrolled over the diagram on a phone. Zoom libraries don't do that.
+ * be scrolled over the diagram on a phone. Zoom libraries don't leave them to the browser.
  */
 
 /** Receives gestures. Positions are in pixels from the plot's top left corner. */
 export interface GestureListener {
   /** Moves the plot with the pointer. */
   pan(dx: number): void;
-  /** Shows `factor` times as much, keeping `x` fixed. Returns whether anything changed. */
+  /**
+   * Multiplies the visible span by `factor`, keeping `x` fixed. Returns whether the span changed.
+   */
   zoom(factor: number, x: number): boolean;
   tap(x: number, y: number): void;
-  /** The pointer's position; null when it has left. */
+  /** Reports the pointer's position; null when the pointer has left the plot. */
   hover(at: { readonly x: number; readonly y: number } | null): void;
 }
 
-/** A pointer that moves less than this, in pixels, is a tap. */
+/** A press counts as a tap if the pointer moves no more than this many pixels. */
 const TAP_TOLERANCE_PX = 5;
-/** If the page was scrolled this recently, the wheel keeps scrolling it instead of zooming. */
+/**
+ * If the page was scrolled this recently, the wheel keeps scrolling the page instead of zooming.
+ */
 const SCROLL_GRACE_MS = 300;
 /**
- * The base-2 logarithm of the zoom factor per wheel pixel. It is higher with Ctrl, which touchpads
- * also send for pinches.
+ * The base-2 logarithm of the zoom factor per pixel of wheel movement. The higher rate applies
+ * while Ctrl is held, which is also how touchpads report a pinch.
  */
 const WHEEL_ZOOM_RATE = 0.002;
 const PINCH_ZOOM_RATE = 0.012;
@@ -48,7 +52,7 @@ class PointerTracker {
   readonly #element: HTMLElement;
   readonly #listener: GestureListener;
   readonly #pressedPointers = new Map<number, Point>();
-  #distancePx = 0;
+  #travelledPx = 0;
 
   constructor(element: HTMLElement, listener: GestureListener) {
     this.#element = element;
@@ -57,7 +61,7 @@ class PointerTracker {
 
   down(event: PointerEvent): void {
     if (event.button !== 0) return;
-    if (this.#pressedPointers.size === 0) this.#distancePx = 0;
+    if (this.#pressedPointers.size === 0) this.#travelledPx = 0;
     this.#pressedPointers.set(event.pointerId, localPoint(this.#element, event));
   }
 
@@ -69,20 +73,20 @@ class PointerTracker {
       if (event.pointerType === "mouse") this.#listener.hover(to);
       return;
     }
-    this.#distancePx += Math.abs(to.x - from.x) + Math.abs(to.y - from.y);
+    this.#travelledPx += Math.abs(to.x - from.x) + Math.abs(to.y - from.y);
     if (this.#pressedPointers.size === 2) this.#pinch(event.pointerId, from, to);
-    else if (this.#distancePx > TAP_TOLERANCE_PX) {
+    else if (this.#travelledPx > TAP_TOLERANCE_PX) {
       this.#element.setPointerCapture(event.pointerId);
       this.#listener.hover(null);
       this.#listener.pan(to.x - from.x);
-    } else return; // Keep the old position, so that this movement is applied if it becomes a drag.
+    } else return; // Keep the old position, so that this movement still counts if the gesture becomes a drag.
     this.#pressedPointers.set(event.pointerId, to);
   }
 
   up(event: PointerEvent, isReleased: boolean): void {
     if (
       !this.#pressedPointers.delete(event.pointerId) || !isReleased ||
-      this.#distancePx > TAP_TOLERANCE_PX
+      this.#travelledPx > TAP_TOLERANCE_PX
     ) return;
     const { x, y } = localPoint(this.#element, event);
     this.#listener.tap(x, y);
@@ -104,15 +108,15 @@ function listenToWheel(element: HTMLElement, listener: GestureListener): void {
   addEventListener("scroll", ({ timeStamp }) => scrolledAt = timeStamp, { passive: true });
   element.addEventListener("wheel", (event) => {
     const { deltaMode, shiftKey, ctrlKey, timeStamp } = event;
-    const unit = deltaMode === WheelEvent.DOM_DELTA_LINE ? WHEEL_LINE_PX : 1;
-    const dx = event.deltaX * unit;
-    const dy = event.deltaY * unit;
+    const pxPerUnit = deltaMode === WheelEvent.DOM_DELTA_LINE ? WHEEL_LINE_PX : 1;
+    const dx = event.deltaX * pxPerUnit;
+    const dy = event.deltaY * pxPerUnit;
     if (shiftKey || Math.abs(dx) > Math.abs(dy)) listener.pan(-(dx === 0 ? dy : dx));
     else if (!ctrlKey && timeStamp - scrolledAt < SCROLL_GRACE_MS) return;
     else {
       const exponent = dy * (ctrlKey ? PINCH_ZOOM_RATE : WHEEL_ZOOM_RATE);
-      const isZoomed = listener.zoom(2 ** exponent, localPoint(element, event).x);
-      if (!isZoomed && !ctrlKey) return; // At the zoom limit, let the page scroll.
+      const didZoom = listener.zoom(2 ** exponent, localPoint(element, event).x);
+      if (!didZoom && !ctrlKey) return; // At the zoom limit, let the page scroll.
     }
     event.preventDefault();
   }, { passive: false });

@@ -13,8 +13,8 @@ const LINE_HIT_RADIUS_PX = 5;
 const OVERLAP_PX = 2;
 
 /**
- * Returns the events at a point: those whose marks are there, topmost first, or else the one that a
- * bar or line leads to.
+ * Returns the events whose marks are at a point, topmost first. If there are none, returns the
+ * event that a bar or line at that point leads to.
  */
 export function eventsAt(
   frame: Frame,
@@ -22,15 +22,15 @@ export function eventsAt(
   x: number,
   y: number,
 ): number[] {
-  const marks = marksAt(frame, x, y);
-  if (marks.length > 0) return marks;
+  const markEvents = markEventsAt(frame, x, y);
+  if (markEvents.length > 0) return markEvents;
   if (describeGroupAt(frame, x, y) !== null) return []; // View markers cover bars and lines.
-  const bar = barAt(frame, x, y);
-  const event = bar !== NONE ? bar : lineAt(lines, x, y);
+  const barEvent = barEventAt(frame, x, y);
+  const event = barEvent !== NONE ? barEvent : lineEventAt(lines, x, y);
   return event === NONE ? [] : [event];
 }
 
-function marksAt(frame: Frame, px: number, py: number): number[] {
+function markEventsAt(frame: Frame, px: number, py: number): number[] {
   const { scene: { index }, axis: { positions }, layout: { yByProcess }, viewport } = frame;
   const x = xScale(frame);
   const candidates: { readonly event: number; readonly distance: number }[] = [];
@@ -54,7 +54,7 @@ function marksAt(frame: Frame, px: number, py: number): number[] {
   );
 }
 
-function barAt(frame: Frame, px: number, py: number): number {
+function barEventAt(frame: Frame, px: number, py: number): number {
   const { layout, holdBackLanes } = frame;
   const { stride } = frame.bars;
   for (const process of layout.shownProcesses) {
@@ -70,7 +70,7 @@ function barAt(frame: Frame, px: number, py: number): number {
   return NONE;
 }
 
-function lineAt(lines: readonly MessageLine[], px: number, py: number): number {
+function lineEventAt(lines: readonly MessageLine[], px: number, py: number): number {
   let nearestEvent = NONE;
   let minDistance = LINE_HIT_RADIUS_PX;
   for (const { x1, y1, x2, y2, targetEvent } of lines) {

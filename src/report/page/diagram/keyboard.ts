@@ -1,6 +1,6 @@
 /**
- * The keyboard commands of the diagram. "step" moves the selection along its lane, "cross" to the
- * same message in another lane, and "pick" selects the event in the middle.
+ * The keyboard commands of the diagram. "step" moves the selection along its lane, "cross" moves it
+ * to the same message in another lane, and "pick" selects the event in the middle of the window.
  */
 
 export type KeyCommand =
@@ -18,7 +18,7 @@ export const KEY_HELP =
   "Shift, the arrows move the window. Plus and minus zoom, Page Up and Page Down move by a page, and " +
   "Home and End go to the ends. Comma and full stop step through the run.";
 
-/** A short hint on pointer and keys. */
+/** A short hint about the pointer and keyboard controls. */
 export const CONTROLS_HINT =
   "Drag or arrow keys: move. Wheel, pinch, + or -: zoom. Click or Enter: select an event; click again " +
   "for the one underneath. Then the arrow keys go from event to event, and Escape clears the selection.";

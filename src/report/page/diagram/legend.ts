@@ -30,7 +30,7 @@ const DELIVERY: LegendEntry = {
   shapes: [["M17 2 L23 8 L17 14 L11 8Z", SOLID_FILL]],
   text: "delivered",
 };
-const IMMEDIATE: LegendEntry = {
+const IMMEDIATE_DELIVERY: LegendEntry = {
   shapes: [
     [circle(9, 8, 5), SOLID_FILL],
     ["M9 5.2 L11.8 8 L9 10.8 L6.2 8Z", "fill:var(--bg)"],
@@ -126,10 +126,13 @@ const IN_TRANSIT: LegendEntry = {
 };
 
 const FAULT_ENTRIES: Readonly<Record<string, LegendEntry>> = {
-  pause: { shapes: [["M6 2 V14 M28 2 V14", WARNING_STROKE], shade("--warn")], text: "paused" },
-  slow: { shapes: [["M6 2 V14 M28 2 V14", WARNING_STROKE], shade("--warn")], text: "slow" },
-  crash: { shapes: [["M3 4 L11 12 M11 4 L3 12", ERROR_STROKE], shade("--bad")], text: "crashed" },
-  partition: { shapes: [["M3 5 V12 H31", ERROR_STROKE], shade("--bad")], text: "partition" },
+  pause: { shapes: [["M6 2 V14 M28 2 V14", WARNING_STROKE], shadedBox("--warn")], text: "paused" },
+  slow: { shapes: [["M6 2 V14 M28 2 V14", WARNING_STROKE], shadedBox("--warn")], text: "slow" },
+  crash: {
+    shapes: [["M3 4 L11 12 M11 4 L3 12", ERROR_STROKE], shadedBox("--bad")],
+    text: "crashed",
+  },
+  partition: { shapes: [["M3 5 V12 H31", ERROR_STROKE], shadedBox("--bad")], text: "partition" },
   clog: {
     shapes: [["M3 5 V12 H31", `${WARNING_STROKE};stroke-dasharray:3 2`]],
     text: "blocked links: messages are delayed",
@@ -157,27 +160,27 @@ function listEntries(scene: Scene, holdBackLanes: readonly HoldBackLane[]): Lege
   const { flights, faults, healedAt, violations, unloggedCauses, extent, index, group } = scene;
   const { columns, causeOf } = index;
   const bars = holdBackLanes.flatMap(({ holdBacks }) => holdBacks);
-  const styles = new Set(flights.map(({ style }) => style));
-  const kinds = new Set(faults.map(({ fault }) => fault.kind));
+  const flightStyles = new Set(flights.map(({ style }) => style));
+  const faultKinds = new Set(faults.map(({ fault }) => fault.kind));
   return [
     ...(columns.kind.includes(0) ? [MULTICAST] : []),
     ...(columns.kind.includes(1) ? [RECEIPT] : []),
     ...(columns.kind.includes(2) ? [DELIVERY] : []),
-    ...(hasImmediateDelivery(scene) ? [IMMEDIATE] : []),
+    ...(hasImmediateDelivery(scene) ? [IMMEDIATE_DELIVERY] : []),
     ...(causeOf.some((cause) => cause !== NONE) || flights.length > 0 ? [MESSAGE] : []),
     ...(extent === "growing" ? [IN_TRANSIT] : []),
     ...(bars.some(({ deliveryEvent }) => deliveryEvent !== NONE) ? [HELD_BACK] : []),
     ...(bars.some(({ deliveryEvent }) => deliveryEvent === NONE) ? [undeliveredEntry(scene)] : []),
     ...(violations.length > 0 ? [VIOLATION] : []),
     ...Object.entries(FLIGHT_ENTRIES).flatMap(([style, entry]) =>
-      entry !== null && styles.has(style as FlightStyle) ? [entry] : []
+      entry !== null && flightStyles.has(style as FlightStyle) ? [entry] : []
     ),
     ...(flights.some(({ isIgnored }) => isIgnored) ? [IGNORED] : []),
     ...Object.entries(FAULT_ENTRIES).flatMap(([kind, entry]) =>
-      [...kinds].includes(kind as never) && (kind !== "crash" || group === null) ? [entry] : []
+      [...faultKinds].includes(kind as never) && (kind !== "crash" || group === null) ? [entry] : []
     ),
     ...(healedAt === null ? [] : [HEALED]),
-    ...(group === null ? [] : viewChangeEntries(scene, group, kinds.has("crash"))),
+    ...(group === null ? [] : viewChangeEntries(scene, group, faultKinds.has("crash"))),
     unloggedCauses === null ? PAST : PAST_BY_MESSAGES,
     FUTURE,
   ];
@@ -200,7 +203,7 @@ function viewChangeEntries(
 }
 
 function undeliveredEntry({ extent, group }: Scene): LegendEntry {
-  // With views, a view change may have ended the wait earlier.
+  // If the membership changed, a view change may have discarded the message before the end.
   const endSuffix = group === null ? " by the end" : "";
   const text = `not delivered${EXTENT_SUFFIX[extent] || endSuffix}`;
   return { shapes: [[DASHED_BAR, SOLID_FILL]], text: `held back, ${text}` };
@@ -226,6 +229,6 @@ function circle(x: number, y: number, r: number): string {
   return `M${x - r} ${y} a${r} ${r} 0 1 0 ${2 * r} 0 a${r} ${r} 0 1 0 ${-2 * r} 0`;
 }
 
-function shade(colour: string): [path: string, style: string] {
-  return ["M6 2 H28 V14 H6Z", `fill:var(${colour});opacity:.18`];
+function shadedBox(colourVariable: string): [path: string, style: string] {
+  return ["M6 2 H28 V14 H6Z", `fill:var(${colourVariable});opacity:.18`];
 }

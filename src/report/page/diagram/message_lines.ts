@@ -13,16 +13,22 @@ import { FLIGHT_DASHES } from "./flight_markers.ts";
 import { type Frame, MARGIN_PX, xScale } from "./frame.ts";
 
 /**
- * The maximum total length of all lines in pixels, while the window moves and at rest. Beyond that,
- * only a sample of the messages gets lines.
+ * The maximum total length of all lines in pixels, while the window is moving and while it is at
+ * rest. Above the limit, lines are painted for only a sample of the messages.
  */
 const MAX_MOVING_LENGTH_PX = 180_000;
 const MAX_RESTING_LENGTH_PX = 450_000;
 /** A dashed line takes this many times as long to paint as a solid one. */
 const DASHED_COST = 4;
-/** The length of a stub, as a fraction of the full line. */
+/**
+ * The length of a stub (the shortened line of a copy that never arrived), as a fraction of the full
+ * line.
+ */
 const STUB_FRACTION = 0.42;
-/** A message in transit has no arrival time yet, so its stub is sloped like a line this wide. */
+/**
+ * A message in transit has no arrival time yet, so its stub gets the slope of a full line of this
+ * width.
+ */
 const IN_TRANSIT_WIDTH_PX = 90;
 
 /** A line in pixels. */
@@ -43,7 +49,7 @@ export interface MessageLine {
 
 export interface PaintedLines {
   readonly lines: readonly MessageLine[];
-  /** Only every Nth message has lines. */
+  /** Only every `stride`-th message has lines. */
   readonly stride: number;
 }
 
@@ -51,7 +57,7 @@ export interface PaintedLines {
 export function computeVisibleLines(frame: Frame): PaintedLines {
   const lines = [
     ...untracedLines(frame),
-    ...flightsInWindow(frame),
+    ...tracedLines(frame),
     ...inTransitLines(frame),
   ];
   const costPx = sumBy(lines, paintCost);
@@ -91,16 +97,18 @@ function untracedLines(frame: Frame): MessageLine[] {
   const x = xScale(frame);
   const lines: MessageLine[] = [];
   for (let targetEvent = 0; targetEvent < index.length; targetEvent++) {
-    const from = index.causeOf[targetEvent]!;
-    if (from === NONE || isTraced[targetEvent] === 1 || group?.isRestored[targetEvent] === 1) {
+    const causeEvent = index.causeOf[targetEvent]!;
+    if (
+      causeEvent === NONE || isTraced[targetEvent] === 1 || group?.isRestored[targetEvent] === 1
+    ) {
       continue;
     }
-    const x1 = x(positions[from]!);
+    const x1 = x(positions[causeEvent]!);
     const x2 = x(positions[targetEvent]!);
     const message = index.messageOf[targetEvent]!;
     if (!isInWindow(frame, x1, x2) || isShown[message] === 0) continue;
     const process = index.columns.process[targetEvent]!;
-    const y1 = yByProcess[index.columns.process[from]!]!;
+    const y1 = yByProcess[index.columns.process[causeEvent]!]!;
     const y2 = yByProcess[process]!;
     if (Number.isNaN(y1 + y2)) continue;
     const sender = index.senderOf(message);
@@ -119,16 +127,16 @@ function untracedLines(frame: Frame): MessageLine[] {
   return lines;
 }
 
-function flightsInWindow(frame: Frame): MessageLine[] {
+function tracedLines(frame: Frame): MessageLine[] {
   const { scene: { flights }, axis, layout: { yByProcess }, isShown } = frame;
   const x = xScale(frame);
-  const isAllShown = !isShown.includes(0);
+  const areAllMessagesShown = !isShown.includes(0);
   const lines: MessageLine[] = [];
   for (const flight of flights) {
     const x1 = x(lineStart(flight, axis));
     const dueX = x(lineEnd(flight, axis));
     if (!isInWindow(frame, x1, dueX)) continue;
-    if (flight.message >= 0 ? isShown[flight.message] === 0 : !isAllShown) continue;
+    if (flight.message >= 0 ? isShown[flight.message] === 0 : !areAllMessagesShown) continue;
     const y1 = yByProcess[flight.flight.from]!;
     const y2 = yByProcess[flight.flight.to]!;
     if (Number.isNaN(y1 + y2)) continue;

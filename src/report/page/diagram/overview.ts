@@ -8,9 +8,9 @@ import { h, resetCanvas } from "../elements.ts";
 import { type Frame, isEventShown } from "./frame.ts";
 
 const HEIGHT_PX = 40;
-/** The window is resized if grabbed within this distance from an edge. */
-const EDGE_PX = 7;
-/** The minimum width of the window on the screen. */
+/** Dragging within this distance of the window's edge resizes the window. */
+const RESIZE_MARGIN_PX = 7;
+/** The minimum width of the thumb, the box that represents the window. */
 const MIN_THUMB_PX = 10;
 
 /** The part of the window that is dragged. */
@@ -24,14 +24,17 @@ export class Overview {
   #fullRange: Viewport = { start: 0, end: 1 };
   #window: Viewport = { start: 0, end: 1 };
 
-  /** @param onMove Called with the requested window. */
-  constructor(controls: string, onMove: (viewport: Viewport) => void) {
+  /**
+   * @param controlledId The ID of the element that the overview scrolls.
+   * @param onMove Called with the requested window.
+   */
+  constructor(controlledId: string, onMove: (viewport: Viewport) => void) {
     this.#onMove = onMove;
     this.#thumb = h("div", {
       class: "diagram-thumb",
       role: "scrollbar",
       tabindex: 0,
-      "aria-controls": controls,
+      "aria-controls": controlledId,
       "aria-orientation": "horizontal",
       "aria-label": "Visible part of the run",
       "aria-valuemin": 0,
@@ -49,7 +52,7 @@ export class Overview {
     );
   }
 
-  /** Paints the run: the density of events, faults and violations. */
+  /** Paints the density of the run's events, and its faults and violations. */
   paint(frame: Frame, fullRange: Viewport): void {
     this.#fullRange = fullRange;
     const width = Math.max(1, this.element.clientWidth);
@@ -69,11 +72,11 @@ export class Overview {
   setWindow(window: Viewport): void {
     this.#window = window;
     const { start, end } = this.#fullRange;
-    const left = (window.start - start) / (end - start) * 100;
-    const width = (window.end - window.start) / (end - start) * 100;
-    this.#thumb.style.left = `min(${left}%, calc(100% - ${MIN_THUMB_PX}px))`;
-    this.#thumb.style.width = `max(${width}%, ${MIN_THUMB_PX}px)`;
-    this.#thumb.setAttribute("aria-valuenow", String(Math.round(left + width / 2)));
+    const leftPercent = (window.start - start) / (end - start) * 100;
+    const widthPercent = (window.end - window.start) / (end - start) * 100;
+    this.#thumb.style.left = `min(${leftPercent}%, calc(100% - ${MIN_THUMB_PX}px))`;
+    this.#thumb.style.width = `max(${widthPercent}%, ${MIN_THUMB_PX}px)`;
+    this.#thumb.setAttribute("aria-valuenow", String(Math.round(leftPercent + widthPercent / 2)));
   }
 
   #toPixel(position: number, width: number): number {
@@ -89,25 +92,25 @@ export class Overview {
     const positionAt = (clientX: number) =>
       this.#fullRange.start +
       (clientX - box.left) / box.width * (this.#fullRange.end - this.#fullRange.start);
-    const at = event.clientX - box.left;
+    const pointerPx = event.clientX - box.left;
     const [left, right] = [this.#window.start, this.#window.end]
       .map((position) => this.#toPixel(position, box.width)) as [number, number];
-    const isInside = at >= left - EDGE_PX && at <= right + EDGE_PX;
-    const handle = handleAt(at, left, right);
-    const position = positionAt(event.clientX);
-    const from = isInside ? this.#window : this.#centredOn(position);
-    if (!isInside) this.#onMove(from);
-    const move = (moveEvent: PointerEvent) => {
-      const offset = positionAt(moveEvent.clientX) - position;
-      const start = handle === "end" ? from.start : from.start + offset;
-      const end = handle === "start" ? from.end : from.end + offset;
+    const isInside = pointerPx >= left - RESIZE_MARGIN_PX && pointerPx <= right + RESIZE_MARGIN_PX;
+    const handle = handleAt(pointerPx, left, right);
+    const grabPosition = positionAt(event.clientX);
+    const initialWindow = isInside ? this.#window : this.#centredOn(grabPosition);
+    if (!isInside) this.#onMove(initialWindow);
+    const onPointerMove = (moveEvent: PointerEvent) => {
+      const offset = positionAt(moveEvent.clientX) - grabPosition;
+      const start = handle === "end" ? initialWindow.start : initialWindow.start + offset;
+      const end = handle === "start" ? initialWindow.end : initialWindow.end + offset;
       if (start < end) this.#onMove({ start, end });
     };
     this.element.setPointerCapture(event.pointerId);
-    this.element.addEventListener("pointermove", move);
-    const release = () => this.element.removeEventListener("pointermove", move);
-    this.element.addEventListener("pointerup", release, { once: true });
-    this.element.addEventListener("pointercancel", release, { once: true });
+    this.element.addEventListener("pointermove", onPointerMove);
+    const endDrag = () => this.element.removeEventListener("pointermove", onPointerMove);
+    this.element.addEventListener("pointerup", endDrag, { once: true });
+    this.element.addEventListener("pointercancel", endDrag, { once: true });
   }
 
   #centredOn(position: number): Viewport {
@@ -126,10 +129,10 @@ export class Overview {
   }
 }
 
-function handleAt(at: number, left: number, right: number): DragHandle {
-  if (right - left < 4 * EDGE_PX) return "both";
-  if (Math.abs(at - left) <= EDGE_PX) return "start";
-  return Math.abs(at - right) <= EDGE_PX ? "end" : "both";
+function handleAt(pointerPx: number, left: number, right: number): DragHandle {
+  if (right - left < 4 * RESIZE_MARGIN_PX) return "both";
+  if (Math.abs(pointerPx - left) <= RESIZE_MARGIN_PX) return "start";
+  return Math.abs(pointerPx - right) <= RESIZE_MARGIN_PX ? "end" : "both";
 }
 
 function paintDensity(

@@ -35,7 +35,7 @@ export function paintAxis(context: CanvasRenderingContext2D, frame: Frame): void
   }
 }
 
-/** Paints the lanes' lines. */
+/** Paints the horizontal line of each lane. */
 export function paintLanes(context: CanvasRenderingContext2D, frame: Frame): void {
   const { width, layout, palette } = frame;
   context.strokeStyle = palette.muted;
@@ -52,12 +52,13 @@ export function paintLanes(context: CanvasRenderingContext2D, frame: Frame): voi
 }
 
 /**
- * Returns the smallest of 1, 2 and 5 times a power of ten that is at least `min` and `lowerLimit`.
+ * Returns the smallest round step (1, 2 or 5 times a power of ten) that is at least `min` and at
+ * least `lowerLimit`.
  */
 function niceStep(min: number, lowerLimit: number): number {
   const power = 10 ** Math.floor(Math.log10(Math.max(min, lowerLimit, 1e-6)));
-  const step = [1, 2, 5, 10].find((factor) => factor * power >= min * 0.999) ?? 10;
-  return Math.max(lowerLimit, step * power);
+  const multiplier = [1, 2, 5, 10].find((factor) => factor * power >= min * 0.999) ?? 10;
+  return Math.max(lowerLimit, multiplier * power);
 }
 
 function formatTick(tick: number, step: number): string {

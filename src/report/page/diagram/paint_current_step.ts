@@ -9,9 +9,9 @@ import { type Frame, xScale } from "./frame.ts";
 import { toMessageLine } from "./message_lines.ts";
 import { isOnScreen } from "./paint_marks.ts";
 
-/** The top of the line, below the axis labels. */
+/** The top of the cursor line, below the axis labels. */
 const TOP_PX = 24;
-const RING_PX = 11;
+const RING_RADIUS_PX = 11;
 
 /** Paints the cursor above everything else, if it is in view. */
 export function paintCurrentStep(context: CanvasRenderingContext2D, frame: Frame): void {
@@ -36,7 +36,7 @@ export function paintCurrentStep(context: CanvasRenderingContext2D, frame: Frame
   if (Number.isNaN(y)) return;
   context.beginPath();
   context.strokeStyle = palette.fg;
-  context.arc(x, y, RING_PX, 0, 2 * Math.PI);
+  context.arc(x, y, RING_RADIUS_PX, 0, 2 * Math.PI);
   context.stroke();
 }
 

@@ -1,6 +1,6 @@
 /**
- * Paints faults: pauses and crashes on their lanes, cut and blocked links above the lanes, and the
- * time when the network healed.
+ * Paints faults: pauses and crashes on their lanes, partitions and blocked links above the lanes,
+ * and the time when the network healed.
  */
 
 import type { FaultBand } from "../../model/fault_bands.ts";
@@ -17,14 +17,15 @@ export function paintFaults(context: CanvasRenderingContext2D, frame: Frame): vo
   context.font = `${FONT_SIZE_PX}px ${frame.palette.fontFamily}`;
   context.textBaseline = "middle";
   context.textAlign = "left";
-  const labelEnds = new Map<number, number>();
-  const laneLabelEnds = new Map<number, number>();
+  const labelEndByRow = new Map<number, number>();
+  const labelEndByProcess = new Map<number, number>();
   for (const band of faults) {
     if (group !== null && band.fault.kind === "crash") continue; // The lane's end shows the crash.
     const [left, right] = bandPixels(frame, band);
     if (right < 0 || left > width) continue;
-    if (band.fault.process === null) paintLinkFault(context, frame, band, left, right, labelEnds);
-    else paintProcessFault(context, frame, band, left, right, laneLabelEnds);
+    if (band.fault.process === null) {
+      paintLinkFault(context, frame, band, left, right, labelEndByRow);
+    } else paintProcessFault(context, frame, band, left, right, labelEndByProcess);
   }
   if (healedAt !== null) paintHealedLine(context, frame, healedAt);
   context.globalAlpha = 1;
@@ -43,7 +44,7 @@ function paintLinkFault(
   { fault: { kind }, label, row }: FaultBand,
   left: number,
   right: number,
-  labelEnds: Map<number, number>,
+  labelEndByRow: Map<number, number>,
 ): void {
   const { palette, layout, width } = frame;
   const colour = kind === "partition" ? palette.bad : palette.warn;
@@ -64,13 +65,15 @@ function paintLinkFault(
   context.lineTo(left, top + FAULT_ROW_PX - 3);
   context.stroke();
   context.setLineDash([]);
-  const from = Math.max(left, 0) + 4;
+  const labelStart = Math.max(left, 0) + 4;
   const labelWidth = context.measureText(label).width;
-  if (from < (labelEnds.get(row) ?? -1) || from + labelWidth > Math.min(right, width)) return;
-  labelEnds.set(row, from + labelWidth + 6);
+  if (
+    labelStart < (labelEndByRow.get(row) ?? -1) || labelStart + labelWidth > Math.min(right, width)
+  ) return;
+  labelEndByRow.set(row, labelStart + labelWidth + 6);
   context.globalAlpha = 1;
   context.fillStyle = palette.fg;
-  context.fillText(label, from, top + 6);
+  context.fillText(label, labelStart, top + 6);
 }
 
 function paintProcessFault(
@@ -79,7 +82,7 @@ function paintProcessFault(
   { fault: { kind, process } }: FaultBand,
   left: number,
   right: number,
-  labelEnds: Map<number, number>,
+  labelEndByProcess: Map<number, number>,
 ): void {
   const { palette, layout } = frame;
   const y = layout.yByProcess[process!]!;
@@ -103,17 +106,18 @@ function paintProcessFault(
   }
   context.stroke();
   const label = kind === "pause" ? "paused" : isCrash ? "crashed" : kind;
-  // Labels on the same lane don't overlap.
-  const from = Math.max(left + 7, 7, labelEnds.get(process!) ?? 0);
-  const labelEnd = from + context.measureText(label).width;
+  // Start after the previous label on this lane, so that the two don't overlap.
+  const labelStart = Math.max(left + 7, 7, labelEndByProcess.get(process!) ?? 0);
+  const labelEnd = labelStart + context.measureText(label).width;
   if (labelEnd > right) return;
-  labelEnds.set(process!, labelEnd + 8);
+  labelEndByProcess.set(process!, labelEnd + 8);
   context.fillStyle = palette.fg;
-  // Messages to a crashed process end on its lane, so the label goes in the empty space below.
+  // The lines of messages to a crashed process end on its lane, so put the label in the empty space
+  // below.
   const isBelow = isCrash && layout.gap >= 50;
   context.fillText(
     label,
-    from,
+    labelStart,
     y + (isBelow ? halfHeight + 8 : halfHeight > 12 ? halfHeight - 7 : 9),
   );
 }

@@ -15,10 +15,10 @@ const TOP_PX = 20;
 /** The minimum width of a stall, in pixels. */
 const MIN_STALL_PX = 5;
 /** The distance between the hatching lines of a stall. */
-const HATCH_PX = 4;
-const TRANSFER_ICON_PX = 5;
+const HATCH_SPACING_PX = 4;
+const TRANSFER_ICON_HALF_WIDTH_PX = 5;
 
-/** Paints a band for each view, with its number and its members above the lanes. */
+/** Paints a band for each view, labelled above the lanes with the view's number and members. */
 export function paintViews(context: CanvasRenderingContext2D, frame: Frame): void {
   const { group, layout, palette, width } = frame;
   if (group === null) return;
@@ -36,12 +36,12 @@ export function paintViews(context: CanvasRenderingContext2D, frame: Frame): voi
     if (i > 0) context.fillRect(left - 0.75, top, 1.5, layout.height - top);
     context.globalAlpha = 1;
     context.fillStyle = palette.fg;
-    const from = Math.max(left, 0) + 5;
-    const availablePx = Math.min(right, width) - from - 3;
+    const labelStart = Math.max(left, 0) + 5;
+    const availablePx = Math.min(right, width) - labelStart - 3;
     const label = viewLabels(band, frame).find((text) =>
       context.measureText(text).width <= availablePx
     );
-    if (label !== undefined) context.fillText(label, from, top + FAULT_ROW_PX / 2);
+    if (label !== undefined) context.fillText(label, labelStart, top + FAULT_ROW_PX / 2);
   });
 }
 
@@ -57,8 +57,8 @@ function viewLabels({ view }: ViewBand, { scene: { names } }: Frame): string[] {
 }
 
 /**
- * Paints the lane lines: dashed while a process was excluded, and absent before its start and after
- * its exit.
+ * Paints each lane's line: dashed while the process was excluded, and omitted before the process
+ * started and after it exited.
  */
 export function paintLaneSegments(context: CanvasRenderingContext2D, frame: Frame): void {
   const { group, layout: { shownProcesses, yByProcess }, palette } = frame;
@@ -89,7 +89,7 @@ function paintExit(
   y: number,
 ): void {
   const { palette, width } = frame;
-  // Offset from the last event.
+  // Shift the symbol to the right of the process's last event.
   const x = xScale(frame)(at) + 10;
   if (x < -MARGIN_PX || x > width + MARGIN_PX) return;
   context.globalAlpha = 1;
@@ -123,7 +123,7 @@ export function paintViewInstallations(context: CanvasRenderingContext2D, frame:
     const { end } = group.lanes[process]!;
     if (end !== null) paintExit(context, frame, end, layout.yByProcess[process]!);
   }
-  const halfHeightPx = halfHeight(frame);
+  const halfHeightPx = stallHalfHeight(frame);
   for (const span of group.installations) {
     const y = layout.yByProcess[span.installation.process]!;
     const [left, right] = stallBox(frame, span);
@@ -144,7 +144,7 @@ export function paintViewInstallations(context: CanvasRenderingContext2D, frame:
     context.clip();
     context.stroke();
     context.beginPath();
-    for (let x = left - 2 * halfHeightPx; x < right; x += HATCH_PX) {
+    for (let x = left - 2 * halfHeightPx; x < right; x += HATCH_SPACING_PX) {
       context.moveTo(x, y + halfHeightPx);
       context.lineTo(x + 2 * halfHeightPx, y - halfHeightPx);
     }
@@ -167,15 +167,15 @@ function paintStateTransfer(
   context.lineWidth = 1.5;
   context.beginPath();
   context.rect(
-    x - TRANSFER_ICON_PX,
-    y - TRANSFER_ICON_PX - 2,
-    2 * TRANSFER_ICON_PX,
-    2 * TRANSFER_ICON_PX + 4,
+    x - TRANSFER_ICON_HALF_WIDTH_PX,
+    y - TRANSFER_ICON_HALF_WIDTH_PX - 2,
+    2 * TRANSFER_ICON_HALF_WIDTH_PX,
+    2 * TRANSFER_ICON_HALF_WIDTH_PX + 4,
   );
   context.fill();
-  for (const row of [-3, 0, 3]) {
-    context.moveTo(x - 2.5, y + row);
-    context.lineTo(x + 2.5, y + row);
+  for (const offsetY of [-3, 0, 3]) {
+    context.moveTo(x - 2.5, y + offsetY);
+    context.lineTo(x + 2.5, y + offsetY);
   }
   context.stroke();
 }
@@ -184,11 +184,11 @@ function paintStateTransfer(
 export function describeGroupAt(frame: Frame, x: number, y: number): string | null {
   const { group, layout, scene: { names, report: { views = [] } } } = frame;
   if (group === null) return null;
-  const halfHeightPx = halfHeight(frame);
+  const halfHeightPx = stallHalfHeight(frame);
   for (const span of group.installations) {
     const { installation } = span;
     const [left, right] = stallBox(frame, span);
-    const tolerancePx = installation.isJoiner ? TRANSFER_ICON_PX + 2 : 2;
+    const tolerancePx = installation.isJoiner ? TRANSFER_ICON_HALF_WIDTH_PX + 2 : 2;
     const isHit = x >= left - tolerancePx && x <= right + tolerancePx &&
       Math.abs(y - layout.yByProcess[installation.process]!) <= halfHeightPx;
     if (isHit) return describeInstallation(installation, installation.view, views, names);
@@ -207,7 +207,7 @@ function bandsTop({ scene: { faults } }: Frame): number {
   return TOP_PX + countFaultRows(faults) * FAULT_ROW_PX;
 }
 
-function halfHeight({ layout }: Frame): number {
+function stallHalfHeight({ layout }: Frame): number {
   return Math.min(14, layout.gap * 0.3);
 }
 

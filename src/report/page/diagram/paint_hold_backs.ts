@@ -11,21 +11,23 @@ import type { HoldBack } from "../../model/hold_backs.ts";
 import type { LaneLayout } from "../../model/lane_layout.ts";
 import { type BarLayout, DIM_OPACITY, type Frame, MARGIN_PX, xScale } from "./frame.ts";
 
-/** The distance of the first bar from the lane, and the maximum height of a row. */
+/** The distance of the first bar from the lane, and the maximum pitch (the height of a row). */
 const OFFSET_PX = 7;
 const MAX_PITCH_PX = 6.5;
-/** Rows thinner than this are indistinguishable, so only every Nth row gets bars. */
+/**
+ * Rows thinner than this are indistinguishable, so bars are then drawn in only some of the rows.
+ */
 const MIN_PITCH_PX = 2;
 /** The dash and gap lengths of an undelivered message's bar, in pixels. */
 const DASH_PX = 7;
 const DASH_GAP_PX = 4;
 /**
- * The number of rows is rounded up to one of these, so that the scale doesn't change with every
- * movement.
+ * The number of rows is rounded up to one of these, so that the scale doesn't change every time the
+ * window moves.
  */
 const ROW_COUNTS = [4, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024];
 
-/** The maximum number of bars, while the window moves and at rest. */
+/** The maximum number of bars, while the window is moving and while it is at rest. */
 const MAX_MOVING_BARS = 1500;
 const MAX_RESTING_BARS = 6000;
 
@@ -33,21 +35,21 @@ const MAX_RESTING_BARS = 6000;
 export function layOutBars(frame: Omit<Frame, "bars">): BarLayout {
   const { axis: { positions }, viewport: { start, end }, layout, holdBackLanes, isMoving } = frame;
   let rowsUsed = 0;
-  let count = 0;
+  let barCount = 0;
   for (const process of layout.shownProcesses) {
     for (const { arrivalEvent, deliveryEvent, row } of holdBackLanes[process]!.holdBacks) {
       if (
         positions[arrivalEvent]! > end ||
         (deliveryEvent !== NONE && positions[deliveryEvent]! < start)
       ) continue;
-      count++;
+      barCount++;
       if (row >= rowsUsed) rowsUsed = row + 1;
     }
   }
   const rows = ROW_COUNTS.find((rows) => rows >= rowsUsed) ?? rowsUsed;
   const stride = Math.max(
     Math.ceil(MIN_PITCH_PX / pitchFor(rows, layout)),
-    Math.ceil(count / (isMoving ? MAX_MOVING_BARS : MAX_RESTING_BARS)),
+    Math.ceil(barCount / (isMoving ? MAX_MOVING_BARS : MAX_RESTING_BARS)),
   );
   return { rows, stride };
 }
@@ -64,7 +66,7 @@ export function paintHoldBacks(context: CanvasRenderingContext2D, frame: Frame):
   const isSampled = frame.bars.stride > 1;
   for (const process of frame.layout.shownProcesses) {
     if (frame.holdBackLanes[process]!.rows === 0) continue;
-    if (isSampled) paintQueue(context, frame, process);
+    if (isSampled) paintQueueLength(context, frame, process);
     paintBars(context, frame, process);
   }
   context.globalAlpha = 1;
@@ -106,7 +108,7 @@ export interface Bar {
 function paintBars(context: CanvasRenderingContext2D, frame: Frame, process: number): void {
   const { width, holdBackLanes, scene: { index }, palette } = frame;
   const { stride } = frame.bars;
-  const shift = xScale(frame)(frame.axis.start) % (DASH_PX + DASH_GAP_PX);
+  const dashOffset = xScale(frame)(frame.axis.start) % (DASH_PX + DASH_GAP_PX);
   for (const holdBack of holdBackLanes[process]!.holdBacks) {
     if (holdBack.row % stride !== 0) continue;
     const bar = barGeometry(frame, process, holdBack);
@@ -115,20 +117,21 @@ function paintBars(context: CanvasRenderingContext2D, frame: Frame, process: num
     context.globalAlpha = isRelated(frame, process, holdBack) ? 0.85 : DIM_OPACITY * 1.5;
     const colour = palette.processes[sender % 8]!;
     context.fillStyle = holdBack.deliveryEvent === NONE
-      ? dashedFill(context, colour, shift)
+      ? dashedFill(context, colour, dashOffset)
       : colour;
     context.fillRect(bar.left, bar.top, Math.max(1, bar.right - bar.left), bar.thickness);
   }
 }
 
 /**
- * Returns the fill pattern for undelivered messages, which moves with the bars. Dashed lines would
- * take far longer to paint when thousands of messages are waiting.
+ * Returns the fill pattern for the bars of undelivered messages. `dashOffset` makes the pattern
+ * move with the bars. Dashed lines would take far longer to paint when thousands of messages are
+ * waiting.
  */
 function dashedFill(
   context: CanvasRenderingContext2D,
   colour: string,
-  shift: number,
+  dashOffset: number,
 ): CanvasPattern | string {
   let pattern = patternCache.get(colour);
   if (pattern === undefined) {
@@ -141,15 +144,15 @@ function dashedFill(
     pattern = context.createPattern(tile, "repeat");
     patternCache.set(colour, pattern);
   }
-  pattern?.setTransform(new DOMMatrix([1, 0, 0, 1, shift, 0]));
+  pattern?.setTransform(new DOMMatrix([1, 0, 0, 1, dashOffset, 0]));
   return pattern ?? colour;
 }
 
 const patternCache = new Map<string, CanvasPattern | null>();
 
 /**
- * Whether a bar is entirely in the past or future of the selected event, on its lane, or part of its
- * violation.
+ * Whether a bar is related to the selected event: it lies entirely in the event's causal past or
+ * future, is on the event's lane, or is part of the event's violation.
  */
 function isRelated(
   { cones, relatedEvents, scene: { index } }: Frame,
@@ -163,29 +166,29 @@ function isRelated(
     (bar.deliveryEvent === NONE || cones.relations[bar.deliveryEvent] === relation);
 }
 
-function paintQueue(context: CanvasRenderingContext2D, frame: Frame, process: number): void {
+function paintQueueLength(context: CanvasRenderingContext2D, frame: Frame, process: number): void {
   const { width, holdBackLanes, layout, scene: { index }, palette, axis } = frame;
   const x = xScale(frame);
   const lane = index.lane(process);
   const lengths = computeQueueLengths(index, process, holdBackLanes[process]!);
   const top = layout.yByProcess[process]! + OFFSET_PX;
-  const scale = rowPitch(frame);
+  const pxPerMessage = rowPitch(frame);
   context.beginPath();
   context.moveTo(-MARGIN_PX, top);
   let height = 0;
-  let peak = 0;
+  let peakHeight = 0;
   let lastX = -MARGIN_PX;
   for (let rank = 0; rank < lane.length; rank++) {
     const right = Math.min(x(axis.positions[lane[rank]!]!), width + MARGIN_PX);
-    peak = Math.max(peak, lengths[rank]! * scale);
+    peakHeight = Math.max(peakHeight, lengths[rank]! * pxPerMessage);
     if (right >= lastX + 1) { // Paint the longest queue length within each pixel.
       context.lineTo(lastX, top + height);
       context.lineTo(right, top + height);
-      context.lineTo(right, top + peak);
-      peak = 0;
+      context.lineTo(right, top + peakHeight);
+      peakHeight = 0;
       lastX = right;
     }
-    height = lengths[rank]! * scale;
+    height = lengths[rank]! * pxPerMessage;
     if (right >= width + MARGIN_PX) break;
   }
   context.lineTo(lastX, top);

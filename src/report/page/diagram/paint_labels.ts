@@ -14,7 +14,7 @@ const MIN_LABEL_GAP_PX = 5;
  */
 const MAX_SHIFT_PX = 20;
 
-/** A name with its position. */
+/** A message's name, with its position. */
 export interface Label {
   readonly event: number;
   readonly name: string;
@@ -26,7 +26,10 @@ export interface Label {
   readonly isFocused: boolean;
 }
 
-/** Places names in order of importance: the selected event, violations, multicasts, deliveries. */
+/**
+ * Places labels in order of importance: the selected or hovered event, violations, multicasts,
+ * deliveries.
+ */
 export function placeLabels(
   context: CanvasRenderingContext2D,
   frame: Frame,
@@ -89,17 +92,17 @@ function placeLabel(
   const name = index.nameOf(index.messageOf[event]!);
   context.font = labelFont(palette, isFocused);
   const halfWidth = context.measureText(name).width / 2;
-  const middle = xScale(frame)(axis.positions[event]!);
-  const preferredX = Math.min(Math.max(middle, halfWidth + 2), width - halfWidth - 2);
-  const spans = occupiedByProcess.get(process) ??
+  const eventX = xScale(frame)(axis.positions[event]!);
+  const preferredX = Math.min(Math.max(eventX, halfWidth + 2), width - halfWidth - 2);
+  const occupied = occupiedByProcess.get(process) ??
     [[-Infinity, -MIN_LABEL_GAP_PX], [width + MIN_LABEL_GAP_PX, Infinity]];
-  const x = findLabelPosition(preferredX, halfWidth, spans, {
+  const x = findLabelPosition(preferredX, halfWidth, occupied, {
     minGap: MIN_LABEL_GAP_PX,
     maxShift,
   });
   if (x === null) return null;
-  spans.push([x - halfWidth, x + halfWidth]);
-  occupiedByProcess.set(process, spans);
+  occupied.push([x - halfWidth, x + halfWidth]);
+  occupiedByProcess.set(process, occupied);
   return { event, name, x, isShifted: x !== preferredX, isFocused };
 }
 

@@ -9,8 +9,8 @@ import { NONE } from "../../model/event_index.ts";
 import { DIM_OPACITY, type Frame, isDimmed, isEventShown, MARGIN_PX, xScale } from "./frame.ts";
 
 /**
- * The mark of an immediate delivery, inside the disc of its multicast or the ring of its
- * receipt.
+ * The shapes for an immediate delivery, which is drawn inside the disc of its multicast or the ring
+ * of its receipt. They are numbered after the event kinds.
  */
 const NESTED_IN_DISC = 3;
 const NESTED_IN_RING = 4;
@@ -18,7 +18,7 @@ const NESTED_IN_RING = 4;
 /** The shapes, from bottom to top. */
 const LAYERS = [RECEIVE, NESTED_IN_RING, MULTICAST, NESTED_IN_DISC, DELIVER];
 
-/** With more events per pixel of a lane than this, on average, a silhouette replaces the marks. */
+/** Above this average number of events per pixel of a lane, a silhouette replaces the marks. */
 const MAX_EVENTS_PER_PX = 0.4;
 const MIN_RADIUS_PX = 2.2;
 const MAX_RADIUS_PX = 4.6;
@@ -26,8 +26,8 @@ const MAX_RADIUS_PX = 4.6;
 export interface VisibleEvents {
   readonly events: readonly number[];
   /**
-   * The number of events in the window, including hidden ones, and the first and last of them; -1
-   * if there are none.
+   * The number of events in the window, including hidden ones. `first` and `last` are the first and
+   * last of those events, or -1 if there are none.
    */
   readonly countInWindow: number;
   readonly first: number;
@@ -54,8 +54,8 @@ export function findVisibleEvents(frame: Frame): VisibleEvents {
 }
 
 /**
- * If the window shows no event, returns the first one that passes the filter; otherwise {@linkcode
- * NONE}.
+ * If the window shows no events, returns the run's first event that passes the filter. Otherwise
+ * returns {@linkcode NONE}.
  */
 export function firstOffscreenEvent(frame: Frame): number {
   if (findVisibleEvents(frame).events.length > 0) return NONE;
@@ -72,7 +72,7 @@ function markRadius({ width, layout }: Frame, { events }: VisibleEvents): number
   return Math.min(MAX_RADIUS_PX, Math.max(MIN_RADIUS_PX, spacing / 2.4));
 }
 
-/** Paints the events. Where they overlap, the labelled one is on top. */
+/** Paints the events. Where marks overlap, the one with a label is on top. */
 export function paintMarks(
   context: CanvasRenderingContext2D,
   frame: Frame,
@@ -83,7 +83,9 @@ export function paintMarks(
   else paintShapes(context, frame, visible, labelledEvents);
 }
 
-/** Adds a mark to the current path; `shape` is an event's kind, or a nested delivery. */
+/**
+ * Adds a mark to the current path. `shape` is an event kind, `NESTED_IN_DISC` or `NESTED_IN_RING`.
+ */
 function drawMark(
   context: CanvasRenderingContext2D,
   shape: number,
@@ -124,10 +126,11 @@ function paintShapes(
     return kind[arrival] === MULTICAST ? NESTED_IN_DISC : NESTED_IN_RING;
   };
   /**
-   * Among overlapping events, raise the labelled one together with its nested or enclosing mark.
+   * Whether to paint an event above its overlapping neighbours. That applies to a labelled event,
+   * and to the mark that is nested in it or encloses it.
    */
   const isRaised = (e: number) =>
-    [-1, 1].some((step) => overlaps(e, index.neighbourOf(e, step))) &&
+    [-1, 1].some((direction) => overlaps(e, index.neighbourOf(e, direction))) &&
     [e, index.arrivalOf[e]!, index.deliveryOf[e]!].some((partner) =>
       labelledEvents.has(partner) && overlaps(e, partner)
     );
@@ -137,14 +140,14 @@ function paintShapes(
     return (layer * 8 + index.senderOf(index.messageOf[e]!) % 8) * 2 + (isDim ? 1 : 0);
   });
   context.setLineDash([]);
-  for (const [style, events] of [...groups].sort(([a], [b]) => a - b)) {
-    const colour = palette.processes[(style >> 1) % 8]!;
-    const shape = LAYERS[(style >> 4) % LAYERS.length]!;
-    context.globalAlpha = style % 2 === 1 ? DIM_OPACITY * 1.6 : 1;
+  for (const [styleKey, events] of [...groups].sort(([a], [b]) => a - b)) {
+    const colour = palette.processes[(styleKey >> 1) % 8]!;
+    const shape = LAYERS[(styleKey >> 4) % LAYERS.length]!;
+    context.globalAlpha = styleKey % 2 === 1 ? DIM_OPACITY * 1.6 : 1;
     context.beginPath();
     for (const e of events) {
-      const at = axis.positions[shape < NESTED_IN_DISC ? e : index.arrivalOf[e]!]!;
-      drawMark(context, shape, x(at), yByProcess[process[e]!]!, radius);
+      const position = axis.positions[shape < NESTED_IN_DISC ? e : index.arrivalOf[e]!]!;
+      drawMark(context, shape, x(position), yByProcess[process[e]!]!, radius);
     }
     fillMarks(context, shape, colour, palette.bg);
   }
@@ -175,34 +178,47 @@ function paintDensity(
   const { scene: { index }, axis, layout, palette, width } = frame;
   const { kind, process } = index.columns;
   const x = xScale(frame);
-  const columns = Math.ceil(width) + 1;
+  const columnCount = Math.ceil(width) + 1;
   const rowByProcess = new Map(layout.shownProcesses.map((p, i) => [p, i]));
-  const counts = [0, 1].map(() => new Uint32Array(columns * layout.shownProcesses.length));
+  const counts = [0, 1].map(() => new Uint32Array(columnCount * layout.shownProcesses.length));
   for (const e of events) {
-    const column = Math.min(columns - 1, Math.max(0, Math.floor(x(axis.positions[e]!))));
-    counts[kind[e] === DELIVER ? 1 : 0]![rowByProcess.get(process[e]!)! * columns + column]!++;
+    const column = Math.min(columnCount - 1, Math.max(0, Math.floor(x(axis.positions[e]!))));
+    counts[kind[e] === DELIVER ? 1 : 0]![rowByProcess.get(process[e]!)! * columnCount + column]!++;
   }
   const maxCount = Math.max(
     1,
-    ...counts.map((laneCounts) => laneCounts.reduce((a, b) => Math.max(a, b), 0)),
+    ...counts.map((directionCounts) => directionCounts.reduce((a, b) => Math.max(a, b), 0)),
   );
   const heightOf = (count: number) => Math.sqrt(count / maxCount) * layout.gap * 0.24;
   for (const process of layout.shownProcesses) {
     const y = layout.yByProcess[process]!;
-    const base = rowByProcess.get(process)! * columns;
+    const laneOffset = rowByProcess.get(process)! * columnCount;
     context.fillStyle = palette.processes[process % 8]!;
     context.beginPath();
-    paintSilhouette(context, y, -1, counts[1]!.subarray(base, base + columns), heightOf);
-    paintSilhouette(context, y, 1, counts[0]!.subarray(base, base + columns), heightOf);
+    drawSilhouette(
+      context,
+      y,
+      -1,
+      counts[1]!.subarray(laneOffset, laneOffset + columnCount),
+      heightOf,
+    );
+    drawSilhouette(
+      context,
+      y,
+      1,
+      counts[0]!.subarray(laneOffset, laneOffset + columnCount),
+      heightOf,
+    );
     context.fill();
   }
   context.globalAlpha = 1;
 }
 
 /**
- * Adds one polygon for a whole lane, upwards or downwards, which is faster than one for each pixel.
+ * Adds a lane's silhouette to the current path, above the lane (`direction` -1) or below it (1). A
+ * single polygon is faster to paint than one for each pixel.
  */
-function paintSilhouette(
+function drawSilhouette(
   context: CanvasRenderingContext2D,
   y: number,
   direction: number,

@@ -10,9 +10,9 @@ import { drawRetransmission, drawSquare, FLIGHT_DASHES, MARKERS } from "./flight
 import { DIM_OPACITY, type Frame } from "./frame.ts";
 import { isHighlighted, type MessageLine, type PaintedLines } from "./message_lines.ts";
 
-/** With more lines than this, their outlines aren't dashed, which would take too long. */
+/** If there are more outlines than this, they aren't dashed, because that would take too long. */
 const MAX_DASHED_OUTLINES = 250;
-/** With more lines of a colour than this, they become more transparent. */
+/** If there are more lines of one style than this, they become increasingly transparent. */
 const MAX_OPAQUE_LINES = 100;
 
 export function paintMessages(
@@ -47,11 +47,11 @@ function paintLineGroup(
   groupKey: string,
   lines: readonly MessageLine[],
 ): void {
-  const [sender, state, style] = groupKey.split(" ");
+  const [sender, emphasis, style] = groupKey.split(" ");
   context.strokeStyle = palette.processes[Number(sender)]!;
-  const densityAlpha = (MAX_OPAQUE_LINES / Math.max(MAX_OPAQUE_LINES, lines.length)) ** 0.5 * 0.8;
-  context.globalAlpha = ALPHAS.get(state!) ?? densityAlpha;
-  context.lineWidth = state === "highlighted" ? 2.6 : style === "retransmission" ? 2 : 1.2;
+  const densityOpacity = (MAX_OPAQUE_LINES / Math.max(MAX_OPAQUE_LINES, lines.length)) ** 0.5 * 0.8;
+  context.globalAlpha = OPACITY_BY_EMPHASIS.get(emphasis!) ?? densityOpacity;
+  context.lineWidth = emphasis === "highlighted" ? 2.6 : style === "retransmission" ? 2 : 1.2;
   context.setLineDash(FLIGHT_DASHES[style as FlightStyle]);
   context.beginPath();
   for (const { x1, y1, x2, y2 } of lines) {
@@ -62,10 +62,10 @@ function paintLineGroup(
 }
 
 /**
- * The opacity of lines by state. "unrelated" is for lines of the selected message that lead to
- * events concurrent with the selected one.
+ * The opacity of lines by emphasis. "unrelated" applies to those lines of a highlighted message
+ * that lead to events concurrent with the selected event.
  */
-const ALPHAS: ReadonlyMap<string, number> = new Map([
+const OPACITY_BY_EMPHASIS: ReadonlyMap<string, number> = new Map([
   ["dim", DIM_OPACITY],
   ["unrelated", 0.5],
   ["highlighted", 1],
@@ -83,26 +83,26 @@ function styleKey(frame: Frame, { sender, style, targetEvent }: MessageLine): st
 }
 
 /**
- * Returns the relation of a line's target to the selected event. Returns `SELECTED` if nothing is
- * selected, and for lines that are related only through a violation.
+ * Returns the causal relation of a line's target event to the selected event. Returns `SELECTED` if
+ * nothing is selected, or if the line is related only through a violation.
  */
-function relationToSelection({ cones, relatedEvents, scene }: Frame, to: number): number {
+function relationToSelection({ cones, relatedEvents, scene }: Frame, targetEvent: number): number {
   if (cones === null) return SELECTED;
-  if (to === NONE) return CONCURRENT;
-  const relation = cones.relations[to]!;
-  const cause = scene.index.causeOf[to]!;
+  if (targetEvent === NONE) return CONCURRENT;
+  const relation = cones.relations[targetEvent]!;
+  const cause = scene.index.causeOf[targetEvent]!;
   const isCauseInCone = cause !== NONE && cones.relations[cause] !== CONCURRENT;
   const isRelated = relation !== CONCURRENT && isCauseInCone;
   return relation === SELECTED
     ? PAST
     : isRelated
     ? relation
-    : relatedEvents.has(to)
+    : relatedEvents.has(targetEvent)
     ? SELECTED
     : CONCURRENT;
 }
 
-/** Outlines the lines of the causal past and future, to distinguish the two. */
+/** Outlines the lines in the causal past and future, in a different style for each. */
 function paintOutlines(
   context: CanvasRenderingContext2D,
   frame: Frame,

@@ -1,6 +1,6 @@
 /**
- * Paints the selection: a solid band along the causal past on each lane, a striped one along the
- * future, and a ring around the event. Violations have rings too.
+ * Paints the selection: on each lane, a solid band along the causal past and a striped band along
+ * the causal future, and a ring around the selected event. Also paints rings around violations.
  */
 
 import { RECEIVE } from "../../event_columns.ts";
@@ -10,9 +10,9 @@ import { type Frame, xScale } from "./frame.ts";
 import { barGeometry } from "./paint_hold_backs.ts";
 import { isOnScreen } from "./paint_marks.ts";
 
-const BAND_PX = 13;
+const BAND_HEIGHT_PX = 13;
 
-/** Paints the bands, below everything else. */
+/** Paints the bands of the causal past and future, below everything else. */
 export function paintCones(context: CanvasRenderingContext2D, frame: Frame): void {
   const { cones, scene: { index }, axis, layout, palette, width } = frame;
   if (cones === null) return;
@@ -65,7 +65,7 @@ function paintBand(
   if (right <= left) return;
   context.globalAlpha = 0.3;
   context.strokeStyle = colour;
-  context.lineWidth = BAND_PX;
+  context.lineWidth = BAND_HEIGHT_PX;
   context.setLineDash(isStriped ? [8, 4] : []);
   context.beginPath();
   context.moveTo(left, y);

@@ -16,7 +16,7 @@ export interface Palette {
   /** The colours of the causal past and future. */
   readonly past: string;
   readonly future: string;
-  /** The colours of processes, by number modulo their count. */
+  /** The colours of processes, indexed by process number modulo the number of colours. */
   readonly processes: readonly string[];
   readonly fontFamily: string;
 }

@@ -70,17 +70,17 @@ export class RunFilter {
   readonly #form: FilterForm;
   readonly #note: ExcerptNote;
   readonly #onChange: () => void;
-  readonly #lanesHeight: (() => number) | undefined;
+  readonly #getLanesHeight: (() => number) | undefined;
 
   /**
    * @param onChange Called when the filter changes.
-   * @param showAll Called when the user asks for more than the excerpt.
-   * @param lanesHeight Returns the target height of all lanes in pixels. Given only for a run in
-   * progress, which has no excerpts.
+   * @param showAll Called when the user asks to see the whole run instead of the excerpt.
+   * @param getLanesHeight Returns the target height of all lanes in pixels. Given only for a run in
+   * progress, which is never reduced to an excerpt.
    */
-  constructor(onChange: () => void, showAll: () => void, lanesHeight?: () => number) {
+  constructor(onChange: () => void, showAll: () => void, getLanesHeight?: () => number) {
     this.#onChange = onChange;
-    this.#lanesHeight = lanesHeight;
+    this.#getLanesHeight = getLanesHeight;
     this.#form = new FilterForm(() => {
       this.#note.hide();
       onChange();
@@ -100,7 +100,7 @@ export class RunFilter {
   /** Resets the filter for a new run. */
   reset(scene: Scene, hasMessages: FilterChoices["hasMessages"]): FilteredRun {
     this.#form.setChoices(filterChoices(scene, hasMessages));
-    this.#chooseExcerpt(scene, scene.initialViolation?.event ?? NONE);
+    this.#showExcerpt(scene, scene.initialViolation?.event ?? NONE);
     return this.apply(scene);
   }
 
@@ -113,7 +113,7 @@ export class RunFilter {
   apply(scene: Scene): FilteredRun {
     const { index, faults } = scene;
     const { hiddenProcesses, messages } = this.#form.filter;
-    const lanes = laneOrder(scene.report.processes).filter((process) =>
+    const shownProcesses = laneOrder(scene.report.processes).filter((process) =>
       !hiddenProcesses.has(process)
     );
     const isShown = Uint8Array.from(
@@ -131,17 +131,20 @@ export class RunFilter {
         scene,
         (event) => isShown[index.messageOf[event]!] === 1 && !hiddenProcesses.has(process[event]!),
       ),
-      layout: layOutLanes(index.processes, lanes, {
+      layout: layOutLanes(index.processes, shownProcesses, {
         faultRows: countFaultRows(faults) + (scene.group === null ? 0 : 1),
-        hasBars: lanes.length > 0 && holdBackLanes[lanes.at(-1)!]!.rows > 0,
-        height: this.#lanesHeight?.(),
+        hasBars: shownProcesses.length > 0 && holdBackLanes[shownProcesses.at(-1)!]!.rows > 0,
+        height: this.#getLanesHeight?.(),
       }),
       isShown,
       holdBackLanes,
     };
   }
 
-  /** Makes events visible, by moving the excerpt to the first of them or by relaxing the filter. */
+  /**
+   * Makes events visible, by choosing a new excerpt around the first of them or by relaxing the
+   * filter.
+   */
   ensureVisible({ scene, isShown }: FilteredRun, events: readonly number[]): void {
     const { index: { columns: { process }, messageOf } } = scene;
     const { hiddenProcesses, messages } = this.#form.filter;
@@ -149,7 +152,7 @@ export class RunFilter {
     if (!events.some((event) => isFilteredOut(event) || hiddenProcesses.has(process[event]!))) {
       return;
     }
-    if (this.#note.isShown) this.#chooseExcerpt(scene, events[0]!);
+    if (this.#note.isShown) this.#showExcerpt(scene, events[0]!);
     else {
       const neededProcesses = new Set(events.map((event) => process[event]!));
       this.#form.set({
@@ -170,9 +173,9 @@ export class RunFilter {
     this.#onChange();
   }
 
-  #chooseExcerpt(scene: Scene, event: number): void {
+  #showExcerpt(scene: Scene, event: number): void {
     // An excerpt from the start of the run might miss all view changes.
-    const showsWholeRun = this.#lanesHeight !== undefined ||
+    const showsWholeRun = this.#getLanesHeight !== undefined ||
       (scene.opensAtViewChange && event === NONE);
     const excerpt = showsWholeRun ? null : chooseExcerpt(scene, event);
     this.#note.hide();

@@ -4,7 +4,7 @@
  * ```ts ignore
  * const diagram = new SpaceTimeDiagram((event) => selection.select({ event }));
  * parent.append(diagram.element);
- * diagram.show(order);
+ * diagram.show(run);
  * ```
  */
 
@@ -43,7 +43,7 @@ class FrameLoop {
   readonly #paint: () => void;
   #frameRequestId = 0;
   #movedAt = -Infinity;
-  /** The timer that ends a movement, or 0. */
+  /** The timer that fires when the movement has ended; 0 if the window is at rest. */
   #idleTimer = 0;
 
   constructor(paint: () => void) {
@@ -51,7 +51,8 @@ class FrameLoop {
   }
 
   /**
-   * Whether a movement is in progress, so that frames must be cheap. A final frame follows its end.
+   * Whether the window is moving, in which case frames must be cheap to paint. One more frame is
+   * painted when the movement ends.
    */
   get isMoving(): boolean {
     return this.#idleTimer !== 0;
@@ -122,10 +123,10 @@ export class SpaceTimeDiagram {
 
   /**
    * @param onSelect Called when the user selects an event or clears the selection.
-   * @param lanesHeight Returns the target height of all lanes in pixels. Given only for a run in
+   * @param getLanesHeight Returns the target height of all lanes in pixels. Given only for a run in
    * progress, which is never reduced to an excerpt.
    */
-  constructor(onSelect: (event: number | null) => void, lanesHeight?: () => number) {
+  constructor(onSelect: (event: number | null) => void, getLanesHeight?: () => number) {
     this.#onSelect = onSelect;
     this.#stage = new Stage({
       pan: (fraction) => this.#moveWindow((window) => window.pan(fraction)),
@@ -146,14 +147,14 @@ export class SpaceTimeDiagram {
         this.#moveWindow((window) => window.setAxis(kind, this.#cones?.event ?? NONE)),
       zoom: (factor) => this.#zoomAtSelected(factor),
       showAll: () => this.#showAll(),
-      showViolation: (step) => this.#showViolation(step),
+      showViolation: (direction) => this.#showViolation(direction),
     });
     this.#filter = new RunFilter(
       () => this.#applyFilter(),
       () => this.#showAll(),
-      lanesHeight,
+      getLanesHeight,
     );
-    this.#stepper = lanesHeight !== undefined ? null : new Stepper({
+    this.#stepper = getLanesHeight !== undefined ? null : new Stepper({
       names: null,
       onStep: (step, isUserAction) => this.#markStep(step, isUserAction),
     });
@@ -175,9 +176,9 @@ export class SpaceTimeDiagram {
     onThemeChange(() => this.#repaintAll());
   }
 
-  show(order: LoadedRun, { isUpdate = false }: ShowOptions = {}): void {
-    if (order.events === null) return;
-    const scene = createScene(order.report, order.events);
+  show(run: LoadedRun, { isUpdate = false }: ShowOptions = {}): void {
+    if (run.events === null) return;
+    const scene = createScene(run.report, run.events);
     const previous = this.#shownRun;
     if (isUpdate && previous !== null) this.#grow(previous, scene);
     else this.#load(scene);
@@ -190,12 +191,12 @@ export class SpaceTimeDiagram {
   select(event: number | null, reveal = false): void {
     if (this.#shownRun === null) return;
     const { scene } = this.#shownRun;
-    const isEvent = event !== null && event >= 0 && event < scene.index.length;
-    if (isEvent && reveal) this.#reveal(event, "revealViolation");
-    if ((isEvent ? event : null) === (this.#cones?.event ?? null)) return;
-    this.#highlight(scene, isEvent ? event : NONE);
+    const isValidEvent = event !== null && event >= 0 && event < scene.index.length;
+    if (isValidEvent && reveal) this.#reveal(event, "revealViolation");
+    if ((isValidEvent ? event : null) === (this.#cones?.event ?? null)) return;
+    this.#highlight(scene, isValidEvent ? event : NONE);
     this.#updateDetails(scene);
-    if (isEvent) {
+    if (isValidEvent) {
       this.#stepper?.follow((cursor) => cursor.goTo(({ events }) => events.includes(event)));
     }
     this.#frameLoop.request();
@@ -224,9 +225,9 @@ export class SpaceTimeDiagram {
     const showsViewChanges = scene.opensAtViewChange && initialViolation === null &&
       this.#stepper !== null;
     // Keep the user's choice of axis, so that runs can be compared.
-    const kind = this.#shownRun?.window.axis.kind ??
+    const axisKind = this.#shownRun?.window.axis.kind ??
       (showsViewChanges && scene.sharesClock ? "time" : undefined);
-    const window = new TimeWindow(run.scene, () => this.#stage.width, kind);
+    const window = new TimeWindow(run.scene, () => this.#stage.width, axisKind);
     if (showsViewChanges) window.showAll();
     this.#shownRun = { ...run, window };
     this.#stepper?.show(
@@ -240,9 +241,9 @@ export class SpaceTimeDiagram {
   }
 
   /** Updates the run with more events. */
-  #grow({ scene: previous, window }: ShownRun, newScene: Scene): void {
+  #grow({ scene: previousScene, window }: ShownRun, newScene: Scene): void {
     this.#hoveredEvent = NONE;
-    if (newScene.names.length > previous.names.length) {
+    if (newScene.names.length > previousScene.names.length) {
       this.#filter.extend(newScene, this.#hasMessages);
     }
     const run = this.#filterRun(newScene);
@@ -250,8 +251,8 @@ export class SpaceTimeDiagram {
     window.grow(scene);
     this.#shownRun = { ...run, window };
     if (this.#cones === null) return;
-    const process = previous.index.columns.process[this.#cones.event]!;
-    const event = scene.index.lane(process)[previous.index.rankOf[this.#cones.event]!];
+    const process = previousScene.index.columns.process[this.#cones.event]!;
+    const event = scene.index.lane(process)[previousScene.index.rankOf[this.#cones.event]!];
     this.#highlight(scene, event ?? NONE);
   }
 
@@ -260,8 +261,8 @@ export class SpaceTimeDiagram {
     const { window, scene } = this.#shownRun;
     this.#shownRun = { window, ...this.#filterRun(scene) };
     window.refilter(this.#shownRun.scene);
-    const first = firstOffscreenEvent(this.#buildFrame(this.#shownRun));
-    if (first !== NONE) this.#moveWindow((window) => window.reveal(first));
+    const offscreenEvent = firstOffscreenEvent(this.#buildFrame(this.#shownRun));
+    if (offscreenEvent !== NONE) this.#moveWindow((window) => window.reveal(offscreenEvent));
     this.#stepper?.replace(buildOrderSteps(this.#shownRun));
     this.#repaintAll();
   }
@@ -305,7 +306,7 @@ export class SpaceTimeDiagram {
     this.#moveWindow((window) => window.showAll());
   }
 
-  /** Zooms by a button or key, keeping the selected event in place. */
+  /** Handles a zoom button or key, keeping the selected event in place. */
   #zoomAtSelected(factor: number): void {
     this.#moveWindow((window) => {
       const fraction = this.#cones === null ? NaN : window.fractionOf(this.#cones.event);
@@ -326,25 +327,28 @@ export class SpaceTimeDiagram {
   }
 
   /**
-   * Moves to the next violation after the selected event. Without a selection, moves to the one
-   * described below the diagram or, if that is out of view, searches from the window's edge.
+   * Moves to the next or previous violation, starting from the selected event. If nothing is
+   * selected, moves to the initial violation if that is in view, and otherwise searches from the
+   * window's edge.
    */
-  #showViolation(step: 1 | -1): void {
+  #showViolation(direction: 1 | -1): void {
     if (this.#shownRun === null) return;
     const { scene: { violations, initialViolation }, window } = this.#shownRun;
     const fraction = initialViolation === null ? NaN : window.fractionOf(initialViolation.event);
     if (this.#cones === null && fraction > 0 && fraction < 1) {
       return this.#moveSelection(initialViolation!.event, "revealViolation");
     }
-    const current = this.#cones?.event ??
-      window.edgeEvent(step === 1 ? "first" : "last") - step / 2;
+    const startEvent = this.#cones?.event ??
+      window.edgeEvent(direction === 1 ? "first" : "last") - direction / 2;
     this.#moveSelection(
-      nextEventCyclic(violations.map(({ event }) => event), current, step),
+      nextEventCyclic(violations.map(({ event }) => event), startEvent, direction),
       "revealViolation",
     );
   }
 
-  /** Marks the current step. If the user moved there, reveals it and clears the selection. */
+  /**
+   * Marks the current step. If the user chose the step, also reveals it and clears the selection.
+   */
   #markStep(step: OrderStep | null, isUserAction: boolean): void {
     this.#currentStep = step;
     this.#frameLoop.request();
@@ -366,7 +370,10 @@ export class SpaceTimeDiagram {
     this.#onSelect(event === NONE ? null : event);
   }
 
-  /** Selects the tapped event and keeps it hovered. If there is no event, shows `text` instead. */
+  /**
+   * Selects the tapped event and, if an event was hovered, moves the hover to it. If the tap hit no
+   * event, shows `text` instead.
+   */
   #handleTap(event: number, text: string | null): void {
     if (this.#hoveredEvent !== NONE) this.#hover(event);
     this.#selectAndNotify(event);
@@ -399,7 +406,7 @@ export class SpaceTimeDiagram {
 
   #execute(command: KeyCommand, shownRun: ShownRun): void {
     const { scene: { index }, layout } = shownRun;
-    const current = this.#cones?.event ?? NONE;
+    const selectedEvent = this.#cones?.event ?? NONE;
     switch (command.action) {
       case "pan":
         return this.#moveWindow((window) => window.pan(command.fraction));
@@ -409,11 +416,16 @@ export class SpaceTimeDiagram {
         return this.#moveWindow((window) => window.goTo(command.end));
       case "step":
         return this.#moveSelection(
-          nextInLane(index, current, command.direction, (event) => isEventShown(shownRun, event)),
+          nextInLane(
+            index,
+            selectedEvent,
+            command.direction,
+            (event) => isEventShown(shownRun, event),
+          ),
         );
       case "cross":
         return this.#moveSelection(
-          nextEventOfMessage(index, current, command.direction, layout.shownProcesses),
+          nextEventOfMessage(index, selectedEvent, command.direction, layout.shownProcesses),
         );
       case "pick":
         return this.#moveSelection(this.#stage.nearestToMiddle(this.#buildFrame(this.#shownRun!)));
@@ -462,10 +474,10 @@ export class SpaceTimeDiagram {
     if (this.#shownRun === null) return;
     const { scene, layout, window } = this.#shownRun;
     const frame = this.#buildFrame(this.#shownRun);
-    const contents = this.#stage.paint(frame);
+    const paintedContents = this.#stage.paint(frame);
     this.#stage.label = formatDiagramLabel(scene, layout.shownProcesses);
-    const text = formatStatus(frame, { ...contents, ...this.#filter.current });
-    if (this.#status.textContent !== text) this.#status.textContent = text;
+    const statusText = formatStatus(frame, { ...paintedContents, ...this.#filter.current });
+    if (this.#status.textContent !== statusText) this.#status.textContent = statusText;
     if (this.#isOverviewStale) this.#overview.paint(frame, window.fullRange);
     this.#isOverviewStale = false;
     this.#overview.setWindow(window.viewport);
