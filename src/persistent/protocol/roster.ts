@@ -11,7 +11,10 @@ import { ReconnectBackoff } from "./reconnect_backoff.ts";
 
 /** The progress of a member's session. */
 interface Progress {
-  /** The member needs no message up to this one. Never below the record's cursor. */
+  /**
+   * The member doesn't need any message up to this sequence number. Never below the record's
+   * cursor.
+   */
   cursor: number;
   /** The time of the last heartbeat. */
   lastHeartbeatAt: Millis;
@@ -22,10 +25,10 @@ interface Progress {
   suspectedSince: Millis | null;
 }
 
-/** The in-memory state of a current or just removed member. */
+/** The in-memory state of a current member, or of one that the open batch has removed. */
 export class Member implements Progress {
   readonly id: MemberId;
-  /** The stored record, including the open batch. Null if it isn't a member. */
+  /** The stored record, including the open batch's changes. Null if the member isn't registered. */
   record: MemberRecord | null;
   cursor: number;
   lastHeartbeatAt: Millis;
@@ -39,9 +42,9 @@ export class Member implements Progress {
   connectingSession: string | null = null;
   /** The session of the last connection attempt. */
   dialedSession: string | null = null;
-  /** The store's name at that attempt. */
+  /** The store's name at the last connection attempt. */
   dialedStore: string | null = null;
-  /** Whether that attempt waits for the participant to connect. */
+  /** Whether the last connection attempt is waiting for the participant to open the connection. */
   awaitsParticipant = false;
   /** When to retry connecting. */
   retryAt: Millis = Infinity;
@@ -59,7 +62,7 @@ export class Member implements Progress {
 /** The state to restore if a batch fails. */
 interface UndoRecord {
   readonly record: MemberRecord | null;
-  /** Null if the batch started no session. */
+  /** The progress before the batch started a session; null if the batch didn't start one. */
   progress: Progress | null;
 }
 
@@ -79,7 +82,7 @@ export class Roster {
     }
   }
 
-  /** The number of members, including the open batch. */
+  /** The number of members, including the open batch's changes. */
   get size(): number {
     return this.#size;
   }
@@ -89,7 +92,7 @@ export class Roster {
     return this.#undoRecords.size > 0;
   }
 
-  /** Returns all entries. Those with a null record aren't members. */
+  /** Returns all `Member` objects, including removed members, whose record is null. */
   values(): IterableIterator<Member> {
     return this.#members.values();
   }
@@ -114,7 +117,9 @@ export class Roster {
     this.#log.saveMember(record);
   }
 
-  /** Updates a member's record, including its current cursor. */
+  /**
+   * Applies `change` to a member's record, and saves the record with the member's current cursor.
+   */
   save(member: Member, change: Partial<MemberRecord>): void {
     this.#saveUndo(member);
     member.record = { ...member.record!, cursor: member.cursor, ...change };

@@ -36,18 +36,25 @@ export interface Restore {
   readonly store: string;
   /** The last message that survived. */
   readonly after: number;
-  /** Messages at least up to this one were lost; equal to `after` if no lost message is known. */
+  /**
+   * The messages up to at least this sequence number were lost. Equals `after` if no message is
+   * known to be lost.
+   */
   readonly upTo: number;
   /** When the restore was detected, on the coordinator's clock. */
   readonly at: Millis;
   /**
-   * Members that the store has lost resume after this message instead of `after`. It is lower if a
-   * repair lost members that were behind, and higher if a backup brought lost messages back.
+   * Members that the store has lost resume after this sequence number instead of `after`. It is
+   * lower than `after` if a repair lost lagging members, and higher if lost messages were recovered
+   * from a backup.
    */
   readonly membersAfter?: number | undefined;
 }
 
-/** Messages that were lost from the store while later ones stayed. Their numbers aren't reused. */
+/**
+ * A range of messages that were lost from the store while later messages survived. Their sequence
+ * numbers aren't reused.
+ */
 export interface Deletion {
   readonly first: number;
   readonly last: number;
@@ -64,8 +71,9 @@ export interface History {
 /** The history as the store keeps it. */
 export interface StoreHistory extends History {
   /**
-   * The IDs of the members that have registered or deregistered since the latest restore. For them,
-   * the store overrides a log from before the restore. A full list stands for all members.
+   * The IDs of the members that have registered or deregistered since the latest restore. For these
+   * members, the store takes precedence over a log from before the restore. Once the list has
+   * `MAX_CHANGED_MEMBERS` entries, all members count as changed.
    */
   readonly changed: readonly string[];
 }
@@ -93,7 +101,9 @@ export interface HistoryLog {
 /** Where a participant's log ends. */
 export interface LogPosition {
   readonly store: string;
-  /** The last message of that store that the log has or doesn't need. */
+  /**
+   * The sequence number, in that store, of the last message that the log contains or doesn't need.
+   */
   readonly logged: number;
   /** The send time of that message, if it is in the log. */
   readonly at?: Millis | undefined;
@@ -113,12 +123,15 @@ export type Loss = Pick<Restore, "after" | "upTo">;
 export type LogRelation =
   | { readonly type: "same" }
   | { readonly type: "unrelated" }
-  /** The store has been restored since the log was written. They agree up to `kept`. */
+  /**
+   * The store has been restored since the log was written. The log and the store agree up to
+   * `agreedUpTo`.
+   */
   | {
     readonly type: "restored";
     readonly agreedUpTo: number;
     readonly losses: readonly Loss[];
-    /** The first restore since the log was last connected. */
+    /** The first restore since the participant was last connected. */
     readonly restore: Restore;
     /** Whether the log has seen a state of the store that was lost. */
     readonly isAhead: boolean;
@@ -144,8 +157,8 @@ export function recordRestore(
   at: Millis,
 ): void {
   const { store, history } = log;
-  const members = membersAfter === undefined ? {} : { membersAfter };
-  const restore = { store, after, upTo, at: Math.floor(at), ...members };
+  const membersAfterField = membersAfter === undefined ? {} : { membersAfter };
+  const restore = { store, after, upTo, at: Math.floor(at), ...membersAfterField };
   const restores = [...history.restores, restore].slice(-MAX_RESTORES);
   log.saveHistory(`${namePrefix(store)}~${name}`, { ...history, restores, changed: [] });
 }
@@ -167,15 +180,15 @@ export function recordDeletion(log: HistoryLog, { first, last }: Deletion): void
 
 /**
  * Returns the prefix that all names of a store share. The prefix shows that a log belongs to a
- * store even if they have no epoch or name in common.
+ * store even if the log and the store have no epoch or name in common.
  */
 function namePrefix(store: string): string {
   return store.split("~")[0]!.slice(0, NAME_PREFIX_LENGTH);
 }
 
 /**
- * Whether a store's name and last sequence number alone show that it was restored since a log was
- * last connected.
+ * Whether a store's name and last sequence number are enough to show that the store was restored
+ * since the participant was last connected.
  */
 export function showsRestore(position: LogPosition, store: string, lastSeq: number): boolean {
   if (store === position.store) return lastSeq < position.logged;
@@ -199,18 +212,18 @@ export function compareLogWithStore(
   }
 
   const { restores } = history;
-  const first = restores.findLastIndex((restore) => restore.store === position.store);
+  const firstRestoreIndex = restores.findLastIndex((restore) => restore.store === position.store);
   // Either the log's store name was itself lost in a restore, or the log is from another store.
-  const isNameLost = first < 0;
+  const isNameLost = firstRestoreIndex < 0;
   if (isNameLost && fork === null && namePrefix(position.store) !== namePrefix(store)) {
     return { type: "unrelated" };
   }
-  const laterRestores = restores.slice(isNameLost ? -1 : first);
+  const laterRestores = restores.slice(isNameLost ? -1 : firstRestoreIndex);
   const after = fork?.sharedUpTo ??
     agreedSeqWithoutEpochs(position.epochs, history, laterRestores, isNameLost);
   const recordedRestore = restores.findLast((restore) => restore.after === after);
   // The restored state had at least the rest of the last epoch that the log shares.
-  const matchingRestore = restores.slice(Math.max(0, first)).find((restore) =>
+  const matchingRestore = restores.slice(Math.max(0, firstRestoreIndex)).find((restore) =>
     restoredEnd(restore) >= (fork?.storeEpochEnd ?? 0)
   );
   if (
@@ -243,9 +256,12 @@ function restoredEnd({ after, membersAfter = after }: Restore): number {
   return Math.max(after, membersAfter);
 }
 
-/** The end of the last epoch that two lists share. Infinity if it is the current epoch. */
+/**
+ * The end of the last epoch that a log and a store share. An epoch that is still current ends at
+ * Infinity.
+ */
 interface Fork {
-  /** The last message number that they agree on. */
+  /** The last sequence number on which the log and the store agree. */
   readonly sharedUpTo: number;
   /** The end of that epoch in the store's list. */
   readonly storeEpochEnd: number;
@@ -265,25 +281,26 @@ function findFork(logEpochs: readonly Epoch[], storeEpochs: readonly Epoch[]): F
 /**
  * Returns the sequence number up to which a log and a renamed store agree, if they share no epoch.
  *
- * @param laterRestores The restores since the store had the log's name, or only the latest if that name was
- * lost.
+ * @param laterRestores The restores since the store had the name that the log records, or only the
+ * latest restore if that name was lost.
  */
 function agreedSeqWithoutEpochs(
-  [oldest]: readonly Epoch[],
+  [oldestLogEpoch]: readonly Epoch[],
   { epochs }: History,
   laterRestores: readonly Restore[],
   isNameLost: boolean,
 ): number {
   const earliestRestorePoint = Math.min(...laterRestores.map(({ after }) => after));
-  const oldestEpochStart = epochs[0]?.after ?? 0;
-  if (oldest === undefined || oldest.after < oldestEpochStart) {
-    // The epochs can't be compared. Without a recorded restore, the start of this run is the most
-    // likely point.
+  const oldestStoreEpochStart = epochs[0]?.after ?? 0;
+  if (oldestLogEpoch === undefined || oldestLogEpoch.after < oldestStoreEpochStart) {
+    // The epochs can't be compared. Without a recorded restore, the log and the store most likely
+    // diverge at the start of the coordinator's current run.
     return laterRestores.length > 0 ? earliestRestorePoint : epochs.at(-1)?.after ?? 0;
   }
-  // The log may have dropped the epoch in which they diverge, and any restore may be the one that
-  // lost its name. A lower bound is then safest: the log may repeat messages, but won't miss any.
-  return Math.min(earliestRestorePoint, isNameLost ? oldestEpochStart : oldest.after);
+  // The log may have dropped the epoch in which it diverges from the store, and any of the restores
+  // may have erased the log's store name. A lower bound is then safest: the log may repeat
+  // messages, but won't miss any.
+  return Math.min(earliestRestorePoint, isNameLost ? oldestStoreEpochStart : oldestLogEpoch.after);
 }
 
 /**

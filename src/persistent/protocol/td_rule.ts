@@ -1,11 +1,11 @@
 /**
- * The td rule, which determines the messages that a reconnecting member receives and those that can
- * be pruned, and the clock that it uses.
+ * The td rule and its clock. The rule determines which messages a reconnecting member receives, and
+ * which messages can be pruned.
  *
  * A member that was offline for at most td receives all messages that it hasn't received yet,
- * however old. After a longer absence, it receives those sent within td before its reconnect
- * request. All times are whole milliseconds on the coordinator's clock, and both limits are
- * inclusive.
+ * however old. After a longer absence, it receives only the messages sent within td before its
+ * reconnect request. All times are whole milliseconds on the coordinator's clock, and both limits
+ * are inclusive.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -57,16 +57,16 @@ export function prunableUpTo(
     if (record === null || cursor >= upTo) continue;
     const { state, offlineSince } = record;
     const isOffline = state === "offline" || hasExited && offlineSince !== null;
-    const isTooLate = isOffline && now - offlineSince! > tdMs;
-    if (isTooLate) expiredUpTo ??= ageIndex.firstSince(now - Math.floor(tdMs)) - 1;
-    upTo = Math.min(upTo, isTooLate ? Math.max(cursor, expiredUpTo!) : cursor);
+    const isOfflineBeyondTd = isOffline && now - offlineSince! > tdMs;
+    if (isOfflineBeyondTd) expiredUpTo ??= ageIndex.firstSince(now - Math.floor(tdMs)) - 1;
+    upTo = Math.min(upTo, isOfflineBeyondTd ? Math.max(cursor, expiredUpTo!) : cursor);
   }
   return upTo;
 }
 
 /**
- * The coordinator's clock during one run: whole milliseconds since the epoch that never go back,
- * even between runs.
+ * The coordinator's clock during one run, in whole milliseconds since the Unix epoch. It never goes
+ * back, even between runs.
  *
  * If the system clock was set back while the coordinator was down, this clock continues from the
  * latest time in the store, so that durations stay correct. It then runs ahead of the system clock
@@ -75,7 +75,10 @@ export function prunableUpTo(
 export class SteadyClock {
   #aheadMs: Millis;
   #latestTime: Millis;
-  /** When the system clock was last set ahead (in the new time), and by how much. */
+  /**
+   * When the system clock was last set ahead (as read after the jump), and how far this clock
+   * jumped.
+   */
   #adjustedAt: Millis = -Infinity;
   #adjustmentMs: Millis = 0;
 
@@ -109,8 +112,8 @@ export class SteadyClock {
   }
 
   /**
-   * Converts a time that was computed backwards from now into the value that this clock showed
-   * then.
+   * Converts a past time, computed by subtracting a duration from the current reading, into the
+   * reading that this clock had at that moment. The two differ if the clock has jumped since.
    */
   readingAt(time: Millis): Millis {
     return time < this.#adjustedAt ? time - this.#adjustmentMs : time;

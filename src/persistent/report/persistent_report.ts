@@ -37,7 +37,10 @@ export interface PersistentReport extends SimulatedRunReport {
   readonly messagesOmitted: number;
   /** When senders received acknowledgements; at most the first `MAX_REPORT_MESSAGES`. */
   readonly acknowledged: readonly (readonly [at: Millis, member: MemberNumber, seq: number])[];
-  /** By violated property: the second message that its violation involves, if any. */
+  /**
+   * For each violated property, the sequence number of the second message involved in the
+   * violation, if any.
+   */
   readonly otherSeqs: Readonly<Record<string, number>>;
   /** The numbers of immediate and later deliveries, including those of omitted messages. */
   readonly immediate: number;
@@ -51,11 +54,11 @@ export interface MemberPeriod {
   readonly from: Millis;
   readonly to: Millis;
   /**
-   * The member never gets the messages sent in this period before this time. Null if the td rule
+   * The member never gets the messages sent between `from` and this time. Null if the td rule
    * withholds nothing, for example while the member is online.
    */
   readonly missesUntil: Millis | null;
-  /** The cause of the period's start or end, unless it was the member's own request. */
+  /** What started or ended the period. Omitted if the cause was the member's request. */
   readonly begunBy?: "restore" | "readmission";
   readonly endedBy?: "restore" | "removal";
 }
@@ -63,7 +66,10 @@ export interface MemberPeriod {
 /** A stored message and its deliveries. */
 export interface MulticastMessage {
   readonly seq: number;
-  /** Identifies the message in violations if an earlier message had the same number. */
+  /**
+   * Identifies the message in violations. Only set if an earlier message had the same sequence
+   * number.
+   */
   readonly key?: string;
   readonly sender: MemberNumber;
   /** Truncated if long. */
@@ -118,7 +124,7 @@ export function persistentReport(input: PersistentReportInput): PersistentReport
   const delays = allMessages.flatMap(({ storedAt, deliveries }) =>
     deliveries.map(([, at]) => at - storedAt)
   );
-  const immediate = delays.filter((delayMs) => delayMs <= immediateMs).length;
+  const immediateCount = delays.filter((delayMs) => delayMs <= immediateMs).length;
   return {
     ...buildSimulatedRunReport(input, endAt, propertyDescriptions(history)),
     members: history.members,
@@ -133,8 +139,8 @@ export function persistentReport(input: PersistentReportInput): PersistentReport
         otherSeq === undefined ? [] : [[property, otherSeq]]
       ),
     ),
-    immediate,
-    later: delays.length - immediate,
+    immediate: immediateCount,
+    later: delays.length - immediateCount,
   };
 }
 
@@ -146,7 +152,7 @@ function propertyDescriptions({ terms }: PersistentHistory): Readonly<Record<str
     : { ...otherDescriptions, ...REPLICATION_PROPERTY_DESCRIPTIONS };
 }
 
-/** The state after each change. */
+/** A member's state after each kind of membership change; null if it is no longer a member. */
 const STATE_AFTER: Readonly<Record<MembershipChange["event"], MemberPeriod["state"] | null>> = {
   register: "online",
   reconnect: "online",
@@ -167,15 +173,15 @@ function memberPeriods(
   const openPeriods = new Map<MemberNumber, OpenPeriod>();
   const sentMessages: SentMessage[] = [];
   const periods: MemberPeriod[] = [];
-  const closePeriod = (member: MemberNumber, to: Millis, end: PersistentEvent | null) => {
+  const closePeriod = (member: MemberNumber, to: Millis, endEvent: PersistentEvent | null) => {
     const openPeriod = openPeriods.get(member);
     openPeriods.delete(member);
     if (openPeriod === undefined) return;
     const { since, ...period } = openPeriod;
-    const offline = { since, from: period.from, to, end, tdMs: history.tdMs };
-    const missesUntil = period.state === "online" ? null : missedUntil(offline, sentMessages);
-    const endedBy = end?.event === "restored" ? "restore" : "removal";
-    const cause = end === null || isMembershipChange(end) ? {} : { endedBy } as const;
+    const offlinePeriod = { since, from: period.from, to, end: endEvent, tdMs: history.tdMs };
+    const missesUntil = period.state === "online" ? null : missedUntil(offlinePeriod, sentMessages);
+    const endedBy = endEvent?.event === "restored" ? "restore" : "removal";
+    const cause = endEvent === null || isMembershipChange(endEvent) ? {} : { endedBy } as const;
     periods.push({ member, ...period, to, missesUntil, ...cause });
   };
   for (const [i, event] of history.events.entries()) {
@@ -186,8 +192,8 @@ function memberPeriods(
       for (const member of history.members.keys()) {
         const change = changes.findLast((change) => change.member === member);
         const period = change === undefined ? null : periodAfter(change, at);
-        const open = openPeriods.get(member);
-        if (period?.state === open?.state && period?.since === open?.since) continue;
+        const openPeriod = openPeriods.get(member);
+        if (period?.state === openPeriod?.state && period?.since === openPeriod?.since) continue;
         closePeriod(member, at, event);
         if (period !== null) openPeriods.set(member, { ...period, begunBy: "restore" });
       }
@@ -219,7 +225,10 @@ function isMembershipChange(event: PersistentEvent): event is MembershipChange {
   return Object.hasOwn(STATE_AFTER, event.event);
 }
 
-/** When a message was sent, on the coordinator's and the observer's clocks. */
+/**
+ * When a message was sent: `sentAt` on the coordinator's clock, and `seenAt` on the observer's
+ * clock.
+ */
 interface SentMessage {
   readonly sentAt: Millis;
   readonly seenAt: Millis;
@@ -246,14 +255,14 @@ function missedUntil(offline: OfflinePeriod, sentMessages: readonly SentMessage[
   if (end !== null && end.event !== "reconnect") return to;
   const offlineMs = end === null ? to - from : end.at - since;
   if (offlineMs <= tdMs) return null;
-  const oldest = Math.max(from, to - tdMs);
-  if (end === null) return oldest;
-  // The coordinator's clock may have jumped, so adjust the boundary to the messages' own
+  const cutoffTime = Math.max(from, to - tdMs);
+  if (end === null) return cutoffTime;
+  // The coordinator's clock may have jumped, so adjust the cutoff to agree with the messages'
   // timestamps.
   const sentWhileOffline = sentMessages.filter(({ seenAt }) => seenAt >= from);
   const firstRetained = sentWhileOffline.find(({ sentAt }) => sentAt >= end.at - tdMs);
   const lastMissed = sentWhileOffline.findLast(({ sentAt }) => sentAt < end.at - tdMs);
-  return Math.max(lastMissed?.seenAt ?? from, Math.min(firstRetained?.seenAt ?? to, oldest));
+  return Math.max(lastMissed?.seenAt ?? from, Math.min(firstRetained?.seenAt ?? to, cutoffTime));
 }
 
 function collectAcknowledgements(
@@ -289,7 +298,8 @@ function collectMessages(
         deliveries: [],
       });
     } else if (event.event === "logged") {
-      // The checker reports messages that were never stored or that differ.
+      // A logged message may never have been stored, or may differ from the stored one. Reporting
+      // that is left to the checker.
       const { member, seq, at, text } = event;
       const message = timelines.find(i, seq, at, text) ?? timelines.find(i, seq);
       if (message !== undefined) {
@@ -303,8 +313,8 @@ function collectMessages(
 /** Returns the longest prefix within `MAX_REPORT_MESSAGES` and `MAX_REPORT_DELIVERIES`. */
 function truncateToFit(messages: readonly MulticastMessage[]): MulticastMessage[] {
   let remainingDeliveries = MAX_REPORT_DELIVERIES;
-  const count = messages.findIndex(({ deliveries }, i) =>
+  const firstOmittedIndex = messages.findIndex(({ deliveries }, i) =>
     i >= MAX_REPORT_MESSAGES || (remainingDeliveries -= deliveries.length) < 0
   );
-  return messages.slice(0, count < 0 ? messages.length : count);
+  return messages.slice(0, firstOmittedIndex < 0 ? messages.length : firstOmittedIndex);
 }

@@ -25,7 +25,7 @@ export interface CoordinatorGroup {
   /** Accepts a participant's connection. Returns null if that coordinator isn't running. */
   accept(coordinator: number, connection: RequestConnection): ConnectionEnd<Request> | null;
   /** Asks a coordinator for the status. There may be no reply. */
-  status(coordinator: number, onAnswer: (members: readonly MemberView[]) => void): void;
+  status(coordinator: number, onReply: (members: readonly MemberView[]) => void): void;
 
   /** Crashes a coordinator, now or at one of its next steps. */
   crash(): void;
@@ -36,13 +36,13 @@ export interface CoordinatorGroup {
   /** Chooses a coordinator as the target of a network fault. */
   pickCoordinator(): number;
   /**
-   * Called when a firewall rejects a coordinator's connections until `until`, possibly including
-   * the one to its store.
+   * Called when a firewall starts rejecting a coordinator's connections, until `until`. The
+   * connection to the store may be rejected too.
    */
   onRejected?(coordinator: number, until: Millis): void;
   /**
-   * Called when a coordinator's machine gets a new address. Participants reach it by name, but
-   * other coordinators use the address.
+   * Called when a coordinator's machine gets a new address. Participants reach the machine by its
+   * DNS name, but other coordinators use its address.
    */
   onAddressChanged?(coordinator: number): void;
   /** Ends the fault period. */

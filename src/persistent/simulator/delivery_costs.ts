@@ -11,14 +11,20 @@ import type { PersistentSimulationOptions } from "./persistent_simulation_option
 
 export class DeliveryCosts {
   readonly #time: VirtualTime;
-  /** The expected mean time from the coordinator into a log. */
+  /**
+   * The expected mean time from storing a message at the coordinator to logging it at a
+   * participant.
+   */
   readonly #expectedMs: Millis;
   /** When each message was stored, by its number. */
   readonly #storedAt: Millis[] = [0];
   readonly #deliveryLatenciesMs: Millis[] = [];
   readonly #catchUpTimesMs: Millis[] = [];
   readonly #restartLatenciesMs: Millis[] = [];
-  /** The members that are catching up: since when, and up to which message. */
+  /**
+   * For each member that is catching up: when it reconnected, and the last message that it must
+   * catch up on.
+   */
   readonly #catchingUp = new Map<MemberNumber, { readonly at: Millis; readonly lastSeq: number }>();
   #restartedAt: Millis | null = null;
   #loggedCount = 0;
@@ -75,15 +81,15 @@ export class DeliveryCosts {
 
   get costs(): Costs {
     const costs: Record<string, number> = {};
-    const add = (name: string, values: Millis[], quantile: number) => {
+    const addQuantile = (name: string, values: Millis[], quantile: number) => {
       if (values.length === 0) return;
       values.sort((a, b) => a - b);
       costs[name] = values[Math.floor(quantile * (values.length - 1))]! / this.#expectedMs;
     };
-    add("delivery", this.#deliveryLatenciesMs, 0.5);
-    add("slowDelivery", this.#deliveryLatenciesMs, 0.95);
-    add("return", this.#catchUpTimesMs, 0.5);
-    add("restart", this.#restartLatenciesMs, 0.5);
+    addQuantile("delivery", this.#deliveryLatenciesMs, 0.5);
+    addQuantile("slowDelivery", this.#deliveryLatenciesMs, 0.95);
+    addQuantile("return", this.#catchUpTimesMs, 0.5);
+    addQuantile("restart", this.#restartLatenciesMs, 0.5);
     if (this.#loggedCount > 0) {
       costs.copies = this.sentCount / this.#loggedCount;
       costs.connections = this.connectionAttempts / this.#loggedCount;

@@ -1,6 +1,6 @@
 /**
  * Firewalls between participants and coordinators, and address changes. Both break the connections
- * that they affect, whereas a cut only delays them.
+ * that they affect, whereas a cut link only delays their messages.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -18,7 +18,7 @@ export interface Endpoints {
 /** The endpoints of a connection, and which of them opened it. */
 export interface Route extends Endpoints {
   readonly isFromCoordinator: boolean;
-  /** Called when the connection breaks; `isSilent` if neither side is notified. */
+  /** Called when the connection breaks. `isSilent` is true if neither side is notified. */
   readonly onBreak?: (isSilent: boolean) => void;
   /** Called when a firewall rejects the connection. */
   readonly onRejected?: () => void;
@@ -62,7 +62,10 @@ export class Firewalls {
     this.#time = time;
   }
 
-  /** The number of address changes so far. A connection stores it when it is opened. */
+  /**
+   * The number of address changes so far. Each connection records this number when it is opened, to
+   * detect later changes.
+   */
   get epoch(): number {
     return this.#addressChanges.length;
   }
@@ -72,8 +75,8 @@ export class Firewalls {
   }
 
   /** Gives a machine a new address, which silently breaks its existing connections. */
-  changeAddress(site: MachineRef): void {
-    this.#addressChanges.push(site);
+  changeAddress(machineRef: MachineRef): void {
+    this.#addressChanges.push(machineRef);
   }
 
   /**
@@ -87,8 +90,8 @@ export class Firewalls {
       const { site, blocksFromCoordinator, blocksToCoordinator, blockMode, until } of this
         .#firewalls
     ) {
-      const isMatch = route.isFromCoordinator ? blocksFromCoordinator : blocksToCoordinator;
-      if (isMatch && this.#time.nowMs < until && isEndpoint(site, route)) return blockMode;
+      const blocksDirection = route.isFromCoordinator ? blocksFromCoordinator : blocksToCoordinator;
+      if (blocksDirection && this.#time.nowMs < until && isEndpoint(site, route)) return blockMode;
     }
     return null;
   }
@@ -99,6 +102,8 @@ export class Firewalls {
   }
 }
 
-function isEndpoint(site: MachineRef, { machine, coordinator }: Endpoints): boolean {
-  return "machine" in site ? site.machine === machine : site.coordinator === coordinator;
+function isEndpoint(machineRef: MachineRef, { machine, coordinator }: Endpoints): boolean {
+  return "machine" in machineRef
+    ? machineRef.machine === machine
+    : machineRef.coordinator === coordinator;
 }

@@ -21,8 +21,8 @@ interface Grant {
 }
 
 /**
- * Returns the event for a granted request; null for a move, which doesn't change what a member is
- * owed.
+ * Returns the event for a granted request. Returns null for a `move` request, which doesn't affect
+ * the messages that a member must receive.
  */
 export function grantedEvent(
   world: PersistentWorld,
@@ -35,8 +35,8 @@ export function grantedEvent(
   if (request.type === "msend") {
     const text = decodePayload(request.payload);
     const { seq, at: assignedAt } = message!;
-    const stored = { event: "stored", seq, sender: member, request: requestId, text } as const;
-    return { ...stored, session: request.session, at: assignedAt, handledAt: at };
+    const storedEvent = { event: "stored", seq, sender: member, request: requestId, text } as const;
+    return { ...storedEvent, session: request.session, at: assignedAt, handledAt: at };
   }
   const change: MembershipChange = { event: request.type, member, request: requestId, lastSeq, at };
   if (!("address" in request)) return { ...change, session: request.session };
@@ -54,8 +54,8 @@ interface RecordChange {
 }
 
 /**
- * Returns the event for a change that the current request didn't ask for; null for any other
- * change.
+ * Returns the event for a readmission or removal that the coordinator made after a restore, while
+ * handling a request that starts a session. Returns null for any other change.
  */
 export function reconciledEvent(
   world: PersistentWorld,
@@ -63,11 +63,16 @@ export function reconciledEvent(
   { id, record, lastSeq }: RecordChange,
 ): ReconciledEvent | null {
   if (!startsSession(request) || record?.state === "online") return null;
-  const subject = {
+  const commonFields = {
     member: world.memberNumber(id),
     log: world.machineAt(request.address).machineNumber,
     lastSeq,
   };
-  if (record === null) return { event: "removed", ...subject };
-  return { event: "readmitted", ...subject, after: record.cursor, since: record.offlineSince! };
+  if (record === null) return { event: "removed", ...commonFields };
+  return {
+    event: "readmitted",
+    ...commonFields,
+    after: record.cursor,
+    since: record.offlineSince!,
+  };
 }

@@ -25,10 +25,10 @@ export class ParticipantDisk {
   readonly #onSynced: () => void;
   /** Written, but not yet durable. */
   #unsyncedLines: LogLine[] = [];
-  /** The pending flush: its callback, and how many lines it still waits for. */
-  #flush: { remaining: number; readonly onDurable: () => void } | null = null;
+  /** The pending flush: its callback, and the number of lines that must still be synced. */
+  #pendingFlush: { remaining: number; readonly onDurable: () => void } | null = null;
   /** Whether a sync is in progress, or the process hasn't handled its completion yet. */
-  #isBusy = false;
+  #isSyncing = false;
   #failsUntil: Millis = 0;
   #crashCount = 0;
 
@@ -64,17 +64,17 @@ export class ParticipantDisk {
 
   /** Calls `onDurable` once all lines written so far are durable. Only one flush may be pending. */
   flush(onDurable: () => void): void {
-    if (this.hasUnsynced) this.#flush = { remaining: this.#unsyncedLines.length, onDurable };
+    if (this.hasUnsynced) this.#pendingFlush = { remaining: this.#unsyncedLines.length, onDurable };
     else onDurable();
   }
 
   /** Starts the next sync, after the process has handled the previous one. */
   startNextSync(): void {
-    this.#isBusy = false;
+    this.#isSyncing = false;
     this.#sync();
-    const flush = this.#flush;
+    const flush = this.#pendingFlush;
     if (flush === null || flush.remaining > 0) return;
-    this.#flush = null;
+    this.#pendingFlush = null;
     flush.onDurable();
   }
 
@@ -84,15 +84,15 @@ export class ParticipantDisk {
     this.#makeDurable(this.#random.below(this.#unsyncedLines.length + 1));
     this.writtenState = this.durableState;
     this.#unsyncedLines = [];
-    this.#flush = null;
-    this.#isBusy = false;
+    this.#pendingFlush = null;
+    this.#isSyncing = false;
   }
 
   /** Syncs all pending lines in one batch. */
   #sync(): void {
     const count = this.#unsyncedLines.length;
-    if (this.#isBusy || count === 0) return;
-    this.#isBusy = true;
+    if (this.#isSyncing || count === 0) return;
+    this.#isSyncing = true;
     const crashCount = this.#crashCount;
     const { time, options: { syncMaxMs } } = this.#world;
     const delayMs = syncMaxMs === 0 ? 0 : this.#random.between(0, syncMaxMs);
@@ -106,7 +106,7 @@ export class ParticipantDisk {
   #makeDurable(count: number): void {
     const lines = this.#unsyncedLines.splice(0, count);
     this.durableState = stateAfter(this.durableState, lines);
-    if (this.#flush !== null) this.#flush.remaining -= count;
+    if (this.#pendingFlush !== null) this.#pendingFlush.remaining -= count;
     const member = this.#logNumber;
     for (const line of lines) {
       if ("seq" in line) {

@@ -1,6 +1,6 @@
 /**
- * Converts between ASCII text and payloads. Short texts are converted by hand, which is several
- * times faster than calling the runtime.
+ * Converts between ASCII text and payloads. Short texts are converted in a plain loop, which is
+ * several times faster than `TextEncoder` and `TextDecoder`.
  */
 
 const MAX_FAST_PATH_LENGTH = 64;

@@ -29,7 +29,7 @@ const ROUNDING_ERROR_MS: Millis = 0.01;
 const PUSH_PAUSE_MAX_MS: Millis = 10;
 
 /** The longest scheduling delay of the coordinator or a participant. */
-const TURN_MAX_MS: Millis = 2;
+const SCHEDULING_DELAY_MAX_MS: Millis = 2;
 
 export class PersistentBounds {
   readonly #heartbeatMs: Millis;
@@ -43,31 +43,32 @@ export class PersistentBounds {
   }
 
   /**
-   * From a request to its reply.
+   * The longest time from a request to its reply.
    *
    * @param oneWayMs The longest one-way delay so far.
    */
   maxReplyMs(oneWayMs: Millis): Millis {
-    return 2 * oneWayMs + TURN_MAX_MS;
+    return 2 * oneWayMs + SCHEDULING_DELAY_MAX_MS;
   }
 
   /**
-   * From one logged message to the next, while there is a backlog. The first message is
-   * acknowledged, which makes room for the next. Writing the next may have to wait for another
-   * sync.
+   * The longest time from one logged message to the next, while there is a backlog. The first
+   * message must be acknowledged, which makes room for the second. Writing the second may have to
+   * wait for another sync.
    */
   maxMessageGapMs(oneWayMs: Millis): Millis {
-    return 2 * (oneWayMs + this.#syncMs + TURN_MAX_MS) + this.#pushPauseMs + TURN_MAX_MS;
+    return 2 * (oneWayMs + this.#syncMs + SCHEDULING_DELAY_MAX_MS) + this.#pushPauseMs +
+      SCHEDULING_DELAY_MAX_MS;
   }
 
-  /** From the decision to connect until messages can be sent. */
+  /** The longest time from the decision to connect until messages can be sent. */
   maxConnectMs(oneWayMs: Millis): Millis {
-    return 2 * oneWayMs + 2 * TURN_MAX_MS;
+    return 2 * oneWayMs + 2 * SCHEDULING_DELAY_MAX_MS;
   }
 
   /** The longest time from a failure to the next attempt, after `failures` consecutive failures. */
   maxRetryDelayMs(failures: number): Millis {
-    return this.minRetryDelayMs(failures) + ROUNDING_ERROR_MS + TURN_MAX_MS;
+    return this.minRetryDelayMs(failures) + ROUNDING_ERROR_MS + SCHEDULING_DELAY_MAX_MS;
   }
 
   /** The shortest time from a failure to the next attempt. */
@@ -76,9 +77,9 @@ export class PersistentBounds {
     return Math.min(RETRY_MAX_MS, backoffMs) - ROUNDING_ERROR_MS;
   }
 
-  /** From one heartbeat to the next. */
+  /** The longest time from one heartbeat to the next. */
   heartbeatMs(oneWayMs: Millis): Millis {
-    return this.#heartbeatMs + oneWayMs + 2 * TURN_MAX_MS;
+    return this.#heartbeatMs + oneWayMs + 2 * SCHEDULING_DELAY_MAX_MS;
   }
 
   /** The time to detect a half-open connection. Heartbeats are checked once per interval. */

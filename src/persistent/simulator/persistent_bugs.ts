@@ -218,11 +218,11 @@ export const PERSISTENT_BUGS: ReadonlyMap<string, PersistentBug> = new Map(
 type MakeCoordinator = PersistentFactories["makeCoordinator"];
 
 /** Returns the real protocol, with some methods of the coordinator's log replaced. */
-function withLog(change: (log: MessageLog) => Partial<MessageLog>): PersistentFactories {
+function withLog(makeOverrides: (log: MessageLog) => Partial<MessageLog>): PersistentFactories {
   return {
     ...REAL_PROTOCOLS,
     makeCoordinator: ({ log, ...options }, ...rest) =>
-      new Coordinator({ ...options, log: withOverrides(log, change(log)) }, ...rest),
+      new Coordinator({ ...options, log: withOverrides(log, makeOverrides(log)) }, ...rest),
   };
 }
 
@@ -264,30 +264,32 @@ class LiveFirstLink extends DeliveryLink {
       this.#liveLink = new DeliveryLink(this.linkId, this.session, lastSeq);
       return null;
     }
-    return this.#liveLink.takeNextPage(source, window) ?? this.#replay();
+    return this.#liveLink.takeNextPage(source, window) ?? this.#takeMissedMessages();
   }
 
   override acknowledge(seq: number, lastSeq: number): boolean {
     return this.#liveLink?.acknowledge(seq, lastSeq) ?? true;
   }
 
-  #replay(): readonly Message[] | null {
+  #takeMissedMessages(): readonly Message[] | null {
     const missed = this.#missedMessages;
     this.#missedMessages = [];
     return missed.length === 0 ? null : missed;
   }
 }
 
-function cursorInSeconds(reconnect: Reconnection, log: Pick<MessageLog, "firstSince">): number {
+function cursorInSeconds(reconnection: Reconnection, log: Pick<MessageLog, "firstSince">): number {
   const inSeconds = (ms: Millis) => Math.floor(ms / 1000);
-  const arrival = inSeconds(reconnect.arrivedAt);
-  const td = inSeconds(reconnect.tdMs);
-  const oldest = arrival - inSeconds(reconnect.offlineSince) <= td ? 0 : (arrival - td) * 1000;
-  return Math.max(reconnect.cursor, log.firstSince(oldest) - 1);
+  const arrivalSeconds = inSeconds(reconnection.arrivedAt);
+  const tdSeconds = inSeconds(reconnection.tdMs);
+  const cutoffTime = arrivalSeconds - inSeconds(reconnection.offlineSince) <= tdSeconds
+    ? 0
+    : (arrivalSeconds - tdSeconds) * 1000;
+  return Math.max(reconnection.cursor, log.firstSince(cutoffTime) - 1);
 }
 
-function cursorByCount(reconnect: Reconnection, log: Pick<MessageLog, "firstSince">): number {
-  const { cursor, offlineSince, arrivedAt, tdMs } = reconnect;
+function cursorByCount(reconnection: Reconnection, log: Pick<MessageLog, "firstSince">): number {
+  const { cursor, offlineSince, arrivedAt, tdMs } = reconnection;
   if (arrivedAt - offlineSince <= tdMs) return cursor;
   const lastSeq = log.firstSince(Infinity) - 1;
   return Math.max(cursor, lastSeq - Math.ceil(tdMs / 1000));
@@ -350,8 +352,8 @@ class PerPageAckLink extends DeliveryLink {
 
   override acknowledge(seq: number, lastSeq: number): boolean {
     // Messages from an earlier connection were never in this window.
-    const isEarlier = seq > this.sentUpTo;
-    if (!isEarlier && seq !== this.#pageEnds[0]) return true;
+    const isFromEarlierConnection = seq > this.sentUpTo;
+    if (!isFromEarlierConnection && seq !== this.#pageEnds[0]) return true;
     this.#pageEnds.shift();
     return super.acknowledge(seq, lastSeq);
   }
@@ -373,19 +375,19 @@ class NoTimeoutCoordinator extends Coordinator {
   }
 }
 
-/** Connects to each member's first address. */
+/** Creates a coordinator that always connects to each member's first address. */
 function makeFirstAddressCoordinator(
   options: CoordinatorOptions,
   outbox: CoordinatorOutbox,
   now: Millis,
 ): Coordinator {
-  const addresses = new Map<MemberId, Address>();
+  const firstAddresses = new Map<MemberId, Address>();
   const connect: typeof outbox.connect = (id, address, ...rest) =>
-    outbox.connect(id, addresses.getOrInsert(id, address), ...rest);
+    outbox.connect(id, firstAddresses.getOrInsert(id, address), ...rest);
   return new Coordinator(options, { ...outbox, connect }, now);
 }
 
-/** Withholds each member's own messages from it. */
+/** Doesn't deliver a message to its sender. */
 class SkipSenderCoordinator extends Coordinator {
   readonly #memberByLink: Map<number, MemberId>;
 

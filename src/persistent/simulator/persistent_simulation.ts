@@ -1,6 +1,6 @@
 /**
- * Simulates persistent multicast. The coordinator and participants that run on sockets run here in
- * virtual time, under faults that are all drawn from one seed.
+ * Simulates persistent multicast. The same coordinator and participant code that normally runs on
+ * sockets runs here in virtual time, under faults that are all drawn from one seed.
  *
  * During the fault period, no log may contain an incorrect entry (safety). Then all faults heal,
  * and all online members must catch up within a time limit (liveness).
@@ -36,7 +36,7 @@ import { WaitTracker } from "./wait_tracker.ts";
 /** Independent PRNG streams. Changing a number changes the run that a seed produces. */
 const STREAM = { network: 1, workload: 3, coordinator: 4, participant: 5 } as const;
 
-/** A participant crashes within this many steps. */
+/** A participant that is chosen to crash does so within this many steps. */
 const PARTICIPANT_CRASH_STEPS = 6;
 
 /** The share of firewalls and address changes that hit a coordinator. */
@@ -98,7 +98,10 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   readonly net: SimulatedTcpNetwork;
   readonly waitTracker: WaitTracker;
   readonly coordinatorGroup: CoordinatorGroup;
-  /** The members' first processes, followed by their duplicates. Each has a user. */
+  /**
+   * Each member's original process, followed by any duplicate processes. `#users` has the simulated
+   * user of each process, at the same index.
+   */
   readonly #participants: SimulatedParticipant[] = [];
   readonly #users: SimulatedUser[] = [];
   readonly #participantsByHost = new Map<string, SimulatedParticipant>();
@@ -130,7 +133,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     }
     this.coordinatorGroup.start();
     for (const user of this.#users) user.start();
-    this.#scheduleFaults();
+    this.#scheduleAllFaults();
     this.time.after(options.faultPeriodMs, () => this.#heal());
   }
 
@@ -171,16 +174,16 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   queryStatus(
     { machineNumber, coordinator, id }: ParticipantMachine,
-    onAnswer: (member: MemberView | undefined) => void,
+    onReply: (member: MemberView | undefined) => void,
   ): void {
     const endpoints = { machine: machineNumber, coordinator, isFromCoordinator: false };
     if (this.net.firewalls.findBlockMode(endpoints) !== null) return;
-    const answer = (members: readonly MemberView[]) => {
+    const sendReply = (members: readonly MemberView[]) => {
       const member = members.find((member) => member.id === id);
-      this.time.at(this.net.drawArrivalTime(endpoints, false), () => onAnswer(member));
+      this.time.at(this.net.drawArrivalTime(endpoints, false), () => onReply(member));
     };
-    const ask = () => this.coordinatorGroup.status(coordinator, answer);
-    this.time.at(this.net.drawArrivalTime(endpoints, true), ask);
+    const requestStatus = () => this.coordinatorGroup.status(coordinator, sendReply);
+    this.time.at(this.net.drawArrivalTime(endpoints, true), requestStatus);
   }
 
   /** Returns the result of the finished run. */
@@ -191,11 +194,11 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const eventTimes = this.#undoneEvents.size === 0
       ? this.#eventTimes
       : this.#eventTimes.filter(isCommitted);
-    let stored = 0;
-    let logged = 0;
+    let storedCount = 0;
+    let loggedCount = 0;
     for (const { event } of events) {
-      if (event === "stored") stored++;
-      else if (event === "logged") logged++;
+      if (event === "stored") storedCount++;
+      else if (event === "logged") loggedCount++;
     }
     const { terms } = this.coordinatorGroup;
     return {
@@ -217,8 +220,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       eventTimes,
       faults: { ...this.counts, returnsAtTd: countReconnectsAtTd(events, tdMs) },
       unsettled: this.#unsettledReason,
-      stored,
-      logged,
+      stored: storedCount,
+      logged: loggedCount,
       // The baseline costs only apply to a single coordinator with a file.
       costs: terms === undefined ? this.waitTracker.costs.costs : {},
     };
@@ -236,7 +239,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const random = randomStream(this.options, STREAM.workload, machineNumber);
     const user = new SimulatedUser(this, random, participant);
     participant.onForcedOffline = () => user.onForcedOffline();
-    participant.onPlannedCrash = () => this.#crash(machineNumber);
+    participant.onPlannedCrash = () => this.#crashAndRestart(machineNumber);
     this.#participantsByHost.set(participant.hostName, participant);
     this.#participants.push(participant);
     this.#users.push(user);
@@ -251,13 +254,13 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     super.scheduleFaults(count, fault);
   }
 
-  #scheduleFaults(): void {
+  #scheduleAllFaults(): void {
     const { faults } = this.options;
     this.scheduleFaults(faults.coordinatorCrashes, () => this.coordinatorGroup.crash());
     this.scheduleFaults(faults.coordinatorSleeps, () => this.coordinatorGroup.sleep());
     this.scheduleFaults(faults.participantCrashes, () => this.#crashParticipant());
     this.scheduleFaults(faults.pauses, () => this.#pauseParticipant());
-    this.scheduleFaults(faults.cuts, () => this.#cutParticipant());
+    this.scheduleFaults(faults.cuts, () => this.#cutParticipantLink());
     this.scheduleFaults(faults.diskFailures, () => this.#failDisk());
     this.scheduleFaults(faults.duplicateIds, () => this.#startDuplicate());
     this.scheduleFaults(faults.storeFailures, () => this.coordinatorGroup.failStore());
@@ -282,8 +285,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   }
 
   /**
-   * Records a fault that affects a participant until `end`, or all of them if `machineNumber` is
-   * null.
+   * Records a fault that lasts until `end`. It affects one participant, or all participants if
+   * `machineNumber` is null.
    */
   #recordFault(machineNumber: number | null, end: Millis, kind: "clog" | "store"): void {
     this.waitTracker.faultStarted(machineNumber);
@@ -294,7 +297,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     });
   }
 
-  #cutParticipant(): void {
+  #cutParticipantLink(): void {
     const { machineNumber } = this.#pickParticipant();
     const isBothWays = this.random.chance(0.5);
     const isToCoordinator = this.random.chance(0.5);
@@ -400,7 +403,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   /** Crashes a participant immediately, or between receiving a message and acknowledging it. */
   #crashParticipant(): void {
     const participant = this.#pickParticipant();
-    if (this.random.chance(0.5)) this.#crash(participant.machineNumber);
+    if (this.random.chance(0.5)) this.#crashAndRestart(participant.machineNumber);
     else participant.crashAfter(this.random.below(PARTICIPANT_CRASH_STEPS));
   }
 
@@ -409,7 +412,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     return p >= this.options.participants;
   }
 
-  #stop(p: number): boolean {
+  #crashIfRunning(p: number): boolean {
     const participant = this.#participants[p]!;
     if (participant.state === null) return false;
     participant.crash();
@@ -418,8 +421,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     return true;
   }
 
-  #crash(p: number): void {
-    if (!this.#stop(p)) return;
+  #crashAndRestart(p: number): void {
+    if (!this.#crashIfRunning(p)) return;
     const participant = this.#participants[p]!;
     const { downMaxMs } = this.options.faults;
     this.#startLater(this.random.between(0, downMaxMs), () => {
@@ -451,7 +454,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.net.heal();
     for (const [p, participant] of this.#participants.entries()) {
       if (this.#isDuplicate(p)) {
-        this.#stop(p);
+        this.#crashIfRunning(p);
         continue;
       }
       participant.resume();
@@ -460,17 +463,17 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     }
     const users = this.#users.slice(0, this.options.participants);
     const resumeMs = Math.max(...users.map((user) => user.heal()));
-    const endMs = this.time.nowMs + resumeMs + this.options.livenessMs;
-    const check = () => {
-      this.#unsettledReason = this.#findUnsettled();
-      if (this.#unsettledReason === null || this.time.nowMs >= endMs) this.end();
-      else this.time.after(SETTLE_CHECK_INTERVAL_MS, check);
+    const deadline = this.time.nowMs + resumeMs + this.options.livenessMs;
+    const checkSettled = () => {
+      this.#unsettledReason = this.#findUnsettledReason();
+      if (this.#unsettledReason === null || this.time.nowMs >= deadline) this.end();
+      else this.time.after(SETTLE_CHECK_INTERVAL_MS, checkSettled);
     };
-    this.time.after(SETTLE_CHECK_INTERVAL_MS, check);
+    this.time.after(SETTLE_CHECK_INTERVAL_MS, checkSettled);
   }
 
   /** Returns why the run can't end yet, or null. */
-  #findUnsettled(): string | null {
+  #findUnsettledReason(): string | null {
     const { members, unsettledReason } = this.coordinatorGroup;
     if (unsettledReason !== null) return unsettledReason;
     if (members === null) return "the coordinator is down";
@@ -484,11 +487,11 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       if (!member.connected) return `${id} is online, but not connected`;
       if (member.backlog > 0) return `${id} has not acknowledged ${member.backlog} messages`;
     }
-    const connected = members.filter(({ connected }) => connected).length;
-    const orphanedLinks = this.coordinatorGroup.openLinkCount - connected;
-    return orphanedLinks === 0
+    const connectedCount = members.filter(({ connected }) => connected).length;
+    const orphanedLinkCount = this.coordinatorGroup.openLinkCount - connectedCount;
+    return orphanedLinkCount === 0
       ? null
-      : `${orphanedLinks} delivery connections are open without a member`;
+      : `${orphanedLinkCount} delivery connections are open without a member`;
   }
 }
 
@@ -498,13 +501,13 @@ function memberName(p: number): MemberId {
 
 /** Counts the reconnections that came exactly td after a disconnection. */
 function countReconnectsAtTd(events: readonly PersistentEvent[], tdMs: Millis): number {
-  const leftAt = new Map<number, Millis>();
+  const disconnectedAt = new Map<number, Millis>();
   let count = 0;
   for (const event of events) {
-    if (event.event === "disconnect") leftAt.set(event.member, event.at);
+    if (event.event === "disconnect") disconnectedAt.set(event.member, event.at);
     if (event.event !== "reconnect") continue;
-    if (event.at - (leftAt.get(event.member) ?? -Infinity) === tdMs) count++;
-    leftAt.delete(event.member);
+    if (event.at - (disconnectedAt.get(event.member) ?? -Infinity) === tdMs) count++;
+    disconnectedAt.delete(event.member);
   }
   return count;
 }

@@ -77,7 +77,7 @@ export function withParts(parts: Partial<CoordinatorParts>): PersistentFactories
 /** All members must have all their messages within this time after healing. */
 export const PERSISTENT_LIVENESS_MS = 60_000;
 
-/** Slightly less than the protocol accepts. */
+/** The largest simulated payload: slightly less than the protocol's limit. */
 const MAX_SIMULATED_PAYLOAD_BYTES = 1_000_000;
 
 const LOAD_KNOBS = {
@@ -183,7 +183,7 @@ export const PERSISTENT_FAULT_KNOBS = {
     ...DELIVERY_KNOBS.delayMeanMs,
     help: "Mean one-way delay; the part above the shortest delay is exponentially distributed",
   },
-  /** A break loses the messages in flight. */
+  /** When a connection breaks, the messages in flight are lost. */
   breakRate: fault("--breaks", SHARE, 0, "Probability that a message breaks its connection"),
   silentBreakRate: fault(
     "--silent-breaks",
@@ -191,7 +191,7 @@ export const PERSISTENT_FAULT_KNOBS = {
     0,
     "Share of broken connections that stay half-open: neither side is notified",
   ),
-  /** Messages sent during a cut arrive after it. */
+  /** Messages sent while a link is cut arrive after the link has healed. */
   cuts: fault(
     "--cuts",
     FAULT_COUNT,
@@ -222,8 +222,8 @@ export const PERSISTENT_FAULT_KNOBS = {
   /** The duplicate arrives on another connection. */
   repeatRate: fault("--repeats", SHARE, 0, "Share of granted requests that arrive a second time"),
   /**
-   * If this is above 0, half of the requests that are in flight when they time out, or when their process
-   * crashes, also arrive late.
+   * If this is above 0, a request that is still in flight when it times out, or when its sender
+   * crashes, also arrives late with probability 0.5.
    */
   lateRate: fault(
     "--late-requests",
@@ -372,7 +372,10 @@ export interface PersistentFaultCounts extends ReplicationFaultCounts {
   repeated: number;
   /** Requests that arrived after their sender had abandoned them. */
   lateRequests: number;
-  /** Restores of the store, and those among them that were recorded at the next start. */
+  /**
+   * The number of restores of the store, and how many of them were recorded at the coordinator's
+   * next start.
+   */
   restores: number;
   recordedRestores: number;
   /** Deletions of messages from the store. */

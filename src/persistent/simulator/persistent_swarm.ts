@@ -1,6 +1,6 @@
 /**
- * Swarm testing for persistent multicast: each seed draws its own members, load and faults. Each
- * kind of fault is off in some runs, because one fault can mask another.
+ * Swarm testing for persistent multicast: each seed also chooses the members, the load and the
+ * faults. Each kind of fault is disabled in some runs, because one fault can mask another.
  */
 
 import { Random } from "../../base/random.ts";
@@ -58,8 +58,8 @@ export function drawPersistentRun(seed: number): PersistentSimulationOptions {
   };
   if (faults.restores === 0) return run;
   // A restore only matters if messages are sent, and members change, both before and after it.
-  const spreadMs = Math.ceil(run.faultPeriodMs / run.messages);
-  const intervalMaxMs = Math.max(run.intervalMaxMs, spreadMs);
+  const evenIntervalMs = Math.ceil(run.faultPeriodMs / run.messages);
+  const intervalMaxMs = Math.max(run.intervalMaxMs, evenIntervalMs);
   return { ...run, intervalMaxMs, deregisterRate: 2 * run.deregisterRate };
 }
 
@@ -88,8 +88,8 @@ type FirewallFaults = Pick<
 >;
 
 /**
- * Draws the firewalls. Half of the runs with firewalls have long ones, most of which last until
- * everything heals.
+ * Draws the firewall faults. In half of the runs with firewalls, the firewalls are long-lived, and
+ * most of those last until everything heals.
  */
 function drawFirewalls(random: Random): FirewallFaults {
   return {
@@ -109,10 +109,10 @@ function drawFaults(
   const maybeUpTo = (max: number, probability?: number) =>
     chance(probability) ? 1 + random.below(max) : 0;
   const delayMinMs = isOnGrid ? random.below(4) : between(0, 20);
-  const hasTail = !isOnGrid && chance();
+  const hasRandomDelay = !isOnGrid && chance();
   return {
     delayMinMs,
-    delayMeanMs: hasTail ? delayMinMs + between(0, 30) : delayMinMs,
+    delayMeanMs: hasRandomDelay ? delayMinMs + between(0, 30) : delayMinMs,
     breakRate: chance() ? between(0, 0.05) : 0,
     silentBreakRate: chance(0.4) ? between(0, 0.5) : 0,
     cuts: maybeUpTo(3, 0.3),
@@ -149,8 +149,8 @@ function drawLimits(
     const heartbeatMs = 100 + random.below(200);
     limits.heartbeatMs = heartbeatMs;
     if (random.chance(0.5)) {
-      const lateMs = cutMaxMs + sleepMaxMs + DELAY_TAIL_FACTOR * delayMeanMs;
-      limits.answerRetentionMs = Math.ceil(REQUEST_LIFETIME_HEARTBEATS * heartbeatMs + lateMs);
+      const maxDelayMs = cutMaxMs + sleepMaxMs + DELAY_TAIL_FACTOR * delayMeanMs;
+      limits.answerRetentionMs = Math.ceil(REQUEST_LIFETIME_HEARTBEATS * heartbeatMs + maxDelayMs);
     }
     if (random.chance(0.3)) limits.offlineTimeoutMs = (4 + random.below(20)) * heartbeatMs;
   }

@@ -27,7 +27,9 @@ export interface ParticipantMachine {
   readonly id: MemberId;
   /** The coordinator that the participant sends its requests to. */
   readonly coordinator: number;
-  /** Returns how a connection to `host` fails; null if that is the machine's current address. */
+  /**
+   * Returns how a connection to `host` is blocked; null if `host` is the machine's current address.
+   */
   blockModeForHost(host: string): BlockMode | null;
   /** Accepts a delivery connection. Returns null if no process listens at `address`. */
   accept(address: Address, connection: DeliveryConnection): ConnectionEnd<Delivery> | null;
@@ -46,21 +48,27 @@ export interface PersistentWorld {
   observe(event: PersistentEvent): void;
   /** Removes events from the history, because their batch wasn't committed. */
   undo(events: readonly PersistentEvent[]): void;
-  /** Puts back an undone event that took effect after all. */
+  /** Restores an undone event to the history, because its batch was committed after all. */
   redo(event: PersistentEvent): void;
 
   memberNumber(id: MemberId): MemberNumber;
   machineAt(address: Address): ParticipantMachine;
-  /** Asks the machine's coordinator for its member's status. There may be no answer. */
+  /**
+   * Asks the machine's coordinator for the status of the member on that machine. There may be no
+   * reply.
+   */
   queryStatus(
     machine: ParticipantMachine,
-    onAnswer: (member: MemberView | undefined) => void,
+    onReply: (member: MemberView | undefined) => void,
   ): void;
 
   /** Schedules `count` faults at random times in the fault period. */
   scheduleFaults(count: number, fault: () => void): void;
   /** Draws the end of a fault that starts now: within `maxMs`, and within the fault period. */
   drawFaultEnd(maxMs: Millis): Millis;
-  /** Calls `start` after a random downtime, with the step that the machine's clock has made. */
+  /**
+   * Calls `start` after a random downtime, passing how far the machine's clock jumped during the
+   * restart.
+   */
   restartCoordinator(start: (clockStepMs: Millis) => void): void;
 }

@@ -25,7 +25,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
       "the coordinator executes every request that arrives, so an abandoned request takes effect " +
       "after later ones",
     caughtBy: "fifo",
-    makers: withParts({ makeTokens: (epoch) => new IgnoredTokens(epoch) }),
+    makers: withParts({ makeTokens: (epoch) => new UncheckedTokens(epoch) }),
   },
   {
     // correct: a token contains the ID of the coordinator's run
@@ -35,7 +35,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
       "a restarted coordinator issues the same fencing tokens again, so a late request from before the " +
       "restart may take effect after later ones",
     caughtBy: "fifo",
-    makers: withParts({ makeTokens: (epoch) => new CountedTokens(epoch) }),
+    makers: withParts({ makeTokens: (epoch) => new CounterOnlyTokens(epoch) }),
   },
   {
     // correct: the epochs of a log and a store show where they diverge
@@ -69,7 +69,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
       "a member that joined after the backup must register again, so it misses the messages sent " +
       "since the restore",
     caughtBy: "promised",
-    makers: ignoringLogs(({ isMember }) => isMember),
+    makers: withIgnoredLogs(({ isMember }) => isMember),
   },
   {
     // correct: a member whose log shows a deregistration since the backup is removed again
@@ -79,7 +79,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
       "a member that deregistered after the backup stays in the restored store, so it gets messages " +
       "from its period of deregistration when it joins again",
     caughtBy: "forbidden",
-    makers: ignoringLogs(({ isMember }) => !isMember),
+    makers: withIgnoredLogs(({ isMember }) => !isMember),
   },
   {
     // correct: a member whose next messages were deleted skips them
@@ -103,22 +103,22 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
 ];
 
 /** Returns the real protocol, but changes the history that logs are compared with. */
-function withAlteredHistory(change: (history: History) => History): PersistentFactories {
-  class PartialRecovery extends Recovery {
+function withAlteredHistory(alterHistory: (history: History) => History): PersistentFactories {
+  class AlteredHistoryRecovery extends Recovery {
     override get timeline(): Timeline {
       const { store, history } = super.timeline;
-      return { store, history: change(history!) };
+      return { store, history: alterHistory(history!) };
     }
   }
-  return withParts({ makeRecovery: (...parameters) => new PartialRecovery(...parameters) });
+  return withParts({ makeRecovery: (...parameters) => new AlteredHistoryRecovery(...parameters) });
 }
 
 /**
- * Returns the real protocol, except that logs matching `isIgnored` don't correct the members of a
- * restored store.
+ * Returns the real protocol, except that logs matching `isIgnored` aren't used to correct the
+ * roster of a restored store.
  */
-function ignoringLogs(isIgnored: (position: LogPosition) => boolean): PersistentFactories {
-  class TrustingRecovery extends Recovery {
+function withIgnoredLogs(isIgnored: (position: LogPosition) => boolean): PersistentFactories {
+  class LogIgnoringRecovery extends Recovery {
     override findUndoingRestore(
       id: MemberId,
       position: LogPosition | undefined,
@@ -126,20 +126,20 @@ function ignoringLogs(isIgnored: (position: LogPosition) => boolean): Persistent
       return position && isIgnored(position) ? undefined : super.findUndoingRestore(id, position);
     }
   }
-  return withParts({ makeRecovery: (...parameters) => new TrustingRecovery(...parameters) });
+  return withParts({ makeRecovery: (...parameters) => new LogIgnoringRecovery(...parameters) });
 }
 
-class IgnoredTokens extends FencingTokens {
+class UncheckedTokens extends FencingTokens {
   override check(): null {
     return null;
   }
 }
 
-class CountedTokens extends FencingTokens {
-  readonly #counters = new Map<MemberId, FencingTokens>();
+class CounterOnlyTokens extends FencingTokens {
+  readonly #tokensByMember = new Map<MemberId, FencingTokens>();
 
   override check(request: Request): string | null {
-    return this.#counters.getOrInsertComputed(request.id, () => new FencingTokens("")).check(
+    return this.#tokensByMember.getOrInsertComputed(request.id, () => new FencingTokens("")).check(
       request,
     );
   }

@@ -2,13 +2,15 @@
  * Reads what remains of a replicated store, and plans the recovery from any damage. Coordinators,
  * backups and checks all read a store this way.
  *
- * The stream determines which messages exist. Three **witnesses** may know about entries that are
- * missing from it: the two checkpoints in the bucket, and the ledger that a running coordinator had
- * before it reopened the store. A witness supplies the roster where entries are missing, and a
- * witness that is ahead of the whole stream proves a restore.
+ * The stream determines which messages exist. A **witness** is a copy of the store's state that is
+ * kept outside the stream, and so may reflect entries that the stream has lost. There are up to
+ * three: the two checkpoints in the bucket, and the ledger that a running coordinator had before it
+ * reopened the store. A witness supplies the roster where entries are missing. A witness that is
+ * ahead of the whole stream proves that the stream was restored.
  *
  * A lagging server can make the stream look shorter than it is. That is harmless, because a repair
- * is an ordinary entry: it is refused unless the stream really ends there.
+ * is an ordinary conditional append: the servers refuse it unless the stream really ends at the
+ * expected index.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -50,13 +52,16 @@ export interface ReaderOptions {
   readonly seed: number;
   /** This coordinator's ledger from before the store had to be reopened. */
   readonly previousLedger?: Ledger | undefined;
-  /** Called for each entry after the checkpoint. These entries hold the answers. */
+  /**
+   * Called for each entry after the checkpoint. These entries hold the stored replies that
+   * deduplicate retried requests.
+   */
   readonly onEntry?: (entry: Entry) => void;
 }
 
 /** The state to continue from, and the damage that was found. */
 export interface RecoveryPlan {
-  /** As of the stream's last index. Its store name is empty if it is unknown. */
+  /** The state as of the stream's last index. `store` is empty if the store's name is unknown. */
   readonly state: Checkpoint;
   /** The loss to record with `recordRestore`, or null if the store still has its latest state. */
   readonly loss: Omit<Restore, "store" | "at"> | null;
@@ -72,28 +77,30 @@ export interface TermStart {
   readonly term: string;
   readonly leader: Leader;
   readonly time: Millis;
-  /** The store's new name, if it needs one. Must be globally unique. */
+  /** The store's new name, in case the store is new or was restored. Must be globally unique. */
   readonly name: string;
 }
 
 /**
- * The methods are tasks, which throw a `StreamFailure` if the servers don't answer, if the stream
- * doesn't exist, or if a copy to it hasn't finished. They never throw because of damage.
+ * Reads a replicated store. The generator methods are tasks. They throw a `StreamFailure` if the
+ * servers don't reply, if the stream doesn't exist, or if a restore or migration into the stream is
+ * unfinished. They never throw because of damage.
  */
 export class StoreReader {
   readonly stream: EntryStream;
   readonly #options: ReaderOptions;
   #ledger: Ledger;
   #previousLedger: Ledger | undefined;
-  readonly #bucket = new Map<CheckpointKey, Checkpoint>();
+  readonly #bucketCheckpoints = new Map<CheckpointKey, Checkpoint>();
   #bounds: StreamBounds = { first: 1, last: 0, holes: 0, isRestored: false };
   /** Whether entries were skipped since the roster was last replaced as a whole. */
-  #hasSkipped = false;
+  #hasSkippedEntries = false;
   #problems: string[] = [];
   /** The stream's last index when it was opened. */
   #lastIndexAtOpen = 0;
   /**
-   * The ranges of missing messages, oldest first, and the last message accounted for while opening.
+   * The ranges of missing messages, oldest first, and the last sequence number that was either read
+   * or found missing while the store was opened.
    */
   #gaps: Deletion[] = [];
   #lastSeqAtOpen = 0;
@@ -131,8 +138,9 @@ export class StoreReader {
   }
 
   /**
-   * The messages that members may still need but were missing when the store was opened or its
-   * latest term started. Excludes those already recorded in the history.
+   * The messages that members may still need, but that were missing when the store was opened or
+   * when its latest term started. Excludes the messages that the history already records as
+   * deleted.
    */
   get missingMessages(): Deletion[] {
     const { lastSeq, prunedUpTo, members, history = EMPTY_HISTORY } = this.#ledger.state;
@@ -149,17 +157,17 @@ export class StoreReader {
   }
 
   get #witnesses(): Checkpoint[] {
-    const previousLedger = this.#previousLedger?.isComplete ? [this.#previousLedger.state] : [];
-    return [...previousLedger, ...this.#bucket.values()];
+    const previousStates = this.#previousLedger?.isComplete ? [this.#previousLedger.state] : [];
+    return [...previousStates, ...this.#bucketCheckpoints.values()];
   }
 
   // --- reading
 
   /** Reads the bucket before the stream, so that the bucket can only be ahead after a restore. */
   *#open(): Task<void> {
-    yield* this.#readBucket("checkpoint");
-    yield* this.#readBucket("latest");
-    const checkpoint = this.#bucket.get("checkpoint");
+    yield* this.#readCheckpoint("checkpoint");
+    yield* this.#readCheckpoint("latest");
+    const checkpoint = this.#bucketCheckpoints.get("checkpoint");
     if (checkpoint?.store === "") {
       throw new StreamFailure("a restore or a migration to it hasn't finished: run that again");
     }
@@ -171,14 +179,16 @@ export class StoreReader {
       for (const entry of entries) this.#applyEntry(entry);
       from = (entries.at(-1)?.index ?? last) + 1;
     }
-    if (this.#bucket.size === 0 && last > 0) this.#problems.push("the bucket has no checkpoint");
+    if (this.#bucketCheckpoints.size === 0 && last > 0) {
+      this.#problems.push("the bucket has no checkpoint");
+    }
   }
 
-  *#readBucket(key: CheckpointKey): Task<void> {
+  *#readCheckpoint(key: CheckpointKey): Task<void> {
     const stored = yield* tryCall("getCheckpoint", { key });
     if (stored instanceof MissingFailure || stored === null) return;
     if (stored instanceof StreamFailure) throw stored;
-    this.#bucket.set(key, stored.checkpoint);
+    this.#bucketCheckpoints.set(key, stored.checkpoint);
   }
 
   /** Starts from a checkpoint, if the stream continues from it. */
@@ -193,7 +203,7 @@ export class StoreReader {
     this.#ledger = new Ledger(checkpoint, limits, seed);
     if (this.#bounds.first <= checkpoint.index) this.#lastSeqAtOpen = checkpoint.lastSeq;
     if (!isCheckpointEntry || !entry.isSnapshot) return;
-    // A snapshot may have copies of answers.
+    // A snapshot may contain copies of stored replies.
     this.#ledger.apply(entry);
     onEntry?.(entry);
   }
@@ -203,8 +213,8 @@ export class StoreReader {
     const ledger = this.#ledger;
     const { index } = ledger.position;
     if (index === 0 && entry.index === 1 && !ledger.isComplete && entry.leader !== null) {
-      // Older mpcomm versions keep the store's name only in the bucket. It is their first leader's
-      // name.
+      // Older mpcomm versions keep the store's name only in the bucket. Such a store is named after
+      // its first leader.
       ledger.adopt({ ...UNKNOWN_STATE, store: entry.leader.name });
     }
     if (entry.index > index + 1) {
@@ -223,21 +233,27 @@ export class StoreReader {
     this.#options.onEntry?.(entry);
     if (entry.isSnapshot) {
       // The snapshot's writer has already handled the earlier problems.
-      this.#hasSkipped = false;
+      this.#hasSkippedEntries = false;
       this.#problems = [];
       if (entry.index === this.#bounds.first) ledger.checkpointNow();
     }
-    if (!this.#hasSkipped && ledger.isComplete) return;
-    const matchingCheckpoint = [...this.#bucket.values()]
+    if (!this.#hasSkippedEntries && ledger.isComplete) return;
+    const matchingCheckpoint = [...this.#bucketCheckpoints.values()]
       .find(({ index, term }) => index === entry.index && term === entry.term);
     if (matchingCheckpoint !== undefined) this.#adopt(matchingCheckpoint);
   }
 
-  /** @param after The last message in the stream before this entry. */
-  #recordGap(after: number, { lastSeq, messages }: Entry): void {
+  /**
+   * Records any missing messages between `previousSeq` and the entry's first message.
+   *
+   * @param previousSeq The sequence number of the last message in the stream before this entry.
+   */
+  #recordGap(previousSeq: number, { lastSeq, messages }: Entry): void {
     const last = lastSeq - messages.length;
-    if (last <= after) return;
-    const first = this.#gaps.at(-1)?.last === after ? this.#gaps.pop()!.first : after + 1;
+    if (last <= previousSeq) return;
+    const first = this.#gaps.at(-1)?.last === previousSeq
+      ? this.#gaps.pop()!.first
+      : previousSeq + 1;
     this.#gaps.push({ first, last });
   }
 
@@ -245,7 +261,7 @@ export class StoreReader {
     const { position, isComplete } = this.#ledger;
     if (isComplete) this.#problems.push(describeMissing(position.index + 1, entry.index - 1));
     this.#adoptWitnessBefore(entry);
-    this.#hasSkipped = true;
+    this.#hasSkippedEntries = true;
   }
 
   /**
@@ -264,12 +280,12 @@ export class StoreReader {
 
   #adopt(witness: Checkpoint): void {
     this.#ledger.adopt(witness);
-    this.#hasSkipped = false;
+    this.#hasSkippedEntries = false;
   }
 
   /**
-   * Reads up to an index. Returns false if the stream doesn't continue the entries read so far, in
-   * which case the store must be reopened.
+   * Reads the entries up to index `last`. Returns false if they don't continue the entries read so
+   * far, in which case the store must be reopened.
    */
   *readTo(last: number): Task<boolean> {
     const ledger = this.#ledger;
@@ -310,11 +326,11 @@ export class StoreReader {
    */
   *verify(): Task<boolean> {
     const { index } = this.#ledger.position;
-    const previousLatest = this.#bucket.get("latest");
-    const failure = yield* catchFailure(this.#readBucket("latest"));
+    const previousLatest = this.#bucketCheckpoints.get("latest");
+    const failure = yield* catchFailure(this.#readCheckpoint("latest"));
     // A takeover doesn't wait for the bucket unless the stream's tail is missing.
     if (failure !== null && index < this.#bounds.last) throw failure;
-    const latest = this.#bucket.get("latest");
+    const latest = this.#bucketCheckpoints.get("latest");
     // A lagging server may have hidden the checkpoint that fills a gap.
     const isNewer = latest !== undefined &&
       (previousLatest === undefined || isLater(latest, previousLatest));
@@ -328,7 +344,8 @@ export class StoreReader {
   /**
    * Determines the state to continue from.
    *
-   * @param ownTerm This coordinator's latest term as leader, all of whose entries it knows.
+   * @param ownTerm The latest term that this coordinator led. The coordinator knows all entries of
+   * that term.
    */
   planRecovery(ownTerm: string | null = null): RecoveryPlan {
     const { first, last, isRestored } = this.#bounds;
@@ -337,9 +354,9 @@ export class StoreReader {
     const witness = findLatest(this.#witnesses.filter((witness) => isLater(witness, streamState)));
     const problems = [...this.#problems];
     let state = streamState;
-    let isLost = false;
-    let upTo = 0;
-    let lostMembers = {};
+    let hasLostState = false;
+    let lostUpTo = 0;
+    let membersAfterField = {};
     if (witness !== undefined && (witness.index > last || witness.index <= streamState.index)) {
       const isOwnTerm = witness.term === ownTerm;
       const isEmpty = this.#isEmpty;
@@ -348,41 +365,41 @@ export class StoreReader {
         witness.store === streamState.store;
       if (isEmpty || isOwnTerm && hasSameMessages) {
         state = witness;
-        isLost = !isOwnTerm;
+        hasLostState = !isOwnTerm;
       } else {
         state = ledger.isComplete ? streamState : rollBackWitness(witness, streamState);
-        isLost = true;
+        hasLostState = true;
       }
       state = { ...state, time: witness.time + 1 };
-      upTo = witness.lastSeq;
+      lostUpTo = witness.lastSeq;
     } else {
       state = witness ?? streamState;
       if (first > last && last > 0) problems.push("the stream has been purged");
       else if (!this.stream.isForeign(streamState.index + 1, last)) {
         problems.push(describeMissing(streamState.index + 1, last));
       }
-      isLost = !this.stream.isForeign(state.index + 1, last);
+      hasLostState = !this.stream.isForeign(state.index + 1, last);
       if (witness === undefined && !ledger.isComplete && last > 0) {
         problems.push("changes to the members may be lost");
-        lostMembers = { membersAfter: state.prunedUpTo };
-        isLost = true;
+        membersAfterField = { membersAfter: state.prunedUpTo };
+        hasLostState = true;
       }
       if (isRestored && state.term !== ownTerm) {
         problems.push("the stream has been restored from a snapshot");
-        isLost = true;
+        hasLostState = true;
       }
     }
     const after = state.lastSeq;
-    const loss = isLost && state.store !== ""
-      ? { after, upTo: Math.max(after, upTo), ...lostMembers }
+    const loss = hasLostState && state.store !== ""
+      ? { after, upTo: Math.max(after, lostUpTo), ...membersAfterField }
       : null;
     return { state: { ...state, index: last }, loss, problems };
   }
 
   /**
-   * Appends the first entry of a term: a snapshot of the recovered state, with copies of the
-   * messages and answers that the stream's tail has lost but this coordinator still has in memory.
-   * Returns false if the append is refused.
+   * Appends the first entry of a term: a snapshot of the recovered state. The entry includes copies
+   * of the messages and stored replies that were lost from the stream's tail but are still in this
+   * coordinator's memory. Returns false if the append is refused.
    */
   *startTerm(
     { state, loss }: RecoveryPlan,
@@ -399,7 +416,8 @@ export class StoreReader {
     };
     if (loss !== null) recordRestore(log, name, loss, time);
     const snapshot = snapshotEntry({ ...state, store: store || name, history }, term, time);
-    // The previous ledger has the answers, unless the store continues from an earlier state.
+    // The previous ledger has the stored replies. Use it, unless the store continues from an
+    // earlier state.
     const { position } = this.latestLedger;
     const ledger = position.answered <= state.answered ? this.latestLedger : this.#ledger;
     const lostEntries = yield* this.#findLostEntries(ledger);
@@ -416,7 +434,7 @@ export class StoreReader {
     this.#ledger = ledger;
     this.#previousLedger = undefined;
     this.#problems = [];
-    this.#bucket.clear();
+    this.#bucketCheckpoints.clear();
     return true;
   }
 
@@ -457,8 +475,8 @@ function findLatest(states: readonly Checkpoint[]): Checkpoint | undefined {
 }
 
 /**
- * Returns a witness's roster, adjusted to an earlier state of the store whose own roster is
- * unknown.
+ * Returns the `earlier` state, whose roster is unknown, with the witness's roster rolled back to
+ * that state.
  */
 function rollBackWitness(witness: Checkpoint, earlier: Checkpoint): Checkpoint {
   const { lastSeq } = earlier;

@@ -3,11 +3,12 @@
  *
  * Joining, leaving and even deleting messages all require an append first. Messages are therefore
  * only accepted while the stream has a **reserve** of padding entries, which are deleted when the
- * servers refuse a write. A server accepts one entry beyond its own limit, so the reserve must be
- * larger than any entry.
+ * servers refuse a write. A server accepts one entry beyond its storage limit, so the reserve must
+ * be larger than any entry.
  *
- * For a while after a refusal, the leader probes with extra padding whether messages fit before it
- * accepts them. It also compacts the stream without waiting for answers to expire.
+ * For a while after a refused write, the leader accepts messages only after it has written extra
+ * padding to test that they fit. It also compacts the stream without waiting for the stored replies
+ * to expire.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -20,8 +21,7 @@ import { withCopies } from "./open_batch.ts";
 import { call, FullFailure, StreamFailure, type Task } from "./tasks.ts";
 
 /**
- * The approximate storage overhead of an entry, of a member's record or a message, and of a history
- * item.
+ * The approximate storage overheads of: an entry; a member's record or a message; a history item.
  */
 const ENTRY_OVERHEAD_BYTES = 320;
 const ITEM_OVERHEAD_BYTES = 192;
@@ -36,14 +36,14 @@ const GROWTH_FACTOR = 1.25;
 /** The maximum number of entries that one compaction deletes individually. */
 const MAX_DELETIONS_PER_COMPACTION = 256;
 
-/** Returns the space needed for a message and its answer. */
+/** Returns the space needed for a message and the stored reply to its request. */
 export function messageSpaceBytes(payloadBytes: number): number {
   return payloadBytes + ITEM_OVERHEAD_BYTES;
 }
 
 /**
- * Deletes the padding entries among `indexes`, and returns whether there were any. After a restore,
- * other entries may have these indexes.
+ * Deletes the padding entries among `indexes`, and returns whether there were any. Each entry is
+ * read first, because after a restore these indexes may hold ordinary entries.
  */
 export function* releaseReserve(stream: EntryStream, indexes: readonly number[]): Task<boolean> {
   const paddingIndexes = [...(yield* readPaddingSizes(stream, indexes)).keys()];
@@ -74,8 +74,8 @@ export interface LastFullFailure {
 export class SupersededFailure extends StreamFailure {}
 
 /**
- * Appends the entries of one term, and accounts for their space. Its tasks run during turns, and throw
- * {@linkcode Superseded} if an entry is refused.
+ * Appends the entries of one term, and accounts for their space. Its tasks run during turns, and
+ * throw {@linkcode SupersededFailure} if an entry is refused.
  */
 export class StoreSpace {
   readonly #context: StreamContext;
@@ -84,15 +84,16 @@ export class StoreSpace {
   readonly #lastFullFailure: LastFullFailure;
   #snapshotIndex: number;
   /**
-   * The sizes of the padding entries by index. Null until those of earlier terms have been looked
-   * up.
+   * The sizes of the padding entries, by index. Null until the padding entries of earlier terms
+   * have been read.
    */
   #reserve: Map<number, number> | null = null;
   #reservedBytes = 0;
   /** The space left for the current turn's messages. */
   #allowedBytes = Infinity;
   /**
-   * A size that didn't fit. It isn't retried until the next check, or until messages are pruned.
+   * The smallest size that didn't fit. Sizes from this one upwards aren't retried until the next
+   * periodic check, or until messages are pruned.
    */
   #refusedBytes = Infinity;
   #isFull = false;
@@ -106,12 +107,12 @@ export class StoreSpace {
     context: StreamContext,
     ledger: Ledger,
     stream: EntryStream,
-    lastFull: LastFullFailure,
+    lastFullFailure: LastFullFailure,
   ) {
     this.#context = context;
     this.#ledger = ledger;
     this.#stream = stream;
-    this.#lastFullFailure = lastFull;
+    this.#lastFullFailure = lastFullFailure;
     this.#snapshotIndex = ledger.position.index;
   }
 
@@ -131,19 +132,23 @@ export class StoreSpace {
       this.#context.now() - this.#lastFullFailure.at < this.#context.limits.stepDownTimeoutMs;
   }
 
-  /** Whether a turn should start even without input. */
+  /**
+   * Whether a check of the available space is due. If so, a turn should start even without input.
+   */
   get isCheckDue(): boolean {
     return this.#isCheckDue;
   }
 
   /**
-   * The space needed when the store is full: enough for two snapshots and the entries between them.
+   * The part of the reserve that keeps a full store usable: enough for two snapshots and the
+   * entries between them.
    */
-  get #baseBytes(): number {
+  get #baseReserveBytes(): number {
     const { memberCount, history: { epochs, restores, deletions, changed } } = this.#ledger;
-    const items = epochs.length + 2 * restores.length + deletions.length + changed.length;
+    const historyItemCount = epochs.length + 2 * restores.length + deletions.length +
+      changed.length;
     return this.#context.limits.reserveBytes +
-      4 * (ITEM_OVERHEAD_BYTES * memberCount + HISTORY_ITEM_BYTES * items);
+      4 * (ITEM_OVERHEAD_BYTES * memberCount + HISTORY_ITEM_BYTES * historyItemCount);
   }
 
   /**
@@ -179,11 +184,13 @@ export class StoreSpace {
     }
   }
 
-  /** Appends a snapshot entry with copies of the latest answers in `sources`. */
+  /** Appends a snapshot entry with copies of the latest stored replies in `sources`. */
   *appendSnapshot(sources: readonly Entry[], maxBytes: number): Task<void> {
     const { state } = this.#ledger;
-    const answers = sources.map((entry) => ({ ...entry, messages: [] }));
-    yield* this.append(withCopies(snapshotEntry(state, state.term, state.time), answers, maxBytes));
+    const replyOnlyEntries = sources.map((entry) => ({ ...entry, messages: [] }));
+    yield* this.append(
+      withCopies(snapshotEntry(state, state.term, state.time), replyOnlyEntries, maxBytes),
+    );
   }
 
   *#append(contents: Entry): Task<void> {
@@ -211,7 +218,7 @@ export class StoreSpace {
    * @param minBytes The space needed for the smallest one.
    */
   *prepare(totalBytes: number, minBytes: number): Task<void> {
-    if (this.#isFull && this.#writtenBytes > this.#baseBytes / 4) yield* this.#compact();
+    if (this.#isFull && this.#writtenBytes > this.#baseReserveBytes / 4) yield* this.#compact();
     if (totalBytes === 0) {
       if (!this.#isCheckDue) return;
       totalBytes = minBytes = messageSpaceBytes(0);
@@ -219,7 +226,9 @@ export class StoreSpace {
     this.#isCheckDue = false;
     this.#allowedBytes = Infinity;
     if (!this.isNearlyFull) {
-      if (this.#reservedBytes >= this.#baseBytes + Math.min(totalBytes, MAX_ENTRY_BYTES)) return;
+      if (this.#reservedBytes >= this.#baseReserveBytes + Math.min(totalBytes, MAX_ENTRY_BYTES)) {
+        return;
+      }
       if (yield* this.#tryPadding(this.#growReserve(GROWTH_FACTOR * totalBytes))) return;
     }
     if (this.#ledger.position.prunedUpTo > this.#compactedUpTo) {
@@ -239,8 +248,8 @@ export class StoreSpace {
   }
 
   /**
-   * Allocates space for a message from what `prepare` allowed. Returns the reason if it doesn't
-   * fit, otherwise null.
+   * Allocates space for a message from the amount that `prepare` allowed. Returns null on success,
+   * or the reason for refusing the message.
    */
   allocate(payloadBytes: number): string | null {
     if (messageSpaceBytes(payloadBytes) > this.#allowedBytes) return this.#lastFullFailure.reason;
@@ -249,11 +258,12 @@ export class StoreSpace {
   }
 
   /**
-   * Runs a task that writes padding, and returns whether it fit. If not, the reserve is released.
+   * Runs a task that writes padding, and returns whether the padding fit. If it didn't, releases
+   * the reserve.
    */
-  *#tryPadding(padding: Task<void>): Task<boolean> {
+  *#tryPadding(writePadding: Task<void>): Task<boolean> {
     try {
-      yield* padding;
+      yield* writePadding;
       return true;
     } catch (error) {
       if (!(error instanceof FullFailure)) throw error;
@@ -266,21 +276,21 @@ export class StoreSpace {
   /** Grows the reserve to cover entries of `entryBytes`. */
   *#growReserve(entryBytes: number): Task<void> {
     const bytes = Math.ceil(
-      this.#baseBytes + Math.min(entryBytes, GROWTH_FACTOR * MAX_ENTRY_BYTES),
+      this.#baseReserveBytes + Math.min(entryBytes, GROWTH_FACTOR * MAX_ENTRY_BYTES),
     );
     if (this.#reserve === null) {
       this.#reserve = yield* readPaddingSizes(this.#stream, this.#ledger.reserve);
       for (const size of this.#reserve.values()) this.#reservedBytes += size;
     }
-    // Grow geometrically: each new member raises the base slightly, which shouldn't cost an entry
-    // every time.
+    // Grow geometrically: each new member raises `#baseReserveBytes` slightly, and that shouldn't
+    // cost a padding entry every time.
     if (this.#reservedBytes < bytes) {
-      yield* this.#pad(Math.max(bytes, GROWTH_FACTOR * this.#reservedBytes));
+      yield* this.#padReserveTo(Math.max(bytes, GROWTH_FACTOR * this.#reservedBytes));
     }
   }
 
-  /** Appends padding until the reserve has `bytes`. */
-  *#pad(bytes: number): Task<void> {
+  /** Appends padding until the size of the reserve is at least `bytes`. */
+  *#padReserveTo(bytes: number): Task<void> {
     while (this.#reservedBytes < bytes) {
       const size = Math.min(Math.ceil(bytes - this.#reservedBytes), MAX_PADDING_BYTES);
       const reserve = [...this.#reserve!.keys()];
@@ -295,14 +305,14 @@ export class StoreSpace {
     yield* this.#growReserve(bytes);
     const { index } = this.#ledger.position;
     // Include the overhead of the messages' entry and of the empty entry below.
-    yield* this.#pad(this.#reservedBytes + bytes + 2 * ENTRY_OVERHEAD_BYTES);
-    const probes = [...this.#reserve!.keys()].filter((other) => other > index);
+    yield* this.#padReserveTo(this.#reservedBytes + bytes + 2 * ENTRY_OVERHEAD_BYTES);
+    const probeIndexes = [...this.#reserve!.keys()].filter((other) => other > index);
     // A server that is over its limit refuses this entry.
     yield* this.#append(this.#emptyEntry());
-    yield* this.#stream.delete(probes);
-    for (const probe of probes) {
-      this.#reservedBytes -= this.#reserve!.get(probe)!;
-      this.#reserve!.delete(probe);
+    yield* this.#stream.delete(probeIndexes);
+    for (const probeIndex of probeIndexes) {
+      this.#reservedBytes -= this.#reserve!.get(probeIndex)!;
+      this.#reserve!.delete(probeIndex);
     }
   }
 
@@ -321,7 +331,7 @@ export class StoreSpace {
 
   /**
    * Deletes the entries before the oldest needed message and after the latest message. A snapshot
-   * with copies of the latest answers replaces them.
+   * with copies of the latest stored replies replaces them.
    */
   *#compact(): Task<void> {
     REPLICATION_COVERAGE_POINTS.compacted.hit();

@@ -13,8 +13,9 @@ import type { Checkpoint, Entry, Pong } from "./entries.ts";
  */
 export interface Calls {
   /**
-   * Appends an entry if the stream ends right before its index and, with `needsPrevious`, still has
-   * the previous entry. Returns false if the condition doesn't appear to hold.
+   * Appends an entry if the stream ends just before the entry's index. With `needsPrevious`, the
+   * stream must also still contain the previous entry. Returns false if the condition doesn't
+   * appear to hold.
    */
   append: {
     readonly args: { readonly entry: Entry; readonly needsPrevious?: boolean };
@@ -25,7 +26,7 @@ export interface Calls {
     readonly args: { readonly index: number };
     readonly outcome: Entry | UnreadableReason | null;
   };
-  /** Returns the lowest index at or after this one that the stream's leader can read, or null. */
+  /** Returns the lowest index at or after `index` that the stream's leader can read, or null. */
   locate: { readonly args: { readonly index: number }; readonly outcome: number | null };
   /** Returns the stream's first and last index. */
   bounds: { readonly args: unknown; readonly outcome: StreamBounds };
@@ -35,31 +36,34 @@ export interface Calls {
   delete: { readonly args: { readonly index: number }; readonly outcome: null };
   /** Reads a checkpoint. Returns null if it is missing or damaged. */
   getCheckpoint: { readonly args: CheckpointKeyArgs; readonly outcome: StoredCheckpoint | null };
-  /** Replaces the checkpoint if it has this revision (0 if absent). Returns false on a conflict. */
+  /**
+   * Replaces the stored checkpoint if its revision is `revision` (0 if there is no checkpoint yet).
+   * Returns false on a conflict.
+   */
   putCheckpoint: { readonly args: CheckpointKeyArgs & StoredCheckpoint; readonly outcome: boolean };
   /** Creates the stream and the bucket, unless they exist. */
   create: { readonly args: unknown; readonly outcome: null };
-  /** Pings another coordinator. Returns null if it isn't connected to the servers. */
+  /** Pings another coordinator. Returns null if that coordinator isn't connected to the servers. */
   ping: { readonly args: { readonly name: string }; readonly outcome: Pong | null };
   pause: { readonly args: { readonly ms: Millis }; readonly outcome: null };
 }
 
-/** The first and last index. In an empty stream, `first` isn't above `last + 1`. */
+/** A stream's first and last index. Even in an empty stream, `first` is at most `last + 1`. */
 export interface StreamBounds {
   readonly first: number;
   readonly last: number;
-  /** How many entries between them have been deleted. */
+  /** The number of deleted entries between `first` and `last`. */
   readonly holes: number;
   /** Whether the stream was created after its last entry was stored, as only a restore can do. */
   readonly isRestored: boolean;
 }
 
-/** A stream message that isn't a valid entry: a damaged one, or one from another program. */
+/** Why a stream message isn't a valid entry: it is damaged, or another program wrote it. */
 export type UnreadableReason = "damaged" | "foreign";
 
 /**
- * The keys of the bucket. The entries after `checkpoint` hold all answers that are still needed.
- * `latest` holds the latest roster change.
+ * The keys of the bucket. The entries after `checkpoint` hold all stored replies that are still
+ * needed. `latest` holds the state as of the latest roster change.
  */
 export type CheckpointKey = "checkpoint" | "latest";
 
@@ -136,7 +140,9 @@ export class TaskRunner {
   readonly #pendingCalls = new Map<number, readonly [SuspendedTask, slot: number]>();
   #callCount = 0;
 
-  /** @param send Starts a call. The host later calls `answered` exactly once. */
+  /**
+   * @param send Starts a call. The host must later call `callCompleted` exactly once for that call.
+   */
   constructor(send: (callId: number, call: Call) => void) {
     this.#send = send;
   }

@@ -1,10 +1,10 @@
 /**
- * One term of the leader of a replicated store. It runs the same `Coordinator` as a file store
- * does, behind an input queue.
+ * One term of the leader of a replicated store. The term runs the same `Coordinator` that is used
+ * with a file store, behind an input queue.
  *
- * Input is queued until a turn starts. The turn passes it to the coordinator, appends the batch to
- * the stream, and only then lets the coordinator reply and deliver. To the coordinator, the servers
- * look like a slow disk, and the end of the term looks like a crash.
+ * Input is queued until a turn starts. The turn passes the input to the coordinator, appends the
+ * resulting batch to the stream, and only then lets the coordinator reply and deliver. To the
+ * coordinator, the servers look like a slow disk, and the end of the term looks like a crash.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -45,10 +45,10 @@ export class Term implements CoordinatorCore {
   readonly #maintenance: StoreMaintenance;
   #inputs: Input[] = [];
   /** The space needed for all queued messages, and for the smallest one. */
-  #totalBytes = 0;
-  #minBytes = Infinity;
+  #queuedBytes = 0;
+  #minMessageBytes = Infinity;
   /** Callbacks that wait for proof that this coordinator is still the leader. */
-  #confirmations: (() => void)[] = [];
+  #confirmationCallbacks: (() => void)[] = [];
   /** Whether the next turn must write an entry, even an empty one. */
   #isWriteForced = false;
   #isInTurn = false;
@@ -77,7 +77,7 @@ export class Term implements CoordinatorCore {
 
   /**
    * When `endTurn` must be called next, on the host's clock. Infinity while a turn waits for the
-   * servers; their reply updates it.
+   * servers; the deadline changes when they reply.
    */
   get deadline(): Millis {
     if (this.#isInTurn || this.#hasEnded) return Infinity;
@@ -91,8 +91,8 @@ export class Term implements CoordinatorCore {
   }
 
   /**
-   * During a turn, this uses the turn's start time. A later time would make the coordinator apply
-   * the td rule to a different moment than the one being looked up.
+   * During a turn, this uses the turn's start time. With a later time, the coordinator would apply
+   * the td rule with a different cutoff than the one that the turn looks up.
    */
   members(now: Millis): MemberView[] {
     const time = this.#context.groupTime(now);
@@ -106,7 +106,8 @@ export class Term implements CoordinatorCore {
   // --- input
 
   /**
-   * Even a refusal waits for an append, because a deposed leader would refuse based on stale state.
+   * Queues a request. Even a refusal is sent only after an append, because a deposed leader would
+   * otherwise refuse requests based on stale state.
    */
   request(connection: number, request: Request): void {
     const handle = (time: Millis) => {
@@ -115,8 +116,8 @@ export class Term implements CoordinatorCore {
     };
     if (request.type === "msend") {
       const bytes = messageSpaceBytes(request.payload.length);
-      this.#totalBytes += bytes;
-      this.#minBytes = Math.min(this.#minBytes, bytes);
+      this.#queuedBytes += bytes;
+      this.#minMessageBytes = Math.min(this.#minMessageBytes, bytes);
     }
     if (!startsSession(request)) return void this.#inputs.push({ handle });
     this.#inputs.push({
@@ -126,8 +127,8 @@ export class Term implements CoordinatorCore {
   }
 
   /**
-   * Prefetches for a request that starts a session. The store's copy of the log's last message is
-   * only needed for a log without epochs.
+   * Prefetches the data for a request that starts a session. The store's copy of the participant's
+   * last logged message is only needed if the participant's log has no epochs.
    */
   *#prepareSessionStart(position: LogPosition | undefined, time: Millis): Task<void> {
     const { log } = this.#context;
@@ -148,7 +149,7 @@ export class Term implements CoordinatorCore {
       prepare: this.#lookUpTdCutoff,
       handle: () => {
         this.#isWriteForced = true;
-        this.#confirmations.push(onConfirmed);
+        this.#confirmationCallbacks.push(onConfirmed);
       },
     });
   }
@@ -164,7 +165,8 @@ export class Term implements CoordinatorCore {
   ): void {
     const handle = (time: Millis) =>
       this.#coordinator.linkOpened(link, id, session, loggedUpTo, time, at, divergedEnd);
-    // The coordinator compares the time of the participant's last message with its own.
+    // The coordinator compares `at`, the time of the participant's last message, with the time of
+    // the stored copy.
     const prepare = () => this.#context.log.load(loggedUpTo - 1);
     this.#inputs.push(at === undefined ? { handle } : { prepare, handle });
   }
@@ -190,7 +192,7 @@ export class Term implements CoordinatorCore {
   // --- turns
 
   tick(): void {
-    // The turn calls `tick` itself, after the queued input.
+    // Does nothing: `#runTurn` calls the coordinator's `tick` after the queued input.
   }
 
   /** Starts a turn, unless one is in progress. */
@@ -219,13 +221,14 @@ export class Term implements CoordinatorCore {
   *#runTurn(): Task<void> {
     const { log, ledger, space } = this.#context;
     // Input that arrives from now on goes to the next turn; otherwise this turn might never end.
-    // Queued heartbeats aren't mistaken for silence, since they arrived after this time.
+    // Heartbeats that are left in the queue can't cause a false timeout, since they arrived after
+    // `time`.
     const time = this.#turnTime = this.#context.groupTime();
     const inputs = this.#inputs;
     this.#inputs = [];
-    const prepareSpace = space.prepare(this.#totalBytes, this.#minBytes);
-    this.#totalBytes = 0;
-    this.#minBytes = Infinity;
+    const prepareSpace = space.prepare(this.#queuedBytes, this.#minMessageBytes);
+    this.#queuedBytes = 0;
+    this.#minMessageBytes = Infinity;
     const { index } = ledger.position;
     yield* prepareSpace;
     for (const { prepare, handle } of inputs) {
@@ -241,14 +244,14 @@ export class Term implements CoordinatorCore {
     for (const deletion of deletions) this.#context.warn(describeDeletion(deletion));
     yield* this.#maintenance.saveRoster();
     this.#coordinator.endTurn(this.#context.groupTime());
-    for (const onConfirmed of this.#confirmations.splice(0)) onConfirmed();
-    if (log.cacheMisses.size > 0 && !this.#isLoading) this.#context.run(this.#load());
+    for (const onConfirmed of this.#confirmationCallbacks.splice(0)) onConfirmed();
+    if (log.cacheMisses.size > 0 && !this.#isLoading) this.#context.run(this.#loadMissedMessages());
   }
 
   // --- background tasks
 
   /** Fetches the messages for the oldest cache miss. The next turn sends them. */
-  *#load(): Task<void> {
+  *#loadMissedMessages(): Task<void> {
     const { log, limits } = this.#context;
     this.#isLoading = true;
     const [after] = log.cacheMisses;

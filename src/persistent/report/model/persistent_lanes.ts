@@ -94,8 +94,8 @@ function paintOrder({ symbol }: LaneMark, isSelected: boolean): number {
 }
 
 /**
- * Returns the bars for one period. An offline period has up to two: the part whose messages the
- * member never gets, then the part whose messages it gets later.
+ * Returns the bars for one period. An offline period has up to two bars: one for the time whose
+ * messages the member never gets, then one for the time whose messages it gets after reconnecting.
  */
 function periodBars(period: MemberPeriod, { members }: PersistentReport): LaneBar[] {
   const { member, state, from, to, missesUntil } = period;
@@ -109,34 +109,34 @@ function periodBars(period: MemberPeriod, { members }: PersistentReport): LaneBa
       createBar({ kind: state, lane, from, to, ...extent, fill: color, opacity: 0.42, tooltip }),
     ];
   }
-  const until = missesUntil ?? from;
+  const retainedFrom = missesUntil ?? from;
   const missedBar = createBar({
     kind: "missed",
     lane,
     from,
-    to: until,
+    to: retainedFrom,
     top: 0.475,
     bottom: 0.525,
     fill: "var(--muted)",
     tooltip: `${tooltip}\nnever gets the messages sent ` +
-      `${until < to ? `before ${formatTimestamp(until)}` : "meanwhile"}`,
+      `${retainedFrom < to ? `before ${formatTimestamp(retainedFrom)}` : "meanwhile"}`,
   });
   const retainedBar = createBar({
     kind: "kept",
     lane,
-    from: until,
+    from: retainedFrom,
     to,
     top: 0.42,
     bottom: 0.58,
     fill: "var(--bg)",
     stroke: "var(--fg)",
     tooltip: `${tooltip}\ngets the messages sent ` +
-      `${until > from ? `from ${formatTimestamp(until)} on` : "meanwhile"}`,
+      `${retainedFrom > from ? `from ${formatTimestamp(retainedFrom)} on` : "meanwhile"}`,
   });
-  return [...(from < until ? [missedBar] : []), ...(until < to ? [retainedBar] : [])];
+  return [...(from < retainedFrom ? [missedBar] : []), ...(retainedFrom < to ? [retainedBar] : [])];
 }
 
-/** Marks when the message was stored and when each member delivered it. */
+/** Returns the marks for when the message was stored and when each member delivered it. */
 function messageMarks(
   { seq, sender, text, storedAt, deliveries }: MulticastMessage,
   { members, immediateMs }: PersistentReport,

@@ -68,13 +68,13 @@ function messageSteps(
   { seq, sender, text, storedAt, deliveries }: MulticastMessage,
   members: readonly string[],
 ): Step[] {
-  const name = `message ${seq} of ${members[sender]}`;
+  const label = `message ${seq} of ${members[sender]}`;
   return [
     {
       at: storedAt,
       processes: [0, laneIndex(sender)],
       kind: "normal",
-      text: `the ${COORDINATOR_LANE_NAME} stored ${name}${
+      text: `the ${COORDINATOR_LANE_NAME} stored ${label}${
         text === "" ? "" : `: ${text.slice(0, MAX_TEXT_LENGTH)}`
       }`,
     },
@@ -82,7 +82,7 @@ function messageSteps(
       at,
       processes: [laneIndex(member), laneIndex(sender)],
       kind: "normal",
-      text: `${members[member]} logged ${name}, ${formatSpan(at - storedAt)} later`,
+      text: `${members[member]} logged ${label}, ${formatSpan(at - storedAt)} later`,
     })),
   ];
 }

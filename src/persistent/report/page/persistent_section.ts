@@ -35,7 +35,7 @@ export const persistentSection: Section = ({ report }) => {
   const persistent = report.persistent as PersistentReport | null;
   if (persistent === null) return null;
   const { messages, members } = persistent;
-  const selector = createDropdown(
+  const messageDropdown = createDropdown(
     "Message",
     "none selected",
     messages.map(({ seq, sender, text }) =>
@@ -43,7 +43,7 @@ export const persistentSection: Section = ({ report }) => {
     ),
     () => {
       lanes.redraw();
-      const message = messages[selector.value ?? -1];
+      const message = messages[messageDropdown.value ?? -1];
       if (message !== undefined) lanes.show(message.storedAt);
       details.replaceChildren(
         ...(message === undefined ? [] : [deliveryTable(message, persistent)]),
@@ -51,22 +51,22 @@ export const persistentSection: Section = ({ report }) => {
     },
   );
   const details = h("div", { class: "scroll chosen", "aria-live": "polite" });
-  const delays = delayChart(persistent);
-  const lanes = lanesChart(persistent, selector, [delays]);
+  const delaysChart = delayChart(persistent);
+  const lanes = lanesChart(persistent, messageDropdown, [delaysChart]);
   return sectionElement(
     "persistent",
     "Persistent multicast",
     ...createRunVerdict(
       persistent.run,
       summary,
-      createViolationLinks(persistentViolations(persistent), selector, lanes),
+      createViolationLinks(persistentViolations(persistent), messageDropdown, lanes),
     ),
     h("p", { class: "prose" }, summarizeDeliveries(persistent)),
     createOmittedNote(persistent.messagesOmitted, "messages"),
-    messages.length === 0 ? null : h("p", {}, selector.element),
+    messages.length === 0 ? null : h("p", {}, messageDropdown.element),
     details,
     lanes.element,
-    messages.length === 0 ? null : delays.element,
+    messages.length === 0 ? null : delaysChart.element,
   );
 };
 
@@ -81,17 +81,20 @@ function summarizeDeliveries(
     `messages sent in the last ${formatSpan(tdMs)} before it reconnected.`;
 }
 
-/** Lists when each participant delivered a message, and its state when the message was stored. */
+/**
+ * Lists when each participant delivered a message, and the participant's state when the message was
+ * stored.
+ */
 function deliveryTable(message: MulticastMessage, report: PersistentReport): HTMLElement {
   const { members, immediateMs } = report;
   const { seq, storedAt, deliveries } = message;
-  const byMember = Map.groupBy(deliveries, ([member]) => member);
+  const deliveriesByMember = Map.groupBy(deliveries, ([member]) => member);
   return dataTable(
     `Deliveries of message ${seq}`,
     ["participant", `when message ${seq} was stored`, "delivered at", "after", "timing"],
     members.flatMap((name, member) => {
       const state = stateAt(report, member, storedAt);
-      const memberDeliveries = byMember.get(member);
+      const memberDeliveries = deliveriesByMember.get(member);
       if (memberDeliveries === undefined) return [[name, state, "never", "–", "–"]];
       // A faulty run may deliver a message to one member several times.
       return memberDeliveries.map(([, at]) => {
@@ -115,14 +118,19 @@ function describeCatchUp({ to, missesUntil }: MemberPeriod): string {
   return missesUntil < to ? `from ${formatTimestamp(missesUntil)} on` : "no";
 }
 
-function lanesChart(report: PersistentReport, selector: Dropdown, linkedCharts: readonly Chart[]) {
+function lanesChart(
+  report: PersistentReport,
+  messageDropdown: Dropdown,
+  linkedCharts: readonly Chart[],
+) {
   const { durationMs, members, periods, faults } = report;
   return createTimeline({
     title: "Online periods and deliveries",
     durationMs,
     initialWindow: null,
-    items: () => persistentLanes(report, selector.value, (message) => selector.select(message)),
-    steps: () => persistentSteps(report, selector.value),
+    items: () =>
+      persistentLanes(report, messageDropdown.value, (message) => messageDropdown.select(message)),
+    steps: () => persistentSteps(report, messageDropdown.value),
     names: [COORDINATOR_LANE_NAME, ...members],
     linkedCharts,
     description:

@@ -1,6 +1,6 @@
 /**
- * Observes the input that a term passes to its coordinator. The term holds input back while it
- * waits for the servers, so this is where a request or a heartbeat gets its time.
+ * Observes the input that a term passes to its coordinator. The term queues input while it waits
+ * for the servers, so a request or a heartbeat is timestamped here instead of on arrival.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -14,7 +14,8 @@ import type { PersistentWorld } from "../persistent_world.ts";
 import type { TermTracker, TrackedTerm } from "./term_tracker.ts";
 
 /**
- * A coordinator whose tick is this late may conclude that it was asleep. In heartbeat intervals.
+ * If a tick is late by this many heartbeat intervals, the coordinator may conclude that its machine
+ * was asleep.
  */
 const LATE_TICK_HEARTBEATS = 0.45;
 
@@ -36,15 +37,17 @@ export class ObservedCoordinator {
   readonly #heartbeatMs: Millis;
   /** The member and session of each open delivery connection. */
   readonly #links = new Map<number, { readonly id: MemberId; readonly session: string }>();
-  /** The heartbeats that a successor wouldn't know about. */
+  /**
+   * The heartbeats that aren't saved yet, and that the next leader therefore wouldn't know about.
+   */
   #unsavedHeartbeats: { isUnsaved: boolean }[] = [];
   /** The message and request key that the current request has added to the store, if any. */
   #addedByRequest: { readonly message: Message | null; readonly key: string } | null = null;
-  #request: Request | null = null;
+  #currentRequest: Request | null = null;
   #isTicking = false;
   /** The group time of the latest input, and of the next periodic tick. */
   #time: Millis;
-  #tickAt: Millis;
+  #nextTickAt: Millis;
 
   constructor(
     context: ObserverContext,
@@ -55,8 +58,10 @@ export class ObservedCoordinator {
     const { world } = this.#context = context;
     this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
     this.#time = time;
-    this.#tickAt = time + this.#heartbeatMs;
-    if (this.#isCurrentLeader) world.observe({ event: "restart", at: this.#clamp(time) });
+    this.#nextTickAt = time + this.#heartbeatMs;
+    if (this.#isCurrentLeader) {
+      world.observe({ event: "restart", at: this.#clampToTermClock(time) });
+    }
     const closeLink: typeof outbox.closeLink = (link, reason) => {
       this.#links.delete(link);
       outbox.closeLink(link, reason);
@@ -73,11 +78,11 @@ export class ObservedCoordinator {
     return withOverrides(core, {
       request: (connection, request, time) => {
         const { lastSeq } = log;
-        const at = this.#clamp(time, this.#context.arrivalTime(connection));
-        this.#request = request;
+        const at = this.#clampToTermClock(time, this.#context.arrivalTime(connection));
+        this.#currentRequest = request;
         core.request(connection, request, this.#advanceTo(time));
-        this.#request = null;
-        this.#onHandled(request, lastSeq, at);
+        this.#currentRequest = null;
+        this.#onRequestHandled(request, lastSeq, at);
       },
       linkOpened: (link, id, session, loggedUpTo, time, at, divergedEnd) => {
         this.#links.set(link, { id, session });
@@ -102,7 +107,7 @@ export class ObservedCoordinator {
         this.#isTicking = true;
         core.tick(this.#advanceTo(time));
         this.#isTicking = false;
-        if (time >= this.#tickAt) this.#tickAt = time + this.#heartbeatMs;
+        if (time >= this.#nextTickAt) this.#nextTickAt = time + this.#heartbeatMs;
       },
       endTurn: (time) => {
         for (const heartbeat of this.#unsavedHeartbeats) heartbeat.isUnsaved = false;
@@ -125,26 +130,29 @@ export class ObservedCoordinator {
       saveMember: (record) => {
         log.saveMember(record);
         if (this.#isTicking && record.state === "offline") this.#onMarkedOffline(record.id);
-        this.#onSaved(record.id, record, log.lastSeq);
+        this.#onMemberChanged(record.id, record, log.lastSeq);
       },
       removeMember: (id) => {
         log.removeMember(id);
-        this.#onSaved(id, null, log.lastSeq);
+        this.#onMemberChanged(id, null, log.lastSeq);
       },
       saveHistory: (name, history) => {
-        if (name !== log.store) this.#onRenamed(name);
+        if (name !== log.store) this.#onStoreRenamed(name);
         log.saveHistory(name, history);
       },
     });
   }
 
-  /** Whether no other coordinator has taken over. A deposed leader's observations don't count. */
+  /**
+   * Whether this coordinator's term is still the latest. A deposed leader's observations aren't
+   * recorded.
+   */
   get #isCurrentLeader(): boolean {
     return this.#context.termTracker.current === this.#context.term;
   }
 
   /** Clamps `time` to the readings that the term's clock can have had between `since` and now. */
-  #clamp(time: Millis, since: Millis = 0): Millis {
+  #clampToTermClock(time: Millis, since: Millis = 0): Millis {
     const { world, term: { aheadMs } } = this.#context;
     const earliest = since + aheadMs - ROUNDING_ERROR_MS;
     return Math.floor(
@@ -158,15 +166,15 @@ export class ObservedCoordinator {
    */
   #advanceTo(time: Millis): Millis {
     const isLate = time > this.#time &&
-      time > this.#tickAt + LATE_TICK_HEARTBEATS * this.#heartbeatMs;
+      time > this.#nextTickAt + LATE_TICK_HEARTBEATS * this.#heartbeatMs;
     if (isLate && this.#isCurrentLeader) {
       const sleptMs = Math.floor(time - this.#time);
-      this.#context.world.observe({ event: "restart", at: this.#clamp(time), sleptMs });
+      this.#context.world.observe({ event: "restart", at: this.#clampToTermClock(time), sleptMs });
     }
     return this.#time = time;
   }
 
-  #onHandled(request: Request, lastSeq: number, at: Millis): void {
+  #onRequestHandled(request: Request, lastSeq: number, at: Millis): void {
     if (this.#addedByRequest === null) return;
     const { world, termTracker, term } = this.#context;
     const { message, key } = this.#addedByRequest;
@@ -176,9 +184,10 @@ export class ObservedCoordinator {
     termTracker.grant(term, event, ({ answers }) => answers.some(({ request }) => request === key));
   }
 
-  #onSaved(id: MemberId, record: MemberRecord | null, lastSeq: number): void {
+  #onMemberChanged(id: MemberId, record: MemberRecord | null, lastSeq: number): void {
     const { world, termTracker, term } = this.#context;
-    const event = this.#request && reconciledEvent(world, this.#request, { id, record, lastSeq });
+    const event = this.#currentRequest &&
+      reconciledEvent(world, this.#currentRequest, { id, record, lastSeq });
     if (event === null) return;
     termTracker.grant(
       term,
@@ -187,9 +196,9 @@ export class ObservedCoordinator {
     );
   }
 
-  #onRenamed(name: string): void {
+  #onStoreRenamed(name: string): void {
     const { termTracker, term } = this.#context;
-    const event = { event: "renamed", at: this.#clamp(this.#time) } as const;
+    const event = { event: "renamed", at: this.#clampToTermClock(this.#time) } as const;
     termTracker.grant(term, event, ({ store }) => store === name);
   }
 
@@ -197,7 +206,11 @@ export class ObservedCoordinator {
     const { world, termTracker, term } = this.#context;
     termTracker.grant(
       term,
-      { event: "markedOffline", member: world.memberNumber(id), at: this.#clamp(this.#time) },
+      {
+        event: "markedOffline",
+        member: world.memberNumber(id),
+        at: this.#clampToTermClock(this.#time),
+      },
       ({ members }) => members.some((record) => record.id === id && record.state === "offline"),
     );
   }
@@ -207,7 +220,7 @@ export class ObservedCoordinator {
     if (linkInfo === undefined || !this.#isCurrentLeader) return;
     const { world } = this.#context;
     const member = world.memberNumber(linkInfo.id);
-    const at = this.#clamp(time);
+    const at = this.#clampToTermClock(time);
     const heartbeat = {
       event: "alive" as const,
       member,

@@ -27,7 +27,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   readonly #random: Random;
   readonly #cluster: Cluster;
   readonly #termTracker: TermTracker;
-  /** For each machine: its clock offset, and its process unless that is down. */
+  /** For each machine: its clock offset, and its process (undefined while the process is down). */
   readonly #clockOffsetsMs: Millis[];
   readonly #processes: (SimulatedReplica | undefined)[] = [];
   /** For each machine: the number of address changes. */
@@ -76,10 +76,12 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
         }, the leader's old address`;
       }
     }
-    const failing = this.#processes.find((process) => process!.storeError !== null);
-    return failing === undefined
+    const failingProcess = this.#processes.find((process) => process!.storeError !== null);
+    return failingProcess === undefined
       ? null
-      : `coordinator ${failing.coordinator + 1} still reports that ${failing.storeError}`;
+      : `coordinator ${
+        failingProcess.coordinator + 1
+      } still reports that ${failingProcess.storeError}`;
   }
 
   get terms(): readonly TermRecord[] {
@@ -94,7 +96,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   }
 
   start(): void {
-    for (const coordinator of this.#clockOffsetsMs.keys()) this.#start(coordinator);
+    for (const coordinator of this.#clockOffsetsMs.keys()) this.#startProcess(coordinator);
     const world = this.#world;
     const { faults, adminRequests = 0 } = world.options;
     world.scheduleFaults(adminRequests, () => this.#sendOperatorRequest());
@@ -118,20 +120,21 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   accept(coordinator: number, connection: RequestConnection): ConnectionEnd<Request> | null {
     const process = this.#processes[coordinator];
     if (process === undefined) return null;
-    const answer = (reply: unknown) =>
+    const sendReply = (reply: unknown) =>
       reply === null ? connection.closeCallee() : connection.sendToCaller(reply as Reply);
     return {
-      receive: (request) => process.whenRunning(() => process.handleRequest({ request, answer })),
+      receive: (request) =>
+        process.whenRunning(() => process.handleRequest({ request, answer: sendReply })),
       closed: () => {}, // The request is executed regardless.
     };
   }
 
-  status(coordinator: number, onAnswer: (members: readonly MemberView[]) => void): void {
+  status(coordinator: number, onReply: (members: readonly MemberView[]) => void): void {
     const process = this.#processes[coordinator];
-    const answer = (members: unknown) => {
-      if (members !== null) onAnswer(members as readonly MemberView[]);
+    const sendReply = (members: unknown) => {
+      if (members !== null) onReply(members as readonly MemberView[]);
     };
-    process?.whenRunning(() => process.handleRequest({ request: null, answer }));
+    process?.whenRunning(() => process.handleRequest({ request: null, answer: sendReply }));
   }
 
   /**
@@ -145,7 +148,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     process?.whenRunning(() => process.handleRequest({ request, answer: () => {} }));
   }
 
-  #start(coordinator: number): void {
+  #startProcess(coordinator: number): void {
     const name = `c${coordinator + 1}.${++this.#startCount}`;
     const process = new SimulatedReplica(this.#cluster, this.#termTracker, {
       coordinator,
@@ -222,16 +225,16 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   /** The servers notice a process exit immediately, but not a machine crash. */
   #onCrash(coordinator: number, name: string, isClean: boolean): void {
     const { counts, spans } = this.#world;
-    const isLeader = this.#termTracker.current?.name.startsWith(`${name}-`);
+    const wasLeader = this.#termTracker.current?.name.startsWith(`${name}-`);
     counts.coordinatorCrashes++;
     this.#processes[coordinator] = undefined;
     if (isClean) this.#cluster.clients.delete(name);
-    if (isLeader) spans.start("crash", null);
+    if (wasLeader) spans.start("crash", null);
     this.#world.restartCoordinator((stepMs) => {
-      if (isLeader) spans.end("crash", null);
+      if (wasLeader) spans.end("crash", null);
       if (stepMs !== 0) counts.clockSteps++;
       this.#clockOffsetsMs[coordinator]! += stepMs;
-      this.#start(coordinator);
+      this.#startProcess(coordinator);
     });
   }
 
@@ -241,9 +244,9 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     const { counts, net, options: { faults } } = this.#world;
     counts.isolations++;
     const until = this.#world.drawFaultEnd(faults.outageMaxMs);
-    const isFromServers = this.#random.chance(0.7);
-    if (isFromServers) process.connection.cutUntil = until;
-    if (!isFromServers || this.#random.chance(0.3)) {
+    const isCutFromServers = this.#random.chance(0.7);
+    if (isCutFromServers) process.connection.cutUntil = until;
+    if (!isCutFromServers || this.#random.chance(0.3)) {
       net.isolateCoordinator(process.coordinator, until);
     }
   }
@@ -254,17 +257,17 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
       return;
     }
     counts[outage === "crashed" ? "serverCrashes" : "serverCuts"]++;
-    this.#checkConnections();
+    this.#reconnectBrokenConnections();
   }
 
   #cutPower(): void {
     const { counts, options } = this.#world;
     counts.powerCuts++;
     this.#cluster.servers.cutPower(this.#world.drawFaultEnd(options.faults.outageMaxMs));
-    this.#checkConnections();
+    this.#reconnectBrokenConnections();
   }
 
-  #checkConnections(): void {
+  #reconnectBrokenConnections(): void {
     for (const process of this.#processes) process?.connection.reconnectIfDown();
   }
 }

@@ -24,7 +24,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "coordinators append entries without an expected index, so a deposed leader keeps writing, " +
       "and two messages get the same number",
     caughtBy: "order",
-    ...onServers({
+    ...withReplicatedStore({
       interceptCalls: (send) => (call, onOutcome) =>
         send({ ...call, isUnconditional: true }, onOutcome),
     }),
@@ -37,7 +37,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "the leader replies to requests as soon as it has sent their entry to the servers, so " +
       "messages are lost that their senders believe are safe",
     caughtBy: "durable",
-    ...onServers({ interceptCalls: acknowledgeEarly }),
+    ...withReplicatedStore({ interceptCalls: acknowledgeEarly }),
   },
   {
     // correct: even a reply that changes nothing waits for an entry, which proves leadership
@@ -47,7 +47,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "the leader refuses requests of non-members without asking the servers, so a deposed " +
       "leader replies from stale state",
     caughtBy: "leader",
-    ...onServers({ makeCoordinator: (...args) => new EarlyRefusalCoordinator(...args) }),
+    ...withReplicatedStore({ makeCoordinator: (...args) => new EarlyRefusalCoordinator(...args) }),
   },
   {
     // correct: report the status once an entry has proven leadership
@@ -57,7 +57,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "a coordinator that believes it is the leader reports the status without confirming that, " +
       "so participants get stale state",
     caughtBy: "leader",
-    ...onServers({ confirmLeadership: (_, onConfirmed) => onConfirmed() }),
+    ...withReplicatedStore({ confirmLeadership: (_, onConfirmed) => onConfirmed() }),
   },
   {
     // correct: a missing entry counts as deleted only if the stream starts after it
@@ -67,7 +67,9 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "an entry that a lagging server doesn't have yet is treated as deleted, so a member that " +
       "reconnects after td isn't sent all messages of the last td",
     caughtBy: "promised",
-    ...onServers({ replicaParts: { makeStream: (context) => new StaleReadStream(context) } }),
+    ...withReplicatedStore({
+      replicaParts: { makeStream: (context) => new StaleReadStream(context) },
+    }),
   },
   {
     // correct: a new leader continues from its predecessor's group time
@@ -77,7 +79,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "each leader uses its own machine's clock, so after a change of leader, members seem to " +
       "have been away for longer or shorter than they were",
     caughtBy: "time",
-    ...onServers({ replicaParts: { makeClock: () => new LocalOnlyClock() } }),
+    ...withReplicatedStore({ replicaParts: { makeClock: () => new LocalOnlyClock() } }),
   },
   {
     // correct: a leader whose machine gets a new address starts a new term with that address
@@ -87,7 +89,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "a leader whose machine gets a new address keeps advertising the old one, so the other " +
       "coordinators can't relay requests to it any more",
     caughtBy: "liveness",
-    ...onServers({ onAddressChanged: () => {} }),
+    ...withReplicatedStore({ onAddressChanged: () => {} }),
   },
   {
     // correct: append the entry only if the stream still has the previous one
@@ -97,7 +99,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "the leader keeps appending to a stream that has been purged, so it acknowledges messages " +
       "that the next leader can't deliver",
     caughtBy: "loss",
-    ...onServers({
+    ...withReplicatedStore({
       interceptCalls: (send) => (call, onOutcome) =>
         send(call.type === "append" ? { ...call, needsPrevious: false } : call, onOutcome),
     }),
@@ -109,7 +111,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     explanation:
       "a registration is acknowledged when only the stream has it, so trimming the stream removes members",
     caughtBy: "loss",
-    ...onServers({
+    ...withReplicatedStore({
       replicaParts: { makeMaintenance: (context) => new NoRosterSaveMaintenance(context) },
     }),
   },
@@ -120,7 +122,9 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     explanation:
       "the leader keeps asking for messages that were trimmed from the stream, so members get nothing more",
     caughtBy: "liveness",
-    ...onServers({ replicaParts: { makeStream: (context) => new NoSkipStream(context) } }),
+    ...withReplicatedStore({
+      replicaParts: { makeStream: (context) => new NoSkipStream(context) },
+    }),
   },
   {
     // correct: a bucket or coordinator that is ahead of the stream proves a restore; record it
@@ -130,7 +134,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "a leader continues from a restored stream without recording the restore, although the " +
       "bucket is ahead, so members that were behind aren't notified",
     caughtBy: "loss",
-    ...onServers({
+    ...withReplicatedStore({
       replicaParts: {
         planRecovery: (reader, term) => ({ ...reader.planRecovery(term), loss: null }),
       },
@@ -144,17 +148,22 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "the leader fills the stream to its limit, so there is no room to record that members have " +
       "caught up or are removed, and the store stays full",
     caughtBy: "liveness",
-    ...onServers({ replicaParts: { makeSpace: (...args) => new NoReserveSpace(...args) } }),
+    ...withReplicatedStore({
+      replicaParts: { makeSpace: (...args) => new NoReserveSpace(...args) },
+    }),
   },
 ];
 
-function onServers(
+function withReplicatedStore(
   makers: Partial<PersistentFactories>,
 ): Pick<PersistentBug, "makers" | "needsServers"> {
   return { makers: { ...REAL_PROTOCOLS, ...makers }, needsServers: true };
 }
 
-/** Sends entries one at a time, but reports them to the leader as stored immediately. */
+/**
+ * Sends entries to the servers one at a time, but immediately reports each entry to the leader as
+ * stored.
+ */
 function acknowledgeEarly(send: SendCall): SendCall {
   const queue: ServerCall[] = [];
   let hasFailed = false;
@@ -214,7 +223,7 @@ class NoSkipStream extends EntryStream {
   }
 }
 
-/** Doesn't write to the bucket before acknowledging. */
+/** Doesn't save the roster to the bucket before a membership change is acknowledged. */
 class NoRosterSaveMaintenance extends StoreMaintenance {
   override *saveRoster(): Task<void> {
     // The bug: the roster isn't saved.

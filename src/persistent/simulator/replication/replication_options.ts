@@ -33,15 +33,15 @@ export type SimulatedLimits = Partial<
 >;
 
 /**
- * A call as the servers accept it. Unlike the real protocol, they allow an append without an
- * expected last sequence number.
+ * A call as the servers accept it. The servers allow an append without an expected index, although
+ * the real protocol never makes one.
  */
 export type ServerCall = Call & { readonly isUnconditional?: true };
 
 /** Makes a call, and reports its outcome later. */
 export type SendCall = (call: ServerCall, onOutcome: (outcome: unknown) => void) => void;
 
-/** Variants of the replication protocol. The real protocol applies where they are omitted. */
+/** Variants of parts of the replication protocol. Any omitted part uses the real implementation. */
 export interface ReplicationFactories {
   readonly replicaParts?: Partial<Omit<ReplicaParts, "makeCoordinator">>;
   /** Intercepts a coordinator's calls to the servers. */
@@ -109,7 +109,10 @@ export const REPLICATION_KNOBS = {
     "How often an operator asks a coordinator for the status, or makes a request that is refused " +
       "(default: 0)",
   ),
-  /** Also the time that servers take to store an entry. Half of it is an exponential tail. */
+  /**
+   * Also the time that servers take to store an entry. Half of the mean delay comes from an
+   * exponential distribution.
+   */
   serverDelayMs: fault(
     "--server-delay",
     duration(0.01, HOUR_MS),
@@ -129,7 +132,7 @@ export const REPLICATION_KNOBS = {
     "How often a coordinator is cut off from the servers, from all participants, or from both",
   ),
   serverCrashes: fault("--server-crashes", FAULT_COUNT, 0, "How often a server crashes"),
-  /** A server that is cut off still answers reads. */
+  /** A server that is cut off still serves reads. */
   serverCuts: fault(
     "--server-cuts",
     FAULT_COUNT,
@@ -207,7 +210,7 @@ export const NO_REPLICATION_FAULTS: ReplicationFaults = faultDefaults(REPLICATIO
  * output.
  */
 export interface ReplicationFaultCounts {
-  /** Terms after the first. */
+  /** Leader changes: the number of terms after the first. */
   takeOvers: number;
   /** Terms whose predecessor still considered itself the leader. */
   deposed: number;
@@ -219,13 +222,15 @@ export interface ReplicationFaultCounts {
   powerCuts: number;
   /** Leaders that the servers elected, after the first. */
   elections: number;
-  /** Calls that got no answer, or an error. */
+  /** Calls that timed out or returned an error. */
   failedCalls: number;
   /** Appends that took effect after the caller had seen them fail. */
   lateAppends: number;
-  /** Appends that were refused because of another append, which was then not stored. */
+  /**
+   * Appends that were refused because of a competing append, which in the end wasn't stored either.
+   */
   vainRefusals: number;
-  /** Reads that a lagging server answered with stale data. */
+  /** Reads for which a lagging server returned stale data. */
   staleReads: number;
   /** Pings that failed although the coordinator was alive. */
   missedPings: number;

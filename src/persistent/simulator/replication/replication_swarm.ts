@@ -1,6 +1,6 @@
 /**
- * Swarm testing for persistent multicast with a replicated store. It extends an ordinary drawn run
- * with server faults, and with enough time for leaders to change.
+ * Swarm testing for persistent multicast with a replicated store. Starts from a run of the
+ * single-coordinator swarm, and adds server faults and enough time for leaders to change.
  */
 
 import { Random } from "../../../base/random.ts";
@@ -13,20 +13,20 @@ import { REQUEST_LIFETIME_HEARTBEATS } from "../simulated_requests.ts";
 import type { ReplicationFaults, SimulatedLimits } from "./replication_options.ts";
 
 /**
- * The PRNG streams for drawing options; distinct from those that the run itself and the ordinary
- * swarm use.
+ * The PRNG streams for drawing options; distinct from the streams of the run itself and of the
+ * single-coordinator swarm.
  */
 const STREAM = { kind: 7, run: 8, operator: 31 } as const;
 
 /** The share of swarm runs that have servers. */
 const REPLICATED_SHARE = 0.15;
 
-/** The share of those in which an operator may change the stream or the bucket. */
+/** The share of runs with servers in which an operator may change the stream or the bucket. */
 const OPERATOR_SHARE = 0.4;
 
 type OperatorFault = "purges" | "trims" | "bucketLosses" | "snapshotRestores" | "sizeLimits";
 
-/** Returns whether the run of a seed has servers, unless options decide that. */
+/** Returns whether a seed's run has servers. Used only if the options don't specify that. */
 export function drawIsReplicated(seed: number): boolean {
   return new Random([seed, STREAM.kind]).chance(REPLICATED_SHARE);
 }
@@ -47,14 +47,14 @@ export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
     coordinatorSleeps: random.chance(0.6) ? 1 + random.below(isLong ? 1 : 3) : 0,
     sleepMaxMs: 1 + random.below(isLong ? 4000 : 8000),
   };
-  const isSpread = isLong || random.chance(0.8);
+  const spreadsMessages = isLong || random.chance(0.8);
   const { heartbeatMs = 200 } = run;
   return {
     ...run,
     coordinators: random.chance(0.7) ? 3 : 1 + random.below(4),
     servers: random.chance(0.8) ? 3 : random.chance(0.5) ? 1 : 5,
     ...(random.chance(0.4) ? { adminRequests: 1 + random.below(200) } : {}),
-    intervalMaxMs: isSpread ? Math.ceil(faultPeriodMs / run.messages) : run.intervalMaxMs,
+    intervalMaxMs: spreadsMessages ? Math.ceil(faultPeriodMs / run.messages) : run.intervalMaxMs,
     ...(isLong ? { heartbeatMs, answerRetentionMs: maxRetryAgeMs(faults, heartbeatMs) } : {}),
     ...drawLimits(random),
     faults,
@@ -63,8 +63,8 @@ export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
 }
 
 function drawOperatorFaults(random: Random): Pick<ReplicationFaults, OperatorFault> {
-  const isActive = random.chance(OPERATOR_SHARE);
-  const maybeUpTo = (max: number) => isActive && random.chance(0.5) ? 1 + random.below(max) : 0;
+  const hasOperator = random.chance(OPERATOR_SHARE);
+  const maybeUpTo = (max: number) => hasOperator && random.chance(0.5) ? 1 + random.below(max) : 0;
   return {
     purges: maybeUpTo(2),
     trims: maybeUpTo(4),
@@ -96,15 +96,15 @@ function drawFaults(random: Random, isLong: boolean): Omit<ReplicationFaults, Op
 }
 
 /**
- * Returns how long after its answer a retried request may still reach a leader. The request may
- * wait in each coordinator on its way.
+ * Returns the longest time after a request's first reply at which a retry may still reach a leader.
+ * The retry may be delayed in each coordinator on its way.
  */
 function maxRetryAgeMs(faults: PersistentFaults, heartbeatMs: number): number {
   const { cutMaxMs, coordinatorSleeps, sleepMaxMs, delayMeanMs, repeatRate, isolations } = faults;
-  const cutOffMs = repeatRate > 0 && isolations > 0 ? faults.outageMaxMs : 0;
-  const heldMs = cutMaxMs + cutOffMs + coordinatorSleeps * sleepMaxMs + heartbeatMs;
+  const isolationMs = repeatRate > 0 && isolations > 0 ? faults.outageMaxMs : 0;
+  const maxHoldUpMs = cutMaxMs + isolationMs + coordinatorSleeps * sleepMaxMs + heartbeatMs;
   return Math.ceil(
-    REQUEST_LIFETIME_HEARTBEATS * heartbeatMs + heldMs + DELAY_TAIL_FACTOR * delayMeanMs,
+    REQUEST_LIFETIME_HEARTBEATS * heartbeatMs + maxHoldUpMs + DELAY_TAIL_FACTOR * delayMeanMs,
   );
 }
 

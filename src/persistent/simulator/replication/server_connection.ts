@@ -19,20 +19,23 @@ const PING_TIMEOUT_MS: Millis = 1000;
 /** The longest time to fail over to another server. */
 const RECONNECT_MAX_MS: Millis = 500;
 
-const NO_ANSWER = new StreamFailure("the servers don't answer");
+const TIMEOUT_FAILURE = new StreamFailure("the servers don't answer");
 
 /** The state that all connections share. */
 export interface Cluster {
   readonly world: PersistentWorld;
   readonly random: Random;
   readonly servers: SimulatedServers;
-  /** By process name, for as long as the servers consider the process alive. */
+  /** The connections of the processes that the servers consider alive, by process name. */
   readonly clients: Map<string, ServerConnection>;
 }
 
 /** The coordinator process that owns a connection. */
 export interface ServerClient {
-  /** Runs `action` as soon as the process isn't paused; never, if it has crashed. */
+  /**
+   * Runs `action` now, or when the paused process resumes. Never runs it if the process has
+   * crashed.
+   */
   whenRunning(action: () => void): void;
   handlePing(): Pong;
 }
@@ -57,33 +60,33 @@ export class ServerConnection {
     this.#serverCrashCount = this.#server.crashCount;
   }
 
-  /** Sends a call. The process gets the result once it isn't paused. */
+  /** Sends a call. A paused process receives the outcome when it resumes. */
   send(call: ServerCall, onOutcome: (outcome: unknown) => void): void {
     const { world: { time, counts }, servers, random } = this.#cluster;
     if (call.type === "pause") {
       return time.after(call.ms, () => this.#client.whenRunning(() => onOutcome(null)));
     }
-    const failsAt = time.nowMs + (call.type === "ping" ? PING_TIMEOUT_MS : CALL_TIMEOUT_MS);
+    const timeoutAt = time.nowMs + (call.type === "ping" ? PING_TIMEOUT_MS : CALL_TIMEOUT_MS);
     let isSettled = false;
     const settle = (outcome: unknown) => {
       if (isSettled) return;
       isSettled = true;
       this.#client.whenRunning(() => {
         // A process that was paused may see its timeout before the reply.
-        if (time.nowMs > failsAt && random.chance(0.5)) outcome = NO_ANSWER;
+        if (time.nowMs > timeoutAt && random.chance(0.5)) outcome = TIMEOUT_FAILURE;
         if (outcome instanceof StreamFailure) counts.failedCalls++;
         onOutcome(outcome);
       });
     };
-    time.at(failsAt, () => settle(NO_ANSWER));
-    const answer = (outcome: unknown) => {
+    time.at(timeoutAt, () => settle(TIMEOUT_FAILURE));
+    const sendReply = (outcome: unknown) => {
       if (!servers.drawLoss()) this.#transmit(() => settle(outcome));
     };
     this.#transmit((server) => {
-      if (call.type === "ping") return this.#ping(server, call.name, answer);
+      if (call.type === "ping") return this.#ping(server, call.name, sendReply);
       servers.receive(server, {
         call,
-        answer,
+        answer: sendReply,
         get hasFailed() {
           return isSettled;
         },
@@ -91,23 +94,26 @@ export class ServerConnection {
     });
   }
 
-  /** Servers that are partitioned from each other can't reach each other's clients. */
-  #ping(server: Server, name: string, answer: (pong: Pong | null) => void): void {
+  /**
+   * Pings another coordinator. The ping fails if the two coordinators' servers are partitioned from
+   * each other.
+   */
+  #ping(server: Server, name: string, sendReply: (pong: Pong | null) => void): void {
     const { world, servers, clients } = this.#cluster;
     const peer = clients.get(name);
     if (server.outage === "stopped") return;
-    if (peer === undefined) return answer(null);
+    if (peer === undefined) return sendReply(null);
     const isPartitioned = peer.#server !== server &&
       [peer.#server.outage, server.outage].includes("cut");
     if (isPartitioned || !peer.#isUp || servers.drawLoss()) {
       world.counts.missedPings++;
-      return answer(null);
+      return sendReply(null);
     }
     if (peer.#server.outage === "stopped") return;
     peer.#transmit(() =>
       peer.#client.whenRunning(() => {
         const bytes = encodeMetadata(peer.#client.handlePing());
-        peer.#transmit(() => answer(decodePong(bytes)));
+        peer.#transmit(() => sendReply(decodePong(bytes)));
       })
     );
   }
@@ -117,9 +123,9 @@ export class ServerConnection {
     const { world: { time }, servers } = this.#cluster;
     if (!this.#isUp) return this.#reconnect();
     const server = this.#server;
-    const crashes = this.#serverCrashCount;
+    const crashCountAtSend = this.#serverCrashCount;
     time.at(Math.max(time.nowMs, this.cutUntil) + servers.drawDelayMs(), () => {
-      if (server.crashCount === crashes) onArrival(server);
+      if (server.crashCount === crashCountAtSend) onArrival(server);
     });
   }
 
@@ -132,7 +138,7 @@ export class ServerConnection {
     this.reconnectIfDown();
   }
 
-  /** Reconnects if the server has crashed. */
+  /** Reconnects if the server has crashed or a firewall has reset the connection. */
   reconnectIfDown(): void {
     if (!this.#isUp) this.#reconnect();
   }
