@@ -114,7 +114,7 @@ interface KnobEntry {
 
 /** All knobs of one simulator. */
 export class KnobSet<Run extends AnyRun> {
-  /** By flag, in the order of the help. */
+  /** The knobs by flag, in the order in which the help lists them. */
   readonly #entries = new Map<string, KnobEntry>();
 
   constructor(...tables: readonly KnobTable[]) {
@@ -147,7 +147,7 @@ export class KnobSet<Run extends AnyRun> {
     return { ...result, faults: { ...result.faults, delayMinMs: delayMs, delayMeanMs: delayMs } };
   }
 
-  /** Returns the values of all knobs in a run, except the optional ones that it omits. */
+  /** Returns the values of all knobs in a run, except optional knobs that the run doesn't set. */
   read(run: Run): OptionValues {
     const values: Record<string, unknown> = {};
     for (const [flag, { key, knob }] of this.#entries) {
@@ -168,7 +168,7 @@ export class KnobSet<Run extends AnyRun> {
     return parser.parse(parser.format(value)).success;
   }
 
-  /** Returns whether a number is written without a unit, as counts are. */
+  /** Returns whether a knob formats this value without a unit, which means that it is a count. */
   isCount(flag: string, value: number): boolean {
     return this.#entries.get(flag)!.parser.format(value) === String(value);
   }
@@ -184,7 +184,7 @@ export class KnobSet<Run extends AnyRun> {
 /**
  * Checks that the mean delay is not below the minimum.
  *
- * @throws {UsageError} if it is.
+ * @throws {UsageError} if `--delay-mean` is below `--delay-min`.
  */
 export function checkDelays(
   { "--delay-min": min, "--delay-mean": mean }: {

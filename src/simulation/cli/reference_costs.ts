@@ -14,8 +14,8 @@ interface CampaignKind {
 }
 
 /**
- * Returns the baseline costs of a default swarm; null if none are recorded. `deno run -A
- * scripts/baseline_costs.ts` records them.
+ * Returns the baseline costs of a default swarm, or null if none are recorded. To record them, run
+ * `deno run -A scripts/baseline_costs.ts`.
  */
 export async function loadBaselineCosts(
   { protocol, order }: CampaignKind,
@@ -26,7 +26,7 @@ export async function loadBaselineCosts(
 }
 
 /**
- * Reads the costs of the last campaign in a file with the output of `--json`.
+ * Reads the costs of the last campaign from a file that contains the output of `--json`.
  *
  * @throws {UsageError} if the file has no campaign of this protocol and order.
  */
@@ -60,13 +60,14 @@ export function parseCosts(
   throw new UsageError(`--compare: ${path} isn't the output of simulate ${commandArgs} --json`);
 }
 
-/** Returns null for a line of plain text, which may be mixed with the JSON objects. */
+/** Parses a JSON line. Returns null for a line of plain text, since the output may contain both. */
 function parseLine(line: string, location: string): Readonly<Record<string, unknown>> | null {
   if (!line.startsWith("{")) return null;
   try {
     return JSON.parse(line);
   } catch {
-    // Don't skip the line: if it is the last campaign, an earlier one would be used in its place.
+    // Don't skip the line: if it holds the last campaign, an earlier campaign would be used
+    // instead.
     throw new UsageError(
       `--compare: ${location}: expected one JSON object per line, as --json writes`,
     );

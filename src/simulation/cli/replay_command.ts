@@ -29,8 +29,8 @@ function parseVersion(text: string): string {
  * Returns the command line that replays a run.
  *
  * @param settings The arguments that define the run, other than the seed and the bug.
- * @param runs The value of `--runs`, or null to omit it. Without it, a planted bug runs until it is
- * caught.
+ * @param runs The value of `--runs`, or null to omit the option. Without `--runs`, a campaign with
+ * a planted bug continues until the bug is caught.
  */
 export function formatReplayCommand<Run extends FinishedRun>(
   plan: Pick<CampaignPlan<Run>, "protocol" | "mode" | "order" | "bug" | "settings" | "file">,

@@ -35,11 +35,12 @@ const NON_RUN_OPTIONS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Replays the run in a file, and returns the exit code.
+ * Replays the run saved in a file, and returns the exit code.
  *
- * @param legacyDefaults The values, as `--OPTION=VALUE`, that apply to runs saved before those
- * options existed.
- * @throws {UsageError} if the file is invalid or another option conflicts with it.
+ * @param legacyDefaults Arguments of the form `--OPTION=VALUE`. Each applies to runs that were
+ * saved before its option existed.
+ * @throws {UsageError} if the file is invalid, or if a command-line option conflicts with the saved
+ * options.
  */
 export async function replayRun<
   Options extends CampaignOptions & OutputOptions,
@@ -49,17 +50,17 @@ export async function replayRun<
   command: Command<Options>,
   options: Options,
   terminal: Terminal,
-  load: (options: Options, topology: SavedTopology | null) => Promise<CampaignPlan<Run>>,
+  loadPlan: (options: Options, topology: SavedTopology | null) => Promise<CampaignPlan<Run>>,
   legacyDefaults: readonly string[] = [],
 ): Promise<number> {
   const saved = await readSavedRun(file).catch((error) => {
     throw inputError(error, "--replay");
   });
-  const savedOptions = readOptions(saved, file, command, legacyDefaults);
+  const savedOptions = parseSavedOptions(saved, file, command, legacyDefaults);
   rejectConflicts(options, savedOptions);
   const nonRunOptions = Object.entries(options).filter(([name]) => NON_RUN_OPTIONS.has(name));
   const mergedOptions: Options = { ...savedOptions, ...Object.fromEntries(nonRunOptions) };
-  const plan = createReplayPlan(await load(mergedOptions, saved.topology), saved, file);
+  const plan = createReplayPlan(await loadPlan(mergedOptions, saved.topology), saved, file);
   return await runCampaign(
     plan,
     mergedOptions,
@@ -72,7 +73,7 @@ export async function replayRun<
  * Parses the options with which the run was saved. The file is untrusted, so only options that
  * describe a run are accepted.
  */
-function readOptions<Options extends OutputOptions>(
+function parseSavedOptions<Options extends OutputOptions>(
   { protocol, seed, version, options, topology }: SavedRun,
   file: string,
   command: Command<Options>,
@@ -87,18 +88,18 @@ function readOptions<Options extends OutputOptions>(
     const impliedArgs = legacyDefaults.filter((arg) => !explicitOptions.has(parseFlag(arg)));
     const savedOptions = parseOptions(command, [...options, ...impliedArgs]);
     for (const name of listGivenOptions(savedOptions).keys()) {
-      const isMissing = name === "topology" && topology === null;
-      if (NON_RUN_OPTIONS.has(name) || isMissing) {
+      const isTopologyMissing = name === "topology" && topology === null;
+      if (NON_RUN_OPTIONS.has(name) || isTopologyMissing) {
         throw new UsageError(`${toFlag(name)} is not allowed in a saved run`);
       }
     }
     return { ...savedOptions, seed, runs: 1 };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    const origin = version === BUILD_DESCRIPTION
+    const likelyCause = version === BUILD_DESCRIPTION
       ? "damaged"
       : `damaged, or saved by another mpcomm, ${version}`;
-    throw inputError(error, `--replay: ${file}: ${origin}`);
+    throw inputError(error, `--replay: ${file}: ${likelyCause}`);
   }
 }
 
@@ -160,11 +161,17 @@ async function reportDivergence<Run extends FinishedRun>(
     new Yielder(stop, () => {}),
   );
   const sameSeconds = Math.round(matchingMs) / 1000;
-  const violated = saved.violations.map(({ property }) => property);
-  terminal.event({ event: "replayed", same: isSame, sameSeconds, version, violated });
-  const savedOutcome = violated.length === 0
+  const violatedProperties = saved.violations.map(({ property }) => property);
+  terminal.event({
+    event: "replayed",
+    same: isSame,
+    sameSeconds,
+    version,
+    violated: violatedProperties,
+  });
+  const savedOutcome = violatedProperties.length === 0
     ? "violated nothing"
-    : `violated ${nameList(violated)}`;
+    : `violated ${nameList(violatedProperties)}`;
   terminal.result(
     isSame
       ? `This is exactly the run that was saved by mpcomm ${version}.`

@@ -64,7 +64,7 @@ export function toOptionArgs<Run extends FinishedRun>(
   });
 }
 
-/** Returns a minimal set of options that produces the same run. */
+/** Returns a minimal set of options that reproduces the run. */
 export function findMinimalOptions<Run extends FinishedRun>(
   commandLine: RunCommandLine<Run>,
   run: Run["options"],

@@ -18,7 +18,9 @@ export interface RunRequest {
 
 export interface RunResponse {
   readonly runs: readonly FinishedRun[];
-  /** The error that aborted the batch, if any. `runs` holds the runs that finished before it. */
+  /**
+   * The error that aborted the batch, if any. `runs` holds the runs that finished before the error.
+   */
   readonly error?: unknown;
 }
 
@@ -32,9 +34,9 @@ interface WorkerScope {
 /**
  * Serves run requests if this is a campaign's worker thread, and otherwise does nothing.
  *
- * The module that {@linkcode RunSource} names calls this when it is loaded.
+ * The worker's entry module (see {@linkcode RunSource}) calls this function when it is loaded.
  *
- * @param plan Recreates the plan from its data.
+ * @param createPlan Recreates the plan from the data in a request.
  */
 export function serveRuns<Data, Run extends FinishedRun>(
   createPlan: (data: Data) => CampaignPlan<Run>,

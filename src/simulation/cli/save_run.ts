@@ -25,14 +25,15 @@ export const SAVED_RUN_FILE_KIND: OutputFileType = {
 /**
  * Saves a run, and prints the file's name.
  *
- * @throws {Error} naming the file, if it can't be written.
+ * @throws {Error} if the file can't be written. The message includes the file's name.
  */
 export async function saveRun<Run extends FinishedRun>(
   file: string,
   selection: SelectedRun<Run>,
   terminal: Terminal,
 ): Promise<void> {
-  // Not interruptible: the user wants the results of an interrupted campaign too.
+  // Saving can't be interrupted, because the user also wants the results of an interrupted
+  // campaign.
   const neverAborted = new AbortController().signal;
   const yielder = new Yielder(neverAborted, () => terminal.progress("Saving the run"));
   const savedRun = await recordRun(selection, yielder);
@@ -56,8 +57,8 @@ export async function recordRun<Run extends FinishedRun>(
   );
   const simulation = plan.simulate({ ...options, draws });
   const args = toOptionArgs(plan.commandLine, readAllOptions(plan.commandLine, options));
-  const every = checkpointInterval(result.events);
-  const hashes = await recordCheckpoints(simulation, every, yielder);
+  const eventsPerCheckpoint = checkpointInterval(result.events);
+  const hashes = await recordCheckpoints(simulation, eventsPerCheckpoint, yielder);
   assert(
     simulation.traceHash === result.traceHash,
     "recording a run's random numbers doesn't change the run",
@@ -76,7 +77,7 @@ export async function recordRun<Run extends FinishedRun>(
       witness: oneLine(witness),
     })),
     traceHash: result.traceHash,
-    marks: { every, hashes },
+    marks: { every: eventsPerCheckpoint, hashes },
     streams: draws.recordedStates,
   };
 }

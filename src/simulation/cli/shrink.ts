@@ -1,14 +1,14 @@
 /**
  * Shrinks a failing run: searches for a run with fewer and simpler options that still fails.
  *
- * A run is treated as its command line: a seed and options. The search first omits an option, which
- * restores its default, and otherwise tries values nearer to the default. Sizes, such as the number
- * of processes, are minimized instead. Since the search only handles command lines, a new knob
- * needs no shrinking code.
+ * A run is treated as its command line: a seed and options. The search first tries to omit an
+ * option, which restores its default. If the run then passes, the search tries values nearer to the
+ * default. Sizes, such as the number of processes, are minimized instead. Since the search only
+ * handles command lines, a new knob needs no shrinking code.
  *
- * Groups of options are omitted before single ones, as in delta debugging (Zeller and Hildebrandt
- * 2002). A smaller run draws different numbers from the same seed, so later passes try other seeds
- * too.
+ * Groups of options are omitted before single options, as in delta debugging (Zeller and
+ * Hildebrandt 2002). A smaller run draws different numbers from the same seed, so later passes also
+ * try other seeds.
  */
 
 import { nthSeed } from "./campaign_plan.ts";
@@ -23,7 +23,7 @@ const SEEDS_PER_PASS = [1, 8, 40, 200];
 /** The checkers' deadlines are never shrunk: a short deadline alone would make a run fail. */
 const DEADLINE_FLAGS: ReadonlySet<string> = new Set(["--recovery", "--liveness"]);
 
-/** Within this distance of the goal, counts are also reduced in steps of one. */
+/** When a count is within this distance of its target value, steps of one are also tried. */
 const SINGLE_STEP_DISTANCE = 16;
 
 /** A run as its seed and command-line options. */
@@ -44,7 +44,9 @@ export interface ShrinkRules {
   };
 }
 
-/** Returns whether a candidate fails in the same way, or null to end the search. */
+/**
+ * Returns whether a candidate fails in the same way as the original run, or null to end the search.
+ */
 export type FailureTest = (candidate: ShrinkCandidate) => Promise<boolean | null>;
 
 /** Returns a smaller run that fails, or `run` itself if the search finds none. */
@@ -61,9 +63,9 @@ export async function shrink(
 class ShrinkSearch {
   readonly #rules: ShrinkRules;
   readonly #stillFails: FailureTest;
-  /** Candidates that didn't fail. */
+  /** The candidates that didn't fail, serialized as JSON. */
   readonly #passingCandidates = new Set<string>();
-  #isOver = false;
+  #isStopped = false;
   smallest: ShrinkCandidate;
 
   constructor(run: ShrinkCandidate, rules: ShrinkRules, stillFails: FailureTest) {
@@ -79,10 +81,10 @@ class ShrinkSearch {
     const flags = Object.keys(previousSmallest.options).filter((flag) => !DEADLINE_FLAGS.has(flag));
     const isSize = (flag: string) => flag in shrinkMinimums;
     await this.#omit(flags.filter((flag) => !isSize(flag)), seedCount);
-    // Sizes come first, because they make all further runs shorter.
+    // Reduce the sizes first, because that makes all further runs shorter.
     for (const flag of flags.filter(isSize)) await this.#simplify(flag, seedCount);
     for (const flag of flags.filter((flag) => !isSize(flag))) await this.#simplify(flag, seedCount);
-    return this.smallest !== previousSmallest && !this.#isOver;
+    return this.smallest !== previousSmallest && !this.#isStopped;
   }
 
   /** Omits as many of these options as possible. */
@@ -133,12 +135,12 @@ class ShrinkSearch {
 
   async #tryOptions(options: OptionValues, seedCount: number): Promise<boolean> {
     const { seed: firstSeed } = this.smallest;
-    for (let i = 0; i < seedCount && !this.#isOver; i++) {
+    for (let i = 0; i < seedCount && !this.#isStopped; i++) {
       const candidate = { seed: nthSeed(firstSeed, i), options };
       const key = JSON.stringify(candidate);
       if (this.#passingCandidates.has(key)) continue;
       const failed = await this.#stillFails(candidate);
-      if (failed === null) this.#isOver = true;
+      if (failed === null) this.#isStopped = true;
       else if (failed) this.smallest = candidate;
       else this.#passingCandidates.add(key);
       if (failed) return true;
@@ -147,7 +149,7 @@ class ShrinkSearch {
   }
 }
 
-/** Returns a one-element list for each element, or nothing if the list already has only one. */
+/** Returns a one-element list for each element, or no lists if `list` has only one element. */
 function listSingletons(list: readonly unknown[]): unknown[][] {
   return list.length === 1 ? [] : list.map((element) => [element]);
 }
@@ -163,25 +165,26 @@ function listSmallerSizes(size: number, minimum: number, isCount: boolean): numb
   return [minimum, ...intermediateSizes];
 }
 
-/** Returns counts between `count` and `goal`, nearest to the goal first. */
-function listCountsBetween(count: number, goal: number): number[] {
-  const distance = goal - count;
+/** Returns counts between `count` and `target`, starting with the one nearest to `target`. */
+function listCountsBetween(count: number, target: number): number[] {
+  const distance = target - count;
   const step = Math.sign(distance);
-  const steps = [distance - step, Math.trunc(distance / 2), Math.trunc(distance / 4)];
-  if (Math.abs(distance) <= SINGLE_STEP_DISTANCE) steps.push(step);
-  return [...new Set(steps)].filter((offset) => offset !== 0 && offset !== distance).map((offset) =>
-    count + offset
-  );
+  const offsets = [distance - step, Math.trunc(distance / 2), Math.trunc(distance / 4)];
+  if (Math.abs(distance) <= SINGLE_STEP_DISTANCE) offsets.push(step);
+  return [...new Set(offsets)].filter((offset) => offset !== 0 && offset !== distance).map((
+    offset,
+  ) => count + offset);
 }
 
 /**
- * Returns nearby numbers with one significant digit, or nothing if `value` already has only one.
+ * Returns nearby numbers with one significant digit, or an empty array if `value` already has only
+ * one significant digit.
  */
 function listRoundedValues(value: number): number[] {
   if (roundToOneDigit(value) === value) return [];
   const unit = Number(`1e${value.toExponential().split("e")[1]}`);
-  const below = Math.floor(value / unit);
-  return [value / 2, below * unit, (below + 1) * unit].map(roundToOneDigit);
+  const leadingDigit = Math.floor(value / unit);
+  return [value / 2, leadingDigit * unit, (leadingDigit + 1) * unit].map(roundToOneDigit);
 }
 
 /** Rounds to one significant digit. */

@@ -16,9 +16,9 @@ import {
 import { type FailureTest, shrink } from "./shrink.ts";
 import { Yielder } from "./yielder.ts";
 
-/** The largest number of candidates to try. */
+/** The maximum number of candidates to try. */
 const MAX_CANDIDATES = 2000;
-/** The default budget of the search, in simulated events: a few seconds. */
+/** The default budget of the search, in simulated events. Simulating them takes a few seconds. */
 const DEFAULT_BUDGET_EVENTS = 1_000_000;
 
 /** Searches for a smaller run that violates the same property, and prints it. */
@@ -54,8 +54,8 @@ export async function shrinkRun<Run extends FinishedRun>(
     return true;
   };
   const initial = { seed: options.seed, options: findMinimalOptions(commandLine, options) };
-  // Check the initial run first: a saved run may no longer fail with the numbers that its seed
-  // draws now.
+  // Check the initial run first: a saved run may no longer fail, because its seed may now produce
+  // different random numbers.
   if (await stillFails(initial)) {
     await shrink(initial, createShrinkRules(commandLine, initial), stillFails);
   }

@@ -25,7 +25,7 @@ export interface RunReporter<Run> {
 /**
  * Writes the report of a campaign's run, if the user asked for one.
  *
- * @throws {Error} naming the file, if it can't be written.
+ * @throws {Error} if the file can't be written. The message includes the file's name.
  */
 export async function reportCampaign<Run extends FinishedRun>(
   { run, plan, campaign: { options: { report: file }, tally }, isShrunk }: SelectedRun<Run>,

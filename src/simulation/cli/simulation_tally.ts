@@ -1,4 +1,4 @@
-/** The totals of a campaign, and its gaps in coverage. */
+/** Accumulates the totals of a campaign's runs. */
 
 import { sum } from "../../base/sum.ts";
 import { addFaultCounts } from "../simulator/faults.ts";
@@ -29,9 +29,9 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
   readonly coverageHits: number[] = [];
 
   /**
-   * @param optionalProperties These start with a count of zero, so that the totals show if they
-   * held.
-   * @param faults The fault counts, all zero.
+   * @param optionalProperties The optional properties. Their violation counts start at zero, so
+   * that the totals also list the properties that always held.
+   * @param faults The initial fault counts, all zero.
    */
   constructor(optionalProperties: readonly string[], faults: FaultCountsOf<Run>) {
     this.faults = faults;
@@ -67,8 +67,8 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
 
   /** The throughput of all threads together. */
   get runsPerMinute(): number {
-    const tookMs = this.#endedAt - this.#startedAt;
-    return tookMs === 0 ? 0 : Math.round(this.runs / (tookMs / 60_000));
+    const elapsedMs = this.#endedAt - this.#startedAt;
+    return elapsedMs === 0 ? 0 : Math.round(this.runs / (elapsedMs / 60_000));
   }
 
   /** The throughput of a single thread. */
@@ -85,7 +85,9 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
     return this.#simulationMs === 0 ? 0 : Math.round(this.#virtualMs / this.#simulationMs);
   }
 
-  /** The trace hash of the only run, or the hash of all runs' hashes. */
+  /**
+   * The run's trace hash if there was only one run; otherwise a hash of all the runs' trace hashes.
+   */
   get traceHash(): string {
     return this.runs === 1 ? this.#lastRunHash : this.#hash.hex;
   }
@@ -105,11 +107,11 @@ export function findCoverageGaps<Run extends FinishedRun>(
   { faults, coverageHits }: SimulationTally<Run>,
 ): string[] {
   let parentName = "";
-  const events = plan.listCountRows(faults).flatMap(([name, count]) => {
+  const missedEvents = plan.listCountRows(faults).flatMap(([name, count]) => {
     const isSubRow = name.startsWith(" ");
     if (!isSubRow) parentName = name;
     return count > 0 ? [] : [isSubRow ? `${parentName}: ${name.trim()}` : name];
   });
-  const coveragePoints = plan.coveragePoints.filter((_, i) => !coverageHits[i]);
-  return [...events, ...coveragePoints.map(({ what }) => what)];
+  const missedCoveragePoints = plan.coveragePoints.filter((_, i) => !coverageHits[i]);
+  return [...missedEvents, ...missedCoveragePoints.map(({ what }) => what)];
 }

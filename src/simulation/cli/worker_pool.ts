@@ -6,13 +6,19 @@
 import type { RunSource } from "./campaign_plan.ts";
 import { type RunRequest, type RunResponse, WORKER_NAME } from "./run_worker.ts";
 
-/** Workers take a few tenths of a second to start, so shorter campaigns don't use them. */
+/**
+ * The delay before workers are started. They take a few tenths of a second to start, so they aren't
+ * worthwhile for shorter campaigns.
+ */
 const WORKER_DELAY_MS = 300;
 /** The target duration of a batch. */
 const TARGET_BATCH_MS = 50;
-/** The largest number of runs in a batch. */
+/** The maximum number of runs in a batch. */
 const MAX_BATCH_SIZE = 1000;
-/** The number of batches per worker that may wait to be taken. */
+/**
+ * The maximum number of batches per worker that have been assigned but not yet taken by the
+ * consumer.
+ */
 const MAX_PENDING_BATCHES = 4;
 
 interface WorkerState {
@@ -33,9 +39,9 @@ export class WorkerPool implements Disposable {
   readonly #source: RunSource;
   readonly #getSeed: (i: number) => number;
   readonly #runCount: number;
-  readonly #jobs: number;
+  readonly #maxWorkers: number;
   readonly #stop: AbortSignal;
-  readonly #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #startTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #threads: WorkerState[] = [];
   /** The batches not yet taken, in seed order. */
   readonly #batches: Batch[] = [];
@@ -64,10 +70,12 @@ export class WorkerPool implements Disposable {
     this.#source = source;
     this.#getSeed = getSeed;
     this.#runCount = runs;
-    this.#jobs = jobs;
+    this.#maxWorkers = jobs;
     this.#stop = stop;
     this.#stop.addEventListener("abort", this.#onStop);
-    if (jobs > 1 && runs > 1) this.#timer = setTimeout(() => this.#start(), WORKER_DELAY_MS);
+    if (jobs > 1 && runs > 1) {
+      this.#startTimer = setTimeout(() => this.#startWorkers(), WORKER_DELAY_MS);
+    }
   }
 
   /** Returns the next batch, or undefined if no worker has been assigned one. */
@@ -83,19 +91,19 @@ export class WorkerPool implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    clearTimeout(this.#timer);
+    clearTimeout(this.#startTimer);
     this.#stop.removeEventListener("abort", this.#onStop);
     for (const { worker } of this.#threads) worker.terminate();
   }
 
-  #start(): void {
+  #startWorkers(): void {
     this.#batchSize = Math.ceil(this.#nextRunIndex * TARGET_BATCH_MS / WORKER_DELAY_MS);
-    const count = Math.min(this.#jobs, this.#runCount - this.#nextRunIndex);
-    for (let i = 0; i < count; i++) {
+    const workerCount = Math.min(this.#maxWorkers, this.#runCount - this.#nextRunIndex);
+    for (let i = 0; i < workerCount; i++) {
       const worker = new Worker(this.#source.module, { type: "module", name: WORKER_NAME });
       const thread: WorkerState = { worker, batch: null, isReady: false };
       this.#threads.push(thread);
-      worker.onmessage = ({ data }: MessageEvent<RunResponse>) => this.#receive(thread, data);
+      worker.onmessage = ({ data }: MessageEvent<RunResponse>) => this.#onResponse(thread, data);
       worker.onerror = (event) => {
         event.preventDefault();
         this.#onWorkerError(thread, event.message);
@@ -103,7 +111,7 @@ export class WorkerPool implements Disposable {
     }
   }
 
-  #receive(thread: WorkerState, response: RunResponse): void {
+  #onResponse(thread: WorkerState, response: RunResponse): void {
     const { batch } = thread;
     if (batch !== null) {
       const scaleFactor = TARGET_BATCH_MS / (performance.now() - batch.startedAt);

@@ -17,7 +17,7 @@ export class Yielder {
     this.#onYield = onYield;
   }
 
-  /** Yields if it is time to, and returns whether to continue. */
+  /** Yields if the yield interval has elapsed. Returns whether the computation should continue. */
   async maybeYield(): Promise<boolean> {
     if (performance.now() - this.#yieldedAt >= YIELD_INTERVAL_MS) {
       this.#onYield();

@@ -22,7 +22,7 @@ import { describeFileError, overwrite, readTextFile } from "../../os/files.ts";
 
 const FORMAT_VERSION = 1;
 
-/** Runs with hundreds of nodes need only a tenth of this size. */
+/** The size limit of a file. Even runs with hundreds of nodes need only a tenth of it. */
 const MAX_FILE_BYTES = 16 * 2 ** 20;
 
 const FILE_KIND = "simulated run";
@@ -48,17 +48,17 @@ export interface SavedRun {
   readonly violations: readonly { readonly property: string; readonly witness: string }[];
   readonly traceHash: string;
   /**
-   * Checkpoints: the trace hash after each `every` events, separated by spaces. The field names are
-   * part of the file format.
+   * Checkpoints. `hashes` holds the trace hashes, separated by spaces, and `every` is the number of
+   * events between two checkpoints. The field names are part of the file format.
    */
   readonly marks: { readonly every: number; readonly hashes: string };
   /** The initial generator state of each random stream. */
   readonly streams: Readonly<Record<string, string>>;
 }
 
-const hash = matching(/^[0-9a-f]{16}$/, "16 hexadecimal digits");
-const share = number(0, 1);
-const delay: Check<Millis> = number(0, 2 ** 31);
+const checkHash = matching(/^[0-9a-f]{16}$/, "16 hexadecimal digits");
+const checkShare = number(0, 1);
+const checkDelay: Check<Millis> = number(0, 2 ** 31);
 
 const checkSavedRun = record<SavedRun>({
   version: text(1, 200),
@@ -71,16 +71,16 @@ const checkSavedRun = record<SavedRun>({
       from: text(1, 1000),
       to: text(1, 1000),
       spec: record<DirectedLink["spec"]>({
-        delayMs: delay,
-        jitterMs: delay,
-        lossRate: share,
-        duplicateRate: share,
-        reorderRate: share,
+        delayMs: checkDelay,
+        jitterMs: checkDelay,
+        lossRate: checkShare,
+        duplicateRate: checkShare,
+        reorderRate: checkShare,
       }),
     })),
   })),
   violations: array(record({ property: text(1, 64), witness: text(1, 1_000_000) }), 1000),
-  traceHash: hash,
+  traceHash: checkHash,
   marks: record<SavedRun["marks"]>({
     every: integer(1, Number.MAX_SAFE_INTEGER),
     hashes: matching(/^([0-9a-f]{16}( [0-9a-f]{16})*)?$/, "hashes of 16 hexadecimal digits"),
@@ -137,9 +137,10 @@ export function formatSavedRun(run: SavedRun): string {
 }
 
 /**
- * Writes a run atomically: after a crash, the file is either the old one or complete.
+ * Writes a run atomically: after a crash, the file has either its old contents or the complete new
+ * contents.
  *
- * @throws {Error} naming the file, if it can't be written.
+ * @throws {Error} if the file can't be written. The message includes the file's name.
  */
 export async function writeSavedRun(path: string, run: SavedRun): Promise<void> {
   const text = formatSavedRun(run);
@@ -172,7 +173,9 @@ function matching(pattern: RegExp, expected: string): Check<string> {
   };
 }
 
-/** Checks a non-empty array, with room for the links between a few hundred regions. */
+/**
+ * Checks a non-empty array. Its length limit allows for the links between a few hundred regions.
+ */
 function nonEmptyArray<T>(check: Check<T>): Check<readonly T[]> {
   const checkArray = array(check, 100_000);
   return (value, field) => {

@@ -1,13 +1,13 @@
 /**
- * An attacker on the network of an authenticated group. It sees datagrams, and modifies, replays,
- * reflects, redirects and forges them, but doesn't have the secret.
+ * A simulated attacker on the network of an authenticated group. It captures datagrams, and
+ * modifies, replays, reflects, redirects and forges them, but doesn't have the secret.
  *
- * None of these datagrams may be accepted, so the attacker changes nothing in the run, and the
- * protocols needn't know about it. Each process has a real datagram cipher. The datagrams that the
- * attacker sees are sealed and opened as on a socket, while the protocols continue with the
+ * Every such datagram must be rejected, so the attacker changes nothing in the run, and the
+ * protocols needn't know about it. Each process has a real datagram cipher. The captured datagrams
+ * are encrypted and decrypted as they would be on a socket, while the protocols continue to use the
  * datagrams of the simulated network. Most simulated datagrams are never encoded, so a counter
- * stands in for their contents, which don't matter to the cipher. An accepted forgery or a reused
- * nonce is a defect.
+ * replaces their contents, which don't matter to the cipher. An accepted forgery or a reused nonce
+ * is an invariant violation.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -23,7 +23,7 @@ import { SEALED_OVERHEAD_BYTES } from "../../codec/encryption/envelope.ts";
 /** Creates the datagram cipher of a process. A planted bug supplies a faulty one. */
 export type MakeCipher = (
   options: DatagramCipherOptions<number>,
-  slot: number,
+  machine: number,
 ) => DatagramCipher<number>;
 
 /** A planted bug in datagram authentication, for all protocols that send datagrams. */
@@ -35,7 +35,9 @@ export interface AuthenticationBug {
   readonly makeCipher: MakeCipher;
 }
 
-/** Each comment compares the correct behaviour with the bug. */
+/**
+ * The planted bugs in the cipher. The comment on each compares the correct behaviour with the bug.
+ */
 export const CIPHER_BUGS: readonly AuthenticationBug[] = [
   {
     // correct: each process draws a session, from which its key is derived
@@ -44,8 +46,8 @@ export const CIPHER_BUGS: readonly AuthenticationBug[] = [
     explanation:
       "a restarted process has the same key and counts its datagrams from 1, so two datagrams " +
       "are sealed with the same nonce, and an attacker learns about both",
-    makeCipher: (options, slot) =>
-      new DatagramCipher({ ...options, session: new Uint8Array(SESSION_BYTES).fill(slot + 1) }),
+    makeCipher: (options, machine) =>
+      new DatagramCipher({ ...options, session: new Uint8Array(SESSION_BYTES).fill(machine + 1) }),
   },
   {
     // correct: accept a datagram once its sender has proven that it is live
@@ -70,8 +72,8 @@ export const CIPHER_BUGS: readonly AuthenticationBug[] = [
 ];
 
 /**
- * A separate PRNG stream for the swarm's choice of an attacker, so that other draws don't depend on
- * it.
+ * The label of the PRNG stream from which a swarm draws the attacker's rate. It is a separate
+ * stream, so that this draw doesn't affect other draws.
  */
 const ATTACKER_RATE_STREAM = 23;
 
@@ -81,12 +83,12 @@ export function drawAttackerRate(seed: number): number {
   return random.chance(0.2) ? (1 + random.below(100)) / 1000 : 0;
 }
 
-/** A sealed datagram that the attacker has captured. */
+/** An encrypted datagram that the attacker has captured. */
 interface CapturedDatagram {
   readonly datagram: Uint8Array;
   readonly from: number;
   readonly to: number;
-  /** The value of the event counter at the capture. */
+  /** The value of the event counter when the datagram was captured. */
   readonly at: number;
 }
 
@@ -113,35 +115,41 @@ export class Attacker {
   readonly #secret: Uint8Array;
   readonly #ciphers: (DatagramCipher<number> | null)[];
   readonly #captured: CapturedDatagram[] = [];
-  /** The datagram sealed with each session and number, to detect nonce reuse. */
+  /** The datagram sent with each nonce (session and datagram number), to detect nonce reuse. */
   readonly #datagramsByNonce = new Map<string, Uint8Array>();
   /** The datagrams in flight. They arrive in order, without delay. */
   #inFlight: CapturedDatagram[] = [];
   #nowMs: Millis = 0;
 
-  /** An event counter, and its value when the latest process started on each machine. */
+  /**
+   * A logical clock that orders process starts and sends. `#startedAt` holds its value at the
+   * latest process start on each machine.
+   */
   #eventCount = 0;
   readonly #startedAt: number[];
 
-  /** @param rate The share of datagrams that the attacker sees. Each triggers one attack. */
-  constructor(slots: number, rate: number, options: AttackerOptions) {
+  /**
+   * @param rate The share of datagrams that the attacker captures. Each captured datagram triggers
+   * one attack.
+   */
+  constructor(machineCount: number, rate: number, options: AttackerOptions) {
     this.#options = options;
     this.#rate = rate;
     this.#secret = this.#drawBytes(32);
-    this.#ciphers = new Array(slots).fill(null);
-    this.#startedAt = new Array(slots).fill(0);
+    this.#ciphers = new Array(machineCount).fill(null);
+    this.#startedAt = new Array(machineCount).fill(0);
   }
 
   /** Creates the cipher of a process that has started on a machine. */
-  onProcessStart(slot: number): void {
-    this.#startedAt[slot] = ++this.#eventCount;
+  onProcessStart(machine: number): void {
+    this.#startedAt[machine] = ++this.#eventCount;
     const makeCipher = this.#options.makeCipher ?? ((options) => new DatagramCipher(options));
-    this.#ciphers[slot] = makeCipher({
+    this.#ciphers[machine] = makeCipher({
       secret: this.#secret,
       session: this.#drawBytes(SESSION_BYTES),
       addressKey: String,
-      send: (datagram, to) => this.#send(datagram, slot, to),
-    }, slot);
+      send: (datagram, to) => this.#send(datagram, machine, to),
+    }, machine);
   }
 
   /** Called for each datagram that a process sends. Returns whether it triggered an attack. */
@@ -149,8 +157,8 @@ export class Attacker {
     const { random } = this.#options;
     if (from === to || !random.chance(this.#rate)) return false;
     this.#nowMs = nowMs;
-    const text = new TextEncoder().encode(`datagram ${this.#eventCount}`);
-    const datagram = this.#ciphers[from]!.seal(text, to, nowMs, random.chance(0.5));
+    const plaintext = new TextEncoder().encode(`datagram ${this.#eventCount}`);
+    const datagram = this.#ciphers[from]!.seal(plaintext, to, nowMs, random.chance(0.5));
     if (datagram !== null) this.#send(datagram, from, to);
     this.#deliverInFlight();
     this.#attack();
@@ -171,12 +179,13 @@ export class Attacker {
   }
 
   /**
-   * Delivers the datagrams in flight. Those from `reflectedSlot` are reflected back to it instead.
+   * Delivers the datagrams in flight. Datagrams sent by `reflectionTarget` are reflected back to
+   * that machine instead.
    */
-  #deliverInFlight(reflectedSlot: number | null = null): void {
+  #deliverInFlight(reflectionTarget: number | null = null): void {
     for (let i = 0; i < this.#inFlight.length; i++) {
       const { datagram, from, to } = this.#inFlight[i]!;
-      if (from === reflectedSlot) this.#inject(datagram, from, to, "reflect");
+      if (from === reflectionTarget) this.#inject(datagram, from, to, "reflect");
       else this.#ciphers[to]?.receive(datagram, from, this.#nowMs);
     }
     this.#inFlight = [];
@@ -192,35 +201,39 @@ export class Attacker {
   /** Attacks with a random captured datagram. */
   #attack(): void {
     const { random } = this.#options;
-    const slots = this.#ciphers.length;
+    const machineCount = this.#ciphers.length;
     const captured = this.#captured[random.below(this.#captured.length)]!;
     const { datagram, from, to } = captured;
     const attack = ATTACKS[random.below(ATTACKS.length)]!;
     const forged = this.#forge(datagram, attack);
-    const target = attack === "reflect" ? from : attack === "redirect" ? random.below(slots) : to;
+    const target = attack === "reflect"
+      ? from
+      : attack === "redirect"
+      ? random.below(machineCount)
+      : to;
     if (forged !== datagram || !this.#mayAccept(target, captured)) {
-      this.#inject(forged, target, random.below(slots), attack);
+      this.#inject(forged, target, random.below(machineCount), attack);
     }
     this.#deliverInFlight(attack === "reflect" ? target : null);
   }
 
   /**
-   * Returns whether a process may legitimately accept a replayed datagram: it was addressed to all
-   * members, and the process was already running. Such a replay is no different from a network
-   * delay.
+   * Returns whether a process may legitimately accept a replayed datagram. It may if the datagram
+   * was addressed to all members, and the process was already running when the datagram was sent.
+   * Such a replay is no different from a network delay.
    */
-  #mayAccept(slot: number, { datagram, from, at }: CapturedDatagram): boolean {
+  #mayAccept(machine: number, { datagram, from, at }: CapturedDatagram): boolean {
     const isForAll = datagram.subarray(RECEIVER_OFFSET, RECEIVER_OFFSET + SESSION_BYTES).every((
       byte,
     ) => byte === 0);
-    return isForAll && slot !== from && this.#startedAt[slot]! < at;
+    return isForAll && machine !== from && this.#startedAt[machine]! < at;
   }
 
   #forge(datagram: Uint8Array, attack: typeof ATTACKS[number]): Uint8Array {
     const { random } = this.#options;
     if (attack === "modify") {
-      const at = random.below(datagram.length);
-      return datagram.with(at, datagram[at]! ^ (1 << random.below(8)));
+      const byteIndex = random.below(datagram.length);
+      return datagram.with(byteIndex, datagram[byteIndex]! ^ (1 << random.below(8)));
     }
     if (attack === "truncate") return datagram.subarray(0, random.below(datagram.length));
     if (attack !== "forge") return datagram;

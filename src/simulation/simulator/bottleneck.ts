@@ -3,7 +3,7 @@
 import type { Millis } from "../../base/process.ts";
 import type { Micros } from "./virtual_time.ts";
 
-/** The IPv6 and UDP headers of a datagram. */
+/** The combined size of a datagram's IPv6 and UDP headers. */
 export const IP_UDP_HEADER_BYTES = 48;
 
 export interface LinkCapacity {
@@ -20,10 +20,10 @@ export interface LinkCapacity {
 /** The queues of all links. */
 export class LinkQueues {
   readonly #capacity: LinkCapacity;
-  /** For each link, when the last queued packet will have left. */
+  /** For each link, the time at which its queue becomes empty. */
   readonly #busyUntil: Float64Array;
 
-  /** Creates `links` links with the same capacity. */
+  /** Creates `linkCount` links with the same capacity. */
   constructor(linkCount: number, capacity: LinkCapacity) {
     this.#capacity = capacity;
     this.#busyUntil = new Float64Array(linkCount);

@@ -46,7 +46,7 @@ export class CubicWindow {
   }
 
   /** Handles an acknowledged segment. Times are in seconds. */
-  onAck(now: number, roundTrip: number): void {
+  onAck(now: number, rttSeconds: number): void {
     if (this.isInSlowStart) {
       this.#segments++;
       return;
@@ -59,7 +59,7 @@ export class CubicWindow {
       this.#segments = Math.max(this.#segments, this.#renoWindow);
       return;
     }
-    const target = Math.min(1.5 * this.#segments, curve(elapsed + roundTrip));
+    const target = Math.min(1.5 * this.#segments, curve(elapsed + rttSeconds));
     this.#segments += Math.max(0, target - this.#segments) / this.#segments;
   }
 
@@ -90,7 +90,10 @@ export class CubicWindow {
   }
 }
 
-/** Uses Newton's method, because `Math.cbrt` may differ between engines. */
+/**
+ * Computes a cube root by Newton's method, because `Math.cbrt` may differ between JavaScript
+ * engines.
+ */
 function cubeRoot(value: number): number {
   if (value === 0) return 0;
   let root = Math.max(1, value);

@@ -8,10 +8,10 @@ import type { FaultKind, FaultSpan } from "../../history/network_trace.ts";
 import type { Link } from "./fault_schedule.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 
-/** The faults during which no process runs. */
+/** The kinds of fault during which a machine has no running process. */
 const DOWNTIME_KINDS = ["late", "crash", "leave"] as const;
 
-/** Limits memory; reports show far fewer spans. */
+/** Limits memory use. Reports show far fewer spans than this. */
 const MAX_SPANS = 10_000;
 
 export class FaultSpans {

@@ -80,7 +80,7 @@ export const PARTITION_KNOBS = {
   ),
 };
 
-/** Paused, crashed and slow processes. A paused process neither receives nor runs its timers. */
+/** Paused, crashed and slow processes. A paused process doesn't receive datagrams or run timers. */
 export const PROCESS_KNOBS = {
   pauses: fault("--pauses", FAULT_COUNT, 0, "How often a process is paused, as by SIGSTOP"),
   pauseMaxMs: fault("--pause-max", DURATION, 2000, "Longest pause"),
@@ -104,7 +104,7 @@ export type Faults = FaultValues<typeof COMMON_KNOBS>;
 /** A network with a delay of one millisecond and no faults. */
 export const NO_FAULTS: Faults = faultDefaults(COMMON_KNOBS);
 
-/** Further faults of nodes that restart, and that have their own clocks. */
+/** Additional faults for nodes that can restart and have their own clocks. */
 export const MACHINE_KNOBS = {
   leaves: fault("--leaves", FAULT_COUNT, 0, "How often a node leaves gracefully"),
   downMaxMs: fault(
@@ -113,7 +113,7 @@ export const MACHINE_KNOBS = {
     1000,
     "Longest time until a node that crashed or left is restarted",
   ),
-  /** A cut lasts for up to `partitionMaxMs`. */
+  /** Each link cut lasts for up to `partitionMaxMs`. */
   linkCuts: fault(
     "--link-cuts",
     FAULT_COUNT,
@@ -126,7 +126,7 @@ export const MACHINE_KNOBS = {
     "--late-max",
     DURATION,
     0,
-    "Longest time by which a node's timers fire late",
+    "Longest delay with which a node's timers fire",
   ),
 };
 
@@ -150,10 +150,13 @@ export const FAULT_PERIOD_KNOB = setting(
   "How long faults occur; after that, everything heals",
 );
 
-/** Faults last at least this long, even if processes multicast as fast as they can. */
+/** The minimum fault period, which applies even if processes multicast as fast as they can. */
 const MIN_FAULT_PERIOD_MS = 100;
 
-/** Returns a fault period that lasts about as long as the load. Later faults would have no effect. */
+/**
+ * Returns a fault period that lasts about as long as the processes send messages. Later faults
+ * would have no effect.
+ */
 export function defaultFaultPeriodMs(
   { messages, intervalMinMs, intervalMaxMs }: {
     messages: number;
@@ -167,10 +170,10 @@ export function defaultFaultPeriodMs(
 
 /** The number of faults that occurred in a run. The keys are part of the JSON output. */
 export interface FaultCounts {
-  /** Datagrams lost by `lossRate`. */
+  /** Datagrams lost at random, according to `lossRate`. */
   lost: number;
   duplicated: number;
-  /** Datagrams that arrived after one that the same process had sent later. */
+  /** Datagrams that were overtaken by a later datagram from the same process. */
   reordered: number;
   /** Datagrams that an attacker tampered with or replayed. */
   forged: number;
@@ -180,11 +183,11 @@ export interface FaultCounts {
   partitions: number;
   /** Datagrams lost to a partition. */
   cut: number;
-  /** Datagrams that waited for the end of a clog. */
+  /** Datagrams that were delayed by a clogged link. */
   clogged: number;
   /** Datagrams lost because the queue of a link or a slow receiver's buffer was full. */
   overflowed: number;
-  /** Datagrams dropped because they exceeded a link's MTU. */
+  /** Datagrams dropped because they exceeded a link's MTU. The name is part of the JSON output. */
   swallowed: number;
 }
 

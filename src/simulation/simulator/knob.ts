@@ -2,8 +2,9 @@
  * Declares the knobs of a simulator: its tunable parameters. One declaration gives a knob's type,
  * default, command-line option and help text.
  *
- * A table of knobs is keyed by the fields of the run that they set, in the order of the help.
- * Declarations are plain data; `simulation/cli/knobs.ts` derives the option parsers from them.
+ * A table of knobs is keyed by the fields of the run that they set. The help lists the knobs in
+ * table order. Declarations are plain data; `simulation/cli/knobs.ts` derives the option parsers
+ * from them.
  *
  * ```ts
  * import { count, fault, faultDefaults, type FaultValues, SHARE } from "./knob.ts";
@@ -71,7 +72,7 @@ export function duration(minMs: Millis, maxMs: Millis): ValueKind<Millis> {
   return { type: "duration", minMs, maxMs };
 }
 
-/** A duration, or null for the keyword `off`. */
+/** A duration, or null if the user gives the keyword passed as `off`. */
 export function durationOr(off: string, minMs: Millis, maxMs: Millis): ValueKind<Millis | null> {
   return { type: "duration", minMs, maxMs, off };
 }
@@ -90,7 +91,7 @@ export function someOf<const Choice extends string>(
 /** How many times a fault occurs in the fault period. */
 export const FAULT_COUNT = count(0, 1000);
 export const DURATION = duration(0, HOUR_MS);
-/** For timers that repeat: with a period of zero, virtual time would not advance. */
+/** The period of a repeating timer. It must be positive, or virtual time would not advance. */
 export const POSITIVE_DURATION = duration(1, HOUR_MS);
 /** The length of a phase of the run. */
 export const PERIOD = duration(0, 24 * HOUR_MS);
@@ -109,7 +110,7 @@ export const PLANNED_CUTS: ValueKind<FaultPlan["cuts"]> = { type: "planned-cuts"
 
 export type Flag = `--${string}`;
 
-/** A knob's option, or its option followed by a former name that is still accepted. */
+/** A knob's flag, or a pair of its flag and a former flag that is still accepted. */
 type FlagNames<F extends Flag> = F | readonly [flag: F, former: Flag];
 
 /**
@@ -129,7 +130,7 @@ export interface Knob<T = unknown, F extends Flag = Flag, S extends KnobScope = 
   readonly kind: ValueKind<T>;
   /** Undefined for optional knobs. */
   readonly default: T | undefined;
-  /** The help appends the default, unless this text states it as `(default: ...)`. */
+  /** The help text. The default is appended to it, unless it already contains `(default: ...)`. */
   readonly help: string;
 }
 
@@ -158,7 +159,7 @@ export function setting<T, F extends Flag>(
   return { scope: "setting", ...splitNames(names), kind, default: defaultValue, help };
 }
 
-/** Declares a field that the run may omit. Its help must state what applies then. */
+/** Declares a field that the run may omit. `help` must say what happens if the field is omitted. */
 export function optional<T, F extends Flag>(
   names: FlagNames<F>,
   kind: ValueKind<T>,
@@ -167,7 +168,7 @@ export function optional<T, F extends Flag>(
   return { scope: "optional", ...splitNames(names), kind, default: undefined, help };
 }
 
-/** Declares the two fields `KEYMinMs` and `KEYMaxMs` of the run. */
+/** Declares two fields of the run, named by the knob's key followed by `MinMs` and `MaxMs`. */
 export function range<F extends Flag>(
   names: FlagNames<F>,
   defaultValue: Interval,

@@ -1,6 +1,6 @@
-/** Holds back the work of a simulated process while it is paused, and drops it after a crash. */
+/** Queues the actions of a simulated process while it is paused, and drops them after a crash. */
 export class PauseGate {
-  /** The work that is held back, in order; null while the process runs. */
+  /** The actions queued during the pause, in order; null if the process is not paused. */
   #queuedActions: (() => void)[] | null = null;
   #isCrashed = false;
 
@@ -19,14 +19,14 @@ export class PauseGate {
     else this.#queuedActions.push(action);
   }
 
-  /** Returns false if the process was already paused. */
+  /** Pauses the process. Returns false if it was already paused. */
   pause(): boolean {
     if (this.#queuedActions !== null) return false;
     this.#queuedActions = [];
     return true;
   }
 
-  /** Runs the queued work. */
+  /** Ends the pause, and runs the queued actions. */
   resume(): void {
     const queuedActions = this.#queuedActions ?? [];
     this.#queuedActions = null;

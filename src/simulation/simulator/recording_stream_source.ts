@@ -1,7 +1,7 @@
 /**
- * Records and replays a run's random numbers without its seed, as the initial generator state of
- * each stream. That state determines the whole stream, however many numbers a changed protocol
- * draws.
+ * Records a run's random numbers as the initial generator state of each stream, so that the run can
+ * be replayed without its seed. That state determines the whole stream, so replay works even if a
+ * changed protocol draws more numbers.
  *
  * The generator is xoshiro128** 1.1, as in `xoshiro128.ts`.
  */
@@ -30,7 +30,7 @@ export class RecordingStreamSource implements StreamSource {
     this.#savedStates = savedStates;
   }
 
-  /** The streams that the run has used so far. */
+  /** The initial states of the streams that the run has used so far. */
   get recordedStates(): StreamStates {
     return Object.fromEntries(this.#recordedStates);
   }

@@ -17,7 +17,7 @@ export class MachineClock {
   readonly #time: VirtualTime;
   readonly #rate: number;
   #offsetMs: Millis;
-  /** Since when the clock has been stopped; null while it runs. */
+  /** The virtual time at which the clock was stopped; null while it runs. */
   #stoppedSince: Millis | null = null;
 
   constructor(time: VirtualTime, rate: number, offsetMs: Millis) {
@@ -39,7 +39,7 @@ export class MachineClock {
     this.#stoppedSince ??= this.#time.nowMs;
   }
 
-  /** Restarts the clock. Returns how much time it has missed. */
+  /** Restarts the clock. Returns how far it would have advanced while it was stopped. */
   resume(): Millis {
     const missedMs = (this.#time.nowMs - (this.#stoppedSince ?? this.#time.nowMs)) * this.#rate;
     this.#offsetMs -= missedMs;
@@ -74,13 +74,13 @@ interface MachineWorld {
   readonly spans: FaultSpans;
   /** Called when a process has started on a machine. */
   onProcessStart(process: ProcessId): void;
-  /** Reports an error that the history doesn't show. */
+  /** Reports an invariant violation that the checkers can't detect from the history. */
   reportDefect(description: string): void;
 }
 
 /** A running process. */
 export interface MachineProcess<Node> {
-  /** The real protocol. */
+  /** The protocol node, which is the same code as in production. */
   readonly node: Node;
   /** The deadline of the current timer, by the machine's clock; Infinity if no timer is set. */
   tickAt: Millis;
@@ -111,9 +111,7 @@ export class SimulatedMachine<
   /** The input that arrived during a pause, in order. */
   #bufferedInputs: (() => void)[] = [];
   #bufferedBytes = 0;
-  /**
-   * The number of times that the timer has fired since `#tickWindowStart`, within a millisecond.
-   */
+  /** How often the timer has fired in the millisecond that started at `#tickWindowStart`. */
   #tickCount = 0;
   #tickWindowStart: Millis = 0;
 
@@ -154,7 +152,7 @@ export class SimulatedMachine<
 
   /** Lets the process catch up after a pause. */
   protected catchUp(): void {
-    // Timers may fire before or after the waiting input is read.
+    // Timers may fire before or after the buffered input is read.
     if (this.random.chance(0.5)) this.#tick();
     while (this.#bufferedInputs.length > 0 && !this.isPaused) this.#bufferedInputs.shift()!();
     if (this.#bufferedInputs.length === 0) this.#bufferedBytes = 0;
@@ -225,8 +223,8 @@ export class SimulatedMachine<
   }
 
   /**
-   * Returns whether a deadline needs a new timer although one is set. An early timer is harmless,
-   * because the deadline is read again when it fires.
+   * Returns whether `deadline` needs a new timer, given that the current timer is set for `tickAt`.
+   * An early timer is harmless, because the deadline is read again when the timer fires.
    */
   protected needsTimer(deadline: Millis, tickAt: Millis): boolean {
     return deadline < tickAt;

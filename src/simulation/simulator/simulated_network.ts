@@ -13,7 +13,7 @@ export interface SimulatedLink {
   /** The one-way delay is uniform in `delayMs ± jitterMs`. */
   readonly delayMs: Millis;
   readonly jitterMs: Millis;
-  /** Probabilities that apply until the network heals, like those of the faults. */
+  /** Fault probabilities. Like the run's fault rates, they apply until the network heals. */
   readonly lossRate: number;
   readonly duplicateRate: number;
   readonly reorderRate: number;
@@ -39,8 +39,8 @@ export interface SimulatedNetworkOptions {
 }
 
 /**
- * The outcome of sending a datagram: `cut` by a partition, `lost`, `passed`, or duplicated
- * (`doubled`).
+ * The outcome of sending a datagram: dropped by a partition (`cut`), dropped for another reason
+ * (`lost`), transmitted once (`passed`), or duplicated (`doubled`).
  */
 export type TransmitOutcome = "cut" | "lost" | "passed" | "doubled";
 
@@ -52,7 +52,7 @@ export class SimulatedNetwork {
   readonly #meanExtraDelayMs: Millis;
   /** The link from p to q is at `p * size + q`; null without a topology. */
   readonly #links: readonly SimulatedLink[] | null;
-  /** The number of partitions that cut each link, with the same index. */
+  /** The number of partitions that cut each link, indexed like `#links`. */
   readonly #cutCounts: Uint8Array;
   /** When each link's clog ends. */
   readonly #cloggedUntil: Float64Array;
@@ -85,8 +85,8 @@ export class SimulatedNetwork {
   }
 
   /**
-   * Sends a datagram and returns the outcome. Calls `arrive` with the arrival time of each copy,
-   * and not at all if the datagram is lost.
+   * Sends a datagram and returns the outcome. Calls `arrive` with the arrival time of each copy.
+   * If the datagram is lost, `arrive` is not called.
    *
    * @param targetedLossRate An additional loss probability from a targeted fault.
    * @param bytes The size including all headers, if capacity is limited.
@@ -107,7 +107,9 @@ export class SimulatedNetwork {
       counts.cut++;
       return "cut";
     }
-    if (this.#occurs(faults.lossRate, topologyLink?.lossRate) || this.#occurs(targetedLossRate)) {
+    if (
+      this.#drawFault(faults.lossRate, topologyLink?.lossRate) || this.#drawFault(targetedLossRate)
+    ) {
       counts.lost++;
       return "lost";
     }
@@ -121,7 +123,7 @@ export class SimulatedNetwork {
       return "lost";
     }
     arrive(this.#drawArrivalTime(link, topologyLink, departure), false);
-    if (!this.#occurs(faults.duplicateRate, topologyLink?.duplicateRate)) return "passed";
+    if (!this.#drawFault(faults.duplicateRate, topologyLink?.duplicateRate)) return "passed";
     counts.duplicated++;
     arrive(this.#drawArrivalTime(link, topologyLink, departure), true);
     return "doubled";
@@ -153,7 +155,8 @@ export class SimulatedNetwork {
   }
 
   /**
-   * Stops all loss, duplication, reordering and clogs. Cuts remain until the caller undoes them.
+   * Stops all random loss, duplication, reordering and clogs. Links stay cut until the caller
+   * restores them.
    */
   heal(): void {
     this.#isHealed = true;
@@ -177,23 +180,23 @@ export class SimulatedNetwork {
       );
     }
     if (this.#meanExtraDelayMs > 0) delayMs += this.#random.exponential(this.#meanExtraDelayMs);
-    if (this.#occurs(reorderRate, topologyLink?.reorderRate)) {
+    if (this.#drawFault(reorderRate, topologyLink?.reorderRate)) {
       delayMs += this.#random.between(0, MAX_REORDER_DELAY_MS);
     }
     return delayMs;
   }
 
   /**
-   * Draws whether a fault occurs, for either of two independent causes. Draws no number if both
-   * rates are zero.
+   * Draws whether a fault occurs, given the run's rate and the link's rate, which are independent.
+   * Consumes no random number if both rates are zero.
    */
-  #occurs(rate: number, linkRate = 0): boolean {
+  #drawFault(rate: number, linkRate = 0): boolean {
     if (this.#isHealed || (rate === 0 && linkRate === 0)) return false;
     return this.#random.chance(rate + linkRate - rate * linkRate);
   }
 }
 
-/** Detects datagrams that arrive after one sent later over the same link. */
+/** Detects datagrams that were overtaken by a later datagram on the same link. */
 export class ReorderDetector {
   readonly #size: number;
   /** The highest datagram number that has arrived on each link. */
@@ -211,7 +214,7 @@ export class ReorderDetector {
     return this.#sentCount;
   }
 
-  /** Returns the number of a new datagram. */
+  /** Counts a sent datagram, and returns its sequence number. */
   nextNumber(): number {
     return ++this.#sentCount;
   }
@@ -227,7 +230,7 @@ export class ReorderDetector {
 
 /** A datagram as it is put on the network. */
 export interface SentDatagram {
-  /** Counted from 1. */
+  /** The sequence number, starting at 1. */
   readonly number: number;
   readonly from: ProcessId;
   readonly to: ProcessId;

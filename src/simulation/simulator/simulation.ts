@@ -6,7 +6,7 @@ import { VirtualTime } from "./virtual_time.ts";
 /** A discrete-event simulation that can be interrupted between two events. */
 export abstract class Simulation {
   readonly time = new VirtualTime();
-  /** Read before every event, so it must be cheap. */
+  /** Whether the run has ended. It is read before every event, so it must be cheap. */
   protected abstract readonly isOver: boolean;
 
   get virtualMs(): Millis {

@@ -5,7 +5,7 @@
 
 import { Random } from "../../base/random.ts";
 
-/** A source of PRNG streams that replaces the seed. */
+/** Supplies PRNG streams, as an alternative to deriving them from the seed. */
 export interface StreamSource {
   stream(labels: readonly number[]): Random;
 }

@@ -12,13 +12,13 @@ import type { VirtualTime } from "./virtual_time.ts";
 export const SEGMENT_BYTES = 1500;
 const ACKNOWLEDGEMENT_BYTES = 72;
 
-/** The shortest timeout, as in Linux. */
+/** The minimum retransmission timeout, as in Linux. */
 const MIN_RTO_MS: Millis = 200;
 const MAX_RTO_MS: Millis = 120_000;
 
 /**
- * Slow start ends when `MIN_RTT_SAMPLES` samples show that the round trip has grown by an eighth,
- * clamped to these bounds (HyStart; Ha and Rhee 2011).
+ * Slow start ends when `MIN_RTT_SAMPLES` samples show that the round-trip time has grown by an
+ * eighth. The required growth is clamped to the bounds below (HyStart; Ha and Rhee 2011).
  */
 const RTT_GROWTH_RATIO = 1 / 8;
 const MIN_RTT_GROWTH_MS: Millis = 4;
@@ -55,10 +55,10 @@ export class TcpFlow {
   readonly #inFlight = new Map<number, Millis>();
   readonly #lostSegments = new Set<number>();
   /** The send time of the most recently sent segment that has been acknowledged. */
-  #latestSentAt: Millis = -Infinity;
+  #latestAckedSentAt: Millis = -Infinity;
   /**
-   * When the window was last reduced. Losses of segments sent before then are the same congestion
-   * event.
+   * When the window was last reduced. Losses of segments sent before then belong to the same
+   * congestion event.
    */
   #reducedAt: Millis = -Infinity;
   #minRttMs: Millis = Infinity;
@@ -114,30 +114,30 @@ export class TcpFlow {
     const now = this.#time.nowMs;
     const { sentAt } = this.#arrivals[count - 1]!;
     this.#sampleRtt(now - sentAt);
-    if (this.#window.isInSlowStart) this.#checkSlowStart(sentAt);
+    if (this.#window.isInSlowStart) this.#maybeExitSlowStart(sentAt);
     for (; this.#ackedCount < count; this.#ackedCount++) {
       this.#markAcked(this.#arrivals[this.#ackedCount]!, now);
     }
     this.#restartTimer();
-    this.#findLosses();
+    this.#markLostSegments();
     this.#fillWindow();
   }
 
   #markAcked({ segment, sentAt }: Arrival, now: Millis): void {
-    this.#latestSentAt = Math.max(this.#latestSentAt, sentAt);
+    this.#latestAckedSentAt = Math.max(this.#latestAckedSentAt, sentAt);
     this.#lostSegments.delete(segment);
     if (!this.#inFlight.delete(segment) || sentAt <= this.#reducedAt) return;
     this.#window.onAck(now / 1000, this.#smoothedRttMs / 1000);
   }
 
   /**
-   * Declares a segment lost if it was sent more than the reordering window before an acknowledged
-   * one.
+   * Marks a segment as lost if an acknowledged segment was sent after it, by more than the
+   * reordering window.
    */
-  #findLosses(): void {
+  #markLostSegments(): void {
     const reorderWindowMs = this.#minRttMs / 4;
     for (const [segment, sentAt] of this.#inFlight) {
-      if (sentAt + reorderWindowMs >= this.#latestSentAt) return;
+      if (sentAt + reorderWindowMs >= this.#latestAckedSentAt) return;
       this.#inFlight.delete(segment);
       this.#lostSegments.add(segment);
       if (sentAt <= this.#reducedAt) continue;
@@ -157,7 +157,7 @@ export class TcpFlow {
   }
 
   /** Ends slow start when a queue builds up. */
-  #checkSlowStart(sentAt: Millis): void {
+  #maybeExitSlowStart(sentAt: Millis): void {
     const now = this.#time.nowMs;
     if (sentAt >= this.#roundStartedAt) {
       this.#roundStartedAt = now;
@@ -165,11 +165,11 @@ export class TcpFlow {
       this.#minRttInRoundMs = Infinity;
     }
     this.#minRttInRoundMs = Math.min(this.#minRttInRoundMs, now - sentAt);
-    const growthMs = Math.min(
+    const growthThresholdMs = Math.min(
       Math.max(MIN_RTT_GROWTH_MS, this.#minRttMs * RTT_GROWTH_RATIO),
       MAX_RTT_GROWTH_MS,
     );
-    const hasGrown = this.#minRttInRoundMs > this.#minRttMs + growthMs;
+    const hasGrown = this.#minRttInRoundMs > this.#minRttMs + growthThresholdMs;
     if (++this.#samplesInRound >= MIN_RTT_SAMPLES && hasGrown) this.#window.exitSlowStart();
   }
 

@@ -1,4 +1,4 @@
-/** Virtual time: instead of waiting for the next action, the clock jumps to its time. */
+/** Virtual time: instead of waiting, the clock jumps to the time of the next scheduled action. */
 
 import { DueQueue } from "../../base/due_queue.ts";
 import type { Millis } from "../../base/process.ts";
@@ -35,7 +35,7 @@ export class VirtualTime {
     return this.#eventCount;
   }
 
-  /** The hash of all action times and added values. */
+  /** The hash of the times of all actions run so far, and of the values passed to `addToTrace`. */
   get traceHash(): string {
     return this.#hash.hex;
   }
@@ -79,7 +79,9 @@ export class VirtualTime {
   }
 }
 
-/** A timer that can only be moved to an earlier time. Its owner sets it again when it fires. */
+/**
+ * A timer that can only be moved to an earlier time. After it fires, its owner must set it again.
+ */
 export class DeadlineTimer {
   readonly #time: VirtualTime;
   readonly #onFire: () => void;

@@ -1,6 +1,6 @@
 /**
- * Overrides single members of an object, such as a protocol for a planted bug, or a plan for a
- * saved run.
+ * Overrides individual members of an object, for example to plant a bug in a protocol, or to make a
+ * plan replay a saved run.
  */
 
 /** Returns a proxy that behaves like `original`, except for the members in `overrides`. */

@@ -11,8 +11,8 @@ import { Simulation } from "./simulation.ts";
 import { randomStream } from "./streams.ts";
 
 /**
- * The PRNG stream for faults. Each simulation has further streams under other numbers, so that
- * drawing from one doesn't affect the others.
+ * The label of the PRNG stream for faults. Each simulation uses other labels for its other streams,
+ * so that drawing from one stream doesn't affect the others.
  */
 const FAULT_STREAM = 2;
 
@@ -36,11 +36,16 @@ export interface WorldResult {
   readonly events: number;
   readonly virtualMs: Millis;
   readonly traceHash: string;
-  /** An error that the history doesn't show; null if there was none. */
+  /**
+   * An invariant violation that the checkers can't detect from the history; null if none occurred.
+   */
   readonly defect: string | null;
 }
 
-/** A simulation with a fault period, which ends on a defect or when a subclass calls `end`. */
+/**
+ * A simulation with a fault period. The simulation ends on an invariant violation, or when a
+ * subclass calls `end`.
+ */
 export class WorldSimulation<Options extends WorldOptions> extends Simulation {
   readonly options: Options;
   readonly spans = new FaultSpans(this.time);
@@ -59,7 +64,9 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
     this.random = randomStream(options, FAULT_STREAM);
   }
 
-  /** Ends the run because of an error that the history doesn't show. */
+  /**
+   * Ends the run because of an invariant violation that the checkers can't detect from the history.
+   */
   reportDefect(description: string): void {
     this.#defect ??= description;
     this.end();
@@ -81,10 +88,10 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
   }
 
   /** Schedules `count` faults at random times of the fault period. */
-  protected scheduleFaults(count: number, fault: () => void): void {
+  protected scheduleFaults(count: number, injectFault: () => void): void {
     for (let i = 0; i < count; i++) {
       this.time.at(this.random.between(0, this.options.faultPeriodMs), () => {
-        if (!this.isHealed) fault();
+        if (!this.isHealed) injectFault();
       });
     }
   }

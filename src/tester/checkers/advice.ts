@@ -9,7 +9,7 @@ import type { Millis } from "../../base/process.ts";
 import { crashedNodes, type RunRecord } from "../history/run_history.ts";
 import { formatAt, formatSeconds } from "./finding.ts";
 
-/** A message sent this long before a cut may still be in flight when the cut starts. */
+/** A message sent this long before a partition may still be in flight when the partition starts. */
 const IN_FLIGHT_MS = 200;
 
 /** Suggests why node `to` is missing data that node `from` has had since a given time. */
@@ -45,7 +45,10 @@ export function explainMissing(record: RunRecord, from: number, to: number, sinc
     "raise --settle";
 }
 
-/** Blames a restart of one of these nodes after a given time. Returns null if there was none. */
+/**
+ * Suggests a restart as the cause, if one of `nodes` restarted after `since`. Otherwise returns
+ * null.
+ */
 export function explainRestart(
   { plan }: RunRecord,
   nodes: readonly number[],
@@ -61,7 +64,7 @@ export function explainRestart(
     "state before it answers, and load it at init?";
 }
 
-/** Suggests why something happened twice. */
+/** Suggests why a message or request took effect twice. */
 export function explainDuplicate({ traffic: { duplicated } }: RunRecord): string {
   const cause = duplicated === 0
     ? "A message may be retransmitted, or arrive by two routes"

@@ -1,6 +1,6 @@
 /**
- * Checks a test run: whether the program followed the protocol, whether it answered, and whether
- * its answers were correct.
+ * Checks a test run: whether the program followed the protocol, whether it replied to requests, and
+ * whether its replies were correct.
  */
 
 import { briefJson, canonicalJson } from "../../base/json_text.ts";
@@ -86,8 +86,9 @@ export interface Claims {
 }
 
 /**
- * "right" passes and "wrong" fails. "inconclusive" means that no violation was found, but too
- * little happened to pass the program. These values appear in JSON output.
+ * "right" means that the program passed, and "wrong" that it failed. "inconclusive" means that no
+ * violation was found, but the run tested too little to pass the program. These values appear in
+ * JSON output.
  */
 export type Verdict = "right" | "wrong" | "inconclusive";
 
@@ -109,7 +110,7 @@ const PROTOCOL = {
  */
 const UNSUPPORTED_CODES: readonly unknown[] = [10, 12];
 
-/** If a smaller fraction of the requests succeeds, hardly anything has been tested. */
+/** The minimum fraction of requests that must succeed. Below it, the run has tested too little. */
 const MIN_SUCCESS_FRACTION = 0.1;
 
 const STILL_CONVERGING_ADVICE =
@@ -149,7 +150,7 @@ export function checkRun(record: RunRecord, claims: Claims): CheckResult {
   };
 }
 
-/** Returns the verdict if the run ended now. */
+/** Returns the verdict that the run would get if it ended now. */
 export function interimVerdict(record: RunRecord, claims: Claims): InterimVerdict {
   const { verdict, reason } = checkRun(record, claims);
   return verdict !== "wrong" ? "right" : reason!.mayResolve ? "unsettled" : "wrong";
@@ -181,7 +182,10 @@ function checkWorkload(record: RunRecord, claims: Claims): Finding[] {
   }
 }
 
-/** A program that rejects every request never gives a wrong answer, but it must not pass. */
+/**
+ * Checks that enough requests succeeded. Otherwise, a program could pass by rejecting every
+ * request, since it would never give a wrong reply.
+ */
 function checkAvailability(record: RunRecord, { availability, timeoutMs }: Claims): Finding {
   const shareText = `${Number((100 * availability).toFixed(3))}%`;
   const property = {
@@ -224,12 +228,12 @@ function checkAvailability(record: RunRecord, { availability, timeoutMs }: Claim
     const advice = "Is this the workload that the program was written for?";
     return createFinding(property, { sentence, advice, requests: [ofSameType.at(-1)!] });
   }
-  const successes = eligible.filter(({ outcome }) => outcome === "ok").length;
-  if (successes < MIN_SUCCESS_FRACTION * eligible.length) {
-    const shareText = `only ${successes} of ${plural(eligible.length, "request")} succeeded`;
+  const successCount = eligible.filter(({ outcome }) => outcome === "ok").length;
+  if (successCount < MIN_SUCCESS_FRACTION * eligible.length) {
+    const successText = `only ${successCount} of ${plural(eligible.length, "request")} succeeded`;
     return inconclusiveFinding(
       property,
-      `${shareText}; the last that didn't: ${describeOutcome(unsuccessful.at(-1)!)}`,
+      `${successText}; the last that didn't: ${describeOutcome(unsuccessful.at(-1)!)}`,
     );
   }
   return createFinding(property, null);

@@ -43,7 +43,7 @@ export function checkCounter(record: RunRecord, isUniform: boolean): Finding[] {
       VALIDITY,
       unanswered ?? firstViolation(findWrongSums(record, adds, isRequired, latest)),
     ),
-    createFinding(AGREEMENT, findDifference(record, latest)),
+    createFinding(AGREEMENT, findDisagreement(record, latest)),
   ];
 }
 
@@ -53,18 +53,18 @@ function* findOutOfRange(record: RunRecord, adds: readonly Request[]): Generator
   );
   let min = 0;
   let max = 0;
-  let next = 0;
+  let addCount = 0;
   for (const read of reads) {
-    for (; next < adds.length && adds[next]!.requestedAt <= read.answeredAt; next++) {
-      min += Math.min(0, deltaOf(adds[next]!));
-      max += Math.max(0, deltaOf(adds[next]!));
+    for (; addCount < adds.length && adds[addCount]!.requestedAt <= read.answeredAt; addCount++) {
+      min += Math.min(0, deltaOf(adds[addCount]!));
+      max += Math.max(0, deltaOf(adds[addCount]!));
     }
     const value = valueOf(read);
     if (value >= min && value <= max) continue;
     const bound = value > max ? `at most ${max}` : `at least ${min}`;
     yield {
       sentence: `n${read.node} showed ${value} ${formatAt(read.answeredAt)}, but the ${
-        plural(next, "add")
+        plural(addCount, "add")
       } until then can come to ${bound}, unless one is counted twice`,
       advice: explainDuplicate(record),
       requests: [read],
@@ -106,9 +106,9 @@ function explainWrongSum(
   isTooHigh: boolean,
 ): string {
   const { plan: { cuts, restarts }, traffic: { lost, cut, duplicated } } = record;
-  const onlyGrows = adds.every((add) => deltaOf(add) > 0);
+  const isGrowOnly = adds.every((add) => deltaOf(add) > 0);
   const mayBeMissing = lost + cut + restarts.length > 0;
-  if (onlyGrows ? isTooHigh : duplicated > 0 && !mayBeMissing) return explainDuplicate(record);
+  if (isGrowOnly ? isTooHigh : duplicated > 0 && !mayBeMissing) return explainDuplicate(record);
   const part = cuts[0]?.parts.find((side) => !side.includes(node));
   const from = restarts[0]?.process ?? part?.[0] ?? (node + 1) % record.nodes;
   const since = restarts.length > 0 ? 0 : cuts[0]?.fromMs ?? 0;
@@ -120,9 +120,9 @@ function explainWrongSum(
 }
 
 /**
- * Returns a predicate for whether a subset of the numbers has a given sum. Bit i of a bigint stands
- * for the lowest possible sum plus i. Equal numbers are taken in bundles of 1, 2, 4, ..., which can
- * make up any count.
+ * Returns a predicate for whether a subset of the numbers has a given sum. Bit i of `sums` is set
+ * if the lowest possible sum plus i is reachable. Equal numbers are added in bundles of 1, 2, 4,
+ * ..., which can be combined to form any count.
  */
 function createSubsetSumTest(numbers: readonly number[]): (sum: number) => boolean {
   const lowest = sumBy(numbers, (number) => Math.min(0, number));
@@ -136,7 +136,7 @@ function createSubsetSumTest(numbers: readonly number[]): (sum: number) => boole
   return (sum) => sum >= lowest && (sums >> BigInt(sum - lowest) & 1n) === 1n;
 }
 
-function findDifference(
+function findDisagreement(
   record: RunRecord,
   [firstRead, ...rest]: readonly Request[],
 ): Violation | null {

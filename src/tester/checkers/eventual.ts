@@ -19,7 +19,7 @@ export function requiredWritePredicate(
   return ({ outcome, node }) => outcome === "ok" && (isUniform || !crashed.has(node));
 }
 
-/** The final answers of the live nodes. */
+/** The replies of the live nodes to their final requests. */
 export interface FinalAnswers {
   /** The latest successful request of each node that has one. */
   readonly latest: readonly Request[];
@@ -27,7 +27,7 @@ export interface FinalAnswers {
   readonly unanswered: Violation | null;
 }
 
-/** Collects the answers to the final requests of a type. */
+/** Collects the replies to the final requests of one type. */
 export function collectFinalAnswers(record: RunRecord, type: string): FinalAnswers {
   const lastRequests = new Map<number, Request>();
   const lastSuccesses = new Map<number, Request>();
@@ -39,11 +39,11 @@ export function collectFinalAnswers(record: RunRecord, type: string): FinalAnswe
   const latest = allNodes(record).flatMap((node) => lastSuccesses.get(node) ?? []);
   const pending = lastRequests.values().find(({ node }) => !lastSuccesses.has(node));
   if (pending === undefined) return { latest, unanswered: null };
-  const answerText = pending.answer === null ? "no" : "only an error to a";
+  const replyText = pending.answer === null ? "no" : "only an error to a";
   return {
     latest,
     unanswered: {
-      sentence: `n${pending.node} answered ${answerText} ${type} ${formatRunEnd(record)}`,
+      sentence: `n${pending.node} answered ${replyText} ${type} ${formatRunEnd(record)}`,
       advice: "Is the node still waiting for a message that was lost?",
       requests: [pending],
       mayResolve: true,

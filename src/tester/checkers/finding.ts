@@ -8,14 +8,17 @@ export type Property =
   & Pick<Finding, "property" | "description">
   & Partial<Pick<Finding, "isPromised">>;
 
-/** `nodes`, `at` and `deliveries` are needed only if the requests don't locate the violation. */
+/**
+ * A violation of a property. `nodes`, `at` and `deliveries` are needed only if `requests` doesn't
+ * show where and when it happened.
+ */
 export interface Violation extends Partial<Pick<Witness, "nodes" | "at" | "deliveries">> {
-  /** Without a full stop. */
+  /** A description of the violation, without a final period. */
   readonly sentence: string;
   readonly advice?: string | null;
   /** The requests that show the violation. The last one makes it observable. */
   readonly requests: readonly Request[];
-  /** Whether the violation would disappear once the nodes catch up. */
+  /** Whether the violation may disappear once the nodes catch up. */
   readonly mayResolve?: boolean;
 }
 

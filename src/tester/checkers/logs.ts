@@ -27,7 +27,7 @@ const PROPERTIES = {
 
 type Entry = readonly [offset: number, message: unknown];
 
-/** A message at an offset, as observed in the answer to a send or a poll. */
+/** A message at an offset, as observed in the reply to a send or a poll. */
 interface Observation {
   readonly key: string;
   readonly offset: number;
@@ -35,19 +35,22 @@ interface Observation {
   readonly request: Request;
 }
 
-/** By key: the first observation of each offset that must survive, in offset order. */
+/**
+ * For each key, the first observation of each offset whose message must not be lost, in offset
+ * order.
+ */
 type Logs = ReadonlyMap<string, readonly Observation[]>;
 
 export function checkLogs(record: RunRecord, isUniform: boolean): Finding[] {
   const { requests } = record;
   const observations = requests.flatMap(extractObservations);
   const isRequired = requiredWritePredicate(record, isUniform);
-  const required = observations.filter(({ request }) => isRequired(request));
-  const logs = buildLogs(required);
+  const requiredObservations = observations.filter(({ request }) => isRequired(request));
+  const logs = buildLogs(requiredObservations);
   const violations: Record<keyof typeof PROPERTIES, Violation | null> = {
     integrity: firstViolation(findUnsent(record, observations)) ??
-      firstViolation(findDuplicates(record, required)),
-    uniqueness: firstViolation(findOffsetConflicts(required)),
+      firstViolation(findDuplicates(record, requiredObservations)),
+    uniqueness: firstViolation(findOffsetConflicts(requiredObservations)),
     order: firstViolation(findOutOfOrder(requests)),
     completeness: firstViolation(findGaps(requests.filter(isRequired), logs)),
     resumption: firstViolation(findSkippedOnResume(requests, logs)),
@@ -163,24 +166,24 @@ function* findOffsetConflicts(observations: readonly Observation[]): Generator<V
 function* findOutOfOrder(requests: readonly Request[]): Generator<Violation> {
   for (const poll of successfulRequests(requests, "poll")) {
     for (const [key, entries] of polledEntries(poll)) {
-      const from = readOffsets(poll.body)[key] ?? -Infinity;
+      const startOffset = readOffsets(poll.body)[key] ?? -Infinity;
       const index = entries.findIndex(([offset], i) =>
-        i === 0 ? offset < from : offset <= entries[i - 1]![0]
+        i === 0 ? offset < startOffset : offset <= entries[i - 1]![0]
       );
       if (index < 0) continue;
       const [offset, message] = entries[index]!;
       const detail = index === 0
-        ? `when it was asked to start at ${from}`
+        ? `when it was asked to start at ${startOffset}`
         : `after offset ${entries[index - 1]![0]}`;
       const sentence = `${describeObservation({ key, offset, message, request: poll })}, ${detail}`;
       yield { sentence, requests: [poll] };
     }
   }
-  const latest = new Map<string, Observation>();
+  const latestSends = new Map<string, Observation>();
   for (const send of successfulRequests(requests, "send").flatMap(extractObservations)) {
     const { request } = send;
-    const earlier = latest.get(`${request.client} ${send.key}`);
-    latest.set(`${request.client} ${send.key}`, send);
+    const earlier = latestSends.get(`${request.client} ${send.key}`);
+    latestSends.set(`${request.client} ${send.key}`, send);
     if (earlier === undefined || earlier.request.answeredAt > request.requestedAt) continue;
     if (earlier.offset <= send.offset) continue;
     yield {
@@ -195,18 +198,18 @@ function* findOutOfOrder(requests: readonly Request[]): Generator<Violation> {
 function* findGaps(requests: readonly Request[], logs: Logs): Generator<Violation> {
   for (const poll of successfulRequests(requests, "poll")) {
     for (const [key, entries] of polledEntries(poll)) {
-      const from = readOffsets(poll.body)[key];
-      const last = entries.at(-1)?.[0];
-      if (from === undefined || last === undefined) continue;
-      const polled = new Set(entries.map(([offset]) => offset));
+      const startOffset = readOffsets(poll.body)[key];
+      const lastOffset = entries.at(-1)?.[0];
+      if (startOffset === undefined || lastOffset === undefined) continue;
+      const polledOffsets = new Set(entries.map(([offset]) => offset));
       const skipped = logs.get(key)?.find(({ offset }) =>
-        offset >= from && offset < last && !polled.has(offset)
+        offset >= startOffset && offset < lastOffset && !polledOffsets.has(offset)
       );
       if (skipped === undefined) continue;
       yield {
         sentence:
           `${describeObservation(skipped)}, but n${poll.node} omitted it from a poll from offset ` +
-          `${from} to ${last} ${formatAt(poll.answeredAt)}`,
+          `${startOffset} to ${lastOffset} ${formatAt(poll.answeredAt)}`,
         advice: "A consumer moves on, and never gets it: does a poll stop at the first offset " +
           "whose message isn't there yet?",
         requests: [skipped.request, poll],
@@ -219,17 +222,22 @@ function* findSkippedOnResume(requests: readonly Request[], logs: Logs): Generat
   const commits = requestsOfType(requests, "commit_offsets").filter(({ outcome }) =>
     outcome !== "failed"
   );
-  const lists = successfulRequests(requests, "list_committed_offsets")
+  const listRequests = successfulRequests(requests, "list_committed_offsets")
     .sort((a, b) => a.answeredAt - b.answeredAt);
   const highestCommits = new Map<string, number>();
-  let next = 0;
-  for (const list of lists) {
-    for (; next < commits.length && commits[next]!.requestedAt <= list.answeredAt; next++) {
-      for (const [key, offset] of Object.entries(readOffsets(commits[next]!.body))) {
+  let nextCommitIndex = 0;
+  for (const listRequest of listRequests) {
+    for (
+      ;
+      nextCommitIndex < commits.length &&
+      commits[nextCommitIndex]!.requestedAt <= listRequest.answeredAt;
+      nextCommitIndex++
+    ) {
+      for (const [key, offset] of Object.entries(readOffsets(commits[nextCommitIndex]!.body))) {
         highestCommits.set(key, Math.max(offset, highestCommits.get(key) ?? offset));
       }
     }
-    for (const [key, listedOffset] of Object.entries(readOffsets(list.answer))) {
+    for (const [key, listedOffset] of Object.entries(readOffsets(listRequest.answer))) {
       const committedUpTo = highestCommits.get(key) ?? -Infinity;
       const skipped = logs.get(key)?.find(({ offset }) =>
         offset > committedUpTo && offset < listedOffset
@@ -237,11 +245,11 @@ function* findSkippedOnResume(requests: readonly Request[], logs: Logs): Generat
       if (skipped === undefined) continue;
       yield {
         sentence:
-          `n${list.node} reported ${formatAt(list.answeredAt)} that log ${
+          `n${listRequest.node} reported ${formatAt(listRequest.answeredAt)} that log ${
             briefJson(key)
           } is committed ` +
           `up to ${listedOffset}, but no client had committed offset ${skipped.offset}`,
-        requests: [skipped.request, list],
+        requests: [skipped.request, listRequest],
       };
     }
   }

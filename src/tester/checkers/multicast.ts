@@ -5,8 +5,9 @@
  * A message counts as multicast when its request is written to the node. Any delivery that the node
  * had reported by then certainly happened earlier, so no false causality is inferred.
  *
- * A crashed node has no obligations. Its deliveries bind the others only if the program claims to
- * be uniform, but they are always causes of its own messages (Hadzilacos and Toueg 1994).
+ * A crashed node is not required to deliver anything. The other nodes must match its deliveries
+ * only if the program claims to be uniform. However, those deliveries always causally precede the
+ * crashed node's later messages (Hadzilacos and Toueg 1994).
  */
 
 import { briefJson } from "../../base/json_text.ts";
@@ -67,18 +68,20 @@ export interface CheckedDeliveries {
 export function checkDeliveries(record: RunRecord, isUniform: boolean): CheckedDeliveries {
   const crashed = crashedNodes(record);
   const noNodes = new Set<number>();
-  const nonBinding = isUniform ? noNodes : crashed;
+  const exemptNodes = isUniform ? noNodes : crashed;
   const run = buildJournals(record, noNodes, noNodes);
-  const bindingRun = nonBinding.size === 0 ? run : buildJournals(record, nonBinding, nonBinding);
+  const runWithoutExemptNodes = exemptNodes.size === 0
+    ? run
+    : buildJournals(record, exemptNodes, exemptNodes);
   // All journals are complete, but only live nodes have to deliver everything.
-  const completeResult = checkRun(bindingRun);
+  const completeResult = checkRun(runWithoutExemptNodes);
   const checkResult = crashed.size === 0
     ? completeResult
-    : checkRun({ ...bindingRun, incomplete: crashed });
+    : checkRun({ ...runWithoutExemptNodes, incomplete: crashed });
   const { validity, agreement } = checkResult.verdicts;
   const verdicts = { ...completeResult.verdicts, validity, agreement };
-  if (bindingRun !== run) {
-    const causalIndex = new MessageIndex(buildJournals(record, nonBinding, noNodes));
+  if (runWithoutExemptNodes !== run) {
+    const causalIndex = new MessageIndex(buildJournals(record, exemptNodes, noNodes));
     verdicts.causal = checkCausal(
       causalIndex,
       causalIndex.logs.filter(({ process }) => !crashed.has(process)),
@@ -98,12 +101,16 @@ export function checkMulticast(
   isUniform: boolean,
 ): Finding[] {
   const { verdicts } = checkDeliveries(record, isUniform).checkResult;
-  const promised = new Set<string>(["integrity", "validity", "agreement", ...orders]);
-  if (promised.has("causal")) promised.add("fifo");
+  const promisedProperties = new Set<string>(["integrity", "validity", "agreement", ...orders]);
+  if (promisedProperties.has("causal")) promisedProperties.add("fifo");
   return (Object.keys(DESCRIPTIONS) as Property[]).map((property) => {
     const { witness } = verdicts[property];
     return createFinding(
-      { property, description: DESCRIPTIONS[property], isPromised: promised.has(property) },
+      {
+        property,
+        description: DESCRIPTIONS[property],
+        isPromised: promisedProperties.has(property),
+      },
       (property === "integrity" ? findUnknownMessage(record) : null) ??
         (witness && toViolation(record, witness)) ??
         (property === "validity" ? findUnanswered(record) : null),
@@ -111,7 +118,10 @@ export function checkMulticast(
   });
 }
 
-/** Returns the time until the last delivery, for each message that all live nodes delivered. */
+/**
+ * Returns the time from the request to the last delivery, for each message that all live nodes
+ * delivered.
+ */
 export function lastDeliveryLatencies(record: RunRecord): number[] {
   const crashed = crashedNodes(record);
   const requests = requestsByMessage(record);
@@ -136,36 +146,36 @@ function parseSeq({ body }: Request): number {
 /**
  * Builds a journal for each node.
  *
- * @param nonBinding The nodes whose deliveries don't prove that a message was multicast.
- * @param omitted The nodes whose deliveries are omitted.
+ * @param exemptNodes The nodes whose deliveries don't prove that a message was multicast.
+ * @param omittedNodes The nodes whose deliveries are omitted from the journals.
  */
 function buildJournals(
   record: RunRecord,
-  nonBinding: ReadonlySet<number>,
-  omitted: ReadonlySet<number>,
+  exemptNodes: ReadonlySet<number>,
+  omittedNodes: ReadonlySet<number>,
 ): Run {
   const journals = new Map(allNodes(record).map((node) => [node, new Journal(node)]));
   const requests = requestsByMessage(record);
-  const delivered = new Set(
-    record.deliveries.filter(({ node }) => !nonBinding.has(node)).map(({ message }) => message),
+  const deliveredMessages = new Set(
+    record.deliveries.filter(({ node }) => !exemptNodes.has(node)).map(({ message }) => message),
   );
   const crashed = crashedNodes(record);
-  let next = 0;
+  let nextDeliveryIndex = 0;
   const deliverUpTo = (end: number) => {
-    for (; next < end; next++) {
-      const { node, message, at } = record.deliveries[next]!;
+    for (; nextDeliveryIndex < end; nextDeliveryIndex++) {
+      const { node, message, at } = record.deliveries[nextDeliveryIndex]!;
       const request = requests.get(message);
-      if (request === undefined || omitted.has(node)) continue;
+      if (request === undefined || omittedNodes.has(node)) continue;
       journals.get(node)!.deliver(request.node, parseSeq(request), NaN, at);
     }
   };
   for (const request of record.requests) {
     const { node, body, outcome, answer, requestedAt, deliveriesBefore } = request;
     deliverUpTo(deliveriesBefore);
-    // After an error, the message may not have been multicast. The same is true without an answer,
-    // but only a crashed node is allowed not to answer.
+    // After an error reply, the message may not have been multicast. The same is true if there was
+    // no reply, but only a crashed node is excused from replying.
     const isRequired = outcome === "ok" || answer === null && !crashed.has(node);
-    if (isRequired || outcome === "unknown" && delivered.has(body.message)) {
+    if (isRequired || outcome === "unknown" && deliveredMessages.has(body.message)) {
       journals.get(node)!.multicast(parseSeq(request), NaN, requestedAt, -1);
     }
   }
@@ -173,7 +183,7 @@ function buildJournals(
   return { processes: record.nodes, journals, incomplete: new Set() };
 }
 
-/** Finds a delivery of something that isn't the name of any message. */
+/** Finds a delivery whose message doesn't match any multicast request. */
 function findUnknownMessage(record: RunRecord): Violation | null {
   const requests = requestsByMessage(record);
   const index = record.deliveries.findIndex(({ message }) => !requests.has(message));
@@ -193,8 +203,8 @@ function findUnknownMessage(record: RunRecord): Violation | null {
 }
 
 /**
- * Finds an unanswered request. A node that doesn't answer gets no more requests, so it would
- * otherwise pass trivially.
+ * Finds a request that got no reply. A node that doesn't reply gets no more requests, so without
+ * this check it would pass trivially.
  */
 function findUnanswered(record: RunRecord): Violation | null {
   const crashed = crashedNodes(record);

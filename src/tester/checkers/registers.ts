@@ -12,7 +12,7 @@ const LINEARIZABILITY = {
     "Each request appears to take effect at one instant before its answer, as on a single copy",
 };
 
-const KEY_DOES_NOT_EXIST = 20;
+const KEY_DOES_NOT_EXIST_CODE = 20;
 
 export function checkRegisters(record: RunRecord): Finding[] {
   const requests = new Map(record.requests.map((request) => [toOperation(request), request]));
@@ -40,7 +40,8 @@ export function checkRegisters(record: RunRecord): Finding[] {
 }
 
 /**
- * Times are rounded outwards to tenths of a millisecond, which is easier to read and never
+ * Converts a request to an operation for the checker. The start is rounded down and the end is
+ * rounded up to tenths of a millisecond, which is easier to read and never makes the check
  * stricter.
  */
 function toOperation(request: Request): Operation {
@@ -54,7 +55,7 @@ function toOperation(request: Request): Operation {
   };
   const hasSucceeded = outcome === "ok" && answer!.type !== "error";
   if (body.type === "write") return { ...commonFields, op: "put", value: body.value };
-  if (body.type === "read" || answer?.code === KEY_DOES_NOT_EXIST) {
+  if (body.type === "read" || answer?.code === KEY_DOES_NOT_EXIST_CODE) {
     return { ...commonFields, op: "get", value: hasSucceeded ? answer!.value : null };
   }
   const result = outcome === "ok" ? { result: hasSucceeded } : {};

@@ -24,7 +24,7 @@ export interface SetSchema {
   /** The type of the request that adds an element, and the field that holds the element. */
   readonly addType: string;
   readonly elementField: string;
-  /** The field of a read's answer that holds the elements. */
+  /** The field of a read's reply that holds the elements. */
   readonly readField: string;
 }
 
@@ -45,7 +45,10 @@ const AGREEMENT = {
   property: "agreement",
   description: "Eventually, all nodes have every element that any node returned",
 };
-/** Not promised, because Maelstrom allows duplicates and programs written for it return them. */
+/**
+ * This property is optional, because Maelstrom allows duplicates, and programs written for
+ * Maelstrom return them.
+ */
 const UNIQUENESS = {
   property: "uniqueness",
   description: "No read contains duplicates",
@@ -75,7 +78,7 @@ export function checkSet(record: RunRecord, schema: SetSchema, isUniform: boolea
   const set = new ObservedSet(record, schema);
   const isRequired = requiredWritePredicate(record, isUniform);
   const { latest, unanswered } = collectFinalAnswers(record, "read");
-  const acknowledged = new Map([...set.adds].filter(([, add]) => isRequired(add)));
+  const acknowledgedAdds = new Map([...set.adds].filter(([, add]) => isRequired(add)));
   const firstReads = new Map<unknown, Request>();
   for (const read of set.reads.filter(isRequired)) {
     for (const element of set.elementsOf(read)) {
@@ -85,14 +88,14 @@ export function checkSet(record: RunRecord, schema: SetSchema, isUniform: boolea
   const firstMissing = (required: ReadonlyMap<unknown, Request>, verb: string) =>
     firstViolation(findMissing(record, set, latest, required, verb));
   return [
-    createFinding(INTEGRITY, firstViolation(findUnadded(set))),
-    createFinding(VALIDITY, unanswered ?? firstMissing(acknowledged, "acknowledged")),
+    createFinding(INTEGRITY, firstViolation(findUnexpectedElements(set))),
+    createFinding(VALIDITY, unanswered ?? firstMissing(acknowledgedAdds, "acknowledged")),
     createFinding(AGREEMENT, firstMissing(firstReads, "showed")),
     createFinding(UNIQUENESS, firstViolation(findDuplicates(record, set))),
   ];
 }
 
-function* findUnadded(set: ObservedSet): Generator<Violation> {
+function* findUnexpectedElements(set: ObservedSet): Generator<Violation> {
   for (const read of set.reads) {
     for (const element of set.elementsOf(read)) {
       const add = set.adds.get(element);
@@ -133,14 +136,14 @@ function* findMissing(
     if (missing.length === 0) continue;
     const [element, { node, answeredAt }] = missing[0]!;
     const othersText = missing.length === 1 ? "" : ` and ${plural(missing.length - 1, "other")}`;
-    const origin = set.adds.get(element)!;
+    const addRequest = set.adds.get(element)!;
     yield {
       sentence:
         `n${node} ${verb} ${briefJson(element)} ${
           formatAt(answeredAt)
         }, but n${read.node} is missing ` +
         `it${othersText} ${formatRunEnd(record)}`,
-      advice: explainMissing(record, origin.node, read.node, origin.requestedAt),
+      advice: explainMissing(record, addRequest.node, read.node, addRequest.requestedAt),
       requests: [missing[0]![1], read],
       at: answeredAt,
       mayResolve: true,
@@ -163,15 +166,16 @@ function* findDuplicates(record: RunRecord, set: ObservedSet): Generator<Violati
 }
 
 /**
- * Returns, for each acknowledged element, how long after its acknowledgement the last read that
- * missed it started. Maelstrom calls this the stable latency. Final reads don't count, because they
- * come in rounds.
+ * Returns, for each acknowledged element, the time from its acknowledgement to the start of the
+ * last read that didn't return it. Maelstrom calls this the stable latency. Final reads are
+ * excluded, because they are sent in batches.
  */
 export function computeStaleTimes(record: RunRecord, schema: SetSchema): Millis[] {
   const set = new ObservedSet(record, schema);
   const adds = [...set.adds].filter(([, add]) => add.outcome === "ok");
   const staleMsByElement = new Map<unknown, Millis>();
-  // Go backwards from the last read, so that each element is examined only until a read misses it.
+  // Iterate backwards from the last read, so that each element is examined only until a read is
+  // found that doesn't contain it.
   let remaining = adds;
   for (const read of set.reads.filter(({ isFinal }) => !isFinal).reverse()) {
     const present = new Set(set.elementsOf(read));

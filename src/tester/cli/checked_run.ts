@@ -11,7 +11,7 @@ export interface CheckedRun extends RunResult, CheckResult {
   readonly test: SeededTest;
 }
 
-/** Runs and checks a test. Returns null if it is stopped. */
+/** Runs and checks a test. Returns null if `stop` is aborted. */
 export type Runner = (test: SeededTest, stop: AbortSignal) => Promise<CheckedRun | null>;
 
 /** Creates the runner for all runs of one test. */

@@ -1,4 +1,7 @@
-/** Generates random faults from a run's seed, as a plan that could also be written with options. */
+/**
+ * Generates random faults from a run's seed. The resulting plan could also be specified with
+ * command-line options.
+ */
 
 import type {
   FaultPlan,
@@ -15,30 +18,30 @@ export const FAULT_KINDS = ["cut", "stop", "crash", "restart"] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 /**
- * Faults and the gaps between them last a fraction of the run's length, or of this limit if the run
- * is longer.
+ * The durations of faults and of the gaps between them are fractions of the run's duration. For
+ * longer runs, they are fractions of this limit instead.
  */
 const MAX_SCALE_MS = 30_000;
 
 /** Generates consecutive faults, cycling through the kinds in a shuffled order. */
 export function generateFaults(
   kinds: readonly FaultKind[],
-  nodes: number,
-  timeMs: Millis,
+  nodeCount: number,
+  durationMs: Millis,
   random: Random,
 ): FaultPlan {
   const crashes: PointFault[] = [];
   const restarts: PointFault[] = [];
   const stops: IntervalFault[] = [];
   const cuts: PlannedPartition[] = [];
-  const scaleMs = Math.min(timeMs, MAX_SCALE_MS);
+  const scaleMs = Math.min(durationMs, MAX_SCALE_MS);
   const stepMs = scaleMs >= 500 ? 10 : 1;
   const drawDuration = (min: number, max: number) =>
     stepMs * Math.ceil(scaleMs * random.between(min, max) / stepMs);
   const shuffledKinds = shuffled(kinds, random);
-  let liveNodes = Array.from({ length: nodes }, (_, node) => node);
-  for (let faultIndex = 0, fromMs = drawDuration(0.02, 0.2); fromMs < timeMs; faultIndex++) {
-    const untilMs = Math.min(timeMs, fromMs + drawDuration(0.1, 0.3));
+  let liveNodes = Array.from({ length: nodeCount }, (_, node) => node);
+  for (let faultIndex = 0, fromMs = drawDuration(0.02, 0.2); fromMs < durationMs; faultIndex++) {
+    const untilMs = Math.min(durationMs, fromMs + drawDuration(0.1, 0.3));
     const [process = 0, ...otherNodes] = shuffled(liveNodes, random);
     const kind = shuffledKinds[faultIndex % shuffledKinds.length];
     if (kind === "stop") stops.push({ process, fromMs, untilMs });
@@ -54,9 +57,10 @@ export function generateFaults(
       crashes.push({ process, atMs: fromMs });
       restarts.push({ process, atMs: untilMs });
     }
-    // A majority must survive, or one of two nodes.
+    // A majority of the nodes must survive. As an exception, one node of two may crash.
     if (
-      kind === "crash" && (2 * otherNodes.length > nodes || nodes === 2 && otherNodes.length === 1)
+      kind === "crash" &&
+      (2 * otherNodes.length > nodeCount || nodeCount === 2 && otherNodes.length === 1)
     ) {
       crashes.push({ process, atMs: fromMs });
       liveNodes = otherNodes;

@@ -41,7 +41,7 @@ import { checkTest, inapplicableFlags } from "./test_settings.ts";
 /** One student's program for one workload, which is a cell of the results table. */
 export interface Submission {
   readonly name: string;
-  /** The column of the results table: the workload, and the options that the roster gives it. */
+  /** The column of the results table: the workload and its options from the roster. */
   readonly column: string;
   /** The command's working folder. */
   readonly folder: string;
@@ -74,7 +74,7 @@ function rosterSchema(columns: readonly Field[]): FileSchema<Field> {
   });
 }
 
-/** Parses the options that a line may have. */
+/** A dummy command that is used only to parse the options on a roster line. */
 const ROW_COMMAND = {
   usage: [],
   description: [],
@@ -111,15 +111,15 @@ export async function parseRoster(
 ): Promise<Submission[]> {
   const schema = rosterSchema(workload ? ["name", "command"] : ["name", "workload", "command"]);
   const submissions = new Map<string, Submission>();
-  const read = (entry: Entry<Field>) =>
+  const parseEntry = (entry: Entry<Field>) =>
     parseSubmissions(entry, dirname(path), workload, commonFlags);
-  const firstLines = new Map<string, number>();
-  for (const entry of await readEntries(text, path, schema, { check: read, warn })) {
+  const firstLineByName = new Map<string, number>();
+  for (const entry of await readEntries(text, path, schema, { check: parseEntry, warn })) {
     withErrorLocation(`${path}:${entry.line}`, () => {
       const command = entry.find("command") ?? "";
       if (/[^\\][,;]$/.test(command)) warn(describeTrailingSeparator(command, entry.line, path));
-      firstLines.getOrInsert(parseName(entry), entry.line);
-      for (const submission of read(entry)) {
+      firstLineByName.getOrInsert(parseName(entry), entry.line);
+      for (const submission of parseEntry(entry)) {
         const earlier = submissions.getOrInsert(
           `${submission.name}\n${submission.column}`,
           submission,
@@ -140,8 +140,8 @@ export async function parseRoster(
   if (!/[\r\n]/.test(text.trim()) && submissions.values().some(looksLikeJoinedLines)) {
     warn(`${path}: the file is one line: if it lists several programs, put each on its own line`);
   }
-  for (const { name } of submissions.values()) firstLines.delete(name);
-  for (const [name, line] of firstLines) {
+  for (const { name } of submissions.values()) firstLineByName.delete(name);
+  for (const [name, line] of firstLineByName) {
     warn(`${path}:${line}: ${quote(name)} has no program for ${workload}, and isn't graded`);
   }
   return [...submissions.values()];
@@ -201,12 +201,12 @@ function parseSubmissions(
   const folder = resolve(baseFolder, entry.find("folder") ?? ".");
   return workloads.filter((workload) => workload === (fixedWorkload ?? workload)).map(
     (workload) => {
-      const inapplicable = inapplicableFlags(commonFlags, workload).map((
+      const clearedFlags = inapplicableFlags(commonFlags, workload).map((
         field,
       ) => [field, undefined]);
       const test: TestSpec = {
         ...commonFlags,
-        ...Object.fromEntries(inapplicable),
+        ...Object.fromEntries(clearedFlags),
         ...Object.fromEntries(Object.entries(lineOptions).filter(([, value]) => isGiven(value))),
         workload,
         command: [program, ...args],
@@ -218,17 +218,20 @@ function parseSubmissions(
   );
 }
 
-/** Splits a command, first undoing the smart quotes and dashes of word processors. */
+/**
+ * Splits a command into words, after replacing the smart quotes and dashes of word processors with
+ * ASCII.
+ */
 function splitCommand(text: string): string[] {
   return shellSplit(
     text.replace(/[“”„]/g, '"').replace(/[‘’‚]/g, "'").replace(/(?<!\S)[–—]/g, "--"),
   );
 }
 
-/** Converts a usage error to a syntax error in the current line. */
-function asSyntaxError<T>(read: () => T): T {
+/** Calls `parse`, and rethrows a `UsageError` as a `SyntaxError` for the current roster line. */
+function asSyntaxError<T>(parse: () => T): T {
   try {
-    return read();
+    return parse();
   } catch (error) {
     throw error instanceof UsageError ? new SyntaxError(error.message) : error;
   }

@@ -37,7 +37,7 @@ interface Grade {
   readonly property: string | null;
   readonly sentence: string | null;
   readonly advice: string | null;
-  /** Lines that may explain the failure. */
+  /** Lines of the program's stderr that may explain the failure. */
   readonly stderr: readonly string[];
   readonly runs: number;
   readonly seed: number | null;
@@ -65,8 +65,8 @@ export async function runGrade(
     await loadTestTopology({ topology }, warn);
   }
   if (options.report !== undefined) await makeOutputFolder(options.report, "--report", terminal);
-  const pages = assignPages(submissions, options.report);
-  for (const page of pages.values()) await checkOutputFile(page);
+  const reportPaths = assignReportPaths(submissions, options.report);
+  for (const reportPath of reportPaths.values()) await checkOutputFile(reportPath);
   using signals = catchSignals({ terminal });
   terminal.print(
     `Grading ${plural(submissions.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
@@ -76,7 +76,7 @@ export async function runGrade(
     terminal.progress(`${grades.size} of ${submissions.length} are graded`);
   showProgress();
   await findInParallel(submissions, jobs, signals.stop, async (submission, stop) => {
-    const grade = await gradeSubmission(submission, pages.get(submission) ?? null, stop);
+    const grade = await gradeSubmission(submission, reportPaths.get(submission) ?? null, stop);
     if (stop.aborted) return null;
     const { name, column, folder, test: { workload } } = submission;
     grades.set(submission, grade);
@@ -85,12 +85,14 @@ export async function runGrade(
     return null;
   });
   terminal.result(formatGrades(submissions, grades, terminal));
-  await removeStalePages(pages, grades);
-  const unwrittenPages = [...pages].filter(([submission]) =>
+  await removeStaleReports(reportPaths, grades);
+  const missingReports = [...reportPaths].filter(([submission]) =>
     isReportMissing(grades.get(submission))
   );
-  for (const [, page] of unwrittenPages) terminal.error(`--report: Cannot write ${page}`);
-  if (unwrittenPages.length > 0) return signals.exitCode(EXIT_FAILURE);
+  for (const [, reportPath] of missingReports) {
+    terminal.error(`--report: Cannot write ${reportPath}`);
+  }
+  if (missingReports.length > 0) return signals.exitCode(EXIT_FAILURE);
   if (options.report !== undefined) terminal.print(`Reports: ${options.report}`);
   const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
   const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
@@ -98,26 +100,29 @@ export async function runGrade(
 }
 
 /**
- * Removes the old pages of programs that no longer run, which would contradict the table. If no
- * test could even start, all pages are kept.
+ * Removes old reports that this grading didn't overwrite, because they would contradict the table.
+ * If no test could even start, all reports are kept.
  */
-async function removeStalePages(
-  pages: ReadonlyMap<Submission, string>,
+async function removeStaleReports(
+  reportPaths: ReadonlyMap<Submission, string>,
   grades: ReadonlyMap<Submission, Grade>,
 ): Promise<void> {
   if (!grades.values().some(({ runs, verdict }) => runs > 0 || verdict !== "inconclusive")) return;
-  for (const [submission, page] of pages) {
-    if (grades.get(submission)?.report !== page) await rm(page, { force: true });
+  for (const [submission, reportPath] of reportPaths) {
+    if (grades.get(submission)?.report !== reportPath) await rm(reportPath, { force: true });
   }
 }
 
-/** A test that has finished a run should always have a report. */
+/** Returns whether a test finished at least one run but wrote no report, which it always should. */
 function isReportMissing(grade: Grade | undefined): boolean {
   return grade !== undefined && grade.runs > 0 && grade.report === null;
 }
 
 /** Assigns each test a report file. The names are unique even on case-insensitive file systems. */
-function assignPages(submissions: readonly Submission[], folder?: string): Map<Submission, string> {
+function assignReportPaths(
+  submissions: readonly Submission[],
+  folder?: string,
+): Map<Submission, string> {
   const counts = new Map<string, number>();
   return new Map(
     folder === undefined ? [] : submissions.map((submission) => {
@@ -132,7 +137,7 @@ function assignPages(submissions: readonly Submission[], folder?: string): Map<S
 
 async function gradeSubmission(
   { test, folder }: Submission,
-  page: string | null,
+  reportPath: string | null,
   stop: AbortSignal,
 ): Promise<Grade> {
   const gradeWithoutRun = (verdict: Verdict, sentence: string): Grade => (
@@ -167,12 +172,12 @@ async function gradeSubmission(
     "--json",
     "--quiet",
     "--no-color",
-    ...page === null ? [] : ["--report", resolve(page)],
+    ...reportPath === null ? [] : ["--report", resolve(reportPath)],
   );
   const child = spawnSelf(args, {
     cwd: folder,
     signal: stop,
-    // Like the processes of a lab, the child exits when this process does, for whatever reason.
+    // Like a process started by `mpcomm lab`, the child exits whenever this process exits.
     ownEnv: { [LAB_VARIABLE]: "1" },
     stdin: "piped",
     stdout: "piped",
@@ -182,24 +187,24 @@ async function gradeSubmission(
   await child.stdin.close().catch(() => {});
   const decoder = new TextDecoder();
   const lines = decoder.decode(stdout).split("\n");
-  const line = lines.find((outputLine) =>
+  const verdictLine = lines.find((outputLine) =>
     outputLine.startsWith('{"event":"verdict"') && outputLine.endsWith("}")
   );
-  if (line === undefined || stop.aborted) {
+  if (verdictLine === undefined || stop.aborted) {
     const reason = decoder.decode(stderr).trim().split("\n").at(-1)!.replace(/^mpcomm test: /, "");
     // The options were already checked, so only the program itself can be missing.
-    const isMissing = /^(?:Command not found|Can't run)/.test(reason);
+    const isProgramMissing = /^(?:Command not found|Can't run)/.test(reason);
     return gradeWithoutRun(
-      isMissing ? "wrong" : "inconclusive",
+      isProgramMissing ? "wrong" : "inconclusive",
       reason || `its test exited with code ${code}`,
     );
   }
   const { verdict, property, sentence, advice, witness, runs, seed, command: repeatCommand } = JSON
     .parse(
-      line,
+      verdictLine,
     );
   const report = lines.some((outputLine) => outputLine.startsWith('{"event":"report"'))
-    ? page
+    ? reportPath
     : null;
   return {
     verdict,

@@ -10,9 +10,9 @@
  * - `ww`: B overwrites A's write.
  * - `wr`: B reads A's write.
  * - `rw`: B overwrites the value that A read.
- * - `time`: B started after A ended, or for that reason overwrote the value that A read.
+ * - `time`: B started after A ended, or real-time order shows that B overwrote the value A read.
  * - `survival`: B's write was still read after A ended.
- * - `forced`: no other order is serial.
+ * - `forced`: the opposite order is not serializable.
  */
 export type DependencyKind = "ww" | "wr" | "rw" | "time" | "survival" | "forced";
 
@@ -52,7 +52,7 @@ export function findCycle(
     edges.getOrInsertComputed(2 * from, () => []).push(edge);
     if (allowsConsecutiveRw && !isRw) edges.getOrInsertComputed(2 * from + 1, () => []).push(edge);
   }
-  const component = findComponent(edges);
+  const component = findCyclicComponent(edges);
   let shortest: Dependency[] | null = null;
   for (const start of [...component].sort((a, b) => a - b).slice(0, MAX_START_VERTICES)) {
     const cycle = findShortestCycleThrough(start, edges, component);
@@ -76,7 +76,7 @@ function cycleLength(cycle: readonly Dependency[]): number {
  * Returns a strongly connected component with a cycle, or an empty set. This is Tarjan's algorithm,
  * without recursion, stopping at the first such component.
  */
-function findComponent(edges: Edges): ReadonlySet<number> {
+function findCyclicComponent(edges: Edges): ReadonlySet<number> {
   /** By vertex: its index on the stack, or Infinity once it is known to be in no cycle. */
   const stackIndexes = new Map<number, number>();
   const stack: number[] = [];
@@ -112,15 +112,15 @@ function findShortestCycleThrough(
 ): Dependency[] {
   const parents = new Map<number, readonly [from: number, incoming: Dependency]>();
   for (let level = [start]; !parents.has(start);) {
-    const next: number[] = [];
+    const nextLevel: number[] = [];
     for (const from of level) { // `level` grows during the iteration.
       for (const { dependency, to } of edges.get(from) ?? []) {
         if (!component.has(to) || parents.has(to)) continue;
         parents.set(to, [from, dependency]);
-        (dependency.explain === null ? level : next).push(to);
+        (dependency.explain === null ? level : nextLevel).push(to);
       }
     }
-    level = next;
+    level = nextLevel;
   }
   const cycle: Dependency[] = [];
   for (let vertex = start; cycle.length === 0 || vertex !== start;) {

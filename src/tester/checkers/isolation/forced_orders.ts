@@ -1,10 +1,10 @@
 /**
- * Infers the order of two writes to a register where only one order can be serial. If write A's
- * transaction must precede write B's, or precede a reader of B's value, then B overwrote A. Each
- * inferred order may force further ones.
+ * Infers the order of two writes to a register when only one of the two orders is serializable. If
+ * write A's transaction must precede write B's transaction, or must precede a reader of B's value,
+ * then B overwrote A. Each inferred order may force further orders.
  *
- * Tan et al. 2020, Cobra, call this pruning. Trying all remaining orders would be NP-complete
- * (Papadimitriou 1979).
+ * Tan et al. 2020, Cobra, call this pruning. Searching all remaining orders is an NP-complete
+ * problem (Papadimitriou 1979).
  */
 
 import { formatAt } from "../finding.ts";
@@ -18,7 +18,8 @@ export interface WriteWithReaders {
 }
 
 /**
- * The number of consecutive transactions that are analysed together, which keeps the time linear.
+ * The number of consecutive transactions that are analysed together. This limit keeps the running
+ * time linear.
  */
 const WINDOW_SIZE = 2048;
 const WORDS_PER_BITSET = WINDOW_SIZE / 32;
@@ -44,24 +45,24 @@ export function inferForcedOrders(
     )
   ) {
     const dependencies = dependenciesByWindow.get(window) ?? [];
-    let undecided = [...Map.groupBy(windowVersions, ({ write }) => write.key).values()]
+    let undecidedPairs = [...Map.groupBy(windowVersions, ({ write }) => write.key).values()]
       .flatMap((keyVersions) =>
         keyVersions.flatMap((a) => keyVersions.flatMap((b) => a === b ? [] : [[a, b] as const]))
       );
     for (let round = 0; round < MAX_ROUNDS; round++) {
       const precedes = transitiveClosure(dependencies, window);
       if (precedes === null) return; // One cycle is enough.
-      const previousLength = history.dependencies.length;
-      const count = undecided.length;
-      undecided = undecided.filter(([earlier, { write, readers }]) => {
+      const previousDependencyCount = history.dependencies.length;
+      const previousUndecidedCount = undecidedPairs.length;
+      undecidedPairs = undecidedPairs.filter(([earlier, { write, readers }]) => {
         const follower = [write.transaction, ...readers].find((transaction) =>
           precedes(earlier.write.transaction, transaction)
         );
         if (follower !== undefined) addForcedOrder(history, earlier, write, follower);
         return follower === undefined;
       });
-      if (undecided.length === count) break;
-      for (const added of history.dependencies.slice(previousLength)) {
+      if (undecidedPairs.length === previousUndecidedCount) break;
+      for (const added of history.dependencies.slice(previousDependencyCount)) {
         if (windowOf(added.from) === window) dependencies.push(added);
       }
     }
@@ -104,13 +105,13 @@ function transitiveClosure(
   window: number,
 ): ((earlier: number, later: number) => boolean) | null {
   const incoming = Map.groupBy(dependencies, ({ to }) => to % WINDOW_SIZE);
-  const pendingSuccessors = new Uint32Array(WINDOW_SIZE);
-  for (const { from } of dependencies) pendingSuccessors[from % WINDOW_SIZE]!++;
-  // A bit set of successors for each transaction. A set is complete once the sets of all direct
-  // successors are.
+  const pendingSuccessorCounts = new Uint32Array(WINDOW_SIZE);
+  for (const { from } of dependencies) pendingSuccessorCounts[from % WINDOW_SIZE]!++;
+  // Each transaction has a bit set of its successors. That set is complete once the sets of all the
+  // transaction's direct successors are complete.
   const successorBits = new Uint32Array(WINDOW_SIZE * WORDS_PER_BITSET);
-  const complete = [...pendingSuccessors.keys()].filter((transaction) =>
-    pendingSuccessors[transaction] === 0
+  const complete = [...pendingSuccessorCounts.keys()].filter((transaction) =>
+    pendingSuccessorCounts[transaction] === 0
   );
   for (const to of complete) { // `complete` grows during the iteration.
     for (const dependency of incoming.get(to) ?? []) {
@@ -119,7 +120,7 @@ function transitiveClosure(
         successorBits[from * WORDS_PER_BITSET + i]! |= successorBits[to * WORDS_PER_BITSET + i]!;
       }
       successorBits[from * WORDS_PER_BITSET + (to >>> 5)]! |= 1 << to;
-      if (--pendingSuccessors[from]! === 0) complete.push(from);
+      if (--pendingSuccessorCounts[from]! === 0) complete.push(from);
     }
   }
   if (complete.length < WINDOW_SIZE) return null;

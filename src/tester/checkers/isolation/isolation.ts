@@ -14,8 +14,8 @@ import { inferFromRegisters } from "./register_versions.ts";
 import { ISOLATION_LEVELS, type IsolationLevel, Transactions } from "./transactions.ts";
 
 /**
- * A level's description, the kinds of dependency that must be acyclic, and the name of such a
- * cycle.
+ * An isolation level: its description, the kinds of dependency that must not form a cycle, and the
+ * name of the anomaly if they do.
  */
 interface Level {
   readonly description: string;
@@ -53,11 +53,11 @@ const LEVELS: Readonly<Record<IsolationLevel, Level>> = {
   },
 };
 
-/** Checks all levels. Those up to `claimed` are promised. */
+/** Checks all isolation levels. Only `claimedLevel` and the weaker levels are required to hold. */
 export function checkIsolation(
   { requests }: RunRecord,
   dataType: "registers" | "lists",
-  claimed: IsolationLevel,
+  claimedLevel: IsolationLevel,
 ): Finding[] {
   const history = new Transactions(requests);
   if (dataType === "lists") inferFromLists(history);
@@ -65,8 +65,8 @@ export function checkIsolation(
   addRealTimeDependencies(history);
   let violation: Violation | null = null;
   return ISOLATION_LEVELS.map((property, index) => {
-    violation ??= history.anomalies.get(property) ?? findCycleAt(property, history);
-    const isPromised = index <= ISOLATION_LEVELS.indexOf(claimed);
+    violation ??= history.anomalies.get(property) ?? findForbiddenCycle(property, history);
+    const isPromised = index <= ISOLATION_LEVELS.indexOf(claimedLevel);
     return createFinding(
       { property, description: LEVELS[property].description, isPromised },
       violation,
@@ -75,8 +75,9 @@ export function checkIsolation(
 }
 
 /**
- * Orders each transaction before all that started after it ended. They are linked through a chain
- * with one vertex for each end, which takes far fewer edges than linking each pair.
+ * Orders each transaction before all transactions that started after it ended. The dependencies
+ * pass through a chain with one vertex for each end time, which needs far fewer edges than linking
+ * each pair.
  */
 function addRealTimeDependencies(history: Transactions): void {
   const chainStart = history.requests.length;
@@ -102,17 +103,18 @@ function addRealTimeDependencies(history: Transactions): void {
   }
 }
 
-function findCycleAt(level: IsolationLevel, history: Transactions): Violation | null {
+function findForbiddenCycle(level: IsolationLevel, history: Transactions): Violation | null {
   const { kinds, cycleName: name } = LEVELS[level];
   const dependencies = history.dependencies.filter(({ kind }) => kinds.includes(kind));
   const anyCycle = findCycle(dependencies, level === "snapshot-isolation");
   if (anyCycle === null) return null;
-  // Prefer a cycle without these kinds, which are the hardest to follow and seldom needed.
-  const simpleCycle = findCycle(
+  // Prefer a cycle without `survival` and `forced` dependencies, which are the hardest to
+  // understand and are seldom needed.
+  const preferredCycle = findCycle(
     dependencies.filter(({ kind }) => kind !== "survival" && kind !== "forced"),
     level === "snapshot-isolation",
   );
-  const cycle = (simpleCycle ?? anyCycle).filter(({ explain }) => explain !== null);
+  const cycle = (preferredCycle ?? anyCycle).filter(({ explain }) => explain !== null);
   const describe = (...names: string[]) =>
     `no order explains these transactions: ${
       cycle.map(({ explain }: Dependency, i) => explain!(names[i]!, names[(i + 1) % names.length]!))

@@ -1,6 +1,7 @@
 /**
  * Infers dependencies from transactions on lists. A list shows the order of its appends, so the
- * longest read of a key orders everything in it, and all other appends came later.
+ * longest read of a key gives the order of all appends that it contains. All other appends came
+ * later.
  */
 
 import { briefJson } from "../../../base/json_text.ts";
@@ -9,13 +10,13 @@ import type { MicroOp, Transactions, Write } from "./transactions.ts";
 interface Read {
   readonly reader: number;
   /**
-   * The writes that were read, without trailing appends of the reader itself, whose positions may
-   * not be final yet.
+   * The writes that were read, excluding the reader's own appends at the end of the list, whose
+   * positions may not be final yet.
    */
   readonly writes: readonly Write[];
 }
 
-/** Records the dependencies, and the anomalies that need no cycle. */
+/** Records the dependencies, and the anomalies that can be detected without a cycle search. */
 export function inferFromLists(history: Transactions): void {
   const readsByKey = new Map<number, Read[]>();
   for (const [reader, steps] of history.succeeded()) {
@@ -23,12 +24,12 @@ export function inferFromLists(history: Transactions): void {
       if (kind !== "r") continue;
       const list = (value ?? []) as readonly unknown[];
       const writes = list.map((item) => history.resolveWrite(reader, key, item));
-      const read = (a: string) => `${a} read ${briefJson(list)} from key ${key}`;
+      const describeRead = (a: string) => `${a} read ${briefJson(list)} from key ${key}`;
       if (new Set(list).size < list.length) {
         history.addAnomaly(
           "read-uncommitted",
           [reader],
-          (a) => `${read(a)}, with an element twice`,
+          (a) => `${describeRead(a)}, with an element twice`,
         );
       } else if (writes.every((write) => write !== null)) {
         const settledWrites = writes.slice(
@@ -43,14 +44,15 @@ export function inferFromLists(history: Transactions): void {
         );
         if (prematureWrite !== undefined) {
           const describe = (a: string) =>
-            `${read(a)}, where ${prematureWrite.value} comes earlier than it was appended`;
+            `${describeRead(a)}, where ${prematureWrite.value} comes earlier than it was appended`;
           history.addAnomaly(
             "read-uncommitted",
             [...new Set([reader, prematureWrite.transaction])],
             describe,
           );
         } else if (!isInternallyConsistent(list, writes, reader, earlierSteps)) {
-          const describe = (a: string) => `${read(a)}, which contradicts its own earlier steps`;
+          const describe = (a: string) =>
+            `${describeRead(a)}, which contradicts its own earlier steps`;
           history.addAnomaly("snapshot-isolation", [reader], describe);
         }
       }
@@ -69,25 +71,25 @@ function isInternallyConsistent(
   reader: number,
   earlierSteps: readonly MicroOp[],
 ): boolean {
-  const lastRead = earlierSteps.findLastIndex(([kind]) => kind === "r");
-  const laterAppends = earlierSteps.slice(lastRead + 1).map(([, , value]) => value);
-  const earlier = lastRead >= 0
-    ? (earlierSteps[lastRead]![2] ?? []) as readonly unknown[]
+  const lastReadIndex = earlierSteps.findLastIndex(([kind]) => kind === "r");
+  const laterAppends = earlierSteps.slice(lastReadIndex + 1).map(([, , value]) => value);
+  const expectedPrefix = lastReadIndex >= 0
+    ? (earlierSteps[lastReadIndex]![2] ?? []) as readonly unknown[]
     : writes.filter((write) => write.transaction !== reader).map(({ value }) => value);
-  const expected = [...earlier, ...laterAppends];
+  const expected = [...expectedPrefix, ...laterAppends];
   return list.length === expected.length && list.every((item, i) => item === expected[i]);
 }
 
 function orderAppends(history: Transactions, key: number, reads: readonly Read[]): void {
-  const longest = reads.reduce((a, b) => b.writes.length > a.writes.length ? b : a);
+  const longestRead = reads.reduce((a, b) => b.writes.length > a.writes.length ? b : a);
   const formatList = ({ writes }: Read) => briefJson(writes.map(({ value }) => value));
   const unreadWrites = history.committedWrites(key).filter((write) =>
-    !longest.writes.includes(write)
+    !longestRead.writes.includes(write)
   );
-  const successors = (count: number) =>
-    count < longest.writes.length ? [longest.writes[count]!] : unreadWrites;
-  for (const [index, { transaction: writer, value }] of longest.writes.entries()) {
-    for (const next of successors(index + 1)) {
+  const writesAfterPrefix = (prefixLength: number) =>
+    prefixLength < longestRead.writes.length ? [longestRead.writes[prefixLength]!] : unreadWrites;
+  for (const [index, { transaction: writer, value }] of longestRead.writes.entries()) {
+    for (const next of writesAfterPrefix(index + 1)) {
       const explain = (a: string, b: string) =>
         `${b} appended ${next.value} to key ${key} after the ${value} of ${a}`;
       history.addDependency(writer, next.transaction, "ww", explain);
@@ -95,18 +97,18 @@ function orderAppends(history: Transactions, key: number, reads: readonly Read[]
   }
   for (const read of reads) {
     const { reader, writes } = read;
-    if (writes.some((write, i) => write !== longest.writes[i])) {
+    if (writes.some((write, i) => write !== longestRead.writes[i])) {
       const describe = (a: string, b: string) =>
         `${a} read ${formatList(read)} from key ${key}, and ${b} read ${
-          formatList(longest)
+          formatList(longestRead)
         }: neither is ` +
         "a prefix of the other";
-      history.addAnomaly("read-uncommitted", [reader, longest.reader], describe);
+      history.addAnomaly("read-uncommitted", [reader, longestRead.reader], describe);
       continue;
     }
-    const latest = writes.at(-1);
-    if (latest !== undefined) history.recordRead(reader, latest);
-    for (const next of successors(writes.length)) {
+    const latestWrite = writes.at(-1);
+    if (latestWrite !== undefined) history.recordRead(reader, latestWrite);
+    for (const next of writesAfterPrefix(writes.length)) {
       const explain = (a: string, b: string) =>
         `${a} read key ${key} without the ${next.value} that ${b} appended`;
       history.addDependency(reader, next.transaction, "rw", explain);

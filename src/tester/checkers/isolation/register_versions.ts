@@ -1,10 +1,13 @@
 /**
  * Infers dependencies from transactions on registers.
  *
- * A register doesn't show the order of its writes. Only these facts are certain: the empty state
- * came first; a transaction that reads a value and then writes follows that value; and where real
- * time counts, so does a transaction that starts after the value was observed. `forced_orders.ts`
- * derives more from them. So the checker may miss a rare anomaly, but never reports a false one.
+ * A register doesn't show the order of its writes. Only these facts are certain:
+ * - The empty state came first.
+ * - If a transaction reads a value and then writes the key, its write follows that value.
+ * - If the level respects real time, a write also follows any value observed before it started.
+ *
+ * `forced_orders.ts` derives further orders from these facts. The checker may therefore miss a rare
+ * anomaly, but never reports a false one.
  */
 
 import { briefJson } from "../../../base/json_text.ts";
@@ -20,7 +23,7 @@ interface Version {
   readonly overwriters: Set<number>;
 }
 
-/** Records the dependencies, and the anomalies that need no cycle. */
+/** Records the dependencies, and the anomalies that can be detected without a cycle search. */
 export function inferFromRegisters(history: Transactions): void {
   const versionsByKey = new Map<number, Map<Write | null, Version>>();
   const getOrCreateVersion = (key: number, write: Write | null) =>
@@ -29,7 +32,7 @@ export function inferFromRegisters(history: Transactions): void {
   for (const [transaction, steps] of history.succeeded()) {
     for (const [index, [kind, key, value]] of steps.entries()) {
       getOrCreateVersion(key, null);
-      if (kind !== "r" || readsOwnWrite(history, transaction, steps, index)) continue;
+      if (kind !== "r" || checkReadOfOwnWrite(history, transaction, steps, index)) continue;
       const write = value === null ? null : history.resolveWrite(transaction, key, value);
       if (value !== null && write === null) continue;
       if (write !== null) history.recordRead(transaction, write);
@@ -56,7 +59,7 @@ export function inferFromRegisters(history: Transactions): void {
  * Whether a read returned its own transaction's write. Records an anomaly if the transaction is
  * internally inconsistent.
  */
-function readsOwnWrite(
+function checkReadOfOwnWrite(
   history: Transactions,
   transaction: number,
   steps: readonly MicroOp[],
@@ -64,14 +67,14 @@ function readsOwnWrite(
 ): boolean {
   const [, key, value] = steps[index]!;
   const previousStep = steps.slice(0, index).findLast((step) => step[1] === key);
-  const read = `read ${briefJson(value)} from key ${key}`;
+  const readText = `read ${briefJson(value)} from key ${key}`;
   if (
     steps.some((step, i) => i > index && step[0] === "w" && step[1] === key && step[2] === value)
   ) {
     history.addAnomaly(
       "read-uncommitted",
       [transaction],
-      (a) => `${a} ${read} before it wrote that itself`,
+      (a) => `${a} ${readText} before it wrote that itself`,
     );
   }
   if (previousStep === undefined) return false;
@@ -82,7 +85,7 @@ function readsOwnWrite(
   history.addAnomaly(
     "snapshot-isolation",
     [transaction],
-    (a) => `${a} ${read} after it had ${previousAction} there`,
+    (a) => `${a} ${readText} after it had ${previousAction} there`,
   );
   return false;
 }
@@ -107,7 +110,7 @@ function orderVersion(
       "A lost update (P4)",
     );
   }
-  const seenAt = write === null ? -Infinity : readers.reduce(
+  const firstObservedAt = write === null ? -Infinity : readers.reduce(
     (min, reader) => Math.min(min, history.endTime(reader)),
     history.endTime(write.transaction),
   );
@@ -118,7 +121,7 @@ function orderVersion(
   for (const { transaction, value } of writes) {
     if (transaction === write?.transaction) continue;
     const isKnownSuccessor = write === null || overwriters.has(transaction);
-    if (isKnownSuccessor || seenAt < history.requests[transaction]!.requestedAt) {
+    if (isKnownSuccessor || firstObservedAt < history.requests[transaction]!.requestedAt) {
       const explain = (a: string, b: string) =>
         `${a} ${readText}, which ${b} replaced with ${value}`;
       for (const reader of readers) {

@@ -38,27 +38,30 @@ export interface Write {
 export class Transactions {
   readonly requests: readonly Request[];
   readonly dependencies: Dependency[] = [];
-  /** The first anomaly that needs no cycle, keyed by the weakest level that forbids it. */
+  /**
+   * For each level, the first anomaly found without a cycle search. An anomaly is stored under the
+   * weakest level that forbids it.
+   */
   readonly anomalies = new Map<IsolationLevel, Violation>();
-  /** By key and value. */
+  /** All writes, by key and then by value. */
   readonly #writes = new Map<number, Map<unknown, Write>>();
-  readonly #observed = new Set<number>();
+  readonly #observedWriters = new Set<number>();
 
   constructor(requests: readonly Request[]) {
     this.requests = requests;
     for (const [transaction, { body }] of requests.entries()) {
-      const latest = new Map<number, Write>();
+      const latestWriteByKey = new Map<number, Write>();
       for (const [kind, key, value] of body.txn as readonly MicroOp[]) {
         if (kind === "r") continue;
         const write: Write = {
           transaction,
           key,
           value,
-          previous: latest.get(key) ?? null,
+          previous: latestWriteByKey.get(key) ?? null,
           isLast: true,
         };
         if (write.previous !== null) write.previous.isLast = false;
-        latest.set(key, write);
+        latestWriteByKey.set(key, write);
         this.#writes.getOrInsertComputed(key, () => new Map()).set(value, write);
       }
     }
@@ -77,29 +80,29 @@ export class Transactions {
    */
   committedWrites(key: number): Write[] {
     return [...this.#writes.get(key)?.values() ?? []].filter(({ transaction }) =>
-      this.requests[transaction]!.outcome === "ok" || this.#observed.has(transaction)
+      this.requests[transaction]!.outcome === "ok" || this.#observedWriters.has(transaction)
     );
   }
 
   /**
-   * Returns the write that produced a value that was read. If no write can have done so, records an
-   * anomaly and returns null.
+   * Returns the write that produced the value that `reader` read. If there is no such write, or if
+   * its transaction aborted, records an anomaly and returns null.
    */
   resolveWrite(reader: number, key: number, value: unknown): Write | null {
     const write = this.#writes.get(key)?.get(value);
-    const read = `read ${briefJson(value)} from key ${key}`;
+    const readText = `read ${briefJson(value)} from key ${key}`;
     if (
       write === undefined || this.requests[write.transaction]!.requestedAt > this.endTime(reader)
     ) {
-      const describe = (a: string) => `${a} ${read}, which no transaction had written`;
-      // Values start at 1, so this is some language's default value.
+      const describe = (a: string) => `${a} ${readText}, which no transaction had written`;
+      // Written values start at 1, so a 0 is the default value of the program's language.
       const advice = value === 0 ? "A key without a value must be read as null" : undefined;
       this.addAnomaly("read-uncommitted", [reader], describe, advice);
       return null;
     }
     if (this.requests[write.transaction]!.outcome === "failed") {
       const describe = (a: string, b: string) =>
-        `${b} ${read}, although ${a}, which wrote it, aborted`;
+        `${b} ${readText}, although ${a}, which wrote it, aborted`;
       this.addAnomaly(
         "read-committed",
         [write.transaction, reader],
@@ -108,17 +111,17 @@ export class Transactions {
       );
       return null;
     }
-    this.#observed.add(write.transaction);
+    this.#observedWriters.add(write.transaction);
     return write;
   }
 
   /** Records that a transaction observed a write as the latest one to its key. */
   recordRead(reader: number, { transaction, key, value, isLast }: Write): void {
-    const read = `read ${value} from key ${key}`;
-    this.addDependency(transaction, reader, "wr", (a, b) => `${b} ${read}, which ${a} wrote`);
+    const readText = `read ${value} from key ${key}`;
+    this.addDependency(transaction, reader, "wr", (a, b) => `${b} ${readText}, which ${a} wrote`);
     if (isLast || transaction === reader) return;
     const describe = (a: string, b: string) =>
-      `${b} ${read}, which ${a} wrote before it wrote again`;
+      `${b} ${readText}, which ${a} wrote before it wrote again`;
     this.addAnomaly(
       "read-committed",
       [transaction, reader],
