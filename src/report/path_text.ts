@@ -10,7 +10,7 @@ import { formatMillis } from "./model/event_text.ts";
 import { formatPercent } from "./model/formats.ts";
 import { formatRunTitle, type RunSummary } from "./run_event.ts";
 
-/** The columns of a path, after its endpoints. */
+/** The table columns that describe a path. They follow the column with the path's endpoints. */
 export const PATH_COLUMNS = ["limited by", "rate", "round trip", "lost", "datagram"] as const;
 
 /** Returns the cells of a path for `PATH_COLUMNS`. */
@@ -54,21 +54,22 @@ function describeSlowest({ paths = [], peers }: RunSummary, slowest: number): st
 }
 
 function describeLimits({ paths = [], busyRates = [] }: RunSummary): string {
-  const count = (limit: PathLimit) => paths.filter(({ limitedBy }) => limitedBy === limit).length;
-  const networkLimited = count("path");
-  const receiverLimited = count("receiver");
+  const countLimitedBy = (limit: PathLimit) =>
+    paths.filter(({ limitedBy }) => limitedBy === limit).length;
+  const networkLimitedCount = countLimitedBy("path");
+  const receiverLimitedCount = countLimitedBy("receiver");
   const describePaths = (pathCount: number) =>
     pathCount === paths.length ? "all paths" : `${pathCount} of ${paths.length} paths`;
   const limits = [
-    ...(networkLimited > 0
-      ? [`the network was saturated on ${describePaths(networkLimited)}`]
+    ...(networkLimitedCount > 0
+      ? [`the network was saturated on ${describePaths(networkLimitedCount)}`]
       : []),
-    ...(receiverLimited > 0
-      ? [`the receiver couldn't keep up on ${describePaths(receiverLimited)}`]
+    ...(receiverLimitedCount > 0
+      ? [`the receiver couldn't keep up on ${describePaths(receiverLimitedCount)}`]
       : []),
   ];
   if (limits.length > 0) return limits.join(", and ");
-  if (count("start") > 0) return "the run ended before the network's capacity was known";
+  if (countLimitedBy("start") > 0) return "the run ended before the network's capacity was known";
   const knownRates = busyRates.filter((rate) => rate !== null);
   const meanBusyRate = sum(knownRates) / Math.max(1, knownRates.length);
   return meanBusyRate >= CPU_BOUND_THRESHOLD

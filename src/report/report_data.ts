@@ -1,4 +1,4 @@
-/** The data of a report. The page reads nothing else. */
+/** The data of a report, which is the page's only input. */
 
 import type { ViewRecord } from "../history/journal.ts";
 import type { NetworkTrace } from "../history/network_trace.ts";
@@ -19,8 +19,8 @@ export interface ReportData {
   /** Runs of ordered multicast, side by side. */
   readonly runs: readonly MulticastRunReport[];
   /**
-   * Simulated runs of the other protocols. Only a protocol's own section knows its additional
-   * fields.
+   * Simulated runs of the other protocols. Each has additional fields, which only that protocol's
+   * section of the page reads.
    */
   readonly ring: SimulatedRunReport | null;
   readonly gossip:
@@ -66,7 +66,7 @@ export interface ReportedVerdict {
   readonly outcome: ReportedOutcome;
   readonly isPromised: boolean;
   /**
-   * Whether the run is required to have the property; only present if that differs from
+   * Whether the run is required to have the property; only present if the value differs from
    * `isPromised`.
    */
   readonly isRequired?: boolean;
@@ -82,8 +82,8 @@ export interface ReportedVerdict {
 export interface ViolatingDelivery {
   readonly process: number;
   /**
-   * The position in the process's delivery log, from 0; -1 if it was never delivered. For `clock`,
-   * the position among all its events.
+   * The position in the process's delivery log, from 0; -1 if the message was never delivered. For
+   * the `clock` property, the position among all events of the process.
    */
   readonly position: number;
   /** "0:17" is message 17 of process 0. */
@@ -92,15 +92,20 @@ export interface ViolatingDelivery {
 
 export interface ReportedProcess {
   readonly name: string;
-  /** The process's name in the logs of other programs, used instead of its number. */
+  /**
+   * The process's name in logs that other programs wrote. It is shown instead of the process
+   * number.
+   */
   readonly logName?: string;
   readonly region: string | null;
   /** Whether the process finished the run. */
   readonly isComplete: boolean;
   readonly hasLog: boolean;
-  /** Whether some lines of its log were unreadable, so that missing events prove nothing. */
+  /**
+   * Whether some lines of the process's log were unreadable, so that missing events prove nothing.
+   */
   readonly isLogDamaged?: boolean;
-  /** The number of its previous incarnation; only present if the process was restarted. */
+  /** The process number of the previous incarnation; only present if the process was restarted. */
   readonly previousIncarnation?: number;
 }
 
@@ -127,14 +132,15 @@ export interface ViewInstallation {
   /** The number of the run's events that precede the installation. */
   readonly position: number;
   /**
-   * How many messages the process had delivered before the installation. It received the last
-   * `restored` of them by state transfer.
+   * How many messages the process had delivered before the installation. The process received the
+   * last `restored` of these messages by state transfer.
    */
   readonly delivered: number;
   readonly restored: number;
   /**
-   * How many messages had arrived before the installation but were delivered only after the stall
-   * started, and the longest such wait, measured from the arrival or from the previous view.
+   * The number of delayed messages: those that arrived before the installation, but were delivered
+   * only after the stall started. `longestMs` is the longest such delay, measured from the arrival
+   * or from the previous view.
    */
   readonly delayedCount: number;
   readonly longestMs: number;
@@ -176,15 +182,15 @@ export interface LatencyReport {
    * measurable.
    */
   readonly lastDeliveryMs: readonly number[] | null;
-  /** The same for the sender's own delivery. */
+  /** The same percentiles, from multicast to the sender's own delivery. */
   readonly ownDeliveryMs: readonly number[] | null;
   /**
-   * The number of messages that all processes delivered, and that their senders delivered. Other
-   * messages have no latency.
+   * `lastCount` is the number of messages that all processes delivered, and `ownCount` the number
+   * that their senders delivered. Other messages have no latency.
    */
   readonly lastCount: number;
   readonly ownCount: number;
-  /** Latencies between regions or processes; empty if the clocks differ. */
+  /** Latencies between regions or processes; empty if the processes don't share a clock. */
   readonly pairs: readonly PairLatency[];
   /**
    * The minimum latency of the last delivery, for a message from the farthest sender, if every
@@ -198,7 +204,7 @@ export interface LatencyReport {
 export interface PairLatency {
   /** A region, or a process's name if there are no regions. */
   readonly from: string;
-  /** The same, or "itself" for the senders' own deliveries. */
+  /** A region or a process's name, or "itself" for the senders' own deliveries. */
   readonly to: string;
   readonly count: number;
   /** Percentiles 0 to 100 in milliseconds. */

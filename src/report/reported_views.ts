@@ -19,10 +19,10 @@ export function reconstructViews({ journals }: Run, order: LinearOrder): Reporte
   const installationsByView = Map.groupBy(installations, ({ record }) => viewKey(record));
   let previousMembers = new Set(versions[0]![0]!.members);
   const firstNumber = versions[0]![0]!.number;
-  return versions.map((version) => {
-    const { number } = version[0]!;
-    const members = sortProcesses(version[0]!.members);
-    const left = mergeDepartures(version);
+  return versions.map((versionRecords) => {
+    const { number } = versionRecords[0]!;
+    const members = sortProcesses(versionRecords[0]!.members);
+    const left = mergeDepartures(versionRecords);
     const departed = new Set(left.map(({ process }) => process));
     const joined = members.filter((process) =>
       !previousMembers.has(process) || departed.has(process)
@@ -33,7 +33,7 @@ export function reconstructViews({ journals }: Run, order: LinearOrder): Reporte
       members,
       joined,
       left,
-      installations: installationsByView.get(viewKey(version[0]!))!.map(
+      installations: installationsByView.get(viewKey(versionRecords[0]!))!.map(
         ({ start, hasPrevious }) => {
           const isJoiner = joined.includes(start.process) || (!hasPrevious && number > firstNumber);
           return { ...start, isJoiner, stalledSince: isJoiner ? start.at : start.stalledSince };
@@ -55,9 +55,9 @@ function sortProcesses(processes: readonly ProcessId[]): ProcessId[] {
  * Merges the departures that the members recorded. Not every member learns why a process left, so
  * any other reason takes precedence over "silent".
  */
-function mergeDepartures(version: readonly ViewRecord[]): ViewRecord["left"] {
+function mergeDepartures(versionRecords: readonly ViewRecord[]): ViewRecord["left"] {
   const left = new Map<ProcessId, Departure>();
-  for (const { process, why } of version.flatMap((record) => record.left)) {
+  for (const { process, why } of versionRecords.flatMap((record) => record.left)) {
     if (why !== "silent" || !left.has(process)) left.set(process, why);
   }
   return sortProcesses([...left.keys()]).map((process) => ({ process, why: left.get(process)! }));

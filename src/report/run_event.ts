@@ -21,7 +21,7 @@ export type ReportedProperty = (typeof REPORTED_PROPERTIES)[number];
 
 /**
  * The properties that an order may promise. `views` is reported only if the membership changed, or
- * if it was to be checked.
+ * if the run was required to have that property.
  */
 export const PROMISED_PROPERTIES = [...REPORTED_PROPERTIES, "views"] as const;
 
@@ -32,7 +32,7 @@ export type ReportedOutcome = "holds" | "violated" | "inconclusive";
 /** The events that violate a property, as found by its checker. */
 export interface ReportedWitness {
   readonly property: string;
-  /** A sentence without a full stop. */
+  /** Describes the violation, without a full stop. The field name is part of the JSON output. */
   readonly sentence: string;
   readonly processes: readonly number[];
   readonly positions: readonly number[];
@@ -43,13 +43,19 @@ export interface ReportedWitness {
 export interface RunSummary {
   readonly event: "run";
   readonly order: string;
-  /** Numbers the runs of this order from 1; only present if the logs contain several. */
+  /**
+   * The number of this run among the runs of its order, from 1; only present if the logs contain
+   * several runs.
+   */
   readonly run?: number;
   /** The processes' names in the logs, by number; only present if they differ from the numbers. */
   readonly names?: readonly string[];
   readonly peers: number;
   readonly messagesPerPeer: number;
-  /** How many processes multicast, counted from the first; only present if not all did. */
+  /**
+   * The number of processes that multicast, starting with the first process; only present if not
+   * all processes multicast.
+   */
   readonly senders?: number;
   /** Only present if no logs were kept. Unknown counts are then null. */
   readonly log?: "none";
@@ -58,7 +64,9 @@ export interface RunSummary {
   /** The length of the longest delivery log. */
   readonly rounds: number;
   readonly roundsOutOfOrder: number | null;
-  /** The number of pairs of a message and a process that hasn't delivered it. */
+  /**
+   * The number of missing deliveries: pairs of a message and a process that hasn't delivered it.
+   */
   readonly lost: number | null;
   /**
    * How many of the `lost` deliveries were still pending when the run ended: their processes hadn't
@@ -70,13 +78,13 @@ export interface RunSummary {
     Record<ReportedProperty, ReportedOutcome> & { readonly views?: ReportedOutcome }
   >;
   /**
-   * Excludes `views`, which programs written for the first release don't expect; see {@linkcode
-   * promisedProperties}.
+   * The properties that the order promises. Excludes `views`, which programs written for the first
+   * release don't expect; see {@linkcode promisedProperties}.
    */
   readonly promised: readonly ReportedProperty[];
   /**
    * The properties that a simulated run was required to have; only present if they differ from the
-   * promised ones.
+   * promised properties. The field name is part of the JSON output.
    */
   readonly demanded?: readonly PromisedProperty[];
   /** Null if nothing was delivered or timed, or if no logs were kept. */
@@ -88,8 +96,9 @@ export interface RunSummary {
    */
   readonly latencyMessages?: number;
   /**
-   * The largest jump of a machine's clock during the run, because it was set or the machine slept.
-   * Latencies measured then may be off by as much. Only present if a clock jumped.
+   * The largest jump of a machine's clock during the run, because the clock was set or the machine
+   * slept. Latencies measured across the jump may be wrong by that amount. Only present if a clock
+   * jumped.
    */
   readonly clockJumpMs?: number;
   /**
@@ -98,23 +107,27 @@ export interface RunSummary {
    */
   readonly overflowed?: number;
   /**
-   * The paths between the processes, bottlenecks first. At most 2450, which covers 50 processes.
-   * Only present if the processes measure paths; without an order they don't.
+   * The paths between the processes, bottlenecks first. There are at most 2450, which covers 50
+   * processes. Only present if the processes measure paths, which they don't do with the order
+   * `none`.
    */
   readonly paths?: readonly RunPath[];
   /** The process that slowed down all the others; only present if there was exactly one. */
   readonly slowest?: number;
   /**
-   * The fraction of the run in which each process was busy, by number; null if unknown. Only
-   * present if at least one is known.
+   * For each process, the fraction of the run in which it was busy, or null if unknown. Only
+   * present if at least one fraction is known.
    */
   readonly busyRates?: readonly (number | null)[];
-  /** From multicast to the sender's own delivery, to the microsecond; null as above. */
+  /**
+   * The latency from multicast to the sender's own delivery, with microsecond precision; null in
+   * the same cases as `latencyMs`.
+   */
   readonly ownLatencyMs: RunSummary["latencyMs"];
   /** Datagrams and bytes sent; null if only logs were checked. */
   readonly datagrams: number | null;
   readonly bytes: number | null;
-  /** The rate of the slowest process; only present if the interval is 0. */
+  /** The delivery rate of the slowest process; only present if `--interval` is 0. */
   readonly deliveredPerSecond?: number | null;
   /** The membership changes; only present if there were any. */
   readonly views?: ViewChanges;
@@ -143,7 +156,7 @@ export function mayStillAgree(run: RunSummary): boolean {
   return mayBePending(run) && run.properties.total !== "violated";
 }
 
-/** Returns a run's order, with its number if there are several. */
+/** Returns a run's order, with the run's number if the order has several runs. */
 export function formatRunTitle({ order, run }: Pick<RunSummary, "order" | "run">): string {
   return run === undefined ? order : `${order} (${run})`;
 }

@@ -14,7 +14,7 @@ import {
 } from "./run_event.ts";
 import { describeViews } from "./view_text.ts";
 
-/** How to highlight text without changing its width. */
+/** Functions that highlight text without changing its width. */
 export interface TableStyles {
   readonly bold: (text: string) => string;
   readonly dim: (text: string) => string;
@@ -23,8 +23,8 @@ export interface TableStyles {
 }
 
 /**
- * Formats the table. An asterisk marks the properties that an order promises, or those that were
- * checked instead.
+ * Formats the table. An asterisk marks the properties that an order promises or, if they differ,
+ * the properties that the run was required to have.
  *
  * @param maxWidth Columns that don't fit continue in a second table below.
  */
@@ -70,10 +70,11 @@ export function formatRuns(
     rows.push(row("own delivery p99", (run) => formatPreciseMs(run.ownLatencyMs?.p99)));
   }
   if (hasViews) {
-    const longest = (key: "longestStandstillMs" | "longestWaitMs") => (run: RunSummary) =>
-      formatMs(run.views?.[key] ?? undefined);
-    rows.push(row("longest stall", longest("longestStandstillMs")));
-    rows.push(row("longest wait for a view", longest("longestWaitMs")));
+    const formatViewDuration =
+      (key: "longestStandstillMs" | "longestWaitMs") => (run: RunSummary) =>
+        formatMs(run.views?.[key] ?? undefined);
+    rows.push(row("longest stall", formatViewDuration("longestStandstillMs")));
+    rows.push(row("longest wait for a view", formatViewDuration("longestWaitMs")));
   }
   if (runs.some(({ datagrams }) => datagrams !== null)) {
     rows.push(row("datagrams per message", (run) => formatPerMessage(run.datagrams, run, 1)));
@@ -99,12 +100,12 @@ export function formatRuns(
   return [table, styles.dim(legend), ...formatPaths(runs, styles, maxWidth), ...notes].join("\n");
 }
 
-/** The maximum number of paths in the table: all those of four processes. */
+/** The maximum number of paths in the table, which is enough for four processes. */
 const MAX_PATHS_SHOWN = 12;
 
 /**
- * Formats the paths if exactly one run's rate was measured. In a comparison of several, they would
- * be a distraction.
+ * Formats the paths if the delivery rate was measured in exactly one run. In a comparison of
+ * several runs, the paths would be a distraction.
  */
 function formatPaths(runs: readonly RunSummary[], styles: TableStyles, maxWidth: number): string[] {
   const [run, secondRun] = runs.filter(({ paths, deliveredPerSecond }) =>
@@ -135,19 +136,19 @@ function describeLatency(runs: readonly RunSummary[]): string {
 }
 
 /**
- * Explains deliveries that were lost because the machine was too busy. This only matters without an
- * order, because orders retransmit.
+ * Explains deliveries that were lost because the machine was too busy. This only matters with the
+ * order `none`, because the other orders retransmit.
  */
 export function describeOverflow(run: RunSummary): string[] {
   const { order, overflowed } = run;
   if (order !== "none" || overflowed === undefined || permanentlyLost(run) === 0) return [];
-  const dropped = overflowed === 1
+  const droppedText = overflowed === 1
     ? "1 datagram was"
     : `${formatInteger(overflowed)} datagrams were`;
   return [
     `${
       formatRunTitle(run)
-    }: the machine was too busy: ${dropped} dropped on arrival, because the ` +
+    }: the machine was too busy: ${droppedText} dropped on arrival, because the ` +
     "processes couldn't read fast enough. Use fewer processes, or a longer --interval.",
   ];
 }
@@ -179,7 +180,9 @@ function describeUncounted(runs: readonly RunSummary[]): string {
   return parts.length === 0 ? "" : `, counting only delivered messages: ${parts.join(", ")}`;
 }
 
-/** Highlights a non-zero count, unless `areOptionsValid`. Returns a dash if the count is unknown. */
+/**
+ * Highlights a non-zero count, unless `isAllowed` is true. Returns a dash if the count is unknown.
+ */
 function highlightCount(count: number | null, styles: TableStyles, isAllowed = false): string {
   if (count === null) return "-";
   return count === 0 || isAllowed ? formatInteger(count) : styles.red(formatInteger(count));
@@ -189,7 +192,7 @@ function formatMs(ms: number | undefined): string {
   return ms === undefined ? "-" : `${ms.toFixed(1)} ms`;
 }
 
-/** Shows more digits below 1 ms, because a tenth of that matters on a local network. */
+/** Shows more digits below 1 ms, because a tenth of a millisecond matters on a local network. */
 function formatPreciseMs(ms: number | undefined): string {
   return ms === undefined || ms >= 1 ? formatMs(ms) : `${ms.toFixed(3)} ms`;
 }

@@ -1,4 +1,7 @@
-/** The part of a report that all simulated runs share, except those of ordered multicast. */
+/**
+ * The part of a report that is common to the simulated runs of all protocols except ordered
+ * multicast.
+ */
 
 import type { Millis } from "../base/process.ts";
 import type { FaultSpan } from "../history/network_trace.ts";
@@ -12,11 +15,11 @@ export interface PropertyVerdict {
   readonly isPromised: boolean;
   /** Describes the violation, without a full stop; null if the property holds. */
   readonly sentence: string | null;
-  /** Where it was violated; null if it holds, or if the location is unknown. */
+  /** Where the property was violated; null if it holds, or if the location is unknown. */
   readonly location: ViolationLocation | null;
 }
 
-/** A campaign, and the one run of it that the report shows. */
+/** A campaign, and the one run from that campaign that the report shows. */
 export interface ReportedRun {
   readonly seed: number;
   /** How many runs the campaign had, and how many of them violated a promised property. */
@@ -24,16 +27,19 @@ export interface ReportedRun {
   readonly failedRuns: number;
   /** The verdicts on the run that is shown. */
   readonly properties: readonly PropertyVerdict[];
-  /** Event counts of that run. An indented name is a subcategory of the one above it. */
+  /**
+   * The event counts of the run that is shown. An indented name is a subcategory of the name above
+   * it.
+   */
   readonly counts: readonly (readonly [name: string, count: number])[];
 }
 
 /** A violation, as found by a checker. */
 export interface FoundViolation {
   readonly property: string;
-  /** A sentence without a full stop. */
+  /** Describes the violation, without a full stop. */
   readonly witness: string;
-  /** Where it happened, if known. */
+  /** Where the violation happened, if known. */
   readonly place?: ViolationLocation;
 }
 
@@ -81,7 +87,7 @@ export function buildSimulatedRunReport(
   };
 }
 
-/** Selects the faults for a report. */
+/** Keeps the earliest `MAX_FAULTS` faults, and rounds their times for the report. */
 export function truncateFaults(
   faults: readonly FaultSpan[],
 ): Pick<SimulatedRunReport, "faults" | "faultsOmitted"> {
@@ -122,19 +128,22 @@ export function buildPropertyVerdicts(
   });
 }
 
-/** Rounds the time in the same way as the end of the run, so that it can't end up later. */
+/**
+ * Rounds a violation's time in the same way as the run's duration, so that the violation can't
+ * appear after the end of the run.
+ */
 function roundLocation(location: ViolationLocation): ViolationLocation {
   return { ...location, at: location.at === null ? null : roundToMicros(location.at) };
 }
 
 /** Describes each violation, or returns "No violations." */
 export function describeViolations({ properties }: ReportedRun): string[] {
-  const violated = properties.flatMap(({ property, sentence, isPromised }) =>
+  const violationTexts = properties.flatMap(({ property, sentence, isPromised }) =>
     sentence === null ? [] : [
       `${property} ${isPromised ? "was violated" : "does not hold (not promised)"}: ${sentence}.`,
     ]
   );
-  return violated.length === 0 ? ["No violations."] : violated;
+  return violationTexts.length === 0 ? ["No violations."] : violationTexts;
 }
 
 /** A contiguous part of a list. */
@@ -146,8 +155,8 @@ export interface Excerpt<T> {
 }
 
 /**
- * Takes at most `max` items from the start or, if `isFocus` matches, around the first match, with a
- * quarter of the items before it.
+ * Takes at most `maxItems` items. If an item matches `isFocus`, the excerpt surrounds the first
+ * match, with a quarter of its items before the match. Otherwise it starts at the first item.
  */
 export function takeExcerpt<T>(
   items: readonly T[],
@@ -156,8 +165,8 @@ export function takeExcerpt<T>(
 ): Excerpt<T> {
   const total = items.length;
   if (total <= maxItems) return { items, total, first: 0 };
-  const focus = Math.max(0, items.findIndex(isFocus));
-  const first = Math.min(Math.max(0, focus - Math.floor(maxItems / 4)), total - maxItems);
+  const focusIndex = Math.max(0, items.findIndex(isFocus));
+  const first = Math.min(Math.max(0, focusIndex - Math.floor(maxItems / 4)), total - maxItems);
   return { items: items.slice(first, first + maxItems), total, first };
 }
 

@@ -6,7 +6,10 @@ import { formatRunTitle, type RunSummary } from "./run_event.ts";
 
 const MAX_LISTED_DEPARTURES = 6;
 
-/** Describes which processes left the group and which rejoined. Returns nothing if none did. */
+/**
+ * Describes which processes left the group and which rejoined. Returns an empty list if the view
+ * never changed.
+ */
 export function describeViews(run: RunSummary): string[] {
   const { views } = run;
   if (views === undefined || views.count === 1) return [];
@@ -14,7 +17,7 @@ export function describeViews(run: RunSummary): string[] {
   if (departures.length === 0) {
     return [
       `${formatRunTitle(run)}: the group was interrupted ${
-        formatTimes(count - 1)
+        formatRepeatCount(count - 1)
       }, and is complete again.`,
     ];
   }
@@ -22,7 +25,7 @@ export function describeViews(run: RunSummary): string[] {
   const omittedCount = departures.length - listed.length;
   if (omittedCount > 0) listed.push(`and so on, ${omittedCount} more times`);
   return [
-    `${formatRunTitle(run)}: the membership changed ${formatTimes(count - 1)}: ${
+    `${formatRunTitle(run)}: the membership changed ${formatRepeatCount(count - 1)}: ${
       listed.join("; ")
     }.`,
   ];
@@ -38,6 +41,6 @@ function describeDeparture({ process, why, returned }: DepartedProcess): string 
   return `process ${process} ${departure}${outcome}`;
 }
 
-function formatTimes(count: number): string {
+function formatRepeatCount(count: number): string {
   return ["once", "twice"][count - 1] ?? `${formatInteger(count)} times`;
 }

@@ -1,8 +1,8 @@
 /** Creates DOM elements. */
 
 /**
- * An attribute's value. `true` sets an attribute without a value, `false` and `null` omit it, and a
- * function is added as a listener for the event named after `on`.
+ * An attribute's value. `true` sets an attribute without a value, and `false` and `null` omit the
+ * attribute. A function is added as an event listener: the attribute `onclick` listens for `click`.
  */
 export type AttributeValue = string | number | boolean | null | ((event: Event) => void);
 
@@ -38,7 +38,7 @@ export function svgElement(
   return element;
 }
 
-/** Creates a section of the page with its heading; links use `id`. */
+/** Creates a section of the page with its heading. `id` is the anchor for links to the section. */
 export function sectionElement(
   id: string,
   title: string,
@@ -52,17 +52,17 @@ export function sectionElement(
 const MAX_PIXELS = 12e6;
 
 /**
- * Resizes and clears a canvas. Returns a context that paints in CSS pixels; null if the browser
- * has none.
+ * Resizes and clears a canvas. Returns a context that paints in CSS pixels, or null if the browser
+ * provides no 2D context.
  */
 export function resetCanvas(
   canvas: HTMLCanvasElement,
   width: number,
   height: number,
 ): CanvasRenderingContext2D | null {
-  const ratio = Math.min(devicePixelRatio, Math.sqrt(MAX_PIXELS / (width * height)));
-  const pixelWidth = Math.ceil(width * ratio);
-  const pixelHeight = Math.ceil(height * ratio);
+  const pixelRatio = Math.min(devicePixelRatio, Math.sqrt(MAX_PIXELS / (width * height)));
+  const pixelWidth = Math.ceil(width * pixelRatio);
+  const pixelHeight = Math.ceil(height * pixelRatio);
   if (canvas.width !== pixelWidth || canvas.height !== pixelHeight) {
     canvas.width = pixelWidth;
     canvas.height = pixelHeight;
@@ -70,7 +70,7 @@ export function resetCanvas(
     canvas.style.height = `${height}px`;
   }
   const context = canvas.getContext("2d");
-  context?.setTransform(ratio, 0, 0, ratio, 0, 0);
+  context?.setTransform(pixelRatio, 0, 0, pixelRatio, 0, 0);
   context?.clearRect(0, 0, width, height);
   return context;
 }

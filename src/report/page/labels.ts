@@ -35,8 +35,8 @@ export function styleRuns(runs: readonly MulticastRunReport[]): StyledRun[] {
 }
 
 /** Points closer than this fraction of the plot's width look the same. */
-const TOLERANCE = 0.006;
-/** Curves coincide if this fraction of their points do. */
+const COINCIDENCE_TOLERANCE = 0.006;
+/** Two curves coincide if at least this fraction of their points are within the tolerance. */
 const COINCIDING_FRACTION = 0.85;
 
 /**
@@ -56,31 +56,31 @@ export function findCoinciding(curves: readonly (readonly number[])[], width: nu
 }
 
 function coincide(a: readonly number[], b: readonly number[], width: number): boolean {
-  const closeCount = a.filter((x, i) => Math.abs(x - b[i]!) <= TOLERANCE * width).length;
+  const closeCount =
+    a.filter((x, i) => Math.abs(x - b[i]!) <= COINCIDENCE_TOLERANCE * width).length;
   return closeCount >= COINCIDING_FRACTION * a.length;
 }
 
 const ARROW = " → ";
 
 /**
- * Formats `from → to` in at most `maxLength` characters. A long name is shortened in the middle,
- * and a short name leaves its spare space to the other one.
+ * Formats `from → to` in at most `maxLength` characters. A long name is shortened in the middle. If
+ * one name is short, the other can use the spare space.
  */
 export function formatShortPair(from: string, to: string, maxLength: number): string {
   const available = maxLength - ARROW.length;
   const half = Math.floor(available / 2);
   return [
-    shorten(from, Math.max(half, available - codePointCount(to))),
-    shorten(to, Math.max(half, available - codePointCount(from))),
+    shortenInMiddle(from, Math.max(half, available - codePointCount(to))),
+    shortenInMiddle(to, Math.max(half, available - codePointCount(from))),
   ].join(ARROW);
 }
 
-/** Counts the code points in a text. */
 export function codePointCount(text: string): number {
   return [...text].length;
 }
 
-function shorten(name: string, maxLength: number): string {
+function shortenInMiddle(name: string, maxLength: number): string {
   const codePoints = [...name];
   if (codePoints.length <= maxLength) return name;
   const tailLength = Math.floor((maxLength - 1) / 2);

@@ -5,7 +5,8 @@ import { nameRuns } from "./labels.ts";
 import type { PageContext, Section } from "./section.ts";
 
 /**
- * Wraps sections that show the selected run, adding tabs that stay in view while the sections do.
+ * Wraps the sections that show the selected run, and adds tabs that stay in view as long as those
+ * sections are visible.
  */
 export function withOrderTabs(sections: readonly Section[]): Section {
   return (context) => {
@@ -19,25 +20,25 @@ export function withOrderTabs(sections: readonly Section[]): Section {
 /** Creates a tab for each run; null if there is only one run. */
 function createOrderTabs({ report, selection }: PageContext): HTMLElement | null {
   if (report.runs.length < 2) return null;
-  const choose = (runIndex: number) => selection.select({ runIndex });
-  const tabs = nameRuns(report.runs).map((name, order) =>
-    h("button", { type: "button", role: "tab", onclick: () => choose(order) }, name)
+  const selectRun = (runIndex: number) => selection.select({ runIndex });
+  const tabs = nameRuns(report.runs).map((name, runIndex) =>
+    h("button", { type: "button", role: "tab", onclick: () => selectRun(runIndex) }, name)
   );
-  const show = (selectedIndex: number) =>
-    tabs.forEach((tab, order) => {
-      tab.setAttribute("aria-selected", String(order === selectedIndex));
-      tab.tabIndex = order === selectedIndex ? 0 : -1;
+  const markSelectedTab = (selectedIndex: number) =>
+    tabs.forEach((tab, runIndex) => {
+      tab.setAttribute("aria-selected", String(runIndex === selectedIndex));
+      tab.tabIndex = runIndex === selectedIndex ? 0 : -1;
     });
   const handleKey = (event: Event) => {
     const { key } = event as KeyboardEvent;
     const next = tabForKey(selection.current.runIndex, tabs.length, key);
     if (next === null) return;
     event.preventDefault();
-    choose(next);
+    selectRun(next);
     tabs[next]!.focus();
   };
-  show(selection.current.runIndex);
-  selection.onChange(({ runIndex }) => show(runIndex));
+  markSelectedTab(selection.current.runIndex);
+  selection.onChange(({ runIndex }) => markSelectedTab(runIndex));
   const list = h(
     "div",
     {
@@ -51,16 +52,16 @@ function createOrderTabs({ report, selection }: PageContext): HTMLElement | null
 }
 
 /** Returns the tab that a key moves to, or null for other keys. */
-function tabForKey(from: number, count: number, key: string): number | null {
+function tabForKey(currentTab: number, tabCount: number, key: string): number | null {
   switch (key) {
     case "ArrowRight":
-      return (from + 1) % count;
+      return (currentTab + 1) % tabCount;
     case "ArrowLeft":
-      return (from + count - 1) % count;
+      return (currentTab + tabCount - 1) % tabCount;
     case "Home":
       return 0;
     case "End":
-      return count - 1;
+      return tabCount - 1;
     default:
       return null;
   }

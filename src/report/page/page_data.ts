@@ -43,7 +43,7 @@ async function loadRun(report: MulticastRunReport): Promise<LoadedRun> {
 
 const indexCache = new WeakMap<EventColumns, EventIndex>();
 
-/** Returns the cached index of a run's events; null without logs. */
+/** Returns the cached index of a run's events; null if the run has no logs. */
 export function getEventIndex({ events, report }: LoadedRun): EventIndex | null {
   if (events === null) return null;
   let index = indexCache.get(events);

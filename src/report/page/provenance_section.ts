@@ -18,16 +18,16 @@ export function provenanceSection({ report }: PageContext): HTMLElement {
   );
 }
 
-/** Runs of real processes never repeat exactly. */
+/** Matches commands that run real processes. Such runs never repeat exactly. */
 const REAL_RUN_COMMAND = /^mpcomm (lab|test|compare --manager)\b/;
 
-const WRITES_REPORT = /^mpcomm report\b| --report /;
+const REPORT_COMMAND = /^mpcomm report\b| --report /;
 
 function describeCommand(command: string): string {
   if (REAL_RUN_COMMAND.test(command)) {
     return "This command repeats the experiment; no two runs are exactly alike:";
   }
-  return WRITES_REPORT.test(command)
+  return REPORT_COMMAND.test(command)
     ? "This command recreates this report:"
     : "This command repeats the run:";
 }

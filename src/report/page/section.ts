@@ -8,11 +8,11 @@ export type { DeliveredRounds };
 /** A run, unpacked. */
 export interface LoadedRun {
   readonly report: MulticastRunReport;
-  /** The events in the report; null without logs. */
+  /** The events in the report; null if the run has no logs. */
   readonly events: EventColumns | null;
   /**
-   * The deliveries of each process in the rounds of the report, by process; null without logs.
-   * Shorter for a process whose log ends early.
+   * For each process, its deliveries in the rounds that the report contains; null if the run has no
+   * logs. A process whose log ends early has fewer deliveries.
    */
   readonly rounds: readonly DeliveredRounds[] | null;
 }
@@ -26,17 +26,17 @@ export interface PageContext {
 }
 
 /**
- * Creates a section; null if the report has no data for it. The section is added to the document
- * afterwards.
+ * Creates a section; null if the report has no data for it. The caller adds the section to the
+ * document.
  */
 export type Section = (context: PageContext) => HTMLElement | null;
 
 export interface SelectionState {
   /** The index of the run in the report. */
   readonly runIndex: number;
-  /** The index of an event in the run's columns; null for none. */
+  /** The index of the selected event in the run's columns; null if no event is selected. */
   readonly event: number | null;
-  /** Whether the diagram should scroll to the event, and the page to the diagram. */
+  /** Whether the diagram should scroll to the event, and the page should scroll to the diagram. */
   readonly reveal: boolean;
 }
 

@@ -1,4 +1,6 @@
-/** The light or dark theme. It follows the system until the user presses the button. */
+/**
+ * The light or dark theme. It follows the system setting until the user presses the theme button.
+ */
 
 import { h } from "./elements.ts";
 

@@ -1,6 +1,6 @@
 /**
  * Runs a campaign: many simulated runs with consecutive seeds, on all cores. Each simulator
- * supplies a {@linkcode CampaignPlan}; the rest is shared.
+ * supplies a {@linkcode CampaignPlan}; all simulators share the remaining code.
  */
 
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../cli/exit_codes.ts";
@@ -26,7 +26,9 @@ import { Yielder } from "./yielder.ts";
 
 export type { CampaignOptions };
 
-/** The default number of runs with `--bug`; every planted bug is caught within it. */
+/**
+ * The default number of runs with `--bug`. Every planted bug is caught within this number of runs.
+ */
 const MAX_BUG_RUNS = 1000;
 
 /**
@@ -80,11 +82,14 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
   /** The seed of the first run. */
   readonly seed: number;
   readonly tally: SimulationTally<Run>;
-  /** The first run that caught the planted bug, or else the first that failed. */
+  /** The first run that caught the planted bug, or else the first run that failed. */
   failedRun: FinishedRun | null = null;
   lastRun: FinishedRun | null = null;
-  /** Runs from the main thread. Unlike the summaries that workers send, these are complete. */
-  readonly #completeRuns = new WeakSet<FinishedRun>();
+  /**
+   * The runs that the main thread simulated. They have full results, whereas workers send only
+   * summaries.
+   */
+  readonly #fullRuns = new WeakSet<FinishedRun>();
 
   constructor(plan: CampaignPlan<Run>, options: CampaignOptions, stop: AbortSignal) {
     this.plan = plan;
@@ -115,13 +120,13 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
   }
 
   /**
-   * Returns the complete run, simulating it again if only a worker's summary is available.
+   * Returns the full run, simulating it again if only a worker's summary is available.
    *
-   * This can't be interrupted, because the user wants the results of an interrupted campaign too. A
-   * second signal exits the program.
+   * The simulation can't be interrupted, because the user wants the results of an interrupted
+   * campaign too. A second signal exits the program.
    */
   async completeRun(run: FinishedRun, terminal: Terminal): Promise<Run> {
-    if (this.#completeRuns.has(run)) return run as Run;
+    if (this.#fullRuns.has(run)) return run as Run;
     const { seed } = run.options;
     const neverAborted = new AbortController().signal;
     const yielder = new Yielder(neverAborted, () => terminal.progress(`Repeating seed ${seed}`));
@@ -137,12 +142,12 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
   }
 
   /**
-   * Yields finished runs in seed order, until the count is reached or the campaign is interrupted.
+   * Yields finished runs in seed order, until `runCount` is reached or the campaign is interrupted.
    */
-  async *#finishedRuns(runs: number, yielder: Yielder): AsyncGenerator<FinishedRun, void> {
+  async *#finishedRuns(runCount: number, yielder: Yielder): AsyncGenerator<FinishedRun, void> {
     const { plan: { source }, options: { jobs = navigator.hardwareConcurrency }, stop } = this;
     const getSeed = (i: number) => nthSeed(this.seed, i);
-    using pool = new WorkerPool({ source, getSeed, runs, jobs, stop });
+    using pool = new WorkerPool({ source, getSeed, runs: runCount, jobs, stop });
     while (await yielder.maybeYield()) {
       const batch = pool.takeBatch();
       if (batch === undefined) {
@@ -150,7 +155,7 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
         if (seed === null) return;
         const run = await simulateRun(this.plan, this.plan.getRunOptions(seed), yielder);
         if (run === null) return;
-        this.#completeRuns.add(run);
+        this.#fullRuns.add(run);
         yield run;
         continue;
       }
@@ -180,7 +185,7 @@ export async function processSelectedRun<Run extends FinishedRun>(
   terminal: Terminal,
 ): Promise<void> {
   const {
-    options: { shrink, save, report, history, seconds = false },
+    options: { shrink, save, report, history, seconds: printsTimeline = false },
     plan,
     failedRun,
     lastRun,
@@ -189,7 +194,7 @@ export async function processSelectedRun<Run extends FinishedRun>(
   // A user who interrupted the campaign won't want to wait for shrinking.
   const shouldShrink = shrink && failedRun !== null && !stop.aborted;
   const writesFiles = [save, report, history].some((file) => file !== undefined);
-  if (!shouldShrink && !writesFiles && !seconds) return;
+  if (!shouldShrink && !writesFiles && !printsTimeline) return;
   const selected = failedRun ?? lastRun;
   if (selected === null) return terminal.print("Nothing was saved: no run finished.");
   const run = await campaign.completeRun(selected, terminal);

@@ -67,12 +67,12 @@ export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
 }
 
 /**
- * Returns the closing paragraphs of a campaign's help. `group` names the simulated system, such as
- * "ring".
+ * Returns the closing paragraphs of a campaign's help. `systemName` names the simulated system,
+ * such as "ring".
  */
-export function campaignHelpParagraphs(group: string): string[] {
+export function campaignHelpParagraphs(systemName: string): string[] {
   return [
-    `With --swarm, each seed determines its own ${group}, load and faults, except where the ` +
+    `With --swarm, each seed determines its own ${systemName}, load and faults, except where the ` +
     "options below fix them. This is the default if you give none of them. Otherwise, omitted " +
     "options have the defaults shown, which describe a world without faults.",
     "The same seed gives the same run on every machine. Each violation is printed with the " +
@@ -85,9 +85,9 @@ export function campaignHelpParagraphs(group: string): string[] {
  * Lists the planted bugs for `--bug list`, replays a saved run, or runs a campaign. Returns the
  * exit code.
  *
- * @param load Imports the simulator, which `--help` doesn't need, and plans the campaign. It
+ * @param loadPlan Imports the simulator, which `--help` doesn't need, and plans the campaign. It
  * receives the topology of a saved run.
- * @param legacyDefaults The values, as `--OPTION=VALUE`, that apply to runs saved before those
+ * @param legacyDefaults Option values, as `--OPTION=VALUE`, for runs that were saved before those
  * options existed.
  */
 export async function runSimulateCommand<
@@ -102,17 +102,17 @@ export async function runSimulateCommand<
   bugs: ReadonlyMap<string, BugDescription>,
   options: Options,
   terminal: Terminal,
-  load: (options: Options, topology: SavedTopology | null) => Promise<CampaignPlan<Run>>,
+  loadPlan: (options: Options, topology: SavedTopology | null) => Promise<CampaignPlan<Run>>,
   legacyDefaults: readonly string[] = [],
 ): Promise<number> {
   if (options.bug === LIST_BUGS) return listBugs([...bugs.values()], terminal);
   warnIfOtherVersion(options.seedFrom, terminal);
   if (options.replay !== undefined) {
     const { replayRun } = await import("./replay_run.ts");
-    return await replayRun(options.replay, command, options, terminal, load, legacyDefaults);
+    return await replayRun(options.replay, command, options, terminal, loadPlan, legacyDefaults);
   }
   const { runCampaign } = await import("./campaign.ts");
-  return await runCampaign(await load(options, null), options, terminal);
+  return await runCampaign(await loadPlan(options, null), options, terminal);
 }
 
 function listBugs(bugs: readonly BugDescription[], terminal: Terminal): number {

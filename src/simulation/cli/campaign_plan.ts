@@ -30,7 +30,7 @@ export interface RunSource {
 /** A simulator's part of a campaign, for one command line. */
 export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   readonly protocol: string;
-  /** The option that selects campaigns, if the command does something else by default. */
+  /** The flag that selects a campaign, if the command does something else by default. */
   readonly mode?: string;
   /** The order, if the simulator has several. */
   readonly order?: string;
@@ -38,14 +38,14 @@ export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   readonly subject: string;
   /** The planted bug; null for the real protocol. */
   readonly bug: BugDescription | null;
-  /** Whether each seed draws its own run. */
+  /** Whether each seed also chooses the knobs. */
   readonly isSwarm: boolean;
-  /** Whether this is a swarm in which no option overrides the drawn values. */
+  /** Whether this is a swarm in which no option overrides the knobs that the seeds choose. */
   readonly isDefault: boolean;
   readonly source: RunSource;
   /** The command-line arguments that define the runs, other than the seed and the bug. */
   readonly settings: readonly string[];
-  /** The file of the saved run, when one is replayed. */
+  /** The file that contains the saved run, if a saved run is being replayed. */
   readonly file?: string;
   /** The description of each kind of cost. */
   readonly costs: Readonly<Record<string, string>>;
@@ -54,7 +54,8 @@ export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   readonly commandLine: RunCommandLine<Run>;
 
   /**
-   * Returns the options of the run with this seed. Knobs override the values that a swarm draws.
+   * Returns the options of the run with this seed. Knobs given on the command line override the
+   * values that a swarm's seed chooses.
    */
   getRunOptions(seed: number): Run["options"];
 
@@ -74,13 +75,13 @@ export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   extraJsonFields?(tally: SimulationTally<Run>): Readonly<Record<string, unknown>>;
   /** Returns whether no run had any fault, so that little was tested. */
   hadNoFaults(counts: FaultCountsOf<Run>): boolean;
-  /** The options to suggest in that case. */
+  /** The options to suggest if no run had any fault. */
   readonly suggestedFaultOptions: string;
   /** A sentence that suggests what to do after a failed run. */
   readonly hintIfFailed?: string;
 }
 
-/** The part of `KnobSet` that this conversion needs. */
+/** The part of `KnobSet` that `RunCommandLine` needs. */
 interface Knobs<Options> {
   read(run: Options): OptionValues;
   toArgs(options: OptionValues): string[];
@@ -92,8 +93,8 @@ interface Knobs<Options> {
 export interface RunCommandLine<Run extends FinishedRun> {
   readonly knobs: Knobs<Run["options"]>;
   /**
-   * The knobs that determine a run's size, each with its smallest useful value. They are always
-   * written out.
+   * The knobs that determine a run's size, each with its smallest useful value. These knobs are
+   * always written out on the command line.
    */
   readonly shrinkMinimums: Readonly<Record<string, number>>;
   /** Returns the options of a run that aren't knobs. */
@@ -106,7 +107,7 @@ export interface RunCommandLine<Run extends FinishedRun> {
   describe(run: Run["options"]): string;
   /** Throws a UsageError if knobs contradict each other. The delays are checked separately. */
   check?(options: OptionValues): void;
-  /** Returns the plan in which these options replace all options that describe a run. */
+  /** Returns a copy of the plan with its run options replaced by `options`. */
   plan(options: OptionValues): CampaignPlan<Run>;
 }
 
@@ -128,11 +129,14 @@ export interface CampaignOptions {
   readonly history?: string | undefined;
   /** The file for an HTML report. */
   readonly report?: string | undefined;
-  /** Whether to print the run's timeline (`--timeline`, or `--seconds` for a network path). */
+  /**
+   * Whether to print the run's timeline (`--timeline`, or `--seconds` for a network path). The
+   * field is named after the `--seconds` option.
+   */
   readonly seconds?: boolean;
 }
 
-/** The part of a campaign that saving and reporting a run need. */
+/** The part of a campaign that is needed to save and report a run. */
 export interface CampaignState<Run extends FinishedRun> {
   readonly plan: CampaignPlan<Run>;
   readonly options: CampaignOptions;
@@ -148,12 +152,12 @@ export interface CampaignState<Run extends FinishedRun> {
 export interface SelectedRun<Run extends FinishedRun> {
   readonly run: Run;
   readonly campaign: CampaignState<Run>;
-  /** The plan that repeats the run: the campaign's own, unless the run was shrunk. */
+  /** The plan that repeats the run. It is the campaign's plan, unless the run was shrunk. */
   readonly plan: CampaignPlan<Run>;
   readonly isShrunk: boolean;
 }
 
 /** Returns the seed of run `i`, counted from 0. */
-export function nthSeed(first: number, i: number): number {
-  return (first + i) % SEED_COUNT;
+export function nthSeed(firstSeed: number, i: number): number {
+  return (firstSeed + i) % SEED_COUNT;
 }

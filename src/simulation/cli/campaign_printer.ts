@@ -14,14 +14,14 @@ import { formatReplayCommand } from "./replay_command.ts";
 import { findCoverageGaps, type SimulationTally } from "./simulation_tally.ts";
 
 /**
- * At most this many violations of each required property are printed, and one of any other
- * property.
+ * The maximum number of printed violations of each required property. For any other property, only
+ * one violation is printed.
  */
 const MAX_PRINTED_VIOLATIONS = 5;
 
 /**
- * A default swarm of this many runs is expected to trigger every fault and hit every coverage
- * point.
+ * With at least this number of runs, a default swarm is expected to trigger every fault and hit
+ * every coverage point.
  */
 const FULL_COVERAGE_RUNS = 1000;
 
@@ -83,19 +83,27 @@ export class CampaignPrinter<Run extends FinishedRun> {
   #printViolation(
     { options: { seed }, result: { traceHash } }: FinishedRun,
     { property, witness }: FoundViolation,
-    promised: boolean,
+    isPromised: boolean,
   ): void {
     const count = (this.#violationCounts.get(property) ?? 0) + 1;
     this.#violationCounts.set(property, count);
-    if (count > (promised ? MAX_PRINTED_VIOLATIONS : 1)) return;
+    if (count > (isPromised ? MAX_PRINTED_VIOLATIONS : 1)) return;
     const terminal = this.#terminal;
-    const replay = formatReplayCommand(this.#plan, seed);
-    terminal.event({ event: "violation", seed, property, witness, replay, promised, traceHash });
-    const outcome = promised ? terminal.red("was violated") : "does not hold (not promised)";
+    const replayCommand = formatReplayCommand(this.#plan, seed);
+    terminal.event({
+      event: "violation",
+      seed,
+      property,
+      witness,
+      replay: replayCommand,
+      promised: isPromised,
+      traceHash,
+    });
+    const outcome = isPromised ? terminal.red("was violated") : "does not hold (not promised)";
     terminal.result(`seed ${seed}: ${property} ${outcome}: ${witness}.`);
     this.#plan.explain?.(witness, terminal);
-    if (promised) terminal.result(`  ${terminal.dim(replay)}`);
-    if (promised && count === MAX_PRINTED_VIOLATIONS) {
+    if (isPromised) terminal.result(`  ${terminal.dim(replayCommand)}`);
+    if (isPromised && count === MAX_PRINTED_VIOLATIONS) {
       terminal.print(`More violations of ${property} are counted, but not shown.`);
     }
   }
@@ -112,13 +120,14 @@ export class CampaignPrinter<Run extends FinishedRun> {
     const plan = this.#plan;
     const terminal = this.#terminal;
     const property = "costs";
-    const { kind, now: { runs }, change: { value, runs: highCostRuns, expected } } = worst;
+    const { kind, now: { runs }, change: { value: threshold, runs: highCostRuns, expected } } =
+      worst;
     const witness =
       `in ${formatInteger(highCostRuns)} of ${formatInteger(runs)} runs, against ${
         formatInteger(Math.round(expected))
       } in ` +
-      `the baseline, this was above ${value}: ${plan.costs[kind] ?? kind}`;
-    const replay = formatReplayCommand(plan, seed, plan.settings, tally.runs);
+      `the baseline, this was above ${threshold}: ${plan.costs[kind] ?? kind}`;
+    const replayCommand = formatReplayCommand(plan, seed, plan.settings, tally.runs);
     const { traceHash } = tally;
     tally.violationCounts.set(property, 1);
     terminal.event({
@@ -126,14 +135,14 @@ export class CampaignPrinter<Run extends FinishedRun> {
       seed,
       property,
       witness,
-      replay,
+      replay: replayCommand,
       promised: true,
       traceHash,
     });
     terminal.result(
       `All runs together ${terminal.red("cost more than the baseline")}: ${witness}.`,
     );
-    terminal.result(`  ${terminal.dim(replay)}`);
+    terminal.result(`  ${terminal.dim(replayCommand)}`);
   }
 
   /** Waits for a slow reader of the output, so that no line is dropped. */
@@ -144,8 +153,8 @@ export class CampaignPrinter<Run extends FinishedRun> {
   printTotals(seed: number, tally: SimulationTally<Run>): void {
     const { protocol, order, bug } = this.#plan;
     this.#terminal.event(this.#createTotalsEvent(seed, tally));
-    // The bug and the order together could be too wide for a terminal, and the first line names
-    // both.
+    // Show only one name: the bug and the order together could be too wide for a terminal, and the
+    // first line of output already names both.
     const header = ["", bug?.name ?? order ?? protocol];
     const styles = { alignRight: [1], styleHeader: this.#terminal.bold };
     this.#terminal.result(formatTable(header, this.#createTotalsRows(seed, tally), styles));
@@ -180,7 +189,8 @@ export class CampaignPrinter<Run extends FinishedRun> {
 
   /** Returns the totals as table rows. */
   #createTotalsRows(seed: number, tally: SimulationTally<Run>): string[][] {
-    const count = (value: number) => value === 0 ? "0" : this.#terminal.red(formatInteger(value));
+    const formatViolationCount = (value: number) =>
+      value === 0 ? "0" : this.#terminal.red(formatInteger(value));
     const countRows: [string, number][] = [
       ...[...tally.optionalViolationCounts].map(([property, runs]): [string, number] => [
         `runs without ${property} (not promised)`,
@@ -191,8 +201,10 @@ export class CampaignPrinter<Run extends FinishedRun> {
     return [
       ["seed", String(seed)],
       ["runs", formatInteger(tally.runs)],
-      ["violations", count(tally.violations)],
-      ...[...tally.violationCounts].map(([property, runs]) => [`  ${property}`, count(runs)]),
+      ["violations", formatViolationCount(tally.violations)],
+      ...[...tally.violationCounts].map((
+        [property, runs],
+      ) => [`  ${property}`, formatViolationCount(runs)]),
       ...(tally.runs > 1 ? [["runs per minute", formatInteger(tally.runsPerMinute)]] : []),
       ["events", formatInteger(tally.events)],
       ["virtual time", `${formatInteger(Math.round(tally.virtualSeconds))} s`],
@@ -212,7 +224,8 @@ export class CampaignPrinter<Run extends FinishedRun> {
 
   /**
    * Returns the faults and coverage points that no run reached. Returns undefined if the list would
-   * be meaningless: there were too few runs, or options or a planted bug may rule some of them out.
+   * be meaningless, because there were too few runs, or because options or a planted bug may make
+   * some of them unreachable.
    */
   #findUncovered(tally: SimulationTally<Run>): string[] | undefined {
     const { isDefault, bug } = this.#plan;
@@ -243,7 +256,9 @@ export class CampaignPrinter<Run extends FinishedRun> {
   }
 }
 
-/** Suggests the next step after a failed run, skipping those that the options already include. */
+/**
+ * Suggests the next step after a failed run, skipping the steps that the options already request.
+ */
 function hintAfterFailure({ shrink, report, save }: CampaignOptions): string {
   if (!shrink) {
     return "To look for a smaller run that fails, add --shrink to the command below a violation; for " +
@@ -269,7 +284,7 @@ function removeZeroRows(rows: readonly [name: string, count: number][]): [string
   });
 }
 
-/** Returns table rows for the faults of datagrams. */
+/** Returns table rows for the faults that affected datagrams. */
 export function listDatagramRows(counts: FaultCounts): [name: string, count: number][] {
   return [
     ["datagrams lost", counts.lost],

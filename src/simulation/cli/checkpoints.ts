@@ -34,15 +34,15 @@ export async function recordCheckpoints(
   return hashes.join(" ");
 }
 
-/** Returns the virtual time of the last checkpoint that a simulation matches. */
+/** Returns the virtual time of the last saved checkpoint whose hash the simulation reproduces. */
 export async function findLastMatchingTime(
   simulation: TracedSimulation,
-  { every, hashes }: SavedRun["marks"],
+  { every: intervalEvents, hashes }: SavedRun["marks"],
   yielder: Yielder,
 ): Promise<Millis> {
   let lastMatchMs = 0;
   for (const hash of hashes.split(" ")) {
-    if (simulation.advance(every) || simulation.traceHash !== hash) break;
+    if (simulation.advance(intervalEvents) || simulation.traceHash !== hash) break;
     lastMatchMs = simulation.virtualMs;
     await yielder.maybeYield();
   }

@@ -29,7 +29,7 @@ export interface CostChange {
   readonly value: number;
   /** The number of runs above the threshold. */
   readonly runs: number;
-  /** The number expected from the earlier campaign. */
+  /** The number of runs expected above the threshold, based on the earlier campaign. */
   readonly expected: number;
   /** The p-value. */
   readonly chance: number;
@@ -37,7 +37,7 @@ export interface CostChange {
 
 /**
  * Compares each cost that both campaigns measured. Only the runs that measured a cost are counted,
- * so a change shows even in a cost that few runs have.
+ * so a change is detected even in a cost that few runs measure.
  */
 export function compareCosts(tally: CostTally, earlierCosts: CampaignCosts): CostComparison[] {
   const { stats } = tally;
@@ -48,17 +48,22 @@ export function compareCosts(tally: CostTally, earlierCosts: CampaignCosts): Cos
     const before = earlierCosts[kind]!;
     let change: CostChange | null = null;
     let lowestPValue = FALSE_ALARM_PROBABILITY / testCount;
-    for (const [value, runsBefore] of before.above) {
-      const runs = tally.countAbove(kind, value);
-      const marked = runs + runsBefore;
-      const all = now.runs + before.runs;
+    for (const [threshold, runsBefore] of before.above) {
+      const runs = tally.countAbove(kind, threshold);
+      const totalHighCostRuns = runs + runsBefore;
+      const totalRuns = now.runs + before.runs;
       const expected = runsBefore / before.runs * now.runs;
       const isMore = runs > expected;
       const [found, sample] = isMore ? [runs, now.runs] : [runsBefore, before.runs];
-      const chance = hypergeometricTail({ found, sample, marked, all });
-      if (chance >= lowestPValue) continue;
-      lowestPValue = chance;
-      change = { isMore, value, runs, expected, chance };
+      const pValue = hypergeometricTail({
+        found,
+        sample,
+        marked: totalHighCostRuns,
+        all: totalRuns,
+      });
+      if (pValue >= lowestPValue) continue;
+      lowestPValue = pValue;
+      change = { isMore, value: threshold, runs, expected, chance: pValue };
     }
     return { kind, now, before, change };
   });

@@ -8,7 +8,7 @@ import { compareCosts } from "./compare_costs.ts";
 import type { CampaignCosts } from "./cost_tally.ts";
 import type { SimulationTally } from "./simulation_tally.ts";
 
-/** Shorter campaigns don't print the table. */
+/** Campaigns with fewer runs print the table only with `--compare`. */
 const MIN_RUNS_FOR_TABLE = 1000;
 
 /** The costs to compare with. */
@@ -20,9 +20,8 @@ interface ReferenceCosts {
 }
 
 /**
- * Prints the table, if there are enough runs or the user asked for a comparison.
- *
- * @param costs The description of each cost.
+ * Prints the table, if there are enough runs or the user asked for a comparison. The third argument
+ * provides the description of each cost.
  */
 export function printCosts(
   { costs: tally, runs }: SimulationTally,
@@ -65,7 +64,10 @@ export function printCosts(
 /** A cost and its description. */
 interface DescribedCost {
   readonly kind: string;
-  /** The kind of run in which the cost is measured, if other costs share that kind. */
+  /**
+   * The kind of run in which the cost is measured; null unless other costs are measured in the same
+   * kind of run.
+   */
   readonly heading: string | null;
   readonly description: string;
 }
@@ -79,16 +81,16 @@ const GROUP_SUFFIX = / \(([^()]+)\)$/;
  */
 function groupCosts(
   kinds: readonly string[],
-  costs: Readonly<Record<string, string>>,
+  costDescriptions: Readonly<Record<string, string>>,
 ): DescribedCost[] {
-  const describedKinds = Object.keys(costs).filter((kind) => kinds.includes(kind));
+  const describedKinds = Object.keys(costDescriptions).filter((kind) => kinds.includes(kind));
   const orderedKinds = [
     ...describedKinds,
     ...kinds.filter((kind) => !describedKinds.includes(kind)),
   ];
-  const getGroup = (kind: string) => GROUP_SUFFIX.exec(costs[kind] ?? "")?.[1] ?? null;
+  const getGroup = (kind: string) => GROUP_SUFFIX.exec(costDescriptions[kind] ?? "")?.[1] ?? null;
   return orderedKinds.map((kind) => {
-    const description = costs[kind] ?? kind;
+    const description = costDescriptions[kind] ?? kind;
     const group = getGroup(kind);
     const isShared = group !== null &&
       orderedKinds.filter((otherKind) => getGroup(otherKind) === group).length > 1;
@@ -120,7 +122,7 @@ function layOutRows(
   return rows.flatMap(({ cells, heading, description }, i) => {
     const indent = heading === null ? "" : "  ";
     const styledCells = cells.map((cell) => /^[a-z]/.test(cell) ? terminal.red(cell) : cell);
-    // Continuation lines are indented by two more columns, so wrap all lines that much earlier.
+    // Continuation lines are indented by two more columns, so wrap all lines two columns earlier.
     const lines = wrapWords(description, descriptionColumn + indent.length + 2, terminal.width)
       .split("\n");
     const startsGroup = heading !== null && heading !== rows[i - 1]?.heading;

@@ -1,6 +1,7 @@
 /**
- * Aggregates the costs of a campaign's runs. For each kind of cost it keeps the median, the 95th
- * percentile, and the number of runs above several thresholds, by which campaigns are compared.
+ * Aggregates the costs of a campaign's runs. For each kind of cost, the tally provides the median,
+ * the 95th percentile, and the number of runs above several thresholds. Campaigns are compared by
+ * these numbers of runs.
  */
 
 import { sum } from "../../base/sum.ts";
@@ -20,7 +21,8 @@ export interface CostStats {
 export type CampaignCosts = Readonly<Record<string, CostStats>>;
 
 /**
- * Costs are rounded to three significant digits, so that a campaign of any length fits into memory.
+ * Costs are rounded to three significant digits, so that the histograms of a campaign of any length
+ * fit into memory.
  */
 const SIGNIFICANT_DIGITS = 3;
 
@@ -61,25 +63,25 @@ export class CostTally {
 function computeStats(counts: ReadonlyMap<number, number>): CostStats {
   const sorted = [...counts].sort(([a], [b]) => a - b);
   const runs = sum(counts.values());
-  const above = new Map<number, number>();
-  const values: number[] = [];
-  let cumulative = 0;
+  const runsAboveThreshold = new Map<number, number>();
+  const quantileValues: number[] = [];
+  let cumulativeRuns = 0;
   let quantileIndex = 0;
   for (const [value, count] of sorted) {
-    cumulative += count;
+    cumulativeRuns += count;
     for (
       ;
-      quantileIndex < QUANTILES.length && cumulative >= QUANTILES[quantileIndex]! * runs;
+      quantileIndex < QUANTILES.length && cumulativeRuns >= QUANTILES[quantileIndex]! * runs;
       quantileIndex++
     ) {
-      values.push(value);
-      above.set(value, runs - cumulative);
+      quantileValues.push(value);
+      runsAboveThreshold.set(value, runs - cumulativeRuns);
     }
   }
   return {
     runs,
-    median: values[QUANTILES.indexOf(0.5)]!,
-    p95: values[QUANTILES.indexOf(0.95)]!,
-    above: [...above],
+    median: quantileValues[QUANTILES.indexOf(0.5)]!,
+    p95: quantileValues[QUANTILES.indexOf(0.95)]!,
+    above: [...runsAboveThreshold],
   };
 }

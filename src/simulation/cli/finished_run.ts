@@ -95,8 +95,9 @@ async function simulateAndCheck<Run extends FinishedRun>(
 }
 
 /**
- * Returns the violations that the simulator detects itself, because no history shows them: a system
- * that didn't recover after healing, and an internal defect.
+ * Returns the violations that the simulator itself detects, because they don't appear in a history:
+ * the system didn't recover after the faults healed (`unsettled`), or an internal invariant was
+ * violated (`defect`).
  */
 export function findSimulatorViolations(
   { unsettled = null, defect = null }: { unsettled?: string | null; defect?: string | null },

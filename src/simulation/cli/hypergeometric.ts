@@ -11,16 +11,16 @@
  * ```
  */
 
-/** From this `n` on, Stirling's series is accurate to ten digits. */
+/** For `n` at or above this value, Stirling's series is accurate to ten digits. */
 const STIRLING_THRESHOLD = 16;
 
 /** Summation stops when a term is below this fraction of the sum. */
 const RELATIVE_TOLERANCE = 1e-12;
 
 /**
- * Returns the probability that a random sample from `all` items contains at least `found` of the
- * `marked` ones: the upper tail of the hypergeometric distribution. Returns 1 if `found` is not
- * above the mean.
+ * Returns the upper tail of the hypergeometric distribution. A population has `all` items, of which
+ * `marked` are marked. The result is the probability that a random sample of `sample` items
+ * contains at least `found` marked items. Returns 1 if `found` is not above the mean.
  */
 export function hypergeometricTail(
   { found, sample, marked, all }: { found: number; sample: number; marked: number; all: number },

@@ -25,7 +25,7 @@ import { paintMessages } from "./paint_messages.ts";
 import { eventPoint, paintCones, paintRings } from "./paint_selection.ts";
 
 /** Lanes closer together than this, in pixels, have no second line of text. */
-const TWO_LINES_PX = 34;
+const MIN_TWO_LINE_GAP_PX = 34;
 
 /** The number at the end of a name, which is kept even if the name is truncated. */
 const NUMBER_SUFFIX = / \(\d+\)$/;
@@ -35,7 +35,7 @@ function showLaneNames(list: HTMLElement, scene: Scene, layout: LaneLayout): voi
   list.replaceChildren(
     ...layout.shownProcesses.map((process) => laneNameElement(scene, layout, process)),
   );
-  list.classList.toggle("two-lines", layout.gap >= TWO_LINES_PX);
+  list.classList.toggle("two-lines", layout.gap >= MIN_TWO_LINE_GAP_PX);
   list.style.height = `${layout.height}px`;
 }
 
@@ -49,7 +49,7 @@ function laneNameElement(
   const faults = scene.report.trace?.faults ?? [];
   const hasCrashed = faults.some((fault) => fault.kind === "crash" && fault.process === process);
   const exitReason = hasCrashed ? "crashed" : scene.group?.exitReason(process) ?? null;
-  const number = NUMBER_SUFFIX.exec(name)?.[0].trim();
+  const numberSuffix = NUMBER_SUFFIX.exec(name)?.[0].trim();
   const subtitle = !hasLog
     ? "no log"
     : isLogDamaged
@@ -70,24 +70,26 @@ function laneNameElement(
       "span",
       { class: "diagram-label" },
       h("span", { class: "diagram-name" }, name.replace(NUMBER_SUFFIX, "")),
-      number === undefined ? null : h("span", {}, number),
+      numberSuffix === undefined ? null : h("span", {}, numberSuffix),
     ),
-    subtitle !== null && gap >= TWO_LINES_PX ? h("small", {}, subtitle) : null,
+    subtitle !== null && gap >= MIN_TWO_LINE_GAP_PX ? h("small", {}, subtitle) : null,
   );
   item.style.top = `${yByProcess[process]}px`;
   item.style.setProperty("--chip", `var(--s${process % 8})`);
   return item;
 }
 
-/** How far the content of a lane extends below its name, in pixels. */
+/** How far the content of a lane extends below the lane's name, in pixels. */
 const LANE_EXTENT_PX = 30;
 
-/** Receives input on the stage. Fractions are relative to the plot's width. */
+/** Receives user input from the stage. Fractions are relative to the plot's width. */
 export interface StageListener {
   pan(fraction: number): void;
   /** Returns whether anything changed. */
   zoom(factor: number, fraction: number): boolean;
-  /** `event` is -1 if the tap hit no event; `text` then describes the view marker hit, if any. */
+  /**
+   * `event` is -1 if the tap hit no event; `text` then describes the tapped view marker, if any.
+   */
   tap(event: number, text: string | null): void;
   hover(event: number): void;
   keyDown(event: KeyboardEvent): void;
@@ -99,7 +101,7 @@ export class Stage {
   readonly id = "diagram-plot";
   readonly element: HTMLElement;
   readonly #canvas = h("canvas");
-  readonly #names = h("ol", { class: "diagram-names" });
+  readonly #laneNameList = h("ol", { class: "diagram-names" });
   readonly #plot: HTMLElement;
   readonly #tooltip = h("div", { class: "diagram-tip", hidden: true, "aria-hidden": "true" });
   readonly #listener: StageListener;
@@ -123,12 +125,15 @@ export class Stage {
       this.#canvas,
       this.#tooltip,
     );
-    this.element = h("div", { class: "diagram-stage" }, this.#names, this.#plot);
+    this.element = h("div", { class: "diagram-stage" }, this.#laneNameList, this.#plot);
     listenToGestures(this.#plot, {
       pan: (dx) => listener.pan(-dx / this.width),
       zoom: (factor, x) => listener.zoom(factor, x / this.width),
       tap: (x, y) =>
-        listener.tap(nextInStack(this.#eventsAt(x, y), this.#selectedEvent), this.#textAt(x, y)),
+        listener.tap(
+          nextInStack(this.#eventsAt(x, y), this.#selectedEvent),
+          this.#describeMarkerAt(x, y),
+        ),
       hover: (at) => this.#hover(at),
     });
     new ResizeObserver(() => this.#updateWidth()).observe(this.#plot);
@@ -148,20 +153,20 @@ export class Stage {
 
   /** Shows the names of the lanes, and adjusts the height. */
   setLanes(scene: Scene, layout: LaneLayout): void {
-    showLaneNames(this.#names, scene, layout);
+    showLaneNames(this.#laneNameList, scene, layout);
     this.#plot.style.height = `${layout.height}px`;
   }
 
-  /** Scrolls the page until a lane is visible; `lane` counts visible lanes. */
+  /** Scrolls the page until a lane is visible. `lane` is an index into the displayed lanes. */
   scrollToLane(lane: number): void {
-    this.#names.children[lane]?.scrollIntoView({ block: "nearest" });
+    this.#laneNameList.children[lane]?.scrollIntoView({ block: "nearest" });
   }
 
   /** Scrolls the page until a lane isn't covered by an element at the bottom of the screen. */
   uncoverLane(lane: number, overlay: HTMLElement): void {
-    const name = this.#names.children[lane];
-    if (name === undefined) return;
-    const laneBottom = name.getBoundingClientRect().bottom + LANE_EXTENT_PX;
+    const nameElement = this.#laneNameList.children[lane];
+    if (nameElement === undefined) return;
+    const laneBottom = nameElement.getBoundingClientRect().bottom + LANE_EXTENT_PX;
     scrollBy(0, Math.max(0, laneBottom - overlay.getBoundingClientRect().top));
   }
 
@@ -223,20 +228,20 @@ export class Stage {
   }
 
   /** Describes the view marker at a point, if any. */
-  #textAt(x: number, y: number): string | null {
+  #describeMarkerAt(x: number, y: number): string | null {
     return this.#lastPainted === null ? null : describeGroupAt(this.#lastPainted.frame, x, y);
   }
 
   /**
-   * Highlights the selected event if the pointer is on it, otherwise the one that a click would
+   * Highlights the selected event if the pointer is on it, otherwise the event that a click would
    * select.
    */
   #hover(at: { readonly x: number; readonly y: number } | null): void {
     const events = at === null ? [] : this.#eventsAt(at.x, at.y);
     const event = events.includes(this.#selectedEvent) ? this.#selectedEvent : events[0] ?? NONE;
-    const text = at === null || event !== NONE ? null : this.#textAt(at.x, at.y);
-    this.#markerTooltip = text === null ? null : { text, x: at!.x, y: at!.y };
-    this.#plot.classList.toggle("pointing", event !== NONE || text !== null);
+    const markerText = at === null || event !== NONE ? null : this.#describeMarkerAt(at.x, at.y);
+    this.#markerTooltip = markerText === null ? null : { text: markerText, x: at!.x, y: at!.y };
+    this.#plot.classList.toggle("pointing", event !== NONE || markerText !== null);
     this.#listener.hover(event);
     if (this.#lastPainted !== null) this.#positionTooltip(this.#lastPainted.frame);
   }
@@ -250,9 +255,9 @@ export class Stage {
     this.#tooltip.hidden = point === null;
     if (point === null) return;
     this.#tooltip.textContent = this.#markerTooltip?.text ?? this.#listener.describe(hoveredEvent);
-    const isLeft = point.x > width / 2;
-    this.#tooltip.style.left = isLeft ? "auto" : `${point.x + 14}px`;
-    this.#tooltip.style.right = isLeft ? `${width - point.x + 14}px` : "auto";
+    const isLeftOfPoint = point.x > width / 2;
+    this.#tooltip.style.left = isLeftOfPoint ? "auto" : `${point.x + 14}px`;
+    this.#tooltip.style.right = isLeftOfPoint ? `${width - point.x + 14}px` : "auto";
     this.#tooltip.style.top = `${point.y + 12}px`;
   }
 }

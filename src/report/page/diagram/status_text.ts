@@ -50,16 +50,16 @@ function describeEvents(
 ): string {
   const total = report.log?.total ?? index.length;
   const firstIndex = report.log?.first ?? 0;
-  const { countInWindow, first, last } = visible;
+  const { countInWindow, first: firstVisible, last: lastVisible } = visible;
   if (isExcerpt) {
     return `${formatInteger(visible.events.length)} of ${formatInteger(total)} events shown.`;
   }
   if (countInWindow === 0) return `None of the ${formatInteger(total)} events is in this window.`;
-  if (countInWindow !== last - first + 1) {
+  if (countInWindow !== lastVisible - firstVisible + 1) {
     return `${formatInteger(countInWindow)} of ${formatInteger(total)} events shown.`;
   }
-  return `Events ${formatInteger(firstIndex + first + 1)} to ${
-    formatInteger(firstIndex + last + 1)
+  return `Events ${formatInteger(firstIndex + firstVisible + 1)} to ${
+    formatInteger(firstIndex + lastVisible + 1)
   } of ` +
     `${formatInteger(total)} shown.`;
 }
@@ -75,13 +75,13 @@ function describeFilter(
   { events, countInWindow }: VisibleEvents,
   filter: MessageFilter,
 ): string {
-  const lanes = layout.shownProcesses.length;
-  const reasons = [
-    ...(lanes === index.processes ? [] : [`only ${lanes} of ${index.processes} processes`]),
+  const laneCount = layout.shownProcesses.length;
+  const restrictions = [
+    ...(laneCount === index.processes ? [] : [`only ${laneCount} of ${index.processes} processes`]),
     ...(filter.matchesAll ? [] : [`only the messages ${filter.text}`]),
   ];
-  if (reasons.length === 0) return "";
-  return `The filter shows ${reasons.join(" and ")}, and hides ` +
+  if (restrictions.length === 0) return "";
+  return `The filter shows ${restrictions.join(" and ")}, and hides ` +
     `${formatInteger(countInWindow - events.length)} of these events.`;
 }
 

@@ -16,7 +16,8 @@ const AXES: readonly (readonly [kind: AxisKind, text: string])[] = [
   ["time", "Real time"],
 ];
 
-const EXAMPLES_TOOLTIP = "One example of each violated property; there may be more violations";
+const VIOLATION_EXAMPLES_TOOLTIP =
+  "One example of each violated property; there may be more violations";
 
 export class Toolbar {
   readonly element: HTMLElement;
@@ -34,7 +35,7 @@ export class Toolbar {
       "span",
       { class: "diagram-group", role: "group", "aria-label": "Examples of violations" },
       button("◀", "Show the previous example of a violation", () => listener.showViolation(-1)),
-      h("span", { class: "alarm", title: EXAMPLES_TOOLTIP }, "✗ examples"),
+      h("span", { class: "alarm", title: VIOLATION_EXAMPLES_TOOLTIP }, "✗ examples"),
       button("▶", "Show the next example of a violation", () => listener.showViolation(1)),
     );
     this.element = h(

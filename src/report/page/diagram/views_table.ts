@@ -14,27 +14,29 @@ import { h } from "../elements.ts";
 const HEADER = ["view", "installed at", "members", "change", "longest stall", "delayed messages"];
 
 /**
- * Creates the table if the membership changed. `goTo` moves the diagram to a time, in milliseconds
- * since the run's first event.
+ * Creates the table if the membership changed. `goToTime` moves the diagram to a time, in
+ * milliseconds since the run's first event.
  */
 export function createViewsTable(
   { report, names }: Scene,
-  goTo: (ms: number) => void,
+  goToTime: (ms: number) => void,
 ): HTMLElement[] {
   const { views } = report;
   if (views === undefined) return [];
   const createRow = (view: ReportedView, i: number) => {
-    const at = Math.min(...view.installations.map((start) => start.at));
+    const installedAt = Math.min(...view.installations.map((installation) => installation.at));
     const changes = describeMembershipChanges(view, views, names);
     const cost = i === 0 ? null : computeViewChangeCost(view);
-    const startCell = i === 0
-      ? "start"
-      : h("button", { type: "button", class: "link", onclick: () => goTo(at) }, formatMillis(at));
+    const installedAtCell = i === 0 ? "start" : h("button", {
+      type: "button",
+      class: "link",
+      onclick: () => goToTime(installedAt),
+    }, formatMillis(installedAt));
     return h(
       "tr",
       {},
       h("th", { scope: "row" }, String(view.number)),
-      h("td", {}, startCell),
+      h("td", {}, installedAtCell),
       h("td", {}, memberNames(view, names)),
       h("td", {}, changes.length === 0 ? "–" : changes.join(", ")),
       h("td", {}, cost === null ? "–" : formatMillis(cost.stallMs)),

@@ -15,22 +15,22 @@ const TITLES: Readonly<Record<LatencyKind, string>> = {
 };
 
 /** Names the processes that must have delivered a message for it to have a latency. */
-function describeRequiredReceivers(lines: readonly Curve[], kind: LatencyKind): string {
+function describeRequiredReceivers(curves: readonly Curve[], kind: LatencyKind): string {
   if (kind === "own") return "their senders";
-  const hasChanges = lines.some(({ report }) => report.views !== undefined);
-  return hasChanges ? "all surviving members" : "all processes";
+  const hasViewChanges = curves.some(({ report }) => report.views !== undefined);
+  return hasViewChanges ? "all surviving members" : "all processes";
 }
 
 /** The percentiles in the table. */
 const TABLE_PERCENTILES = [5, 25, 50, 75, 95, 99, 100];
 
 /**
- * If the slowest median is this many times the fastest, short times would vanish on a linear
- * axis.
+ * The axis is logarithmic if the ratio of the slowest median to the fastest exceeds this limit,
+ * because short times would vanish on a linear axis.
  */
 const MAX_LINEAR_RATIO = 40;
 /** A decade at least this wide, in pixels, has room for three tick labels. */
-const DECADE_PX = 160;
+const MIN_WIDE_DECADE_PX = 160;
 /** A line is this many pixels wider for each coinciding line on top of it. */
 const EXTRA_WIDTH_PX = 2.6;
 /** The lowest value on a logarithmic axis, in milliseconds. */
@@ -41,45 +41,45 @@ export function createDistributionChart(
   runs: readonly StyledRun[],
   kind: LatencyKind,
 ): Chart | null {
-  const lines = runs.flatMap((order) => {
-    const { latency, summary } = order.report;
+  const curves = runs.flatMap((run) => {
+    const { latency, summary } = run.report;
     const quantiles = latency?.[kind === "last" ? "lastDeliveryMs" : "ownDeliveryMs"] ?? null;
     if (quantiles === null) return [];
     const count = kind === "last" ? latency!.lastCount : latency!.ownCount;
-    return [{ ...order, quantiles, count, total: summary.messages ?? count }];
+    return [{ ...run, quantiles, count, total: summary.messages ?? count }];
   });
-  if (lines.length === 0) return null;
-  const floors = kind === "own" ? [] : latencyFloors(lines);
+  if (curves.length === 0) return null;
+  const lowerBounds = kind === "own" ? [] : latencyLowerBounds(curves);
   const describeMedian = ({ name, quantiles }: Curve) => `${name} ${formatMs(quantiles[50])}`;
   return createChart({
     title: TITLES[kind],
-    description: `Median latency: ${lines.map(describeMedian).join(", ")}.${
-      floors.map((floor) => ` Dotted line: ${floorLabel(floor)}.`).join("")
-    }${describeUncounted(lines, kind).map((text) => ` ${text}`).join("")}`,
-    draw: (width) => draw(lines, floors, width, kind),
+    description: `Median latency: ${curves.map(describeMedian).join(", ")}.${
+      lowerBounds.map((lowerBound) => ` Dotted line: ${lowerBoundLabel(lowerBound)}.`).join("")
+    }${describeUncounted(curves, kind).map((text) => ` ${text}`).join("")}`,
+    draw: (width) => draw(curves, lowerBounds, width, kind),
     header: h(
       "div",
       {},
-      createLegend(lines),
-      floors.length === 0 ? null : createFloorNote(),
-      createNotes(lines, kind),
+      createLegend(curves),
+      lowerBounds.length === 0 ? null : createLowerBoundNote(),
+      createNotes(curves, kind),
     ),
-    table: () => createTable(lines, floors, TITLES[kind]),
+    table: () => createTable(curves, lowerBounds, TITLES[kind]),
   });
 }
 
 function createTable(
-  lines: readonly Curve[],
-  floors: readonly number[],
+  curves: readonly Curve[],
+  lowerBounds: readonly number[],
   title: string,
 ): HTMLElement {
   return dataTable(title, ["", "messages", ...TABLE_PERCENTILES.map((percent) => `${percent} %`)], [
-    ...lines.map(({ name, quantiles, count, total }) => [
+    ...curves.map(({ name, quantiles, count, total }) => [
       name,
       count < total ? `${formatCount(count)} of ${formatCount(total)}` : formatCount(count),
       ...TABLE_PERCENTILES.map((percent) => formatMs(quantiles[percent])),
     ]),
-    ...floors.map((floor) => [floorLabel(floor)]),
+    ...lowerBounds.map((lowerBound) => [lowerBoundLabel(lowerBound)]),
   ]);
 }
 
@@ -92,40 +92,40 @@ interface Curve extends StyledRun {
 }
 
 function draw(
-  lines: readonly Curve[],
-  floors: readonly number[],
+  curves: readonly Curve[],
+  lowerBounds: readonly number[],
   width: number,
   kind: LatencyKind,
 ): Element {
-  const isPartial = lines.some(({ count, total }) => count < total);
-  const isLog = needsLogScale(lines);
-  const groups = coincidingLines(lines);
+  const isPartial = curves.some(({ count, total }) => count < total);
+  const isLogScale = needsLogScale(curves);
+  const coincidingGroups = findCoincidingCurves(curves);
   return Plot.plot({
     width,
     height: 300,
     marginLeft: 50,
     marginRight: 20,
-    // The labels of the axis and the dotted line are stacked.
-    marginTop: floors.length === 0 ? 34 : 44,
+    // The axis label and the dotted line's label are stacked, which needs a larger margin.
+    marginTop: lowerBounds.length === 0 ? 34 : 44,
     marginBottom: 40,
     style: PLOT_STYLE,
     x: {
       label: "milliseconds",
-      ...(isLog
+      ...(isLogScale
         ? {
           type: "log" as const,
           ticks: Math.max(3, width / 90),
-          tickFormat: logTickFormat(lines, width),
+          tickFormat: logTickFormat(curves, width),
         }
         : {
-          domain: [0, Math.max(maxLatencyMs(lines), ...floors)],
+          domain: [0, Math.max(maxLatencyMs(curves), ...lowerBounds)],
           nice: true,
           ticks: width / 80,
         }),
     },
     y: {
       label: `% of messages${
-        isPartial ? ` delivered by ${describeRequiredReceivers(lines, kind)}` : ""
+        isPartial ? ` delivered by ${describeRequiredReceivers(curves, kind)}` : ""
       }`,
       domain: [0, 100],
       ticks: 5,
@@ -133,14 +133,19 @@ function draw(
     },
     marks: [
       Plot.ruleY([0], { stroke: "var(--line)" }),
-      ...floors.flatMap((floor) => floorMarks(floor, floor / maxLatencyMs(lines), width)),
-      ...lines.map((line, i) =>
+      ...lowerBounds.flatMap((lowerBound) =>
+        lowerBoundMarks(lowerBound, lowerBound / maxLatencyMs(curves), width)
+      ),
+      ...curves.map((curve, i) =>
         Plot.line(
-          line.quantiles.map((ms, percent) => [isLog ? Math.max(ms, MIN_LOG_MS) : ms, percent]),
+          curve.quantiles.map((
+            ms,
+            percent,
+          ) => [isLogScale ? Math.max(ms, MIN_LOG_MS) : ms, percent]),
           {
-            stroke: line.color,
-            strokeWidth: 2.2 + EXTRA_WIDTH_PX * countAbove(groups, i),
-            strokeDasharray: line.dashes,
+            stroke: curve.color,
+            strokeWidth: 2.2 + EXTRA_WIDTH_PX * countCurvesOnTop(coincidingGroups, i),
+            strokeDasharray: curve.dashes,
           },
         )
       ),
@@ -148,32 +153,32 @@ function draw(
   });
 }
 
-/** Returns the groups of coinciding lines, as indices. */
-function coincidingLines(lines: readonly Curve[]): number[][] {
-  if (!needsLogScale(lines)) {
-    return findCoinciding(lines.map(({ quantiles }) => quantiles), maxLatencyMs(lines));
+/** Returns the groups of coinciding curves, as indices. */
+function findCoincidingCurves(curves: readonly Curve[]): number[][] {
+  if (!needsLogScale(curves)) {
+    return findCoinciding(curves.map(({ quantiles }) => quantiles), maxLatencyMs(curves));
   }
-  const curves = lines.map(({ quantiles }) =>
+  const logQuantiles = curves.map(({ quantiles }) =>
     quantiles.map((ms) => Math.log(Math.max(ms, MIN_LOG_MS)))
   );
-  const min = Math.min(...curves.map(([first]) => first!));
-  return findCoinciding(curves, Math.log(maxLatencyMs(lines)) - min);
+  const min = Math.min(...logQuantiles.map(([first]) => first!));
+  return findCoinciding(logQuantiles, Math.log(maxLatencyMs(curves)) - min);
 }
 
-/** Counts the coinciding lines that are drawn on top of a line. */
-function countAbove(groups: readonly (readonly number[])[], line: number): number {
-  const group = groups.find((members) => members.includes(line)) ?? [];
-  return group.filter((member) => member > line).length;
+/** Counts the coinciding curves that are drawn on top of the given curve. */
+function countCurvesOnTop(groups: readonly (readonly number[])[], curveIndex: number): number {
+  const group = groups.find((members) => members.includes(curveIndex)) ?? [];
+  return group.filter((member) => member > curveIndex).length;
 }
 
 /** Returns notes on how to read the chart. */
-function createNotes(lines: readonly Curve[], kind: LatencyKind): HTMLElement | null {
-  const isClamped = needsLogScale(lines) &&
-    lines.some(({ quantiles }) => quantiles[0]! < MIN_LOG_MS);
+function createNotes(curves: readonly Curve[], kind: LatencyKind): HTMLElement | null {
+  const isClamped = needsLogScale(curves) &&
+    curves.some(({ quantiles }) => quantiles[0]! < MIN_LOG_MS);
   const notes = [
-    ...describeUncounted(lines, kind),
-    ...coincidingLines(lines).map((group) =>
-      `${joinWithAnd(group.map((i) => lines[i]!.name))} coincide: the wider lines are underneath.`
+    ...describeUncounted(curves, kind),
+    ...findCoincidingCurves(curves).map((group) =>
+      `${joinWithAnd(group.map((i) => curves[i]!.name))} coincide: the wider lines are underneath.`
     ),
     ...(isClamped ? [`Times below ${MIN_LOG_MS} ms are drawn at ≤ ${MIN_LOG_MS}.`] : []),
   ];
@@ -184,12 +189,12 @@ function createNotes(lines: readonly Curve[], kind: LatencyKind): HTMLElement | 
  * Describes how many messages have no latency, so that an order that loses messages doesn't look
  * fast.
  */
-function describeUncounted(lines: readonly Curve[], kind: LatencyKind): string[] {
-  const counts = lines.filter(({ count, total }) => count < total)
+function describeUncounted(curves: readonly Curve[], kind: LatencyKind): string[] {
+  const counts = curves.filter(({ count, total }) => count < total)
     .map(({ name, count, total }) => `${formatCount(count)} of ${formatCount(total)} with ${name}`);
   if (counts.length === 0) return [];
   return [
-    `Only messages delivered by ${describeRequiredReceivers(lines, kind)} are counted: ${
+    `Only messages delivered by ${describeRequiredReceivers(curves, kind)} are counted: ${
       counts.join(", ")
     }.`,
   ];
@@ -201,13 +206,13 @@ function joinWithAnd(names: readonly string[]): string {
 }
 
 /**
- * Labels the ticks of a logarithmic axis: powers of ten and, if there is room, their multiples by 2
- * and 5.
+ * Labels the ticks of a logarithmic axis: powers of ten and, if there is room, 2 and 5 times each
+ * power.
  */
-function logTickFormat(lines: readonly Curve[], width: number): (ms: number) => string {
-  const min = Math.min(...lines.map(({ quantiles }) => Math.max(quantiles[0]!, MIN_LOG_MS)));
-  const decades = Math.max(1, Math.log10(maxLatencyMs(lines) / min));
-  const labelledDigits = width / decades > DECADE_PX ? ["1", "2", "5"] : ["1"];
+function logTickFormat(curves: readonly Curve[], width: number): (ms: number) => string {
+  const min = Math.min(...curves.map(({ quantiles }) => Math.max(quantiles[0]!, MIN_LOG_MS)));
+  const decades = Math.max(1, Math.log10(maxLatencyMs(curves) / min));
+  const labelledDigits = width / decades > MIN_WIDE_DECADE_PX ? ["1", "2", "5"] : ["1"];
   return (ms) => {
     if (!labelledDigits.includes(ms.toExponential()[0]!)) return "";
     const text = String(Number(ms.toPrecision(1)));
@@ -220,12 +225,12 @@ function logTickFormat(lines: readonly Curve[], width: number): (ms: number) => 
  *
  * @param fraction The horizontal position, as a fraction of the plot's width.
  */
-function floorMarks(floor: number, fraction: number, width: number): Plot.Markish[] {
+function lowerBoundMarks(lowerBound: number, fraction: number, width: number): Plot.Markish[] {
   const isNarrow = width < 520;
   return [
-    Plot.ruleX([floor], { stroke: "var(--fg)", strokeWidth: 1.5, strokeDasharray: "3 3" }),
-    Plot.text([[floor, 100]], {
-      text: () => isNarrow ? "all acknowledgements" : floorLabel(floor),
+    Plot.ruleX([lowerBound], { stroke: "var(--fg)", strokeWidth: 1.5, strokeDasharray: "3 3" }),
+    Plot.text([[lowerBound, 100]], {
+      text: () => isNarrow ? "all acknowledgements" : lowerBoundLabel(lowerBound),
       dy: -14,
       textAnchor: fraction < 0.3 ? "start" : fraction > 0.7 ? "end" : "middle",
       fill: "var(--fg)",
@@ -233,23 +238,23 @@ function floorMarks(floor: number, fraction: number, width: number): Plot.Markis
   ];
 }
 
-function maxLatencyMs(lines: readonly Curve[]): number {
-  return Math.max(MIN_LOG_MS, ...lines.map(({ quantiles }) => quantiles.at(-1)!));
+function maxLatencyMs(curves: readonly Curve[]): number {
+  return Math.max(MIN_LOG_MS, ...curves.map(({ quantiles }) => quantiles.at(-1)!));
 }
 
 /**
- * Returns the earliest time by which all processes can have all acknowledgements, for the runs
- * where it is known.
+ * Returns the distinct lower bounds of the runs that have one. A lower bound is the earliest time
+ * by which all processes can have received all acknowledgements.
  */
-function latencyFloors(lines: readonly Curve[]): number[] {
-  return [...new Set(lines.flatMap(({ report }) => report.latency?.lowerBoundMs ?? []))];
+function latencyLowerBounds(curves: readonly Curve[]): number[] {
+  return [...new Set(curves.flatMap(({ report }) => report.latency?.lowerBoundMs ?? []))];
 }
 
-function floorLabel(floor: number): string {
-  return `all acknowledgements received: ${formatMs(floor)}`;
+function lowerBoundLabel(lowerBound: number): string {
+  return `all acknowledgements received: ${formatMs(lowerBound)}`;
 }
 
-function createFloorNote(): HTMLElement {
+function createLowerBoundNote(): HTMLElement {
   return h(
     "p",
     { class: "muted legend" },
@@ -259,16 +264,16 @@ function createFloorNote(): HTMLElement {
   );
 }
 
-function needsLogScale(lines: readonly Curve[]): boolean {
-  const medians = lines.map(({ quantiles }) => Math.max(quantiles[50]!, MIN_LOG_MS));
+function needsLogScale(curves: readonly Curve[]): boolean {
+  const medians = curves.map(({ quantiles }) => Math.max(quantiles[50]!, MIN_LOG_MS));
   return Math.max(...medians) / Math.min(...medians) > MAX_LINEAR_RATIO;
 }
 
-function createLegend(lines: readonly Curve[]): HTMLElement {
+function createLegend(curves: readonly Curve[]): HTMLElement {
   return h(
     "ul",
     { class: "keys", "aria-hidden": "true" },
-    ...lines.map(({ name, color, dashes }) => h("li", {}, createLineSample(color, dashes), name)),
+    ...curves.map(({ name, color, dashes }) => h("li", {}, createLineSample(color, dashes), name)),
   );
 }
 

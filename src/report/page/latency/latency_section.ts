@@ -18,8 +18,8 @@ const PATHS_LEGEND =
   "names the bottleneck: the sender itself, the network path, or the receiver.";
 
 /**
- * Creates the table of paths between processes; null if none is known. It starts expanded if the
- * processes multicast at full speed.
+ * Creates the table of paths between processes; null if no paths are known. The table starts
+ * expanded if the processes multicast at full speed.
  */
 function createPathsTable(runs: readonly StyledRun[]): HTMLElement | null {
   const runsWithPaths = runs.filter(({ report: { summary } }) => summary.paths !== undefined);
@@ -27,7 +27,7 @@ function createPathsTable(runs: readonly StyledRun[]): HTMLElement | null {
   const hasThroughput = runsWithPaths.some(({ report: { summary } }) =>
     summary.deliveredPerSecond !== undefined
   );
-  const rows = () =>
+  const buildRows = () =>
     runsWithPaths.flatMap(({ name, report: { summary, processes } }) => {
       const labels = processLabels(processes);
       return summary.paths!.map((path) => [
@@ -37,13 +37,13 @@ function createPathsTable(runs: readonly StyledRun[]): HTMLElement | null {
       ]);
     });
   const header = ["from → to", ...(runsWithPaths.length === 1 ? [] : ["order"]), ...PATH_COLUMNS];
-  const build = () => dataTable(PATHS_TITLE, header, rows());
+  const buildTable = () => dataTable(PATHS_TITLE, header, buildRows());
   return h(
     "figure",
     { class: "picture wide" },
     h("figcaption", {}, h("h3", {}, PATHS_TITLE)),
     h("p", { class: "muted legend" }, PATHS_LEGEND),
-    collapsibleTable(PATHS_TITLE, build, {
+    collapsibleTable(PATHS_TITLE, buildTable, {
       summary: "From each process to each other",
       isOpen: hasThroughput,
     }),
@@ -59,8 +59,8 @@ export function latencySection({ report }: PageContext): HTMLElement | null {
     ...createCostCharts(runs),
     createPairsChart(runs),
   ].flatMap((chart) => chart?.element ?? []);
-  const paths = createPathsTable(runs);
-  if (paths !== null) charts.push(paths);
+  const pathsTable = createPathsTable(runs);
+  if (pathsTable !== null) charts.push(pathsTable);
   if (charts.length === 0) return null;
   return sectionElement(
     "latency",
@@ -70,7 +70,7 @@ export function latencySection({ report }: PageContext): HTMLElement | null {
 }
 
 const BAR_HEIGHT_PX = 30;
-const CHARACTER_PX = 7.5;
+const CHARACTER_WIDTH_PX = 7.5;
 
 /** Returns charts of datagrams and bytes per message, if they were counted. */
 export function createCostCharts(runs: readonly StyledRun[]): Chart[] {
@@ -83,10 +83,10 @@ export function createCostCharts(runs: readonly StyledRun[]): Chart[] {
 function createCostChart(
   runs: readonly StyledRun[],
   title: string,
-  total: (run: RunSummary) => number | null,
+  getTotal: (run: RunSummary) => number | null,
 ): Chart | null {
   const bars = runs.flatMap(({ name, color, report: { summary } }) => {
-    const count = total(summary);
+    const count = getTotal(summary);
     if (count === null || !summary.messages) return [];
     const text = formatAverage(count, summary.messages);
     return [{ name, color, perMessage: count / summary.messages, text }];
@@ -100,7 +100,7 @@ function createCostChart(
       Plot.plot({
         width,
         height: bars.length * BAR_HEIGHT_PX + 30,
-        marginLeft: 14 + CHARACTER_PX * maxNameLength,
+        marginLeft: 14 + CHARACTER_WIDTH_PX * maxNameLength,
         marginRight: 60,
         marginTop: 8,
         marginBottom: 22,

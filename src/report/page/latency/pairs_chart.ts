@@ -8,8 +8,8 @@ import { h } from "../elements.ts";
 import { codePointCount, formatShortPair, type StyledRun } from "../labels.ts";
 
 /**
- * The maximum number of pairs to draw in side-by-side panels, and in stacked panels. The rest are
- * only in the table.
+ * The maximum number of pairs to draw in side-by-side panels, and in stacked panels. The remaining
+ * pairs appear only in the table.
  */
 const MAX_SIDE_BY_SIDE_PAIRS = 60;
 const MAX_STACKED_PAIRS = 12;
@@ -18,10 +18,10 @@ const ROW_HEIGHT_PX = 17;
 const MIN_PANEL_WIDTH_PX = 170;
 /** The gap between panels in pixels, so that their axis labels don't collide. */
 const PANEL_GAP_PX = 36;
-const CHARACTER_PX = 6.6;
+const CHARACTER_WIDTH_PX = 6.6;
 /**
- * Names take a third of the width, or up to `NAMES_MAX_PX` if that leaves `PANEL_REST_PX` for a
- * panel.
+ * Names may take a third of the width, or up to `MAX_NAMES_PX` if that leaves `RESERVED_PANEL_PX`
+ * for a panel.
  */
 const MAX_NAMES_PX = 240;
 const RESERVED_PANEL_PX = 150;
@@ -36,7 +36,7 @@ interface Row {
   readonly color: string;
   readonly from: string;
   readonly to: string;
-  /** Both names in full. */
+  /** The label `from → to`, with neither name shortened. */
   readonly pair: string;
   readonly oneWayMs: number | null;
   readonly count: number;
@@ -55,7 +55,7 @@ interface Panels {
   readonly isSideBySide: boolean;
 }
 
-/** Creates the chart; null if the clocks differ. */
+/** Creates the chart; null if no run has pairwise latencies (as when clocks aren't shared). */
 export function createPairsChart(runs: readonly StyledRun[]): Chart | null {
   const rows = runs.flatMap(({ name, color, report }) =>
     (report.latency?.pairs ?? []).map((pair) => toRow(name, color, pair))
@@ -66,16 +66,17 @@ export function createPairsChart(runs: readonly StyledRun[]): Chart | null {
   const omittedNote = h("span", {});
   const chart = createChart({
     title: TITLE,
-    description: `How long messages took on ${pairs.length} routes, for ${orders.join(", ")}; ` +
+    description: `Latency of ${pairs.length} sender-receiver pairs, for ${orders.join(", ")}; ` +
       "the table has the numbers.",
     draw: (width) => {
-      const marginLeft = marginFor(pairs, width);
+      const marginLeft = leftMarginFor(pairs, width);
       const isSideBySide = orders.length === 1 ||
         width >= marginLeft + orders.length * MIN_PANEL_WIDTH_PX;
       const drawnPairs = pairs.slice(0, isSideBySide ? MAX_SIDE_BY_SIDE_PAIRS : MAX_STACKED_PAIRS);
       omittedNote.textContent = drawnPairs.length === pairs.length
         ? ""
-        : ` Only the ${drawnPairs.length} longest of ${pairs.length} routes are drawn; the table has all.`;
+        : ` Only the ${drawnPairs.length} slowest of ${pairs.length} pairs are drawn; the table ` +
+          "lists all.";
       return draw({ rows, orders, pairs: drawnPairs, width, marginLeft, isSideBySide });
     },
     header: h("p", { class: "muted legend" }, LEGEND, omittedNote),
@@ -86,9 +87,12 @@ export function createPairsChart(runs: readonly StyledRun[]): Chart | null {
 }
 
 /** Returns a left margin as wide as the longest name, if there is room. */
-function marginFor(pairs: readonly string[], width: number): number {
-  const longest = NAMES_GAP_PX + CHARACTER_PX * Math.max(...pairs.map(codePointCount));
-  return Math.min(longest, Math.max(width / 3, Math.min(MAX_NAMES_PX, width - RESERVED_PANEL_PX)));
+function leftMarginFor(pairs: readonly string[], width: number): number {
+  const longestNamePx = NAMES_GAP_PX + CHARACTER_WIDTH_PX * Math.max(...pairs.map(codePointCount));
+  return Math.min(
+    longestNamePx,
+    Math.max(width / 3, Math.min(MAX_NAMES_PX, width - RESERVED_PANEL_PX)),
+  );
 }
 
 const LEGEND =
@@ -134,15 +138,15 @@ function draw({ rows, orders, pairs, width, marginLeft, isSideBySide }: Panels):
   const data = rows.filter(({ pair }) => shownPairs.has(pair));
   const facet = isSideBySide ? "fx" : "fy";
   const channels = { [facet]: "order", y: "pair" };
-  const panels = isSideBySide ? 1 : orders.length;
-  const maxNameLength = Math.round((marginLeft - NAMES_GAP_PX) / CHARACTER_PX);
+  const panelRows = isSideBySide ? 1 : orders.length;
+  const maxNameLength = Math.round((marginLeft - NAMES_GAP_PX) / CHARACTER_WIDTH_PX);
   const shortNames = new Map(
     data.map(({ pair, from, to }) => [pair, formatShortPair(from, to, maxNameLength)]),
   );
   const facetPadding = Math.min(0.4, PANEL_GAP_PX * orders.length / (width - marginLeft));
   return Plot.plot({
     width,
-    height: panels * (pairs.length * ROW_HEIGHT_PX + 30) + 60,
+    height: panelRows * (pairs.length * ROW_HEIGHT_PX + 30) + 60,
     marginLeft,
     marginTop: 34,
     marginBottom: 40,
@@ -177,7 +181,8 @@ function draw({ rows, orders, pairs, width, marginLeft, isSideBySide }: Panels):
 }
 
 /**
- * Draws a tick in each row at a multiple of the one-way delay. `inset` shortens it at both ends.
+ * Draws a tick in each row at a multiple of the one-way delay. `inset` shortens the tick at both
+ * ends.
  */
 function delayTicks(
   rows: readonly Row[],

@@ -12,7 +12,7 @@ interface OrderRow {
   readonly state: HTMLElement;
   readonly outOfOrder: HTMLElement;
   readonly promiseCell: HTMLElement;
-  /** A second line that spans the full width. */
+  /** The cell for notes, in a second table row that spans the full width. */
   readonly notes: HTMLElement;
   readonly element: HTMLElement;
   expectedDeliveries: number;
@@ -27,11 +27,11 @@ export class LiveOrdersTable {
   #currentIndex = -1;
 
   constructor() {
-    const names = ["order", "progress", "out of order", "promises"];
+    const columnNames = ["order", "progress", "out of order", "promises"];
     this.#head = h(
       "thead",
       {},
-      h("tr", {}, ...names.map((name) => h("th", { scope: "col" }, name))),
+      h("tr", {}, ...columnNames.map((name) => h("th", { scope: "col" }, name))),
     );
     this.#table.append(this.#head);
     this.element = h("div", { class: "scroll" }, this.#table);
@@ -46,10 +46,12 @@ export class LiveOrdersTable {
 
   /** Marks the next order as running. */
   startRun({ order, messages, processes }: LiveRunStart): void {
-    const next = this.#rows.findIndex((row, i) => i > this.#currentIndex && row.order === order);
-    if (next < 0) return;
-    this.#currentIndex = next;
-    this.#rows[next]!.expectedDeliveries = messages * processes.length;
+    const nextIndex = this.#rows.findIndex((row, i) =>
+      i > this.#currentIndex && row.order === order
+    );
+    if (nextIndex < 0) return;
+    this.#currentIndex = nextIndex;
+    this.#rows[nextIndex]!.expectedDeliveries = messages * processes.length;
     this.progress({ delivered: [] });
   }
 
@@ -95,7 +97,10 @@ function createRow(order: string): OrderRow {
   return { order, state, outOfOrder, promiseCell, notes, element, expectedDeliveries: 0 };
 }
 
-/** Returns a single mark if all promised properties hold, otherwise one for each that doesn't. */
+/**
+ * Returns a single mark if all promised properties hold, otherwise a mark for each promised
+ * property that is violated or inconclusive.
+ */
 function promiseMarks(run: RunSummary): HTMLElement[] {
   const { properties } = run;
   const failingProperties = promisedProperties(run).filter((property) =>

@@ -5,7 +5,7 @@ import type { LiveRun } from "../../live_run.ts";
 import { formatCount } from "../../model/formats.ts";
 import { h } from "../elements.ts";
 
-/** The cells of one process that are updated. */
+/** The cells of a process's row that change during a run. */
 interface ProcessRow {
   readonly region: HTMLElement;
   readonly multicast: HTMLElement;
@@ -20,8 +20,8 @@ export class LiveProcessesTable {
   #rows: ProcessRow[] = [];
 
   constructor() {
-    const names = ["process", "region", "multicast", "received", "delivered"];
-    const head = h("tr", {}, ...names.map((name) => h("th", { scope: "col" }, name)));
+    const columnNames = ["process", "region", "multicast", "received", "delivered"];
+    const head = h("tr", {}, ...columnNames.map((name) => h("th", { scope: "col" }, name)));
     this.element = h(
       "div",
       { class: "scroll" },
@@ -78,9 +78,9 @@ function createRow(name: string, process: number): { row: ProcessRow; element: H
   const delivered = h("td");
   const swatch = h("span", { class: "swatch", "aria-hidden": "true" });
   swatch.style.background = `var(--s${process % 8})`;
-  const title = h("th", { scope: "row", title: name }, swatch, name);
+  const nameCell = h("th", { scope: "row", title: name }, swatch, name);
   return {
     row: { region, multicast, received, delivered },
-    element: h("tr", {}, title, region, multicast, received, delivered),
+    element: h("tr", {}, nameCell, region, multicast, received, delivered),
   };
 }

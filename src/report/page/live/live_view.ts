@@ -15,10 +15,10 @@ import { LiveOrdersTable } from "./live_orders.ts";
 import { LiveProcessesTable } from "./live_processes.ts";
 
 /** The approximate height of the toolbar, the axis and the overview, in pixels. */
-const CONTROLS_PX = 180;
-const MIN_LANES_PX = 250;
+const CONTROLS_HEIGHT_PX = 180;
+const MIN_LANES_HEIGHT_PX = 250;
 
-/** Follows the newest events, unless the user has scrolled away from them. */
+/** A diagram that follows the newest events, unless the user has scrolled away from them. */
 class LiveDiagram {
   readonly element = h("div", { id: "live-diagram" });
   #diagram: SpaceTimeDiagram | null = null;
@@ -37,13 +37,13 @@ class LiveDiagram {
   }
 
   /**
-   * Starts with only the first event. The window then covers the whole run, so it follows the
-   * newest events however many have already arrived.
+   * Creates the diagram with only the first event. The time window then covers the whole run, so it
+   * follows the newest events no matter how many have already arrived.
    */
   #createDiagram(report: MulticastRunReport, events: EventColumns): SpaceTimeDiagram {
     const diagram = new SpaceTimeDiagram(() => {
       // Nothing else on this page follows the selection.
-    }, () => Math.max(MIN_LANES_PX, innerHeight - CONTROLS_PX - this.#top));
+    }, () => Math.max(MIN_LANES_HEIGHT_PX, innerHeight - CONTROLS_HEIGHT_PX - this.#top));
     this.element.replaceChildren(diagram.element);
     diagram.show({ report, events: firstEvent(events), rounds: null });
     return diagram;
@@ -67,11 +67,11 @@ function firstEvent({ kind, process, sender, seq, time, at }: EventColumns): Eve
 }
 
 /**
- * The refresh interval. It is extended if refreshing would take more than `REFRESH_FRACTION` of the
- * time, so that the page stays responsive.
+ * The refresh interval. It is extended if refreshing would take more than `MAX_REFRESH_FRACTION` of
+ * the time, so that the page stays responsive.
  */
 const REFRESH_MS = 200;
-const REFRESH_FRACTION = 0.25;
+const MAX_REFRESH_FRACTION = 0.25;
 
 /** After this long without a message, assume that no older events are still in flight. */
 const QUIET_PERIOD_MS = 500;
@@ -88,7 +88,7 @@ export class LiveView {
   readonly #orders = new LiveOrdersTable();
   readonly #processes = new LiveProcessesTable();
   readonly #diagram = new LiveDiagram();
-  #timer = setTimeout(() => this.#tick(), REFRESH_MS);
+  #refreshTimer = setTimeout(() => this.#tick(), REFRESH_MS);
   #expectedProcesses: number | null = null;
   #run: LiveRun | null = null;
   #lastMessageAt = 0;
@@ -184,7 +184,7 @@ export class LiveView {
 
   /** Stops refreshing. */
   close(): void {
-    clearTimeout(this.#timer);
+    clearTimeout(this.#refreshTimer);
   }
 
   #showStatus(text: string): void {
@@ -208,9 +208,9 @@ export class LiveView {
     const startedAt = performance.now();
     this.#refresh();
     const elapsedMs = performance.now() - startedAt;
-    this.#timer = setTimeout(
+    this.#refreshTimer = setTimeout(
       () => this.#tick(),
-      Math.max(REFRESH_MS, elapsedMs / REFRESH_FRACTION),
+      Math.max(REFRESH_MS, elapsedMs / MAX_REFRESH_FRACTION),
     );
   }
 
@@ -228,7 +228,7 @@ export class LiveView {
 
 /** Returns notes on the limitations of the live view. */
 function describeLimitations(run: LiveRun): string {
-  return [describeLimit(run), ...(run.clockCount > 1 ? [CLOCKS_NOTE] : [])].join(" ").trim();
+  return [describeEventLimit(run), ...(run.clockCount > 1 ? [CLOCKS_NOTE] : [])].join(" ").trim();
 }
 
 /** Explains distortions caused by different clocks. */
@@ -237,7 +237,7 @@ const CLOCKS_NOTE =
   "disagree, lines between machines are too long or too short, or even point back in time.";
 
 /** Describes which events the live view omits. */
-function describeLimit({ order, maxEventsPerProcess }: LiveRun): string {
+function describeEventLimit({ order, maxEventsPerProcess }: LiveRun): string {
   const { maxEvents, processes, messages } = order;
   if (maxEvents === 0) {
     return "This run keeps no logs, so its events aren't shown and received messages aren't counted.";

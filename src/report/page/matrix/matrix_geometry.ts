@@ -15,7 +15,9 @@ const TARGET_HEIGHT_PX = 480;
 const MIN_ROW_HEIGHT_PX = 2;
 export const MAX_ROW_HEIGHT_PX = 22;
 
-/** The maximum width of a column, before and after zooming. A message's name fits in either. */
+/**
+ * The maximum width of a column, before and after zooming. A message's name fits in both widths.
+ */
 const MAX_UNZOOMED_COLUMN_PX = 44;
 const MAX_ZOOMED_COLUMN_PX = 64;
 
@@ -27,7 +29,7 @@ export interface MatrixDimensions {
   readonly gutter: number;
   /** The visible width. */
   readonly width: number;
-  /** The zoom factor, relative to the width that fits the box; at least 1. */
+  /** The zoom factor, relative to the column width at which the whole matrix fits; at least 1. */
   readonly zoom: number;
   /** The horizontal scroll position. */
   readonly scrollLeft: number;
@@ -109,13 +111,13 @@ export class MatrixGeometry {
 }
 
 /** The height of the dash in a cell, in pixels. */
-const DASH_PX = 1.57;
+const DASH_HEIGHT_PX = 1.57;
 
 /**
  * Returns how many dashes would fill a cell from top to bottom; 1 if there is no room for dashes.
  */
 export function countDashSlots(rowHeight: number): number {
-  const slots = Math.floor(rowHeight / DASH_PX);
+  const slots = Math.floor(rowHeight / DASH_HEIGHT_PX);
   return slots < 4 ? 1 : slots;
 }
 

@@ -9,7 +9,7 @@ import { type Cell, countDashSlots, dashSlot, MAX_ROW_HEIGHT_PX } from "./matrix
 
 const MAX_LEGEND_PROCESSES = 24;
 
-/** The legend's cells are as high as those of a small group. */
+/** The legend's swatches have the maximum row height, like the matrix cells of a small group. */
 const SWATCH_DASH_SLOTS = countDashSlots(MAX_ROW_HEIGHT_PX);
 
 /** The legend of all matrices on the page. */
@@ -54,14 +54,14 @@ export class MatrixLegend {
 
 /** Describes how many rounds are out of order. */
 export function describeMatrix(matrix: DeliveryMatrix): string {
-  const outOfOrder = matrix.countOutOfOrder();
-  const rounds = plural(
+  const outOfOrderCount = matrix.countOutOfOrder();
+  const roundsText = plural(
     matrix.columns,
     matrix.columns < matrix.total ? "displayed round" : "round",
   );
-  return outOfOrder === 0
-    ? `all ${rounds} in order`
-    : `${formatCount(outOfOrder)} of ${rounds} out of order`;
+  return outOfOrderCount === 0
+    ? `all ${roundsText} in order`
+    : `${formatCount(outOfOrderCount)} of ${roundsText} out of order`;
 }
 
 /** Describes what one process delivered in one round. */

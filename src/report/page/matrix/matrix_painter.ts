@@ -15,15 +15,15 @@ import {
 const RECOVERED_ALPHA = 120;
 
 /**
- * The cells of a matrix as an image that is stretched to size, which is as fast for a hundred
+ * The cells of a matrix as an image that is stretched to size. Drawing it is as fast for a hundred
  * thousand cells as for ten. Each cell is a column of `dashSlots` pixels.
  *
- * Cells too narrow for a name have a dash whose height identifies the sender, so that rows can be
- * compared in greyscale prints and by colour-blind readers.
+ * Cells too narrow for a name have a dash whose vertical position identifies the sender, so that
+ * rows can be compared in greyscale prints and by colour-blind readers.
  */
 class SenderImage {
   readonly canvas = document.createElement("canvas");
-  /** 1 if cells have no dash. */
+  /** The number of vertical slots in a cell; 1 if cells have no dash. */
   readonly dashSlots: number;
 
   constructor(matrix: DeliveryMatrix, dashSlots: number) {
@@ -46,7 +46,7 @@ class SenderImage {
         const top = process * dashSlots * columns + column;
         const color =
           (matrix.isRestored(process, column) ? translucentColors : colors)[sender % 8]!;
-        for (let step = 0; step < dashSlots; step++) pixels[top + step * columns] = color;
+        for (let slot = 0; slot < dashSlots; slot++) pixels[top + slot * columns] = color;
         const dash = dashes[sender] ?? null;
         if (dash !== null) pixels[top + dash * columns] = dashColor;
       }
@@ -70,8 +70,8 @@ function contrastColor(color: string): string {
 }
 
 function parseRgb(color: string): [red: number, green: number, blue: number] {
-  const number = parseInt(color.slice(1), 16);
-  return [number >> 16 & 255, number >> 8 & 255, number & 255];
+  const rgb = parseInt(color.slice(1), 16);
+  return [rgb >> 16 & 255, rgb >> 8 & 255, rgb & 255];
 }
 
 const FONT = "12px system-ui, sans-serif";
@@ -87,7 +87,9 @@ const TICK_DISTANCE_PX = 64;
 export interface Highlights {
   /** The cell under the pointer or with the focus. */
   readonly cursor: Cell | null;
-  /** The same message at all processes. */
+  /**
+   * The cells that contain the message under the cursor or, without a cursor, the selected message.
+   */
   readonly sameMessageCells: readonly Cell[];
   /** The cell of the selected event, and the other cells of its violation. */
   readonly selected: Cell | null;
@@ -118,22 +120,22 @@ export class MatrixPainter {
   }
 
   paint(context: CanvasRenderingContext2D, geometry: MatrixGeometry, highlights: Highlights): void {
-    const { width, gutter: measureGutter } = geometry.dimensions;
+    const { width, gutter } = geometry.dimensions;
     context.clearRect(0, 0, width, geometry.height);
     context.font = FONT;
     context.textBaseline = "middle";
     context.save();
     context.beginPath();
-    context.rect(measureGutter - 1, 0, width, geometry.height);
+    context.rect(gutter - 1, 0, width, geometry.height);
     context.clip();
     this.#paintCells(context, geometry);
     this.#paintGrid(context, geometry);
-    this.#paintMessages(context, geometry);
-    this.#paintMarks(context, geometry);
+    this.#paintMessageNames(context, geometry);
+    this.#paintOutOfOrderMarks(context, geometry);
     this.#paintHighlights(context, geometry, highlights);
     this.#paintAxis(context, geometry);
     context.restore();
-    this.#paintNames(context, geometry);
+    this.#paintProcessNames(context, geometry);
   }
 
   #paintCells(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
@@ -145,7 +147,9 @@ export class MatrixPainter {
     context.fillStyle = createHatchPattern(context);
     context.fillRect(x, geometry.top(0), width, geometry.rowsHeight);
     context.imageSmoothingEnabled = false;
-    const dashSlots = this.#hasNames(context, geometry) ? 1 : countDashSlots(geometry.rowHeight);
+    const dashSlots = this.#fitsMessageNames(context, geometry)
+      ? 1
+      : countDashSlots(geometry.rowHeight);
     if (this.#image?.dashSlots !== dashSlots) {
       this.#image = new SenderImage(this.#matrix, dashSlots);
     }
@@ -164,7 +168,7 @@ export class MatrixPainter {
   }
 
   /** Whether cells are large enough for the names of all messages. */
-  #hasNames(context: CanvasRenderingContext2D, geometry: MatrixGeometry): boolean {
+  #fitsMessageNames(context: CanvasRenderingContext2D, geometry: MatrixGeometry): boolean {
     this.#longestName ??= this.#matrix.longestName();
     return geometry.rowHeight >= NAME_HEIGHT_PX &&
       context.measureText(this.#longestName).width <= geometry.columnWidth - NAME_GAP_PX;
@@ -187,8 +191,8 @@ export class MatrixPainter {
   }
 
   /** Paints the names of messages if cells are large enough. */
-  #paintMessages(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
-    if (!this.#hasNames(context, geometry)) return;
+  #paintMessageNames(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
+    if (!this.#fitsMessageNames(context, geometry)) return;
     const { columnWidth, rowHeight } = geometry;
     const { from, to } = geometry.visibleColumns;
     const textColors = Array.from({ length: 8 }, (_, i) => contrastColor(processCanvasColor(i)));
@@ -204,8 +208,8 @@ export class MatrixPainter {
     }
   }
 
-  /** Marks each round out of order with a triangle, or with a bar if columns are narrow. */
-  #paintMarks(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
+  /** Marks each out-of-order round with a triangle, or with a bar if columns are narrow. */
+  #paintOutOfOrderMarks(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
     const { from, to } = geometry.visibleColumns;
     const { columnWidth } = geometry;
     context.fillStyle = themeColor("--bad");
@@ -253,7 +257,7 @@ export class MatrixPainter {
   #paintAxis(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
     const { from, to } = geometry.visibleColumns;
     const { first } = this.#matrix;
-    const { gutter: measureGutter, width } = geometry.dimensions;
+    const { gutter, width } = geometry.dimensions;
     const step = tickStep(TICK_DISTANCE_PX / geometry.columnWidth);
     const y = geometry.top(0) + geometry.rowsHeight;
     context.fillStyle = themeColor("--muted");
@@ -264,20 +268,20 @@ export class MatrixPainter {
       const x = geometry.left(column) + geometry.columnWidth / 2;
       context.fillRect(x - 0.5, y, 1, 4);
       const halfWidth = context.measureText(String(round)).width / 2;
-      const middle = Math.min(width - halfWidth, Math.max(x, measureGutter + halfWidth - 1));
+      const middle = Math.min(width - halfWidth, Math.max(x, gutter + halfWidth - 1));
       context.fillText(String(round), middle, y + 14);
     }
   }
 
-  #paintNames(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
+  #paintProcessNames(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
     const rowStride = Math.ceil(NAME_HEIGHT_PX / geometry.rowHeight);
-    const { gutter: measureGutter } = geometry.dimensions;
+    const { gutter } = geometry.dimensions;
     context.textAlign = "left";
     for (let process = 0; process < this.#matrix.processes; process += rowStride) {
       const y = geometry.top(process) + geometry.rowHeight / 2;
       context.fillStyle = themeColor(this.#matrix.hasLog(process) ? "--fg" : "--muted");
       const name = this.#names[process] ?? "";
-      context.fillText(truncateLabel(context, name, measureGutter - 8), 0, Math.max(y, 6));
+      context.fillText(truncateLabel(context, name, gutter - 8), 0, Math.max(y, 6));
     }
     context.fillStyle = themeColor("--muted");
     context.fillText("round", 0, geometry.top(0) + geometry.rowsHeight + 14);
@@ -290,16 +294,16 @@ function outlineCell(
   { process, column }: Cell,
   color: string,
   halo: string,
-  width: number,
+  lineWidth: number,
 ): void {
   const { columnWidth, rowHeight } = geometry;
   const boxWidth = Math.max(columnWidth, 3);
   const box = [geometry.left(column), geometry.top(process), boxWidth, rowHeight] as const;
   context.strokeStyle = halo;
-  context.lineWidth = width + 2;
+  context.lineWidth = lineWidth + 2;
   context.strokeRect(...box);
   context.strokeStyle = color;
-  context.lineWidth = width;
+  context.lineWidth = lineWidth;
   context.strokeRect(...box);
 }
 

@@ -20,10 +20,10 @@ export class MatrixPanel {
   readonly element: HTMLElement;
   readonly view: MatrixView;
   readonly runIndex: number;
-  readonly #name: string;
+  readonly #runName: string;
   readonly #processNames: readonly string[];
   readonly #matrix: DeliveryMatrix;
-  readonly #index: EventIndex | null;
+  readonly #eventIndex: EventIndex | null;
   readonly #verdicts: readonly ReportedVerdict[];
 
   /**
@@ -34,10 +34,10 @@ export class MatrixPanel {
     const { rounds, report: { matrix, processes, verdicts, views } } = run;
     if (rounds === null || matrix === null) throw new RangeError("No logs of this run were kept");
     this.runIndex = runIndex;
-    this.#name = name;
+    this.#runName = name;
     this.#processNames = processLabels(processes);
     this.#matrix = new DeliveryMatrix(rounds, matrix, processes, views);
-    this.#index = getEventIndex(run);
+    this.#eventIndex = getEventIndex(run);
     this.#verdicts = verdicts;
     const summary = describeMatrix(this.#matrix);
     const omittedNote = describeMissingRounds(this.#matrix);
@@ -52,18 +52,18 @@ export class MatrixPanel {
   }
 
   describe(cell: Cell): string {
-    return `${this.#name}, ${describeCell(this.#matrix, this.#processNames, cell)}`;
+    return `${this.#runName}, ${describeCell(this.#matrix, this.#processNames, cell)}`;
   }
 
   /** Returns the delivery event of a cell, or {@linkcode NONE} if the report omits it. */
   eventAt({ process, column }: Cell): number {
-    return this.#index?.deliveryAt(process, this.#matrix.first + column) ?? NONE;
+    return this.#eventIndex?.deliveryAt(process, this.#matrix.first + column) ?? NONE;
   }
 
   /** Returns the cells of all violations that include an event. */
   violationCells(event: number): Cell[] {
-    if (this.#index === null) return [];
-    const violations = findViolationEvents(this.#index, this.#verdicts);
+    if (this.#eventIndex === null) return [];
+    const violations = findViolationEvents(this.#eventIndex, this.#verdicts);
     return violationsAt(violations, event).flat().flatMap((violationEvent) =>
       this.cellOf(violationEvent) ?? []
     );
@@ -74,7 +74,7 @@ export class MatrixPanel {
    * delivered the message. Returns null if that cell isn't in the matrix.
    */
   cellOf(event: number): Cell | null {
-    const index = this.#index;
+    const index = this.#eventIndex;
     if (index === null) return null;
     const process = index.columns.process[event]!;
     const round = index.positionOf[event]!;

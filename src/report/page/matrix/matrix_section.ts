@@ -33,7 +33,7 @@ export function matrixSection(context: PageContext): HTMLElement | null {
 class MatrixSection {
   readonly element: HTMLElement;
   readonly #context: PageContext;
-  readonly #names: readonly string[];
+  readonly #runNames: readonly string[];
   readonly #container = h("div");
   /** Shown if columns are narrower than a pixel. */
   readonly #tooManyRoundsNote = h("span", { class: "muted", hidden: true }, TOO_MANY_ROUNDS);
@@ -50,7 +50,7 @@ class MatrixSection {
     () => this.#zoom * ZOOM_STEP,
   );
   readonly #legend = new MatrixLegend();
-  /** The zoom factor, relative to the width that fits. */
+  /** The zoom factor, relative to the column width at which the whole matrix fits. */
   #zoom = 1;
   /** The indices of the selected run and of the run that it is compared with. */
   #runPair: readonly [number, number | null];
@@ -60,7 +60,7 @@ class MatrixSection {
 
   constructor(context: PageContext) {
     this.#context = context;
-    this.#names = nameRuns(context.report.runs);
+    this.#runNames = nameRuns(context.report.runs);
     const { runIndex } = context.selection.current;
     this.#runPair = [runIndex, chooseComparisonRun(context.runs, runIndex)];
     this.#compareSelect = this.#createCompareSelect();
@@ -74,7 +74,7 @@ class MatrixSection {
       this.#legend.element,
     );
     this.#show();
-    context.selection.onChange((selected) => this.#select(selected));
+    context.selection.onChange((selected) => this.#followSelection(selected));
     onThemeChange(() => this.#panels.forEach(({ view }) => view.recolor()));
   }
 
@@ -90,35 +90,42 @@ class MatrixSection {
     );
   }
 
-  #createZoomButton(text: string, label: string, zoom: () => number): HTMLButtonElement {
-    const click = () => this.#zoomTo(zoom());
-    return h("button", { type: "button", "aria-label": label, onclick: click }, text);
+  #createZoomButton(text: string, label: string, getZoom: () => number): HTMLButtonElement {
+    const applyZoom = () => this.#zoomTo(getZoom());
+    return h("button", { type: "button", "aria-label": label, onclick: applyZoom }, text);
   }
 
   #createCompareSelect(): HTMLSelectElement {
-    const choose = () => {
+    const applyComparisonChoice = () => {
       const { value } = this.#compareSelect;
       this.#runPair = [this.#runPair[0], value === "" ? null : Number(value)];
       this.#show();
     };
-    const options = this.#names.flatMap((name, runIndex) =>
+    const options = this.#runNames.flatMap((name, runIndex) =>
       hasMatrix(this.#context.runs[runIndex]!) ? [h("option", { value: runIndex }, name)] : []
     );
-    return h("select", { onchange: choose }, h("option", { value: "" }, "nothing"), ...options);
+    return h(
+      "select",
+      { onchange: applyComparisonChoice },
+      h("option", { value: "" }, "nothing"),
+      ...options,
+    );
   }
 
-  /** Shows both runs. */
+  /** Shows the matrices of the selected run and of the comparison run. */
   #show(): void {
     const { runs } = this.#context;
-    const [selectedRun, other] = this.#runPair;
-    const runIndices = other === null || other === selectedRun
+    const [selectedRun, comparisonRun] = this.#runPair;
+    const runIndices = comparisonRun === null || comparisonRun === selectedRun
       ? [selectedRun]
-      : [selectedRun, other];
+      : [selectedRun, comparisonRun];
     const isAvailable = (runIndex: number) => hasMatrix(runs[runIndex]!);
     this.#panels = runIndices.filter(isAvailable).map((runIndex) => this.#createPanel(runIndex));
-    const missing = runIndices.filter((runIndex) => !isAvailable(runIndex));
+    const runsWithoutMatrix = runIndices.filter((runIndex) => !isAvailable(runIndex));
     this.#container.replaceChildren(
-      ...missing.map((runIndex) => h("p", {}, `${this.#names[runIndex]}: no logs were kept.`)),
+      ...runsWithoutMatrix.map((runIndex) =>
+        h("p", {}, `${this.#runNames[runIndex]}: no logs were kept.`)
+      ),
       ...this.#panels.map(({ element }) => element),
     );
     this.#compareSelect.value = String(runIndices[1] ?? "");
@@ -131,18 +138,18 @@ class MatrixSection {
       installations.some(({ restored }) => restored > 0),
     );
     this.#zoomTo(this.#zoom);
-    this.#outline(this.#context.selection.current);
+    this.#outlineSelection(this.#context.selection.current);
   }
 
   #createPanel(runIndex: number): MatrixPanel {
     const panel: MatrixPanel = new MatrixPanel(
       this.#context.runs[runIndex]!,
       runIndex,
-      this.#names[runIndex]!,
+      this.#runNames[runIndex]!,
       {
         hover: (cell) =>
           this.#status.textContent = cell === null ? this.#idleStatus : panel.describe(cell),
-        activate: (cell) => this.#pick(panel, cell),
+        activate: (cell) => this.#selectCellEvent(panel, cell),
         scroll: (left) => {
           for (const sibling of this.#panels) if (sibling !== panel) sibling.view.scrollTo(left);
         },
@@ -152,16 +159,16 @@ class MatrixSection {
     return panel;
   }
 
-  #pick(panel: MatrixPanel, cell: Cell): void {
+  #selectCellEvent(panel: MatrixPanel, cell: Cell): void {
     const event = panel.eventAt(cell);
     if (event === NONE) {
       this.#status.textContent = `${panel.describe(cell)}; the report doesn't contain this event`;
     } else this.#context.selection.select({ runIndex: panel.runIndex, event, reveal: true });
   }
 
-  #select(selected: SelectionState): void {
+  #followSelection(selected: SelectionState): void {
     if (this.#panels.some(({ runIndex }) => runIndex === selected.runIndex)) {
-      this.#outline(selected);
+      this.#outlineSelection(selected);
     } else {
       this.#runPair = [
         selected.runIndex,
@@ -172,7 +179,7 @@ class MatrixSection {
   }
 
   /** Outlines and describes the selected event. */
-  #outline({ runIndex, event }: SelectionState): void {
+  #outlineSelection({ runIndex, event }: SelectionState): void {
     this.#idleStatus = HINT;
     for (const panel of this.#panels) {
       const isInPanel = event !== null && panel.runIndex === runIndex;
@@ -200,8 +207,9 @@ class MatrixSection {
 }
 
 /** Chooses the run to compare with, preferring one that differs in whether total order holds. */
-function chooseComparisonRun(orders: readonly LoadedRun[], runIndex: number): number | null {
-  const isOrdered = orders.map(({ report }) => report.summary.properties.total === "holds");
-  const candidates = orders.map((_, i) => i).filter((i) => i !== runIndex && hasMatrix(orders[i]!));
-  return candidates.find((i) => isOrdered[i] !== isOrdered[runIndex]) ?? candidates[0] ?? null;
+function chooseComparisonRun(runs: readonly LoadedRun[], runIndex: number): number | null {
+  const hasTotalOrder = runs.map(({ report }) => report.summary.properties.total === "holds");
+  const candidates = runs.map((_, i) => i).filter((i) => i !== runIndex && hasMatrix(runs[i]!));
+  return candidates.find((i) => hasTotalOrder[i] !== hasTotalOrder[runIndex]) ?? candidates[0] ??
+    null;
 }

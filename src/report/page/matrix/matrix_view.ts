@@ -79,7 +79,7 @@ export class MatrixView {
     });
   }
 
-  /** Zooms relative to the width that fits, keeping the middle fixed. */
+  /** Zooms relative to the column width at which the whole matrix fits. The middle stays fixed. */
   zoomTo(zoom: number): void {
     const { dimensions: { scrollLeft, width, gutter }, columnWidth } = this.geometry;
     const halfWidth = (width - gutter) / 2;
@@ -91,12 +91,12 @@ export class MatrixView {
     this.#scheduleDraw();
   }
 
-  /** Scrolls to the position of another matrix. */
+  /** Scrolls horizontally, to stay aligned with another matrix. */
   scrollTo(left: number): void {
     this.element.scrollLeft = left;
   }
 
-  /** Outlines a cell and the other cells of its violation, and scrolls to it. */
+  /** Outlines a cell and the other cells of its violation, and scrolls to the cell. */
   select(cell: Cell | null, violation: readonly Cell[]): void {
     this.#selected = cell;
     this.#violationCells = violation;
@@ -144,7 +144,7 @@ export class MatrixView {
     const from = this.#cursor ?? this.#firstVisibleCell();
     if (event.key === "Enter" || event.key === " ") this.#activate(from);
     else {
-      const to = this.#neighbour(from, event.key);
+      const to = this.#cellForKey(from, event.key);
       if (to === null) return;
       this.#setCursor(to);
       this.#scrollToColumn(to.column);
@@ -152,7 +152,7 @@ export class MatrixView {
     event.preventDefault();
   }
 
-  #neighbour({ process, column }: Cell, key: string): Cell | null {
+  #cellForKey({ process, column }: Cell, key: string): Cell | null {
     const { processes, columns } = this.#matrix;
     const clampedCell = (p: number, c: number) => ({
       process: Math.min(processes - 1, Math.max(0, p)),
@@ -176,7 +176,7 @@ export class MatrixView {
     }
   }
 
-  /** Schedules a redraw for the next frame; further calls before that have no effect. */
+  /** Schedules a redraw for the next frame. Further calls before that frame have no effect. */
   #scheduleDraw(): void {
     if (this.#isDrawScheduled) return;
     this.#isDrawScheduled = true;
@@ -190,13 +190,13 @@ export class MatrixView {
     const geometry = this.geometry;
     const { height, fullWidth, dimensions: { width } } = geometry;
     if (width === 0) return;
-    const ratio = devicePixelRatio;
-    this.#canvas.width = Math.round(width * ratio);
-    this.#canvas.height = Math.round(height * ratio);
+    const pixelRatio = devicePixelRatio;
+    this.#canvas.width = Math.round(width * pixelRatio);
+    this.#canvas.height = Math.round(height * pixelRatio);
     this.#canvas.style.width = `${width}px`;
     this.#canvas.style.height = `${height}px`;
     this.#track.style.width = `${Math.max(width, fullWidth)}px`;
-    this.#context.setTransform(ratio, 0, 0, ratio, 0, 0);
+    this.#context.setTransform(pixelRatio, 0, 0, pixelRatio, 0, 0);
     this.#painter.paint(this.#context, geometry, {
       cursor: this.#cursor,
       sameMessageCells: this.#findSameMessageCells(),
@@ -206,8 +206,8 @@ export class MatrixView {
   }
 
   /**
-   * Returns the cells with the same message as the cell under the pointer, or else as the selected
-   * cell.
+   * Returns all cells that contain the message under the cursor or, without a cursor, the selected
+   * message.
    */
   #findSameMessageCells(): Cell[] {
     const cell = this.#cursor ?? this.#selected;

@@ -13,19 +13,19 @@ export interface Dropdown {
 
 /** Creates a drop-down list. `emptyText` labels the item that selects nothing. */
 export function createDropdown(
-  name: string,
+  label: string,
   emptyText: string,
-  texts: readonly string[],
+  itemTexts: readonly string[],
   onChange: () => void,
 ): Dropdown {
   const select = h(
     "select",
     { onchange: onChange },
     h("option", { value: "" }, emptyText),
-    ...texts.map((text, i) => h("option", { value: i }, text)),
+    ...itemTexts.map((text, i) => h("option", { value: i }, text)),
   );
   return {
-    element: h("label", { class: "choice" }, `${name} `, select),
+    element: h("label", { class: "choice" }, `${label} `, select),
     get value() {
       return select.value === "" ? null : Number(select.value);
     },

@@ -12,7 +12,7 @@ export interface DurationPoint {
   /** The start time. */
   readonly at: number;
   readonly elapsedMs: number;
-  /** Identifies the process or the measured quantity. */
+  /** Identifies the process or the measured quantity, and selects the shape and the colour. */
   readonly shape: number;
   /** Marks are filled or hollow, depending on the outcome. */
   readonly isFilled: boolean;
@@ -25,14 +25,14 @@ export interface DurationsChartOptions extends Omit<ChartOptions, "draw"> {
   readonly durationMs: number;
   readonly xLabel: string;
   readonly yLabel: string;
-  /** Optional reference lines: at a time, and at a duration. */
+  /** Optional reference lines: a vertical line at a time, and a horizontal line at a duration. */
   readonly markedAt?: number;
   readonly markedMs?: number;
 }
 
 const HEIGHT_PX = 250;
 
-/** Shorter durations are clamped to this, because a logarithmic scale has no zero. */
+/** Shorter durations are clamped to this value, because a logarithmic scale has no zero. */
 const MIN_MS = 0.01;
 
 /** The label of the lowest tick if any durations were clamped. */
@@ -48,7 +48,7 @@ export function createDurationsChart(options: DurationsChartOptions): Chart {
   const domain = logDomain(
     [...clamped.map(({ elapsedMs }) => elapsedMs), markedMs ?? []].flat(),
   );
-  const line = { stroke: "var(--muted)", strokeDasharray: "4 3" };
+  const referenceLineStyle = { stroke: "var(--muted)", strokeDasharray: "4 3" };
   const draw = (width: number) =>
     Plot.plot({
       width,
@@ -70,8 +70,8 @@ export function createDurationsChart(options: DurationsChartOptions): Chart {
           clampedCount > 0 && ms <= MIN_MS ? MIN_LABEL : ms.toLocaleString("en-US"),
       },
       marks: [
-        markedAt === undefined ? null : Plot.ruleX([markedAt / 1000], line),
-        markedMs === undefined ? null : Plot.ruleY([markedMs], line),
+        markedAt === undefined ? null : Plot.ruleX([markedAt / 1000], referenceLineStyle),
+        markedMs === undefined ? null : Plot.ruleY([markedMs], referenceLineStyle),
         Plot.dot(
           dropOverlapping(clamped, ({ at, elapsedMs, shape, isFilled }) => ({
             x: at * width / durationMs,

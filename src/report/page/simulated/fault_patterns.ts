@@ -13,9 +13,9 @@ export function createFaultPatterns(): Element {
     class: "visually-hidden",
     "aria-hidden": true,
   });
-  const lines = { d: "M-1 7L7 -1M-1 1L1 -1M5 7L7 5", stroke: "var(--bad)", "stroke-width": 1 };
+  const stripes = { d: "M-1 7L7 -1M-1 1L1 -1M5 7L7 5", stroke: "var(--bad)", "stroke-width": 1 };
   svg.append(
-    createPattern("stopped", "var(--bad)", svgElement("path", { ...lines, opacity: 0.65 })),
+    createPattern("stopped", "var(--bad)", svgElement("path", { ...stripes, opacity: 0.65 })),
     createPattern(
       "delayed",
       "var(--warn)",

@@ -23,7 +23,7 @@ const MARGIN = { bottom: 34, right: 14 } as const;
 /** The height of a line of labels above the lanes. */
 const LABEL_LINE_PX = 15;
 
-/** The size in CSS pixels. */
+/** The dimensions of the plot, in CSS pixels. */
 export interface LaneSizes {
   readonly width: number;
   readonly laneHeight: number;
@@ -75,7 +75,7 @@ export function drawLanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSize
     },
     y: { domain: [lanes.length, 0], axis: null },
     marks: [
-      laneNames(lanes, width),
+      laneNameAxis(lanes, width),
       Plot.ruleY([...lanes.keys(), lanes.length], { stroke: "var(--line)", strokeWidth: 0.7 }),
       ...barMarks(bars, labels),
       Plot.link(lines, {
@@ -94,24 +94,24 @@ export function drawLanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSize
   });
 }
 
-function laneNames(lanes: readonly string[], width: number): Plot.Markish {
+function laneNameAxis(lanes: readonly string[], width: number): Plot.Markish {
   const maxLength = Math.floor((leftMargin(lanes, width) - 10) / CHAR_WIDTH_PX);
   return Plot.axisY(lanes.map((_, lane) => lane + 0.5), {
-    tickFormat: (_: unknown, lane: number) => shorten(lanes[lane] ?? "", maxLength),
+    tickFormat: (_: unknown, lane: number) => truncateName(lanes[lane] ?? "", maxLength),
     tickSize: 0,
     tickPadding: 6,
     label: null,
   });
 }
 
-function shorten(name: string, maxLength: number): string {
+function truncateName(name: string, maxLength: number): string {
   return name.length <= maxLength ? name : `${name.slice(0, maxLength - 1)}…`;
 }
 
 const barMiddle = ({ lane, top, bottom }: LaneBar) => lane + (top + bottom) / 2;
 
 function barMarks(bars: readonly LaneBar[], labels: readonly BarLabel[]): Plot.Markish[] {
-  // Labels in other colours are on bars with enough contrast, so they need no halo.
+  // Labels in a non-default colour contrast enough with their bars, so they need no halo.
   const hasDefaultColor = ({ bar }: BarLabel) => bar.labelColor === "var(--fg)";
   const textMark = (subset: readonly BarLabel[], halo: Plot.TextOptions) =>
     Plot.text(subset, {
@@ -129,8 +129,8 @@ function barMarks(bars: readonly LaneBar[], labels: readonly BarLabel[]): Plot.M
       fill: "fill",
       fillOpacity: "opacity",
       stroke: "stroke",
-      y1: (item: LaneBar) => item.lane + item.top,
-      y2: (item: LaneBar) => item.lane + item.bottom,
+      y1: (bar: LaneBar) => bar.lane + bar.top,
+      y2: (bar: LaneBar) => bar.lane + bar.bottom,
     }),
     textMark(labels.filter(hasDefaultColor), { stroke: "var(--bg)", strokeWidth: 3 }),
     textMark(labels.filter((label) => !hasDefaultColor(label)), {}),
@@ -183,7 +183,8 @@ function pointMarks(marks: readonly LaneMark[]): Plot.Markish[] {
       r: 4,
       symbol: "symbol",
       strokeWidth: 1.6,
-      // A diamond may be on a bar of its own colour.
+      // Outline a filled diamond in the background colour, since it may be on a bar of the same
+      // colour.
       stroke: ({ isFilled, symbol, color }) =>
         isFilled && symbol === "diamond" ? "var(--bg)" : color,
       y: ({ lane, y }: LaneMark) => lane + y,
@@ -193,7 +194,7 @@ function pointMarks(marks: readonly LaneMark[]): Plot.Markish[] {
   ];
 }
 
-/** Makes marks with a listener clickable. */
+/** Adds a click listener to each mark that has an `onSelect` callback. */
 function makeClickable(marks: readonly LaneMark[]): Plot.RenderFunction {
   return (index, scales, values, dimensions, context, next) => {
     const rendered = next?.(index, scales, values, dimensions, context) ?? null;
@@ -211,10 +212,10 @@ function makeClickable(marks: readonly LaneMark[]): Plot.RenderFunction {
 /** Shows a tooltip for the item nearest to the pointer. */
 function tooltipMarks(bars: readonly LaneBar[], marks: readonly LaneMark[]): Plot.Markish {
   const points = [
-    ...bars.map((item) => ({
-      x: (item.from + item.to) / 2,
-      y: barMiddle(item),
-      title: item.tooltip,
+    ...bars.map((bar) => ({
+      x: (bar.from + bar.to) / 2,
+      y: barMiddle(bar),
+      title: bar.tooltip,
     })),
     ...marks.map(({ lane, y, at, tooltip }) => ({ x: at, y: lane + y, title: tooltip })),
   ];

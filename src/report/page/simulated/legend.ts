@@ -1,4 +1,4 @@
-/** The legend of a timeline, and links from violations to it. */
+/** The legend of a timeline, and links from violations to the timeline. */
 
 import type { LocatedViolation } from "../../model/lanes/violation_marks.ts";
 import { h, svgElement } from "../elements.ts";

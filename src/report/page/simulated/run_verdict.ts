@@ -20,7 +20,7 @@ export function createRunVerdict(
 ): HTMLElement[] {
   const violated = run.properties.filter(({ sentence }) => sentence !== null);
   return [
-    ...summary.map((sentence) => h("p", { class: "prose" }, sentence)),
+    ...summary.map((paragraph) => h("p", { class: "prose" }, paragraph)),
     h("p", { class: "prose" }, h("strong", {}, describeViolationCount(violated))),
     h("div", { class: "scroll" }, propertyTable(run.properties, links)),
     countList(run.counts),
@@ -28,14 +28,14 @@ export function createRunVerdict(
 }
 
 function describeViolationCount(violated: readonly PropertyVerdict[]): string {
-  const promised = violated.filter(({ isPromised }) => isPromised).length;
-  const unpromised = violated.length - promised;
+  const promisedCount = violated.filter(({ isPromised }) => isPromised).length;
+  const unpromisedCount = violated.length - promisedCount;
   if (violated.length === 0) return "No violations.";
   const parts = [
-    ...(promised === 0 ? [] : [plural(promised, "violation")]),
-    ...(unpromised === 0 ? [] : [
+    ...(promisedCount === 0 ? [] : [plural(promisedCount, "violation")]),
+    ...(unpromisedCount === 0 ? [] : [
       plural(
-        unpromised,
+        unpromisedCount,
         "violation of an unpromised property",
         "violations of unpromised properties",
       ),
@@ -77,7 +77,7 @@ function violatedFirst(a: PropertyVerdict, b: PropertyVerdict): number {
 
 function propertyRow(
   { property, description, isPromised, sentence }: PropertyVerdict,
-  show: (() => void) | undefined,
+  showViolation: (() => void) | undefined,
 ): HTMLElement {
   return h(
     "tr",
@@ -93,21 +93,21 @@ function propertyRow(
       "td",
       {},
       description === "" ? null : h("span", { class: "muted" }, `${description}. `),
-      sentence === null ? null : createWitnessLink(`${capitalize(sentence)}.`, show),
+      sentence === null ? null : createWitnessLink(`${capitalize(sentence)}.`, showViolation),
     ),
   );
 }
 
 /** Shows the description of a violation, as a button if the timeline can show it. */
-function createWitnessLink(text: string, show: (() => void) | undefined): HTMLElement {
-  return show === undefined
+function createWitnessLink(text: string, showViolation: (() => void) | undefined): HTMLElement {
+  return showViolation === undefined
     ? h("span", { class: "witness" }, text)
-    : h("button", { type: "button", class: "witness link", onclick: show }, text);
+    : h("button", { type: "button", class: "witness link", onclick: showViolation }, text);
 }
 
 /** Lists the non-zero counts. */
 function countList(counts: ReportedRun["counts"]): HTMLElement {
-  const nonZero = counts.filter((_, i) => hasCounts(counts, i));
+  const nonZero = counts.filter((_, i) => hasNonZeroCount(counts, i));
   return h(
     "details",
     { open: true },
@@ -127,8 +127,8 @@ function countList(counts: ReportedRun["counts"]): HTMLElement {
   );
 }
 
-/** Whether a row or any of its sub-rows has a count. */
-function hasCounts(counts: ReportedRun["counts"], row: number): boolean {
+/** Whether a row or any of its sub-rows has a non-zero count. */
+function hasNonZeroCount(counts: ReportedRun["counts"], row: number): boolean {
   const [name, count] = counts[row]!;
   if (count > 0) return true;
   for (const [subRowName, subRowCount] of counts.slice(row + 1)) {
@@ -160,8 +160,8 @@ export function createExcerptNotes(
 }
 
 /** Returns a note on items omitted from the end of a list, or null if there are none. */
-export function createOmittedNote(omitted: number, noun: string): HTMLElement | null {
-  return omitted === 0
+export function createOmittedNote(omittedCount: number, noun: string): HTMLElement | null {
+  return omittedCount === 0
     ? null
-    : h("p", { class: "legend muted" }, `${formatCount(omitted)} more ${noun} are not shown.`);
+    : h("p", { class: "legend muted" }, `${formatCount(omittedCount)} more ${noun} are not shown.`);
 }

@@ -24,8 +24,8 @@ export interface TimelineOptions extends Omit<ChartOptions, "draw"> {
   /** Returns the steps, which may also depend on the selection. */
   readonly steps: () => readonly Step[];
   /**
-   * The process names, indexed by the numbers that steps use. Their lanes are the last ones, in the
-   * same order.
+   * The process names, indexed by the process numbers in the steps. The last lanes of the timeline
+   * belong to these processes, in the same order.
    */
   readonly names: readonly string[];
   /** Other charts with the same time axis (in seconds), which also show the stepper's cursor. */
@@ -38,7 +38,7 @@ export interface Timeline extends Chart {
 }
 
 /** The target height of all lanes together, and limits for one lane. */
-const HEIGHT_PX = 560;
+const TARGET_HEIGHT_PX = 560;
 const MIN_LANE_PX = 20;
 const MAX_LANE_PX = 46;
 
@@ -49,7 +49,7 @@ export function createTimeline(
 ): Timeline {
   const bounds = new WindowBounds(durationMs);
   const lanes = items().lanes;
-  const laneHeight = Math.min(MAX_LANE_PX, Math.max(MIN_LANE_PX, HEIGHT_PX / lanes.length));
+  const laneHeight = Math.min(MAX_LANE_PX, Math.max(MIN_LANE_PX, TARGET_HEIGHT_PX / lanes.length));
   let window = initialWindow === null ? bounds.fullRange : bounds.clamp(initialWindow);
   let width = 0;
   let cursorAt = NaN;
@@ -65,8 +65,8 @@ export function createTimeline(
       return drawLanePlot(items(), window, { width, laneHeight });
     },
   });
-  const setWindow = (next: TimeSpan) => {
-    window = next;
+  const setWindow = (newWindow: TimeSpan) => {
+    window = newWindow;
     windowLabel.textContent = describeWindow(window, bounds);
     chart.redraw();
   };
@@ -85,9 +85,12 @@ export function createTimeline(
   plot.before(createFaultPatterns(), createWindowBar(actions, windowLabel));
   listenToKeys(plot, actions);
   listenToPointer(plot, {
-    drag: (px) =>
+    drag: (deltaPx) =>
       setWindow(
-        bounds.clamp({ from: window.from - px * msPerPixel(), to: window.to - px * msPerPixel() }),
+        bounds.clamp({
+          from: window.from - deltaPx * msPerPixel(),
+          to: window.to - deltaPx * msPerPixel(),
+        }),
       ),
     wheel: (px, factor) => setWindow(bounds.scale(window, factor, timeAt(px))),
   });
@@ -181,7 +184,7 @@ function createButtons(actions: WindowActions): HTMLElement[] {
 
 /** Makes the plot focusable, and handles its keys. */
 function listenToKeys(plot: HTMLElement, actions: WindowActions): void {
-  const keys: Readonly<Record<string, () => void>> = {
+  const actionByKey: Readonly<Record<string, () => void>> = {
     ArrowLeft: actions.earlier,
     ArrowRight: actions.later,
     "+": actions.zoomIn,
@@ -191,20 +194,25 @@ function listenToKeys(plot: HTMLElement, actions: WindowActions): void {
   };
   plot.tabIndex = 0;
   plot.addEventListener("keydown", (event) => {
-    const move = event.ctrlKey || event.metaKey || event.altKey ? undefined : keys[event.key];
-    if (move === undefined) return;
+    const action = event.ctrlKey || event.metaKey || event.altKey
+      ? undefined
+      : actionByKey[event.key];
+    if (action === undefined) return;
     event.preventDefault();
-    move();
+    action();
   });
 }
 
-/** Pointer gestures; positions are in pixels from the plot's left edge. */
+/**
+ * Pointer gestures. `deltaPx` is the horizontal distance dragged; `px` is the pointer's distance
+ * from the plot's left edge.
+ */
 interface PointerActions {
-  readonly drag: (px: number) => void;
+  readonly drag: (deltaPx: number) => void;
   readonly wheel: (px: number, factor: number) => void;
 }
 
-/** Dragging moves the window. The wheel zooms only with Ctrl, so that it can scroll the page. */
+/** Dragging moves the window. The wheel zooms only with Ctrl; without Ctrl, it scrolls the page. */
 function listenToPointer(plot: HTMLElement, { drag, wheel }: PointerActions): void {
   let lastX: number | null = null;
   // Use the capture phase, because Plot's own listeners stop the event.
@@ -214,12 +222,12 @@ function listenToPointer(plot: HTMLElement, { drag, wheel }: PointerActions): vo
   plot.addEventListener("pointermove", (event) => {
     if (lastX === null || Math.abs(event.clientX - lastX) < 4) return;
     plot.setPointerCapture(event.pointerId);
-    const from = lastX;
+    const previousX = lastX;
     lastX = event.clientX;
-    drag(event.clientX - from);
+    drag(event.clientX - previousX);
   });
-  for (const end of ["pointerup", "pointercancel"] as const) {
-    plot.addEventListener(end, () => lastX = null);
+  for (const endEventType of ["pointerup", "pointercancel"] as const) {
+    plot.addEventListener(endEventType, () => lastX = null);
   }
   plot.addEventListener("wheel", (event) => {
     if (!event.ctrlKey) return;

@@ -18,8 +18,8 @@ const PRINTED_STEPS_AFTER = 12;
 
 export interface StepperOptions<S extends Step> {
   /**
-   * The process names for the filter, indexed by the numbers that steps use. Null if the diagram
-   * has its own process filter and violation buttons.
+   * The process names for the filter, indexed by the process numbers in the steps. Null if the
+   * diagram has its own process filter and violation buttons.
    */
   readonly names: readonly string[] | null;
   /**
@@ -52,20 +52,20 @@ export class Stepper<S extends Step> {
     this.#violationButton.append(h("span", { class: "alarm" }, "✗"), " Violation");
     this.#violationButton.addEventListener(
       "click",
-      () => this.#move((cursor) => cursor.goToViolation()),
+      () => this.#pauseAndMove((cursor) => cursor.goToViolation()),
     );
     this.#slider.addEventListener(
       "input",
-      () => this.#move((cursor) => cursor.seek(this.#slider.valueAsNumber)),
+      () => this.#pauseAndMove((cursor) => cursor.seek(this.#slider.valueAsNumber)),
     );
-    const filter = () => this.#move((cursor) => cursor.setFilter(this.#filter));
+    const applyFilter = () => this.#pauseAndMove((cursor) => cursor.setFilter(this.#filter));
     this.#processFilter = names === null || names.length < 2
       ? null
-      : createDropdown("Process", "all", names, filter);
+      : createDropdown("Process", "all", names, applyFilter);
     this.#kindFilter = createDropdown("Show", "everything", [
       "without routine steps",
       "only faults and violations",
-    ], filter);
+    ], applyFilter);
     this.element = h(
       "div",
       { class: "steps", role: "group", "aria-label": "Step by step" },
@@ -92,7 +92,7 @@ export class Stepper<S extends Step> {
 
   /**
    * Loads the steps of a run. The cursor starts shortly before the first step that matches
-   * `isTargetedFrame` or, by default, before the first violation.
+   * `isTarget` or, by default, before the first violation.
    */
   show(steps: readonly S[], isTarget?: (step: S) => boolean): void {
     this.#pause();
@@ -101,14 +101,17 @@ export class Stepper<S extends Step> {
     this.#render(false);
   }
 
-  /** Replaces the steps with others of the same run, keeping the cursor's time. */
+  /** Replaces the steps with other steps of the same run, keeping the cursor at the same time. */
   replace(steps: readonly S[]): void {
     const { current } = this.#cursor;
     this.show(steps);
     if (current !== null) this.follow((cursor) => cursor.goToTime(current.at));
   }
 
-  /** Moves the cursor to follow a selection elsewhere on the page, without announcing it again. */
+  /**
+   * Moves the cursor to follow a selection elsewhere on the page. The move isn't announced to
+   * screen readers.
+   */
   follow(action: (cursor: StepCursor<S>) => void): void {
     this.#pause();
     action(this.#cursor);
@@ -116,26 +119,29 @@ export class Stepper<S extends Step> {
   }
 
   step(offset: number): void {
-    this.#move((cursor) => cursor.seek(cursor.index + offset));
+    this.#pauseAndMove((cursor) => cursor.seek(cursor.index + offset));
   }
 
-  /** Handles comma and full stop on an enclosing element, as in video players. */
+  /**
+   * Listens on an enclosing element for the comma and full stop keys, which step back and forward
+   * as in video players.
+   */
   listenTo(element: HTMLElement): void {
     element.addEventListener("keydown", (event) => {
       const { key, ctrlKey, altKey, metaKey, target } = event;
-      const isText = target instanceof HTMLInputElement && target.type === "text";
-      if (ctrlKey || altKey || metaKey || isText || (key !== "," && key !== ".")) return;
+      const isInTextInput = target instanceof HTMLInputElement && target.type === "text";
+      if (ctrlKey || altKey || metaKey || isInTextInput || (key !== "," && key !== ".")) return;
       event.preventDefault();
       this.step(key === "," ? -1 : 1);
     });
   }
 
-  #move(action: (cursor: StepCursor<S>) => void): void {
+  #pauseAndMove(action: (cursor: StepCursor<S>) => void): void {
     this.#pause();
-    this.#apply(action);
+    this.#moveCursor(action);
   }
 
-  #apply(action: (cursor: StepCursor<S>) => void): void {
+  #moveCursor(action: (cursor: StepCursor<S>) => void): void {
     action(this.#cursor);
     this.element.classList.add("used");
     this.#render(true);
@@ -150,7 +156,7 @@ export class Stepper<S extends Step> {
 
   /** Advances playback by one step, and pauses at a violation. */
   #playNext(): void {
-    this.#apply((cursor) => cursor.seek(cursor.index + 1));
+    this.#moveCursor((cursor) => cursor.seek(cursor.index + 1));
     const { current, index, length } = this.#cursor;
     if (current?.kind === "violation" || index >= length - 1) this.#pause();
   }
@@ -163,14 +169,16 @@ export class Stepper<S extends Step> {
 
   #render(isUserAction: boolean): void {
     const { index, length, current, hasViolation } = this.#cursor;
-    const count = length === 0
+    const positionText = length === 0
       ? "no matching steps"
       : `${formatCount(index + 1)} of ${formatCount(length)}`;
-    const text = current === null ? count : `${formatTimestamp(current.at)}: ${current.text}`;
+    const text = current === null
+      ? positionText
+      : `${formatTimestamp(current.at)}: ${current.text}`;
     this.#slider.max = String(Math.max(0, length - 1));
     this.#slider.value = String(index);
-    this.#slider.setAttribute("aria-valuetext", `${count}, ${text}`);
-    this.#positionLabel.textContent = count;
+    this.#slider.setAttribute("aria-valuetext", `${positionText}, ${text}`);
+    this.#positionLabel.textContent = positionText;
     this.#violationButton.hidden = !hasViolation;
     this.#list.replaceChildren(...this.#createRows());
     // Screen readers already announce the focused slider's value.
@@ -180,7 +188,10 @@ export class Stepper<S extends Step> {
     this.#onStep(this.element.classList.contains("used") ? current : null, isUserAction);
   }
 
-  /** Near either end of the run, the visible part shifts so that the list keeps its length. */
+  /**
+   * Creates the list's rows. Near either end of the run, the range shown on screen shifts so that
+   * the list keeps its length.
+   */
   #createRows(): HTMLElement[] {
     const { index, length } = this.#cursor;
     const first = Math.max(0, index - PRINTED_STEPS_BEFORE);
@@ -189,11 +200,11 @@ export class Stepper<S extends Step> {
       Math.min(index - SCREEN_CONTEXT_STEPS, length - 1 - 2 * SCREEN_CONTEXT_STEPS),
     );
     return this.#cursor.slice(first, index + PRINTED_STEPS_AFTER + 1).map((step, i) => {
-      const distance = first + i - firstOnScreen;
+      const screenRow = first + i - firstOnScreen;
       return stepRow(
         step,
         first + i === index,
-        distance >= 0 && distance <= 2 * SCREEN_CONTEXT_STEPS,
+        screenRow >= 0 && screenRow <= 2 * SCREEN_CONTEXT_STEPS,
       );
     });
   }

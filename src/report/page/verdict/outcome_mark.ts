@@ -9,7 +9,7 @@ const MARKS: Readonly<Record<ReportedOutcome, string>> = {
   inconclusive: "?",
 };
 
-/** Shows an outcome with its mark. `isPromised` emphasises it. */
+/** Shows an outcome with its mark, emphasised if `isPromised` is true. */
 export function createOutcomeMark(outcome: ReportedOutcome, isPromised: boolean): HTMLElement {
   const className = `outcome ${outcome}${isPromised ? " promised" : ""}`;
   return h(

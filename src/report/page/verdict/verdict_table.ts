@@ -34,7 +34,9 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   defect: "An error inside a process that its log doesn't show",
 };
 
-/** Explains the marks on narrow screens, where they have no text beside them. */
+/**
+ * Explains the marks. Narrow screens need this legend, because they show the marks without text.
+ */
 function describeMarks(runReports: readonly MulticastRunReport[]): string {
   const isAnyChecked = runReports.some(({ verdicts }) =>
     verdicts.some((verdict) => isPropertyRequired(verdict) !== verdict.isPromised)
@@ -55,7 +57,7 @@ export function createVerdictTable(runReports: readonly MulticastRunReport[]): H
     h("tbody", {}, ...propertyRows(runReports)),
     h("tbody", {}, ...costRows(runs)),
   );
-  const box = {
+  const boxAttributes = {
     class: "scroll",
     tabindex: 0,
     role: "region",
@@ -64,7 +66,7 @@ export function createVerdictTable(runReports: readonly MulticastRunReport[]): H
   return h(
     "div",
     {},
-    h("div", box, table),
+    h("div", boxAttributes, table),
     h("p", { class: "muted legend phone-only", "aria-hidden": "true" }, describeMarks(runReports)),
     h("p", { class: "muted legend" }, describeTerms(runs)),
   );
@@ -88,8 +90,8 @@ function countRows(runs: readonly RunSummary[]): HTMLElement[] {
 }
 
 /**
- * Returns a row for each standard property, and for any other that at least one run was checked
- * against.
+ * Returns a row for each standard property, and for any other property that was checked in at least
+ * one run.
  */
 function propertyRows(runReports: readonly MulticastRunReport[]): HTMLElement[] {
   const checkedProperties = runReports.flatMap(({ verdicts }) =>
@@ -112,9 +114,9 @@ function propertyRows(runReports: readonly MulticastRunReport[]): HTMLElement[] 
  */
 function verdictCell(verdict: ReportedVerdict | undefined): Child {
   if (verdict === undefined) return formatCount(null);
-  const isChecked = isPropertyRequired(verdict);
-  const mark = createOutcomeMark(verdict.outcome, isChecked);
-  if (isChecked || verdict.isPromised) {
+  const isRequired = isPropertyRequired(verdict);
+  const mark = createOutcomeMark(verdict.outcome, isRequired);
+  if (isRequired || verdict.isPromised) {
     mark.append(h("span", { class: "promise" }, ` ${describePropertyStatus(verdict)}`));
   }
   return mark;
@@ -122,38 +124,43 @@ function verdictCell(verdict: ReportedVerdict | undefined): Child {
 
 /** Returns the cost rows that are known for at least one run. */
 function costRows(runs: readonly RunSummary[]): HTMLElement[] {
-  const row = (
+  const rowIfKnown = (
     name: string,
     isKnown: (run: RunSummary) => boolean,
     cell: (run: RunSummary) => string,
   ): HTMLElement[] => runs.some(isKnown) ? [metricRow(name, runs, cell)] : [];
-  const isTimed = ({ latencyMs }: RunSummary) => latencyMs !== null;
-  const isCounted = ({ datagrams, messages }: RunSummary) => datagrams !== null && messages !== 0;
+  const hasLatency = ({ latencyMs }: RunSummary) => latencyMs !== null;
+  const hasTrafficCounts = ({ datagrams, messages }: RunSummary) =>
+    datagrams !== null && messages !== 0;
   return [
-    ...row("latency p50", isTimed, ({ latencyMs }) => formatMs(latencyMs?.p50)),
-    ...row("latency p99", isTimed, ({ latencyMs }) => formatMs(latencyMs?.p99)),
-    ...row(
+    ...rowIfKnown("latency p50", hasLatency, ({ latencyMs }) => formatMs(latencyMs?.p50)),
+    ...rowIfKnown("latency p99", hasLatency, ({ latencyMs }) => formatMs(latencyMs?.p99)),
+    ...rowIfKnown(
       "own delivery p50",
       ({ ownLatencyMs }) => ownLatencyMs !== null,
       ({ ownLatencyMs }) => formatMs(ownLatencyMs?.p50),
     ),
-    ...row(
+    ...rowIfKnown(
       "longest stall",
       ({ views }) => (views?.longestStandstillMs ?? null) !== null,
       ({ views }) => formatMs(views?.longestStandstillMs),
     ),
-    ...row(
+    ...rowIfKnown(
       "longest wait for a view",
       ({ views }) => (views?.longestWaitMs ?? null) !== null,
       ({ views }) => formatMs(views?.longestWaitMs),
     ),
-    ...row(
+    ...rowIfKnown(
       "datagrams per message",
-      isCounted,
+      hasTrafficCounts,
       ({ datagrams, messages }) => formatAverage(datagrams, messages),
     ),
-    ...row("bytes per message", isCounted, ({ bytes, messages }) => formatAverage(bytes, messages)),
-    ...row(
+    ...rowIfKnown(
+      "bytes per message",
+      hasTrafficCounts,
+      ({ bytes, messages }) => formatAverage(bytes, messages),
+    ),
+    ...rowIfKnown(
       "delivered per second",
       ({ deliveredPerSecond }) => (deliveredPerSecond ?? null) !== null,
       ({ deliveredPerSecond }) =>
@@ -194,11 +201,11 @@ function metricRow(
   return row("th", name, runs.map((run) => h("td", {}, cell(run))));
 }
 
-function row(kind: "th" | "td", name: Child, valueCells: readonly HTMLElement[]): HTMLElement {
-  return h("tr", {}, h(kind, kind === "th" ? { scope: "row" } : {}, name), ...valueCells);
+function row(labelTag: "th" | "td", name: Child, valueCells: readonly HTMLElement[]): HTMLElement {
+  return h("tr", {}, h(labelTag, labelTag === "th" ? { scope: "row" } : {}, name), ...valueCells);
 }
 
-/** Highlights a non-zero count, unless `areOptionsValid`. */
+/** Highlights a non-zero count, unless `isAllowed` is true. */
 function highlightCount(count: number | null, isAllowed = false): Child {
   const text = formatCount(count);
   return count === null || count === 0 || isAllowed ? text : h("strong", { class: "alarm" }, text);
@@ -240,13 +247,16 @@ function createFindings(context: PageContext): HTMLElement[] {
   });
 }
 
-/** An inconclusive verdict is shown only if the property was required or is in the table. */
+/**
+ * Whether to list a verdict. Violations are always listed; an inconclusive verdict is listed only
+ * if the property was required or is a standard property.
+ */
 function isFinding(verdict: ReportedVerdict): boolean {
   const { outcome, property } = verdict;
-  const tableProperties: readonly string[] = REPORTED_PROPERTIES;
+  const standardProperties: readonly string[] = REPORTED_PROPERTIES;
   return outcome === "violated" ||
     (outcome === "inconclusive" &&
-      (isPropertyRequired(verdict) || tableProperties.includes(property)));
+      (isPropertyRequired(verdict) || standardProperties.includes(property)));
 }
 
 function createFindingItem(
@@ -265,7 +275,7 @@ function createFindingItem(
     h("span", { class: "muted" }, ` (${describePropertyStatus(verdict)}): `),
     outcome === "violated"
       ? createWitnessLink(context, run, runIndex, verdict)
-      : h("span", {}, sentence(verdict.reason ?? "Unknown")),
+      : h("span", {}, withFullStop(verdict.reason ?? "Unknown")),
   );
 }
 
@@ -276,14 +286,14 @@ function createWitnessLink(
   runIndex: number,
   verdict: ReportedVerdict,
 ): HTMLElement {
-  const text = sentence(verdict.sentence ?? "Violated");
+  const text = withFullStop(verdict.sentence ?? "Violated");
   const index = getEventIndex(run);
   const event = index === null ? NONE : findVerdictEvent(index, verdict);
   if (event === NONE) return h("span", { class: "witness" }, text);
-  const show = () => selection.select({ runIndex, event, reveal: true });
-  return h("button", { type: "button", class: "witness link", onclick: show }, text);
+  const showViolation = () => selection.select({ runIndex, event, reveal: true });
+  return h("button", { type: "button", class: "witness link", onclick: showViolation }, text);
 }
 
-function sentence(text: string): string {
+function withFullStop(text: string): string {
   return text.endsWith(".") ? text : `${text}.`;
 }
