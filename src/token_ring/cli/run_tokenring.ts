@@ -24,7 +24,7 @@ import type { TokenringOptions } from "./tokenring_options.ts";
 import { describeStatus, TokenringOutput } from "./tokenring_output.ts";
 import { TokenringSession } from "./tokenring_session.ts";
 
-/** The indices of a node and of its preferred successor in the file. */
+/** The indices, in the machines file, of a node and of its preferred successor. */
 interface RingPosition {
   readonly self: number;
   readonly next: number | null;
@@ -83,8 +83,9 @@ export async function runTokenring(
 }
 
 /**
- * Opens the node, or returns null if stopped before that. Warnings are printed immediately; other
- * events are buffered until a listener subscribes.
+ * Opens the node, and returns it with a function that subscribes to its events. Returns null if
+ * `stop` aborts first. Warnings are printed immediately; other events are buffered until a listener
+ * subscribes.
  */
 async function openNode(
   { lease, pace, state, listen, dead: deadNames }: TokenringOptions,

@@ -25,18 +25,18 @@ export async function runTokenringAction(
   const { machines: path, name, lease, timeout } = options;
   const machines = await loadMachines(path, (text) => terminal.warn(text));
   const self = findNodeIndex(name, machines, "--name", path);
-  const node = await localNodeAddress({
+  const nodeAddress = await localNodeAddress({
     machines,
     self,
     leaseMs: lease,
     listen: await resolveListenAddress(options, machines[self]!, terminal),
     authenticator: await createAuthenticator(options, terminal),
   });
-  using output = new TokenringOutput(terminal, node.node);
-  await assertAcceptsCommands(node, command);
+  using output = new TokenringOutput(terminal, nodeAddress.node);
+  await assertAcceptsCommands(nodeAddress, command);
   using signals = catchSignals();
   // Closing the connection cancels a lock request.
-  const client = await RingClient.connect(node);
+  const client = await RingClient.connect(nodeAddress);
   const interruption = Promise.withResolvers<number>();
   let waitReasonSuffix = "";
   const timer = new AwakeTimer(timeout ?? Infinity, () => {
@@ -52,10 +52,10 @@ export async function runTokenringAction(
       output.refuse(command, summary);
       interruption.resolve(EXIT_BUSY);
     },
-    quorum(hasQuorum, reached, machines, waitsFor) {
-      const noQuorum = describeNoQuorum(reached, machines, waitsFor);
-      waitReasonSuffix = hasQuorum ? "" : `: ${noQuorum}`;
-      if (!hasQuorum) terminal.warn(noQuorum);
+    quorum(hasQuorum, reachableCount, machineCount, waitReason) {
+      const noQuorumMessage = describeNoQuorum(reachableCount, machineCount, waitReason);
+      waitReasonSuffix = hasQuorum ? "" : `: ${noQuorumMessage}`;
+      if (!hasQuorum) terminal.warn(noQuorumMessage);
     },
   }).then(({ isDone, summary, fence }) => {
     terminal.progress("");
@@ -75,19 +75,24 @@ export async function runTokenringAction(
 }
 
 /** @throws {Error} if no running node accepts the command. */
-async function assertAcceptsCommands(node: RingNodeAddress, command: RingCommand): Promise<void> {
-  const client = await RingClient.connect(node).catch((error) => {
+async function assertAcceptsCommands(
+  nodeAddress: RingNodeAddress,
+  command: RingCommand,
+): Promise<void> {
+  const client = await RingClient.connect(nodeAddress).catch((error) => {
     if (error.cause instanceof RejectedError) throw error;
     const hint = command === "lock" ? ", or use lock -- COMMAND" : "";
-    throw new Error(`${(error as Error).message}: run ${node.node} first${hint}`, { cause: error });
+    throw new Error(`${(error as Error).message}: run ${nodeAddress.node} first${hint}`, {
+      cause: error,
+    });
   });
   try {
     const { takesCommands, isTemporary } = await client.status();
     if (takesCommands) return;
     throw new Error(
       isTemporary
-        ? `${node.node} is only running for a lock -- COMMAND: start a node first`
-        : `${node.node} runs an earlier version of mpcomm: type ${command} in its own terminal`,
+        ? `${nodeAddress.node} is only running for a lock -- COMMAND: start a node first`
+        : `${nodeAddress.node} runs an earlier version of mpcomm: type ${command} in its own terminal`,
     );
   } finally {
     client.close();

@@ -21,7 +21,10 @@ import type { TokenringOptions } from "./tokenring_options.ts";
 
 /** Exit code: the lock is taken, and `--try` doesn't wait (EX_TEMPFAIL of sysexits.h). */
 export const EXIT_BUSY = 75;
-/** Exit code: the lock was lost while the command ran (EX_PROTOCOL is the next one in sysexits.h). */
+/**
+ * Exit code: the lock was lost while the command ran (the code after `EXIT_BUSY`; EX_PROTOCOL in
+ * sysexits.h).
+ */
 export const EXIT_LOST = 76;
 /** Exit code: the wait for the lock timed out, as in timeout(1). */
 export const EXIT_TIMEOUT = 124;
@@ -32,7 +35,7 @@ export async function runTokenringLock(
   terminal: Terminal,
 ): Promise<number> {
   checkEnvironmentIsInheritable();
-  const node = await loadNodeOptions(options, terminal);
+  const nodeOptions = await loadNodeOptions(options, terminal);
   const command = await prepareCommand(options, terminal);
   if (typeof command === "number") return command;
   try {
@@ -43,7 +46,7 @@ export async function runTokenringLock(
       signals,
       isTry: options.try,
       timeoutMs: options.timeout ?? Infinity,
-      connect: () => connectOrStartNode(node),
+      connect: () => connectOrStartNode(nodeOptions),
     });
     const result = await run.run();
     return result.type === "stopped" ? signals.exitCode(1) : reportResult(result, terminal);

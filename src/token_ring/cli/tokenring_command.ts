@@ -51,8 +51,8 @@ export const command: Command<TokenringOptions> = {
   },
   check(options, args) {
     const { action, command, start, json, metrics } = options;
-    // An empty variable in a script must not turn `lock -- COMMAND` into a bare `lock`, which never
-    // releases the lock.
+    // An empty variable in a script must not turn `lock -- COMMAND` into a bare `lock`, which holds
+    // the lock until an explicit `unlock`.
     const isCommandMissing = command.length === 0 ? args.includes("--") : command[0] === "";
     if (action === "lock" && isCommandMissing) {
       throw new UsageError("COMMAND is missing: lock -- COMMAND");

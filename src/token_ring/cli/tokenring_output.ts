@@ -1,5 +1,5 @@
 /**
- * The output of a token ring node: the token's arrivals, the lock's holder, and an answer to each
+ * The output of a token ring node: the token's arrivals, the lock's holder, and a reply to each
  * command.
  */
 
@@ -9,12 +9,12 @@ import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
 import type { RingHostEvent, RingNodeStatus } from "../host/ring_node.ts";
 
-/** The minimum interval between two tokens in text output. */
+/** The minimum interval between two token arrivals that are printed in text output. */
 const TOKEN_PRINT_INTERVAL_MS = 1000;
 
 /**
- * JSON output has every token, but buffers them for this long: a write per token would cost more
- * than the hop.
+ * JSON output includes every token arrival, but buffers the events for this long: one write per
+ * arrival would take longer than passing the token.
  */
 const FLUSH_INTERVAL_MS = 20;
 
@@ -24,19 +24,26 @@ export class TokenringOutput extends SessionOutput implements Disposable {
   #tokenPrintedAt = -Infinity;
 
   /** Prints the node's address, and how to start the ring. */
-  printListening(address: Address, machines: number, isStarted: boolean): void {
+  printListening(address: Address, machineCount: number, isStarted: boolean): void {
     const formattedAddress = formatAddress(address);
-    this.event({ event: "listening", address: formattedAddress, name: this.self, machines });
-    const ring = machines === 1 ? "a ring of one" : `one of ${machines} machines`;
+    this.event({
+      event: "listening",
+      address: formattedAddress,
+      name: this.self,
+      machines: machineCount,
+    });
+    const ringDescription = machineCount === 1
+      ? "a ring of one"
+      : `one of ${machineCount} machines`;
     const hint = isStarted
       ? "the ring has been started before"
       : "to begin, type start at one of them";
-    this.notice(`${this.self} at ${formattedAddress}, ${ring}: ${hint}`);
+    this.notice(`${this.self} at ${formattedAddress}, ${ringDescription}: ${hint}`);
   }
 
   /**
-   * Prints an event. If `isWaiting`, this node isn't announced as the holder, since `locked` prints
-   * the grant.
+   * Prints an event. If `isWaiting` (the user is waiting for the lock), this node isn't announced
+   * as the holder, since `locked` prints the grant.
    */
   printEvent(event: RingHostEvent, isWaiting: boolean): void {
     switch (event.type) {
@@ -69,7 +76,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     this.event({ event: "unlocked" });
   }
 
-  /** Reports that the user has lost the lock, or can no longer wait for it. */
+  /** Reports that the user has lost the lock, or that the pending request has failed. */
   lost(reason: string): void {
     this.event({ event: "lost", reason });
     this.terminal.error(`the lock is lost: ${reason}`);
@@ -80,7 +87,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     this.event({ event: "busy", holder, fence });
   }
 
-  /** Answers `status`. */
+  /** Prints the reply to the `status` command. */
   status(status: RingNodeStatus, state: string): void {
     this.ok("status", describeStatus(status, state), { ...status, state });
   }
@@ -101,18 +108,32 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     }
   }
 
-  #printHolder(name: string | null, fence: number | null, isUser: boolean): void {
+  #printHolder(name: string | null, fence: number | null, isHeldByUser: boolean): void {
     this.event({ event: "holder", name, fence });
     if (name === null) this.notice("The lock is free");
-    else if (!isUser) this.notice(`${name} has the lock (fence ${fence})`);
+    else if (!isHeldByUser) this.notice(`${name} has the lock (fence ${fence})`);
   }
 
-  #printQuorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
-    const needed = majority(machines);
-    this.event({ event: "quorum", quorum: hasQuorum, reached, needed, machines });
-    if (hasQuorum) this.notice(`A majority answers: ${reached} of ${machines} machines`);
-    // If the node is waiting for a list change, a separate warning says so.
-    else if (waitsFor === undefined) this.terminal.warn(describeNoQuorum(reached, machines));
+  #printQuorum(
+    hasQuorum: boolean,
+    reachableCount: number,
+    machineCount: number,
+    waitReason?: string,
+  ): void {
+    const needed = majoritySize(machineCount);
+    this.event({
+      event: "quorum",
+      quorum: hasQuorum,
+      reached: reachableCount,
+      needed,
+      machines: machineCount,
+    });
+    if (hasQuorum) this.notice(`A majority answers: ${reachableCount} of ${machineCount} machines`);
+    // If the node is waiting for a change of the machine list to complete, a separate warning
+    // reports that.
+    else if (waitReason === undefined) {
+      this.terminal.warn(describeNoQuorum(reachableCount, machineCount));
+    }
   }
 
   protected override flush(): void {
@@ -124,14 +145,23 @@ export class TokenringOutput extends SessionOutput implements Disposable {
 }
 
 /** Describes why this node can't get the lock. */
-export function describeNoQuorum(reached: number, machines: number, waitsFor?: string): string {
-  if (waitsFor !== undefined) return `no quorum: ${waitsFor}`;
-  const verb = reached === 1 ? "answers" : "answer";
-  return `no quorum: only ${reached} of ${machines} machines ${verb}; ${majority(machines)} are ` +
+export function describeNoQuorum(
+  reachableCount: number,
+  machineCount: number,
+  waitReason?: string,
+): string {
+  if (waitReason !== undefined) return `no quorum: ${waitReason}`;
+  const verb = reachableCount === 1 ? "answers" : "answer";
+  return `no quorum: only ${reachableCount} of ${machineCount} machines ${verb}; ${
+    majoritySize(machineCount)
+  } are ` +
     "needed, so this node is not granted the lock";
 }
 
-/** Formats a node's status as a sentence. `state` is its session's state, if it has a session. */
+/**
+ * Formats a node's status as one line. `state` is the state of the node's session, or null if there
+ * is no session.
+ */
 export function describeStatus(status: RingNodeStatus, state: string | null): string {
   const { node, isStarted, epoch, value, view, holder, fence, hasQuorum, reached, machines } =
     status;
@@ -154,6 +184,6 @@ export function describeStatus(status: RingNodeStatus, state: string | null): st
   return `${subject}: ${parts.join("; ")}`;
 }
 
-function majority(machines: number): number {
-  return Math.floor(machines / 2) + 1;
+function majoritySize(machineCount: number): number {
+  return Math.floor(machineCount / 2) + 1;
 }

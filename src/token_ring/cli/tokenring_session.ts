@@ -1,5 +1,5 @@
 /**
- * The command session of a token ring node: runs the commands from stdin, and prints one answer for
+ * The command session of a token ring node: runs the commands from stdin, and prints one reply to
  * each.
  */
 
@@ -58,9 +58,10 @@ export class TokenringSession implements LockListener, CommandHandler {
   readonly #node: SessionNode;
   readonly #quitResolvers = Promise.withResolvers<void>();
   #state: RingState = "unstarted";
-  #handle: LockHandle | null = null;
+  #lockHandle: LockHandle | null = null;
   /**
-   * The process that requested the lock, until it is released; null if the request was typed here.
+   * The other process that requested the lock, kept until the lock is released; null if the request
+   * was typed in this terminal.
    */
   #requester: CommandListener | null = null;
 
@@ -79,7 +80,7 @@ export class TokenringSession implements LockListener, CommandHandler {
     return this.#node.isStarted ? stateAfterEvent(this.#state, "started") : this.#state;
   }
 
-  /** Prints an event of the node. */
+  /** Prints an event from the node. */
   handleEvent(event: RingHostEvent): void {
     this.output.printEvent(event, this.#state === "waiting");
   }
@@ -92,23 +93,26 @@ export class TokenringSession implements LockListener, CommandHandler {
   /** Runs a command according to the state table. */
   runCommand(command: RingCommand): void {
     const previousState = this.state;
-    const outcome = this.#transition(command, previousState);
+    const outcome = this.#lookUpTransition(command, previousState);
     if ("refused" in outcome) {
       return this.output.refuse(command, this.#explainRefusal(command, outcome.refused));
     }
     this.#state = outcome.leadsTo;
     const summary = successMessage(command, previousState);
-    // Answer first, because the command may take effect immediately.
+    // Reply first, because the command may take effect immediately.
     this.output.ok(command, summary);
     if (command === "start") this.#node.start();
-    else if (command === "lock") this.#handle = this.#node.lock(this);
+    else if (command === "lock") this.#lockHandle = this.#node.lock(this);
     else this.#unlock(previousState);
   }
 
-  /** Runs a command from another terminal. It is also shown here, unless it is refused. */
+  /**
+   * Runs a command from another terminal. The command is also shown in this terminal, unless it is
+   * refused.
+   */
   execute(command: RingCommand, requester: CommandListener): () => void {
     const previousState = this.state;
-    const outcome = this.#transition(command, previousState);
+    const outcome = this.#lookUpTransition(command, previousState);
     if ("refused" in outcome) {
       requester.refused(this.#explainRefusal(command, outcome.refused));
       return () => {};
@@ -134,7 +138,7 @@ export class TokenringSession implements LockListener, CommandHandler {
 
   /** Releases the lock, because the node is about to leave. */
   releaseLock(): void {
-    if (this.#handle !== null) this.#unlock(this.state, "the node is stopping");
+    if (this.#lockHandle !== null) this.#unlock(this.state, "the node is stopping");
     this.#state = "idle";
   }
 
@@ -147,15 +151,15 @@ export class TokenringSession implements LockListener, CommandHandler {
   }
 
   extended(): void {
-    // The user is only notified when the lease is lost.
+    // Extensions aren't shown; the user is only notified if the lease is lost.
   }
 
   lost(reason: string): void {
     const { state } = this;
     this.#state = stateAfterEvent(state, "lost");
-    this.#handle = null;
+    this.#lockHandle = null;
     this.output.lost(reason);
-    this.#dismissRequester(reason);
+    this.#refuseRequester(reason);
   }
 
   refused(reason: string): void {
@@ -167,12 +171,17 @@ export class TokenringSession implements LockListener, CommandHandler {
     this.#requester?.busy(holder, fence);
   }
 
-  quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
+  quorum(
+    hasQuorum: boolean,
+    reachableCount: number,
+    machineCount: number,
+    waitReason?: string,
+  ): void {
     // The node's own quorum event reports this in the local terminal.
-    this.#requester?.quorum(hasQuorum, reached, machines, waitsFor);
+    this.#requester?.quorum(hasQuorum, reachableCount, machineCount, waitReason);
   }
 
-  #transition(command: RingCommand, state: RingState): RingCommandRow[RingCommand] {
+  #lookUpTransition(command: RingCommand, state: RingState): RingCommandRow[RingCommand] {
     const isExpectedStart = command === "start" && state !== "unstarted" && this.#node.expectsStart;
     return isExpectedStart ? { leadsTo: state } : RING_COMMAND_TABLE[state][command];
   }
@@ -180,19 +189,21 @@ export class TokenringSession implements LockListener, CommandHandler {
   #unlock(previousState: RingState, reason = "unlock was entered at the node"): void {
     // Report the release first, so that it is printed before the next holder.
     if (previousState === "holding") this.output.unlocked();
-    void this.#handle?.unlock();
-    this.#handle = null;
-    this.#dismissRequester(reason);
+    void this.#lockHandle?.unlock();
+    this.#lockHandle = null;
+    this.#refuseRequester(reason);
   }
 
-  /** Completes the reason for a refusal, since another client of this node may hold the lock. */
+  /**
+   * Returns the reason for a refusal, adding a note if another client of this node holds the lock.
+   */
   #explainRefusal(command: RingCommand, reason: string): string {
     const { holder, node } = this.#node.status;
     const isHeldByOtherClient = command !== "start" && holder === node && this.#state !== "holding";
     return isHeldByOtherClient ? `${reason}: a lock -- COMMAND has it until it ends` : reason;
   }
 
-  #dismissRequester(reason: string): void {
+  #refuseRequester(reason: string): void {
     this.#requester?.refused(reason);
     this.#requester = null;
   }

@@ -1,6 +1,6 @@
 /**
  * The state machine of a token ring session, as a table. The diagram in the documentation is
- * generated from it.
+ * generated from this table.
  */
 
 import { RING_COMMANDS, type RingCommand } from "../host/ring_lock.ts";
@@ -60,7 +60,7 @@ export const RING_EVENT_TABLE = {
 
 export type RingStateEvent = keyof typeof RING_EVENT_TABLE;
 
-/** Returns the state after an event, which may be unchanged. */
+/** Returns the state after an event. An event without a transition leaves the state unchanged. */
 export function stateAfterEvent(state: RingState, event: RingStateEvent): RingState {
   const row: Readonly<Partial<Record<RingState, RingState>>> = RING_EVENT_TABLE[event];
   return row[state] ?? state;

@@ -1,29 +1,29 @@
 /**
- * Measures how long each request waited for the lock, and the hops and grants that explain most of
- * the wait.
+ * Measures how long each request waited for the lock, and counts the token hops and the grants
+ * during the wait, which account for most of that time.
  */
 
 import type { Millis } from "../../base/process.ts";
 import type { LockGranted, LockRequested, RingEvent } from "./ring_history.ts";
 
 interface RunningTotals {
-  /** How long the lock had been in use. */
+  /** How long the lock was in use. */
   readonly inUseMs: Millis;
   readonly hops: number;
   readonly grants: number;
 }
 
-/** A granted request, with the totals during its wait. */
+/** A granted request, with the totals accumulated while it waited. */
 export interface LockWait extends RunningTotals {
   readonly asked: LockRequested;
   readonly granted: LockGranted;
-  /** How long it waited while the lock was free. */
+  /** How long the request waited while the lock was free. */
   readonly idleMs: Millis;
 }
 
 /** Yields the waits that started at `since` or later, in the order of their grants. */
 export function* lockWaits(events: readonly RingEvent[], since: Millis): Generator<LockWait> {
-  const waiting = new Map<
+  const pendingRequests = new Map<
     number,
     { readonly asked: LockRequested; readonly totalsAtRequest: RunningTotals }
   >();
@@ -37,7 +37,7 @@ export function* lockWaits(events: readonly RingEvent[], since: Millis): Generat
     switch (event.event) {
       case "asked":
         if (event.at < since) break;
-        waiting.set(event.request, {
+        pendingRequests.set(event.request, {
           asked: event,
           totalsAtRequest: { inUseMs: inUseMsAt(event.at), hops, grants },
         });
@@ -46,10 +46,10 @@ export function* lockWaits(events: readonly RingEvent[], since: Millis): Generat
         hops++;
         break;
       case "withdrawn":
-        waiting.delete(event.request);
+        pendingRequests.delete(event.request);
         break;
       case "granted": {
-        const wait = waiting.get(event.request);
+        const wait = pendingRequests.get(event.request);
         if (wait !== undefined) {
           const { asked, totalsAtRequest } = wait;
           const inUseDuringWaitMs = inUseMsAt(event.at) - totalsAtRequest.inUseMs;
@@ -61,7 +61,7 @@ export function* lockWaits(events: readonly RingEvent[], since: Millis): Generat
             grants: grants - totalsAtRequest.grants,
             idleMs: event.at - asked.at - inUseDuringWaitMs,
           };
-          waiting.delete(event.request);
+          pendingRequests.delete(event.request);
         }
         grants++;
         if (activeGrants.size === 0) inUseSince = event.at;

@@ -48,7 +48,7 @@ export type RingEvent =
 /** A node's state at the end of the run. */
 export interface RingNodeState {
   readonly epoch: number;
-  /** The view's number, and the nodes in it. */
+  /** The number of the node's view; `members` lists the nodes in that view. */
   readonly view: number;
   readonly members: readonly ProcessId[];
   readonly hasNoQuorum: boolean;
@@ -56,17 +56,17 @@ export interface RingNodeState {
 
 /** Upper bounds on latencies while there are no faults. */
 export interface RingBounds {
-  /** One hop of the token. */
+  /** The time for one hop of the token. */
   readonly hopMs: Millis;
-  /** Getting a lease at the node that has the token. */
+  /** The time to get a lease at the node that has the token. */
   readonly grantMs: Millis;
-  /** Until the token's owner learns of a waiting node. */
+  /** The time until the token's owner learns of a waiting node. */
   readonly wantDeliveryMs: Millis;
-  /** Replacing a lost token. */
+  /** The time to replace a lost token. */
   readonly recoveryMs: Millis;
   /**
-   * Limits how often nodes ask for a new epoch: once per process, and once after each backoff.
-   * Undefined if unknown.
+   * Limits how often nodes may campaign for a new epoch: once per process, and once after each
+   * backoff. Undefined if the limit is unknown.
    */
   readonly campaigns?: { readonly processes: number; readonly backoffMs: Millis };
 }
@@ -84,15 +84,18 @@ export interface Period {
   readonly until: Millis;
 }
 
-/** A period in which the same links of a minority were cut, with no other faults. */
+/**
+ * A period in which a fixed set of links to a minority of the nodes was cut, and there were no
+ * other faults.
+ */
 export interface PersistentFault extends Period {
   /** A fully connected majority. */
   readonly healthy: readonly ProcessId[];
-  /** How long a request in the majority may wait while the lock is free. */
+  /** How long a request at a node in the majority may wait while the lock is free. */
   readonly waitMs: Millis;
   /**
-   * By node: whether it had two-way contact with a majority, and whether it reported a quorum at
-   * the end.
+   * By node: whether the node had two-way contact with a majority (`hasQuorum`), and whether it
+   * reported a quorum at the end of the period (`reportsQuorum`).
    */
   readonly hasQuorum: readonly boolean[];
   readonly reportsQuorum: readonly boolean[];
@@ -103,22 +106,22 @@ export interface RingHistory {
   /** In chronological order. */
   readonly events: readonly RingEvent[];
   /**
-   * When the faults had ended and there had been time to create a token; Infinity if the run ended
-   * before.
+   * The time by which the faults had ended and the nodes had had time to create a token; Infinity
+   * if the run ended earlier.
    */
   readonly settledAt: Millis;
   /**
-   * When the requests had ended and the token had had time to reach every node; Infinity if the run
-   * ended before.
+   * The time by which the requests had ended and the token had had time to reach every node;
+   * Infinity if the run ended earlier.
    */
   readonly quietAt: Millis;
   readonly endAt: Millis;
-  /** Without faults, a node learns within this time that another is waiting. */
+  /** Without faults, a node learns within this time that another node is waiting for the lock. */
   readonly wantDeliveryMs: Millis;
   readonly bounds: RingBounds;
   /** The crashes whose recovery time can be checked. */
   readonly crashes: readonly HolderCrash[];
-  /** The periods that had no faults, nor any shortly before. */
+  /** The periods with no faults during them or shortly before them. */
   readonly faultFreePeriods: readonly Period[];
   /** Undefined if the run had no persistent fault that can be checked. */
   readonly persistentFault?: PersistentFault;

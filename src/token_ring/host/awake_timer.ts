@@ -3,14 +3,14 @@
 import { setImmediate } from "node:timers";
 import type { Millis } from "../../base/process.ts";
 
-/** The timer reads the clock at least this often, and at least `MIN_POLLS` times in all. */
+/** The timer reads the clock at least this often, and at least `MIN_POLLS` times in total. */
 const MAX_POLL_MS: Millis = 1000;
 const MIN_POLLS = 10;
 
 /**
- * Fires once the process has been running for the given time. After Ctrl-Z and `fg`, or a closed
- * lid, the timer waits for the remaining time. It fires after pending input has been handled, so
- * that a reply that arrived meanwhile isn't missed.
+ * Fires once the process has been running for the given time. After a suspension (Ctrl-Z and `fg`,
+ * or a closed laptop lid), the timer waits for the remaining time. It fires only after pending
+ * input has been handled, so that a reply that arrived during the suspension isn't missed.
  */
 export class AwakeTimer {
   readonly #onTimeout: () => void;

@@ -1,10 +1,11 @@
 /**
  * Delayed acknowledgements of the token.
  *
- * Acknowledging every hop would double the messages, and each ack wakes a process that competes
- * with the token's previous and next owners. But a node that gets the token back knows that it had
- * arrived. So an ack is delayed by a few milliseconds, and only sent if the token hasn't come
- * around again by then. The sender's retransmission timeout is longer than that.
+ * Acknowledging every hop would double the number of messages, and each ack wakes a process that
+ * competes with the token's previous and next owners. However, a node that gets the token back
+ * knows that its successor received the token. So an ack is delayed by a few milliseconds, and is
+ * only sent if the token hasn't come around again by then. The sender's retransmission timeout is
+ * longer than this delay.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -17,7 +18,7 @@ type SendAck = (to: ProcessId, ack: TokenAck) => void;
 
 interface PendingAck {
   ack: TokenAck;
-  /** When the node's last token arrived. */
+  /** When the latest token from this sender arrived. */
   receivedAt: Millis;
 }
 

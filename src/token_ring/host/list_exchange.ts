@@ -2,8 +2,8 @@
  * Exchanges machine lists between nodes whose files differ in order or notation, and detects nodes
  * of other rings.
  *
- * A node requests a list that it doesn't know, and can then decode datagrams that use the list's
- * numbers. Nodes with identical files exchange nothing.
+ * A node requests any list that it doesn't know, and can then decode datagrams that use that list's
+ * node numbers. Nodes with identical files exchange nothing.
  */
 
 import { type Address, formatAddress } from "../../base/address.ts";
@@ -25,8 +25,8 @@ import { identifyRing, type RingDestinations } from "./ring_machines.ts";
 const REQUEST_INTERVAL_MS: Millis = 300;
 
 /**
- * The minimum interval for sending our list to a node of another ring. A restart takes longer than
- * this, so the first datagram of a new process is always answered.
+ * The minimum interval between two transmissions of our list to a node of another ring. A restart
+ * takes longer than this, so the first datagram of a new process always gets a reply.
  */
 const ANNOUNCE_INTERVAL_MS: Millis = 50;
 
@@ -34,26 +34,29 @@ const ANNOUNCE_INTERVAL_MS: Millis = 50;
 const MAX_SENDERS = 128;
 
 /**
- * A node that hasn't sent its list after this many requests runs an older release, which can't send
- * lists.
+ * A node that hasn't sent its list after this many requests is assumed to run an older release,
+ * which can't send lists.
  */
 const MAX_REQUESTS = 4;
 
 /** How many of the latest datagrams are buffered for each unknown list. */
-const MAX_BUFFERED = 8;
+const MAX_BUFFERED_DATAGRAMS = 8;
 
 /** The maximum number of unknown lists remembered. */
 const MAX_FOREIGN_LISTS = 16;
 
 /** A list that is still unknown, or that belongs to another ring. */
 interface ForeignList {
-  /** The machines received so far, by number. */
+  /** The machines received so far, by node number. */
   readonly machines: RingMachine[];
   requestedAt: Millis;
   requests: number;
   /** Datagrams to decode once the list is known. */
   buffered: Uint8Array[];
-  /** The senders that have used it, by address, and when each was last sent our list. */
+  /**
+   * The senders that have used this list, by address, with the time at which our list was last sent
+   * to each.
+   */
   readonly senders: Map<string, { readonly address: Address; sentAt: Millis }>;
   /** Whether the list is complete and belongs to another ring. */
   isOtherRing: boolean;
@@ -76,8 +79,8 @@ export interface ListExchangeHost {
   /** Returns how long ago the node first had a quorum; null if it has no quorum now. */
   readonly ageMs: () => Millis | null;
   /**
-   * Called when `sender` runs with the list of another ring. `ageMs` is that ring's age, if it was
-   * sent.
+   * Called when `sender` uses the list of another ring. `ageMs` is that ring's age, if the sender
+   * included it.
    */
   readonly onOtherList: (
     sender: RingMachine,
@@ -86,7 +89,7 @@ export interface ListExchangeHost {
   ) => void;
 }
 
-/** Encodes and decodes a node's datagrams, in all the lists that it knows. */
+/** Encodes and decodes a node's datagrams, using any of the machine lists that the node knows. */
 export class ListExchange {
   readonly #host: ListExchangeHost;
   readonly #codecs: RingCodecs;
@@ -99,9 +102,9 @@ export class ListExchange {
     this.#codecs = new RingCodecs({ group, self, size: machines.length, isEncrypted });
   }
 
-  /** Returns whether this is a known list of this ring. */
-  isKnownList(group: number): boolean {
-    return this.#codecs.isKnownList(group);
+  /** Returns whether the list with this ID is known to describe this ring. */
+  isKnownList(listId: number): boolean {
+    return this.#codecs.isKnownList(listId);
   }
 
   /** Returns the codec for sending to a node. */
@@ -109,45 +112,57 @@ export class ListExchange {
     return this.#codecs.codecFor(node);
   }
 
-  /** Decodes a datagram. Returns null if it isn't for the protocol. */
+  /**
+   * Decodes a datagram. Returns null if it is part of the list exchange or uses an unknown list,
+   * and so isn't for the ring protocol.
+   */
   decode(bytes: Uint8Array, from?: Deno.NetAddr): RingDatagram | "malformed" | null {
     const decoded = this.#codecs.decode(bytes);
     if (decoded === "malformed") return this.#receiveListPart(bytes, from) ? null : decoded;
     if (decoded !== "other ring") return decoded;
-    if (from !== undefined) this.#receiveUnknown(bytes, { host: from.hostname, port: from.port });
+    if (from !== undefined) {
+      this.#receiveWithUnknownList(bytes, { host: from.hostname, port: from.port });
+    }
     return null;
   }
 
   // --- unknown lists
 
   /** Handles a datagram that uses an unknown list. */
-  #receiveUnknown(bytes: Uint8Array, from: Address): void {
-    const foreign = this.#getOrCreateForeignList(readListId(bytes));
+  #receiveWithUnknownList(bytes: Uint8Array, from: Address): void {
+    const foreignList = this.#getOrCreateForeignList(readListId(bytes));
     const now = performance.now();
-    const { senders } = foreign;
+    const { senders } = foreignList;
     const key = formatAddress(from);
     if (!senders.has(key)) {
       if (senders.size >= MAX_SENDERS) senders.delete(senders.keys().next().value!);
       senders.set(key, { address: from, sentAt: -Infinity });
     }
-    if (foreign.isOtherRing) return this.#announceToOtherRing(senders.get(key)!);
-    if (foreign.buffered.push(bytes.slice()) > MAX_BUFFERED) foreign.buffered.shift();
-    if (now < foreign.requestedAt + REQUEST_INTERVAL_MS) return;
-    foreign.requestedAt = now;
-    if (++foreign.requests === MAX_REQUESTS && this.#host.destinations.hasAddress(from)) {
-      this.#warn(
+    if (foreignList.isOtherRing) return this.#announceToOtherRing(senders.get(key)!);
+    if (foreignList.buffered.push(bytes.slice()) > MAX_BUFFERED_DATAGRAMS) {
+      foreignList.buffered.shift();
+    }
+    if (now < foreignList.requestedAt + REQUEST_INTERVAL_MS) return;
+    foreignList.requestedAt = now;
+    if (++foreignList.requests === MAX_REQUESTS && this.#host.destinations.hasAddress(from)) {
+      this.#warnOnce(
         `${formatAddress(from)} runs an earlier version of mpcomm, and has another --lease or ` +
           "another machines file: for that version, the order of the machines must be the same too",
       );
     }
-    // A node that doesn't have our address in its file only answers requests that include a list.
+    // A node that doesn't have our address in its file only replies to requests that include a
+    // list.
     const parts = splitList(this.#host.machines);
-    this.#sendParts(foreign.requests === 1 ? [{ firstIndex: 0, machines: [] }] : parts, true, from);
+    this.#sendParts(
+      foreignList.requests === 1 ? [{ firstIndex: 0, machines: [] }] : parts,
+      true,
+      from,
+    );
   }
 
   /**
-   * Sends our list to a node of another ring. Each of its processes must learn of this ring, or new
-   * machines could create a second token.
+   * Sends our list to a node of another ring. Every process of that node must learn of this ring;
+   * otherwise new machines could create a second token.
    */
   #announceToOtherRing(sender: { readonly address: Address; sentAt: Millis }): void {
     const now = performance.now();
@@ -160,12 +175,12 @@ export class ListExchange {
     }
   }
 
-  #getOrCreateForeignList(group: number): ForeignList {
-    const existing = this.#foreignLists.get(group);
+  #getOrCreateForeignList(listId: number): ForeignList {
+    const existing = this.#foreignLists.get(listId);
     if (existing !== undefined) return existing;
     const [oldest] = this.#foreignLists.keys();
     if (this.#foreignLists.size >= MAX_FOREIGN_LISTS) this.#foreignLists.delete(oldest!);
-    const foreign: ForeignList = {
+    const foreignList: ForeignList = {
       machines: [],
       requestedAt: -Infinity,
       requests: 0,
@@ -173,19 +188,22 @@ export class ListExchange {
       senders: new Map(),
       isOtherRing: false,
     };
-    this.#foreignLists.set(group, foreign);
-    return foreign;
+    this.#foreignLists.set(listId, foreignList);
+    return foreignList;
   }
 
-  /** Handles a part of a list or a request for ours. Returns false for any other datagram. */
+  /**
+   * Handles a part of another node's list, or a request for our list. Returns false for any other
+   * datagram.
+   */
   #receiveListPart(bytes: Uint8Array, sender: Deno.NetAddr | undefined): boolean {
     const part = decodeListPart(bytes);
     if (part === null || sender === undefined) return false;
     const from = { host: sender.hostname, port: sender.port };
     const isIncomplete = !this.isKnownList(part.group) && this.#storePart(part, from);
     // Prevent amplification: an unknown host must send a list to get one.
-    const mayAnswer = part.machines.length > 0 || this.#host.destinations.hasHost(from.host);
-    if (part.wantsReply && mayAnswer) {
+    const mayReply = part.machines.length > 0 || this.#host.destinations.hasHost(from.host);
+    if (part.wantsReply && mayReply) {
       this.#sendParts(splitList(this.#host.machines), isIncomplete, from);
     }
     return true;
@@ -196,24 +214,24 @@ export class ListExchange {
     { group, from: senderIndex, leaseMs, size, firstIndex, machines, ageMs }: RingListPart,
     from: Address,
   ): boolean {
-    const foreign = this.#getOrCreateForeignList(group);
+    const foreignList = this.#getOrCreateForeignList(group);
     // A list that has been verified against its ID is never changed.
-    if (!foreign.isOtherRing) {
-      for (const [i, machine] of machines.entries()) foreign.machines[firstIndex + i] = machine;
+    if (!foreignList.isOtherRing) {
+      for (const [i, machine] of machines.entries()) foreignList.machines[firstIndex + i] = machine;
     }
-    const list = Array.from({ length: size }, (_, i) => foreign.machines[i]);
+    const list = Array.from({ length: size }, (_, i) => foreignList.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
-    if (foreign.isOtherRing) this.#host.onOtherList(list[senderIndex]!, list, ageMs);
+    if (foreignList.isOtherRing) this.#host.onOtherList(list[senderIndex]!, list, ageMs);
     else void this.#verifyList(group, list, leaseMs, list[senderIndex]!, from);
     return false;
   }
 
   /**
-   * Handles a complete list. It is verified against its ID, so that an ID means the same on all
-   * nodes.
+   * Handles a complete list. The list is verified against its ID, so that an ID denotes the same
+   * list on all nodes.
    */
   async #verifyList(
-    group: number,
+    listId: number,
     list: readonly RingMachine[],
     leaseMs: Millis,
     sender: RingMachine,
@@ -221,30 +239,30 @@ export class ListExchange {
   ): Promise<void> {
     const { name } = sender;
     const { machines } = this.#host;
-    if ((await identifyRing(list, leaseMs)).group !== group) {
-      return void this.#foreignLists.delete(group);
+    if ((await identifyRing(list, leaseMs)).group !== listId) {
+      return void this.#foreignLists.delete(listId);
     }
     const differences = describeDifferences({ machines: list, leaseMs }, this.#host);
     if (differences !== null) {
-      const foreign = this.#getOrCreateForeignList(group);
-      if (foreign.isOtherRing) return this.#host.onOtherList(sender, list);
-      foreign.isOtherRing = true;
-      foreign.buffered = [];
-      for (const sender of foreign.senders.values()) this.#announceToOtherRing(sender);
+      const foreignList = this.#getOrCreateForeignList(listId);
+      if (foreignList.isOtherRing) return this.#host.onOtherList(sender, list);
+      foreignList.isOtherRing = true;
+      foreignList.buffered = [];
+      for (const sender of foreignList.senders.values()) this.#announceToOtherRing(sender);
       this.#host.onOtherList(sender, list);
-      return this.#warn(`${name} (${formatAddress(from)}) is in another ring: ${differences}`);
+      return this.#warnOnce(`${name} (${formatAddress(from)}) is in another ring: ${differences}`);
     }
-    if (this.isKnownList(group)) return;
-    const theirNumbers = machines.map(({ name }) =>
+    if (this.isKnownList(listId)) return;
+    const theirNodeNumbers = machines.map(({ name }) =>
       list.findIndex((machine) => machine.name === name)
     );
     this.#codecs.addList(
-      group,
-      theirNumbers,
+      listId,
+      theirNodeNumbers,
       machines.findIndex((machine) => machine.name === name),
     );
-    const buffered = this.#foreignLists.get(group)?.buffered ?? [];
-    this.#foreignLists.delete(group);
+    const buffered = this.#foreignLists.get(listId)?.buffered ?? [];
+    this.#foreignLists.delete(listId);
     for (const bytes of buffered) this.#host.receive(bytes, from);
   }
 
@@ -261,8 +279,7 @@ export class ListExchange {
     }
   }
 
-  /** Reports each warning only once. */
-  #warn(reason: string): void {
+  #warnOnce(reason: string): void {
     if (this.#warnings.has(reason) || this.#warnings.size >= MAX_FOREIGN_LISTS) return;
     this.#warnings.add(reason);
     this.#host.warn(reason);

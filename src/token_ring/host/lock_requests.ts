@@ -1,4 +1,4 @@
-/** The lock requests at one node, and the notification of their listeners. */
+/** Tracks the lock requests at one node, and notifies their listeners. */
 
 import type { Millis } from "../../base/process.ts";
 import type { CallbackQueue } from "../../os/callback_queue.ts";
@@ -16,7 +16,7 @@ interface RequestEntry {
 export class LockRequests {
   readonly #callbacks: CallbackQueue;
   readonly #entries = new Map<LockRequestId, RequestEntry>();
-  #lastRequest: LockRequestId = 0;
+  #lastRequestId: LockRequestId = 0;
 
   /** The number of grants, and their total waiting time. */
   readonly counts = { grants: 0, waitedMs: 0 };
@@ -40,12 +40,12 @@ export class LockRequests {
   }
 
   add(listener: LockListener): LockRequestId {
-    this.#entries.set(++this.#lastRequest, {
+    this.#entries.set(++this.#lastRequestId, {
       listener,
       requestedAt: performance.now(),
       fence: null,
     });
-    return this.#lastRequest;
+    return this.#lastRequestId;
   }
 
   isWaiting(request: LockRequestId): boolean {
@@ -64,14 +64,14 @@ export class LockRequests {
     for (const request of this.#entries.keys()) this.notifyLost(request, "the node is stopping");
   }
 
-  notifyGranted(request: LockRequestId, fence: number, until: Millis, node: string): void {
+  notifyGranted(request: LockRequestId, fence: number, until: Millis, nodeName: string): void {
     const entry = this.#entries.get(request);
     if (entry === undefined) return;
     entry.fence = fence;
     this.counts.grants++;
     this.counts.waitedMs += performance.now() - entry.requestedAt;
     this.#callbacks.add(() => entry.listener.granted(fence, until));
-    this.notifyBusy(node, fence);
+    this.notifyBusy(nodeName, fence);
   }
 
   notifyExtended(request: LockRequestId, until: Millis): void {
@@ -92,9 +92,16 @@ export class LockRequests {
     }
   }
 
-  notifyQuorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
+  notifyQuorum(
+    hasQuorum: boolean,
+    reachableCount: number,
+    machineCount: number,
+    waitReason?: string,
+  ): void {
     for (const { listener } of this.#entries.values()) {
-      this.#callbacks.add(() => listener.quorum(hasQuorum, reached, machines, waitsFor));
+      this.#callbacks.add(() =>
+        listener.quorum(hasQuorum, reachableCount, machineCount, waitReason)
+      );
     }
   }
 }

@@ -37,16 +37,16 @@ export class MachineListTranslator {
    *
    * @param deadNames Names of removed machines that the operator declared dead with `--dead`.
    * Machines still listed at the same address are ignored, so that a `--dead` left in a service
-   * file is harmless at the next change.
+   * file is harmless at the next change of the machines file.
    */
   initialHistory(deadNames: readonly string[]): ListHistory {
     const { current, previous, floor: epochFloor, isUsed, own: ownLines } = this.#lists;
     const deadLines = this.#removedLines.filter((line) => deadNames.includes(lineName(line)));
-    const successors = new Map<MachineId, MachineId>();
+    const replacementIds = new Map<MachineId, MachineId>();
     for (const line of this.#removedLines) {
-      const successor = current.find((other) => lineAddress(other) === lineAddress(line));
-      if (successor !== undefined) {
-        successors.set(computeMachineId(line), computeMachineId(successor));
+      const replacementLine = current.find((other) => lineAddress(other) === lineAddress(line));
+      if (replacementLine !== undefined) {
+        replacementIds.set(computeMachineId(line), computeMachineId(replacementLine));
       }
     }
     return {
@@ -55,7 +55,7 @@ export class MachineListTranslator {
       isUsed,
       ids: ownLines.map(computeMachineId),
       deadIds: deadLines.map(computeMachineId),
-      successors,
+      successors: replacementIds,
     };
   }
 
@@ -70,14 +70,14 @@ export class MachineListTranslator {
         : `the machines that were removed or moved are ${formatNames([...new Set(removedNames)])}`);
   }
 
-  /** Converts a stopped machine's file for the protocol. */
+  /** Converts the report from a stopped machine's state file to the protocol's form. */
   toStoppedMachine(
     { own: ownLines, previous, floor: epochFloor, quarantineMs }: StoppedMachineReport,
   ): StoppedMachine {
-    const lists = previous.map((list) => list.map(computeMachineId));
+    const previousLists = previous.map((list) => list.map(computeMachineId));
     return {
       ids: ownLines.map(computeMachineId),
-      previous: lists,
+      previous: previousLists,
       floor: epochFloor,
       quarantineMs,
     };
@@ -90,8 +90,8 @@ export class MachineListTranslator {
   }
 
   /**
-   * Records another node's list, and returns the IDs of that node and of its list. Returns null if
-   * the list has the same machines as ours, or shares none.
+   * Records another node's list, and returns the IDs of that node and of the machines in its list.
+   * Returns null if the list has the same machines as ours, or has no machine in common with ours.
    */
   registerRemoteList(
     sender: RingMachine,

@@ -1,6 +1,7 @@
 /**
- * Opens a permanent node. The temporary node of a `lock -- COMMAND` may be using the address. That
- * node is asked to hand the address over, and does so once its command has exited.
+ * Opens a permanent node. The temporary node of a `lock -- COMMAND` may be using the address. In
+ * that case the temporary node is asked to hand the address over, and does so once its command has
+ * exited.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -23,50 +24,50 @@ const POLL_INTERVAL_MS: Millis = 250;
 const MAX_ATTEMPTS = 100;
 
 /**
- * Opens a permanent node as soon as its address is free. Returns null if stopped before that.
+ * Opens a permanent node as soon as its address is free. Returns null if `stop` aborts first.
  *
- * @throws {Error} as {@linkcode RingNode.open}, and if the node is already running or another
- * program has its port.
+ * @throws {Error} in the same cases as {@linkcode RingNode.open}, and if the node is already
+ * running or another program is using its port.
  */
 export async function openPermanentNode(
   options: TokenRingHostOptions,
   stop: AbortSignal,
 ): Promise<RingNode | null> {
   const address = await localNodeAddress(options);
-  const reason =
+  const warningText =
     "another process on this machine, such as a lock -- COMMAND, is using the address of " +
     `${address.node}: this node takes part as soon as it is free`;
-  let timer: ReturnType<typeof setTimeout> | undefined;
+  let warningTimer: ReturnType<typeof setTimeout> | undefined;
   try {
     for (let attempts = 0; !stop.aborted;) {
       try {
         return await RingNode.open(options);
       } catch (error) {
         if (!isAddressInUse(error)) throw error;
-        const owner = await probeOwner(address);
-        if (owner === "permanent") throw await addOwnerToError(error as Error, address);
-        if (owner === "nobody" && ++attempts >= MAX_ATTEMPTS) throw error;
-        if (owner !== "nobody") {
-          timer ??= setTimeout(
-            () => options.onEvent({ type: "warning", reason }),
+        const portOwner = await probePortOwner(address);
+        if (portOwner === "permanent") throw await addOwnerToError(error as Error, address);
+        if (portOwner === "nobody" && ++attempts >= MAX_ATTEMPTS) throw error;
+        if (portOwner !== "nobody") {
+          warningTimer ??= setTimeout(
+            () => options.onEvent({ type: "warning", reason: warningText }),
             WARNING_DELAY_MS,
           );
         }
-        if (owner === "temporary") await takeOver(address, stop);
-        await pause(owner === "unknown" ? POLL_INTERVAL_MS : RETRY_DELAY_MS, stop);
+        if (portOwner === "temporary") await takeOver(address, stop);
+        await pause(portOwner === "unknown" ? POLL_INTERVAL_MS : RETRY_DELAY_MS, stop);
       }
     }
     return null;
   } finally {
-    clearTimeout(timer);
+    clearTimeout(warningTimer);
   }
 }
 
 /**
- * Returns what kind of process has the node's address. "unknown" means that it doesn't answer, is
- * stopping, or runs an older release without `isTemporary`.
+ * Returns what kind of process is using the node's address. "unknown" means that the process
+ * doesn't reply, is stopping, or runs an older release that doesn't report `isTemporary`.
  */
-async function probeOwner(
+async function probePortOwner(
   address: RingNodeAddress,
 ): Promise<"nobody" | "temporary" | "permanent" | "unknown"> {
   let client: RingClient;
@@ -80,13 +81,16 @@ async function probeOwner(
     if (status?.isTemporary === undefined) return "unknown";
     return status.isTemporary ? "temporary" : "permanent";
   } catch {
-    return "permanent"; // Another program has the port.
+    return "permanent"; // Another program is using the port.
   } finally {
     client.close();
   }
 }
 
-/** Adds the program that has the address to the error, if it can be identified. */
+/**
+ * Extends the error with a description of the program that is using the address, if that program
+ * can be identified.
+ */
 async function addOwnerToError(
   error: Error,
   { address, authenticator }: RingNodeAddress,

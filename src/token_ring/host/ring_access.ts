@@ -14,8 +14,9 @@ import { isAddressInUse, RingNode } from "./ring_node.ts";
 import type { TokenRingHostOptions } from "./token_ring_host.ts";
 
 /**
- * How many times to retry while the node's port is taken but doesn't answer, as when a node is
- * starting or exiting. A count is used because a time limit would expire during a suspension.
+ * How many times to retry while the node's port is taken but nothing accepts a connection, as when
+ * a node is starting or exiting. A count is used because a time limit would expire during a
+ * suspension.
  */
 const MAX_ATTEMPTS = 40;
 const RETRY_DELAY_MS: Millis = 50;
@@ -53,15 +54,17 @@ export async function connectOrStartNode(options: TokenRingHostOptions): Promise
   }
 }
 
-/** Rethrows an authentication failure, which a retry can't fix. */
+/**
+ * Rethrows an authentication failure, which a retry can't fix. Returns null for any other error.
+ */
 function nullUnlessRejected(error: Error): null {
   if (error.cause instanceof RejectedError) throw error;
   return null;
 }
 
 /**
- * Runs a node until it is no longer needed or a permanent node takes over. It creates the token if
- * none exists.
+ * Runs a node until it is no longer needed or a permanent node takes over. The node creates the
+ * token if none exists.
  */
 async function startTemporaryNode(options: TokenRingHostOptions): Promise<RingAccess> {
   const node = await RingNode.open({ ...options, isTemporary: true });
@@ -83,7 +86,7 @@ async function connectToNode(address: RingNodeAddress): Promise<RingAccess> {
   return {
     lock: (listener) => client.lock(listener),
     async leave(handle) {
-      // A stopped node doesn't answer, but it sees the closed connection later.
+      // A suspended node doesn't reply, but it notices the closed connection later.
       await Promise.race([handle?.unlock(), pause(UNLOCK_TIMEOUT_MS)]);
       client.close();
     },

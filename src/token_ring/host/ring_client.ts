@@ -26,7 +26,7 @@ const TIMEOUT_REASON = "no reply within 5 s";
 
 export class RingClient implements LockProvider {
   readonly #connection: TcpConnection;
-  readonly #node: RingNodeAddress;
+  readonly #nodeAddress: RingNodeAddress;
 
   /**
    * Connects to the node.
@@ -44,88 +44,90 @@ export class RingClient implements LockProvider {
 
   private constructor(connection: TcpConnection, node: RingNodeAddress) {
     this.#connection = connection;
-    this.#node = node;
+    this.#nodeAddress = node;
   }
 
   /**
    * Requests the node's status.
    *
-   * @throws {Error} if the node doesn't answer, or isn't the expected one.
+   * @throws {Error} if the node doesn't reply, or isn't the expected node.
    */
   async status(): Promise<RingNodeStatus> {
     try {
       const status = await this.tryStatus();
       if (status !== null) return status;
-      throw noAnswerError(this.#connection, this.#node);
+      throw noReplyError(this.#connection, this.#nodeAddress);
     } catch (error) {
       throw await explainWrongServer(
         SERVER_KIND,
-        this.#node.address,
+        this.#nodeAddress.address,
         error as Error,
-        this.#node.authenticator,
+        this.#nodeAddress.authenticator,
       );
     }
   }
 
-  /** Like `status`, but returns null if the node doesn't answer or is stopping. */
+  /** Like `status`, but returns null if the node doesn't reply or is stopping. */
   async tryStatus(): Promise<RingNodeStatus | null> {
     const timer = new AwakeTimer(
       REPLY_TIMEOUT_MS,
       () => void this.#connection.reject(TIMEOUT_REASON),
     );
-    void this.#connection.send({ type: "status", ...requestTarget(this.#node) });
-    const reply = await nextReply(this.#connection, this.#node).finally(() => timer.stop());
+    void this.#connection.send({ type: "status", ...requestTarget(this.#nodeAddress) });
+    const reply = await nextReply(this.#connection, this.#nodeAddress).finally(() => timer.stop());
     if (reply === null || reply.type === "lost") return null;
-    if (reply.type !== "status") throw unexpectedReplyError(this.#node, reply);
+    if (reply.type !== "status") throw unexpectedReplyError(this.#nodeAddress, reply);
     const { type: _type, ...status } = reply;
     return status;
   }
 
   /** Requests the lock. Call at most once. The lock is lost if the connection breaks. */
   lock(listener: LockListener): LockHandle {
-    return new RemoteLock(this.#connection, this.#node, listener);
+    return new RemoteLock(this.#connection, this.#nodeAddress, listener);
   }
 
   /**
-   * Runs a command at the node, and resolves when it has completed. `summary` describes the result
-   * or the refusal.
+   * Runs a command at the node, and resolves when the command has completed. `summary` describes
+   * the result or the refusal.
    *
-   * @throws {Error} if the node doesn't answer.
+   * @throws {Error} if the node doesn't reply.
    */
   async command(
-    runCommand: RingCommand,
+    command: RingCommand,
     listener: Pick<LockListener, "busy" | "quorum">,
   ): Promise<
     { readonly isDone: boolean; readonly summary: string; readonly fence: number | null }
   > {
     void this.#connection.send({
       type: "command",
-      ...requestTarget(this.#node),
-      command: runCommand,
+      ...requestTarget(this.#nodeAddress),
+      command,
     });
     for (;;) {
-      const reply = await nextReply(this.#connection, this.#node);
-      if (reply === null) throw noAnswerError(this.#connection, this.#node);
+      const reply = await nextReply(this.#connection, this.#nodeAddress);
+      if (reply === null) throw noReplyError(this.#connection, this.#nodeAddress);
       if (reply.type === "busy") listener.busy(reply.holder, reply.fence);
       else if (reply.type === "quorum") {
         listener.quorum(reply.hasQuorum, reply.reached, reply.machines, reply.waitsFor);
       } else if (reply.type === "done") {
-        // The node only keeps a lock if the client confirms it.
+        // The node only keeps the lock if the client confirms the grant.
         void this.#connection.send({ type: "alive", sentAt: performance.now() });
         const wasDoneRepeated = await this.#connection.receive() !== undefined;
-        if (reply.willRepeat && !wasDoneRepeated) throw noAnswerError(this.#connection, this.#node);
+        if (reply.willRepeat && !wasDoneRepeated) {
+          throw noReplyError(this.#connection, this.#nodeAddress);
+        }
         return { isDone: true, summary: reply.story, fence: reply.fence };
       } else if (reply.type === "error" || reply.type === "lost") {
         return { isDone: false, summary: reply.reason, fence: null };
-      } else throw unexpectedReplyError(this.#node, reply);
+      } else throw unexpectedReplyError(this.#nodeAddress, reply);
     }
   }
 
   /** Asks a temporary node to exit, and waits until it has. */
   async takeOver(): Promise<void> {
-    void this.#connection.send({ type: "place", ...requestTarget(this.#node) });
-    const reply = await nextReply(this.#connection, this.#node);
-    if (reply !== null) throw unexpectedReplyError(this.#node, reply);
+    void this.#connection.send({ type: "place", ...requestTarget(this.#nodeAddress) });
+    const reply = await nextReply(this.#connection, this.#nodeAddress);
+    if (reply !== null) throw unexpectedReplyError(this.#nodeAddress, reply);
   }
 
   close(): void {
@@ -156,7 +158,7 @@ async function nextReply(
   }
 }
 
-function noAnswerError(
+function noReplyError(
   { closeReason }: TcpConnection,
   { address }: RingNodeAddress,
   reason = closeReason ?? "it is stopping",
@@ -171,14 +173,16 @@ function unexpectedReplyError(node: RingNodeAddress, reply: RingReply): Error {
 }
 
 function protocolError({ address }: RingNodeAddress, reason: string): Error {
-  const name = formatAddress(address);
-  return new Error(`${name} isn't a node of a token ring, or runs another version: ${reason}`);
+  const formattedAddress = formatAddress(address);
+  return new Error(
+    `${formattedAddress} isn't a node of a token ring, or runs another version: ${reason}`,
+  );
 }
 
 /** A lock request to a node in another process. */
 class RemoteLock implements LockHandle {
   readonly #connection: TcpConnection;
-  readonly #node: RingNodeAddress;
+  readonly #nodeAddress: RingNodeAddress;
   readonly #readLoop: Promise<void>;
   readonly #heartbeatTimer: ReturnType<typeof setInterval>;
   readonly #replyTimer: AwakeTimer;
@@ -194,7 +198,7 @@ class RemoteLock implements LockHandle {
   ) {
     const { leaseMs } = address;
     this.#connection = connection;
-    this.#node = address;
+    this.#nodeAddress = address;
     this.#listener = listener;
     this.#send({ type: "lock", ...requestTarget(address), sentAt: performance.now() });
     this.#heartbeatTimer = setInterval(
@@ -216,8 +220,8 @@ class RemoteLock implements LockHandle {
   async #readReplies(): Promise<void> {
     try {
       while (!this.#isDone) {
-        const reply = await nextReply(this.#connection, this.#node);
-        if (reply === null) throw noAnswerError(this.#connection, this.#node);
+        const reply = await nextReply(this.#connection, this.#nodeAddress);
+        if (reply === null) throw noReplyError(this.#connection, this.#nodeAddress);
         if (reply.type === "error") {
           this.#refuse(await this.#explainFailure(new Error(reply.reason)));
         } else this.#dispatch(reply);
@@ -226,27 +230,31 @@ class RemoteLock implements LockHandle {
     } catch (error) {
       const { message } = error as Error;
       const reason = await this.#explainFailure(error as Error);
-      // The reason is unchanged unless a different kind of server answered. A node that has exited
-      // may come back, so only the wrong server is a final refusal.
+      // `#explainFailure` only changes the message if a different kind of server replied. A node
+      // that has exited may come back, so only a wrong server counts as a final refusal.
       if (reason === message) this.#listener?.lost(reason);
       else this.#refuse(reason);
     }
     this.#isDone = true;
     clearInterval(this.#heartbeatTimer);
     this.#replyTimer.stop();
-    // After losing the lock, the client stays connected to report when the lock's user has stopped.
+    // After losing the lock, the client stays connected, so that it can tell the node when the
+    // lock's user has stopped.
     if (this.#listener === null) this.#connection.close();
   }
 
-  /** Checks whether a silent node is responsive at all. A healthy node always answers `status`. */
+  /**
+   * Checks whether a node that hasn't replied yet is responsive at all. A healthy node always
+   * replies to `status`.
+   */
   async #probe(): Promise<void> {
     if (this.#hasReplied) return;
     try {
-      const client = await RingClient.connect(this.#node);
+      const client = await RingClient.connect(this.#nodeAddress);
       const status = await client.tryStatus().finally(() => client.close());
       if (status !== null || this.#hasReplied) return;
       this.#listener?.unanswered?.(
-        noAnswerError(this.#connection, this.#node, TIMEOUT_REASON).message,
+        noReplyError(this.#connection, this.#nodeAddress, TIMEOUT_REASON).message,
       );
     } catch {
       // The lock request's own connection reports the failure.
@@ -255,10 +263,13 @@ class RemoteLock implements LockHandle {
 
   /** Returns the reason for a failure, or describes the server found instead of a node. */
   async #explainFailure(error: Error): Promise<string> {
-    return this.#hasReplied
-      ? error.message
-      : (await explainWrongServer(SERVER_KIND, this.#node.address, error, this.#node.authenticator))
-        .message;
+    return this.#hasReplied ? error.message : (await explainWrongServer(
+      SERVER_KIND,
+      this.#nodeAddress.address,
+      error,
+      this.#nodeAddress.authenticator,
+    ))
+      .message;
   }
 
   #dispatch(reply: Exclude<RingReply, { type: "error" }>): void {

@@ -2,10 +2,11 @@
  * The TCP port of a token ring node. Processes on the same machine connect to request the lock or
  * the status, and the predecessor in the ring sends tokens here.
  *
- * A client sends heartbeats with its clock. All times sent to it are on that clock, so message
- * delays don't matter. A client that falls silent, because it was stopped, keeps the lock only
- * until the last expiry it was sent. The same holds if the connection breaks: the client may have
- * been killed, and its command may run until then.
+ * A client sends heartbeats that contain a reading of its clock. All times sent to the client are
+ * on that clock, so message delays don't matter. A client that falls silent, because it was
+ * stopped, keeps the lock only until the last lease expiry that was sent to it. The same holds if
+ * the connection breaks: the client may have been killed, and its command may run until that
+ * expiry.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -45,7 +46,7 @@ export interface ControlledNode extends TokenRingHost {
 }
 
 export class RingControl {
-  readonly #host: ControlledNode;
+  readonly #node: ControlledNode;
   readonly #leaseMs: Millis;
   readonly #server: TcpServer;
   readonly #sessions = new Set<RingControlSession>();
@@ -74,7 +75,7 @@ export class RingControl {
   }
 
   private constructor(host: ControlledNode, leaseMs: Millis, server: TcpServer) {
-    this.#host = host;
+    this.#node = host;
     this.#leaseMs = leaseMs;
     this.#server = server;
   }
@@ -82,7 +83,7 @@ export class RingControl {
   /** Serves a connection until it closes. */
   async serve(connection: TcpConnection): Promise<void> {
     const { host } = connection.remote;
-    if (!isLocal(connection) && !this.#host.isMachineHost(host)) return;
+    if (!isLocal(connection) && !this.#node.isMachineHost(host)) return;
     const timer = setTimeout(() => connection.close(), FIRST_REQUEST_TIMEOUT_MS);
     const request = await nextRequest(connection);
     clearTimeout(timer);
@@ -94,14 +95,14 @@ export class RingControl {
     if (this.#isClosing) await connection.send({ type: "lost", reason: "the node is stopping" });
     else if (refusal !== null) await connection.send({ type: "error", reason: refusal });
     else if (request.type === "status") {
-      await connection.send({ type: "status", ...this.#host.status });
+      await connection.send({ type: "status", ...this.#node.status });
     } else if (request.type === "lock") await this.#serveLock(connection, request);
     else if (request.type === "command") await this.#serveCommand(connection, request);
   }
 
   /**
    * Cancels all requests, and waits until each client has released the lock or its lease has
-   * expired. Later clients get the reply that the node is stopping.
+   * expired. Clients that connect later are told that the node is stopping.
    */
   async dismissAll(): Promise<void> {
     this.#isClosing = true;
@@ -117,17 +118,17 @@ export class RingControl {
   /** Hands the node's address over to another process. */
   async #serveTakeover(connection: TcpConnection, request: RingTakeoverRequest): Promise<void> {
     const reason = this.#checkTarget(request) ??
-      (this.#host.status.isTemporary ? null : `${this.#host.name} runs already`);
+      (this.#node.status.isTemporary ? null : `${this.#node.name} runs already`);
     if (reason !== null) return void await connection.send({ type: "error", reason });
-    void this.#host.handOver(() => connection.closeReason === null);
+    void this.#node.handOver(() => connection.closeReason === null);
     await nextRequest(connection); // The client sends nothing more, and waits for the connection to close.
   }
 
   async #serveLock(connection: TcpConnection, request: RingLockRequest): Promise<void> {
     const session = new RingControlSession(connection, this.#leaseMs, request.sentAt);
     this.#sessions.add(session);
-    this.#host.start(); // A client has no prompt at which to type `start`.
-    session.start(this.#host);
+    this.#node.start(); // A client has no prompt at which to type `start`.
+    session.start(this.#node);
     for (;;) {
       const update = await nextRequest(connection);
       if (update === null) break;
@@ -142,7 +143,7 @@ export class RingControl {
   async #serveCommand(connection: TcpConnection, { command }: RingCommandRequest): Promise<void> {
     const finalReply = Promise.withResolvers<RingReply>();
     const repeatField = command === "lock" && { willRepeat: true };
-    const cancel = this.#host.commandHandler?.execute(command, {
+    const cancel = this.#node.commandHandler?.execute(command, {
       done: (summary, fence) =>
         finalReply.resolve({ type: "done", story: summary, fence, ...repeatField }),
       refused: (reason) => finalReply.resolve({ type: "error", reason }),
@@ -152,20 +153,20 @@ export class RingControl {
     if (cancel === undefined) {
       finalReply.resolve({ type: "error", reason: "this node doesn't accept commands" });
     }
-    const isConfirmed = nextRequest(connection).then((update) => update?.type === "alive");
-    const reply = await Promise.race([finalReply.promise, isConfirmed.then(() => null)]);
+    const confirmation = nextRequest(connection).then((update) => update?.type === "alive");
+    const reply = await Promise.race([finalReply.promise, confirmation.then(() => null)]);
     if (reply !== null) await connection.send(reply);
     if (command !== "lock" || reply?.type === "error") return;
     // A client that has stopped waiting doesn't know that it got the lock, so an unconfirmed grant
-    // is cancelled. But a live client's confirmation may have been lost in a connection reset, so a
-    // client only relies on the lock after a second `done`.
-    if (!await isConfirmed) cancel?.();
+    // is cancelled. However, a live client's confirmation may have been lost in a connection reset,
+    // so a client only relies on the lock after it has received a second `done`.
+    if (!await confirmation) cancel?.();
     else if (reply !== null) await connection.send(reply);
   }
 
   /** Receives tokens from the predecessor, over one connection at a time. */
   async #serveTokens(connection: TcpConnection, request: RingTokensRequest): Promise<void> {
-    if (this.#checkTarget(request) !== null) return; // The mismatch is reported when its datagrams arrive.
+    if (this.#checkTarget(request) !== null) return; // The mismatch is reported when the sender's datagrams arrive.
     const { from } = request;
     this.#tokenConnections.get(from)?.close();
     this.#tokenConnections.set(from, connection);
@@ -176,7 +177,7 @@ export class RingControl {
     }, TOKEN_IDLE_TIMEOUT_MS / 2);
     await connection.receiveAll((body) => {
       isIdle = false;
-      if (!this.#host.receiveFrame(body)) connection.close();
+      if (!this.#node.receiveFrame(body)) connection.close();
     });
     clearInterval(timer);
     if (this.#tokenConnections.get(from) === connection) this.#tokenConnections.delete(from);
@@ -191,19 +192,25 @@ export class RingControl {
   }
 
   #checkTarget({ node, group, terms }: RequestTarget): string | null {
-    if (node !== this.#host.name) return `This is ${this.#host.name}, not ${node}`;
-    const differences = this.#host.describeMismatch(group, terms);
+    if (node !== this.#node.name) return `This is ${this.#node.name}, not ${node}`;
+    const differences = this.#node.describeMismatch(group, terms);
     return differences === null ? null : `${node} is in another ring: ${differences}`;
   }
 }
 
 function quorumReply(
   hasQuorum: boolean,
-  reached: number,
-  machines: number,
+  reachableCount: number,
+  machineCount: number,
   waitsFor?: string,
 ): RingReply {
-  return { type: "quorum", hasQuorum, reached, machines, ...(waitsFor && { waitsFor }) };
+  return {
+    type: "quorum",
+    hasQuorum,
+    reached: reachableCount,
+    machines: machineCount,
+    ...(waitsFor && { waitsFor }),
+  };
 }
 
 /** Returns the next request, or null if the connection has closed or the request is malformed. */
@@ -234,9 +241,9 @@ export class RingControlSession implements LockListener {
   /** The client's clock is at least this far ahead of ours. */
   #clockOffsetMs: Millis;
   #lastMessageAt: Millis;
-  /** The last expiry sent to the client, on our clock. */
+  /** The last lease expiry sent to the client, on our clock. */
   #grantedUntil: Millis = -Infinity;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #releaseTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #finished = Promise.withResolvers<void>();
 
   constructor(
@@ -267,7 +274,7 @@ export class RingControlSession implements LockListener {
 
   /**
    * Handles the end of the connection. The client may have been killed, and its command may run
-   * until the last expiry, so the lock is kept until then.
+   * until the last lease expiry sent to it, so the lock is kept until then.
    */
   async disconnected(): Promise<void> {
     this.#releaseAtExpiry();
@@ -292,7 +299,7 @@ export class RingControlSession implements LockListener {
   }
 
   extended(until: Millis): void {
-    if (this.#timer !== undefined) return; // The release is already scheduled.
+    if (this.#releaseTimer !== undefined) return; // The release is already scheduled.
     if (performance.now() - this.#lastMessageAt > this.#leaseMs) {
       this.#send({ type: "lost", reason: "silent for longer than a lease" });
       this.#releaseAtExpiry();
@@ -318,8 +325,13 @@ export class RingControlSession implements LockListener {
     this.#send({ type: "busy", holder, fence });
   }
 
-  quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
-    this.#send(quorumReply(hasQuorum, reached, machines, waitsFor));
+  quorum(
+    hasQuorum: boolean,
+    reachableCount: number,
+    machineCount: number,
+    waitReason?: string,
+  ): void {
+    this.#send(quorumReply(hasQuorum, reachableCount, machineCount, waitReason));
   }
 
   #send(reply: RingReply): void {
@@ -330,7 +342,7 @@ export class RingControlSession implements LockListener {
     if (this.#handle === null) return this.#finish();
     const remainingMs = this.#grantedUntil - performance.now();
     if (remainingMs <= 0) void this.#release();
-    else this.#timer ??= setTimeout(() => void this.#release(), remainingMs);
+    else this.#releaseTimer ??= setTimeout(() => void this.#release(), remainingMs);
   }
 
   async #release(): Promise<void> {
@@ -341,7 +353,7 @@ export class RingControlSession implements LockListener {
   }
 
   #finish(): void {
-    clearTimeout(this.#timer);
+    clearTimeout(this.#releaseTimer);
     this.#finished.resolve();
   }
 }

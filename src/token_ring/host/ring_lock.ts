@@ -14,8 +14,8 @@ export interface LockListener {
   granted(fence: number, until: Millis): void;
   extended(until: Millis): void;
   /**
-   * The lock was lost, or the node stopped during the wait and the request can be retried
-   * elsewhere. This is the last event.
+   * The lock was lost, or the node stopped while the request was waiting, in which case the request
+   * can be retried at another node. This is the last event.
    */
   lost(reason: string): void;
   /** The request was refused, and a retry wouldn't help. This is the last event. */
@@ -25,10 +25,12 @@ export interface LockListener {
   /** Another request holds the lock. Repeated periodically. */
   busy(holder: string, fence: number): void;
   /**
-   * Reports whether a majority of the machines answers. Without one, this node can't get the lock.
+   * Reports whether a majority of the machines is reachable. Without a majority, this node can't
+   * get the lock.
    *
-   * @param reached How many of the `machines` answer.
-   * @param waitsFor Why the node takes no part in the ring yet, if that is the cause.
+   * @param reached How many of the `machines` are reachable.
+   * @param waitsFor Why the node isn't participating in the ring yet, if that is why there is no
+   * quorum.
    */
   quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void;
 }

@@ -25,8 +25,8 @@ export interface RingIdentity {
   /** Identifies the ordered list. */
   readonly list: string;
   /**
-   * Identifies the list and the lease. Each datagram carries it, to show whose node numbers it
-   * uses. `group` is its name on the wire.
+   * The list ID, which identifies the list and the lease. Each datagram carries this ID, to show
+   * which list's node numbers it uses. `group` is its name on the wire.
    */
   readonly group: number;
 }
@@ -39,10 +39,10 @@ export async function identifyRing(
   machines: readonly RingMachine[],
   leaseMs: Millis,
 ): Promise<RingIdentity> {
-  const list = await hashMachines(machines);
-  const group = await hash(`${list.toHex()} ${leaseMs}`);
-  const number = new DataView(group.buffer).getBigUint64(0) >> 11n; // The top 53 bits, which fit a safe integer.
-  return { ring: await computeRingId(machines), list: formatId(list), group: Number(number) };
+  const listHash = await hashMachines(machines);
+  const listAndLeaseHash = await hash(`${listHash.toHex()} ${leaseMs}`);
+  const listId = new DataView(listAndLeaseHash.buffer).getBigUint64(0) >> 11n; // The top 53 bits, which fit a safe integer.
+  return { ring: await computeRingId(machines), list: formatId(listHash), group: Number(listId) };
 }
 
 /** Returns the `ring` of a {@linkcode RingIdentity}. */
@@ -84,9 +84,9 @@ function formatId(hash: Uint8Array<ArrayBuffer>): string {
 /**
  * Returns the canonical form of a list: sorted by name, with normalized addresses.
  *
- * Equal addresses must be the same socket, so that no two processes are the same node. A host name
- * needn't resolve to the same IP address on every machine at all times, so the two count as
- * different.
+ * Equal addresses must denote the same socket, so that no two processes can act as the same node. A
+ * host name needn't resolve to the same IP address on every machine at all times, so a host name
+ * and its IP address count as different.
  */
 export function canonicalize(machines: readonly RingMachine[]): RingMachine[] {
   return machines
@@ -159,7 +159,10 @@ async function hash(text: string): Promise<Uint8Array<ArrayBuffer>> {
 export class RingDestinations {
   readonly #machines: readonly RingMachine[];
   readonly #addressBook: AddressBook;
-  /** Cached by node for IP literals, which never change. The lookup is on the token's hot path. */
+  /**
+   * The addresses by node, cached only for IP literals, which never change. The lookup is on the
+   * token's hot path.
+   */
   readonly #cachedAddresses: (readonly Deno.NetAddr[] | null)[];
 
   constructor(

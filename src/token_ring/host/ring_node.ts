@@ -15,12 +15,15 @@ export type { RingHostEvent, RingStats, TokenRingHostOptions } from "./token_rin
 /** How often to check whether the node can hand over its address. */
 const HANDOVER_POLL_MS: Millis = 100;
 
-/** How often to retry binding the TCP port, which a closed connection may block for a minute. */
+/**
+ * How often to retry binding the TCP port. A recently closed connection may block the port for a
+ * minute.
+ */
 const BIND_RETRY_MS: Millis = 1000;
 
 export class RingNode extends TokenRingHost {
   #control: RingControl | null = null;
-  #opening: Promise<void> = Promise.resolve();
+  #controlOpened: Promise<void> = Promise.resolve();
   #bindRetryTimer: ReturnType<typeof setTimeout> | undefined;
   #leaving: Promise<void> | null = null;
   /** Runs the commands of other processes; null if the node doesn't accept commands. */
@@ -44,7 +47,7 @@ export class RingNode extends TokenRingHost {
 
   /**
    * Dismisses the clients, passes the token on, and leaves the ring. A client that holds the lock
-   * has until its lease expires to release it.
+   * may keep it until the client's lease expires.
    */
   override leave(): Promise<void> {
     return this.#leaving ??= this.#leave();
@@ -54,7 +57,7 @@ export class RingNode extends TokenRingHost {
     clearTimeout(this.#bindRetryTimer);
     // Don't await anything before this: waiting clients must not get the lock.
     const dismissed = this.#control?.dismissAll();
-    await this.#opening;
+    await this.#controlOpened;
     await (dismissed ?? this.#control?.dismissAll());
     await super.leave();
   }
@@ -65,7 +68,10 @@ export class RingNode extends TokenRingHost {
     await super.close();
   }
 
-  /** Leaves the ring for another process to take over, as soon as the lock isn't held here. */
+  /**
+   * Leaves the ring as soon as no local client holds the lock, so that another process can take
+   * over the address.
+   */
   async handOver(isRequesterWaiting: () => boolean): Promise<void> {
     while (this.isHolding && isRequesterWaiting()) await pause(HANDOVER_POLL_MS);
     if (isRequesterWaiting()) await this.leave();
@@ -87,13 +93,13 @@ export class RingNode extends TokenRingHost {
       }
       if (this.#leaving !== null) return;
       this.#bindRetryTimer = setTimeout(() => {
-        this.#opening = this.#openControl(options, false);
+        this.#controlOpened = this.#openControl(options, false);
       }, BIND_RETRY_MS);
     }
   }
 }
 
-/** Returns whether opening failed because another process has the node's address. */
+/** Returns whether opening a node failed because another process is using its address. */
 export function isAddressInUse(error: unknown): boolean {
   return error instanceof Error && error.cause instanceof Deno.errors.AddrInUse;
 }

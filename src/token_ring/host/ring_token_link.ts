@@ -1,11 +1,11 @@
 /**
  * A persistent TCP connection that carries tokens to the successor.
  *
- * The sender of a datagram is woken again when the datagram has been read, which slows a moving
- * token by a quarter. So tokens go over TCP. All other messages use datagrams, and so does the
+ * The sender of a datagram is woken again when the datagram has been read, which slows token
+ * passing by a quarter. So tokens go over TCP. All other messages use datagrams, and so does the
  * token whenever TCP could delay it: while there is no connection, while another token is still
- * being written, and on retransmission. The ring never waits for a TCP timeout, and works where TCP
- * is blocked.
+ * being written, and on retransmission. The ring therefore never waits for a TCP timeout, and also
+ * works where TCP is blocked.
  */
 
 import type { Address } from "../../base/address.ts";
@@ -38,7 +38,7 @@ export class RingTokenLink {
 
   /**
    * @param name This node's name.
-   * @param codecs Encode the tokens.
+   * @param codecs Provides the codecs that encode the tokens.
    */
   constructor(
     name: string,
@@ -55,11 +55,11 @@ export class RingTokenLink {
   /** Sends a token. If this returns false, the caller must send it as a datagram. */
   send(to: ProcessId, message: TokenMessage): boolean {
     const { epoch, sequence } = message.token;
-    if (to !== this.#successor) this.#switchTo(to);
+    if (to !== this.#successor) this.#switchSuccessor(to);
     const isRetransmission = sequence === this.#lastSequence && epoch === this.#lastEpoch;
     this.#lastEpoch = epoch;
     this.#lastSequence = sequence;
-    if (isRetransmission) this.#dropConnection(); // A retransmission: the connection may be broken.
+    if (isRetransmission) this.#dropConnection(); // The connection may be broken.
     else if (this.#connection === null) this.#open(to);
     return this.#connection?.send(message, this.#codecs.codecFor(to)) ?? false;
   }
@@ -69,7 +69,7 @@ export class RingTokenLink {
     this.#reconnectAt = Infinity;
   }
 
-  #switchTo(to: ProcessId): void {
+  #switchSuccessor(to: ProcessId): void {
     this.#dropConnection();
     this.#successor = to;
     this.#reconnectAt = -Infinity;
@@ -100,12 +100,12 @@ export class RingTokenLink {
 class TokenConnection {
   readonly #abort = new AbortController();
   readonly #onClosed: () => void;
-  #connection: ByteStream | null = null;
+  #stream: ByteStream | null = null;
   /** Holds the one token being written. */
   readonly #buffer = new Uint8Array(HEADER_BYTES + MAX_TOKEN_BYTES);
   /**
-   * The current or last frame. The view is reused, since most tokens are as long as the previous
-   * one.
+   * The frame being written, or the last one written. This subarray is reused, since most tokens
+   * have the same length as the previous one.
    */
   #frame = this.#buffer.subarray(0, 0);
   #isWriting = false;
@@ -121,16 +121,16 @@ class TokenConnection {
   }
 
   /** Returns whether the token was written. */
-  send(message: TokenMessage, datagrams: RingDatagramCodec): boolean {
-    if (this.#connection === null || this.#isWriting) return false;
-    this.#write(this.#connection, datagrams.writeToken(message, this.#buffer, HEADER_BYTES));
+  send(message: TokenMessage, codec: RingDatagramCodec): boolean {
+    if (this.#stream === null || this.#isWriting) return false;
+    this.#write(this.#stream, codec.writeToken(message, this.#buffer, HEADER_BYTES));
     return true;
   }
 
   close(): void {
     this.#abort.abort();
-    this.#connection?.close();
-    this.#connection = null;
+    this.#stream?.close();
+    this.#stream = null;
   }
 
   async #run(
@@ -142,12 +142,12 @@ class TokenConnection {
     try {
       const connection = await openTcp("node", address, { signal, authenticator });
       if (signal.aborted) return connection.close();
-      this.#connection = connection;
+      this.#stream = connection;
       connection.setNoDelay(true);
       const hello = encodeValue(request);
       this.#buffer.set(hello, HEADER_BYTES);
       this.#write(connection, HEADER_BYTES + hello.length);
-      await connection.read(new Uint8Array(1)); // The receiver sends nothing, so this waits for the close.
+      await connection.read(new Uint8Array(1)); // The receiver sends nothing, so this waits until the connection closes.
     } catch {
       // The connection broke, or was never established.
     }

@@ -1,6 +1,6 @@
 /**
- * A node's state file. It stores the node's vote, its machine lists, and whether a promise of
- * support may outlive the process.
+ * A node's state file. It stores the node's vote, its machine lists, and whether the node's support
+ * for a token (a promise not to vote) may outlive the process.
  *
  * The file is small and is replaced atomically: a power failure leaves either the old or the new
  * contents.
@@ -41,7 +41,7 @@ export class VoteFileError extends Error {
 
 /** The report that a stopped machine would send if it were started with another node's list. */
 export interface StoppedMachineReport extends Pick<StoredLists, "own" | "previous" | "floor"> {
-  /** The longest time for which its last promise may still hold. */
+  /** The longest time for which the machine's last promise not to vote may still hold. */
   readonly quarantineMs: Millis;
 }
 
@@ -50,14 +50,14 @@ export class RingVoteFile {
   readonly path: string;
   readonly #lock: VoteFileLock | undefined;
   readonly #uptime: typeof Deno.osUptime;
-  readonly #switchedReports = new Map<string, StoppedMachineReport>();
+  readonly #switchedReportsByPath = new Map<string, StoppedMachineReport>();
   #contents: VoteFileContents & { readonly lists: StoredLists };
 
   /** How long the node must not vote, because an earlier process may have promised support. */
   readonly quarantineMs: Millis;
 
   /**
-   * New tokens should have a higher epoch than this, which comes from the state files of other
+   * New tokens should have a higher epoch than this. The value comes from the state files of other
    * rings on this machine.
    */
   readonly otherRingsEpochFloor: number;
@@ -67,7 +67,8 @@ export class RingVoteFile {
 
   /**
    * Reads or creates the file, and marks it as in use. Only one process may have it open: see
-   * `VoteFileOwner.lock`. If the file has a different machine list, that becomes the previous list.
+   * `VoteFileOwner.lock`. If the file has a different machine list, that list is kept as a previous
+   * list.
    *
    * @throws {VoteFileError} if the file belongs to another node, is damaged, or can't be read or
    * written.
@@ -84,9 +85,9 @@ export class RingVoteFile {
 
   /**
    * Like {@linkcode open}, for the default path. That path depends on the machine list, so after a
-   * list change the vote is in another file, which this one replaces.
+   * list change the vote is in another file, which the new file replaces.
    *
-   * @throws {VoteFileError} as {@linkcode open}.
+   * @throws {VoteFileError} in the same cases as {@linkcode open}.
    * @throws {Error} if the node is still running with the other file.
    */
   static async openDefault(owner: VoteFileOwner, path: string): Promise<RingVoteFile> {
@@ -94,27 +95,27 @@ export class RingVoteFile {
     const isFirstStart = storedContents === null;
     const ownFiles = isFirstStart ? [] : [await recoverList(storedContents, owner)];
     const unrelatedFiles: VoteFileContents[] = [];
-    const predecessors: VoteFileContents[] = [];
+    const sameAddressFiles: VoteFileContents[] = [];
     const replacedPaths: string[] = [];
     using locks = new DisposableStack();
     for (const [otherPath, sibling] of await readSiblingFiles(path)) {
       if (sibling.node !== owner.node) {
-        if (isSameAddress(sibling, owner)) predecessors.push(sibling);
+        if (isSameAddress(sibling, owner)) sameAddressFiles.push(sibling);
         continue;
       }
       // Older releases leave one file per list. The newest file shows which list the node last had.
       const isNewer = isFirstStart ||
         (sibling.lists === undefined && modifiedAt(otherPath) > modifiedAt(path));
-      const other = isNewer ? await recoverList(sibling, owner) : sibling;
-      if (isSameRing(other, owner)) {
+      const siblingContents = isNewer ? await recoverList(sibling, owner) : sibling;
+      if (isSameRing(siblingContents, owner)) {
         locks.use(new VoteFileLock(otherPath, owner.node));
-        ownFiles.push(other);
+        ownFiles.push(siblingContents);
         replacedPaths.push(otherPath);
-      } else unrelatedFiles.push(other);
+      } else unrelatedFiles.push(siblingContents);
     }
-    const inheritance = mergeStateFiles(owner, ownFiles, unrelatedFiles, predecessors);
-    const file = new RingVoteFile(path, owner, inheritance, Deno.osUptime);
-    for (const other of replacedPaths) removeQuietly(other);
+    const inheritedState = mergeStateFiles(owner, ownFiles, unrelatedFiles, sameAddressFiles);
+    const file = new RingVoteFile(path, owner, inheritedState, Deno.osUptime);
+    for (const replacedPath of replacedPaths) removeQuietly(replacedPath);
     return file;
   }
 
@@ -147,7 +148,7 @@ export class RingVoteFile {
       node,
       epoch: vote.epoch,
       candidate: vote.candidate,
-      // If this process is killed during its quarantine, the next one has to wait as well.
+      // If this process is killed during its quarantine, the next process has to wait as well.
       leaseMs: Math.max(leaseMs, this.quarantineMs),
       supportsUntilSeconds: null,
       lists,
@@ -156,7 +157,7 @@ export class RingVoteFile {
     this.#contents = { ...this.#contents, leaseMs };
   }
 
-  /** The last vote; epoch 0 before the first. */
+  /** The last vote; its epoch is 0 if the node has never voted. */
   get vote(): Vote {
     const { epoch, candidate } = this.#contents;
     return { epoch, candidate };
@@ -167,9 +168,9 @@ export class RingVoteFile {
   }
 
   /**
-   * Waits out a promise that an earlier process made under a longer lease, until at most one
-   * current lease remains; the protocol waits for that part itself. Calls `warn` first if there is
-   * a wait.
+   * If an earlier process promised support under a longer lease, calls `warn` and waits until no
+   * more than the current lease duration is left of that promise. The protocol itself waits for the
+   * remainder.
    */
   async waitForLongerLease(warn: (reason: string) => void): Promise<void> {
     const excessMs = this.quarantineMs - this.#contents.leaseMs;
@@ -182,16 +183,19 @@ export class RingVoteFile {
   }
 
   /**
-   * Switches the state files of removed machines to this list, if they are in this folder and not
-   * in use. If such a machine is restarted with its old list, it then has to wait for a majority of
-   * this list. Each file is reported only once.
+   * Switches the state files of removed machines to this node's list, if the files are in the same
+   * folder and not in use. If such a machine is restarted with its old list, it then has to wait
+   * for a majority of this node's list. Returns a report for each file that this call switched.
    *
    * @throws {VoteFileError} if a file can't be read or written.
    */
   async switchStoppedMachines(): Promise<StoppedMachineReport[]> {
     const { lists: { current, previous }, leaseMs } = this.#contents;
     const listedNames = current.map(lineName);
-    const lines = [...previous, ...this.#switchedReports.values().flatMap((file) => file.previous)]
+    const previousLines = [
+      ...previous,
+      ...this.#switchedReportsByPath.values().flatMap((file) => file.previous),
+    ]
       .flat();
     // Skip files without lists. They are from older releases, which don't take the file lock and so
     // may still be running.
@@ -199,20 +203,20 @@ export class RingVoteFile {
       file: VoteFileContents | null,
     ): file is VoteFileContents & { readonly lists: StoredLists } =>
       file?.lists !== undefined && !listedNames.includes(file.node) &&
-      file.lists.own.some((line) => lines.includes(line));
+      file.lists.own.some((line) => previousLines.includes(line));
     const reports: StoppedMachineReport[] = [];
     for (const [path, contentsBeforeLock] of await readSiblingFiles(this.path)) {
-      if (this.#switchedReports.has(path) || !isRemoved(contentsBeforeLock)) continue;
+      if (this.#switchedReportsByPath.has(path) || !isRemoved(contentsBeforeLock)) continue;
       using lock = VoteFileLock.tryAcquire(path);
       if (lock === null) continue;
       const file = await readVoteFile(path);
       if (!isRemoved(file)) continue;
       const { reported, stored } = listsAfterSwitch(file, current);
       if (stored.previous.length > MAX_PREVIOUS_LISTS) continue;
-      write(path, { ...file, lists: stored }, lock);
+      writeVoteFile(path, { ...file, lists: stored }, lock);
       const quarantineMs = remainingQuarantineMs(file, leaseMs, this.#uptime());
       const report = { ...reported, own: stored.own, quarantineMs };
-      this.#switchedReports.set(path, report);
+      this.#switchedReportsByPath.set(path, report);
       reports.push(report);
     }
     return reports;
@@ -229,7 +233,8 @@ export class RingVoteFile {
   }
 
   /**
-   * Stores that the list is in use. With `isComplete`, drops the previous lists.
+   * Records that the current list is in use. If `isComplete` (the list change has completed), also
+   * drops the previous lists.
    *
    * @throws {VoteFileError} if the file can't be written.
    */
@@ -241,13 +246,13 @@ export class RingVoteFile {
   }
 
   /**
-   * Records a clean exit whose support expires in `supportMs`, so that a process started after that
-   * needs no quarantine.
+   * Records a clean exit, after which the node's support lasts for another `supportMs`. A process
+   * started after that time needs no quarantine.
    *
    * @throws {VoteFileError} if the file can't be written.
    */
   recordExit(supportMs: Millis): void {
-    // The uptime has whole seconds, and may be about to tick.
+    // The uptime has a resolution of one second, and may be about to increase.
     const supportsUntilSeconds = supportMs > 0
       ? this.#uptime() + 1 + Math.ceil(supportMs / 1000)
       : 0;
@@ -256,11 +261,15 @@ export class RingVoteFile {
   }
 
   #write(): void {
-    write(this.path, this.#contents, this.#lock);
+    writeVoteFile(this.path, this.#contents, this.#lock);
   }
 }
 
-function write(path: string, contents: VoteFileContents, lock: VoteFileLock | undefined): void {
+function writeVoteFile(
+  path: string,
+  contents: VoteFileContents,
+  lock: VoteFileLock | undefined,
+): void {
   try {
     replaceDurably(path, `${JSON.stringify(contents, null, 2)}\n`, {
       isOnlyWriter: true,
@@ -276,8 +285,8 @@ function write(path: string, contents: VoteFileContents, lock: VoteFileLock | un
  *
  * @throws {VoteFileError} if the environment names no home or state folder.
  */
-export function requireDefaultVotePath(list: string, node: string): string {
-  const path = defaultVotePath(list, node);
+export function requireDefaultVotePath(listId: string, nodeName: string): string {
+  const path = defaultVotePath(listId, nodeName);
   if (path !== null) return path;
   throw new VoteFileError("HOME isn't set, so there is no folder for the node's last vote");
 }
@@ -287,16 +296,16 @@ export function requireDefaultVotePath(list: string, node: string): string {
  *
  * @returns null if the environment names no home or state folder.
  */
-export function defaultVotePath(list: string, node: string): string | null {
+export function defaultVotePath(listId: string, nodeName: string): string | null {
   const home = Deno.env.get("HOME") ?? Deno.env.get("USERPROFILE");
-  const state = Deno.env.get("XDG_STATE_HOME") ||
+  const stateFolder = Deno.env.get("XDG_STATE_HOME") ||
     (home === undefined || home === "" ? null : join(home, ".local", "state"));
-  if (state === null) return null;
-  const name = `${list}-${node.replaceAll(":", "%3A")}.json`;
-  const userPath = join(state, "mpcomm", "tokenring", name);
-  const isInOtherHome = Deno.uid() === 0 && home && userPath.startsWith(join(home, "/")) &&
+  if (stateFolder === null) return null;
+  const fileName = `${listId}-${nodeName.replaceAll(":", "%3A")}.json`;
+  const userPath = join(stateFolder, "mpcomm", "tokenring", fileName);
+  const isRootInUserHome = Deno.uid() === 0 && home && userPath.startsWith(join(home, "/")) &&
     (fileOwner(home) ?? 0) !== 0;
-  return isInOtherHome ? votePathForRoot(userPath) : userPath;
+  return isRootInUserHome ? votePathForRoot(userPath) : userPath;
 }
 
 /**
@@ -327,8 +336,9 @@ function fileOwner(path: string): number | null {
 /**
  * Returns the longest time for which the previous process's support may still hold.
  *
- * The uptime is reset by a reboot. If it exceeds the stored value, the support has expired either
- * way: after a reboot, the machine has been up for longer than any support lasts.
+ * A reboot resets the uptime. If the uptime exceeds the stored value, the support has expired
+ * whether or not there was a reboot: after a reboot, the machine has been up for longer than any
+ * support lasts.
  */
 function remainingQuarantineMs(
   storedContents: VoteFileContents,

@@ -1,6 +1,6 @@
 /**
- * Detects that the machine was suspended. `performance.now()` and timers don't count that time, but
- * the other nodes do, and a lease may have expired meanwhile.
+ * Detects that the machine was suspended. `performance.now()` and timers don't count the time spent
+ * asleep, but the other nodes' clocks do, so a lease may have expired meanwhile.
  *
  * ```ts
  * import { SleepDetector } from "./sleep_detector.ts";
@@ -14,8 +14,8 @@ import type { Millis } from "../../base/process.ts";
 import { WallClock } from "../../os/wall_clock.ts";
 
 /**
- * The uptime has whole seconds, so only a jump of at least this length can be attributed to a
- * change of the wall clock. A shorter jump counts as sleep.
+ * The uptime has a resolution of one second, so only a jump of at least this length can be
+ * attributed to someone setting the wall clock. A shorter jump counts as sleep.
  */
 const MIN_CLOCK_STEP_MS: Millis = 2000;
 
@@ -31,7 +31,7 @@ export interface SleepClocks {
 /** Compares the machine's clocks on each call, which takes less than a microsecond. */
 export class SleepDetector {
   readonly #clocks: SleepClocks;
-  #wallAheadMs: Millis = 0;
+  #seenForwardJumpsMs: Millis = 0;
   #uptimeAheadMs: Millis;
 
   constructor(clocks: Partial<SleepClocks> = {}) {
@@ -47,9 +47,9 @@ export class SleepDetector {
   sleptMs(): Millis {
     const { wall } = this.#clocks;
     wall.now();
-    const jumpMs = wall.forwardJumpsMs - this.#wallAheadMs;
+    const jumpMs = wall.forwardJumpsMs - this.#seenForwardJumpsMs;
     if (jumpMs <= 0) return 0;
-    this.#wallAheadMs = wall.forwardJumpsMs;
+    this.#seenForwardJumpsMs = wall.forwardJumpsMs;
     const uptimeAheadMs = this.#measureUptimeAheadMs();
     const uptimeJumpMs = uptimeAheadMs - this.#uptimeAheadMs;
     this.#uptimeAheadMs = uptimeAheadMs;

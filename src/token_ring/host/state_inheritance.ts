@@ -1,6 +1,6 @@
 /**
  * Merges the state files left by a node's earlier processes, which may have had other machine
- * lists, into its initial state.
+ * lists, into the initial state of a new process.
  */
 
 import { renumberedVote } from "../protocol/acceptor.ts";
@@ -27,8 +27,8 @@ export interface InheritedState {
   readonly vote: Vote;
   readonly lists: StoredLists;
   /**
-   * An epoch above those in other rings' files that `lists.floor` doesn't cover; 0 without such
-   * files.
+   * An epoch above the epochs in other rings' files that `lists.floor` doesn't account for; 0 if
+   * there are no such files.
    */
   readonly otherRingsEpochFloor: number;
   /** The files whose processes may have promised support that this process must honor. */
@@ -37,8 +37,8 @@ export interface InheritedState {
 }
 
 /**
- * Returns whether a file of a node with the same name is from the same ring, perhaps with another
- * list. Separate rings never share an address.
+ * Given the file of a node with the owner's name, returns whether the file is from the owner's
+ * ring, perhaps with another list. Separate rings never share an address.
  */
 export function isSameRing({ machines, lists }: VoteFileContents, owner: VoteFileOwner): boolean {
   if (machines === owner.ring) return true;
@@ -56,58 +56,64 @@ export function isSameAddress({ lists }: VoteFileContents, owner: VoteFileOwner)
 }
 
 /**
- * Recovers the list of a file from an older release, which only stored its hash. This succeeds if
- * the owner's list is the same or has only gained machines.
+ * Recovers the machine list of a file from an older release, which stored only the list's hash.
+ * This succeeds if the owner's list is the same or has only gained machines.
  */
 export async function recoverList(
   contents: VoteFileContents,
   owner: VoteFileOwner,
 ): Promise<VoteFileContents> {
   if (contents.lists !== undefined) return contents;
-  const ring = contents.ring === owner.list ? owner.ring : contents.machines;
-  if (ring === undefined) return contents;
+  const ringId = contents.ring === owner.list ? owner.ring : contents.machines;
+  if (ringId === undefined) return contents;
   for (const machines of sublists(owner.machines, owner.node).take(MAX_LIST_GUESSES)) {
-    if (await computeRingId(machines) !== ring) continue;
+    if (await computeRingId(machines) !== ringId) continue;
     const lists = { ...initialLists(owner), current: toMachineLines(machines), isUsed: true };
-    return { ...contents, machines: ring, lists };
+    return { ...contents, machines: ringId, lists };
   }
   return contents;
 }
 
 /**
- * Merges the files.
+ * Merges the state files into the initial state.
  *
  * @param ownFiles The node's files in this ring, with any list.
- * @param unrelated Files of a node with the same name that may or may not be from this ring. They
- * all raise the epoch floor, since a floor that is too high is harmless.
- * @param predecessors Files of nodes with other names that had this node's address.
+ * @param unrelatedFiles Files of a node with the same name that may or may not be from this ring.
+ * They all raise the epoch floor, since a floor that is too high is harmless.
+ * @param sameAddressFiles Files of nodes with other names that had this node's address.
  */
 export function mergeStateFiles(
   owner: VoteFileOwner,
   ownFiles: readonly VoteFileContents[],
-  unrelated: readonly VoteFileContents[],
-  predecessors: readonly VoteFileContents[] = [],
+  unrelatedFiles: readonly VoteFileContents[],
+  sameAddressFiles: readonly VoteFileContents[] = [],
 ): InheritedState {
-  // The first release's files don't name their ring. A vote that is too high is safe for any ring.
+  // Files from the first release don't identify their ring. Adopting a vote with too high an epoch
+  // is safe for any ring.
   const highestEpoch = Math.max(-1, ...ownFiles.map(({ epoch }) => epoch));
-  const votes = [
+  const filesWithVotes = [
     ...ownFiles,
-    ...unrelated.filter(({ machines, epoch }) => machines === undefined && epoch > highestEpoch)
+    ...unrelatedFiles.filter(({ machines, epoch }) =>
+      machines === undefined && epoch > highestEpoch
+    )
       .map((other) => ({ ...other, leaseMs: owner.leaseMs })),
   ];
   const otherRingFiles = ownFiles.length === 0
-    ? unrelated.filter(({ machines }) => machines !== undefined)
+    ? unrelatedFiles.filter(({ machines }) => machines !== undefined)
     : [];
   let lists = initialLists(owner);
   for (const file of ownFiles) lists = mergeLists(lists, listsAfterChange(file, owner));
-  const otherRingsEpochFloor = Math.max(0, ...[...unrelated, ...predecessors].map(epochFloorAfter));
-  // Only at the first start: later, a higher floor would supersede a running ring's token at each
-  // restart.
+  const otherRingsEpochFloor = Math.max(
+    0,
+    ...[...unrelatedFiles, ...sameAddressFiles].map(epochFloorAfter),
+  );
+  // Raise the floor only at the first start. Later, a higher floor would supersede a running ring's
+  // token at each restart.
   if (ownFiles.length === 0) {
-    const floors = [...otherRingFiles, ...predecessors].map(epochFloorAfter);
+    const floors = [...otherRingFiles, ...sameAddressFiles].map(epochFloorAfter);
     lists = { ...lists, floor: Math.max(lists.floor, ...floors) };
   }
-  const latestVote = votes.toSorted((one, other) => other.epoch - one.epoch)[0] ??
+  const latestVote = filesWithVotes.toSorted((one, other) => other.epoch - one.epoch)[0] ??
     { ring: owner.list, epoch: 0, candidate: 0 };
   const { epoch, candidate } = latestVote.ring === owner.list
     ? latestVote
@@ -120,7 +126,7 @@ export function mergeStateFiles(
     lists,
     otherRingsEpochFloor: ownFiles.length === 0 ? 0 : otherRingsEpochFloor,
     filesWithPromises: [
-      ...votes,
+      ...filesWithVotes,
       ...unknownListFiles.map((other) => ({ ...other, leaseMs: owner.leaseMs })),
     ],
     warning: unknownListFiles.length === 0 ? null : unknownListWarning(owner.node),
@@ -128,8 +134,8 @@ export function mergeStateFiles(
 }
 
 /**
- * Returns the lists of a stopped machine as if it had been started with `list`, and then with its
- * own list again.
+ * Returns the lists of a stopped machine as if it had been started with `list` (`reported`), and
+ * then with its own list again (`stored`).
  */
 export function listsAfterSwitch(
   file: VoteFileContents & { readonly lists: StoredLists },
@@ -195,18 +201,18 @@ function mergeLists(base: StoredLists, addition: StoredLists): StoredLists {
 
 /** Yields the subsets of `machines` that contain `node`, largest first. */
 function* sublists(machines: readonly RingMachine[], node: string): Generator<RingMachine[]> {
-  const ownMachines = machines.filter(({ name }) => name === node);
+  const ownEntries = machines.filter(({ name }) => name === node);
   const otherMachines = machines.filter(({ name }) => name !== node);
   for (let removedCount = 0; removedCount <= otherMachines.length; removedCount++) {
     for (const rest of subsetsWithout(otherMachines, removedCount, otherMachines.length)) {
-      yield [...ownMachines, ...rest];
+      yield [...ownEntries, ...rest];
     }
   }
 }
 
 /**
- * Yields all ways to remove `count` of the items before `end`. Later items are removed first,
- * because machines are mostly added at the end.
+ * Yields every way of removing `count` of the items before index `end`. Later items are removed
+ * first, because machines are usually added at the end of the file.
  */
 function* subsetsWithout<T>(
   items: readonly T[],

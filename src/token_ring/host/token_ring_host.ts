@@ -36,7 +36,7 @@ export interface TokenRingHostOptions {
   readonly machines: readonly RingMachine[];
   /** This node's index in `machines`. */
   readonly self: ProcessId;
-  /** The node to pass the token to; null for the next in the file. */
+  /** The node to pass the token to; null for the next node in the file. */
   readonly next: ProcessId | null;
   /** The lease duration, which must be the same on all nodes. */
   readonly leaseMs: Millis;
@@ -47,7 +47,8 @@ export interface TokenRingHostOptions {
   /** The address to bind; by default the node's address in the file. */
   readonly listen?: Address | undefined;
   /**
-   * Names of machines that are permanently gone, and are no longer listed with the same address.
+   * Names of machines that are permanently gone, and that the file no longer lists at the same
+   * address.
    */
   readonly deadNames?: readonly string[] | undefined;
   /** Whether this node hands its address over to a permanent node on request. */
@@ -62,13 +63,13 @@ export type RingHostEvent =
   /** The token has arrived. `value` is its sequence number, as in the JSON output. */
   | { readonly type: "token"; readonly value: number; readonly epoch: number }
   | { readonly type: "view"; readonly number: number; readonly members: readonly string[] }
-  /** Whether a majority answers. */
+  /** Whether a majority of the machines is reachable. */
   | {
     readonly type: "quorum";
     readonly hasQuorum: boolean;
     readonly reached: number;
     readonly machines: number;
-    /** Why the node takes no part in the ring yet, if that is the cause. */
+    /** Why the node isn't participating in the ring yet, if that is why there is no quorum. */
     readonly waitsFor?: string | undefined;
   }
   /** The lock's holder as last seen by this node; null if the lock is free. */
@@ -86,18 +87,24 @@ export interface RingStats extends RingNodeStatus, DatagramCounts {
 /** How often to check whether the machine has slept. */
 const SLEEP_CHECK_INTERVAL_MS: Millis = 100;
 
-/** A wait for a list change is reported once its reason has been the same for this long. */
+/**
+ * A wait for a list change to complete is reported once the reason for the wait has been the same
+ * for this long.
+ */
 const WAIT_WARNING_DELAY_MS: Millis = 1000;
 
 /** A new ring delays its first token for this long if some machines are silent. */
 const FIRST_TOKEN_DELAY_MS: Millis = 1000;
 
-/** How often a node that waits for its previous list looks for the state files of stopped machines. */
-const SWITCH_RETRY_MS: Millis = 500;
+/**
+ * How often a node that is waiting for the machines of its previous list looks for the state files
+ * of stopped machines.
+ */
+const STOPPED_MACHINE_SEARCH_INTERVAL_MS: Millis = 500;
 
 /**
- * If the ages of two rings differ by less than this, both stop. Otherwise network delay could make
- * each ring consider itself the older one.
+ * If the ages of two rings differ by less than this, both rings stop. Otherwise network delay could
+ * make each ring consider itself the older one.
  */
 const AGE_TOLERANCE_MS: Millis = 250;
 
@@ -110,24 +117,28 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   readonly #voteFile: RingVoteFile;
   readonly #fileLock: DisposableStack;
   readonly #listTranslator: MachineListTranslator;
-  /** The current wait for a list change, and whether the user has been warned of it. */
+  /**
+   * The current wait for a list change to complete, and whether the user has been warned about it.
+   */
   #listWait: { readonly text: string; readonly since: Millis; isReported: boolean } | null = null;
-  /** When to look for stopped machines next; Infinity during a search. */
-  #stoppedSearchAt: Millis = 0;
+  /** When to next look for the state files of stopped machines; Infinity during a search. */
+  #stoppedMachineSearchAt: Millis = 0;
   /** When the node first had a quorum. */
-  #quorumSince: Millis | null = null;
-  /** Whether the node uses this list for the first time and hasn't been given `start`. */
+  #firstQuorumAt: Millis | null = null;
+  /**
+   * Whether the node is using this list for the first time and hasn't received the `start` command.
+   */
   #isNewList: boolean;
   readonly #ring: TokenRing;
   readonly #leaveFinished = Promise.withResolvers<void>();
   readonly #failure = Promise.withResolvers<never>();
-  readonly #events = new CallbackQueue();
-  readonly #requests = new LockRequests(this.#events);
+  readonly #callbacks = new CallbackQueue();
+  readonly #requests = new LockRequests(this.#callbacks);
   readonly #acks = new DelayedAcks((to, ack) => this.#transmit(to, ack));
   #holder: { readonly node: ProcessId; readonly fence: number } | null = null;
   #reachableCount = 1;
   /** When the last message arrived. */
-  #receivedAt: Millis = -Infinity;
+  #lastMessageAt: Millis = -Infinity;
   readonly #sleepDetector = new SleepDetector();
   #sleepCheckAt: Millis = -Infinity;
   readonly #timer = new WakeUpTimer(() => this.endTurn());
@@ -138,10 +149,11 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   malformed = 0;
 
   /**
-   * Binds the node's address and starts the node, after waiting out an earlier process's promises.
+   * Binds the node's address and starts the node, after waiting for an earlier process's promises
+   * to expire.
    *
-   * @throws {Error} with one line that names the address or the file, if it is unavailable. The
-   * cause is a `Deno.errors.AddrInUse` if another process has the address.
+   * @throws {Error} with a one-line message that names the address or the file, if either is
+   * unavailable. The cause is a `Deno.errors.AddrInUse` if another process is using the address.
    */
   static async open(options: TokenRingHostOptions): Promise<TokenRingHost> {
     const { machines, self, leaseMs, stateFile } = options;
@@ -181,7 +193,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   protected constructor(
     options: TokenRingHostOptions,
-    group: number,
+    listId: number,
     socket: DatagramSocket,
     voteFile: RingVoteFile,
     fileLock: DisposableStack,
@@ -200,7 +212,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       self,
       machines,
       leaseMs,
-      group,
+      group: listId,
       isEncrypted: (options.authenticator?.cipher ?? null) !== null,
       destinations: this.#destinations,
       send: (bytes, { host: hostname, port }) => {
@@ -217,10 +229,11 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       onOtherList: (sender, list, ageMs) => {
         const remoteList = this.#listTranslator.registerRemoteList(sender, list);
         if (remoteList === null) return;
-        const isOlder = ageMs !== undefined && ageMs + AGE_TOLERANCE_MS > this.#ageMs;
+        const isOtherRingOlder = ageMs !== undefined && ageMs + AGE_TOLERANCE_MS > this.#ageMs;
         this.#applyInput(() => {
-          if (isOlder) this.#ring.sawOlderRing(remoteList.sender, remoteList.list, this.#now());
-          else this.#ring.sawOtherList(remoteList.sender, remoteList.list, this.#now());
+          if (isOtherRingOlder) {
+            this.#ring.sawOlderRing(remoteList.sender, remoteList.list, this.#now());
+          } else this.#ring.sawOtherList(remoteList.sender, remoteList.list, this.#now());
         });
       },
     });
@@ -270,11 +283,11 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   /**
-   * Describes how this node's configuration differs from a client's, which is given by its list ID
-   * and optionally in full. Returns null if they match.
+   * Describes how this node's configuration differs from a client's. The client's configuration is
+   * given by its list ID, and optionally also in full. Returns null if the two match.
    */
-  describeMismatch(group: number, clientConfig?: RingConfig): string | null {
-    if (this.#listExchange.isKnownList(group)) return null;
+  describeMismatch(listId: number, clientConfig?: RingConfig): string | null {
+    if (this.#listExchange.isKnownList(listId)) return null;
     return clientConfig === undefined
       ? "it has another machines file, or another --lease"
       : describeDifferences(this.#options, clientConfig);
@@ -291,8 +304,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   /**
-   * Whether `start` should be accepted although the ring continues by itself, because the machines
-   * have changed.
+   * Whether the `start` command should be accepted even though the ring resumes without it. This is
+   * the case after the machine list has changed.
    */
   get expectsStart(): boolean {
     return this.#isNewList && this.#voteFile.lists.floor > 0;
@@ -344,7 +357,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   /**
    * Leaves the ring: passes the token on immediately and cancels all requests. Resolves once no
-   * other node depends on this one, or after a short timeout.
+   * other node depends on this node, or after a short timeout.
    */
   async leave(): Promise<void> {
     if (!this.#isClosed) {
@@ -357,8 +370,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   /**
-   * Whether the state file couldn't be written on leaving, so that the next start has to wait for
-   * one lease.
+   * Whether writing the state file failed when the node left. The next process then has to wait for
+   * one lease duration.
    */
   get hasFailedToRecordExit(): boolean {
     return this.#hasFailedToRecordExit;
@@ -409,10 +422,10 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     const now = this.#now();
     if (this.#ring.deadline <= now) {
       this.#ring.tick(now);
-      this.#events.runAll();
+      this.#callbacks.runAll();
     }
     this.#reportWait(now);
-    if (now >= this.#stoppedSearchAt && this.#shouldSwitchStopped) {
+    if (now >= this.#stoppedMachineSearchAt && this.#shouldSwitchStoppedMachines) {
       void this.#switchStoppedMachines();
     }
     this.#scheduleNextTurn(now);
@@ -422,7 +435,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   send(to: ProcessId, message: RingMessage): void {
     if (this.#isClosed) return;
-    if (message.type === "ack") this.#acks.add(to, message, this.#receivedAt);
+    if (message.type === "ack") this.#acks.add(to, message, this.#lastMessageAt);
     else this.#transmit(to, message);
   }
 
@@ -446,11 +459,11 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   quorumChanged(hasQuorum: boolean, reached: number): void {
     const machines = this.#options.machines.length;
     const needed = Math.floor(machines / 2) + 1;
-    // Keep the count consistent with `hasQuorum`: a node that answered a moment ago may be about to
+    // Keep the count consistent with `hasQuorum`: a node that replied a moment ago may be about to
     // leave.
     reached = hasQuorum ? Math.max(reached, needed) : Math.min(reached, needed - 1);
     this.#reachableCount = reached;
-    if (hasQuorum) this.#quorumSince ??= performance.now();
+    if (hasQuorum) this.#firstQuorumAt ??= performance.now();
     const waitsFor = this.#waitDescription;
     this.#emitLater({ type: "quorum", hasQuorum, reached, machines, waitsFor });
     this.#requests.notifyQuorum(hasQuorum, reached, machines, waitsFor);
@@ -496,7 +509,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     this.#applyInput(() => this.#ring.unlock(request, this.#now()));
   }
 
-  /** Notifies a new waiter of what is blocking it. */
+  /** Notifies the listener of a new request about what is blocking the request. */
   #notifyWaiter(listener: LockListener, request: LockRequestId): void {
     const { hasQuorum } = this.#ring.status;
     const { machines, self } = this.#options;
@@ -528,34 +541,35 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   get #ageMs(): Millis {
-    return this.#quorumSince === null ? 0 : performance.now() - this.#quorumSince;
+    return this.#firstQuorumAt === null ? 0 : performance.now() - this.#firstQuorumAt;
   }
 
   /**
-   * Stopped machines are only switched to a list that a majority runs with, never to one with a
-   * typo. A folder given by `--state` may contain unrelated files, so it isn't searched.
+   * Whether to switch the state files of stopped machines to this node's list. They are only
+   * switched to a list that a majority is using, and so never to a list with a typo. A folder given
+   * by `--state` may contain unrelated files, so it isn't searched.
    */
-  get #shouldSwitchStopped(): boolean {
+  get #shouldSwitchStoppedMachines(): boolean {
     return this.#ring.listWait !== null && this.#voteFile.lists.previous.length > 0 &&
       this.#ring.hasListMajority && this.#options.stateFile === undefined;
   }
 
   async #switchStoppedMachines(): Promise<void> {
-    this.#stoppedSearchAt = Infinity;
+    this.#stoppedMachineSearchAt = Infinity;
     try {
-      for (const file of await this.#voteFile.switchStoppedMachines()) {
+      for (const report of await this.#voteFile.switchStoppedMachines()) {
         this.#applyInput(() =>
-          this.#ring.addStoppedMachine(this.#listTranslator.toStoppedMachine(file), this.#now())
+          this.#ring.addStoppedMachine(this.#listTranslator.toStoppedMachine(report), this.#now())
         );
       }
-      this.#stoppedSearchAt = performance.now() + SWITCH_RETRY_MS;
+      this.#stoppedMachineSearchAt = performance.now() + STOPPED_MACHINE_SEARCH_INTERVAL_MS;
     } catch (error) {
-      // No retry. The warning about the wait lists the alternatives.
+      // Don't retry. The warning about the wait tells the user what else to do.
       if (!this.#isClosed) this.#emit({ type: "warning", reason: (error as Error).message });
     }
   }
 
-  /** Warns the user about a wait for a list change, unless it ends quickly. */
+  /** Warns the user about a wait for a list change to complete, unless the wait ends quickly. */
   #reportWait(now: Millis): void {
     const text = this.#waitDescription;
     if (text !== this.#listWait?.text) {
@@ -573,7 +587,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   #applyInput(input: () => void): void {
     if (this.#isClosed) return;
     input();
-    this.#events.runAll();
+    this.#callbacks.runAll();
     this.#socket.scheduleTurn();
   }
 
@@ -582,10 +596,10 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
   }
 
   #emitLater(event: RingHostEvent): void {
-    this.#events.add(() => this.#emit(event));
+    this.#callbacks.add(() => this.#emit(event));
   }
 
-  /** Reads the clock, and first notifies the protocol if the machine has slept. */
+  /** Returns the current time, after notifying the protocol if the machine has slept. */
   #now(): Millis {
     const now = performance.now();
     // While no lease is needed, an occasional check is enough, which keeps token passing fast.
@@ -609,10 +623,10 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
 
   #dispatch({ from, message }: RingDatagram): void {
     const now = this.#now();
-    this.#receivedAt = now;
+    this.#lastMessageAt = now;
     this.#ring.receive(from, message, now);
     if (message.type === "renew") this.#refreshHolder();
-    this.#events.runAll();
+    this.#callbacks.runAll();
   }
 
   #transmit(to: ProcessId, message: RingMessage): void {
@@ -629,7 +643,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
     } catch (error) {
       // Further promises could be forgotten after a restart, so stop sending.
       this.#isClosed = true;
-      this.#events.add(() => this.#failure.reject(error));
+      this.#callbacks.add(() => this.#failure.reject(error));
     }
   }
 

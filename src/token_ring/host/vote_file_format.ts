@@ -20,7 +20,7 @@ import { MAX_EPOCH, MAX_NODES, MAX_PREVIOUS_LISTS } from "../protocol/messages.t
 import type { RingMachine } from "../wire/list_datagrams.ts";
 import type { VoteFileLock } from "./vote_file_lock.ts";
 
-/** The file's first field. */
+/** The value of `format`, the file's first field. */
 export const VOTE_FILE_FORMAT = "mpcomm token ring 1";
 
 /** The maximum number of earlier rings that a file records. */
@@ -46,9 +46,12 @@ export interface VoteFileOwner {
 
 export interface VoteFileContents {
   readonly format: typeof VOTE_FILE_FORMAT;
-  /** Identifies the list whose node numbers the file uses. */
+  /**
+   * The ID of the ordered list whose node numbers the file uses. Despite its name, this is
+   * `VoteFileOwner.list`.
+   */
   readonly ring: string;
-  /** Identifies the set of machines. Older releases omit it. */
+  /** The ID of the set of machines (`VoteFileOwner.ring`). Older releases omit this field. */
   readonly machines?: string | undefined;
   readonly node: string;
   readonly epoch: number;
@@ -59,7 +62,7 @@ export interface VoteFileContents {
    * or is still running.
    */
   readonly supportsUntilSeconds: number | null;
-  /** Older releases omit it. */
+  /** Older releases omit this field. */
   readonly lists?: StoredLists | undefined;
 }
 
@@ -70,9 +73,9 @@ export interface StoredLists {
   readonly previous: readonly (readonly string[])[];
   readonly floor: number;
   readonly isUsed: boolean;
-  /** The node's own lines in this list and in earlier ones, newest first. */
+  /** The node's own lines in the current list and in earlier lists, newest first. */
   readonly own: readonly string[];
-  /** The ring IDs of its earlier lists, newest first. */
+  /** The ring IDs of the node's earlier lists, newest first. */
   readonly earlier: readonly string[];
   /** The address that the node has bound. */
   readonly bound: string;

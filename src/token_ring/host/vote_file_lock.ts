@@ -15,10 +15,12 @@ export class VoteFileLock implements Disposable {
    *
    * @throws {Error} if another process holds the lock.
    */
-  constructor(path: string, node: string) {
-    const file = lock(path);
+  constructor(path: string, nodeName: string) {
+    const file = openAndLock(path);
     if (file === "taken") {
-      throw new Error(`${node} is already running at another address, with ${path}: stop it first`);
+      throw new Error(
+        `${nodeName} is already running at another address, with ${path}: stop it first`,
+      );
     }
     this.#file = file;
   }
@@ -38,7 +40,7 @@ export class VoteFileLock implements Disposable {
 
   /** Renames `tempPath` to `path`, and moves the lock to the new file. */
   replace(tempPath: string, path: string): void {
-    const newFile = lock(tempPath);
+    const newFile = openAndLock(tempPath);
     if (newFile === "taken") throw new Error("another process is writing it");
     const oldFile = this.#file;
     this.#file = newFile;
@@ -56,11 +58,12 @@ export class VoteFileLock implements Disposable {
 }
 
 /**
- * Opens and locks a file. Returns null if it doesn't exist or can't be locked. Other problems with
- * the file are reported when it is read or written.
+ * Opens and locks a file. Returns "taken" if another process holds the lock, and null if the file
+ * doesn't exist or can't be locked for another reason. Other problems with the file are reported
+ * when it is read or written.
  */
-function lock(path: string): Deno.FsFile | "taken" | null {
-  // Windows would keep even this process from reading the file.
+function openAndLock(path: string): Deno.FsFile | "taken" | null {
+  // On Windows, the lock would keep even this process from reading the file.
   if (Deno.build.os === "windows") return null;
   let file: Deno.FsFile | null = null;
   try {

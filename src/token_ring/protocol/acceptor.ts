@@ -15,9 +15,9 @@ import type { Vote } from "./messages.ts";
 import { RING_RULES, type RingRules } from "./ring_options.ts";
 
 /**
- * Converts a stored vote after the nodes were renumbered, so that no candidate can get it again. A
- * node never requests votes in an epoch that it has voted in, so its own number matches no
- * candidate.
+ * Converts a stored vote after the nodes were renumbered, so that no candidate can get this node's
+ * vote in that epoch again. The vote is assigned to the node itself: a node never requests votes in
+ * an epoch that it has voted in, so its own number matches no candidate.
  */
 export function renumberedVote({ epoch }: Vote, self: ProcessId): Vote {
   return { epoch, candidate: self };
@@ -30,7 +30,10 @@ export class Acceptor {
   #vote: Vote;
   /** The highest epoch voted in or seen. Never below `#vote.epoch`. */
   #highestEpoch: number;
-  /** When the support for other nodes, and for this one, expires. Voting waits for both. */
+  /**
+   * When this node's support for other nodes' tokens, and for its own token, expires. The node may
+   * only vote after both have expired.
+   */
   #supportsOthersUntil: Millis;
   #supportsSelfUntil: Millis = -Infinity;
 
@@ -75,10 +78,10 @@ export class Acceptor {
     this.#highestEpoch = Math.max(this.#highestEpoch, epoch);
   }
 
-  /** Supports this epoch's token for one lease. The epoch must be the highest seen. */
-  support(epoch: number, isOwn: boolean, now: Millis): void {
+  /** Supports this epoch's token for one lease duration. The epoch must be the highest seen. */
+  support(epoch: number, isOwnToken: boolean, now: Millis): void {
     this.observeEpoch(epoch);
-    if (isOwn) this.#supportsSelfUntil = now + this.#leaseMs;
+    if (isOwnToken) this.#supportsSelfUntil = now + this.#leaseMs;
     else this.#supportsOthersUntil = Math.max(this.#supportsOthersUntil, now + this.#leaseMs);
   }
 

@@ -13,8 +13,8 @@ export class Announcements {
   wantAt: Millis = Infinity;
   readonly #wantBackoff: Backoff;
   /**
-   * Until then the token will probably arrive without a `want`, because other nodes are waiting for
-   * it too.
+   * Until this time, the token will probably arrive without a `want`, because other nodes are
+   * waiting for it too.
    */
   #tokenExpectedUntil: Millis = -Infinity;
   /** When to send `hello` next, if the node is in no view. */
@@ -36,13 +36,19 @@ export class Announcements {
     this.wantAt = Infinity;
   }
 
-  /** If other nodes are waiting for the token, it will return soon. */
+  /**
+   * Called after passing the token on. If other nodes are waiting for the token, it will return
+   * soon.
+   */
   tokenPassed(areOthersWaiting: boolean, isWaiting: boolean, now: Millis): void {
     if (areOthersWaiting) this.#tokenExpectedUntil = now + this.#timing.rotationMs;
     if (isWaiting) this.wantAt = now + this.#wantBackoff.delayMs;
   }
 
-  /** The token's next owner must learn of the request immediately. */
+  /**
+   * Called when the token was dropped. Makes `want` due immediately, so that the token's next owner
+   * learns of the request.
+   */
   tokenDropped(): void {
     this.wantAt = -Infinity;
   }

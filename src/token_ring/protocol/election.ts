@@ -3,9 +3,9 @@
  * votes for other candidates.
  *
  * A vote makes the voter refuse the current token. A candidate therefore first asks for non-binding
- * pre-votes, as in Raft (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 9.6). A
- * node that can't reach a majority, or is the only one not to see the token, never gets to request
- * real votes.
+ * pre-votes, as in Raft (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 9.6). As a
+ * result, a node that can't reach a majority, or that is the only one not to see the token, never
+ * requests real votes.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -44,12 +44,12 @@ interface WonElection {
  */
 export class Campaign {
   readonly epoch: number;
-  readonly #voteCount = new Map<ProcessId, RingMember>();
-  /** When to ask again. */
+  readonly #votersByNode = new Map<ProcessId, RingMember>();
+  /** When to repeat the vote request. */
   retryAt: Millis;
   /** Whether the vote request has been sent. */
   hasRequestedVotes = false;
-  /** The highest epoch voted in by any node that refused to vote in this one. */
+  /** The highest epoch reported by any node that refused to vote in this campaign. */
   highestRivalEpoch: number;
   /** The highest token sequence and view number that the candidate or any voter has seen. */
   sequence: number;
@@ -65,18 +65,18 @@ export class Campaign {
 
   /** How many other nodes have voted. */
   get voteCount(): number {
-    return this.#voteCount.size;
+    return this.#votersByNode.size;
   }
 
   get voters(): RingMember[] {
-    return [...this.#voteCount.values()];
+    return [...this.#votersByNode.values()];
   }
 
   addVote(
     node: ProcessId,
     { incarnation, next, lastToken, viewNumber }: Omit<PromiseMessage, "type" | "epoch">,
   ): void {
-    this.#voteCount.set(node, { node, incarnation, next });
+    this.#votersByNode.set(node, { node, incarnation, next });
     this.sequence = Math.max(this.sequence, lastToken.sequence);
     this.viewNumber = Math.max(this.viewNumber, viewNumber);
   }
@@ -84,7 +84,7 @@ export class Campaign {
 
 /** A round of pre-votes. */
 interface PreVote {
-  /** The nodes that would vote. */
+  /** The nodes that would vote for this node. */
   readonly granted: Set<ProcessId>;
   /** When to start another round. */
   retryAt: Millis;
@@ -93,14 +93,15 @@ interface PreVote {
 export class Election {
   readonly #self: ProcessId;
   readonly #votesNeeded: number;
-  readonly #hasPreVote: boolean;
+  readonly #isPreVoteEnabled: boolean;
   readonly #timing: RingTiming;
   readonly #acceptor: Acceptor;
   readonly #random: Random;
   /** When the election timer was last reset. */
   #timerResetAt: Millis;
   /**
-   * The election timeout. It is randomized, so that the nodes don't all become candidates at once.
+   * The election timeout. It is randomized, so that the nodes don't all become candidates at the
+   * same time.
    */
   #timeoutMs: Millis;
   /** Whether the timeout is shortened until the next heartbeat. */
@@ -127,7 +128,7 @@ export class Election {
   ) {
     this.#self = options.self;
     this.#votesNeeded = options.votesNeeded;
-    this.#hasPreVote = options.hasPreVote;
+    this.#isPreVoteEnabled = options.hasPreVote;
     this.#timing = options.times;
     this.#acceptor = acceptor;
     this.#random = random;
@@ -147,13 +148,14 @@ export class Election {
   }
 
   /**
-   * Returns the answer to a pre-vote: how long until this node would vote, or 0 if it would now.
+   * Returns the reply to a pre-vote request: how long until this node would vote, or 0 if it would
+   * vote now.
    *
-   * @param isBetterInformed Whether the candidate has newer information about the token than this
-   * node.
+   * @param isCandidateBetterInformed Whether the candidate has newer information about the token
+   * than this node.
    */
-  preVoteWaitMs(isBetterInformed: boolean, now: Millis): Millis {
-    const freshUntil = isBetterInformed
+  preVoteWaitMs(isCandidateBetterInformed: boolean, now: Millis): Millis {
+    const freshUntil = isCandidateBetterInformed
       ? -Infinity
       : this.#tokenSeenAt + this.#timing.heartbeatFreshMs;
     if (freshUntil > now) RING_COVERAGE_POINTS.preVoteRefused.hit();
@@ -161,22 +163,22 @@ export class Election {
   }
 
   /**
-   * Returns the refusal for another candidate, or null if the candidate gets or already has this
-   * node's vote.
+   * Returns the refusal to send to another candidate, or null if the candidate may have this node's
+   * vote or already has it.
    *
-   * @param isOutdated Whether this node has seen a later token than the candidate.
+   * @param isCandidateOutdated Whether this node has seen a later token than the candidate.
    */
   checkVoteRequest(
     candidate: ProcessId,
     epoch: number,
-    isOutdated: boolean,
+    isCandidateOutdated: boolean,
     now: Millis,
   ): Pick<Refuse, "highestEpoch" | "waitMs"> | null {
-    const { highestEpoch: receivePromise, supportsUntil } = this.#acceptor;
-    const freshMs = this.#timerResetAt + this.#timing.heartbeatFreshMs - now;
-    if (isOutdated && freshMs > 0 && epoch > receivePromise) {
+    const { highestEpoch, supportsUntil } = this.#acceptor;
+    const remainingFreshMs = this.#timerResetAt + this.#timing.heartbeatFreshMs - now;
+    if (isCandidateOutdated && remainingFreshMs > 0 && epoch > highestEpoch) {
       RING_COVERAGE_POINTS.outdatedRefused.hit();
-      return { highestEpoch: receivePromise, waitMs: freshMs };
+      return { highestEpoch, waitMs: remainingFreshMs };
     }
     // This node has requested votes for the same epoch, so it keeps its own vote.
     if (this.#campaign?.epoch === epoch && this.#campaign.hasRequestedVotes) {
@@ -184,7 +186,7 @@ export class Election {
     }
     if (this.#acceptor.mayVote(epoch, candidate, now)) return null;
     if (supportsUntil > now) RING_COVERAGE_POINTS.supporterRefused.hit();
-    return { highestEpoch: receivePromise, waitMs: Math.max(0, supportsUntil - now) };
+    return { highestEpoch, waitMs: Math.max(0, supportsUntil - now) };
   }
 
   /** Requests a token: campaigns at the given time, unless a token has been seen. */
@@ -211,8 +213,8 @@ export class Election {
   }
 
   /**
-   * Records a vote for another candidate, and gives it a shortened election timeout in which to
-   * create its token.
+   * Records a vote for another candidate, and gives that candidate a shortened election timeout in
+   * which to create its token.
    */
   votedForOther(now: Millis): void {
     this.#timerResetAt = now;
@@ -231,28 +233,29 @@ export class Election {
   receivePromise(from: ProcessId, message: PromiseMessage, now: Millis): void {
     const { epoch } = message;
     if (epoch === this.#campaign?.epoch) this.#campaign.addVote(from, message);
-    // An older release that is still in this epoch treats a pre-vote as a proposal.
+    // A node with an older release that is still in this epoch treats a pre-vote request as a real
+    // vote request.
     else if (epoch === PRE_VOTE_EPOCH) this.#receivePreVote(from, epoch, 0, now);
   }
 
-  /** Handles a refusal, or the answer to a pre-vote. */
+  /** Handles a refusal, or the reply to a pre-vote request. */
   receiveRefusal(
     from: ProcessId,
-    { epoch, highestEpoch: receivePromise, waitMs }: Refuse,
+    { epoch, highestEpoch, waitMs }: Refuse,
     now: Millis,
   ): void {
-    if (epoch === PRE_VOTE_EPOCH) this.#receivePreVote(from, receivePromise, waitMs, now);
+    if (epoch === PRE_VOTE_EPOCH) this.#receivePreVote(from, highestEpoch, waitMs, now);
     const campaign = this.#campaign;
     if (epoch !== campaign?.epoch) return;
-    campaign.highestRivalEpoch = Math.max(campaign.highestRivalEpoch, receivePromise);
+    campaign.highestRivalEpoch = Math.max(campaign.highestRivalEpoch, highestEpoch);
     if (waitMs > 0) campaign.retryAt = Math.min(campaign.retryAt, this.#withJitter(now + waitMs));
   }
 
   /** Takes the next step if it is due. Returns the request to broadcast, if any. */
   advance(lastToken: TokenVersion, viewNumber: number, now: Millis): Proposal | null {
-    const hasPreVotes = this.#preVote !== null &&
+    const hasEnoughPreVotes = this.#preVote !== null &&
       this.#preVote.granted.size + 1 >= this.#votesNeeded;
-    if (!hasPreVotes && now < this.deadline) return null;
+    if (!hasEnoughPreVotes && now < this.deadline) return null;
     this.#isTimeoutShortened = true;
     let campaign = this.#campaign;
     if (campaign === null || this.#isOutdated(campaign)) {
@@ -270,8 +273,8 @@ export class Election {
         return null;
       }
       // Before the first epoch there is no token to disturb.
-      const needsPreVotes = this.#hasPreVote && this.#votesNeeded > 1 && this.#epochFloor > 0;
-      if (needsPreVotes && !hasPreVotes) return this.#askForPreVotes(now);
+      const needsPreVotes = this.#isPreVoteEnabled && this.#votesNeeded > 1 && this.#epochFloor > 0;
+      if (needsPreVotes && !hasEnoughPreVotes) return this.#askForPreVotes(now);
       campaign = new Campaign(this.#epochFloor + 1, lastToken, viewNumber, now);
       this.#campaign = campaign;
     }
@@ -287,8 +290,8 @@ export class Election {
   /**
    * Returns the won campaign once there are enough votes, and null before that.
    *
-   * The candidate votes last, when its vote is decisive. Otherwise a losing candidate would refuse
-   * the token that the others have.
+   * The candidate votes for itself last, when its vote is decisive. Otherwise a losing candidate
+   * would refuse the token that the other nodes are using.
    */
   tryWin(now: Millis): WonElection | null {
     const campaign = this.#campaign;
@@ -322,7 +325,7 @@ export class Election {
     return at + this.#random.between(0.05, 1) * this.#timing.campaignMinMs;
   }
 
-  /** Starts a round of pre-votes as soon as this node could vote itself. */
+  /** Starts a round of pre-votes as soon as this node itself is allowed to vote. */
   #askForPreVotes(now: Millis): Proposal | null {
     const { supportsUntil } = this.#acceptor;
     if (now < supportsUntil) {
@@ -333,10 +336,10 @@ export class Election {
     return { epoch: null, voters: [] };
   }
 
-  #receivePreVote(from: ProcessId, receivePromise: number, waitMs: Millis, now: Millis): void {
+  #receivePreVote(from: ProcessId, highestEpoch: number, waitMs: Millis, now: Millis): void {
     const preVote = this.#preVote;
     if (preVote === null) return;
-    this.#epochFloor = Math.max(this.#epochFloor, receivePromise);
+    this.#epochFloor = Math.max(this.#epochFloor, highestEpoch);
     if (waitMs === 0) preVote.granted.add(from);
     else preVote.retryAt = Math.min(preVote.retryAt, this.#withJitter(now + waitMs));
   }

@@ -19,9 +19,9 @@ const START_TIMEOUT_MS: Millis = 30_000;
 
 /**
  * Deno can't hand a terminal to another process group. A shell with job control does so for its
- * foreground job, and afterwards takes the terminal back for mpcomm's group. This shell prints
- * nothing, and survives signals sent to that group. Bash looks for the terminal on its stderr at
- * start-up, dash at /dev/tty.
+ * foreground job, and afterwards takes the terminal back for mpcomm's group. The shell in this
+ * script prints nothing, and survives signals sent to mpcomm's group. At start-up, bash looks for
+ * the terminal on its stderr, and dash looks at /dev/tty.
  */
 const TERMINAL_LAUNCHER_SCRIPT = `exec 3>&2 2>/dev/tty; exec /bin/sh -mc '
   trap "" HUP INT QUIT TERM; exec 2>/dev/null; (exec "$@" 2>&3 3>&-); exit 0
@@ -30,8 +30,8 @@ const TERMINAL_LAUNCHER_SCRIPT = `exec 3>&2 2>/dev/tty; exec /bin/sh -mc '
 /** How a guard and its command are attached to the terminal. */
 export interface TerminalAttachment {
   /**
-   * Whether their process group gets this process's terminal. Otherwise they get their own session,
-   * which the terminal's signals don't reach.
+   * Whether the process group of the guard and the command takes over this process's terminal.
+   * Otherwise they run in a new session, which the terminal's signals don't reach.
    */
   readonly takesTerminal: boolean;
   readonly stdin: "inherit" | "null";
@@ -44,7 +44,7 @@ export class GuardConnection {
   readonly #clockWaiters: (() => void)[] = [];
   #disconnected: Promise<void> = Promise.resolve();
 
-  /** Whether the guard and its command have the terminal. */
+  /** Whether the guard and its command are the terminal's foreground process group. */
   readonly hasTerminal: boolean;
   /** The process group of the guard and the command. */
   processGroup = 0;
@@ -52,11 +52,11 @@ export class GuardConnection {
   clockOffsetMs: Millis = -Infinity;
   /** The command's process ID, once started. */
   pid: number | null = null;
-  /** Why the command could not be started, if it couldn't. */
+  /** Why the command could not be started; null unless starting it failed. */
   failure: CommandError | null = null;
   /** How the command exited; null while it is running, or if the guard never reported it. */
   exitReport: ExitMessage | null = null;
-  /** Whether the guard is terminating the command because of its lease. */
+  /** Whether the guard is terminating the command because the lease is about to expire. */
   isTerminating = false;
   /** Whether the connection has closed. */
   isDisconnected = false;
@@ -74,8 +74,8 @@ export class GuardConnection {
     try {
       const path = `${folder}/${SOCKET_NAME}`;
       using listener = Deno.listen({ transport: "unix", path });
-      const child = startProcess(path, attachment);
-      const connection = await accept(listener, child);
+      const child = startGuardProcess(path, attachment);
+      const connection = await acceptGuardConnection(listener, child);
       const guard = new GuardConnection(child, connection, attachment);
       if (await guard.#handshake()) return guard;
       await guard.close();
@@ -115,14 +115,20 @@ export class GuardConnection {
     this.#channel.send(request);
   }
 
-  /** Reads the guard's clock again. */
+  /**
+   * Requests a new reading of the guard's clock, and waits until it arrives or the connection
+   * closes.
+   */
   async syncClock(): Promise<void> {
     const replied = new Promise<void>((resolve) => this.#clockWaiters.push(resolve));
     this.send({ type: "clock" });
     await Promise.race([replied, this.#disconnected]);
   }
 
-  /** Disconnects from the guard, which then terminates the command if it is running. */
+  /**
+   * Disconnects from the guard and waits for it to exit. The guard terminates the command if the
+   * command is still running.
+   */
   async close(): Promise<void> {
     this.#channel.close();
     await this.untilExited();
@@ -144,11 +150,11 @@ export class GuardConnection {
     const { group: processGroup, clock } = firstMessage.value as ReadyMessage;
     this.#updateClockOffset(clock);
     this.processGroup = processGroup ?? 0;
-    this.#disconnected = this.#listen();
+    this.#disconnected = this.#readReports();
     return processGroup !== null;
   }
 
-  async #listen(): Promise<void> {
+  async #readReports(): Promise<void> {
     for await (const message of this.#messages) this.#handle(message);
     this.isDisconnected = true;
   }
@@ -175,8 +181,8 @@ export class GuardConnection {
   }
 
   /**
-   * Updates the offset from a reading of the guard's clock. The reading is stale, so it gives a
-   * lower bound.
+   * Updates the offset from a reading of the guard's clock. The reading is stale when it arrives,
+   * so it gives a lower bound.
    */
   #updateClockOffset(clock: Millis): void {
     this.clockOffsetMs = Math.max(this.clockOffsetMs, clock - performance.now());
@@ -184,18 +190,21 @@ export class GuardConnection {
   }
 }
 
-function startProcess(
-  socket: string,
+function startGuardProcess(
+  socketPath: string,
   { takesTerminal, stdin }: TerminalAttachment,
 ): Deno.ChildProcess {
   const streams = { stdin, stdout: "inherit", stderr: "inherit" } as const;
-  const attachment = takesTerminal
+  const attachmentOptions = takesTerminal
     ? { wrapper: ["/bin/sh", "-c", TERMINAL_LAUNCHER_SCRIPT, "sh"] }
     : { detached: true };
-  return spawnSelf(guardArgs(socket), { ...streams, ...attachment });
+  return spawnSelf(guardArgs(socketPath), { ...streams, ...attachmentOptions });
 }
 
-async function accept(listener: Deno.UnixListener, child: Deno.ChildProcess): Promise<Deno.Conn> {
+async function acceptGuardConnection(
+  listener: Deno.UnixListener,
+  child: Deno.ChildProcess,
+): Promise<Deno.Conn> {
   const timeout = Promise.withResolvers<never>();
   const timer = setTimeout(() => {
     child.kill("SIGKILL");

@@ -11,20 +11,23 @@ const SIGTERM_MARGIN_MS: Millis = 300;
 const SIGTERM_MAX_LEASE_FRACTION = 0.3;
 
 /**
- * How long before the lease expires the command gets SIGKILL, capped at a share of the lease. A
- * busy machine needs this time to kill it.
+ * How long before the lease expires the command gets SIGKILL, capped at a fraction of the lease. A
+ * busy machine needs this time to kill the command.
  */
 const SIGKILL_MARGIN_MS: Millis = 100;
 const SIGKILL_MAX_LEASE_FRACTION = 0.1;
 
 /**
- * A command isn't started with less time than this left until SIGTERM, capped at a share of the
- * lease.
+ * A command is only started if at least this much time is left until SIGTERM. The margin is capped
+ * at a fraction of the lease.
  */
 const START_MARGIN_MS: Millis = 150;
 const START_MAX_LEASE_FRACTION = 0.2;
 
-/** The share of the SIGKILL margin at which mpcomm kills the command if the guard hasn't. */
+/**
+ * If the guard hasn't killed the command, mpcomm does so when this fraction of the SIGKILL margin
+ * is left.
+ */
 const BACKUP_KILL_FRACTION = 0.5;
 
 /** The expiry of a lease, and the deadlines before it. */

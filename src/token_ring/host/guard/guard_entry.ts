@@ -3,9 +3,9 @@
 export { FENCE_VARIABLE } from "./guard_protocol.ts";
 
 /**
- * The hidden flag that runs mpcomm as a guard, followed by the path of a socket. The help omits it,
- * since only mpcomm uses it. It isn't a subcommand, since a guard takes no options and must start
- * fast.
+ * The hidden flag that runs mpcomm as a guard; the path of a socket follows it. The help omits the
+ * flag, since only mpcomm uses it. It isn't a subcommand, since a guard takes no options and must
+ * start fast.
  */
 const GUARD_FLAG = "--guard";
 

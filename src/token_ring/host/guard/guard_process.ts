@@ -4,16 +4,16 @@
  *
  * The guard is mpcomm itself, started with a hidden flag, so there is nothing to install. It is
  * ready after about 50 ms, while mpcomm is still waiting for the lock. A shell or `setsid` would
- * start faster, but a shell has no monotonic clock, needs a new process for each extension, and
- * can't distinguish death by a signal from an exit code of 128 or more.
+ * start faster, but a shell has no monotonic clock, needs a new process for each lease extension,
+ * and can't distinguish death by a signal from an exit code of 128 or more.
  *
  * The guard leads the command's process group. The group is therefore known before the command
- * exists, and a single kill ends all of it, including the guard. Signals to the group reach the
- * guard too, which ignores all that it can.
+ * exists, and a single kill ends the whole group, including the guard. Signals to the group also
+ * reach the guard, which ignores every signal that can be ignored.
  *
- * A command may create its own groups, as an interactive shell does. These are terminated too, if
- * they can be found through the process tree. Processes that detach on purpose, such as daemons,
- * aren't found.
+ * A command may create its own process groups, as an interactive shell does. These groups are
+ * terminated too, if they can be found through the process tree. Processes that detach on purpose,
+ * such as daemons, aren't found.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -48,12 +48,15 @@ export const KILL_GRACE_MS: Millis = 500;
 /** How often to look for new processes during termination. */
 const POLL_INTERVAL_MS: Millis = 40;
 
-/** How long after mpcomm's death its parent shell has to take the terminal back. */
+/**
+ * How long the guard waits, after mpcomm has died, for mpcomm's parent shell to take the terminal
+ * back.
+ */
 const TERMINAL_TAKEBACK_MS: Millis = 300;
 
 /**
- * The delay before resuming a stopped command on a terminal. The command stops slightly later than
- * the guard gets the signal.
+ * The delay before resuming a stopped command on a terminal. It is needed because the command stops
+ * slightly after the guard receives the signal.
  */
 const RESUME_DELAY_MS: Millis = 50;
 
@@ -101,7 +104,7 @@ async function removeSocket(socketPath: string): Promise<void> {
 class Guard {
   #channel: GuardChannel<GuardReport, GuardRequest> | null = null;
   #child: Deno.ChildProcess | null = null;
-  #lease = { until: Infinity, leaseMs: Infinity };
+  #currentLease = { until: Infinity, leaseMs: Infinity };
   #deadline: GuardDeadline | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #hasTerminal = false;
@@ -152,7 +155,7 @@ class Guard {
         this.#setDeadline(request.until, request.leaseMs);
         return this.#report({ type: "clock", clock: performance.now() });
       case "signal":
-        return this.#forward(request.signal);
+        return this.#forwardSignal(request.signal);
       case "clock":
         return this.#report({ type: "clock", clock: performance.now() });
     }
@@ -183,22 +186,24 @@ class Guard {
       return this.#finished.resolve();
     }
     this.#report({ type: "started", pid: this.#child.pid });
-    this.#watchSleep();
+    this.#watchForSystemSleep();
     if (hasTerminal) { for (const signal of this.#pendingSignals) signalGroup(Deno.pid, signal); }
     void this.#child.status.then((status) => this.#onCommandExit(status));
   }
 
   #setDeadline(until: Millis, leaseMs: Millis): void {
-    this.#lease = { until, leaseMs };
+    this.#currentLease = { until, leaseMs };
     this.#deadline = computeGuardDeadline(until, leaseMs);
     this.#checkDeadline();
   }
 
-  #watchSleep(): void {
+  #watchForSystemSleep(): void {
     const sleepDetector = new SleepDetector();
     setInterval(() => {
       const sleptMs = sleepDetector.sleptMs();
-      if (sleptMs > 0) this.#setDeadline(this.#lease.until - sleptMs, this.#lease.leaseMs);
+      if (sleptMs > 0) {
+        this.#setDeadline(this.#currentLease.until - sleptMs, this.#currentLease.leaseMs);
+      }
     }, SLEEP_CHECK_INTERVAL_MS);
   }
 
@@ -278,8 +283,9 @@ class Guard {
   }
 
   /**
-   * Keeps the launcher from handing the terminal back if another process has taken it, as a shell
-   * does when mpcomm is killed or stopped. Returns whether the terminal was taken.
+   * Kills the launcher shell, so that it can't hand the terminal back, if another process has taken
+   * the terminal. A shell takes it when mpcomm is killed or stopped. Returns whether the terminal
+   * was taken.
    */
   #yieldTerminal(table: ProcessTable): boolean {
     if (!isTerminalTaken(table, Deno.pid, this.#launcherPid)) return false;
@@ -288,8 +294,8 @@ class Guard {
   }
 
   /**
-   * Waits for mpcomm's parent to take the terminal. An interactive shell takes it just after
-   * mpcomm's death. A script never does, and needs the launcher to hand it back.
+   * Waits for mpcomm's parent to take the terminal. An interactive shell takes it just after mpcomm
+   * has died. A script never does, and relies on the launcher to hand the terminal back.
    */
   async #waitForTerminalTakeback(): Promise<void> {
     const endAt = performance.now() + TERMINAL_TAKEBACK_MS;
@@ -299,7 +305,10 @@ class Guard {
     }
   }
 
-  /** Handles the command's exit. The rest of its group must not keep running without the lock. */
+  /**
+   * Handles the command's exit. The remaining processes in its group must not keep running without
+   * the lock.
+   */
   async #onCommandExit({ code, signal }: Deno.CommandStatus): Promise<void> {
     this.#report({ type: "ended", code, signal });
     while (await this.#hasSurvivors()) {
@@ -315,8 +324,8 @@ class Guard {
     return await isGroupAlive(Deno.pid, Deno.pid);
   }
 
-  /** Forwards a signal, even if the command has created its own group. */
-  #forward(signal: Deno.Signal): void {
+  /** Forwards a signal to the command, even if the command has created its own process group. */
+  #forwardSignal(signal: Deno.Signal): void {
     if (this.#child === null) return;
     signalAndResumeGroup(Deno.pid, signal);
     const { pid } = this.#child;
@@ -326,7 +335,10 @@ class Guard {
     }).catch(() => {}); // The guard's own group has received the signal regardless.
   }
 
-  /** Handles a signal that was meant for the command, or that reports a change of its state. */
+  /**
+   * Handles a signal that was meant for the command, or that reports a change in the command's
+   * state.
+   */
   #onSignal(signal: Deno.Signal): void {
     if (this.#child === null) {
       if (signal === "SIGINT" || signal === "SIGQUIT") this.#pendingSignals.push(signal);

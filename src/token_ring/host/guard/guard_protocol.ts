@@ -5,9 +5,9 @@
  * A pipe would be simpler, but the guard shares its standard streams with the command, and Deno
  * can't keep the command from inheriting any other pipe.
  *
- * Times in messages are on the guard's clock. The guard reports its clock, and mpcomm converts. The
- * report is stale when it arrives, so the converted end of a lease is slightly early, never late,
- * however long a message took.
+ * Times in messages are on the guard's clock. The guard reports its clock, and mpcomm converts its
+ * own times to that clock. The report is stale when it arrives, so the converted expiry of a lease
+ * is slightly early and never late, however long a message took.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -23,14 +23,14 @@ export interface StartMessage {
   readonly command: string;
   readonly args: readonly string[];
   /**
-   * The user's environment variables that are valid text. The guard's own environment has passed
-   * through a shell.
+   * The user's environment variables that are valid text. They are sent because the guard's own
+   * environment has passed through a shell.
    */
   readonly env: Readonly<Record<string, string>>;
   readonly fence: number;
   /** When the lease expires. */
   readonly until: Millis;
-  /** The remaining lease when this was sent. */
+  /** The time left on the lease when this message was sent. */
   readonly leaseMs: Millis;
   /** Whether the guard's process group has the terminal. */
   readonly hasTerminal: boolean;
@@ -72,7 +72,7 @@ export type GuardReport =
   | ExitMessage;
 
 /** One end of the connection. */
-export class GuardChannel<Sent extends object, Received extends object> {
+export class GuardChannel<Outgoing extends object, Incoming extends object> {
   readonly #connection: Deno.Conn;
   readonly #writer: WritableStreamDefaultWriter<Uint8Array>;
   readonly #encoder = new TextEncoder();
@@ -86,7 +86,7 @@ export class GuardChannel<Sent extends object, Received extends object> {
   }
 
   /** Sends a message. Does nothing if the other side has exited. */
-  send(message: Sent): void {
+  send(message: Outgoing): void {
     this.#lastWrite = this.#writer.write(this.#encoder.encode(`${JSON.stringify(message)}\n`))
       .catch(() => {}); // `messages` reports the closed connection.
   }
@@ -97,14 +97,14 @@ export class GuardChannel<Sent extends object, Received extends object> {
   }
 
   /** Yields messages until either side closes. */
-  async *messages(): AsyncGenerator<Received> {
+  async *messages(): AsyncGenerator<Incoming> {
     const decoder = new TextDecoder();
     let partialLine = "";
     try {
       for await (const bytes of this.#connection.readable) {
         const lines = (partialLine + decoder.decode(bytes, { stream: true })).split("\n");
         partialLine = lines.pop()!;
-        for (const line of lines) yield JSON.parse(line) as Received;
+        for (const line of lines) yield JSON.parse(line) as Incoming;
       }
     } catch (error) {
       // A broken connection counts as closed. A line that isn't JSON is a bug.

@@ -7,24 +7,25 @@
  * async function runFor(leaseMs: number): Promise<number> {
  *   const command = await GuardedCommand.prepare({ command: "make", args: ["deploy"] });
  *   command.start({ fence: 7, remainingMs: leaseMs });
- *   return (await command.ended).code;
+ *   return (await command.exited).code;
  * }
  * ```
  *
  * The command runs under a guard process (`guard_process.ts`), and the guard and this process
  * monitor each other. If this process is killed, the guard terminates the command. If this process
- * is stopped, the guard does so before the lease expires. If the guard is killed or stopped, this
- * process terminates the command. If both are killed together, the command keeps running.
+ * is stopped, the guard terminates the command before the lease expires. If the guard is killed or
+ * stopped, this process terminates the command. If both are killed together, the command keeps
+ * running.
  *
  * If this process has a terminal to itself, the command gets the terminal, as it would from a
  * shell: Ctrl-C goes to the command, not to this process. Ctrl-Z has no effect, because the command
  * is resumed immediately. Otherwise the command runs in its own session without a terminal: Ctrl-C
- * goes to this process, which forwards it with {@linkcode GuardedCommand.signal}. A command in the
- * background of a terminal gets no input.
+ * goes to this process, which forwards it with {@linkcode GuardedCommand.signal}. If this process
+ * is a background job of a terminal, the command gets no input.
  *
- * Processes left in the command's process group are terminated with it. A process that has left the
- * group is terminated if its parent is one of the command's processes that is still running at the
- * end; a daemon is not.
+ * Processes left in the command's process group are terminated with the command. A process that has
+ * left the group is terminated only if its parent is one of the command's processes and is still
+ * running at that time, so a daemon survives.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -45,7 +46,7 @@ import { KILL_GRACE_MS } from "./guard_process.ts";
 /** How often to check whether killed processes have exited. */
 const POLL_INTERVAL_MS: Millis = 10;
 
-/** The longest wait for a killed process, which may be stuck in the kernel. */
+/** The longest wait for a killed process to exit; the process may be stuck in the kernel. */
 const EXIT_TIMEOUT_MS: Millis = 2000;
 
 /** The exit status of a killed process. */
@@ -61,11 +62,12 @@ export interface CommandLine {
 export interface CommandGrant {
   /** The fencing number; the command gets it in MPCOMM_FENCE. */
   readonly fence: number;
-  /** The remaining lease. */
+  /** The time left on the lease. */
   readonly remainingMs: Millis;
   /**
-   * The `performance.now()` that `remainingMs` is relative to; now by default. Pass the clock
-   * reading that `remainingMs` was computed from, because the process may be stopped in between.
+   * The `performance.now()` reading that `remainingMs` is relative to; by default the current time.
+   * Pass the reading that `remainingMs` was computed from, because the process may have been
+   * stopped since then.
    */
   readonly countedFrom?: Millis;
 }
@@ -76,7 +78,8 @@ export interface CommandExit {
   readonly signal: string | null;
   /**
    * What terminated the command early: "lease" if its lease was about to expire, "guard" if its
-   * guard was killed. Null if it exited by itself or on another process's signal.
+   * guard was killed. Null if the command exited by itself or because of a signal from another
+   * process.
    */
   readonly terminatedBy: "lease" | "guard" | null;
 }
@@ -89,19 +92,19 @@ export class GuardedCommand {
   /** Signals received before the command started. */
   #pendingSignals: Deno.Signal[] = [];
   #guard: GuardConnection | null;
-  /** The lease's expiry on this process's clock, and its length. */
+  /** The lease's expiry on this process's clock, and the lease's length. */
   #lease: { until: Millis; leaseMs: Millis } | null = null;
   #backupTimer: ReturnType<typeof setTimeout> | undefined;
   #isStarted = false;
   #isRunning = false;
   #wasStartSent = false;
-  #isOverdue = false;
+  #hasBackupTimerFired = false;
   #isLockLost = false;
 
   /**
-   * Finds the command and does all the slow work, so that it can start as soon as the lock is
-   * granted. If the command is to get the terminal, its guard can't start before the grant, which
-   * adds about 50 ms then.
+   * Finds the command and does all the slow work, so that the command can start as soon as the lock
+   * is granted. If the command will take over the terminal, its guard can't start before the grant,
+   * which delays the command by about 50 ms.
    *
    * @throws {CommandError} if the command doesn't exist or can't be run.
    * @throws {Error} if the guard can't be started.
@@ -117,22 +120,23 @@ export class GuardedCommand {
     this.#commandLine = commandLine;
     this.#path = path;
     this.#guard = guard;
-    this.exited.catch(() => {}); // Callers that await `ended` still get the error.
+    this.exited.catch(() => {}); // Callers that await `exited` still get the error.
   }
 
   /**
    * Resolves when the command and all its known descendants have exited.
    *
    * Rejects with a {@linkcode CommandError} if the command could not be started, and with an
-   * `Error` if its guard could not.
+   * `Error` if its guard could not be started.
    */
   get exited(): Promise<CommandExit> {
     return this.#exited.promise;
   }
 
   /**
-   * Resolves with true when the command runs or may have run. Resolves with false if the lease
-   * expired or the lock was lost before it ran, in which case it may be started again.
+   * Resolves with true when the command is running or may have run. Resolves with false if the
+   * lease expired or the lock was lost before the command ran, in which case `start` may be called
+   * again.
    */
   get launched(): Promise<boolean> {
     return this.#launched.promise;
@@ -144,17 +148,17 @@ export class GuardedCommand {
     this.#setLease(remainingMs, countedFrom);
     const exited = this.#exited;
     const launched = this.#launched;
-    this.#run(fence).then((exitReport) => {
+    this.#run(fence).then((commandExit) => {
       if (this.#neverRan) this.#reset();
       launched.resolve(this.#isStarted);
-      exited.resolve(exitReport);
+      exited.resolve(commandExit);
     }, (error) => {
       launched.resolve(true);
       exited.reject(error);
     });
   }
 
-  /** Sets the remaining lease, counted as in {@linkcode CommandGrant}. */
+  /** Sets the time left on the lease. The parameters are as in {@linkcode CommandGrant}. */
   extend(remainingMs: Millis, countedFrom: Millis = performance.now()): void {
     if (!this.#isStarted) throw new Error("The command was not started");
     this.#setLease(remainingMs, countedFrom);
@@ -172,15 +176,19 @@ export class GuardedCommand {
   }
 
   /**
-   * Handles the loss of the lock: sends SIGTERM to the command, or prevents its start. A process
-   * that was suspended receives the grant and the loss together.
+   * Handles the loss of the lock: sends SIGTERM to the command, or prevents it from starting. The
+   * latter is needed because a process that was suspended is notified of the grant and the loss at
+   * the same time.
    */
   handleLockLost(): void {
     if (this.#isRunning) this.signal("SIGTERM");
     else this.#isLockLost = true;
   }
 
-  /** Closes the guard, which terminates the command if it is running. */
+  /**
+   * Closes the connection to the guard, which then terminates the command if the command is
+   * running.
+   */
   async close(): Promise<void> {
     await this.#guard?.close();
   }
@@ -200,7 +208,10 @@ export class GuardedCommand {
     }
   }
 
-  /** Whether the command certainly never ran. If the guard was killed, that can't be determined. */
+  /**
+   * Whether it is certain that the command never ran. If the guard was killed, there is no way to
+   * know.
+   */
   get #neverRan(): boolean {
     const { pid, isTerminating } = this.#guard!;
     return !this.#wasStartSent || (pid === null && isTerminating);
@@ -213,7 +224,7 @@ export class GuardedCommand {
     this.#pendingSignals = [];
     this.#isStarted = false;
     this.#wasStartSent = false;
-    this.#isOverdue = false;
+    this.#hasBackupTimerFired = false;
     this.#isLockLost = false;
   }
 
@@ -232,7 +243,10 @@ export class GuardedCommand {
     clearTimeout(this.#backupTimer);
     const { until, leaseMs } = this.#lease!;
     const delayMs = computeGuardDeadline(until, leaseMs).backupKillAt - performance.now();
-    this.#backupTimer = setTimeout(() => this.#killOverdue(), Math.max(0, Math.floor(delayMs)));
+    this.#backupTimer = setTimeout(
+      () => this.#killOverdueCommand(),
+      Math.max(0, Math.floor(delayMs)),
+    );
   }
 
   async #run(fence: number): Promise<CommandExit> {
@@ -287,15 +301,17 @@ export class GuardedCommand {
     await waitForExit([guard.processGroup], performance.now() + EXIT_TIMEOUT_MS);
     const { code, signal } = exitReport ?? KILLED_STATUS;
     if (signal === "SIGINT" && guard.hasTerminal) await interruptOwnGroup();
-    if (isTerminating || this.#isOverdue) return { code, signal, terminatedBy: "lease" };
+    if (isTerminating || this.#hasBackupTimerFired) return { code, signal, terminatedBy: "lease" };
     return { code, signal, terminatedBy: exitReport === null ? "guard" : null };
   }
 
-  /** Terminates the command's processes in place of a killed guard. */
+  /**
+   * Terminates the command's processes when the guard has been killed and so can't terminate them.
+   */
   async #terminateAll(guard: GuardConnection): Promise<void> {
     const { until, leaseMs } = this.#lease!;
     const { killAt } = computeGuardDeadline(until, leaseMs);
-    const isUrgent = guard.isTerminating || this.#isOverdue;
+    const isUrgent = guard.isTerminating || this.#hasBackupTimerFired;
     const endAt = isUrgent ? 0 : Math.min(killAt, performance.now() + KILL_GRACE_MS);
     const groups = await listGroups(guard);
     for (const group of groups) signalAndResumeGroup(group, "SIGTERM");
@@ -303,16 +319,16 @@ export class GuardedCommand {
     for (const group of groups) signalGroup(group, "SIGKILL");
   }
 
-  /** Kills the command when the lease has nearly expired and the guard hasn't acted. */
-  async #killOverdue(): Promise<void> {
-    this.#isOverdue = true;
+  /** Kills the command when the lease has nearly expired and the guard hasn't killed it. */
+  async #killOverdueCommand(): Promise<void> {
+    this.#hasBackupTimerFired = true;
     const guard = this.#guard;
     // If the command isn't running yet, the guard won't start it this late.
     if (!this.#isRunning || guard === null) return;
-    if (guard.pid === null) await this.#awaitReport(guard);
+    if (guard.pid === null) await this.#waitForStartReport(guard);
     if (guard.isDisconnected) return;
-    // The guard dies with the command, so list the command's processes first. On a busy machine
-    // that may take longer than the lease has left.
+    // The guard is killed together with the command, so list the command's processes first. On a
+    // busy machine, listing them may take longer than the time left on the lease.
     const remainingLeaseMs = this.#lease!.until - performance.now();
     const groups = await Promise.race([listGroups(guard), pause(remainingLeaseMs / 2)]);
     for (const group of groups ?? [guard.processGroup]) signalGroup(group, "SIGKILL");
@@ -320,11 +336,11 @@ export class GuardedCommand {
 
   /**
    * Waits for the guard to report whether it started the command. If this process was suspended,
-   * the report is merely unread. But the guard itself may be stopped while the command runs, so the
-   * wait is limited: to a third of the remaining lease or, if that has expired, to the time since
-   * it did.
+   * the report has arrived but hasn't been read yet. However, the guard itself may be stopped while
+   * the command runs, so the wait is limited: to a third of the time left on the lease or, if the
+   * lease has expired, to the time since its expiry (at most `KILL_GRACE_MS`).
    */
-  async #awaitReport(guard: GuardConnection): Promise<void> {
+  async #waitForStartReport(guard: GuardConnection): Promise<void> {
     const remainingLeaseMs = this.#lease!.until - performance.now();
     const waitMs = remainingLeaseMs > 0
       ? remainingLeaseMs / 3
@@ -354,7 +370,8 @@ async function waitForExit(groups: Iterable<number>, endAt: Millis): Promise<voi
 
 /**
  * Forwards a Ctrl-C that killed the command to this process's group. A script that runs mpcomm
- * didn't have the terminal at that moment, and would otherwise continue with its next line.
+ * missed the Ctrl-C, because the command had the terminal, and would otherwise continue with its
+ * next line.
  */
 async function interruptOwnGroup(): Promise<void> {
   const group = (await listProcesses()).get(Deno.pid)?.group ?? Deno.pid;
