@@ -41,8 +41,8 @@ export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
 interface Tally {
   readonly counts: Record<Verdict, number>;
   /**
-   * The run to show: the first wrong one, or else the first right one, or else the first
-   * inconclusive one.
+   * The run to show: the first wrong run, or else the first right run, or else the first
+   * inconclusive run.
    */
   representative: CheckedRun | null;
 }
@@ -62,22 +62,22 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   await checkCommandExists(test.command[0]);
   if (report !== undefined) await checkOutputFile(report);
   let isSingleRun = runs === 1;
-  const run = createRunner(await loadTestTopology(test, (text) => terminal.warn(text)), {
+  const runner = createRunner(await loadTestTopology(test, (text) => terminal.warn(text)), {
     isTranscribed: report !== undefined,
     createListener: options.trace ? (timeOf) => createTracer(terminal, timeOf) : undefined,
     onProgress: (phase, record) => isSingleRun && terminal.progress(describePhase(phase, record)),
   });
   using signals = catchSignals({ terminal });
   void waitForEndOfLabInput().then(() => signals.interrupt()); // Only happens under --grade.
-  using limit = startTimeLimit(test.maxTimeMs);
-  const stop = AbortSignal.any([signals.stop, limit.signal]);
-  const seeds = runs === 1 ? `seed ${seed}` : `up to ${runs} seeds from ${seed} on`;
+  using timeLimit = startTimeLimit(test.maxTimeMs);
+  const stop = AbortSignal.any([signals.stop, timeLimit.signal]);
+  const seedsText = runs === 1 ? `seed ${seed}` : `up to ${runs} seeds from ${seed} on`;
   terminal.print(
     `Testing ${escapeControls(commandLine(test.command))} with ${describeClaim(test)}: ` +
-      `${describeSize(test)}, ${seeds}.`,
+      `${describeSize(test)}, ${seedsText}.`,
   );
 
-  const { counts, representative } = await trySeeds(test, run, jobs, stop, terminal);
+  const { counts, representative } = await trySeeds(test, runner, jobs, stop, terminal);
   const completedRuns = counts.right + counts.wrong + counts.inconclusive;
   const isInterrupted = counts.wrong === 0 && completedRuns < runs;
   const verdict = isInterrupted ? "inconclusive" : representative!.verdict;
@@ -97,7 +97,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   let shrunk: ShrinkResult | null = null;
   if (verdict === "wrong" && options.runs !== undefined && !options.noShrink) {
     isSingleRun = false;
-    shrunk = await shrinkAndPrint(representative!, run, jobs, stop, terminal);
+    shrunk = await shrinkAndPrint(representative!, runner, jobs, stop, terminal);
   }
   terminal.event({
     event: "verdict",
@@ -116,11 +116,13 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
       failures: shrunk.failures,
     },
   });
-  const reported = shrunk?.smallest ?? representative;
-  if (report !== undefined && reported !== null) {
+  const reportedRun = shrunk?.smallest ?? representative;
+  if (report !== undefined && reportedRun !== null) {
     const { buildTestReport } = await import("./test_report.ts");
-    const summary = `${capitalize(reported.verdict)}: ${describeVerdict(reported, counts)[0]}`;
-    await writeReport(report, await buildTestReport(reported, [summary], report), terminal);
+    const summary = `${capitalize(reportedRun.verdict)}: ${
+      describeVerdict(reportedRun, counts)[0]
+    }`;
+    await writeReport(report, await buildTestReport(reportedRun, [summary], report), terminal);
   }
   return signals.exitCode(EXIT_CODES[verdict]);
 }
@@ -148,7 +150,7 @@ function startTimeLimit(ms: number | undefined): Disposable & { readonly signal:
 
 async function trySeeds(
   test: TestSpec & { readonly seed: number },
-  run: Runner,
+  runner: Runner,
   jobs: number,
   stop: AbortSignal,
   terminal: Terminal,
@@ -167,7 +169,7 @@ async function trySeeds(
   };
   showProgress();
   await findInParallel(Array(runs).keys(), jobs, stop, async (seedOffset, stop) => {
-    const checkedRun = await run(withSeed(test, (test.seed + seedOffset) % 2 ** 32), stop);
+    const checkedRun = await runner(withSeed(test, (test.seed + seedOffset) % 2 ** 32), stop);
     if (checkedRun === null) return null;
     if (terminal.json) terminal.event(testRunEvent(checkedRun));
     tally.counts[checkedRun.verdict]++;
@@ -221,7 +223,7 @@ function describeInterruption(
   return `${reason} after ${completedRuns} of ${plural(runs, "run")}.`;
 }
 
-/** Returns the lines that follow the verdict word. */
+/** Returns the lines that are printed after "Right:", "Wrong:" or "Inconclusive:". */
 function describeVerdict(
   representative: CheckedRun,
   { right, inconclusive }: Tally["counts"],
@@ -231,11 +233,11 @@ function describeVerdict(
     { property },
   ) => property)
     .filter((property) => property !== "protocol" && property !== "availability");
-  const runs = right + inconclusive === 1 ? "this run" : plural(right, "run");
+  const runsText = right + inconclusive === 1 ? "this run" : plural(right, "run");
   const inconclusiveNote = inconclusive === 0
     ? ""
     : `; ${inconclusive} more ${inconclusive === 1 ? "was" : "were"} inconclusive`;
-  return [`${nameList(satisfied)} held in ${runs}${inconclusiveNote}.`];
+  return [`${nameList(satisfied)} held in ${runsText}${inconclusiveNote}.`];
 }
 
 function describeHowToRepeat(test: TestSpec): string {
@@ -246,7 +248,7 @@ function describeHowToRepeat(test: TestSpec): string {
 
 async function shrinkAndPrint(
   failedRun: CheckedRun,
-  run: Runner,
+  runner: Runner,
   jobs: number,
   stop: AbortSignal,
   terminal: Terminal,
@@ -255,7 +257,7 @@ async function shrinkAndPrint(
   if (failedRun.record.requests.length === 0) return null;
   terminal.print("\nLooking for a smaller run that also fails; Ctrl-C stops the search.");
   const shrunk = await shrink(failedRun, {
-    run,
+    run: runner,
     jobs,
     stop,
     onProgress: (test, runs) =>

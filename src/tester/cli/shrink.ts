@@ -1,8 +1,8 @@
 /**
- * Shrinks a failing run for as long as it fails in the same way.
+ * Shrinks a failing run step by step, as long as the smaller run fails in the same way.
  *
- * Real processes are nondeterministic. So a smaller run counts only if it fails twice, and the
- * smallest is repeated to show the user how reliably it fails.
+ * Real processes are nondeterministic, so a smaller run counts only if it fails twice. The smallest
+ * run is then repeated, to show the user how reliably it fails.
  */
 
 import { pause } from "../../os/pause.ts";
@@ -26,8 +26,8 @@ export interface ShrinkResult {
   /** The number of runs that the search took. */
   readonly runs: number;
   /**
-   * How often the smallest run was repeated, and how often it failed again; 0 if the repeats didn't
-   * confirm it.
+   * How many times the smallest run was repeated, and how many of the repeats failed. Both are 0 if
+   * the repeats didn't confirm the failure.
    */
   readonly repeats: number;
   readonly failures: number;
@@ -35,47 +35,56 @@ export interface ShrinkResult {
 
 const SEARCH_TIMEOUT_MS = 60_000;
 /**
- * The smallest run must fail in half of `REPEATS` runs. Otherwise larger ones are tried, up to
- * `MAX_CANDIDATES` in all.
+ * The smallest run must fail in at least half of `REPEATS` repeats. Otherwise the next larger runs
+ * are tried, up to `MAX_CANDIDATES` runs in total.
  */
 const REPEATS = 4;
 const MAX_CANDIDATES = 3;
 
 /**
- * Nodes that never converge would use up all of `--settle` in each run, so the search first allows
- * only this much. The repeats show whether that was misleading.
+ * The settle time that the search tries first, because nodes that never converge would use up all
+ * of `--settle` in each run. The repeats use the full `--settle`, so they show whether the shorter
+ * time caused the failure.
  */
 const QUICK_SETTLE_MS = 1000;
 
-/** Shrinks a run. Returns null if no smaller one fails. */
+/** Shrinks a run. Returns null if no smaller run fails. */
 export async function shrink(
   failedRun: CheckedRun,
   options: ShrinkOptions,
 ): Promise<ShrinkResult | null> {
   const { jobs, stop, onProgress } = options;
   const { settleMs } = failedRun.test;
-  let runs = 0;
+  let runCount = 0;
   let smallerRuns: CheckedRun[] = [];
-  const runIfFailing: Runner = async (test, stop) => {
+  const reproduceFailure: Runner = async (test, stop) => {
     const run = await options.run(test, stop);
-    if (run !== null) onProgress((smallerRuns.at(-1) ?? failedRun).test, ++runs);
+    if (run !== null) onProgress((smallerRuns.at(-1) ?? failedRun).test, ++runCount);
     return run !== null && failureSignature(run) === failureSignature(failedRun) ? run : null;
   };
-  const isSlow = failedRun.reason!.mayResolve && (settleMs ?? DEFAULTS.settleMs) > QUICK_SETTLE_MS;
-  for (const searchSettleMs of isSlow ? [QUICK_SETTLE_MS, settleMs] : [settleMs]) {
+  const triesQuickSettle = failedRun.reason!.mayResolve &&
+    (settleMs ?? DEFAULTS.settleMs) > QUICK_SETTLE_MS;
+  for (const searchSettleMs of triesQuickSettle ? [QUICK_SETTLE_MS, settleMs] : [settleMs]) {
     const start = { ...failedRun, test: { ...failedRun.test, settleMs: searchSettleMs } };
     smallerRuns = [];
-    for await (const smaller of search(start, runIfFailing, jobs, stop)) smallerRuns.push(smaller);
+    for await (const smaller of search(start, reproduceFailure, jobs, stop)) {
+      smallerRuns.push(smaller);
+    }
     if (smallerRuns.length === 0) return null;
     for (const { test } of smallerRuns.toReversed().slice(0, MAX_CANDIDATES)) {
-      const failures = await repeat({ ...test, settleMs }, runIfFailing, jobs, stop);
+      const failures = await repeat({ ...test, settleMs }, reproduceFailure, jobs, stop);
       if (2 * failures.length >= REPEATS && !stop.aborted) {
-        return { smallest: failures[0]!, runs, repeats: REPEATS, failures: failures.length };
+        return {
+          smallest: failures[0]!,
+          runs: runCount,
+          repeats: REPEATS,
+          failures: failures.length,
+        };
       }
     }
     // This result is unconfirmed, so return it only if the search used the full `--settle`.
     if (searchSettleMs === settleMs) {
-      return { smallest: smallerRuns.at(-1)!, runs, repeats: 0, failures: 0 };
+      return { smallest: smallerRuns.at(-1)!, runs: runCount, repeats: 0, failures: 0 };
     }
   }
   return null;
@@ -84,13 +93,13 @@ export async function shrink(
 /** Repeats a test and returns the runs that failed. */
 async function repeat(
   test: SeededTest,
-  runIfFailing: Runner,
+  reproduceFailure: Runner,
   jobs: number,
   stop: AbortSignal,
 ): Promise<CheckedRun[]> {
   const failures: CheckedRun[] = [];
   await findInParallel(Array(REPEATS).keys(), jobs, stop, async (_, stop) => {
-    const run = await runIfFailing(test, stop);
+    const run = await reproduceFailure(test, stop);
     if (run !== null) failures.push(run);
     return null;
   });
@@ -102,10 +111,10 @@ function failureSignature({ verdict, reason, record }: CheckedRun): string {
   return `${verdict} ${reason?.property} ${record.nodeError?.kind}`;
 }
 
-/** Yields ever smaller runs that fail. */
+/** Yields failing runs, each smaller than the previous one. */
 async function* search(
   start: CheckedRun,
-  runIfFailing: Runner,
+  reproduceFailure: Runner,
   jobs: number,
   stop: AbortSignal,
 ): AsyncGenerator<CheckedRun> {
@@ -114,8 +123,7 @@ async function* search(
     searchTimeout.abort()
   );
   /**
-   * The tests that passed, and the changes that produced them. Those changes are tried last from
-   * then on.
+   * The tests that passed, and the changes that produced them. Later steps try those changes last.
    */
   const passedTests = new Set<string>();
   const ineffectiveChanges = new Set<string>();
@@ -132,7 +140,7 @@ async function* search(
         jobs,
         searchTimeout.signal,
         async ([change, test], stop) => {
-          const failure = await runIfFailing(test, stop) && await runIfFailing(test, stop);
+          const failure = await reproduceFailure(test, stop) && await reproduceFailure(test, stop);
           if (failure !== null || stop.aborted) return failure;
           passedTests.add(testKey(test));
           ineffectiveChanges.add(change);

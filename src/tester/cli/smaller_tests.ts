@@ -25,11 +25,11 @@ const FEW_NODES = 5;
  * Returns smaller tests, keyed by the name of their change, with the most aggressive changes first.
  */
 export function generateSmallerTests(
-  run: SeededTest,
+  failedTest: SeededTest,
   failure: FailureLocation,
 ): Map<string, SeededTest> {
-  const { nodes, rate, timeMs } = resolveTestSize(run);
-  const test = { ...run, timeMs };
+  const { nodes, rate, timeMs } = resolveTestSize(failedTest);
+  const test = { ...failedTest, timeMs };
   const tests = new Map<string, SeededTest>();
   const addCandidate = (name: string, isSmaller: boolean, change: Partial<SeededTest>) => {
     if (isSmaller && isValidTest({ ...test, ...change })) tests.set(name, { ...test, ...change });
@@ -44,17 +44,17 @@ export function generateSmallerTests(
       link: test.link?.delayMs ? { delayMs: test.link.delayMs } : undefined,
     },
   );
-  const leadMs = firstFaultAt(test) - Math.ceil((timeMs - firstFaultAt(test)) / 2);
-  addCandidate("faults sooner", leadMs > 0.1 * timeMs, mapTimes(test, (ms) => ms - leadMs));
+  const shiftMs = firstFaultAt(test) - Math.ceil((timeMs - firstFaultAt(test)) / 2);
+  addCandidate("faults sooner", shiftMs > 0.1 * timeMs, mapTimes(test, (ms) => ms - shiftMs));
   // Remove crashing nodes first, and the nodes that show the violation last.
-  const crashes = (node: number) => Number(test.crashes.some(({ process }) => process === node));
-  const allNodes = [...Array(nodes).keys()].sort((a, b) => crashes(a) - crashes(b));
-  const ranked = [...new Set([...failure.nodes, ...allNodes])];
+  const crashRank = (node: number) => Number(test.crashes.some(({ process }) => process === node));
+  const nodesCrashingLast = [...Array(nodes).keys()].sort((a, b) => crashRank(a) - crashRank(b));
+  const nodesByImportance = [...new Set([...failure.nodes, ...nodesCrashingLast])];
   for (const count of new Set([1, 2, 3, Math.ceil(nodes / 2), nodes - 1])) {
     addCandidate(
       `${count} nodes`,
       count > 0 && count < nodes,
-      restrictTo(test, ranked.slice(0, count)),
+      restrictTo(test, nodesByImportance.slice(0, count)),
     );
   }
   for (const factor of [8, 2]) {
@@ -77,11 +77,11 @@ export function generateSmallerTests(
   // Tried late, because fixed delays make a run more reproducible.
   addCandidate("no regions", test.topology !== undefined, { topology: undefined });
   for (const [name, plan] of withoutOneFault(test)) addCandidate(name, true, plan);
-  for (const node of nodes <= FEW_NODES ? allNodes : []) {
+  for (const node of nodes <= FEW_NODES ? nodesCrashingLast : []) {
     addCandidate(
       `no node ${node}`,
       nodes > 1,
-      restrictTo(test, allNodes.filter((other) => other !== node)),
+      restrictTo(test, nodesCrashingLast.filter((other) => other !== node)),
     );
   }
   addCandidate("default clients", test.clients !== undefined && test.clients > 2 * nodes, {
@@ -100,7 +100,7 @@ function isValidTest(test: SeededTest): boolean {
   return true;
 }
 
-/** Truncates the run at a time. Later restarts are moved to that time. */
+/** Ends the run at `timeMs`. Restarts that were planned for later are moved to `timeMs`. */
 function truncate(
   { crashes, restarts, stops, cuts }: FaultPlan,
   timeMs: Millis,
@@ -133,28 +133,28 @@ function firstFaultAt({ crashes, stops, cuts }: FaultPlan): Millis {
   return times.length === 0 ? NaN : Math.min(...times);
 }
 
-/** Maps the run's end and the times of its faults. */
+/** Applies a function to the run's end time and to the times of its faults. */
 function mapTimes(
   test: SeededTest & { timeMs: Millis },
-  scale: (ms: Millis) => Millis,
+  mapTime: (ms: Millis) => Millis,
 ): Partial<SeededTest> {
-  const moments = (faults: FaultPlan["crashes"]) =>
-    faults.map((fault) => ({ ...fault, atMs: scale(fault.atMs) }));
-  const intervals = <Interval extends { fromMs: Millis; untilMs: Millis }>(
+  const mapPointFaults = (faults: FaultPlan["crashes"]) =>
+    faults.map((fault) => ({ ...fault, atMs: mapTime(fault.atMs) }));
+  const mapIntervalFaults = <Interval extends { fromMs: Millis; untilMs: Millis }>(
     faults: readonly Interval[],
   ) =>
     faults.map((fault) => ({
       ...fault,
-      fromMs: scale(fault.fromMs),
-      untilMs: scale(fault.untilMs),
+      fromMs: mapTime(fault.fromMs),
+      untilMs: mapTime(fault.untilMs),
     }))
       .filter(({ fromMs, untilMs }) => fromMs < untilMs);
   return {
-    timeMs: scale(test.timeMs),
-    stops: intervals(test.stops),
-    cuts: intervals(test.cuts),
-    crashes: moments(test.crashes),
-    restarts: moments(test.restarts),
+    timeMs: mapTime(test.timeMs),
+    stops: mapIntervalFaults(test.stops),
+    cuts: mapIntervalFaults(test.cuts),
+    crashes: mapPointFaults(test.crashes),
+    restarts: mapPointFaults(test.restarts),
   };
 }
 

@@ -18,7 +18,7 @@ export const command: Command<TestOptions> = {
     "A node reads one JSON object per line from stdin, prints its messages to stdout in the same " +
     "format, and flushes them. Everything else goes to stderr. The first message gives the node " +
     "its name:",
-    // The spaces let the help wrap these lines.
+    // The spaces in this JSON let the help formatter wrap it.
     '{"src": "c0", "dest": "n0", "body": {"type": "init", "msg_id": 1, "node_id": "n0", ' +
     '"node_ids": ["n0", "n1"]}}',
     '{"src": "n0", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1}}',

@@ -1,8 +1,8 @@
 /**
  * The options of `mpcomm test`, their defaults, and their conversion back to arguments.
  *
- * No parser has a default, so that a roster can add to the command line's options, and so that the
- * command that repeats a run names only the relevant ones.
+ * The parsers have no default values. This lets a roster (the `--grade` file) add options to those
+ * on the command line, and lets the command that repeats a run list only the relevant options.
  */
 
 import { merge, object } from "@optique/core/constructs";
@@ -60,8 +60,8 @@ export const ECHO_DEFAULTS = { nodes: 1, timeMs: 300, availability: 1 } as const
 const OPTION_PARSERS = {
   nodes: ["--nodes", wholeNumber("N", { min: 1, max: MAX_NODES })],
   clients: ["--clients", wholeNumber("N", { min: 1, max: MAX_CLIENTS })],
-  rate: ["--rate", requestRate()],
-  timeMs: ["--time", loadTime()],
+  rate: ["--rate", requestRateParser()],
+  timeMs: ["--time", loadDurationParser()],
   neighbours: [
     "--neighbours",
     word({ metavar: "SHAPE", noun: "shape of neighbours", keywords: NEIGHBOURHOODS }),
@@ -240,7 +240,7 @@ export type TestOptions = InferValue<typeof testParser>;
 
 const EXAMPLE = "as in 'mpcomm test echo -- python3 echo.py'";
 
-/** What to write instead of Maelstrom's options and other likely guesses. */
+/** Hints for options that this command doesn't have: Maelstrom's, and other likely guesses. */
 export const FOREIGN_OPTIONS: Readonly<Record<string, string>> = {
   "-w": `the workload comes first, ${EXAMPLE}`,
   "--workload": `the workload comes first, ${EXAMPLE}`,
@@ -316,7 +316,7 @@ function withSynonym<T>(
 }
 
 /** Parses `100`, as in Maelstrom, or `100/s`. */
-function requestRate(): ValueParser<"sync", number> {
+function requestRateParser(): ValueParser<"sync", number> {
   return valueParser({
     metavar: "RATE",
     example: "1",
@@ -330,7 +330,7 @@ function requestRate(): ValueParser<"sync", number> {
 }
 
 /** Parses a duration, or plain seconds as in Maelstrom. */
-function loadTime(): ValueParser<"sync", number> {
+function loadDurationParser(): ValueParser<"sync", number> {
   return valueParser({
     metavar: "DURATION",
     example: "1s",

@@ -68,7 +68,10 @@ export function testRunEvent(run: CheckedRun): Readonly<Record<string, unknown>>
   };
 }
 
-/** Returns the event fields that explain why a run didn't pass. They are null if it did. */
+/**
+ * Returns the JSON event fields that explain why a run didn't pass. They are null if the run
+ * passed.
+ */
 export function reasonFields(run: CheckedRun | null) {
   const { property = null, sentence = null, advice = null, witness = null } = run?.reason ?? {};
   return {
@@ -155,7 +158,10 @@ function withFullStop(sentence: string): string {
   return sentence.endsWith("?") ? sentence : `${sentence}.`;
 }
 
-/** Prints each message when it arrives or is dropped, and each line of stderr. */
+/**
+ * Creates a listener that prints each message when it arrives or is dropped, and each line of
+ * stderr.
+ */
 export function createTracer(
   terminal: Terminal,
   toRunTime: (at: number) => number | null,

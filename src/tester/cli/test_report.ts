@@ -17,7 +17,7 @@ import { buildTestRunReport } from "../report/test_run_report.ts";
 import type { CheckedRun } from "./checked_run.ts";
 import { describeSize, stderrLines, summarizeRun, testCommandLine } from "./test_output.ts";
 
-/** Builds the report. `verdictText` is the verdict, in sentences. */
+/** Builds the report. `verdictText` holds the sentences that state the verdict. */
 export async function buildTestReport(
   run: CheckedRun,
   verdictText: readonly string[],
@@ -69,7 +69,8 @@ async function buildDeliveryReport(
   );
   return {
     ...report,
-    // This isn't one of mpcomm's orders, so the program's claims count as its promises.
+    // The program doesn't use one of mpcomm's orders, so its claims are shown as the promised
+    // properties.
     summary: { ...summary, order: "Multicasts and deliveries", promised: requiredProperties },
     verdicts: report.verdicts.map(({ isRequired = false, ...verdict }) => (
       { ...verdict, isPromised: isRequired }

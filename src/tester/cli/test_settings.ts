@@ -30,7 +30,7 @@ export interface SeededTest extends TestSpec {
   readonly seed: number;
 }
 
-/** Random stream ids. They follow those that `TestRun` uses itself. */
+/** The ids of the random streams. They come after the ids that `TestRun` uses. */
 const Stream = { links: 10, faults: 11 } as const;
 
 /** How long clients continue after the last planned fault, unless `--time` is given. */
@@ -65,9 +65,10 @@ export function resolveTestSize(
 ): { nodes: number; clients: number; rate: number; timeMs: Millis } {
   const defaults = test.workload === "echo" ? ECHO_DEFAULTS : DEFAULTS;
   const { nodes = defaults.nodes, clients = DEFAULTS.clientsPerNode * nodes } = test;
-  const plannedMs = planEndMs(test);
-  const { timeMs = plannedMs < defaults.timeMs ? defaults.timeMs : plannedMs + AFTER_FAULTS_MS } =
-    test;
+  const faultsEndMs = planEndMs(test);
+  const {
+    timeMs = faultsEndMs < defaults.timeMs ? defaults.timeMs : faultsEndMs + AFTER_FAULTS_MS,
+  } = test;
   return { nodes, clients, rate: test.rate ?? DEFAULTS.rate, timeMs };
 }
 
@@ -80,8 +81,8 @@ function planEndMs({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
 export function checkTest(test: TestSpec): void {
   const { workload, faults } = test;
   const { nodes, clients, rate, timeMs } = resolveTestSize(test);
-  const reject = (text: string) => {
-    throw new UsageError(text);
+  const reject = (message: string) => {
+    throw new UsageError(message);
   };
   for (const field of inapplicableFlags(test, workload)) {
     reject(
@@ -134,7 +135,7 @@ export async function loadTestTopology(
   }
 }
 
-/** Returns the run of a test for one seed. */
+/** Returns the test for one seed, with its random faults generated. */
 export function withSeed(test: TestSpec, seed: number): SeededTest {
   const run = { ...test, seed, runs: undefined, maxTimeMs: undefined, faults: undefined };
   if (test.faults === undefined) return run;

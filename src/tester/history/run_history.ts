@@ -19,26 +19,29 @@ export interface StderrLine {
 }
 
 /**
- * The messages and stderr that were kept for the report. Times have the same origin as in the
- * record.
+ * The messages and stderr lines that were kept for the report. Times have the same origin as in the
+ * `RunRecord`.
  */
 export interface TranscriptData {
   /** In the order in which they arrived or were dropped. */
   readonly flights: readonly Flight[];
   readonly stderrLines: readonly StderrLine[];
-  /** Whether everything fitted within the limits. */
+  /** Whether all messages and stderr lines were kept, because no size limit was reached. */
   readonly isComplete: boolean;
 }
 
 /** The verdict on one property. */
 export interface Finding {
   readonly property: string;
-  /** `description`, `sentence` and `advice` are sentences without a full stop. */
+  /** What the property requires. This text, `sentence` and `advice` have no final full stop. */
   readonly description: string;
   /** Whether a violation fails the test. */
   readonly isPromised: boolean;
   readonly outcome: "holds" | "violated" | "inconclusive";
-  /** How the property was violated, or why the result is inconclusive; null if it holds. */
+  /**
+   * How the property was violated, or why the result is inconclusive; null if the property holds.
+   * The field name is part of the JSON output.
+   */
   readonly sentence: string | null;
   /** The likely cause, or what to do. */
   readonly advice: string | null;
@@ -92,7 +95,7 @@ export function injectedFaults(record: RunRecord): FaultSpan[] {
       links: linksBetween(cut.parts),
     })),
   ];
-  // Without any request, the run may never have reached its faults.
+  // A run that failed before its first request may never have injected its faults.
   if (requests.length === 0 && record.nodeError !== null) return [];
   return faults.filter(({ at }) => at <= endedAt).sort((a, b) => a.at - b.at);
 }

@@ -1,4 +1,4 @@
-/** One copy of the program under test: its process, its three streams, and their errors. */
+/** One copy of the program under test: its process, its standard streams, and error detection. */
 
 import type { Buffer } from "node:buffer";
 import { spawn } from "node:child_process";
@@ -28,24 +28,25 @@ interface NodeChild {
   on(event: "close", listener: () => void): unknown;
 }
 
-let mustInherit: boolean | undefined;
+let mustInheritEnvironment: boolean | undefined;
 
 /**
  * Spawns a program in a new session, with `extraEnv` added to the user's environment.
  *
- * This uses `node:child_process`, whose pipes have a round trip of 35 µs, against 60 µs for
- * `Deno.Command`. But that module passes only text, and a variable that isn't UTF-8 can only be
- * inherited. If there is such a variable, `Deno.Command` spawns the process instead.
+ * This uses `node:child_process`, whose pipes have a round trip of 35 µs, compared with 60 µs for
+ * `Deno.Command`. However, `node:child_process` passes environment variables only as text, and a
+ * variable that isn't UTF-8 can only be inherited. If there is such a variable, `Deno.Command`
+ * spawns the process instead.
  */
 function spawnNode(command: string, args: string[], extraEnv: Variables): NodeChild {
-  mustInherit ??= binaryVariables().length > 0;
-  if (mustInherit) return new InheritingChild(command, args, extraEnv);
+  mustInheritEnvironment ??= binaryVariables().length > 0;
+  if (mustInheritEnvironment) return new DenoChildAdapter(command, args, extraEnv);
   const env = { ...userEnvironment(), ...extraEnv };
   return startNodeChild(() => spawn(command, args, { detached: true, env }));
 }
 
 /** Adapts a child of `Deno.Command` to the streams and events of `node:child_process`. */
-class InheritingChild extends EventEmitter implements NodeChild {
+class DenoChildAdapter extends EventEmitter implements NodeChild {
   readonly pid: number | undefined;
   readonly stdin: Writable;
   readonly stdout: Readable;
@@ -102,7 +103,7 @@ export interface NodeListener {
   onMessages(node: number, messages: readonly Message[]): void;
   onStderr(node: number, bytes: Buffer): void;
   onNodeError(error: NodeError): void;
-  /** Reports an error that isn't the program's fault. */
+  /** Reports an error that wasn't caused by the program under test. */
   onFailure(error: Error): void;
 }
 
@@ -134,7 +135,10 @@ export class NodeProcess {
   /** Whether to ignore all further output and errors. */
   #isFinished = false;
   #isPaused = false;
-  /** The unterminated output at the last inspection, and when it last changed. */
+  /**
+   * The line count and the length of the unterminated output at the last inspection, and when
+   * either last changed.
+   */
   #unterminated = { lines: -1, length: 0, since: 0 };
 
   /** Spawns the process. */
@@ -161,7 +165,7 @@ export class NodeProcess {
     child.on("close", () => this.#closed.resolve());
     if (this.#tree === null) return;
     child.stdin.on("error", () => {}); // The process exited or closed its input, which is detected elsewhere.
-    child.stdout.setEncoding("utf8").on("data", (text: string) => this.#parsed(text));
+    child.stdout.setEncoding("utf8").on("data", (text: string) => this.#handleStdout(text));
     child.stderr.on("data", (bytes: Buffer) => listener.onStderr(node, bytes));
   }
 
@@ -191,7 +195,7 @@ export class NodeProcess {
     this.#signal(isPaused ? "SIGSTOP" : "SIGCONT");
   }
 
-  /** Kills the process and its children. Only its stderr is still read. */
+  /** Kills the process and its children. From then on, only its stderr is read. */
   kill(): void {
     if (this.#tree?.groups.size === 0) return;
     this.#isFinished = true;
@@ -214,7 +218,7 @@ export class NodeProcess {
     for (const stream of [stdin, stdout, stderr]) stream.destroy();
   }
 
-  /** Checks for errors that only show over time: memory use, and a missing newline. */
+  /** Checks for errors that only appear over time: excessive memory use, and a missing newline. */
   inspect(now: Millis): void {
     const { memoryBytes } = this.#program;
     if ((this.#tree?.residentBytes ?? 0) > memoryBytes) {
@@ -241,8 +245,8 @@ export class NodeProcess {
   }
 
   /**
-   * Diagnoses a silent node by closing its input: a program that then exits flushes its buffered
-   * output. Returns null if that reveals nothing.
+   * Diagnoses a node that doesn't reply, by closing its stdin: if the program then exits, it
+   * flushes its buffered output. Returns null if no reply appears.
    */
   async explainSilence({ sentence }: NodeError): Promise<Diagnostic | null> {
     this.#isFinished = true;
@@ -280,7 +284,7 @@ export class NodeProcess {
     };
   }
 
-  #parsed(text: string): void {
+  #handleStdout(text: string): void {
     if (this.#isFinished) return;
     const messages: Message[] = [];
     let diagnostic: Diagnostic | null = null;
@@ -299,7 +303,7 @@ export class NodeProcess {
 
   async #onExit(code: number | null, signal: string | null): Promise<void> {
     if (this.#isFinished) return;
-    // Its children may hold its streams open.
+    // The children of the exited process may be holding its streams open.
     this.#signal("SIGKILL");
     await waitAtMost(DRAIN_TIMEOUT_MS, this.#closed.promise);
     const exitText = signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
@@ -329,7 +333,7 @@ export class NodeProcess {
   }
 }
 
-/** Whether a text consists of complete messages, with only newlines missing. */
+/** Whether a text consists of complete messages that are only missing their newlines. */
 function isCompleteMessage(text: string): boolean {
   const trimmed = text.trim().replace(/(?:\\n|\/n)$/, "");
   if (!trimmed.endsWith("}")) return false;

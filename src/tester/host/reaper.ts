@@ -1,13 +1,13 @@
 /**
- * The reaper is a shell that makes sure that a test run leaves no processes or files behind.
+ * The reaper is a shell process that ensures that a test run leaves no processes or files behind.
  *
- * Each node has its own session, so that it can be killed with its children. Nothing would then
- * stop the nodes if mpcomm itself were killed, so the reaper kills them when its stdin closes, for
- * whatever reason. On Linux it also finds daemons that have left their parent and process group, by
- * an environment variable with their node's tag.
+ * Each node has its own session, so that it can be killed together with its children. As a result,
+ * the nodes would keep running if mpcomm itself were killed, so the reaper kills them when its
+ * stdin closes for any reason. On Linux, the reaper also finds daemons that have left their parent
+ * and process group: their environment still contains their node's tag.
  *
- * The reaper also lists the machine's processes, because spawning a process for that would block
- * the network for milliseconds.
+ * The reaper also lists the machine's processes, because spawning a process from mpcomm for that
+ * purpose would block the emulated network for milliseconds.
  */
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";
@@ -49,7 +49,7 @@ rm -rf "$1"
 /** A node's process and all its descendants. */
 export interface ProcessTree {
   readonly tag: string;
-  /** Process groups. */
+  /** The ids of the tree's process groups. */
   readonly groups: Set<number>;
   residentBytes: number;
 }
@@ -66,8 +66,8 @@ export class Reaper implements AsyncDisposable {
   #listOutput = "";
   #isListing = false;
 
-  /** @param onList Called after the process trees have been updated. */
-  constructor(onList: () => void) {
+  /** @param onUpdate Called after the process trees have been updated. */
+  constructor(onUpdate: () => void) {
     this.folder = makeTemporaryFolder("mpcomm-nodes-");
     const args = ["-c", SCRIPT, "mpcomm-reaper", this.folder, this.#id];
     this.#shell = startNodeChild(() =>
@@ -80,8 +80,8 @@ export class Reaper implements AsyncDisposable {
       if (rest === undefined) return;
       this.#listOutput = "";
       this.#isListing = false;
-      this.#update(parseProcesses(list!, Number(pageBytes)));
-      onList();
+      this.#updateTrees(parseProcesses(list!, Number(pageBytes)));
+      onUpdate();
     });
   }
 
@@ -98,7 +98,7 @@ export class Reaper implements AsyncDisposable {
     return tree;
   }
 
-  /** Stops tracking a killed tree, because its ids may be reused. */
+  /** Stops tracking a killed tree, because the system may reuse its process group ids. */
   release(group: number): void {
     if (this.#trees.delete(group)) this.#sendGroups();
   }
@@ -120,10 +120,10 @@ export class Reaper implements AsyncDisposable {
     await this.#exited;
   }
 
-  #update(table: ProcessTable): void {
-    const owners = new Map<number, ProcessTree>();
+  #updateTrees(table: ProcessTable): void {
+    const treesByGroup = new Map<number, ProcessTree>();
     for (const [rootGroup, tree] of this.#trees) {
-      for (const group of tree.groups) owners.set(group, tree);
+      for (const group of tree.groups) treesByGroup.set(group, tree);
       tree.groups.clear();
       tree.groups.add(rootGroup);
       tree.residentBytes = 0;
@@ -136,7 +136,7 @@ export class Reaper implements AsyncDisposable {
         ancestor !== undefined && steps < table.size && !tree;
         steps++
       ) {
-        tree = owners.get(ancestor.group);
+        tree = treesByGroup.get(ancestor.group);
         ancestor = table.get(ancestor.parent)!;
       }
       if (tree === undefined) continue;
@@ -148,7 +148,8 @@ export class Reaper implements AsyncDisposable {
 
   #sendGroups(): void {
     const groups = [...this.#trees.values()].flatMap(({ groups }) => [...groups]);
-    // For `kill`, 0 and 1 would mean the reaper's own group and all processes.
+    // Skip 0 and 1: for `kill`, they would mean the reaper's own group and all processes,
+    // respectively.
     const line = `groups ${groups.filter((group) => group > 1).join(" ")}\n`;
     if (this.#shell.stdin.writable) this.#shell.stdin.write(line);
   }

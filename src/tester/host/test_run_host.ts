@@ -19,8 +19,9 @@ export interface RunHooks {
   /** Whether messages and stderr are kept. */
   readonly isTranscribed: boolean;
   /**
-   * Creates a listener for messages and stderr as they occur. `toRunTime` converts their times to
-   * the run's own, and returns null before the load phase.
+   * Creates a listener that receives messages and stderr lines as they occur. `toRunTime` converts
+   * a time on the host's clock to the time since the load phase started, and returns null before
+   * that phase.
    */
   readonly createListener?:
     | ((toRunTime: (at: Millis) => Millis | null) => TranscriptListener)
@@ -50,19 +51,20 @@ export async function executeRun(
 }
 
 /**
- * Counts time from the start of a run, except while mpcomm itself is suspended or busy checking. No
- * message moves then, so that time must not count against the program.
+ * Measures the time since the start of a run, excluding periods in which mpcomm itself is suspended
+ * or running its checkers. No messages are forwarded in those periods, so that time must not count
+ * against the program.
  */
 class RunClock {
   #origin = performance.now();
-  #lastRead: Millis = 0;
+  #lastReading: Millis = 0;
 
   /** Returns the current time. Must be called at least once per inspection. */
   now(): Millis {
-    const gapMs = performance.now() - this.#origin - this.#lastRead;
+    const gapMs = performance.now() - this.#origin - this.#lastReading;
     const countedMs = Math.min(gapMs, 2 * INSPECTION_INTERVAL_MS);
     this.#origin += gapMs - countedMs;
-    return this.#lastRead += countedMs;
+    return this.#lastReading += countedMs;
   }
 
   /** Runs `work` with the clock paused. */
@@ -107,7 +109,7 @@ class TestRunHost {
         if (process.write(line)) this.#unflushed.push(process);
       },
       control: (node, action) => {
-        if (action === "start") this.#start(node);
+        if (action === "start") this.#startNode(node);
         else if (action === "kill") this.#nodes[node]!.crash();
         else this.#nodes[node]!.setPaused(action === "stop");
       },
@@ -117,7 +119,7 @@ class TestRunHost {
   async run(): Promise<RunResult | null> {
     const { stop } = this.#hooks;
     const onAbort = () => this.#finished.resolve();
-    const inspections = setInterval(() => {
+    const inspectionTimer = setInterval(() => {
       this.#clock.now(); // Otherwise the clock would treat an idle run as a stall.
       this.#reaper.list();
     }, INSPECTION_INTERVAL_MS);
@@ -131,7 +133,7 @@ class TestRunHost {
     } finally {
       this.#testRun.end(null, this.#now());
       stop.removeEventListener("abort", onAbort);
-      clearInterval(inspections);
+      clearInterval(inspectionTimer);
       this.#timer.stop();
       for (const process of this.#allProcesses) process.kill();
       await this.#reaper[Symbol.asyncDispose]();
@@ -149,7 +151,7 @@ class TestRunHost {
     return this.#clock.now();
   }
 
-  #start(node: number): void {
+  #startNode(node: number): void {
     const process = new NodeProcess(node, this.#program, this.#reaper, this.#listener);
     this.#allProcesses.push(this.#nodes[node] = process);
   }
@@ -168,7 +170,7 @@ class TestRunHost {
     onFailure: (error) => this.#finished.reject(error),
   };
 
-  /** Runs the work that is due, then flushes the output with one write for each node. */
+  /** Runs the work that is due, then flushes each node's buffered input with a single write. */
   #step(): void {
     this.#testRun.tick(this.#now());
     const unflushed = this.#unflushed;

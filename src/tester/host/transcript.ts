@@ -18,7 +18,7 @@ export interface TranscriptListener {
 
 const MAX_FLIGHTS = 300_000;
 const MAX_FLIGHT_CHARACTERS = 2 ** 27;
-/** Limits for each node. */
+/** The stderr limits apply to each node separately. */
 const MAX_STDERR_BYTES = 4 * 2 ** 20;
 const MAX_STDERR_LINES = 50_000;
 const MAX_STDERR_LINE_LENGTH = 2000;
@@ -59,7 +59,7 @@ export class Transcript {
   readonly #listener: TranscriptListener | null;
   readonly #flights: Flight[] = [];
   readonly #stderrLines: StderrLine[] = [];
-  readonly #stderrs = new Map<number, StderrBuffer>();
+  readonly #stderrByNode = new Map<number, StderrBuffer>();
   /** The first exception of any node, with the output that followed it. */
   #exception: { readonly node: number; text: string } | null = null;
   #characterCount = 0;
@@ -72,7 +72,7 @@ export class Transcript {
   }
 
   addStderr(node: number, bytes: Buffer, at: Millis): void {
-    const stderr = this.#stderrs.getOrInsertComputed(node, () => (
+    const stderr = this.#stderrByNode.getOrInsertComputed(node, () => (
       { decoder: new TextDecoder(), lines: new LineSplitter(), bytes: 0, tail: new Uint8Array() }
     ));
     stderr.tail = appendTail(stderr.tail, bytes);
@@ -93,14 +93,14 @@ export class Transcript {
 
   /** Flushes unterminated lines. */
   close(at: Millis): void {
-    for (const [node, { lines }] of this.#stderrs) {
+    for (const [node, { lines }] of this.#stderrByNode) {
       if (lines.partialLine !== "") this.addStderr(node, Buffer.from("\n"), at);
     }
   }
 
   /**
-   * Returns the stderr tail of the failed node or, if no node failed, the first exception of any.
-   * Returns null if there is nothing to show.
+   * Returns the stderr tail of the failed node or, if no node failed, the first exception that any
+   * node printed. Returns null if there is nothing to show.
    */
   stderrExcerpt(failedNode: number | null): StderrExcerpt | null {
     const exception = this.#exception;
@@ -108,7 +108,7 @@ export class Transcript {
       const lines = nonEmptyLines(exception?.text ?? "").slice(0, MAX_EXCERPT_LINES);
       return exception && { node: exception.node, isException: true, lines };
     }
-    const lines = nonEmptyLines(new TextDecoder().decode(this.#stderrs.get(failedNode)?.tail));
+    const lines = nonEmptyLines(new TextDecoder().decode(this.#stderrByNode.get(failedNode)?.tail));
     if (lines.length === 0) return null;
     return { node: failedNode, isException: false, lines: lines.slice(-MAX_EXCERPT_LINES) };
   }

@@ -1,9 +1,9 @@
 /**
- * The clients of a test run. Each is attached to one node, reaches it without delay, and runs one
- * operation at a time.
+ * The clients of a test run. Each client is attached to one node, reaches that node without delay,
+ * and runs one operation at a time.
  *
- * A client that times out continues with its next operation, so that a lost message doesn't remove
- * it from the run. A late answer still counts.
+ * A client that times out continues with its next operation, so that a lost message doesn't block
+ * the client for the rest of the run. A late reply still counts.
  */
 
 import { DueQueue } from "../../base/due_queue.ts";
@@ -34,11 +34,11 @@ interface Task {
 interface Client {
   readonly name: string;
   readonly node: number;
-  /** Unanswered requests, by `msg_id`. */
+  /** The requests that have no reply yet, by `msg_id`. */
   readonly pending: Map<number, { readonly request: Request; readonly purpose: RequestPurpose }>;
   /** The `msg_id` of the latest request, which the current task is waiting for. */
   lastId: number;
-  /** Answers up to this `msg_id` are no longer expected, but still count if they arrive. */
+  /** Replies up to this `msg_id` are no longer expected, but still count if they arrive. */
   abandonedUpTo: number;
   task: Task | null;
 }
@@ -60,7 +60,7 @@ export class Clients {
   readonly #backlogs: { readonly operation: ClientOperation; readonly timeoutMs: Millis }[][];
   /** The clients' timeouts, each with the `msg_id` that it applies to. */
   readonly #timeouts = new DueQueue<readonly [Client, number]>();
-  readonly #answeredTypes = new Set<string>();
+  readonly #repliedTypes = new Set<string>();
   #busyCount = 0;
 
   /** Requires at least as many clients as nodes. */
@@ -82,31 +82,31 @@ export class Clients {
     return this.#timeouts.nextDueAt;
   }
 
-  /** Whether no client is waiting. */
+  /** Whether all clients are idle, with no operation in progress. */
   get areIdle(): boolean {
     return this.#busyCount === 0;
   }
 
-  /** Whether any expected answer is outstanding. */
+  /** Whether any expected reply is outstanding. */
   get hasOutstanding(): boolean {
     return !this.#outstanding().next().done;
   }
 
-  /** An outstanding request of a type that no node has ever answered, or null. */
+  /** An outstanding request of a type that no node has ever replied to, or null. */
   get ignoredRequest(): Request | null {
-    return this.#outstanding().find(({ body }) => !this.#answeredTypes.has(body.type)) ?? null;
+    return this.#outstanding().find(({ body }) => !this.#repliedTypes.has(body.type)) ?? null;
   }
 
   has(name: string): boolean {
     return this.#byName.has(name);
   }
 
-  /** Sends a set-up request, which the node must answer. */
+  /** Sends a set-up request, which the node must reply to. */
   setUp(node: number, body: RequestBody, now: Millis): void {
     this.#sendRequest(this.#byNode[node]![0]!, body, "set-up", now);
   }
 
-  /** Assigns an operation to one of a node's clients, or queues it until one is free. */
+  /** Assigns an operation to one of a node's clients, or queues it until a client is free. */
   add(node: number, operation: ClientOperation, timeoutMs: Millis, now: Millis): void {
     const clients = this.#byNode[node]!;
     const idleClient = this.#context.workload.isSequential
@@ -130,11 +130,11 @@ export class Clients {
     for (const backlog of this.#backlogs) this.skipped += backlog.splice(0).length;
   }
 
-  /** Cancels the operations of a node's clients, and stops expecting answers to their requests. */
+  /** Cancels the operations of a node's clients, and stops expecting replies to their requests. */
   abandon(node: number): void {
     this.#backlogs[node] = [];
     for (const client of this.#byNode[node]!) {
-      this.#finish(client);
+      this.#finishTask(client);
       client.abandonedUpTo = client.lastId;
       for (const [id, { purpose }] of client.pending) {
         if (purpose === "set-up") client.pending.delete(id);
@@ -145,26 +145,26 @@ export class Clients {
   /**
    * Handles a message for a client.
    *
-   * @returns The request if this is its first answer, a diagnostic if the answer is malformed, or
-   * null if the message answers nothing.
+   * @returns The request if this is its first reply, a diagnostic if the reply is malformed, or
+   * null if the message matches no pending request.
    */
-  handleAnswer(name: string, answer: Body, now: Millis): Request | Diagnostic | null {
+  handleAnswer(name: string, reply: Body, now: Millis): Request | Diagnostic | null {
     const client = this.#byName.get(name);
     if (client === undefined) return null;
-    const id = answer.in_reply_to as number;
+    const id = reply.in_reply_to as number;
     const pending = client.pending.get(id);
-    if (pending === undefined) return checkUnmatchedAnswer(client, answer);
+    if (pending === undefined) return checkUnmatchedReply(client, reply);
     const { request, purpose } = pending;
     const { workload } = this.#context;
-    const diagnostic = validateAnswer(request.body, answer, workload, purpose !== "set-up");
+    const diagnostic = validateAnswer(request.body, reply, workload, purpose !== "set-up");
     if (diagnostic !== null) return diagnostic;
     client.pending.delete(id);
-    this.#answeredTypes.add(request.body.type);
-    request.outcome = classifyAnswer(request.body, answer, workload);
-    request.answer = answer;
+    this.#repliedTypes.add(request.body.type);
+    request.outcome = classifyAnswer(request.body, reply, workload);
+    request.answer = reply;
     request.answeredAt = now;
     if (client.lastId === id) {
-      this.#advance(client, answer.type === "error" ? null : answer, now);
+      this.#advance(client, reply.type === "error" ? null : reply, now);
     }
     return request;
   }
@@ -195,23 +195,23 @@ export class Clients {
     this.#advance(client, null, now);
   }
 
-  #advance(client: Client, answer: Body | null, now: Millis): void {
+  #advance(client: Client, reply: Body | null, now: Millis): void {
     const { task } = client;
     if (task === null) return;
-    const step = task.steps.next(answer);
+    const step = task.steps.next(reply);
     if (!step.done) {
       this.requests.push(this.#sendRequest(client, step.value, task.purpose, now));
       this.#timeouts.push(now + task.timeoutMs, [client, client.lastId]);
       return;
     }
-    this.#finish(client);
+    this.#finishTask(client);
     const next = this.#backlogs[client.node]!.shift();
     if (next !== undefined) {
       this.#startOperation(client, next.operation, "load", next.timeoutMs, now);
     }
   }
 
-  #finish(client: Client): void {
+  #finishTask(client: Client): void {
     if (client.task !== null) this.#busyCount--;
     client.task = null;
   }
@@ -238,20 +238,19 @@ export class Clients {
 }
 
 /**
- * Returns a diagnostic if a message looks like the awaited answer but refers to no request. A
- * second answer to the same request is allowed, because the network may have duplicated the
- * request.
+ * Returns a diagnostic if a message looks like the awaited reply but refers to no request. A second
+ * reply to the same request is allowed, because the network may have duplicated the request.
  */
-function checkUnmatchedAnswer(
+function checkUnmatchedReply(
   { pending, lastId }: Client,
-  answer: Body,
+  reply: Body,
 ): Diagnostic | null {
   const type = pending.get(lastId)?.request.body.type;
-  const id = answer.in_reply_to;
+  const id = reply.in_reply_to;
   const isKnown = typeof id === "number" && id >= 1 && id <= lastId;
-  if (type === undefined || answer.type !== `${type}_ok` || isKnown) return null;
+  if (type === undefined || reply.type !== `${type}_ok` || isKnown) return null;
   return {
-    sentence: `answered ${type} with ${briefJson(answer, 160)}, which names no request`,
+    sentence: `answered ${type} with ${briefJson(reply, 160)}, which names no request`,
     advice: `The body of an answer needs "in_reply_to" with the "msg_id" of its request: ${lastId}`,
   };
 }

@@ -1,11 +1,11 @@
 /**
- * The final phase of an eventually consistent workload: polls the nodes' state in rounds until they
- * converge or time runs out.
+ * The final phase of an eventually consistent workload: polls the nodes' state in rounds until the
+ * nodes converge or time runs out.
  *
- * A fast program therefore needn't wait for the time that a slow one is allowed. One correct round
- * isn't enough, because a counter that counts twice passes through the correct sum: the state must
- * be correct again after all messages in flight have arrived. An incorrect program gets that time
- * too, so that late data isn't reported as missing.
+ * Polling lets a fast program finish without waiting for the whole settle time. One correct round
+ * isn't enough, because a counter that counts updates twice briefly has the correct sum: the state
+ * must still be correct after all messages in flight have arrived. An incorrect state is checked
+ * again after the same wait, so that late data isn't reported as missing.
  */
 
 import { Backoff } from "../../base/backoff.ts";
@@ -19,10 +19,9 @@ export interface ConvergenceOptions {
   readonly endsAt: Millis;
   /** The longest delay of a link. */
   readonly delayMs: Millis;
-  /** Whether no message is in flight. */
+  /** Whether the network is idle, with no messages in flight. */
   isQuiet(): boolean;
   startRound(): void;
-  /** Whether the round is complete. */
   hasAnswers(): boolean;
   interimVerdict(): InterimVerdict;
 }
@@ -32,8 +31,8 @@ const MIN_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 500;
 
 /**
- * Checking a round blocks the network, so the first round waits until the network is quiet, but at
- * most this many link delays.
+ * Checking a round blocks the network, so the first round waits until the network is quiet. This is
+ * the limit of that wait, in link delays.
  */
 const MAX_INITIAL_WAIT_IN_DELAYS = 10;
 

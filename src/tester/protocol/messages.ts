@@ -10,12 +10,13 @@ export type Body = Readonly<Record<string, unknown>>;
 /** A line of a node's output. */
 export interface Message {
   /**
-   * Not always the node that printed the message: a node may forward a client's request unchanged.
+   * May differ from the node that printed the message, because a node may forward a client's
+   * request unchanged.
    */
   readonly src: string;
   readonly dest: string;
   readonly body: Body;
-  /** The original line, which is forwarded as is, because re-encoding could change its numbers. */
+  /** The original line. It is forwarded unchanged, because re-encoding could alter its numbers. */
   readonly line: string;
   /** Whether the message has a top-level `id`. */
   readonly hasId: boolean;
@@ -50,7 +51,7 @@ export type ServiceName = (typeof SERVICES)[number];
 /** The destination to which a node reports its deliveries. */
 export const APPLICATION_ADDRESS = "app";
 
-/** The variable that names a node's data folder, which survives crashes. */
+/** The environment variable with the path of a node's data folder. The folder survives crashes. */
 export const DATA_VARIABLE = "MPCOMM_DATA";
 
 export function nodeName(node: number): string {

@@ -1,8 +1,8 @@
 /**
- * The emulated network between the nodes of a test run, and between them and the services.
+ * The emulated network between the nodes of a test run, and between the nodes and the services.
  *
- * Only messages between nodes are lost, duplicated or cut off. Messages to and from a service are
- * merely delayed, because programs rely on services as they would on a disk.
+ * Only messages between nodes are lost, duplicated or dropped by partitions. Messages to and from a
+ * service are only delayed, because programs rely on services as they would on a disk.
  */
 
 import { DueQueue } from "../../base/due_queue.ts";
@@ -12,15 +12,18 @@ import type { Millis } from "../../base/process.ts";
 import type { Message } from "./messages.ts";
 import type { FlightOutcome, Traffic } from "./run_record.ts";
 
-/** One direction between two nodes. */
+/** A one-way link between two nodes. */
 export interface Link {
   /** The delay without faults. */
   readonly delayMs: Millis;
-  /** Returns the delay of each arriving copy of the next message: none, one or two. */
+  /**
+   * Returns a delay for each copy of the next message that will arrive. There are zero, one or two
+   * copies.
+   */
   next(): readonly Millis[];
 }
 
-/** A copy of a message in flight. Nodes are numbered first, then services. */
+/** A copy of a message in flight. In `from` and `to`, nodes are numbered first, then services. */
 export interface Packet {
   readonly from: number;
   readonly to: number;
@@ -33,7 +36,7 @@ export interface Packet {
 /** Receives packets when they arrive or are dropped. It may send other packets synchronously. */
 export type PacketSink = (packet: Packet, outcome: FlightOutcome, now: Millis) => void;
 
-/** The limit on data in flight. Each message counts `MESSAGE_OVERHEAD_CHARS` extra. */
+/** The limit on data in flight. Each message counts as its length plus `MESSAGE_OVERHEAD_CHARS`. */
 const MAX_IN_FLIGHT_CHARS = 2 ** 28;
 const MESSAGE_OVERHEAD_CHARS = 512;
 
@@ -41,7 +44,7 @@ const MESSAGE_OVERHEAD_CHARS = 512;
 const MAX_MESSAGE_TYPES = 40;
 const MAX_TYPE_LENGTH = 40;
 
-/** Lateness is counted up to a second, in tenths of a millisecond. */
+/** The lateness histogram covers one second, in buckets of 0.1 ms. */
 const LATENESS_BUCKETS = 10_000;
 
 const NO_DELAY: readonly Millis[] = [0];
@@ -57,19 +60,22 @@ export class Network {
     types: new Map(),
     lateness: new Uint32Array(LATENESS_BUCKETS + 1),
   };
-  /** Whether links drop, duplicate and reorder messages. They always delay them. */
+  /** Whether links drop, duplicate and reorder messages. Delays apply in either case. */
   isFaulty = false;
   readonly #nodes: number;
   readonly #linkOf: (from: number, to: number) => Link;
   readonly #links = new Map<number, Link>();
   readonly #sink: PacketSink;
   readonly #queue = new DueQueue<Packet>();
-  /** The end time of each cut, kept while a message sent before then may still be in flight. */
-  readonly #cuts = new Map<PlannedPartition, Millis>();
+  /**
+   * The end time of each partition. An entry is kept while a message sent before that time may
+   * still be in flight.
+   */
+  readonly #partitionEnds = new Map<PlannedPartition, Millis>();
   #longestDelayMs = 0;
   #inFlightChars = 0;
 
-  /** @param linkOf Called once for each pair that is used. */
+  /** @param linkOf Called once for each pair of sender and receiver that is used. */
   constructor(nodes: number, linkOf: (from: number, to: number) => Link, sink: PacketSink) {
     this.#nodes = nodes;
     this.#linkOf = linkOf;
@@ -86,26 +92,26 @@ export class Network {
     return this.#inFlightChars > MAX_IN_FLIGHT_CHARS;
   }
 
-  /** Starts a partition. */
   cut(cut: PlannedPartition): void {
-    this.#cuts.set(cut, Infinity);
+    this.#partitionEnds.set(cut, Infinity);
   }
 
   /** Ends a partition. */
-  heal(cut: PlannedPartition, now: Millis): void {
-    for (const [oldCut, endedAt] of this.#cuts) {
-      if (endedAt + this.#longestDelayMs < now) this.#cuts.delete(oldCut);
+  heal(partition: PlannedPartition, now: Millis): void {
+    for (const [oldPartition, endedAt] of this.#partitionEnds) {
+      if (endedAt + this.#longestDelayMs < now) this.#partitionEnds.delete(oldPartition);
     }
-    this.#cuts.set(cut, now);
+    this.#partitionEnds.set(partition, now);
   }
 
-  /** Sends a packet. One without delay arrives at the next `tick`. */
+  /** Sends a packet. A packet without delay arrives at the next `tick`. */
   send(packet: Packet): void {
     const { from, to, message, sentAt: now } = packet;
-    this.#count(message);
-    // Draw the delays first, so that a cut doesn't change the random draws for later messages.
+    this.#countMessage(message);
+    // Draw the delays first, so that a partition doesn't change the random draws for later
+    // messages.
     const delays = this.#drawDelays(from, to);
-    if (this.#isCut(packet)) return this.#drop(packet, "cut", now);
+    if (this.#isBlockedByPartition(packet)) return this.#drop(packet, "cut", now);
     if (delays.length === 0) return this.#drop(packet, "lost", now);
     this.#enqueue(packet, now + Math.min(...delays));
     if (delays.length === 1) return;
@@ -118,7 +124,7 @@ export class Network {
     for (let due = this.deadline; due <= now; due = this.deadline) {
       const packet = this.#dequeue();
       this.traffic.lateness[Math.min(Math.floor(10 * (now - due)), LATENESS_BUCKETS)]!++;
-      if (this.#isCut(packet)) this.#drop(packet, "cut", now);
+      if (this.#isBlockedByPartition(packet)) this.#drop(packet, "cut", now);
       else this.#sink(packet, "arrived", now);
     }
   }
@@ -130,15 +136,15 @@ export class Network {
 
   #drawDelays(from: number, to: number): readonly Millis[] {
     if (from === to) return NO_DELAY;
-    const pair = from * 2 ** 10 + to;
-    let link = this.#links.get(pair);
-    if (link === undefined) this.#links.set(pair, link = this.#linkOf(from, to));
+    const linkKey = from * 2 ** 10 + to;
+    let link = this.#links.get(linkKey);
+    if (link === undefined) this.#links.set(linkKey, link = this.#linkOf(from, to));
     return this.isFaulty && Math.max(from, to) < this.#nodes ? link.next() : [link.delayMs];
   }
 
-  #isCut({ from, to, sentAt }: Packet): boolean {
-    for (const [cut, endedAt] of this.#cuts) {
-      if (sentAt < endedAt && separates(cut, from, to)) return true;
+  #isBlockedByPartition({ from, to, sentAt }: Packet): boolean {
+    for (const [partition, endedAt] of this.#partitionEnds) {
+      if (sentAt < endedAt && separates(partition, from, to)) return true;
     }
     return false;
   }
@@ -160,7 +166,7 @@ export class Network {
     this.#sink(packet, outcome, now);
   }
 
-  #count({ line, body: { type } }: Message): void {
+  #countMessage({ line, body: { type } }: Message): void {
     const { traffic, traffic: { types } } = this;
     traffic.messages++;
     traffic.characters += line.length;

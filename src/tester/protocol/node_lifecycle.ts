@@ -1,9 +1,10 @@
 /**
- * The lifecycle of a test run's nodes: each is started and set up, and may be paused, killed and
- * restarted.
+ * The lifecycle of a test run's nodes: each node is started and set up, and may be paused, killed
+ * and restarted.
  *
- * A node receives `init`, and then any set-up request of its workload. At the start, all nodes
- * answer `init` before any receives the set-up request, as in Maelstrom.
+ * A node receives `init`, and then the workload's set-up request, if there is one. At the start of
+ * the run, all nodes must reply to `init` before any node receives the set-up request, as in
+ * Maelstrom.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -23,7 +24,7 @@ export interface NodeContext {
   readonly router: Router;
   readonly clients: Clients;
   control(node: number, action: NodeAction): void;
-  /** The run's clock, and the host's. */
+  /** The current time on the run's clock, and on the host's clock. */
   now(): Millis;
   hostNow(): Millis;
 }
@@ -35,22 +36,25 @@ export interface SetUpTimeout {
   readonly waitedMs: Millis;
 }
 
-/** This many nodes must start within twice the timeout; more get proportionally longer. */
+/**
+ * Up to this number of nodes must start within twice the timeout. With more nodes, the limit grows
+ * proportionally.
+ */
 const NODES_PER_TIMEOUT = 5;
 
 export class NodeLifecycle {
   readonly #context: NodeContext;
   /** By node: the number of active pauses. */
   readonly #pauseCounts: number[];
-  /** By node: the type of the request that it must answer before it is ready. */
+  /** By node: the type of the request that the node must reply to before it is ready. */
   readonly #awaitedTypes = new Map<number, string>();
-  /** Whether some nodes haven't answered their first `init`. */
+  /** Whether some nodes haven't replied to their first `init`. */
   #isStarting = true;
   /**
-   * When any node last received or answered a set-up request. The timeout counts from then, because
-   * with few cores, nodes start one after the other.
+   * When any node last received or replied to a set-up request. The timeout is measured from this
+   * time, because on a machine with few cores the nodes start one after the other.
    */
-  #progressAt: Millis = 0;
+  #lastProgressAt: Millis = 0;
 
   constructor(context: NodeContext) {
     this.#context = context;
@@ -61,7 +65,7 @@ export class NodeLifecycle {
   get deadline(): Millis {
     return this.#firstUnreadyNode() === undefined
       ? Infinity
-      : this.#progressAt + this.#setUpTimeoutMs;
+      : this.#lastProgressAt + this.#setUpTimeoutMs;
   }
 
   /** Whether all live nodes are set up. */
@@ -69,7 +73,7 @@ export class NodeLifecycle {
     return this.#awaitedTypes.size === 0;
   }
 
-  /** The node that has timed out, or null. */
+  /** The set-up request that has timed out, or null. */
   get expiredSetUp(): SetUpTimeout | null {
     if (this.#context.now() < this.deadline) return null;
     const node = this.#firstUnreadyNode()!;
@@ -107,19 +111,19 @@ export class NodeLifecycle {
     const wasPaused = this.#pauseCounts[node]! > 0;
     const isPaused = (this.#pauseCounts[node] = Math.max(0, this.#pauseCounts[node]! + delta)) > 0;
     if (wasPaused === isPaused) return;
-    this.#progressAt = this.#context.now();
+    this.#lastProgressAt = this.#context.now();
     this.#context.control(node, isPaused ? "stop" : "continue");
   }
 
-  /** Handles an answer. Only answers to set-up requests matter here. */
+  /** Handles the reply to a request of this type. Only replies to set-up requests matter here. */
   handleAnswer(node: number, type: string): void {
     if (this.#awaitedTypes.get(node) !== type) return;
     const { setUp, router, now, hostNow } = this.#context;
     this.#awaitedTypes.delete(node);
-    this.#progressAt = now();
+    this.#lastProgressAt = now();
     const needsSetUp = type === "init" && setUp !== undefined;
-    // The other nodes are already running, so keep holding their messages until the set-up is
-    // complete.
+    // The other nodes are already running, so keep holding their messages to this node until its
+    // set-up is complete.
     if (needsSetUp && !this.#isStarting) return this.#sendSetUp(node, setUp);
     router.releaseHeld(node, hostNow());
     if (!this.#isStarting || !this.areReady) return;
@@ -140,7 +144,7 @@ export class NodeLifecycle {
 
   #sendSetUp(node: number, request: RequestBody): void {
     this.#awaitedTypes.set(node, request.type);
-    this.#progressAt = this.#context.now();
-    this.#context.clients.setUp(node, request, this.#progressAt);
+    this.#lastProgressAt = this.#context.now();
+    this.#context.clients.setUp(node, request, this.#lastProgressAt);
   }
 }

@@ -12,7 +12,7 @@ import type { Flight, FlightOutcome } from "./run_record.ts";
 import { createServices, type Service } from "./services.ts";
 
 export interface RouterOutbox {
-  /** Writes a line to a node. The line has no newline yet. */
+  /** Writes a line to a node. The line doesn't include its newline. */
   write(node: number, line: string): void;
   /** Called for each message when it arrives or is dropped; null if messages aren't recorded. */
   readonly observe: ((flight: Flight) => void) | null;
@@ -20,7 +20,7 @@ export interface RouterOutbox {
 
 export interface RouterContext {
   readonly nodes: number;
-  /** For the services. */
+  /** The random source of the services. */
   readonly random: Random;
   readonly outbox: RouterOutbox;
   linkOf(from: number, to: number): Link;
@@ -38,7 +38,7 @@ export class Router {
   readonly deadNodes = new Set<number>();
   /**
    * The messages held for nodes that aren't set up yet. A program with a thread for each message
-   * would otherwise answer a peer before it has learned its own name.
+   * might otherwise reply to a peer before the program has learned its node's name.
    */
   readonly #heldPackets = new Map<number, Packet[]>();
   readonly #context: RouterContext;
@@ -97,7 +97,7 @@ export class Router {
   send(node: number, message: Message, now: Millis): void {
     const to = this.#addressesByName.get(message.dest);
     if (to === undefined) return this.#sendToClient(node, message, now);
-    // The node may need an answer to finish its set-up.
+    // Release the node's held messages, because it may need a reply to finish its set-up.
     if (this.#heldPackets.size > 0) this.releaseHeld(node, now);
     this.#transmit(node, to, message, now);
   }
@@ -169,15 +169,15 @@ export class Router {
   };
 
   /**
-   * Answers a request to a service. The answer returns along the request's route, and continues to
-   * its `src` if that is a client.
+   * Replies to a request to a service. The reply returns along the request's route, and is then
+   * forwarded to the request's `src` if that is a client.
    */
   #callService({ from, to, message: request }: Packet, now: Millis): void {
     const { nodes, isClient } = this.#context;
     const src = this.#names[to]!;
     const dest = isClient(request.src) ? request.src : this.#names[from]!;
-    const answer = this.#services[to - nodes]!(request.body, dest);
-    const body = { ...answer, in_reply_to: request.body.msg_id ?? null };
+    const reply = this.#services[to - nodes]!(request.body, dest);
+    const body = { ...reply, in_reply_to: request.body.msg_id ?? null };
     const line = JSON.stringify({ src, dest, body });
     this.#transmit(to, from, { src, dest, body, line, hasId: false }, now);
   }

@@ -8,12 +8,13 @@ import type { Millis } from "../../base/process.ts";
 import type { Body } from "./messages.ts";
 
 /**
- * `ok`: answered, possibly with an error that is a valid result, such as a missing key. `failed`:
- * definitely had no effect. `unknown`: may have had an effect, or may have one later.
+ * `ok`: the node replied, possibly with an error that is a valid result, such as a missing key.
+ * `failed`: the request definitely had no effect. `unknown`: the request may have had an effect, or
+ * may have one later.
  */
 export type RequestOutcome = "ok" | "failed" | "unknown";
 
-/** A client's request and its answer. */
+/** A client's request and its reply. The reply is in `answer`, as in the JSON output. */
 export interface Request {
   readonly client: string;
   readonly node: number;
@@ -27,7 +28,7 @@ export interface Request {
   readonly deliveriesBefore: number;
   outcome: RequestOutcome;
   answer: Body | null;
-  /** Infinity if and only if there is no answer. */
+  /** Infinity if and only if there is no reply. */
   answeredAt: Millis;
 }
 
@@ -44,17 +45,20 @@ export interface Delivery {
  */
 export type FlightOutcome = "arrived" | "lost" | "cut" | "unheard" | "underway";
 
-/** One copy of a message, from sending to arrival or loss. Times are on the host's clock. */
+/**
+ * One copy of a message, from when it is sent until it arrives or is lost. Times are on the host's
+ * clock.
+ */
 export interface Flight {
   /** The node that printed the message, regardless of its `src`. */
   readonly from: string;
   readonly to: string;
   readonly body: Body;
-  /** The length of its line, in characters. */
+  /** The length of the message's line, in characters. */
   readonly length: number;
   readonly sentAt: Millis;
   readonly endedAt: Millis;
-  /** Sequence numbers that order the two events among others with the same time. */
+  /** Sequence numbers of the send and end events, which order events that have the same time. */
   readonly sentRank: number;
   readonly endedRank: number;
   readonly outcome: FlightOutcome;
@@ -65,7 +69,7 @@ export interface Flight {
 /** Statistics of the messages between nodes and services. */
 export interface Traffic {
   messages: number;
-  /** The total length of their lines. */
+  /** The total length of the messages' lines. */
   characters: number;
   lost: number;
   cut: number;
@@ -73,8 +77,8 @@ export interface Traffic {
   /** The number of messages of each type. */
   readonly types: Map<string, number>;
   /**
-   * A histogram of how late messages were handed over, in tenths of a millisecond. The last bucket
-   * counts all later ones.
+   * A histogram of how late messages were passed to their receivers, in buckets of 0.1 ms. The last
+   * bucket counts all messages that were even later.
    */
   readonly lateness: Uint32Array;
 }
@@ -82,12 +86,12 @@ export interface Traffic {
 /** An error of a node that ends the test run. */
 export interface NodeError {
   /**
-   * "output": the node printed something invalid. "silence": it didn't answer. "end": it exited.
+   * "output": the node printed something invalid. "silence": it didn't reply. "end": it exited.
    * "excess": it exceeded a resource limit.
    */
   readonly kind: "output" | "silence" | "end" | "excess";
   readonly node: number;
-  /** Sentences without a full stop: what happened, and what to do about it. */
+  /** What happened, and what to do about it. Neither text has a final full stop. */
   readonly sentence: string;
   readonly advice: string;
 }
@@ -102,12 +106,12 @@ export interface RunRecord {
   readonly traffic: Traffic;
   /** The planned faults. The run may have ended before some of them. */
   readonly plan: FaultPlan;
-  /** When requests and faults ended, or were due to end. */
+  /** When the load phase and its faults ended, or were due to end. */
   readonly healedAt: Millis;
   readonly endedAt: Millis;
   /** How many requests weren't sent because all clients of their node were busy. */
   readonly skipped: number;
-  /** Whether requests ended early because the answers reached their size limit. */
+  /** Whether the clients stopped early because the stored replies reached their size limit. */
   readonly hitAnswerLimit: boolean;
   readonly nodeError: NodeError | null;
 }

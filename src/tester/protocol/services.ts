@@ -7,10 +7,10 @@ import { briefJson, canonicalJson } from "../../base/json_text.ts";
 import type { Random } from "../../base/random.ts";
 import { type Body, ErrorCode, type ServiceName } from "./messages.ts";
 
-/** Answers a node's request. */
+/** Returns the reply to a node's request. */
 export type Service = (request: Body, from: string) => Body;
 
-/** How many writes behind an answer of `seq-kv` may be. */
+/** The maximum number of writes by which a reply of `seq-kv` may be out of date. */
 const MAX_STALE_WRITES = 31;
 /** How many replicas `lww-kv` has. */
 const REPLICAS = 2;
@@ -24,7 +24,7 @@ export function createServices(random: Random): Readonly<Record<ServiceName, Ser
   };
 }
 
-/** The result of a request: an answer, and the key's new value if it was written. */
+/** The result of a request: a reply, and the key's new value if it was written. */
 interface Effect {
   readonly answer: Body;
   readonly newValue?: unknown;
@@ -32,15 +32,15 @@ interface Effect {
 
 /** Applies a request to a key. `value` is undefined if the key doesn't exist. */
 function apply(request: Body, value: unknown): Effect {
-  const missing = () => failure(ErrorCode.keyDoesNotExist, "key does not exist");
+  const keyNotFound = () => failure(ErrorCode.keyDoesNotExist, "key does not exist");
   switch (request.type) {
     case "read":
-      return value === undefined ? missing() : { answer: { type: "read_ok", value } };
+      return value === undefined ? keyNotFound() : { answer: { type: "read_ok", value } };
     case "write":
       return { answer: { type: "write_ok" }, newValue: request.value ?? null };
     case "cas":
       if (value === undefined) {
-        if (request.create_if_not_exists !== true) return missing();
+        if (request.create_if_not_exists !== true) return keyNotFound();
       } else if (canonicalJson(value) !== canonicalJson(request.from)) {
         const text = `current value ${briefJson(value)} is not ${briefJson(request.from ?? null)}`;
         return failure(ErrorCode.preconditionFailed, text);
@@ -75,8 +75,8 @@ function createLinearizableStore(): Service {
 
 /**
  * Creates `seq-kv`: a single sequence of states, through which each node advances independently. A
- * request that changes nothing may take effect in a past state. Any other takes effect in the
- * latest state, and moves its node there.
+ * request that changes nothing may take effect in a past state. Any other request takes effect in
+ * the latest state, and advances its node to that state.
  */
 function createSequentialStore(random: Random): Service {
   const values = new Map<string, unknown>();
@@ -84,35 +84,35 @@ function createSequentialStore(random: Random): Service {
   const undoLog: { readonly key: string; readonly oldValue: unknown }[] = [];
   /** How many writes each node has seen. */
   const writesSeen = new Map<string, number>();
-  let writes = 0;
+  let writeCount = 0;
   return (request, from) => {
     const key = canonicalJson(request.key);
     const lagWrites = random.below(
-      Math.min(undoLog.length, writes - (writesSeen.get(from) ?? 0)) + 1,
+      Math.min(undoLog.length, writeCount - (writesSeen.get(from) ?? 0)) + 1,
     );
     const nextWrite = undoLog.slice(undoLog.length - lagWrites).find((write) => write.key === key);
     const pastValue = nextWrite === undefined ? values.get(key) : nextWrite.oldValue;
     const pastEffect = apply(request, pastValue);
-    const isSame = (value: unknown) =>
+    const equalsPastValue = (value: unknown) =>
       pastValue !== undefined && canonicalJson(value) === canonicalJson(pastValue);
-    if (pastEffect.newValue === undefined || isSame(pastEffect.newValue)) {
-      writesSeen.set(from, writes - lagWrites);
+    if (pastEffect.newValue === undefined || equalsPastValue(pastEffect.newValue)) {
+      writesSeen.set(from, writeCount - lagWrites);
       return pastEffect.answer;
     }
     const { answer, newValue } = apply(request, values.get(key));
     if (newValue !== undefined) {
       if (undoLog.push({ key, oldValue: values.get(key) }) > MAX_STALE_WRITES) undoLog.shift();
       values.set(key, newValue);
-      writes++;
+      writeCount++;
     }
-    writesSeen.set(from, writes);
+    writesSeen.set(from, writeCount);
     return answer;
   };
 }
 
 /**
- * Creates `lww-kv`, which has independent replicas. On each request, a random replica learns
- * another's value for the key and keeps the later write.
+ * Creates `lww-kv`, which has independent replicas. On each request, a random replica receives the
+ * key's value from a random replica, and keeps the later of the two writes.
  */
 function createLastWriteWinsStore(random: Random): Service {
   const replicas = Array.from(
@@ -136,7 +136,9 @@ function createLastWriteWinsStore(random: Random): Service {
 }
 
 function createTimestampOracle(): Service {
-  let next = 0;
+  let nextTimestamp = 0;
   return (request) =>
-    request.type === "ts" ? { type: "ts_ok", ts: next++ } : unsupported(request, "ts").answer;
+    request.type === "ts"
+      ? { type: "ts_ok", ts: nextTimestamp++ }
+      : unsupported(request, "ts").answer;
 }

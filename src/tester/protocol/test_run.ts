@@ -1,15 +1,16 @@
 /**
- * A test run: the whole environment of the copies of a user's program. It acts as their network,
- * clients and services, and decides when they crash.
+ * A test run: the environment in which the copies of a user's program run. It acts as their
+ * network, clients and services, and decides when they crash.
  *
- * A host calls `start` once, `handleMessage` for each line that a node prints, and `tick` after
- * that and at the `deadline`, until `isOver`. Effects leave through a {@linkcode TestRunOutbox}.
+ * A host calls `start` once. Until `isOver`, the host then calls `handleMessage` for each line that
+ * a node prints, and `tick` after those calls and at the `deadline`. All side effects go through a
+ * {@linkcode TestRunOutbox}.
  *
  * | phase | what happens | until |
  * |---|---|---|
- * | `start` | nodes receive `init` | all have answered |
- * | `load` | requests and faults; times count from here | the time is over |
- * | `drain` | the network has healed | clients have their answers, or time out |
+ * | `start` | nodes receive `init` | all have replied |
+ * | `load` | requests and faults; times count from here | `timeMs` has passed |
+ * | `drain` | the network has healed | clients have their replies, or time out |
  * | `settle` | the nodes' state is polled | the verdict can't improve |
  */
 
@@ -31,22 +32,27 @@ import { createWorkload, type WorkloadSettings } from "./workloads/workloads.ts"
 
 export interface TestRunSettings extends WorkloadSettings {
   readonly seed: number;
-  /** At least one for each node. */
+  /** The number of clients: at least one for each node. */
   readonly clients: number;
   /** Operations per second over all clients, at random times. */
   readonly rate: number;
   /** The length of the load phase. All planned faults are over by then. */
   readonly timeMs: Millis;
   readonly plan: FaultPlan;
-  /** How long an answer may take. `init` gets longer, because programs take time to start. */
+  /**
+   * How long a reply may take. `init` has a longer timeout, because programs take time to start.
+   */
   readonly timeoutMs: Millis;
   /** How long nodes may still differ after the faults have ended. */
   readonly settleMs: Millis;
-  /** Whether unanswered requests count against the program, which makes them worth waiting for. */
+  /**
+   * Whether requests without a reply count against the program. If so, the run waits for all
+   * replies.
+   */
   readonly awaitsAllAnswers: boolean;
   /** The longest delay of a link. */
   readonly delayMs: Millis;
-  /** Nodes are numbered first, then services. */
+  /** Returns the link between two endpoints. The nodes are numbered first, then the services. */
   linkOf(from: number, to: number): Link;
   /** Returns the verdict if the run ended now. */
   interimVerdict(record: RunRecord): InterimVerdict;
@@ -67,11 +73,16 @@ const Stream = { arrivals: 0, operations: 1, services: 2 } as const;
 const CLIENT_TIMEOUT_MS = 1000;
 const CLIENT_TIMEOUT_DELAYS = 10;
 
-/** Clients stop sending requests once the stored answers reach this many characters. */
-const MAX_ANSWER_CHARS = 2 ** 28;
-/** How many unsolicited messages to clients are tolerated, beyond all answers and deliveries. */
+/** Clients stop sending requests once the stored replies reach this many characters. */
+const MAX_REPLY_CHARS = 2 ** 28;
+/**
+ * How many unsolicited messages to clients are tolerated, in addition to the expected replies and
+ * deliveries.
+ */
 const MAX_UNSOLICITED_MESSAGES = 100_000;
-/** No message that clients multicast is nearly this long. */
+/**
+ * The maximum length of a delivered message. All messages that clients multicast are far shorter.
+ */
 const MAX_DELIVERED_LENGTH = 200;
 
 const NETWORK_FLOOD: Diagnostic = {
@@ -97,11 +108,11 @@ export class TestRun {
   #loadStartedAt: Millis | null = null;
   #now: Millis = 0;
   #nextOperationAt: Millis = Infinity;
-  /** Until when the drain phase waits for answers to requests that have already timed out. */
+  /** When the drain phase stops waiting for replies to requests that have already timed out. */
   #drainEndsAt: Millis = Infinity;
   #healedAt: Millis;
   #poller: ConvergencePoller | null = null;
-  #answerCharacters = 0;
+  #replyCharacters = 0;
   #unsolicitedCount = 0;
   #nodeError: NodeError | null = null;
 
@@ -175,7 +186,7 @@ export class TestRun {
       traffic: this.#router.network.traffic,
       healedAt: this.#healedAt,
       endedAt: this.#now,
-      hitAnswerLimit: this.#answerCharacters > MAX_ANSWER_CHARS,
+      hitAnswerLimit: this.#replyCharacters > MAX_REPLY_CHARS,
       nodeError: this.#nodeError,
     };
   }
@@ -253,7 +264,7 @@ export class TestRun {
     const result = this.#clients.handleAnswer(dest, body, this.#now);
     if (result === null) return this.#countUnsolicited(node, message);
     if ("advice" in result) return this.#fail(node, "output", result);
-    this.#answerCharacters += line.length;
+    this.#replyCharacters += line.length;
     this.#nodes.handleAnswer(result.node, result.body.type);
   }
 
@@ -299,7 +310,7 @@ export class TestRun {
       schedule.push(cut.fromMs, () => network.cut(cut));
       schedule.push(cut.untilMs, () => network.heal(cut, this.#hostNow));
     }
-    schedule.push(timeMs, () => this.#heal());
+    schedule.push(timeMs, () => this.#endLoad());
     // Start the first operation immediately, so that even the shortest run has one.
     if (this.#settings.rate > 0) this.#nextOperationAt = 0;
   }
@@ -309,29 +320,29 @@ export class TestRun {
     const node = this.#arrivalRandom.below(nodes);
     const operation = this.#workload.draw();
     this.#nextOperationAt += this.#arrivalRandom.exponential(1000 / rate);
-    if (this.#answerCharacters > MAX_ANSWER_CHARS || !this.#nodes.isReady(node)) return;
+    if (this.#replyCharacters > MAX_REPLY_CHARS || !this.#nodes.isReady(node)) return;
     const clientTimeoutMs = this.#workload.isSequential
       ? Infinity
       : Math.min(timeoutMs, CLIENT_TIMEOUT_MS + CLIENT_TIMEOUT_DELAYS * delayMs);
     this.#clients.add(node, operation, clientTimeoutMs, this.#now);
   }
 
-  #heal(): void {
+  #endLoad(): void {
     this.#phase = "drain";
     this.#nextOperationAt = Infinity;
     this.#router.network.isFaulty = false;
     this.#clients.dropBacklogs();
-    this.#startDrain();
+    this.#resetDrainDeadline();
   }
 
-  #startDrain(): void {
+  #resetDrainDeadline(): void {
     this.#healedAt = this.#now;
     this.#drainEndsAt = this.#now + this.#settings.timeoutMs;
   }
 
   #drain(): void {
     // The faults aren't over until every restarted node is up.
-    if (!this.#nodes.areReady) return this.#startDrain();
+    if (!this.#nodes.areReady) return this.#resetDrainDeadline();
     const { awaitsAllAnswers, plan, timeoutMs } = this.#settings;
     const isPastDeadline = this.#now >= this.#drainEndsAt;
     if (!isPastDeadline && !this.#clients.areIdle) return;
@@ -340,19 +351,19 @@ export class TestRun {
     this.#drainEndsAt = Infinity;
     // If messages were lost, a correct program may still be waiting for them.
     const { messages, lost, cut } = this.#router.network.traffic;
-    const isExcused = messages > 0 && lost + cut + plan.crashes.length > 0;
+    const mayHaveLostMessages = messages > 0 && lost + cut + plan.crashes.length > 0;
     const { finalOperation } = this.#workload;
-    if (ignoredRequest !== null && !isExcused) {
+    if (ignoredRequest !== null && !mayHaveLostMessages) {
       this.#failOnTimeout({
         node: ignoredRequest.node,
         type: ignoredRequest.body.type,
         waitedMs: timeoutMs,
       });
     } else if (finalOperation === undefined) this.end(null, this.#hostNow);
-    else this.#settle(finalOperation);
+    else this.#startSettling(finalOperation);
   }
 
-  #settle(final: ClientOperation): void {
+  #startSettling(finalOperation: ClientOperation): void {
     const { settleMs, delayMs, timeoutMs, interimVerdict } = this.#settings;
     const liveNodes = this.#nodes.allNodes.filter((node) => this.#nodes.isReady(node));
     this.#phase = "settle";
@@ -361,7 +372,9 @@ export class TestRun {
       endsAt: this.#healedAt + settleMs,
       delayMs,
       startRound: () =>
-        liveNodes.forEach((node) => this.#clients.addFinal(node, final, timeoutMs, this.#now)),
+        liveNodes.forEach((node) =>
+          this.#clients.addFinal(node, finalOperation, timeoutMs, this.#now)
+        ),
       isQuiet: () => this.#router.network.deadline === Infinity,
       hasAnswers: () => this.#clients.areIdle,
       interimVerdict: () => interimVerdict(this.record),

@@ -18,8 +18,8 @@ import {
 } from "../history/run_history.ts";
 
 /**
- * `request`, `answer` and `delivery` are between a node and its clients. `send` and `arrival` are
- * the ends of a message on the network. `gap` stands for omitted events.
+ * `request`, `answer` (a reply) and `delivery` are between a node and its clients. `send` and
+ * `arrival` are the two ends of a message on the network. `gap` stands for omitted events.
  */
 export type EventKind =
   | ("request" | "answer" | "delivery" | "send" | "arrival")
@@ -31,7 +31,8 @@ export interface DiagramEvent {
   /** -1 for an event that concerns all lanes. */
   readonly lane: number;
   /**
-   * A message's body, a line of stderr, or a sentence. An arrival uses the text of its send event.
+   * A message's body, a line of stderr, or a description of the event. An arrival uses the text of
+   * its send event.
    */
   readonly text?: string;
   /** The other end of a message: a lane, or a client. */
@@ -40,7 +41,7 @@ export interface DiagramEvent {
   readonly outcome?: FlightOutcome;
   readonly isDuplicate?: true;
   /**
-   * The index of the event at the message's other end; absent if there is none, or if it was
+   * The index of the event at the message's other end; absent if that event doesn't exist or was
    * omitted.
    */
   readonly pairedEvent?: number;
@@ -55,7 +56,9 @@ export interface RunDiagram {
 }
 
 const MAX_EVENTS = 30_000;
-/** How much of a message is kept. Messages that show the violation keep more. */
+/**
+ * How much of a message's text is kept. The limit is higher for messages that show the violation.
+ */
 const MAX_TEXT_LENGTH = 300;
 const MAX_WITNESS_TEXT_LENGTH = 5000;
 
@@ -75,9 +78,9 @@ export function buildDiagram(
   faults: readonly FaultSpan[],
   reason: Finding | null,
 ): RunDiagram {
-  const nodes = allNodes(record).map((node) => `n${node}`);
+  const nodeNames = allNodes(record).map((node) => `n${node}`);
   const services = new Set(flights.map(({ to }) => to).filter((name) => name.includes("-")));
-  const lanes = [...nodes, ...services];
+  const lanes = [...nodeNames, ...services];
   const laneByName = new Map(lanes.map((name, lane) => [name, lane]));
   const isWitness = witnessPredicate(reason);
   const drafts: DraftEvent[] = [
@@ -89,7 +92,7 @@ export function buildDiagram(
       text,
       rank: -1,
     })),
-    ...faultDrafts(record, faults, nodes),
+    ...faultDrafts(record, faults, nodeNames),
   ];
   if (reason?.witness) {
     const text = `${reason.property} was violated: ${reason.sentence}`;
@@ -101,17 +104,20 @@ export function buildDiagram(
 }
 
 /**
- * Returns a predicate for the messages that show the violation. It is stateful, so call it for
- * every flight, in order.
+ * Returns a predicate for the messages that show the violation. The predicate is stateful, so call
+ * it for every flight, in order.
  */
 function witnessPredicate(reason: Finding | null): (flight: Flight) => boolean {
-  const requests = new Set(reason?.witness?.requests.map(({ client, id }) => `${client} ${id}`));
-  const deliveries = new Set(reason?.witness?.deliveries);
+  const witnessRequestKeys = new Set(
+    reason?.witness?.requests.map(({ client, id }) => `${client} ${id}`),
+  );
+  const witnessDeliveries = new Set(reason?.witness?.deliveries);
   let deliveryCount = 0;
   return ({ from, to, body }) =>
     isDelivery(to, body)
-      ? deliveries.has(deliveryCount++)
-      : requests.has(`${from} ${body.msg_id}`) || requests.has(`${to} ${body.in_reply_to}`);
+      ? witnessDeliveries.has(deliveryCount++)
+      : witnessRequestKeys.has(`${from} ${body.msg_id}`) ||
+        witnessRequestKeys.has(`${to} ${body.in_reply_to}`);
 }
 
 function isDelivery(to: string, { type }: Flight["body"]): boolean {
@@ -175,9 +181,9 @@ function faultDrafts(
   ));
 }
 
-/** Keeps the events near a time, and all faults and witnesses. */
-function takeExcerpt(drafts: readonly DraftEvent[], focus: Millis): DraftEvent[] {
-  const index = drafts.findIndex(({ at }) => at >= focus);
+/** Keeps the events near `focusAt`, and all faults and witnesses. */
+function takeExcerpt(drafts: readonly DraftEvent[], focusAt: Millis): DraftEvent[] {
+  const index = drafts.findIndex(({ at }) => at >= focusAt);
   const first = chooseExcerptStart(index < 0 ? drafts.length : index, drafts.length, MAX_EVENTS);
   const excerpt: DraftEvent[] = [];
   let omittedCount = 0;

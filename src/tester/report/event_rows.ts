@@ -12,12 +12,12 @@ export const EVENT_GROUPS = {
   "stderr": ["stderr"],
 } as const satisfies Record<string, readonly EventKind[]>;
 
-/** Faults and the violation are always shown. */
+/** Selects the rows to show. Faults and the violation are always shown. */
 export interface RowFilter {
   readonly hiddenKinds: ReadonlySet<EventKind>;
   /** Keeps only events on this lane, or messages from or to it; null for all lanes. */
   readonly lane: number | null;
-  /** Keeps only events that contain this text. Numbers match only as a whole. */
+  /** Keeps only events that contain this text. A number doesn't match part of a longer number. */
   readonly search: string;
 }
 
@@ -30,7 +30,8 @@ const OUTCOME_SUFFIXES = {
 } as const;
 
 /**
- * Returns the indices of the events that pass the filter. Both ends of a message pass, or neither.
+ * Returns the indices of the events that pass the filter. The two ends of a message are kept or
+ * dropped together.
  */
 export function filterRows(
   { events }: RunDiagram,
@@ -51,7 +52,7 @@ export function filterRows(
   });
 }
 
-/** Returns a message's body, a line of stderr, or a sentence. */
+/** Returns a message's body, a line of stderr, or a description of the event. */
 export function eventText(
   events: readonly DiagramEvent[],
   { text, pairedEvent }: DiagramEvent,

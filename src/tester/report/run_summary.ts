@@ -12,7 +12,10 @@ export interface Percentiles {
   readonly max: number;
 }
 
-/** The requests of one type, excluding final ones. */
+/**
+ * Statistics of the requests of one type, excluding the final reads. `asked` is the number of
+ * requests that were sent.
+ */
 export interface RequestSummary {
   readonly type: string;
   readonly asked: number;
@@ -38,11 +41,14 @@ export interface TestRunStats {
   readonly lost: number;
   readonly cut: number;
   readonly duplicated: number;
-  /** For sets: how long after its acknowledgement a read still missed an element. */
+  /** For sets: how long after an element was acknowledged a read still missed it. */
   readonly staleMs: Percentiles | null;
   /** For multicast: how long it took until all nodes had delivered a message. */
   readonly deliveredMs: Percentiles | null;
-  /** How much later than its link's delay mpcomm handed a message over; null without messages. */
+  /**
+   * How late mpcomm passed messages to their receivers, beyond the link's delay; null if there were
+   * no messages.
+   */
   readonly lateMs: Percentiles | null;
 }
 
@@ -99,11 +105,11 @@ function roundedPercentiles(values: readonly number[]): Percentiles | null {
 /** Computes percentiles from a histogram in tenths of a millisecond, rounding up. */
 function latenessPercentiles(counts: Uint32Array): Percentiles | null {
   const total = sum(counts);
-  const atRank = (fraction: number) => {
+  const quantile = (fraction: number) => {
     let cumulative = 0;
     return (1 + counts.findIndex((count) => (cumulative += count) >= fraction * total)) / 10;
   };
-  return total === 0 ? null : { p50: atRank(0.5), p99: atRank(0.99), max: atRank(1) };
+  return total === 0 ? null : { p50: quantile(0.5), p99: quantile(0.99), max: quantile(1) };
 }
 
 function roundToThousandths(value: number): number {
@@ -122,11 +128,11 @@ export function requestTable({ requests }: TestRunStats): [string[], string[][]]
   ];
 }
 
-/** With at least this much lateness, latencies reflect the machine more than the program. */
+/** If messages are at least this late, latencies reflect the machine more than the program. */
 const LATENESS_WARNING_MS = 20;
 
-/** Describes the other statistics in sentences. */
-export function describeSummary(summary: TestRunStats, hitAnswerLimit: boolean): string[] {
+/** Describes the statistics that aren't in the request table, as sentences. */
+export function describeSummary(summary: TestRunStats, hitReplyLimit: boolean): string[] {
   const { requests, skipped, messages, lost, cut, duplicated, staleMs, deliveredMs, lateMs } =
     summary;
   const requestCount = sumBy(requests, ({ asked: requestCount }) => requestCount);
@@ -144,7 +150,7 @@ export function describeSummary(summary: TestRunStats, hitAnswerLimit: boolean):
     staleMs !== null && `Stale reads after an acknowledgement: ${format(staleMs)}.`,
     deliveredMs !== null && `Time until all nodes had delivered: ${format(deliveredMs)}.`,
     skipped > 0 && `Requests skipped because clients were still waiting: ${formatCount(skipped)}.`,
-    hitAnswerLimit && "Clients stopped early: their answers had reached 256 MiB.",
+    hitReplyLimit && "Clients stopped early: their answers had reached 256 MiB.",
     lateMs !== null && lateMs.p99 >= LATENESS_WARNING_MS &&
     `This machine was too busy to hand messages over in time; they were late by ${format(lateMs)}.`,
   ].filter((sentence) => sentence !== false);

@@ -12,7 +12,7 @@ import {
 import { buildDiagram, type RunDiagram } from "./diagram_events.ts";
 import type { TestRunStats } from "./run_summary.ts";
 
-/** A point of the latency chart. The latency is null if there was no answer. */
+/** A point of the latency chart. The latency is null if there was no reply. */
 export type TimedRequest = readonly [
   type: string,
   requestedAt: number,
@@ -30,7 +30,7 @@ export interface TestRunReport extends RunDiagram {
   readonly statsText: readonly string[];
   /** Whether all messages and all of stderr were kept during the run. */
   readonly isComplete: boolean;
-  /** All requests, or an even sample of them. */
+  /** All requests, or an evenly spaced sample of them. */
   readonly requests: readonly TimedRequest[];
   readonly faults: readonly FaultSpan[];
   readonly endedAt: number;
@@ -44,7 +44,7 @@ export interface TestRunReportInput
   readonly reason: Finding | null;
 }
 
-/** More dots than this would stall a browser. */
+/** More dots than this in the latency chart would stall a browser. */
 const MAX_CHARTED_REQUESTS = 4000;
 
 export function buildTestRunReport(input: TestRunReportInput): TestRunReport {

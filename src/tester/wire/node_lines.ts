@@ -18,8 +18,8 @@ import { type Body, MAX_LINE_LENGTH, type Message } from "../protocol/messages.t
 const LONG_NUMBER = /\d{16}/;
 
 /**
- * The maximum nesting depth: far more than any message needs, and far less than overflows the
- * stack.
+ * The maximum nesting depth: far more than any message needs, and far below the depth that would
+ * overflow the stack.
  */
 const MAX_DEPTH = 500;
 
@@ -34,7 +34,7 @@ export class LineSplitter {
   /** The text after the last newline. */
   partialLine = "";
 
-  /** Appends text and passes each completed line to `onLine`, until it returns false. */
+  /** Appends text and passes each completed line to `onLine`. Stops when `onLine` returns false. */
   push(text: string, onLine: (line: string) => boolean): void {
     let start = 0;
     for (let end; (end = text.indexOf("\n", start)) >= 0; start = end + 1) {
@@ -94,7 +94,8 @@ export function truncateLine(line: string): string {
 }
 
 /**
- * Keeps integers beyond 2^53 as they were written, because 64-bit ids differ in their last digits.
+ * Keeps integers beyond 2^53 as they were written, because 64-bit ids may differ only in the last
+ * digits, which a double would lose.
  */
 function preserveLongIntegers(
   _key: string,

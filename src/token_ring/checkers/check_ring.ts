@@ -35,15 +35,15 @@ export function checkRing(history: RingHistory): RingViolation[] {
   return CHECKS.flatMap((check) => check(history) ?? []);
 }
 
-/** The interval in which the lock was held, excluding `endAt`. */
+/** An interval in which the lock was held: from the grant up to, but excluding, `endAt`. */
 interface LockUse {
   readonly grant: LockGranted;
   endAt: number;
 }
 
 /**
- * Checks that no two uses overlap. Grants are in chronological order, so each need only be
- * compared with the earlier use that ended last.
+ * Checks that no two uses of the lock overlap. Grants are in chronological order, so each grant
+ * only needs to be compared with the earlier use that ended last.
  */
 export function checkExclusion({ events }: RingHistory): RingViolation | null {
   const uses = new Map<number, LockUse>();
@@ -51,10 +51,12 @@ export function checkExclusion({ events }: RingHistory): RingViolation | null {
     if (event.event === "granted") uses.set(event.request, { grant: event, endAt: Infinity });
     if (event.event === "ended") uses.get(event.request)!.endAt = event.at;
   }
-  let latest: LockUse | null = null;
+  let lastEndingUse: LockUse | null = null;
   for (const use of uses.values()) {
-    if (latest !== null && use.grant.at < latest.endAt) return overlapViolation(latest, use);
-    if (latest === null || use.endAt > latest.endAt) latest = use;
+    if (lastEndingUse !== null && use.grant.at < lastEndingUse.endAt) {
+      return overlapViolation(lastEndingUse, use);
+    }
+    if (lastEndingUse === null || use.endAt > lastEndingUse.endAt) lastEndingUse = use;
   }
   return null;
 }
@@ -71,16 +73,18 @@ function overlapViolation(first: LockUse, second: LockUse): RingViolation {
 
 /** Checks that each grant has a higher fencing number than the previous one. */
 export function checkFencing({ events }: RingHistory): RingViolation | null {
-  let last: LockGranted | null = null;
+  let previousGrant: LockGranted | null = null;
   for (const event of events) {
     if (event.event !== "granted") continue;
-    if (last !== null && event.fence <= last.fence) {
+    if (previousGrant !== null && event.fence <= previousGrant.fence) {
       const witness =
         `node ${event.node} got the lock with fencing number ${formatFence(event.fence)} at ` +
-        `${formatTime(event.at)}, after node ${last.node} got it with ${formatFence(last.fence)}`;
+        `${formatTime(event.at)}, after node ${previousGrant.node} got it with ${
+          formatFence(previousGrant.fence)
+        }`;
       return { property: "fencing", ...findingAt(event, witness) };
     }
-    last = event;
+    previousGrant = event;
   }
   return null;
 }
@@ -90,26 +94,26 @@ export function checkFencing({ events }: RingHistory): RingViolation | null {
  * sequence.
  */
 export function checkOneToken({ events }: RingHistory): RingViolation | null {
-  const first = new Map<number, TokenArrived>();
-  const last = new Map<number, TokenArrived>();
+  const firstArrivalByEpoch = new Map<number, TokenArrived>();
+  const lastArrivalByEpoch = new Map<number, TokenArrived>();
   for (const event of events) {
     if (event.event !== "arrived") continue;
-    const previous = last.get(event.epoch);
+    const previous = lastArrivalByEpoch.get(event.epoch);
     if (previous !== undefined && event.sequence !== previous.sequence + 1) {
       const witness =
         `in epoch ${event.epoch} token ${event.sequence} arrived at node ${event.node} at ` +
         `${formatTime(event.at)}, after token ${previous.sequence} had arrived at node ` +
         `${previous.node}: ` +
-        describeDuplicateToken(event, first.get(event.epoch)!);
+        describeDuplicateToken(event, firstArrivalByEpoch.get(event.epoch)!);
       return { property: "one-token", ...findingAt(event, witness) };
     }
-    if (previous === undefined) first.set(event.epoch, event);
-    last.set(event.epoch, event);
+    if (previous === undefined) firstArrivalByEpoch.set(event.epoch, event);
+    lastArrivalByEpoch.set(event.epoch, event);
   }
   return null;
 }
 
-/** Distinguishes two tokens, which may have the same sequence number. */
+/** Describes where each of two tokens originated, since they may have the same sequence number. */
 function describeDuplicateToken({ node }: TokenArrived, firstArrival: TokenArrived): string {
   return `this one first appeared at node ${node}, and the other was created at node ${firstArrival.node} at ` +
     formatTime(firstArrival.at);
@@ -129,11 +133,11 @@ function checkLiveness(history: RingHistory): RingViolation | null {
 
 /** Finds a token that was replaced during a period without faults. */
 function findNeedlessReplacement({ events, faultFreePeriods }: RingHistory): Finding | null {
-  let last: TokenArrived | null = null;
+  let newestToken: TokenArrived | null = null;
   for (const event of events) {
     if (event.event !== "arrived") continue;
     const { epoch, node, at } = event;
-    const period = last === null || epoch <= last.epoch
+    const period = newestToken === null || epoch <= newestToken.epoch
       ? undefined
       : faultFreePeriods.find(({ since, until }) => at > since && at <= until);
     if (period !== undefined) {
@@ -142,46 +146,50 @@ function findNeedlessReplacement({ events, faultFreePeriods }: RingHistory): Fin
         `there had been no faults since ${formatTime(period.since)}`;
       return { witness };
     }
-    if (last === null || epoch > last.epoch) last = event;
+    if (newestToken === null || epoch > newestToken.epoch) newestToken = event;
   }
   return null;
 }
 
 /** Finds a token that is missing, created late or replaced after the ring has settled. */
 function findUnstableToken({ events, settledAt, quietAt }: RingHistory): Finding | null {
-  let previous: TokenArrived | null = null;
-  let first: TokenArrived | null = null;
+  let lastBeforeSettled: TokenArrived | null = null;
+  let firstAfterSettled: TokenArrived | null = null;
   for (const event of events) {
     if (event.event !== "arrived") continue;
     if (event.at < settledAt) {
-      if (previous === null || event.epoch >= previous.epoch) previous = event;
+      if (lastBeforeSettled === null || event.epoch >= lastBeforeSettled.epoch) {
+        lastBeforeSettled = event;
+      }
       continue;
     }
-    first ??= event;
-    if (previous !== null && first.epoch > previous.epoch) {
+    firstAfterSettled ??= event;
+    if (lastBeforeSettled !== null && firstAfterSettled.epoch > lastBeforeSettled.epoch) {
       const witness =
         `the last token was seen at ${
-          formatTime(previous.at)
+          formatTime(lastBeforeSettled.at)
         }, and a new one was created only at ` +
-        `${formatTime(first.at)}, long after the last fault`;
+        `${formatTime(firstAfterSettled.at)}, long after the last fault`;
       return { witness };
     }
-    if (event.epoch !== first.epoch) {
+    if (event.epoch !== firstAfterSettled.epoch) {
       const witness =
         `although there were no more faults, a token of epoch ${event.epoch} arrived at node ` +
-        `${event.node} at ${formatTime(event.at)}, after one of epoch ${first.epoch} had arrived ` +
-        `at node ${first.node}`;
+        `${event.node} at ${
+          formatTime(event.at)
+        }, after one of epoch ${firstAfterSettled.epoch} had arrived ` +
+        `at node ${firstAfterSettled.node}`;
       return findingAt(event, witness);
     }
   }
-  return first === null && quietAt < Infinity
+  return firstAfterSettled === null && quietAt < Infinity
     ? { witness: "there was no token, although there were no more faults" }
     : null;
 }
 
 function findDisagreement({ nodes, finalStates, quietAt }: RingHistory): Finding | null {
   if (quietAt === Infinity) return null;
-  const [first] = finalStates;
+  const [firstState] = finalStates;
   for (const [node, state] of finalStates.entries()) {
     if (state === null) return { witness: `node ${node} wasn't up at the end` };
     if (state.members.length < nodes) {
@@ -192,8 +200,8 @@ function findDisagreement({ nodes, finalStates, quietAt }: RingHistory): Finding
     if (state.hasNoQuorum) {
       return { witness: `at the end, node ${node} reported no quorum` };
     }
-    if (!isSameState(state, first!)) {
-      const witness = `at the end, node 0 had ${describeState(first!)}, and node ${node} ${
+    if (!isSameState(state, firstState!)) {
+      const witness = `at the end, node 0 had ${describeState(firstState!)}, and node ${node} ${
         describeState(state)
       }`;
       return { witness };
@@ -211,7 +219,10 @@ function describeState({ epoch, view, members }: RingNodeState): string {
   return `epoch ${epoch} and view ${view} (${members.join(", ")})`;
 }
 
-/** Checks that no request is waiting at the end. Skips a run that ended before the ring settled. */
+/**
+ * Checks that every request has been granted or withdrawn by the end. Skips a run that ended before
+ * the ring settled.
+ */
 function checkServed({ events, settledAt, endAt }: RingHistory): RingViolation | null {
   if (endAt < settledAt) return null;
   const waiting = new Map<number, LockRequested>();
@@ -230,7 +241,10 @@ function checkServed({ events, settledAt, endAt }: RingHistory): RingViolation |
   return null;
 }
 
-/** A waiting request, and how often the token has arrived at each node since it was made. */
+/**
+ * A waiting request, and how many times the token has arrived at each node since the request was
+ * made.
+ */
 interface Waiter {
   readonly asked: LockRequested;
   readonly arrivals: number[];
@@ -238,8 +252,8 @@ interface Waiter {
 
 /**
  * Checks fairness. While a request waits, the token must not visit any node twice. Also, once a
- * node should know that others are waiting, it must not serve a local request that was made after
- * the token arrived.
+ * node should know that other nodes are waiting, it must not grant a local request that was made
+ * after the token arrived.
  */
 function checkRotation(history: RingHistory): RingViolation | null {
   const rotation = new RotationChecker(history);

@@ -3,7 +3,7 @@ import type { ViolationLocation } from "../../history/violation_location.ts";
 
 /** Evidence that a property was violated. */
 export interface Finding {
-  /** One sentence without a full stop. */
+  /** A one-sentence description of the violation, without a full stop. */
   readonly witness: string;
   /** The node and time for the report to highlight; absent if no single event is to blame. */
   readonly place?: ViolationLocation;

@@ -5,14 +5,15 @@ import { type LockWait, lockWaits } from "../history/lock_waits.ts";
 import type { RingHistory } from "../history/ring_history.ts";
 import { type Finding, findingAt } from "./finding.ts";
 
-/** Finds a wait or a recovery that took too long, or elections that came too fast. */
+/** Finds a wait or a recovery that took too long, or elections that were too frequent. */
 export function findLatencyViolation(history: RingHistory): Finding | null {
   return findLongWait(history) ?? findSlowRecovery(history) ?? findElectionStorm(history);
 }
 
 /**
- * Finds a request that waited too long. On a healthy network, a request only waits for its `want`
- * to arrive, for the token and a lease, and for other users of the lock.
+ * Finds a lock request that waited too long. On a healthy network, a request waits only for its
+ * `want` message (the token request) to arrive, for the token and a lease, and for other users of
+ * the lock.
  */
 function findLongWait({ events, settledAt, bounds }: RingHistory): Finding | null {
   const { wantDeliveryMs, hopMs, grantMs } = bounds;
@@ -58,7 +59,7 @@ function findElectionStorm({ nodes, events, bounds: { campaigns } }: RingHistory
     if (event.event !== "arrived" || event.epoch <= epoch) continue;
     epoch = event.epoch;
     tokensCreated++;
-    // The sender and the receiver of a superseded token may campaign without backing off.
+    // The sender and the receiver of a superseded token may start an election without backing off.
     const maxEpoch = 2 * tokensCreated + processes + nodes * event.at / backoffMs;
     if (epoch <= maxEpoch) continue;
     const witness =

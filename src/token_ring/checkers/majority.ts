@@ -13,8 +13,8 @@ import type {
 import { type Finding, findingAt } from "./finding.ts";
 
 /**
- * Finds a way in which the minority disrupted the majority, or a node that misreports its quorum.
- * Returns null if the run had no persistent fault.
+ * Finds a disruption of the majority by the minority, or a node that misreports whether it has a
+ * quorum. Returns null if the run had no persistent fault.
  */
 export function findDisruption({ events, persistentFault }: RingHistory): Finding | null {
   if (persistentFault === undefined) return null;
@@ -22,7 +22,7 @@ export function findDisruption({ events, persistentFault }: RingHistory): Findin
     findWrongQuorum(persistentFault);
 }
 
-/** Finds a request in the majority that waited too long while the lock was free. */
+/** Finds a request from a node in the majority that waited too long while the lock was free. */
 function findStarvedRequest(events: readonly RingEvent[], fault: PersistentFault): Finding | null {
   const { since, until, healthy, waitMs } = fault;
   const waiting = new Map<number, { readonly asked: LockRequested; idleMs: Millis }>();
@@ -57,7 +57,7 @@ function findStarvedRequest(events: readonly RingEvent[], fault: PersistentFault
 
 /**
  * Finds a token that was replaced during the fault. The fault has lasted long enough for each node
- * to know which members answer, so no token should be sent over a broken link.
+ * to know which members are reachable, so no token should be sent over a broken link.
  */
 function findLostToken(
   events: readonly RingEvent[],

@@ -16,11 +16,11 @@ import { describeNoQuorum } from "./tokenring_output.ts";
 /** Signals that are forwarded to the command, in addition to SIGUSR1. */
 const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;
 
-/** The delay before a new request after the node has exited. */
+/** The delay before the lock is requested again after the local node has exited. */
 const RETRY_DELAY_MS = 20;
 
 export interface LockedRunOptions {
-  /** Prepared, but not started. */
+  /** The command to run, which is prepared but not yet started. */
   readonly command: GuardedCommand;
   readonly terminal: Terminal;
   /** These signals cancel the wait. Once the command starts, they are forwarded to it instead. */
@@ -39,18 +39,19 @@ export type LockedRunResult =
   | { readonly type: "lost"; readonly reason: string }
   /** With `--try`: the lock was taken. */
   | { readonly type: "busy"; readonly holder: string; readonly fence: number }
-  /** The reason may be empty. */
+  /** The wait for the lock timed out. The reason may be empty. */
   | { readonly type: "timeout"; readonly reason: string }
   /** A signal arrived before the lock was granted. */
   | { readonly type: "stopped" }
   | { readonly type: "failed"; readonly reason: string; readonly code: number };
 
 /**
- * How long `--try` waits for an answer. It normally arrives much sooner, unless the node is paused.
+ * How long `--try` waits for a reply. The reply normally arrives much sooner, unless the node is
+ * paused.
  */
 const TRY_TIMEOUT_MS = 5000;
 
-const NO_ANSWER_RESULT: LockedRunResult = {
+const NO_REPLY_RESULT: LockedRunResult = {
   type: "failed",
   reason: "didn't get the lock within 5 s, and no holder is known",
   code: 1,
@@ -64,7 +65,7 @@ export class LockedRun {
   readonly #interruption = Promise.withResolvers<LockedRunResult>();
   /**
    * Whether the command was started. From then on, timeouts and signals no longer end the run,
-   * unless the command turns out never to have run.
+   * unless it turns out that the command was never launched.
    */
   #isStarted = false;
   /** Why the request is still waiting; empty if unknown. */
@@ -82,15 +83,15 @@ export class LockedRun {
       }),
       new AwakeTimer(
         isTry ? TRY_TIMEOUT_MS : Infinity,
-        () => this.#interruption.resolve(NO_ANSWER_RESULT),
+        () => this.#interruption.resolve(NO_REPLY_RESULT),
       ),
     ];
     void signals.untilStopped().then(() => this.#interruption.resolve({ type: "stopped" }));
     try {
       for (;;) {
-        const entry = await this.#connect();
-        if ("type" in entry) return entry;
-        const result = await this.#attempt(entry);
+        const accessOrResult = await this.#connect();
+        if ("type" in accessOrResult) return accessOrResult;
+        const result = await this.#attempt(accessOrResult);
         if (result.type !== "again") return result;
         await pause(RETRY_DELAY_MS * (1 + Math.random()));
       }
@@ -103,29 +104,28 @@ export class LockedRun {
   /** Connects to a node or starts one, unless the run is stopped first. */
   async #connect(): Promise<RingAccess | LockedRunResult> {
     const connecting = this.#options.connect();
-    const entry = await Promise.race([connecting, this.#interruption.promise]);
-    if ("type" in entry) connecting.then((lateEntry) => lateEntry.leave(null), () => {});
-    return entry;
+    const accessOrResult = await Promise.race([connecting, this.#interruption.promise]);
+    if ("type" in accessOrResult) connecting.then((lateAccess) => lateAccess.leave(null), () => {});
+    return accessOrResult;
   }
 
   /** Makes one lock request. */
-  async #attempt(entry: RingAccess): Promise<AttemptResult> {
+  async #attempt(access: RingAccess): Promise<AttemptResult> {
     this.#isStarted = false;
     const attempt = Promise.withResolvers<AttemptResult>();
     using forwarding = new DisposableStack();
-    const handle = entry.lock(this.#createListener(attempt.resolve, forwarding));
+    const handle = access.lock(this.#createListener(attempt.resolve, forwarding));
     void this.#interruption.promise.then((result) => {
       if (!this.#isStarted) attempt.resolve(result);
     });
     try {
       return await attempt.promise;
     } finally {
-      await entry.leave(handle);
+      await access.leave(handle);
     }
   }
 
-  /** Forwards signals to the command from now on. */
-  #wasLaunched(forwarding: DisposableStack): void {
+  #startForwardingSignals(forwarding: DisposableStack): void {
     const { command, terminal, signals } = this.#options;
     terminal.progress("");
     forwardSignals(command, forwarding);
@@ -134,9 +134,9 @@ export class LockedRun {
   }
 
   /**
-   * Waits until the command has exited, or turns out never to have run.
+   * Waits until the command has exited, or until it is known that the command was never launched.
    *
-   * @param lossReason Returns why the lock was lost meanwhile, or null.
+   * @param lossReason Returns why the lock was lost during the wait, or null.
    */
   async #waitForCommand(
     command: GuardedCommand,
@@ -156,33 +156,35 @@ export class LockedRun {
   }
 
   #createListener(
-    result: (result: AttemptResult) => void,
+    resolve: (result: AttemptResult) => void,
     forwarding: DisposableStack,
   ): LockListener {
     const { command, terminal, isTry, signals } = this.#options;
-    let lost: string | null = null;
+    let lossReason: string | null = null;
     return {
       granted: (fence, until) => {
         if (signals.stop.aborted) return;
         const now = performance.now();
         // This process was suspended, and the lease has already expired.
-        if (until <= now) return result({ type: "again" });
+        if (until <= now) return resolve({ type: "again" });
         this.#isStarted = true;
         command.start({ fence, remainingMs: until - now, countedFrom: now });
-        void command.launched.then((wasLaunched) => wasLaunched && this.#wasLaunched(forwarding));
-        this.#waitForCommand(command, () => lost).then(result);
+        void command.launched.then((wasLaunched) =>
+          wasLaunched && this.#startForwardingSignals(forwarding)
+        );
+        this.#waitForCommand(command, () => lossReason).then(resolve);
       },
       extended: (until) => {
         const now = performance.now();
         if (this.#isStarted) command.extend(until - now, now);
       },
       lost: (reason) => {
-        if (!this.#isStarted) return result({ type: "again" });
-        lost = reason;
+        if (!this.#isStarted) return resolve({ type: "again" });
+        lossReason = reason;
         command.handleLockLost();
       },
       refused: (reason) => {
-        if (!this.#isStarted) result({ type: "failed", reason, code: 1 });
+        if (!this.#isStarted) resolve({ type: "failed", reason, code: 1 });
       },
       unanswered: (reason) => {
         this.#waitReason = reason;
@@ -190,7 +192,7 @@ export class LockedRun {
       },
       busy: (holder, fence) => {
         if (this.#isStarted) return;
-        if (isTry) return result({ type: "busy", holder, fence });
+        if (isTry) return resolve({ type: "busy", holder, fence });
         this.#waitReason = `${escapeControls(holder)} has it (fence ${fence})`;
         terminal.progress(`Waiting for the lock: ${this.#waitReason}`);
       },
@@ -199,7 +201,7 @@ export class LockedRun {
         if (waitReason === this.#waitReason || this.#isStarted) return;
         this.#waitReason = waitReason;
         if (hasQuorum) return;
-        if (isTry) result({ type: "failed", reason: waitReason, code: 1 });
+        if (isTry) resolve({ type: "failed", reason: waitReason, code: 1 });
         else terminal.warn(waitReason);
       },
     };

@@ -11,9 +11,10 @@ import { MAX_RING_NODES, type RingMachine, toMachineLines } from "../host/ring_m
 import { VoteFileError } from "../host/ring_node.ts";
 
 /**
- * Reads the file.
+ * Reads the machines file.
  *
- * @throws {UsageError} naming the file and line, if it is invalid or has too many machines.
+ * @throws {UsageError} if the file is invalid or has too many machines. The message names the file
+ * and line.
  */
 export async function loadMachines(path: string, warn: Warn): Promise<readonly RingMachine[]> {
   const machines = await loadMembers(path, DEFAULT_MAX_MEMBERS, warn).catch((error) => {
@@ -48,9 +49,9 @@ export function findNodeIndex(
 }
 
 /**
- * Returns the index of the `--next` node; null for the next in the file.
+ * Returns the index of the `--next` node, or null to use the next machine in the file.
  *
- * @throws {UsageError} if it isn't in the file, or is the node itself.
+ * @throws {UsageError} if the `--next` node isn't in the file, or is this node.
  */
 export function resolveNext(
   { next, path, self }: { readonly next: string | undefined; path: string; self: number },
@@ -63,10 +64,10 @@ export function resolveNext(
 }
 
 /**
- * Returns the address to bind; undefined for the node's address in the file.
+ * Returns the address to bind, or undefined to use the node's address in the file.
  *
- * The other nodes only have their files to find this node, so `--advertise` must agree with the
- * file.
+ * The other nodes find this node only through their machines files, so `--advertise` must agree
+ * with the file.
  *
  * @throws {UsageError} if `--advertise` disagrees with the file.
  */
@@ -81,22 +82,28 @@ export async function resolveListenAddress(
   }
   if (advertise === undefined) return listen;
   const { name, address: listedAddress } = ownMachine;
-  const address = { host: advertise.host, port: advertise.port || (listen ?? listedAddress).port };
-  const [advertisedLine, listedLine] = toMachineLines([{ name, address }]).concat(
-    toMachineLines([ownMachine]),
-  );
+  const advertisedAddress = {
+    host: advertise.host,
+    port: advertise.port || (listen ?? listedAddress).port,
+  };
+  const [advertisedLine, listedLine] = toMachineLines([{ name, address: advertisedAddress }])
+    .concat(
+      toMachineLines([ownMachine]),
+    );
   if (advertisedLine === listedLine) return listen;
   const mismatch =
     `--advertise: the other nodes look for ${name} at ${formatAddress(listedAddress)}, as ` +
-    `the machines file says, not at ${formatAddress(address)}`;
-  if (address.port !== listedAddress.port || isIP(listedAddress.host) !== 0) {
+    `the machines file says, not at ${formatAddress(advertisedAddress)}`;
+  if (advertisedAddress.port !== listedAddress.port || isIP(listedAddress.host) !== 0) {
     throw new UsageError(mismatch);
   }
-  // Only warn, since the host name may be about to resolve to this address.
-  const [listedHosts, hosts] = await Promise.all(
-    [listedAddress, address].map(({ host }) => resolveAll(host).catch((): readonly string[] => [])),
+  // Only warn, since the listed host name may soon resolve to the advertised address.
+  const [listedHosts, advertisedHosts] = await Promise.all(
+    [listedAddress, advertisedAddress].map(({ host }) =>
+      resolveAll(host).catch((): readonly string[] => [])
+    ),
   );
-  if (!hosts!.some((host) => listedHosts!.includes(host))) terminal.warn(mismatch);
+  if (!advertisedHosts!.some((host) => listedHosts!.includes(host))) terminal.warn(mismatch);
   return listen;
 }
 

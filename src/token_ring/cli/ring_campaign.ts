@@ -26,20 +26,20 @@ import {
 
 type RingRun = FinishedRun<RingSimulationOptions, RingSimulationResult>;
 
-/** Events that occur in every run, and so don't count as faults. */
+/** The counters of events that occur in every run, and so aren't faults. */
 const NON_FAULT_COUNTS: readonly string[] = ["grants", "hops", "epochs", "withdrawn"];
 
 /** Returns the plan for these command-line options. */
 export function planRingCampaign(options: SimulateTokenringOptions): CampaignPlan<RingRun> {
   const bug = RING_BUGS.get(options.bug ?? "") ?? null;
-  const isDefault = !RING_KNOBS.isAnySet(options);
-  const isSwarm = options.swarm || isDefault;
+  const isDefaultSwarm = !RING_KNOBS.isAnySet(options);
+  const isSwarm = options.swarm || isDefaultSwarm;
   return {
     protocol: "tokenring",
     subject: "token rings",
     bug,
     isSwarm,
-    isDefault,
+    isDefault: isDefaultSwarm,
     settings: [...(isSwarm ? ["--swarm"] : []), ...RING_KNOBS.toArgs(options)],
     commandLine: {
       knobs: RING_KNOBS,

@@ -37,7 +37,7 @@ export const RING_SHRINK_MINIMUMS = {
   "--load": 0,
 };
 
-/** Returns the run in which every knob has its default. */
+/** Returns the options of a run in which every knob has its default value. */
 export function defaultRingRun(seed: number): RingSimulationOptions {
   return {
     seed,

@@ -1,4 +1,4 @@
-/** The `createKafkaWorkload` workload: clients append to logs, and consume them like a consumer group. */
+/** The `kafka` workload: clients append to logs, and consume them like a consumer group. */
 
 import type { Random } from "../../../base/random.ts";
 import type { Body } from "../messages.ts";
@@ -25,7 +25,10 @@ export function createKafkaWorkload(random: Random): Workload {
   const keys = new RotatingKeys(random, ACTIVE_KEYS, SENDS_PER_KEY);
   const consumers = new Map<string, Offsets>();
   const finalOffsets = new Map<number, Offsets>();
-  /** The logs that have been sent to. Programs may reject a whole poll that names any other. */
+  /**
+   * The keys of the logs that have been sent a message. Programs may reject a whole poll if it
+   * names any other log.
+   */
   const usedKeys = new Set<string>();
   let nextMessage = 0;
 
@@ -41,16 +44,16 @@ export function createKafkaWorkload(random: Random): Workload {
   }
 
   /**
-   * Polls, and commits the offsets that it received. Occasionally the consumer restarts with other
-   * logs.
+   * Creates an operation that polls, and then commits the offsets that it received. Occasionally
+   * the consumer restarts with different logs.
    */
   function consume(): ClientOperation {
     const assignedKeys = [...new Set([keys.draw(), keys.draw()])].map(({ key }) => String(key));
     const restartsConsumer = random.chance(1 / 4);
     return function* (client) {
       if (restartsConsumer || !consumers.has(client)) {
-        const answer = yield { type: "list_committed_offsets", keys: assignedKeys };
-        const committed = (answer?.offsets ?? {}) as Readonly<Record<string, number>>;
+        const reply = yield { type: "list_committed_offsets", keys: assignedKeys };
+        const committed = (reply?.offsets ?? {}) as Readonly<Record<string, number>>;
         consumers.set(client, new Map(assignedKeys.map((key) => [key, committed[key] ?? 0])));
       }
       const offsets = consumers.get(client)!;
@@ -60,7 +63,7 @@ export function createKafkaWorkload(random: Random): Workload {
   }
 
   /** Reads all logs to their ends, continuing from the previous final read. */
-  function* final(_client: string, node: number): OperationSteps {
+  function* readAllLogs(_client: string, node: number): OperationSteps {
     const offsets = finalOffsets.get(node) ?? new Map<string, number>();
     finalOffsets.set(node, offsets);
     const allKeys = [...usedKeys];
@@ -68,7 +71,7 @@ export function createKafkaWorkload(random: Random): Workload {
       // No log has more messages than were sent, so stop even if a node keeps returning more.
       for (let polls = 0; polls <= KEYS_PER_FINAL_POLL * SENDS_PER_KEY; polls++) {
         const polled = yield* poll(offsets, allKeys.slice(first, first + KEYS_PER_FINAL_POLL));
-        if (polled === UNANSWERED) return;
+        if (polled === NO_REPLY) return;
         if (polled.size === 0) break;
       }
     }
@@ -89,7 +92,7 @@ export function createKafkaWorkload(random: Random): Workload {
       },
     },
     draw: () => random.chance(1 / 2) ? send() : consume(),
-    finalOperation: final,
+    finalOperation: readAllLogs,
   };
 }
 
@@ -97,7 +100,7 @@ function isEntry(entry: unknown): boolean {
   return Array.isArray(entry) && entry.length === 2 && Number.isSafeInteger(entry[0]);
 }
 
-const UNANSWERED: ReadonlyMap<string, number> = new Map();
+const NO_REPLY: ReadonlyMap<string, number> = new Map();
 
 /**
  * Polls some logs and advances their offsets. Returns the last offset of each log that had new
@@ -107,16 +110,16 @@ function* poll(
   offsets: Offsets,
   keys: readonly string[],
 ): Generator<RequestBody, ReadonlyMap<string, number>, Body | null> {
-  const from = Object.fromEntries(keys.map((key) => [key, offsets.get(key) ?? 0]));
-  const answer = yield { type: "poll", offsets: from };
-  if (answer === null) return UNANSWERED;
-  const logs = (answer.msgs ?? {}) as Readonly<Record<string, readonly [number, unknown][] | null>>;
+  const startOffsets = Object.fromEntries(keys.map((key) => [key, offsets.get(key) ?? 0]));
+  const reply = yield { type: "poll", offsets: startOffsets };
+  if (reply === null) return NO_REPLY;
+  const logs = (reply.msgs ?? {}) as Readonly<Record<string, readonly [number, unknown][] | null>>;
   const polled = new Map<string, number>();
   for (const key of keys) {
-    const last = logs[key]?.at(-1)?.[0];
-    if (last === undefined || last < from[key]!) continue;
-    polled.set(key, last);
-    offsets.set(key, last + 1);
+    const lastOffset = logs[key]?.at(-1)?.[0];
+    if (lastOffset === undefined || lastOffset < startOffsets[key]!) continue;
+    polled.set(key, lastOffset);
+    offsets.set(key, lastOffset + 1);
   }
   return polled;
 }

@@ -19,11 +19,11 @@ export class RotatingKeys {
   readonly #activeKeys: ActiveKey[];
   #nextKey: number;
 
-  constructor(random: Random, active: number, maxWrites: number) {
+  constructor(random: Random, activeKeyCount: number, maxWrites: number) {
     this.#random = random;
     this.#maxWrites = maxWrites;
-    this.#activeKeys = Array.from({ length: active }, (_, key) => ({ key, writeCount: 0 }));
-    this.#nextKey = active;
+    this.#activeKeys = Array.from({ length: activeKeyCount }, (_, key) => ({ key, writeCount: 0 }));
+    this.#nextKey = activeKeyCount;
   }
 
   /** Returns a random active key. */

@@ -1,6 +1,6 @@
 /**
- * A workload defines the requests that clients send and the form of their answers. The checkers
- * decide whether the answers are correct.
+ * A workload defines the requests that clients send and the form of the replies. The checkers
+ * decide whether the replies are correct.
  */
 
 import type { Body } from "../messages.ts";
@@ -10,7 +10,7 @@ import type { Request } from "../run_record.ts";
 export type RequestBody = Request["body"];
 
 /**
- * The steps of one operation. The generator yields each request and receives its answer, or null
+ * The steps of one operation. The generator yields each request and receives its reply, or null
  * after an error or a timeout.
  */
 export type OperationSteps = Generator<RequestBody, void, Body | null>;
@@ -18,7 +18,7 @@ export type OperationSteps = Generator<RequestBody, void, Body | null>;
 /** An operation that any client of a node can run. */
 export type ClientOperation = (client: string, node: number) => OperationSteps;
 
-/** A field that an answer must have. */
+/** A field that a reply must have. */
 export interface AnswerField {
   readonly name: string;
   /** Describes the expected value, such as "a whole number". */
@@ -27,9 +27,9 @@ export interface AnswerField {
 }
 
 export interface Workload {
-  /** The required field of the answer, by request type. Some answers have none. */
+  /** The required field of the reply, by request type. Some replies have no required field. */
   readonly fields: Readonly<Record<string, AnswerField>>;
-  /** Draws the next operation. The draw doesn't depend on any answer. */
+  /** Draws the next operation at random. The choice doesn't depend on any reply. */
   draw(): ClientOperation;
   /** The request that each node receives after `init`. */
   readonly setUp?: RequestBody;
@@ -40,7 +40,7 @@ export interface Workload {
   readonly finalOperation?: ClientOperation;
   /** The error codes that are valid results, by request type. */
   readonly validErrorCodes?: Readonly<Record<string, readonly number[]>>;
-  /** Whether a node gets its next request only after it has answered the previous one. */
+  /** Whether a node gets its next request only after it has replied to the previous one. */
   readonly isSequential?: boolean;
 }
 

@@ -27,12 +27,12 @@ const READ = singleRequest({ type: "read" });
 const MAX_DELTA = 5;
 /** The maximum number of reads and writes in a transaction. */
 const MAX_TRANSACTION_STEPS = 4;
-/** How often a key of a store is written. */
+/** How many times a key of a store is written before a new key replaces it. */
 const WRITES_PER_KEY = 16;
 
 export function createWorkload(settings: WorkloadSettings, random: Random): Workload {
   let nextValue = 0;
-  const delta = () => 1 + random.below(MAX_DELTA);
+  const drawDelta = () => 1 + random.below(MAX_DELTA);
   const mixWithReads = (write: () => RequestBody) => ({
     draw: () => random.chance(1 / 2) ? singleRequest(write()) : READ,
     finalOperation: READ,
@@ -67,12 +67,15 @@ export function createWorkload(settings: WorkloadSettings, random: Random): Work
     case "g-counter":
       return {
         fields: { read: integerField("value") },
-        ...mixWithReads(() => ({ type: "add", delta: delta() })),
+        ...mixWithReads(() => ({ type: "add", delta: drawDelta() })),
       };
     case "pn-counter":
       return {
         fields: { read: integerField("value") },
-        ...mixWithReads(() => ({ type: "add", delta: random.chance(1 / 2) ? delta() : -delta() })),
+        ...mixWithReads(() => ({
+          type: "add",
+          delta: random.chance(1 / 2) ? drawDelta() : -drawDelta(),
+        })),
       };
     case "kafka":
       return createKafkaWorkload(random);
@@ -86,9 +89,9 @@ export function createWorkload(settings: WorkloadSettings, random: Random): Work
 }
 
 /**
- * Messages have the names that the checkers use: n2:7 is the seventh of n2. A node's messages have
- * a defined order only if its requests are sequential, because it may handle each in a separate
- * thread.
+ * Creates the `multicast` workload. Messages are named as the checkers expect: n2:7 is the seventh
+ * message of n2. Requests are sequential, because a node may handle each request in a separate
+ * thread, which would leave the order of its messages undefined.
  */
 function createMulticastWorkload(): Workload {
   const counts: number[] = [];
@@ -124,36 +127,38 @@ function createRegisterWorkload(random: Random): Workload {
   };
 }
 
-function createTransactionWorkload(random: Random, write: "w" | "append"): Workload {
+function createTransactionWorkload(random: Random, writeKind: "w" | "append"): Workload {
   const keys = new RotatingKeys(random, 4, WRITES_PER_KEY);
-  const step = () => {
+  const drawStep = () => {
     const activeKey = keys.draw();
     return random.chance(1 / 2)
       ? ["r", activeKey.key, null]
-      : [write, activeKey.key, ++activeKey.writeCount];
+      : [writeKind, activeKey.key, ++activeKey.writeCount];
   };
-  const isAnswerTo = (requested: readonly unknown[], step: unknown) => {
+  const isReplyTo = (requested: readonly unknown[], step: unknown) => {
     if (!Array.isArray(step) || step.length !== 3) return false;
     if (requested[0] !== "r") return canonicalJson(step) === canonicalJson(requested);
-    const isValue = write === "w" || step[2] === null || Array.isArray(step[2]);
+    const isValue = writeKind === "w" || step[2] === null || Array.isArray(step[2]);
     return step[0] === "r" && step[1] === requested[1] && isValue;
   };
   return {
     fields: {
       txn: {
         name: "txn",
-        expected: `the same steps, in which each read has its ${write === "w" ? "value" : "list"}`,
+        expected: `the same steps, in which each read has its ${
+          writeKind === "w" ? "value" : "list"
+        }`,
         isValid(steps, request) {
           const requested = request.txn as readonly (readonly unknown[])[];
           return Array.isArray(steps) && steps.length === requested.length &&
-            requested.every((step, i) => isAnswerTo(step, steps[i]));
+            requested.every((step, i) => isReplyTo(step, steps[i]));
         },
       },
     },
     draw: () =>
       singleRequest({
         type: "txn",
-        txn: Array.from({ length: 1 + random.below(MAX_TRANSACTION_STEPS) }, step),
+        txn: Array.from({ length: 1 + random.below(MAX_TRANSACTION_STEPS) }, drawStep),
       }),
   };
 }

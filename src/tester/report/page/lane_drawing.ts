@@ -9,12 +9,12 @@ import type { TestRunReport } from "../test_run_report.ts";
 /** The height of a row. The style sheet has the same value. */
 export const ROW_PX = 20;
 
-/** The target width of all lanes together, and limits for one lane. */
+/** The target width of all lanes together, and the width limits of one lane. */
 const LANES_PX = 360;
 const MIN_LANE_PX = 26;
 const MAX_LANE_PX = 72;
 
-/** The height over which a long message crosses to its receiver's side. */
+/** The vertical distance within which a long message's line crosses over to the receiver's lane. */
 const BEND_PX = 3 * ROW_PX;
 
 const SHAPES: Readonly<Partial<Record<DiagramEvent["kind"], string>>> = {
@@ -40,7 +40,7 @@ export class LaneDrawing {
     this.width = laneCount * this.#lanePx;
   }
 
-  /** Returns the names of the lanes, side by side. */
+  /** Creates the header with the names of the lanes, side by side. */
   createLaneNames(): HTMLElement {
     return h(
       "span",
@@ -57,7 +57,7 @@ export class LaneDrawing {
     const visibleEvents = rows.slice(first, end);
     const times = visibleEvents.map((index) => events[index]!.at);
     // Draw each message once, if either of its ends is in range.
-    const messages = new Set(visibleEvents.flatMap((index) => {
+    const sendIndices = new Set(visibleEvents.flatMap((index) => {
       const { kind, pairedEvent } = events[index]!;
       return kind === "send" ? index : kind === "arrival" ? pairedEvent ?? [] : [];
     }));
@@ -67,7 +67,7 @@ export class LaneDrawing {
       ...lanes.map((_, lane) =>
         path(`M${this.#laneX(lane)} 0V${height}`, { stroke: "var(--line)" })
       ),
-      ...[...messages].flatMap((index) => this.#drawMessage(index, yOf, selected)),
+      ...[...sendIndices].flatMap((index) => this.#drawMessage(index, yOf, selected)),
       ...visibleEvents.flatMap((index) => {
         const { kind, lane } = events[index]!;
         const color = processColor(lane);
@@ -90,15 +90,15 @@ export class LaneDrawing {
 
   /** Draws the bands of a fault. `times` are the times of the rows that are drawn. */
   #drawFault({ kind, process, links, at, end }: FaultSpan, times: readonly number[]): SVGElement[] {
-    const from = times.findIndex((time) => time >= at);
-    const to = times.findLastIndex((time) => time <= (end ?? Infinity));
-    if (from < 0 || to < from) return [];
+    const firstRow = times.findIndex((time) => time >= at);
+    const lastRow = times.findLastIndex((time) => time <= (end ?? Infinity));
+    if (firstRow < 0 || lastRow < firstRow) return [];
     const band = (x: number, width: number) =>
       svgElement("rect", {
         x: x - width / 2,
-        y: from * ROW_PX,
+        y: firstRow * ROW_PX,
         width,
-        height: (to - from + 1) * ROW_PX,
+        height: (lastRow - firstRow + 1) * ROW_PX,
         fill: kind === "pause" ? "url(#delayed)" : "url(#stopped)",
       });
     if (process !== null) return [band(this.#laneX(process), 14)];
@@ -115,7 +115,7 @@ export class LaneDrawing {
     const { lane, peer, pairedEvent, outcome, isDuplicate } = this.#report.events[index]!;
     const x1 = this.#laneX(lane);
     const y1 = yOf(index);
-    const target = this.#laneX(peer as number);
+    const targetX = this.#laneX(peer as number);
     const isSelected = selected === index || selected === pairedEvent;
     const color = processColor(lane);
     const style = {
@@ -126,28 +126,29 @@ export class LaneDrawing {
       "stroke-dasharray": isDuplicate ? "5 3" : "none",
     };
     if (pairedEvent === undefined) {
-      const x = x1 + 0.8 * (target - x1);
+      const x = x1 + 0.8 * (targetX - x1);
       const y = y1 + ROW_PX / 3;
       const cross = path(`M${x - 4} ${y - 4}l8 8m0 -8l-8 8`, {
         stroke: "var(--bad)",
         "stroke-width": 2,
       });
-      const hasFailed = outcome !== "arrived" && outcome !== "underway";
-      return [path(`M${x1} ${y1}L${x} ${y}`, style), ...hasFailed ? [cross] : []];
+      const wasDropped = outcome !== "arrived" && outcome !== "underway";
+      return [path(`M${x1} ${y1}L${x} ${y}`, style), ...wasDropped ? [cross] : []];
     }
     const y2 = yOf(pairedEvent);
-    // A straight line over hundreds of rows would hide behind the lanes, so a long one runs beside them.
-    const isLong = y2 - y1 > 2 * BEND_PX || x1 === target;
-    const x = target + (x1 < target ? -1 : 1) * this.#lanePx * (0.2 + index % 5 * 0.06);
+    // A straight line over hundreds of rows would be hidden behind the lanes, so a long line runs
+    // beside them.
+    const isLong = y2 - y1 > 2 * BEND_PX || x1 === targetX;
+    const x = targetX + (x1 < targetX ? -1 : 1) * this.#lanePx * (0.2 + index % 5 * 0.06);
     const bendPx = Math.min(BEND_PX, (y2 - y1) / 2);
     const [lastX, lastY] = isLong ? [x, y2 - bendPx / 3] : [x1, y1];
     const bends = isLong ? `L${x} ${y1 + bendPx}V${lastY}` : "";
-    const degrees = Math.atan2(y2 - lastY, target - lastX) * 180 / Math.PI;
+    const degrees = Math.atan2(y2 - lastY, targetX - lastX) * 180 / Math.PI;
     return [
-      path(`M${x1} ${y1}${bends}L${target} ${y2}`, style),
+      path(`M${x1} ${y1}${bends}L${targetX} ${y2}`, style),
       path("M0 0l-9 -3.5v7z", {
         fill: color,
-        transform: `translate(${target} ${y2}) rotate(${degrees})`,
+        transform: `translate(${targetX} ${y2}) rotate(${degrees})`,
       }),
     ];
   }

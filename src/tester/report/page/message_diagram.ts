@@ -19,7 +19,7 @@ const OVERSCAN_ROWS = 10;
 
 const HINT = "Click a row, or use the arrow keys, to see its full text.";
 
-/** Creates the diagram with its controls. It opens at the violation. */
+/** Creates the diagram with its controls. The diagram is initially scrolled to the violation. */
 export function createMessageDiagram(report: TestRunReport): HTMLElement {
   return new MessageDiagram(report).element;
 }
@@ -80,17 +80,17 @@ class MessageDiagram {
       this.#detail,
       createDiagramLegend(),
     );
-    let isFirst = true;
+    let isFirstLayout = true;
     new ResizeObserver(() => {
       this.#draw();
-      if (isFirst) this.#goToNextWitness();
-      isFirst = false;
+      if (isFirstLayout) this.#goToNextWitness();
+      isFirstLayout = false;
     }).observe(this.#scrollBox);
   }
 
   #createControls(): HTMLElement {
     const { events } = this.#report;
-    const boxes = Object.entries(EVENT_GROUPS).map(([name, kinds]) => {
+    const checkboxes = Object.entries(EVENT_GROUPS).map(([name, kinds]) => {
       const onchange = ({ target }: Event) => {
         for (const kind of kinds) {
           this.#hiddenKinds[(target as HTMLInputElement).checked ? "delete" : "add"](kind);
@@ -99,25 +99,28 @@ class MessageDiagram {
       };
       return h("label", {}, h("input", { type: "checkbox", checked: true, onchange }), ` ${name}`);
     });
-    const next = h("button", { type: "button", onclick: () => this.#goToNextWitness() });
-    next.append(h("span", { class: "alarm" }, "✗"), " Next step of the violation");
+    const nextWitnessButton = h("button", {
+      type: "button",
+      onclick: () => this.#goToNextWitness(),
+    });
+    nextWitnessButton.append(h("span", { class: "alarm" }, "✗"), " Next step of the violation");
     return h(
       "div",
       { class: "controls" },
-      events.some(({ isWitness }) => isWitness) ? next : null,
+      events.some(({ isWitness }) => isWitness) ? nextWitnessButton : null,
       this.#laneFilter.element,
       h("label", {}, "Containing ", this.#searchInput),
-      ...boxes,
+      ...checkboxes,
       this.#countLabel,
     );
   }
 
-  /** Applies the filter, keeping the scroll position in time. */
+  /** Applies the filter, and keeps the view scrolled to the same point in time. */
   #applyFilter(): void {
-    const middle = Math.floor(
+    const middleRow = Math.floor(
       (this.#scrollBox.scrollTop + this.#scrollBox.clientHeight / 2) / ROW_PX,
     );
-    const anchor = this.#selected ?? this.#rows[Math.min(middle, this.#rows.length - 1)] ?? 0;
+    const anchor = this.#selected ?? this.#rows[Math.min(middleRow, this.#rows.length - 1)] ?? 0;
     const filter = {
       hiddenKinds: this.#hiddenKinds,
       lane: this.#laneFilter.value,
@@ -125,7 +128,7 @@ class MessageDiagram {
     };
     this.#rows = filterRows(this.#report, filter);
     this.#draw();
-    this.#centre(this.#rows.findLastIndex((index) => index <= anchor));
+    this.#centreOnRow(this.#rows.findLastIndex((index) => index <= anchor));
   }
 
   #goToNextWitness(): void {
@@ -133,38 +136,44 @@ class MessageDiagram {
     const next = witnesses.find((index) => index > (this.#selected ?? -1)) ?? witnesses[0];
     if (next === undefined) return;
     this.#select(next);
-    this.#centre(this.#rows.indexOf(next));
+    this.#centreOnRow(this.#rows.indexOf(next));
   }
 
   #handleKey(event: KeyboardEvent): void {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step === undefined) return;
     event.preventDefault();
-    const top = Math.ceil(this.#scrollBox.scrollTop / ROW_PX);
-    const current = this.#rows.indexOf(this.#selected ?? -1);
-    const row = Math.max(0, Math.min(current < 0 ? top : current + step, this.#rows.length - 1));
+    const topRow = Math.ceil(this.#scrollBox.scrollTop / ROW_PX);
+    const selectedRow = this.#rows.indexOf(this.#selected ?? -1);
+    const row = Math.max(
+      0,
+      Math.min(selectedRow < 0 ? topRow : selectedRow + step, this.#rows.length - 1),
+    );
     if (this.#rows.length > 0) this.#select(this.#rows[row]!);
     if (
-      row < top || (row + 2) * ROW_PX > this.#scrollBox.scrollTop + this.#scrollBox.clientHeight
+      row < topRow || (row + 2) * ROW_PX > this.#scrollBox.scrollTop + this.#scrollBox.clientHeight
     ) {
-      this.#centre(row);
+      this.#centreOnRow(row);
     }
   }
 
   #select(index: number): void {
     const { lanes, events } = this.#report;
     const event = events[index]!;
-    const twin = events[event.pairedEvent ?? -1];
-    const durationText = twin && ` after ${Math.abs(twin.at - event.at).toFixed(1)} ms`;
+    const pairedEvent = events[event.pairedEvent ?? -1];
+    const durationText = pairedEvent &&
+      ` after ${Math.abs(pairedEvent.at - event.at).toFixed(1)} ms`;
     const suffix = event.kind === "send" ? `; it arrives${durationText}` : durationText;
     this.#selected = index;
     this.#detail.textContent =
-      `${formatTimestamp(event.at)}: ${formatEventHeading(lanes, event)}${twin ? suffix : ""}\n` +
+      `${formatTimestamp(event.at)}: ${formatEventHeading(lanes, event)}${
+        pairedEvent ? suffix : ""
+      }\n` +
       eventText(events, event);
     this.#draw();
   }
 
-  #centre(row: number): void {
+  #centreOnRow(row: number): void {
     this.#scrollBox.scrollTop = row * ROW_PX - this.#scrollBox.clientHeight / 2;
     this.#draw();
   }
@@ -175,14 +184,14 @@ class MessageDiagram {
     const { scrollTop, clientHeight } = this.#scrollBox;
     const first = Math.max(0, Math.min(rowCount, Math.floor(scrollTop / ROW_PX)) - OVERSCAN_ROWS);
     const end = Math.min(rowCount, Math.ceil((scrollTop + clientHeight) / ROW_PX) + OVERSCAN_ROWS);
-    const part = h(
+    const renderedRows = h(
       "div",
       { class: "tester-part" },
       ...this.#rows.slice(first, end).map((index) => this.#createRow(index)),
       this.#drawing.draw(this.#rows, first, end, this.#selected),
     );
-    part.style.top = `${first * ROW_PX}px`;
-    this.#content.replaceChildren(part);
+    renderedRows.style.top = `${first * ROW_PX}px`;
+    this.#content.replaceChildren(renderedRows);
     const totalCount = this.#report.events.length;
     this.#countLabel.textContent = `${rowCount < totalCount ? `${formatCount(rowCount)} of ` : ""}${
       formatCount(totalCount)

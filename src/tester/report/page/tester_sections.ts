@@ -1,4 +1,4 @@
-/** The sections of a test run's report: its verdict, its messages, and their cost. */
+/** The sections of a test run's report: the verdict, the messages, and latency and cost. */
 
 import * as Plot from "@observablehq/plot";
 import { sumBy } from "../../../base/sum.ts";
@@ -29,7 +29,7 @@ const FACET_HEIGHT_PX = 130;
 function createRequestChart({ requests, faults, summary }: TestRunReport): Chart {
   const types = summary.requests.map(({ type }) => type);
   const [min, max] = logDomain(requests.flatMap(([, , ms]) => ms ? [ms] : []));
-  // Unanswered requests are drawn above all others.
+  // Requests without a reply are drawn above all others.
   const dots = requests.map(([type, at, ms, outcome]) => (
     { type, at: at / 1000, ms: ms === null ? 2 * max : Math.max(ms, min), outcome }
   ));
@@ -167,7 +167,7 @@ function costSection(testRun: TestRunReport): HTMLElement | null {
   const { summary, statsText, requests } = testRun;
   if (requests.length === 0) return null;
   const requestCount = sumBy(summary.requests, ({ asked }) => asked);
-  const types = Object.entries(summary.messageTypes)
+  const messageTypeRows = Object.entries(summary.messageTypes)
     .map(([type, count]) => [type, formatCount(count), formatAverage(count, requestCount)]);
   const table = (caption: string, header: readonly string[], rows: readonly string[][]) =>
     rows.length === 0
@@ -181,7 +181,7 @@ function costSection(testRun: TestRunReport): HTMLElement | null {
       "div",
       { class: "tester-tables" },
       table("Requests", ...requestTable(summary)),
-      table("Messages between nodes", ["type", "sent", "per request"], types),
+      table("Messages between nodes", ["type", "sent", "per request"], messageTypeRows),
     ),
     createRequestChart(testRun).element,
   );
