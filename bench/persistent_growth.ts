@@ -78,10 +78,10 @@ class Backlog {
   /** As old as its answers must be, or as many; and from just before the leader's next upkeep. */
   #checkpoint(): Checkpoint {
     const { entryEveryMs, messagesPerEntry } = this.#load;
-    const { maxAnswers, maintenanceIntervalMs } = REPLICATION_LIMITS;
+    const { maxCachedReplies, maintenanceIntervalMs } = REPLICATION_LIMITS;
     const remembered = Math.min(
-      COORDINATOR_LIMITS.answerRetentionMs / entryEveryMs,
-      maxAnswers / messagesPerEntry,
+      COORDINATOR_LIMITS.replyRetentionMs / entryEveryMs,
+      maxCachedReplies / messagesPerEntry,
     );
     const mark = this.#mark(
       this.#computed - Math.ceil(remembered + maintenanceIntervalMs / entryEveryMs),
@@ -110,11 +110,11 @@ class Backlog {
 /** What it takes to start, to grant a return after td, and to send the first page. */
 function backlogRows(load: Load): string[][] {
   const backlog = new Backlog(load);
-  const { maxAnswers } = REPLICATION_LIMITS;
+  const { maxCachedReplies } = REPLICATION_LIMITS;
   // No upkeep comes between, whose calls would be counted.
   const stage = new Stage({
     tdMs: backlog.tdMs,
-    replication: { maxAnswers, maintenanceIntervalMs: 1e9 },
+    replication: { maxCachedReplies, maintenanceIntervalMs: 1e9 },
   });
   const actor = stage.add("new", -1e9);
   actor.outcomeOf = (call) => backlog.perform(call);

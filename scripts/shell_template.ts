@@ -1,7 +1,7 @@
 /** The shell scripts that start the bundled program, with `@PLACEHOLDERS@` in them. */
 
 import { CERTIFICATE_VARIABLES, RUNTIME_VARIABLES } from "../src/os/runtime_variables.ts";
-import { SECURE_FOLDER } from "../src/os/secure_folder.ts";
+import { CHECK_FOLDER_SCRIPT } from "../src/os/secure_folder.ts";
 
 /** Reads the template `name`, with what all of them share in its place. */
 export async function readTemplate(name: string): Promise<string> {
@@ -12,7 +12,7 @@ export async function readTemplate(name: string): Promise<string> {
 /** Reads what all templates share. */
 export async function readStart(): Promise<string> {
   return fill(await readScript("start.sh"), {
-    SECURE_FOLDER,
+    SECURE_FOLDER: CHECK_FOLDER_SCRIPT,
     RUNTIME_VARIABLES: RUNTIME_VARIABLES.join(" | "),
     CERTIFICATE_VARIABLES: CERTIFICATE_VARIABLES.join(" | "),
   });

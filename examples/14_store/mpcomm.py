@@ -53,7 +53,7 @@ class Group(asyncio.SubprocessProtocol):
         self.is_ready = False
         self.start: str | None = None
         self._events: deque[dict[str, Any]] = deque()
-        self._news = asyncio.Event()
+        self._changed = asyncio.Event()
         self._piece: list[bytes] = []  # the beginning of a line
         self._is_reading = True
         self._busy: set[str] = set()  # what can't take any more
@@ -70,7 +70,7 @@ class Group(asyncio.SubprocessProtocol):
         if len(text.encode()) > LONGEST:
             raise ValueError(f"a message has at most {LONGEST} bytes")  # It would have no number.
         while self._busy and self._end is None:
-            await self._next_news()
+            await self._next_change()
         self._write({"multicast": text})
         self._sent += 1
         return self._sent
@@ -103,7 +103,7 @@ class Group(asyncio.SubprocessProtocol):
                 yield event
             else:
                 self._read_on()
-                await self._next_news()
+                await self._next_change()
         if not self._has_left:
             raise ConnectionError(self._end)
 
@@ -111,11 +111,11 @@ class Group(asyncio.SubprocessProtocol):
         while not self._events:
             if self._end is not None:
                 raise ConnectionError(self._end)  # It has said why.
-            await self._next_news()
+            await self._next_change()
 
-    async def _next_news(self) -> None:
-        self._news.clear()
-        await self._news.wait()
+    async def _next_change(self) -> None:
+        self._changed.clear()
+        await self._changed.wait()
 
     def _write(self, request: dict[str, Any]) -> None:
         if self._end is not None:
@@ -154,7 +154,7 @@ class Group(asyncio.SubprocessProtocol):
         if is_ahead and self._is_reading and not self._busy and not self._is_leaving:
             self._is_reading = False
             self._output.pause_reading()
-        self._news.set()
+        self._changed.set()
 
     def pause_writing(self) -> None:
         self._busy.add("pipe")
@@ -162,7 +162,7 @@ class Group(asyncio.SubprocessProtocol):
 
     def resume_writing(self) -> None:
         self._busy.discard("pipe")
-        self._news.set()
+        self._changed.set()
 
     def connection_lost(self, error: Exception | None) -> None:
         self._end = f"mpcomm member has ended with exit code {self._transport.get_returncode()}"
@@ -176,4 +176,4 @@ class Group(asyncio.SubprocessProtocol):
                 left.set_result(None)
             else:
                 left.set_exception(ConnectionError(self._end))
-        self._news.set()
+        self._changed.set()

@@ -5,15 +5,15 @@ import { counter, labeled, type Metrics } from "../os/metrics.ts";
 import { REFUSAL_LABELS } from "./warnings.ts";
 
 /** Traffic rejected by the authenticator. */
-export const AUTHENTICATOR_METRICS: Metrics<{ readonly refused: Refusals }> = {
+export const AUTHENTICATOR_METRICS: Metrics<{ readonly refusalCounts: Refusals }> = {
   mpcomm_refused_total: labeled(
     "reason",
     "counter",
     "Datagrams and connections that were rejected, for example for lack of a closed group's " +
       "secret",
     // Report zeros too: a counter that first appears with a non-zero value shows no increase.
-    ({ refused }) =>
-      Object.keys(REFUSAL_LABELS).map((reason) => [reason, refused[reason as Refusal] ?? 0]),
+    ({ refusalCounts }) =>
+      Object.keys(REFUSAL_LABELS).map((reason) => [reason, refusalCounts[reason as Refusal] ?? 0]),
   ),
 };
 
@@ -39,13 +39,13 @@ export const TRAFFIC_METRICS: Metrics<{
 /** A TCP server's connection counters. */
 export const SERVER_METRICS: Metrics<{
   readonly accepted: number;
-  readonly turnedAway: number;
+  readonly rejectedAtLimit: number;
   readonly malformed: number;
 }> = {
   mpcomm_accepted_connections_total: counter("Connections served", ({ accepted }) => accepted),
   mpcomm_excess_connections_total: counter(
     "Connections closed immediately because there were too many",
-    ({ turnedAway }) => turnedAway,
+    ({ rejectedAtLimit }) => rejectedAtLimit,
   ),
   mpcomm_malformed_connections_total: counter(
     "Connections that sent malformed data",

@@ -37,9 +37,9 @@ export const command: Command<SecretCommandOptions> = {
     "secret --passphrase": "the same secret wherever the same passphrase is typed",
   },
   async run({ passphrase }, terminal) {
-    const { keepOutputPrivate, newSecret } = await import("../net/secret_file.ts");
+    const { makeStdoutPrivate, newSecret } = await import("../net/secret_file.ts");
     const passphraseText = passphrase ? await askPassphrase(terminal) : null;
-    keepOutputPrivate();
+    makeStdoutPrivate();
     const secret = newSecret(passphraseText);
     terminal.event({ event: "secret", secret });
     if (!terminal.json) terminal.write(`${secret}\n`);

@@ -24,7 +24,7 @@ export class MsgpackReader {
   readonly #scratchByLength: number[][] = [];
 
   /** Starts reading the message from `start` to `end`. */
-  begin(bytes: Uint8Array, start: number, end: number): this {
+  reset(bytes: Uint8Array, start: number, end: number): this {
     if (bytes !== this.#bytes) {
       this.#bytes = bytes;
       this.#buffer = null;

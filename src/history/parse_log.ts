@@ -93,7 +93,7 @@ interface PartState {
   journals: Map<ProcessId, Journal>;
   hasTruncatedEvent: boolean;
   /** Whether a line follows the truncated event, or a line is unreadable for another reason. */
-  hasHoles: boolean;
+  hasUnreadableLines: boolean;
 }
 
 function newPart(marker: RunStartMarker | null): PartState {
@@ -102,7 +102,7 @@ function newPart(marker: RunStartMarker | null): PartState {
     isComplete: null,
     journals: new Map(),
     hasTruncatedEvent: false,
-    hasHoles: false,
+    hasUnreadableLines: false,
   };
 }
 
@@ -177,11 +177,11 @@ class LogParser {
 
   parts(): LogPart[] {
     return this.#parts.filter(({ marker, journals }) => marker !== null || journals.size > 0)
-      .map(({ marker, isComplete, journals, hasTruncatedEvent, hasHoles }) => ({
+      .map(({ marker, isComplete, journals, hasTruncatedEvent, hasUnreadableLines }) => ({
         marker,
         isComplete,
         journals: [...journals.values()],
-        hasGaps: hasHoles || (hasTruncatedEvent && marker === null),
+        hasGaps: hasUnreadableLines || (hasTruncatedEvent && marker === null),
       }));
   }
 
@@ -195,10 +195,10 @@ class LogParser {
       : this.#parseLine(line);
     // If the line was a start marker, this is the part that the marker has just opened.
     const part = this.#parts.at(-1)!;
-    if (part.hasTruncatedEvent) part.hasHoles = true;
+    if (part.hasTruncatedEvent) part.hasUnreadableLines = true;
     else if (reason !== null) {
       part.hasTruncatedEvent = line !== null && parseTruncatedRecord(line) !== null;
-      part.hasHoles ||= !part.hasTruncatedEvent;
+      part.hasUnreadableLines ||= !part.hasTruncatedEvent;
     }
     return reason;
   }
@@ -327,10 +327,11 @@ class LogParser {
       const marker = parseMarker(fields);
       if (marker === null) return false;
       this.#defaultProcess = this.#numbering.add(marker.process);
-      const { marker: previousMarker, journals, hasHoles } = this.#parts.at(-1)!;
+      const { marker: previousMarker, journals, hasUnreadableLines } = this.#parts.at(-1)!;
       const part = newPart(marker);
       // Unreadable lines before the first run are attributed to that run.
-      part.hasHoles = hasHoles && previousMarker === null && journals.size === 0;
+      part.hasUnreadableLines = hasUnreadableLines && previousMarker === null &&
+        journals.size === 0;
       this.#parts.push(part);
       return true;
     }

@@ -30,7 +30,7 @@ export const LOOKUP_RETRY_MS = 2000;
  * The interval between lookups of a name whose peer replies. These lookups are needed because the
  * address may have been reassigned.
  */
-export const REFRESH_MS = 30_000;
+export const LOOKUP_REFRESH_MS = 30_000;
 
 /**
  * A datagram goes to at most this many addresses. If a name has more, they are tried in rotation.
@@ -76,7 +76,7 @@ interface NamedPeer extends Address {
   /** When the last lookup finished; Infinity during a lookup. */
   resolvedAt: number;
   /** The number of checks that found the peer silent. It drives the rotation of addresses. */
-  round: number;
+  silentCheckCount: number;
 }
 
 /** Resolves destinations for one socket. */
@@ -121,7 +121,7 @@ export class AddressBook {
       hasReceived: false,
       nextCheckAt: -Infinity,
       resolvedAt: -Infinity,
-      round: 0,
+      silentCheckCount: 0,
     };
     const addresses = family === this.#family ? [udpAddress(host, port)] : [];
     const entry = { index: this.#allocateIndex(), addresses, peer };
@@ -166,7 +166,7 @@ export class AddressBook {
   #checkSilence(entry: Entry, peer: NamedPeer): void {
     const now = this.#system.now();
     peer.nextCheckAt = now + SILENCE_TIMEOUT_MS;
-    if (peer.isSilent) peer.round++;
+    if (peer.isSilent) peer.silentCheckCount++;
     peer.isSilent = !peer.hasReceived;
     peer.hasReceived = false;
     const isReassigned = this.#isActiveIpReassigned(peer);
@@ -174,7 +174,9 @@ export class AddressBook {
     if (peer.isSilent) {
       this.#updateAddresses(entry, peer, peer.resolvedIps, isReassigned ? null : peer.activeIp);
     }
-    const intervalMs = peer.isSilent || this.#isActiveIpShared(peer) ? LOOKUP_RETRY_MS : REFRESH_MS;
+    const intervalMs = peer.isSilent || this.#isActiveIpShared(peer)
+      ? LOOKUP_RETRY_MS
+      : LOOKUP_REFRESH_MS;
     if (now - peer.resolvedAt >= intervalMs) void this.#lookUp(entry, peer);
   }
 
@@ -231,7 +233,7 @@ export class AddressBook {
       this.#entriesByIp.set(ip, (this.#entriesByIp.get(ip) ?? new Set()).add(entry));
     }
     const targetIps = peer.isSilent || activeIp === null
-      ? selectInRotation(candidates, peer.round)
+      ? selectInRotation(candidates, peer.silentCheckCount)
       : [activeIp];
     entry.addresses = targetIps.map((ip) => udpAddress(ip, peer.port));
   }

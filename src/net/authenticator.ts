@@ -132,7 +132,7 @@ export class Authenticator {
   }
 
   /** The number of rejected datagrams and connections, by reason. */
-  get refused(): Refusals {
+  get refusalCounts(): Refusals {
     return Object.fromEntries(this.#refusalCounts);
   }
 
@@ -140,7 +140,7 @@ export class Authenticator {
    * Counts rejected traffic from a host, and returns whether to notify the host. Notices are sent
    * with exponential backoff, because the source address may be spoofed.
    */
-  refuse(host: string, reason: Refusal): reason is ReportedRefusal {
+  recordRefusal(host: string, reason: Refusal): reason is ReportedRefusal {
     this.#refusalCounts.set(reason, (this.#refusalCounts.get(reason) ?? 0) + 1);
     if (!isReported(reason)) return false;
     const count = countOccurrence(this.#localRefusals, `${host} ${reason}`);

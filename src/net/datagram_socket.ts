@@ -251,7 +251,7 @@ export class DatagramSocket {
   }
 
   #refuse(reason: Refusal, from: Deno.NetAddr): void {
-    if (this.#authenticator.refuse(unmapHost(from.hostname), reason)) {
+    if (this.#authenticator.recordRefusal(unmapHost(from.hostname), reason)) {
       this.#transmit(encodeRefusalNotice(reason), from);
     }
   }

@@ -65,7 +65,7 @@ export async function identifyServer(
     await connection.write(encodeFrame({ type: "who" }));
     const reply = new Uint8Array(1024);
     const bytesRead = await connection.read(reply);
-    return bytesRead === null ? null : describeAnswer(reply.subarray(0, bytesRead));
+    return bytesRead === null ? null : identifyFromReply(reply.subarray(0, bytesRead));
   } catch {
     return null;
   } finally {
@@ -74,7 +74,7 @@ export async function identifyServer(
 }
 
 /** Identifies a server from its reply to the probe. */
-export function describeAnswer(bytes: Uint8Array): string | null {
+export function identifyFromReply(bytes: Uint8Array): string | null {
   const text = new TextDecoder("latin1").decode(bytes);
   if (text.startsWith("SSH-")) return "an SSH server";
   if (/^(?:HTTP\/|\s*<(?:!doctype|html))/i.test(text)) return "an HTTP server";

@@ -13,7 +13,7 @@ import {
   respond,
 } from "../codec/encryption/noise.ts";
 import {
-  MAX_RECORD_TEXT_BYTES,
+  MAX_RECORD_PLAINTEXT_BYTES,
   RECORD_HEADER_BYTES,
   RecordCipher,
   recordLength,
@@ -170,7 +170,7 @@ class EncryptedStream implements ByteStream {
 
   /** Writes as much as fits into one record, and returns that length. */
   async write(bytes: Uint8Array): Promise<number> {
-    const plaintext = bytes.subarray(0, MAX_RECORD_TEXT_BYTES);
+    const plaintext = bytes.subarray(0, MAX_RECORD_PLAINTEXT_BYTES);
     await writeAll(this.#stream, this.#cipher.seal(plaintext));
     return plaintext.length;
   }

@@ -52,7 +52,7 @@ export function newSecret(passphrase: string | null): string {
 }
 
 /** If stdout is a file, makes it readable by its owner only, whatever mode the shell gave it. */
-export function keepOutputPrivate(): void {
+export function makeStdoutPrivate(): void {
   try {
     if (fstatSync(1).isFile()) fchmodSync(1, 0o600);
   } catch {

@@ -201,7 +201,7 @@ async function handshake(
     const host = unmapHost(conn.remoteAddr.hostname);
     const stream = await authenticator.cipher!.connect(
       conn,
-      () => void authenticator.refuse(host, "changed"),
+      () => void authenticator.recordRefusal(host, "changed"),
     );
     signal.throwIfAborted();
     return stream;

@@ -32,7 +32,7 @@ export interface ServerCounters {
   /** Connections that were passed to the handler. */
   accepted: number;
   /** Connections rejected right after accept, because the server was at its limit. */
-  turnedAway: number;
+  rejectedAtLimit: number;
   /** Connections that sent invalid or unexpected messages. */
   malformed: number;
   /** Handlers that threw. */
@@ -68,7 +68,7 @@ export class TcpServer {
   /** The bound address, with the actual port. */
   readonly address: Address;
   readonly counters: Readonly<ServerCounters>;
-  readonly #counters: ServerCounters = { accepted: 0, turnedAway: 0, malformed: 0, failed: 0 };
+  readonly #counters: ServerCounters = { accepted: 0, rejectedAtLimit: 0, malformed: 0, failed: 0 };
   readonly #listener: Listener;
   readonly #handler: ConnectionHandler;
   readonly #options: ServerOptions;
@@ -111,7 +111,7 @@ export class TcpServer {
   }
 
   /** Number of open connections. */
-  get connections(): number {
+  get connectionCount(): number {
     return this.#clients.size;
   }
 
@@ -141,7 +141,7 @@ export class TcpServer {
 
   #admit(conn: Deno.TcpConn): void {
     if (this.#isClosed || this.#clients.size >= this.#maxConnections && !this.#evictSilent(conn)) {
-      this.#counters.turnedAway++;
+      this.#counters.rejectedAtLimit++;
       conn.close();
       return;
     }
@@ -167,7 +167,7 @@ export class TcpServer {
     const client = silentClients.find(({ conn }) => conn.remoteAddr.hostname === hostname) ??
       silentClients[0];
     if (client === undefined) return false;
-    this.#authenticator.refuse(remoteHost(client), "silent");
+    this.#authenticator.recordRefusal(remoteHost(client), "silent");
     closeClient(client);
     this.#clients.delete(client);
     return true;
@@ -185,8 +185,9 @@ export class TcpServer {
         this.#options.onError?.(error, connection.remote);
       }
       await connection.finish();
-      if (connection.isPeerEncrypted) this.#authenticator.refuse(connection.remote.host, "sealed");
-      else if (connection.isMalformed) this.#counters.malformed++;
+      if (connection.isPeerEncrypted) {
+        this.#authenticator.recordRefusal(connection.remote.host, "sealed");
+      } else if (connection.isMalformed) this.#counters.malformed++;
     }
   }
 
@@ -204,13 +205,13 @@ export class TcpServer {
   /** Runs the server's handshake. Returns null if the connection closes meanwhile. */
   async #handshake(client: Client, cipher: GroupCipher): Promise<ByteStream | Refusal | null> {
     const timer = setTimeout(() => {
-      this.#authenticator.refuse(remoteHost(client), "silent");
+      this.#authenticator.recordRefusal(remoteHost(client), "silent");
       closeClient(client);
     }, HANDSHAKE_TIMEOUT_MS);
     try {
       return await cipher.accept(
         client.conn,
-        () => this.#authenticator.refuse(remoteHost(client), "changed"),
+        () => this.#authenticator.recordRefusal(remoteHost(client), "changed"),
       );
     } catch {
       return null;
@@ -221,7 +222,7 @@ export class TcpServer {
 
   /** Closes the connection. If the refusal suggests a misconfiguration, sends the reason first. */
   async #reject(client: Client, refusal: Refusal | null): Promise<void> {
-    if (refusal !== null) this.#authenticator.refuse(remoteHost(client), refusal);
+    if (refusal !== null) this.#authenticator.recordRefusal(remoteHost(client), refusal);
     const reason = refusal === null ? null : remoteReason(refusal);
     if (reason === null) return closeClient(client);
     const connection = client.connection = new TcpConnection(client.conn);

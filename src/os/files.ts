@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import { decodeText } from "./text_source.ts";
-import { unlessTransient } from "./transient_error.ts";
+import { fallbackUnlessTransient } from "./transient_error.ts";
 
 /** Describes a file error without the path, which the caller adds, and without Deno's advice. */
 export function describeFileError(error: unknown): string {
@@ -154,10 +154,13 @@ export async function writeChunks(
  * Overwrites a file, and restores its previous contents if `write` fails, for example because the
  * disk is full.
  */
-export async function overwrite(path: string, write: () => Promise<void>): Promise<void> {
-  const info = await Deno.stat(path).catch(unlessTransient(null));
+export async function overwriteWithRollback(
+  path: string,
+  write: () => Promise<void>,
+): Promise<void> {
+  const info = await Deno.stat(path).catch(fallbackUnlessTransient(null));
   const previousContents = info?.isFile
-    ? await Deno.readFile(path).catch(unlessTransient(null))
+    ? await Deno.readFile(path).catch(fallbackUnlessTransient(null))
     : null;
   try {
     await write();

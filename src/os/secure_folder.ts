@@ -15,7 +15,7 @@
  * bit, such as /tmp. Group write permission is allowed if the group has the owner's name, since
  * many systems use such private groups with umask 002.
  */
-export const SECURE_FOLDER: string = `# shellcheck disable=SC2046,SC2086,SC2254
+export const CHECK_FOLDER_SCRIPT: string = `# shellcheck disable=SC2046,SC2086,SC2254
 mpcomm_secure() {
   set -f
   IFS='

@@ -41,7 +41,7 @@ export function isTransient(error: unknown): boolean {
  * Returns a `catch` handler that yields `fallback` for a missing or forbidden file. It rethrows a
  * transient error, which reveals nothing about the file.
  */
-export function unlessTransient<T>(fallback: T): (error: unknown) => T {
+export function fallbackUnlessTransient<T>(fallback: T): (error: unknown) => T {
   return (error) => {
     if (isTransient(error)) throw error;
     return fallback;

@@ -47,7 +47,7 @@ export function isLocatedByEvent(property: string): boolean {
 /** A delivery that violates a property. */
 export interface FirstViolation {
   readonly property: string;
-  readonly sighting: ViolatingDelivery;
+  readonly delivery: ViolatingDelivery;
 }
 
 /** Returns the first violating delivery, preferring required properties; null if there is none. */
@@ -58,7 +58,7 @@ export function findFirstViolation(verdicts: readonly ReportedVerdict[]): FirstV
   const first = violatedVerdicts.find(isPropertyRequired) ?? violatedVerdicts[0];
   return first === undefined
     ? null
-    : { property: first.property, sighting: first.violatingDeliveries[0]! };
+    : { property: first.property, delivery: first.violatingDeliveries[0]! };
 }
 
 /**

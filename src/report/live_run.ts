@@ -101,7 +101,7 @@ export class LiveRun {
   }
 
   /** Records that a process installed a view. */
-  view({ process, ...record }: Omit<LiveView, "type">): void {
+  recordView({ process, ...record }: Omit<LiveView, "type">): void {
     this.#journals[process]?.recordView(record);
   }
 
@@ -109,7 +109,7 @@ export class LiveRun {
    * Updates the progress counts. The reported events may be ahead of these counts, or may have
    * stopped at the event limit.
    */
-  progress(progress: Omit<LiveProgress, "type">): void {
+  updateProgress(progress: Omit<LiveProgress, "type">): void {
     this.#progress = progress;
   }
 

@@ -34,9 +34,14 @@ export function reconstructViews({ journals }: Run, order: LinearOrder): Reporte
       joined,
       left,
       installations: installationsByView.get(viewKey(versionRecords[0]!))!.map(
-        ({ start, hasPrevious }) => {
-          const isJoiner = joined.includes(start.process) || (!hasPrevious && number > firstNumber);
-          return { ...start, isJoiner, stalledSince: isJoiner ? start.at : start.stalledSince };
+        ({ installation, hasInstalledPrevious }) => {
+          const isJoiner = joined.includes(installation.process) ||
+            (!hasInstalledPrevious && number > firstNumber);
+          return {
+            ...installation,
+            isJoiner,
+            stalledSince: isJoiner ? installation.at : installation.stalledSince,
+          };
         },
       ),
     };
@@ -66,9 +71,9 @@ function mergeDepartures(versionRecords: readonly ViewRecord[]): ViewRecord["lef
 /** The installation of a view at a process. */
 interface RecordedInstallation {
   readonly record: ViewRecord;
-  readonly start: Omit<ViewInstallation, "isJoiner">;
+  readonly installation: Omit<ViewInstallation, "isJoiner">;
   /** Whether the process had also installed the preceding view. */
-  readonly hasPrevious: boolean;
+  readonly hasInstalledPrevious: boolean;
 }
 
 /** Returns the view installations of one process. */
@@ -89,8 +94,8 @@ function listInstallations(
     const position = order.positionOf(process, record.after);
     return {
       record,
-      hasPrevious: views[i - 1]?.number === record.number - 1,
-      start: {
+      hasInstalledPrevious: views[i - 1]?.number === record.number - 1,
+      installation: {
         process,
         at: record.at - startAt,
         stalledSince: record.since - startAt,

@@ -34,7 +34,7 @@ ioTest(
     {
       // The laptop is switched off in the middle of the run.
       await using run = laptop.deploy(...words, "--seed", "7");
-      await run.complaint(/the run has begun/);
+      await run.complaint(/the run has started/);
     }
     const again = await deploy(...words, "--seed", "7");
     assert.match(again.stderr, /showing its output|the run has ended in the meantime/);

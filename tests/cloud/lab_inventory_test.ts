@@ -70,7 +70,7 @@ ioTest(
       await using long = lab.start(LONG);
       await long.complaint(/3 processes, 100,000 messages each/);
       await third!.powerOff();
-      await long.complaint(/the group goes on without process \d \(ap-northeast-1\)/);
+      await long.complaint(/the group continues without process \d \(ap-northeast-1\)/);
       long.kill("SIGINT");
       const ending = await long.end();
       assert.match(ending.stderr, /lamport: process \d \(ap-northeast-1\) is gone/);

@@ -59,11 +59,11 @@ ioTest(
       ],
       exits: [
         `HostName ${second!.machine.address6}`,
-        "its shell ended at once: does one of its start files exit, such as ~/.bashrc?",
+        "its shell exited immediately: does one of its startup files exit, such as ~/.bashrc?",
       ],
       refuses: [
         `HostName ${second!.machine.address}`,
-        "its shell ended at once, and said: No lab today",
+        "its shell exited immediately with the message: No lab today",
       ],
     };
     // ssh would also try the key that is for all hosts.

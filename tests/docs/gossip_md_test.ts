@@ -9,7 +9,7 @@ import {
   MAX_RUMOR_BYTES,
 } from "../../src/gossip/host/gossip_host.ts";
 import { DEFAULT_MEMBERSHIP } from "../../src/gossip/protocol/gossip_options.ts";
-import { RumorTracker } from "../../src/gossip/protocol/receipts.ts";
+import { ReceiptTracker } from "../../src/gossip/protocol/receipts.ts";
 import { RumorPacker } from "../../src/gossip/protocol/rumor_packer.ts";
 import { MAX_RUNS } from "../../src/gossip/protocol/seen_rumors.ts";
 
@@ -62,7 +62,7 @@ Deno.test("docs/gossip.md: the limits are those of the program", () => {
   ];
   for (const text of said) assert.ok(page.replaceAll(/\s+/g, " ").includes(text), text);
 
-  const tracker = new RumorTracker();
+  const tracker = new ReceiptTracker();
   for (let seq = 1; seq <= 200; seq++) tracker.track(seq, [], 0);
   assert.equal(numberIn(/its\s+latest ([\d,]+) rumors/), tracker.spreadStats.length);
   const large = numberIn(/more than ([\d,]+) characters are offered/);

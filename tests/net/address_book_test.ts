@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import {
   AddressBook,
+  LOOKUP_REFRESH_MS,
   LOOKUP_RETRY_MS,
   MAX_FAN_OUT,
-  REFRESH_MS,
   SILENCE_TIMEOUT_MS,
 } from "../../src/net/address_book.ts";
 import type { DatagramSocket } from "../../src/net/datagram_socket.ts";
@@ -95,7 +95,7 @@ Deno.test("a silent peer is followed to its new address", async () => {
 Deno.test("a peer that answers at its old address keeps it, and is rarely looked up", async () => {
   const network = await withPeerAt("10.0.0.3");
   network.place("c", "10.0.0.4");
-  await network.run(2 * REFRESH_MS, "c");
+  await network.run(2 * LOOKUP_REFRESH_MS, "c");
   network.hear("10.0.0.4");
   assert.deepEqual(network.route("c"), ["10.0.0.3"]);
   assert.ok(network.lookups <= 3, `${network.lookups} lookups`);
@@ -165,13 +165,13 @@ Deno.test("two peers that swap their addresses without falling silent are distin
   await network.run(RECOVERY_MS, "b", "c");
   network.place("b", "10.0.0.3");
   network.place("c", "10.0.0.2");
-  await network.run(REFRESH_MS + RECOVERY_MS, "b", "c");
+  await network.run(LOOKUP_REFRESH_MS + RECOVERY_MS, "b", "c");
   assert.deepEqual([network.route("b"), network.route("c")], [["10.0.0.3"], ["10.0.0.2"]]);
 });
 
 Deno.test("a socket that has taken over a peer's address doesn't talk to itself for ever", async () => {
   const network = await withPeerAt("127.0.0.1");
   network.place("c", "10.0.0.4");
-  await network.run(REFRESH_MS + RECOVERY_MS, "c");
+  await network.run(LOOKUP_REFRESH_MS + RECOVERY_MS, "c");
   assert.deepEqual(network.route("c"), ["10.0.0.4"]);
 });

@@ -104,7 +104,7 @@ ioTest(
       "127.0.0.1 has no secret, so it can't take part in this closed group",
       "127.0.0.1 has another secret, so it can't take part",
     ]);
-    assert.deepEqual(authenticator.refused, { open: 1, foreign: 2 });
+    assert.deepEqual(authenticator.refusalCounts, { open: 1, foreign: 2 });
     assert.equal(server.counters.accepted, 0);
   },
 );
@@ -142,7 +142,7 @@ ioTest(
     }
     assert.equal(await ask(server, newAuthenticator(7).authenticator, "hello"), "hello");
     await server.close();
-    assert.deepEqual(authenticator.refused, { repeated: 1, changed: 1 });
+    assert.deepEqual(authenticator.refusalCounts, { repeated: 1, changed: 1 });
     assert.equal(server.counters.accepted, 1);
   },
 );
@@ -179,10 +179,10 @@ ioTest("a thousand silent connections don't lock out a member", async () => {
       }
     }
     assert.equal(await ask(server, newAuthenticator(secret).authenticator, "here"), "here");
-    assert.ok(server.connections <= 20);
+    assert.ok(server.connectionCount <= 20);
     assert.ok(
-      authenticator.refused.silent! > 900,
-      `${authenticator.refused.silent} were dismissed`,
+      authenticator.refusalCounts.silent! > 900,
+      `${authenticator.refusalCounts.silent} were dismissed`,
     );
     for (const attacker of attackers) attacker.close();
     await server.close();

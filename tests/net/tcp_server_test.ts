@@ -31,7 +31,7 @@ ioTest("a server serves many connections at once, on IPv4 and on IPv6", async ()
     assert.deepEqual(answers, Array.from({ length: 50 }, (_, i) => i));
     await server.close();
     assert.equal(server.counters.accepted, 50);
-    assert.equal(server.connections, 0);
+    assert.equal(server.connectionCount, 0);
   }
 });
 
@@ -75,7 +75,7 @@ ioTest(
       assert.equal(await connection.receive(), i);
     }
     assert.equal(await roundTrip(server, "third"), undefined);
-    assert.equal(server.counters.turnedAway, 1);
+    assert.equal(server.counters.rejectedAtLimit, 1);
     await first.send("still there");
     assert.equal(await first.receive(), "still there");
 

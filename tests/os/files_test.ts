@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { overwrite, writeChunks } from "../../src/os/files.ts";
+import { overwriteWithRollback, writeChunks } from "../../src/os/files.ts";
 import { ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 
@@ -10,10 +10,10 @@ ioTest("a failed overwrite restores the file", async () => {
     await Deno.writeTextFile(file, "ne");
     throw new Error("the disk is full");
   };
-  await assert.rejects(overwrite(file, fail), /the disk is full/);
+  await assert.rejects(overwriteWithRollback(file, fail), /the disk is full/);
   await assert.rejects(Deno.stat(file), Deno.errors.NotFound);
-  await overwrite(file, () => Deno.writeTextFile(file, "old"));
-  await assert.rejects(overwrite(file, fail), /the disk is full/);
+  await overwriteWithRollback(file, () => Deno.writeTextFile(file, "old"));
+  await assert.rejects(overwriteWithRollback(file, fail), /the disk is full/);
   assert.equal(await Deno.readTextFile(file), "old");
 });
 

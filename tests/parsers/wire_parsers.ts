@@ -46,8 +46,8 @@ import {
 } from "../../src/multicast/wire/member_requests.ts";
 import { decodePortMessage, encodePortMessage } from "../../src/multicast/wire/port_datagram.ts";
 import {
-  answerProbe,
-  decodeMtuProbeAnswer,
+  createProbeReply,
+  decodeMtuProbeReply,
   decodeProbe,
   encodeMtuProbe,
   encodeProbe,
@@ -57,7 +57,7 @@ import {
   encodeViewMessage,
   isViewDatagram,
 } from "../../src/multicast/wire/view_messages.ts";
-import { describeAnswer } from "../../src/net/identify_server.ts";
+import { identifyFromReply } from "../../src/net/identify_server.ts";
 import {
   encodeFrames,
   type Frame as RelayFrame,
@@ -204,7 +204,7 @@ const FRAMES: Parser = {
     ...SECOND_PARITY,
     encodeFeedback({ run: RUN, from: 2, kind: "pace", value: 1_500_000 }),
     encodeFeedback({ run: RUN, from: 1, kind: "lost", value: 12 }),
-    answerProbe(encodeMtuProbe(RUN, 2, 60))!,
+    createProbeReply(encodeMtuProbe(RUN, 2, 60))!,
   ],
   read(input) {
     const reader = new DatagramReader(RUN, SELF, SIZE, SegmentKind.order);
@@ -344,7 +344,7 @@ export const WIRE_PARSERS: readonly Parser[] = [
       ),
       encodeFrame({ type: "error", reason: "Field type must be one of register, renew" }),
     ],
-    read: describeAnswer,
+    read: identifyFromReply,
   },
   FRAMES,
   {
@@ -363,12 +363,12 @@ export const WIRE_PARSERS: readonly Parser[] = [
   },
   {
     what: "a probe",
-    samples: [encodeProbe("c0ffee", 7, 40), answerProbe(encodeMtuProbe(RUN, 2, 60))!],
+    samples: [encodeProbe("c0ffee", 7, 40), createProbeReply(encodeMtuProbe(RUN, 2, 60))!],
     read(input) {
-      decodeMtuProbeAnswer(input, RUN);
-      const answer = answerProbe(input);
+      decodeMtuProbeReply(input, RUN);
+      const answer = createProbeReply(input);
       assert.ok(
-        answer === null || (answer.length === input.length && answerProbe(answer) === null),
+        answer === null || (answer.length === input.length && createProbeReply(answer) === null),
       );
       return decodeProbe(input);
     },

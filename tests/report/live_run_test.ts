@@ -77,7 +77,7 @@ Deno.test("counts come from progress messages once events stop at the limit", ()
   const run = new LiveRun({ ...ORDER, maxEvents: 5 });
   assert.equal(run.maxEventsPerProcess, 2);
   run.add(batch(0, [MULTICAST, 0, 1, 10]));
-  run.progress({ multicast: [1, 0], delivered: [0, 0] });
+  run.updateProgress({ multicast: [1, 0], delivered: [0, 0] });
   run.add(batch(1, [RECEIVE, 0, 1, 30], [DELIVER, 0, 1, 30]));
   assert.deepEqual(run.counts, [
     { multicast: 1, received: 0, delivered: 0 },
@@ -85,7 +85,7 @@ Deno.test("counts come from progress messages once events stop at the limit", ()
   ]);
   const { report: { processes } } = run.snapshot(true);
   assert.deepEqual(processes.map(({ isComplete }) => isComplete), [true, false]);
-  run.progress({ multicast: [2, 1], delivered: [3, 4] });
+  run.updateProgress({ multicast: [2, 1], delivered: [3, 4] });
   run.add(batch(0, [DELIVER, 0, 1, 40]));
   assert.deepEqual(run.counts, [
     { multicast: 2, received: null, delivered: 3 },
@@ -95,7 +95,7 @@ Deno.test("counts come from progress messages once events stop at the limit", ()
 
 Deno.test("without logs, counts come from progress messages and receipts are unknown", () => {
   const run = new LiveRun({ ...ORDER, maxEvents: 0 });
-  run.progress({ multicast: [2], delivered: [3] });
+  run.updateProgress({ multicast: [2], delivered: [3] });
   assert.deepEqual(run.counts, [
     { multicast: 2, received: null, delivered: 3 },
     { multicast: 0, received: null, delivered: 0 },
@@ -153,11 +153,20 @@ Deno.test("installed views and restarted processes appear in the snapshot", () =
     members: [0, 1],
     left: [],
   } as const;
-  for (const process of [0, 1]) run.view({ ...view, process, since: 0, at: 0 });
+  for (const process of [0, 1]) run.recordView({ ...view, process, since: 0, at: 0 });
   run.add(batch(0, [MULTICAST, 0, 1, 10], [DELIVER, 0, 1, 10]));
   assert.equal(run.snapshot(true).report.views, undefined);
   const left = [{ process: 1, why: "ended" }] as const;
-  run.view({ ...view, process: 0, after: 2, number: 2, members: [0], left, since: 400, at: 500 });
+  run.recordView({
+    ...view,
+    process: 0,
+    after: 2,
+    number: 2,
+    members: [0],
+    left,
+    since: 400,
+    at: 500,
+  });
   run.add(batch(0, [MULTICAST, 0, 2, 510]));
   assert.equal(run.snapshot(false).report.views, undefined, "it is as new as the newest event");
   assert.deepEqual(run.snapshot(true).report.views!.map(({ members }) => members), [[0, 1], [0]]);
@@ -165,7 +174,7 @@ Deno.test("installed views and restarted processes appear in the snapshot", () =
   run.addRestarted({ process: 2, previousIncarnation: 1, name: "bob", region: null });
   run.addRestarted({ process: 7, previousIncarnation: 1, name: "eve", region: null });
   run.add({ ...batch(2, [DELIVER, 0, 1, 0]), at: [null] });
-  run.view({
+  run.recordView({
     ...view,
     process: 2,
     after: 1,

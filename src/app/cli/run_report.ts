@@ -19,7 +19,7 @@ import {
 } from "../../multicast/cli/run_verdicts.ts";
 import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts";
 import { exportShiviz, SHIVIZ_HEADER } from "../../multicast/report/shiviz.ts";
-import { describeFileError, overwrite } from "../../os/files.ts";
+import { describeFileError, overwriteWithRollback } from "../../os/files.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import { formatRunTitle } from "../../report/run_event.ts";
 
@@ -129,7 +129,7 @@ async function writeShiviz(
   terminal: Terminal,
 ): Promise<void> {
   try {
-    await overwrite(file, () => Deno.writeTextFile(file, text));
+    await overwriteWithRollback(file, () => Deno.writeTextFile(file, text));
   } catch (error) {
     throw new Error(`Cannot write ${file}: ${describeFileError(error)}`, { cause: error });
   }

@@ -71,7 +71,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
         return this.notice("You were removed from the chat; trying to rejoin");
       case "warning":
         this.event({ event: "warning", reason: event.reason });
-        return this.complain(event.reason);
+        return this.printWarning(event.reason);
     }
   }
 
@@ -95,7 +95,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
   reportUndelivered(lineCount: number): void {
     this.event({ event: "undelivered", lines: lineCount });
     const subject = lineCount === 1 ? "your last line was" : `your last ${lineCount} lines were`;
-    this.complain(`${subject} not delivered to anybody else`);
+    this.printWarning(`${subject} not delivered to anybody else`);
   }
 
   /** Prints the reply to a command. A terminal shows it even with `--quiet`. */
@@ -104,7 +104,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
     else this.terminal.notice(text);
   }
 
-  complain(text: string): void {
+  printWarning(text: string): void {
     if (!this.interactive) this.terminal.warn(text);
     else this.terminal.result(this.#withMarker(this.terminal.red("! "), escapeControls(text)));
   }

@@ -117,7 +117,7 @@ export class ChatSession {
   }
 
   setGenerating(isOn: boolean): void {
-    if (this.#isWitness) return this.output.complain("a witness can't send lines");
+    if (this.#isWitness) return this.output.printWarning("a witness can't send lines");
     this.#isGenerating = isOn;
     if (!isOn) this.#generator.stop();
     this.#maybeStartGenerator();
@@ -158,7 +158,7 @@ export class ChatSession {
       case "empty":
         return true;
       case "invalid":
-        this.output.complain(input.reason);
+        this.output.printWarning(input.reason);
         return true;
       case "command":
         void CHAT_COMMANDS.find(input.command)!.run(this, "");
@@ -170,11 +170,11 @@ export class ChatSession {
 
   #trySendText(text: string): boolean {
     if (this.#isWitness) {
-      this.output.complain("a witness can't send lines; not sent");
+      this.output.printWarning("a witness can't send lines; not sent");
       return true;
     }
     if (this.#encoder.encode(text).length > MAX_LINE_BYTES) {
-      this.output.complain(`a line must not exceed ${MAX_LINE_BYTES} bytes; not sent`);
+      this.output.printWarning(`a line must not exceed ${MAX_LINE_BYTES} bytes; not sent`);
       return true;
     }
     return this.#tryMulticast(text);

@@ -85,7 +85,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
       needsTerminal: !witness,
     });
     await Promise.race([signals.untilStopped(), session.quit]);
-    terminal.checkInput();
+    terminal.checkForHangUp();
     session.end();
     prompt.close();
     if (session.rejectionReason === null) await leaveChat(host, signals, output);

@@ -108,7 +108,7 @@ export function describeTrailingSeparator(text: string, line: number, fileName: 
 }
 
 /** Whether a comment has no space after its `#`, as in `#3`. */
-export function lacksSpaceAfterHash(comment: string): boolean {
+export function hasNoSpaceAfterHash(comment: string): boolean {
   return /^#[^\s#]/.test(comment);
 }
 
@@ -181,7 +181,7 @@ function commentMayBeData<Field extends string>(
   schema: FileSchema<Field>,
 ): boolean {
   const { separator, columnNames, hasHeader } = layout;
-  if (lacksSpaceAfterHash(comment) && schema.isLastColumnVerbatim) return true;
+  if (hasNoSpaceAfterHash(comment) && schema.isLastColumnVerbatim) return true;
   if (!hasHeader || separator === " ") return false;
   if (/^#\d/.test(comment)) return true;
   if (comment !== "" && schema.isFreeText(columnAt(untrimmed, untrimmed.length, layout))) {

@@ -8,7 +8,7 @@ import { commandLine } from "../../os/shell_quote.ts";
 import { quote } from "../quote.ts";
 import type { FileSchema, RawEntry, RawField } from "./file_schema.ts";
 import { trim } from "./rows.ts";
-import { parseHeaderlessRow, withKey } from "./table.ts";
+import { parseHeaderlessRow, withKeyAsName } from "./table.ts";
 
 /** The maximum nesting depth of objects within an entry. */
 const MAX_DEPTH = 4;
@@ -35,7 +35,7 @@ export function* parseJsonEntries<Field extends string>(
         ? file.fields(value)
         : [{ name: schema.columns[1]!, value: file.valueText(value), line: value.loc.start.line }];
       const entry = { line: name.loc.start.line, text: file.excerpt(member), fields };
-      yield withKey({ ...entry, key: scalarText(name) ?? "" }, schema);
+      yield withKeyAsName({ ...entry, key: scalarText(name) ?? "" }, schema);
     }
   }
 }

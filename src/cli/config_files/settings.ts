@@ -3,7 +3,7 @@
 import {
   describeAmbiguousComment,
   describeTrailingSeparator,
-  lacksSpaceAfterHash,
+  hasNoSpaceAfterHash,
   type Warn,
 } from "./comments.ts";
 import type { FileSchema, RawEntry, RawField } from "./file_schema.ts";
@@ -37,7 +37,7 @@ export function parseSettings<Field extends string>(
     fields.filter(({ name }) => schema.isFreeText(name)).map(({ line }) => line),
   );
   const truncatedRows = rows.filter(({ line, comment }) =>
-    freeTextLines.has(line) && lacksSpaceAfterHash(comment)
+    freeTextLines.has(line) && hasNoSpaceAfterHash(comment)
   );
   // Among bare values, `#42` may be meant as a value. Skipping it would shift all later values to
   // the wrong settings.

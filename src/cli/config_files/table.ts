@@ -157,7 +157,7 @@ function* parseBlocks<Field extends string>(
       openBlock.fields.push(field);
       continue;
     }
-    if (openBlock !== null) yield withKey(openBlock, schema);
+    if (openBlock !== null) yield withKeyAsName(openBlock, schema);
     openBlock = null;
     if (key !== undefined) {
       if (!schema.isListName(key)) openBlock = { ...row, key: unquote(key), fields: [] };
@@ -167,14 +167,14 @@ function* parseBlocks<Field extends string>(
       yield { ...row, fields: parseHeaderlessRow({ ...row, text }, schema) };
     }
   }
-  if (openBlock !== null) yield withKey(openBlock, schema);
+  if (openBlock !== null) yield withKeyAsName(openBlock, schema);
 }
 
 /**
  * Uses an entry's key as its name, unless the entry has a `name` field. For example, the entry in
  * `{"ada": {"id": 3}}` is named ada.
  */
-export function withKey<Field extends string>(
+export function withKeyAsName<Field extends string>(
   { key, line, text, fields }: RawEntry & { readonly key: string },
   schema: FileSchema<Field>,
 ): RawEntry {

@@ -67,7 +67,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
     if (word === undefined) return;
     const name = this.#ignoresCase ? word.toLowerCase() : word;
     const command = this.find(name);
-    if (command === undefined) return session.output.refuse(word, this.describeUnknown(word));
+    if (command === undefined) return session.output.reject(word, this.describeUnknown(word));
     try {
       if (command.argumentSyntax === undefined && rest.trim() !== "") {
         throw new UsageError(`${name} takes no arguments`);
@@ -75,7 +75,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
       await command.run(session, rest);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      session.output.refuse(name, error.message);
+      session.output.reject(name, error.message);
     }
   }
 

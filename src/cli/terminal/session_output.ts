@@ -27,7 +27,7 @@ export class SessionOutput {
   }
 
   /** The number of rejected commands. */
-  get refused(): number {
+  get rejectedCount(): number {
     return this.#rejectedCount;
   }
 
@@ -39,7 +39,7 @@ export class SessionOutput {
   }
 
   /** Reports a rejected command. */
-  refuse(command: string, reason: string): void {
+  reject(command: string, reason: string): void {
     this.#rejectedCount++;
     this.event({ event: "error", command, reason });
     this.terminal.error(`${escapeControls(command)}: ${reason}`);

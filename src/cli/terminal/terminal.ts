@@ -183,7 +183,7 @@ export class Terminal {
    * Checks whether stdin's terminal was closed, and if so records a hang-up (see {@linkcode
    * HANG_UP}).
    */
-  checkInput(): void {
+  checkForHangUp(): void {
     if (this.isStdinTerminal && !this.#streams.stdin.isTerminal()) this.#output.hangUp();
   }
 
@@ -305,7 +305,7 @@ export class Terminal {
     this.#lineReader ??= new LineReader(this.#streams.stdin);
     try {
       const line = await this.#lineReader.next(signal);
-      if (line === null && !signal?.aborted) this.checkInput();
+      if (line === null && !signal?.aborted) this.checkForHangUp();
       if (line?.includes("\uFFFD")) {
         this.warn("a line of stdin has characters that aren't valid UTF-8");
       }

@@ -121,7 +121,7 @@ interface HandshakeMessage<Address> {
   readonly kind: DatagramKind;
   readonly sender: PeerSession;
   readonly seq: number;
-  readonly text: Uint8Array;
+  readonly payload: Uint8Array;
   readonly from: Address;
 }
 
@@ -216,7 +216,7 @@ export class DatagramCipher<Address> {
       kind <= DatagramKind.ask && matchesAt(header, RECEIVER_OFFSET, ANY_SESSION);
     if (kind !== DatagramKind.text) {
       return isForMe &&
-          this.#handleHandshake({ kind, sender, seq, text: plaintext, from }, now)
+          this.#handleHandshake({ kind, sender, seq, payload: plaintext, from }, now)
         ? null
         : "repeated";
     }
@@ -239,7 +239,7 @@ export class DatagramCipher<Address> {
    * message was fresh, rather than a replay.
    */
   #handleHandshake(
-    { kind, sender, seq, text, from }: HandshakeMessage<Address>,
+    { kind, sender, seq, payload, from }: HandshakeMessage<Address>,
     now: Millis,
   ): boolean {
     const isFresh = sender.window?.accept(seq) ?? seq > sender.lastAskSeq;
@@ -251,7 +251,7 @@ export class DatagramCipher<Address> {
       this.#sendChallenge(this.#seal(DatagramKind.answer, sender.session, echo), from, now);
       return true;
     }
-    const echoedSeq = text.length === SEQ_BYTES ? readSeq(text, 0) : 0;
+    const echoedSeq = payload.length === SEQ_BYTES ? readSeq(payload, 0) : 0;
     const challenge = this.#challenges.get(echoedSeq);
     this.#challenges.delete(echoedSeq);
     if (challenge === undefined || now >= challenge.at + CHALLENGE_TIMEOUT_MS) return false;

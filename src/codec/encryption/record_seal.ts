@@ -10,7 +10,7 @@ import type { ConnectionKeys } from "./noise.ts";
  * The maximum plaintext of a record. It is the same as in TLS, so that the receiver sees progress
  * even on a slow link.
  */
-export const MAX_RECORD_TEXT_BYTES = 16_384;
+export const MAX_RECORD_PLAINTEXT_BYTES = 16_384;
 
 export const RECORD_HEADER_BYTES = 2;
 

@@ -6,7 +6,7 @@ import { UsageError } from "../../cli/exit_codes.ts";
 import { formatOrderList } from "../../cli/values/order.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
 import { type CompareOptions, compareOptions } from "./compare_options.ts";
-import { checkLive, checkLog, checkSenders } from "./experiment_options.ts";
+import { checkLiveOptions, checkLogOptions, checkSenders } from "./experiment_options.ts";
 
 export const command: Command<CompareOptions> = {
   usage: ["compare --manager HOST:PORT [OPTIONS]", "compare --logs DIR [OPTIONS]"],
@@ -45,8 +45,8 @@ export const command: Command<CompareOptions> = {
       const peerCount = options.names?.length ?? options.peers;
       checkSenders(options.senders, peerCount);
       checkFaults({ ...options, messages: options.messages ?? 0 }, peerCount);
-      checkLog(options.log, options.out);
-      checkLive(options);
+      checkLogOptions(options.log, options.out);
+      checkLiveOptions(options);
     }
     if ("logs" in options && options.order !== undefined && options.order.length > 1) {
       throw new UsageError(

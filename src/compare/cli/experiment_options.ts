@@ -33,7 +33,7 @@ export function checkSenders(senderCount: number | undefined, peerCount: number 
 }
 
 /** @throws {UsageError} if `--out` is combined with `--log none`. */
-export function checkLog(log: typeof LOG_MODES[number], out: string | undefined): void {
+export function checkLogOptions(log: typeof LOG_MODES[number], out: string | undefined): void {
   if (log === "none" && out !== undefined) {
     throw new UsageError("--out: with --log none, there are no logs to keep");
   }
@@ -137,7 +137,7 @@ export function liveOptions() {
 }
 
 /** @throws {UsageError} for `--warm-up` with `--live`, and for `--live-listen` without it. */
-export function checkLive(
+export function checkLiveOptions(
   { live, liveListen, warmUp }: Pick<LiveOptions, "live" | "liveListen"> & { warmUp: number },
 ): void {
   if (live && warmUp > 0) {

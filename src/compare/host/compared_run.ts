@@ -52,7 +52,7 @@ export interface ComparedRun {
 /** Combines the results of a run. For a crashed process, uses what it reported before the crash. */
 export function collectRun(groupRun: GroupRun, hasLogs: boolean): ComparedRun {
   const { links, returns, faults } = groupRun;
-  const members = links.map(({ contact }) => contact.member);
+  const members = links.map(({ memberConnection }) => memberConnection.member);
   const finalReports = links.flatMap(({ process, finalReport }) =>
     finalReport === null ? [] : [{ process, ...finalReport }]
   );

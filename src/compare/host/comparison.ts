@@ -85,9 +85,9 @@ export class Comparison {
       authenticator: this.#authenticator,
     });
     await run.run();
-    this.#memberConnections = run.contacts;
+    this.#memberConnections = run.memberConnections;
     const crashedLinks = run.links.filter(({ isCrashPlanned }) => isCrashPlanned);
-    this.#awaitedNames = new Set(crashedLinks.map((link) => link.contact.member.name));
+    this.#awaitedNames = new Set(crashedLinks.map((link) => link.memberConnection.member.name));
     return collectRun(run, spec.log);
   }
 

@@ -189,8 +189,8 @@ export class GroupRun {
   }
 
   /** The connections to the current occupants of the slots. */
-  get contacts(): readonly MemberConnection[] {
-    return this.#slots.map(({ link }) => link.contact);
+  get memberConnections(): readonly MemberConnection[] {
+    return this.#slots.map(({ link }) => link.memberConnection);
   }
 
   /** Runs to completion. */
@@ -220,7 +220,7 @@ export class GroupRun {
   }
 
   #startProcess({ link, messages }: Slot, joinOptions: Pick<StartRequest, "joins"> = {}): void {
-    const members = this.links.map(({ contact: { member: { name, udp, region } } }) => ({
+    const members = this.links.map(({ memberConnection: { member: { name, udp, region } } }) => ({
       name,
       udp,
       region,
@@ -456,7 +456,7 @@ export class GroupRun {
       const members = await this.#observer.listRegistered?.().catch(() => []) ?? [];
       for (const slot of vacantSlots) {
         this.#reportOverdue(slot);
-        const { name } = slot.link.contact.member;
+        const { name } = slot.link.memberConnection.member;
         const member = members.find((entry) => entry.name === name);
         if (member === undefined) continue;
         if (!member.lasting) {

@@ -50,7 +50,7 @@ export interface PeerRunOptions {
 /** One process in one run, as seen by the comparison server. */
 export class PeerLink {
   readonly process: ProcessId;
-  readonly contact: MemberConnection;
+  readonly memberConnection: MemberConnection;
 
   /**
    * The machine's ID, which is equal for processes that share a clock; empty until the process
@@ -75,7 +75,7 @@ export class PeerLink {
 
   constructor(process: ProcessId, memberConnection: MemberConnection) {
     this.process = process;
-    this.contact = memberConnection;
+    this.memberConnection = memberConnection;
     this.journal = new Journal(process);
   }
 
@@ -134,7 +134,7 @@ export class PeerLink {
 
   /** Sends a request, if there is a connection. */
   send(request: ControlRequest): void {
-    void this.contact.connection?.send(request);
+    void this.memberConnection.connection?.send(request);
   }
 
   sendHeartbeat(): void {
@@ -145,7 +145,7 @@ export class PeerLink {
   async run(startRequest: StartRequest, options: PeerRunOptions): Promise<void> {
     const { abortSignal, limits, onChange } = options;
     this.journal = Journal.withCapacity(this.process, startRequest.log ? limits.maxEvents : 0);
-    const { connection, failure } = this.contact;
+    const { connection, failure } = this.memberConnection;
     if (connection === null) {
       this.#failure = `can't be reached: ${failure}`;
       this.isDisconnected = true;
@@ -179,7 +179,7 @@ export class PeerLink {
   #handleReply(message: unknown, startRequest: StartRequest, options: PeerRunOptions): void {
     const { limits, viewer } = options;
     if (message === undefined) {
-      this.#failure ??= `is gone (${this.contact.connection!.closeReason})`;
+      this.#failure ??= `is gone (${this.memberConnection.connection!.closeReason})`;
       this.isDisconnected = true;
       return;
     }
@@ -195,7 +195,7 @@ export class PeerLink {
           viewer?.onJoined(this.process, reply.region, reply.machine);
           if (!options.requiresFaultInjection || reply.plays === true) return;
           this.#failure = "doesn't support the planned faults";
-          this.contact.connection!.close();
+          this.memberConnection.connection!.close();
           return;
         case "progress":
           this.progress = { ...this.#lastPathsField, ...reply };
@@ -241,7 +241,7 @@ export class PeerLink {
    * @param isExcluded Whether the group continued without the process.
    */
   findProblem(members: readonly Member[], isExcluded: boolean): Problem | null {
-    const { process, contact: { member: { name } } } = this;
+    const { process, memberConnection: { member: { name } } } = this;
     if (this.isCrashPlanned && this.hasFailed) return null;
     if (this.#failure !== null) return { process, name, reason: this.#failure, isCulprit: true };
     if (this.finalReport === null || this.finalReport.complete) return null;

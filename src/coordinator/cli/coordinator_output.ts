@@ -48,7 +48,7 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
       return terminal.print("No coordinator is known to lead");
     case "acknowledgement":
       terminal.event({ event: "acknowledgement", ...event.acknowledgement });
-      return reportAcknowledgement(event.acknowledgement, terminal);
+      return reportDurability(event.acknowledgement, terminal);
     case "connected":
       terminal.event({ event: "link", id: event.id, state: "connected" });
       terminal.print(`${event.id} is connected`);
@@ -98,7 +98,7 @@ function warn(reason: string, terminal: Terminal): void {
 }
 
 /** Describes the durability of acknowledged messages. The text starts in lower case. */
-export function describeAcknowledgement({ means, servers, why }: Acknowledgement): string {
+export function describeDurability({ means, servers, why }: Acknowledgement): string {
   if (means === "memory") return "acknowledged messages are in the coordinator's memory only";
   if (servers === undefined) return "acknowledged messages are on disk";
   const quorumText = servers.length === 1
@@ -110,8 +110,8 @@ export function describeAcknowledgement({ means, servers, why }: Acknowledgement
 }
 
 /** Prints the durability, as a warning unless messages are on disk. */
-export function reportAcknowledgement(acknowledgement: Acknowledgement, terminal: Terminal): void {
-  const description = describeAcknowledgement(acknowledgement);
+export function reportDurability(acknowledgement: Acknowledgement, terminal: Terminal): void {
+  const description = describeDurability(acknowledgement);
   if (acknowledgement.means === "disk") terminal.print(capitalize(description));
   else terminal.warn(description);
 }
@@ -138,7 +138,7 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
   );
   if (acknowledgement?.servers !== undefined) {
     const servers = acknowledgement.servers.map(({ name, state }) => `${name} (${state})`);
-    terminal.result(escapeControls(capitalize(describeAcknowledgement(acknowledgement))));
+    terminal.result(escapeControls(capitalize(describeDurability(acknowledgement))));
     terminal.result(
       escapeControls(`The coordinator at ${leader} leads; servers: ${servers.join(", ")}`),
     );

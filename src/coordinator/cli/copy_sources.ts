@@ -140,7 +140,7 @@ export async function openSourceOfCoordinator(
   terminal: Terminal,
   signal: AbortSignal,
 ): Promise<CopySource> {
-  const status = await fetchStoreLocation(coordinators, secret, terminal, signal);
+  const status = await fetchStatusWithLocation(coordinators, secret, terminal, signal);
   const { location } = status;
   const advice = "run this on the coordinator's machine, or name the store with --store";
   const source = await openSource("--coordinator", location, { mayBeInUse: true, signal, terminal })
@@ -169,7 +169,7 @@ export async function openSourceOfCoordinator(
  * Fetches a coordinator's status, including its store's location. Throws unless another process can
  * read that store.
  */
-export async function fetchStoreLocation(
+export async function fetchStatusWithLocation(
   coordinators: readonly Address[],
   secret: SecretOptions,
   terminal: Terminal,

@@ -44,7 +44,7 @@ export interface CopyTarget extends AsyncDisposable {
 export interface TargetOptions {
   readonly source: CopySource;
   /** Whether an existing store may be replaced. */
-  readonly isFresh: boolean;
+  readonly mayReplace: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -60,7 +60,7 @@ export async function openTarget(
   if (location !== null) return await openReplicated(option, location, options);
   return openFile(option, pathOrUrl, options.source, false, (existingFile) => {
     existingFile.requireStore();
-    if (!options.isFresh) throw storeExistsError(pathOrUrl);
+    if (!options.mayReplace) throw storeExistsError(pathOrUrl);
   });
 }
 
@@ -134,7 +134,7 @@ function isStoreFile(storePath: string, path: string): boolean {
 async function openReplicated(
   option: string,
   location: NatsLocation,
-  { isFresh, signal }: TargetOptions,
+  { mayReplace, signal }: TargetOptions,
 ): Promise<CopyTarget> {
   const name = formatNatsUrl(location);
   await using cleanup = new AsyncDisposableStack();
@@ -142,7 +142,7 @@ async function openReplicated(
   cleanup.defer(() => jetStream.close());
   const store = new ReplicatedStore(jetStream, signal);
   const requireReplaceable = async () => {
-    if (!isFresh && await store.isUsed()) throw inputError(storeExistsError(name), option);
+    if (!mayReplace && await store.isUsed()) throw inputError(storeExistsError(name), option);
     await refuseIfInUse(store);
   };
   await withServerErrors(option, location, requireReplaceable);

@@ -23,7 +23,7 @@ import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import { toFileError } from "../host/sqlite/sqlite_errors.ts";
 import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
 import { reportCheck } from "./check_report.ts";
-import { fetchStoreLocation, matchesStatus, refuseIfInUse } from "./copy_sources.ts";
+import { fetchStatusWithLocation, matchesStatus, refuseIfInUse } from "./copy_sources.ts";
 import { withServerErrors } from "./open_replica.ts";
 import { DEFAULT_STORE, formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 
@@ -47,7 +47,7 @@ export async function runCheck(
   };
   try {
     const status = coordinator &&
-      await fetchStoreLocation(coordinator, options, terminal, signals.stop);
+      await fetchStatusWithLocation(coordinator, options, terminal, signals.stop);
     const option = status ? "--coordinator" : store === undefined ? "STORE" : "--store";
     const pathOrUrl = status?.location ?? argument ?? store ?? DEFAULT_STORE;
     if (pathOrUrl === IN_MEMORY) {

@@ -36,8 +36,8 @@ import { SqliteMessageLog } from "../host/sqlite/sqlite_message_log.ts";
 import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
 import { COORDINATOR_METRICS } from "./coordinator_metrics.ts";
 import {
-  describeAcknowledgement,
-  reportAcknowledgement,
+  describeDurability,
+  reportDurability,
   reportEvent,
   reportStatus,
 } from "./coordinator_output.ts";
@@ -125,7 +125,7 @@ function requireDurability(
   const levels: readonly (string | undefined)[] = DURABILITY_LEVELS;
   if (levels.indexOf(acknowledgement.means) >= levels.indexOf(acknowledge)) return;
   const message = `--acknowledge: ${acknowledge} was asked for, but ${
-    describeAcknowledgement(acknowledgement)
+    describeDurability(acknowledgement)
   }`;
   const isDurabilityKnown = acknowledgement.servers?.some(({ syncs }) => syncs === false) ??
     true;
@@ -187,7 +187,7 @@ function printStartup(
       "nothing is stored on disk: members and messages are lost when this process ends",
     );
   } else if (acknowledgement.servers !== undefined) {
-    reportAcknowledgement(acknowledgement, terminal);
+    reportDurability(acknowledgement, terminal);
   }
   printReachability(host.address, terminal, advertise);
 }

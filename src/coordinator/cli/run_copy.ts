@@ -69,7 +69,7 @@ export function runRestore(
     command: "restore",
     openSource: (signal) => openSource(undefined, file, { mayBeInUse: false, signal, terminal }),
     openTarget: (source, signal) =>
-      openTarget("--store", store, { source, isFresh: fresh, signal }),
+      openTarget("--store", store, { source, mayReplace: fresh, signal }),
     formatSummary: (from, to, contents) =>
       `Restored ${from} to ${to} (${contents}). Start coordinators with --store ${to}`,
   }, terminal);
@@ -87,7 +87,7 @@ export function runMigration(
   return runPlan({
     command: "migrate",
     openSource: (signal) => openSource("--from", from, { mayBeInUse: false, signal, terminal }),
-    openTarget: (source, signal) => openTarget("--to", to, { source, isFresh: fresh, signal }),
+    openTarget: (source, signal) => openTarget("--to", to, { source, mayReplace: fresh, signal }),
     formatSummary: (from, to, contents) =>
       `Copied ${from} to ${to} (${contents}). From now on, start coordinators only with --store ${to}`,
   }, terminal);

@@ -59,11 +59,11 @@ export interface ActiveCoordinatorOptions<Core> {
   /** Creates the protocol core. */
   createCore(outbox: CoordinatorOutbox): Core;
   /** Returns the store's name, history and counters. */
-  log(
+  storeSummary(
     core: Core,
   ): Pick<CoordinatorStatus, "store" | "lastSeq" | "kept"> & Pick<HistoryLog, "history">;
   /** Calls `onConfirmed` once it is certain that no other coordinator has newer state. */
-  confirm(core: Core, onConfirmed: () => void): void;
+  confirmLeadership(core: Core, onConfirmed: () => void): void;
   describeConfirmationTimeout?(): string;
   /** Returns the store-specific fields of the status. */
   storeStatusFields(): Pick<CoordinatorStatus, "acknowledgement" | "leader" | "location">;
@@ -166,7 +166,7 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
         deliveredPerSecond: this.#deliveryRate.perSecond(now, this.core.deliveredCount),
       },
       members: this.core.members(now),
-      refused: authenticator?.refused,
+      refused: authenticator?.refusalCounts,
       acceptsMove: true,
       acceptsReceive: true,
       ...this.#options.storeStatusFields(),
@@ -183,7 +183,7 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
   }
 
   get #storeSummary() {
-    return this.#options.log(this.core);
+    return this.#options.storeSummary(this.core);
   }
 
   // --- RequestHandler
@@ -204,13 +204,13 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
 
   async confirmedStatus(): Promise<CoordinatorStatus | string | null> {
     if (this.#isClosed) return null;
-    const { confirm, describeConfirmationTimeout } = this.#options;
+    const { confirmLeadership, describeConfirmationTimeout } = this.#options;
     const { promise, resolve } = Promise.withResolvers<CoordinatorStatus | string | null>();
     const timer = describeConfirmationTimeout &&
       setTimeout(() => resolve(describeConfirmationTimeout()), CONFIRMATION_TIMEOUT_MS);
     this.#pendingStatusRequests.add(resolve);
     this.endTurn(); // Commit first, so that the status reports only durable state.
-    confirm(this.core, () => resolve(this.status()));
+    confirmLeadership(this.core, () => resolve(this.status()));
     this.wake();
     const result = await promise;
     clearTimeout(timer);

@@ -103,7 +103,7 @@ export class CoordinatorHost implements RunningCoordinator {
       log,
       (reason) => emitLater({ type: "warning", reason }),
     );
-    log.file.onCheckpoint = (id) => this.#markerWriter?.noteCheckpoint(id);
+    log.file.onCheckpoint = (id) => this.#markerWriter?.recordCheckpoint(id);
     // Defer by two microtasks, to run after the microtask that writes the replies.
     log.file.afterCommit = (work) => queueMicrotask(() => queueMicrotask(work));
     const epoch = crypto.randomUUID().slice(-12); // 48 random bits.
@@ -113,8 +113,8 @@ export class CoordinatorHost implements RunningCoordinator {
       now: () => clock.now(),
       createCore: (outbox) =>
         new Coordinator({ tdMs, log, epoch, ...PUSH_OPTIONS }, outbox, clock.now()),
-      log: () => log,
-      confirm: (_, onConfirmed) => onConfirmed(),
+      storeSummary: () => log,
+      confirmLeadership: (_, onConfirmed) => onConfirmed(),
       storeStatusFields: () => ({
         acknowledgement: this.acknowledgement,
         location: options.location,

@@ -70,7 +70,7 @@ interface Client {
   pendingCount: number;
   pendingBytes: number;
   /** Called when no requests are pending. */
-  onAnswered: (() => void) | null;
+  onAllReplied: (() => void) | null;
   /**
    * The number of replies since the last wait for this client's writes to complete, and the promise
    * for the latest write.
@@ -155,7 +155,7 @@ export class RequestConnections {
       id: ++this.#lastClientId,
       connection,
       membershipRequests: [],
-      onAnswered: null,
+      onAllReplied: null,
       pendingCount: 0,
       pendingBytes: 0,
       unreadReplies: 0,
@@ -261,14 +261,14 @@ export class RequestConnections {
    */
   #waitForReplies(client: Client): Promise<void> {
     if (client.pendingCount === 0 || this.#isClosed) return Promise.resolve();
-    return new Promise((resolve) => client.onAnswered = resolve);
+    return new Promise((resolve) => client.onAllReplied = resolve);
   }
 
   #releaseBackpressure(client: Client): void {
     this.#pendingBytes -= client.pendingBytes;
     client.pendingBytes = 0;
-    client.onAnswered?.();
-    client.onAnswered = null;
+    client.onAllReplied?.();
+    client.onAllReplied = null;
   }
 }
 

@@ -96,12 +96,12 @@ function checkDigest(digest: Digest, seenRumors: SeenRumorsModel): string | null
 function checkSupply(
   { rumors, isMore }: SupplyMessage,
   missingRumors: readonly Rumor[],
-  { maxSupplyRumors, maxSupplyUnits }: ExchangeLimits,
+  { maxSupplyRumors, maxSupplyTextLength }: ExchangeLimits,
 ): string | null {
   let totalUnits = 0;
   const expectedRumors = missingRumors.filter(({ text }, i) => {
     totalUnits += text.length;
-    return i === 0 || (i < maxSupplyRumors && totalUnits <= maxSupplyUnits);
+    return i === 0 || (i < maxSupplyRumors && totalUnits <= maxSupplyTextLength);
   });
   if (rumors.length !== expectedRumors.length) {
     return `supplied ${rumors.length} rumors instead of ${expectedRumors.length}, where ${missingRumors.length} ` +

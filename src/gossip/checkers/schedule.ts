@@ -139,11 +139,11 @@ class RequiredExchanges {
   }
 
   #onDigestSent(now: Millis): void {
-    const { answerTimeoutMs, maxRetries } = this.#limits;
+    const { replyTimeoutMs, maxRetries } = this.#limits;
     const reason = "because its digest got no answer";
     const mustRetry = ++this.#digestsSinceSupply <= maxRetries && this.#peerCount > 0;
     this.#dueRetry = mustRetry
-      ? { reason, deadline: now + answerTimeoutMs, count: 1, upSince: null }
+      ? { reason, deadline: now + replyTimeoutMs, count: 1, upSince: null }
       : null;
   }
 
@@ -220,11 +220,11 @@ class PermittedExchanges {
   }
 
   #onExchangeStarted(now: Millis): string | null {
-    const { intervalMs, answerTimeoutMs } = this.#limits;
+    const { intervalMs, replyTimeoutMs } = this.#limits;
     if (intervalMs === null) return "started an exchange although anti-entropy is off";
     if (this.#retriesLeft > 0 && now + ROUNDING_TOLERANCE_MS >= this.#retryAt) {
       this.#retriesLeft--;
-      this.#retryAt = now + answerTimeoutMs;
+      this.#retryAt = now + replyTimeoutMs;
       return null;
     }
     const gapMs = now - this.#startedAt;
@@ -239,6 +239,6 @@ class PermittedExchanges {
 
   #onDigestSent(now: Millis): void {
     this.#retriesLeft = this.#limits.maxRetries;
-    this.#retryAt = now + this.#limits.answerTimeoutMs;
+    this.#retryAt = now + this.#limits.replyTimeoutMs;
   }
 }

@@ -37,7 +37,7 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
   const chosenReaction = feedback ? "feedback" : blind ? "blind" : null;
   return {
     protocol: "gossip",
-    mode: "--swarm",
+    campaignFlag: "--swarm",
     subject: "gossip networks",
     bug,
     isSwarm: !plain,
@@ -57,8 +57,8 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
         return planGossipCampaign({ ...options, plain: true, ...clearedOptions, ...overrides });
       },
     },
-    isDefault: !plain && chosenReaction === null && !GOSSIP_KNOBS.isAnySet(options),
-    costs: GOSSIP_COSTS,
+    isDefaultSwarm: !plain && chosenReaction === null && !GOSSIP_KNOBS.isAnySet(options),
+    costDescriptions: GOSSIP_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
       const base = plain ? defaultGossipRun(seed) : drawGossipRun(seed);

@@ -49,7 +49,7 @@ export class GossipOutput extends SessionOutput {
   }
 
   /** Prints the response to the `list` command. */
-  list(rumors: readonly Rumor[]): void {
+  printList(rumors: readonly Rumor[]): void {
     this.ok("list", rumors.length === 0 ? "there are no rumors" : "", {
       rumors: rumors.map(rumorToJson),
     });
@@ -57,7 +57,7 @@ export class GossipOutput extends SessionOutput {
   }
 
   /** Prints the response to the `status` command. */
-  status(report: GossipNodeReport): void {
+  printStatus(report: GossipNodeReport): void {
     const { peers, up, down, storedCount, hot, messagesSent, datagrams, frames, bytes } = report;
     const { unsent, malformed, unansweredContacts, refused } = report;
     this.ok("status", "", {
@@ -94,7 +94,7 @@ export class GossipOutput extends SessionOutput {
   }
 
   /** Prints the final summary. */
-  summary(report: GossipNodeReport): void {
+  printSummary(report: GossipNodeReport): void {
     const summary = summarize(report);
     this.event({ event: "summary", ...summary, unheard: report.unconfirmedCount });
     for (const line of describeSummary(summary)) this.notice(line);

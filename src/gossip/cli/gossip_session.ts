@@ -113,7 +113,7 @@ export class GossipSession {
       this.output.ok("say", "", { id: formatRumorId(rumor) });
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
-      this.output.refuse("say", error.message);
+      this.output.reject("say", error.message);
     }
   }
 
@@ -132,11 +132,11 @@ export class GossipSession {
   }
 
   list(): void {
-    this.output.list(this.#node.rumors);
+    this.output.printList(this.#node.rumors);
   }
 
   status(): void {
-    this.output.status(this.#node.report);
+    this.output.printStatus(this.#node.report);
   }
 
   /** Resolves {@linkcode quit}, so that the node is closed. */

@@ -88,7 +88,7 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
 }
 
 function printSummary(node: GossipHost, output: GossipOutput, terminal: Terminal): void {
-  output.summary(node.report);
+  output.printSummary(node.report);
   const { malformed, unconfirmedCount } = node.report;
   if (unconfirmedCount > 0) {
     terminal.warn(`No other node has confirmed ${unconfirmedCount} of the rumors said here`);

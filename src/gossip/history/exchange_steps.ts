@@ -66,11 +66,11 @@ export interface ExchangeLimits {
   readonly intervalMs: Millis | null;
   readonly maxSupplyRumors: number;
   /** The maximum total text length of a supply with several rumors, in UTF-16 units. */
-  readonly maxSupplyUnits: number;
+  readonly maxSupplyTextLength: number;
   /** An exchange that is triggered ahead of schedule starts within this time. */
   readonly earlyExchangeMs: Millis;
   /** A digest that gets no reply is retried after this time. */
-  readonly answerTimeoutMs: Millis;
+  readonly replyTimeoutMs: Millis;
   /** The maximum number of retries for a digest that gets no reply. */
   readonly maxRetries: number;
   readonly maxTimerDelayMs: Millis;

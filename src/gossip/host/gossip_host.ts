@@ -161,7 +161,7 @@ export class GossipHost implements GossipOutbox {
       ...this.#transport.traffic,
       peers,
       unansweredContacts: this.#node.unansweredContacts,
-      refused: this.#options.authenticator?.refused ?? {},
+      refused: this.#options.authenticator?.refusalCounts ?? {},
     };
   }
 

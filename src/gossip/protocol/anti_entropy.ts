@@ -86,7 +86,7 @@ export class AntiEntropy {
    * Schedules an early exchange with a node that has come up, since that node may have rumors that
    * this node is missing.
    */
-  peerUp(address: string, now: Millis): void {
+  onPeerUp(address: string, now: Millis): void {
     if (this.#intervalMs === null || this.#partnerAddress !== null) return;
     this.#partnerAddress = address;
     this.#exchangeAt = Math.min(
@@ -99,7 +99,7 @@ export class AntiEntropy {
    * Schedules early exchanges to find the nodes that rumors have missed. Called when all rumors
    * have cooled, or when an exchange has brought new rumors.
    */
-  scheduleEarly(now: Millis): void {
+  scheduleEarlyExchanges(now: Millis): void {
     if (this.#intervalMs === null) return;
     this.#earlyExchangesLeft = EARLY_EXCHANGES;
     this.#exchangeAt = Math.min(
@@ -137,7 +137,7 @@ export class AntiEntropy {
   }
 
   /** Replies to a digest with a supply, even if the supply is empty. */
-  answerDigest({ entries, isOpening }: Digest, now: Millis, send: SendToPartner): void {
+  replyToDigest({ entries, isOpening }: Digest, now: Millis, send: SendToPartner): void {
     send(this.#buildSupply(new DigestIndex(entries)));
     if (!isOpening || !this.#seen.isMissingAnyOf(entries)) return;
     GOSSIP_COVERAGE_POINTS.digestReturned.hit();
@@ -156,7 +156,7 @@ export class AntiEntropy {
   ): void {
     this.#replyDeadline = Infinity;
     // If some rumors were missing, others may be missing too, as after a partition.
-    if (isAnyNew) this.scheduleEarly(now);
+    if (isAnyNew) this.scheduleEarlyExchanges(now);
     if (isMore && isAnyNew) this.#sendFollowUpDigest(now, send);
   }
 

@@ -55,7 +55,7 @@ interface Probe {
   /** When to start the indirect probes. */
   readonly indirectAt: Millis;
   isIndirectSent: boolean;
-  isAnswered: boolean;
+  hasReply: boolean;
 }
 
 export class FailureDetector {
@@ -96,7 +96,7 @@ export class FailureDetector {
       this.#refusals.deadline,
     );
     const probe = this.#probe;
-    if (probe === null || probe.isAnswered) return earliestAt;
+    if (probe === null || probe.hasReply) return earliestAt;
     return Math.min(earliestAt, probe.pingAt, probe.isIndirectSent ? Infinity : probe.indirectAt);
   }
 
@@ -113,7 +113,7 @@ export class FailureDetector {
    * Handles another node's report that this suspect is dead. The suspect is probed directly, unless
    * its port has refused a connection from this node too.
    */
-  reportedDead(name: NodeName, now: Millis): void {
+  receiveDeathReport(name: NodeName, now: Millis): void {
     if (!this.#refusals.recordDeathReport(name, now)) this.#suspicions.startNotifying(name, now);
   }
 
@@ -121,8 +121,8 @@ export class FailureDetector {
    * Records a message from a member. Any message counts as a reply to the current probe of that
    * member.
    */
-  receivedFrom(name: NodeName): void {
-    if (this.#probe?.target === name) this.#probe.isAnswered = true;
+  recordMessageFrom(name: NodeName): void {
+    if (this.#probe?.target === name) this.#probe.hasReply = true;
     this.#refusals.markReached(name);
   }
 
@@ -142,7 +142,7 @@ export class FailureDetector {
   /** Handles an ack for a direct, indirect or relayed ping. */
   receiveAck({ target, probe: probeId }: Ack): void {
     const probe = this.#probe;
-    if (probe?.target === target && probe.id === probeId) this.receivedFrom(target);
+    if (probe?.target === target && probe.id === probeId) this.recordMessageFrom(target);
     // The ack may mean only that the target's TCP port accepted a connection, so the target stays a
     // suspect.
     if (probeId === PORT_CHECK_PROBE) this.#refusals.markReached(target);
@@ -169,7 +169,7 @@ export class FailureDetector {
   /** A connection to this address was refused. */
   refused(address: string, now: Millis): void {
     const probe = this.#probe;
-    const isSilent = probe !== null && probe.isIndirectSent && !probe.isAnswered;
+    const isSilent = probe !== null && probe.isIndirectSent && !probe.hasReply;
     const silentNames = new Set(this.#suspicions.names);
     if (isSilent) silentNames.add(probe.target);
     const silentMembers = [...silentNames].filter((name) => this.#table.isUp(name))
@@ -192,18 +192,18 @@ export class FailureDetector {
     if (now >= this.#periodEndsAt) {
       this.#endPeriod(now);
       this.#startPeriod(now);
-    } else if (this.#probe !== null && !this.#probe.isAnswered) {
+    } else if (this.#probe !== null && !this.#probe.hasReply) {
       this.#advanceProbe(this.#probe, now);
     }
   }
 
   #endPeriod(now: Millis): void {
     const probe = this.#probe;
-    if (probe === null || probe.isAnswered) return;
+    if (probe === null || probe.hasReply) return;
     if (this.#table.get(probe.target)?.state === "alive") {
       this.#reportFailure(probe.target, "suspect", now);
     }
-    this.#suspicions.confirm(probe.target, now);
+    this.#suspicions.recordFailedProbe(probe.target, now);
   }
 
   #startPeriod(now: Millis): void {
@@ -216,7 +216,7 @@ export class FailureDetector {
       pingAt: now,
       indirectAt: now + probeTimeoutMs,
       isIndirectSent: false,
-      isAnswered: false,
+      hasReply: false,
     };
     if (this.#probe !== null) this.#advanceProbe(this.#probe, now);
     if (record !== undefined) this.#refusals.recheck(record.address);

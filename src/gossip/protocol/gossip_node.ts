@@ -43,7 +43,12 @@ import {
   type RumorId,
   type SupplyMessage,
 } from "./messages.ts";
-import { ArrivalLog, type GossipCounts, type RumorSpreadStats, RumorTracker } from "./receipts.ts";
+import {
+  ArrivalLog,
+  type GossipCounts,
+  ReceiptTracker,
+  type RumorSpreadStats,
+} from "./receipts.ts";
 import { RequestedRumors, RumorPacker } from "./rumor_packer.ts";
 import { type RumorKey, RumorStore, toRumorKey } from "./rumor_store.ts";
 import { MAX_RUNS, SeenRumors } from "./seen_rumors.ts";
@@ -76,7 +81,7 @@ export class GossipNode {
   readonly #store: RumorStore;
   readonly #packer = new RumorPacker();
   readonly #requestedRumors = new RequestedRumors();
-  readonly #receiptTracker = new RumorTracker();
+  readonly #receiptTracker = new ReceiptTracker();
   readonly #arrivals = new ArrivalLog();
   readonly #counts: GossipCounts = { rumorsSent: 0, duplicates: 0, supplied: 0, messagesSent: 0 };
   #lastSeq = 0;
@@ -112,7 +117,7 @@ export class GossipNode {
     this.#store = new RumorStore(keepRumors, keepBytes);
     const firstRoundAt = now + options.intervalMs * random.float();
     this.#hotRumors = new HotRumors(options, rules, random.fork(1), firstRoundAt, () => {
-      this.#antiEntropy.scheduleEarly(this.#now);
+      this.#antiEntropy.scheduleEarlyExchanges(this.#now);
     });
     const exchangeIntervalMs = rules.hasAntiEntropy ? antiEntropyMs : null;
     this.#antiEntropy = new AntiEntropy(
@@ -266,13 +271,13 @@ export class GossipNode {
       case "receipt":
         return this.#receiveReceipt(message, message.from.name);
       case "inquiry": {
-        const receipt = this.#arrivals.answerInquiry(message.from.name, message, now);
+        const receipt = this.#arrivals.replyToInquiry(message.from.name, message, now);
         if (receipt !== null) this.#send(address, receipt);
         return;
       }
       case "digest":
         if (!this.#rules.hasAntiEntropy) return;
-        return this.#antiEntropy.answerDigest(
+        return this.#antiEntropy.replyToDigest(
           message,
           now,
           (body) => this.#sendExchangeMessage(address, body),
@@ -302,7 +307,7 @@ export class GossipNode {
     if (this.#isLeaving) return this.#flushUnconfirmed();
     const partner = this.#antiEntropy.takeDuePartner(now);
     if (partner !== null) this.#startExchange(partner);
-    if (this.#hotRumors.isFreshDue(now)) this.#pushNewRumors();
+    if (this.#hotRumors.isPushDue(now)) this.#pushNewRumors();
     if (this.#hotRumors.isRoundDue(now)) this.#runRound();
     if (now >= this.#receiptTracker.deadline) this.#requestMissingReceipts();
   }
@@ -316,7 +321,7 @@ export class GossipNode {
 
   /** Pushes the new rumors that haven't been pushed yet. */
   #pushNewRumors(): void {
-    const newKeys = this.#hotRumors.takeFresh(this.#now);
+    const newKeys = this.#hotRumors.takeUnpushed(this.#now);
     if (newKeys.length === 0) return;
     for (const { address } of this.#membership.sample(this.#options.fanout)) {
       this.#sendRumors(newKeys, address);
@@ -496,7 +501,7 @@ export class GossipNode {
   // --- helpers
 
   #peerChanged(name: NodeName, isUp: boolean, address: string): void {
-    if (isUp) this.#antiEntropy.peerUp(address, this.#now);
+    if (isUp) this.#antiEntropy.onPeerUp(address, this.#now);
     this.#outbox.peerChanged(name, isUp, address);
   }
 

@@ -45,7 +45,7 @@ export class GracefulLeave {
     return hasTimedOut || this.#ackedMembers.size >= this.#acksNeeded;
   }
 
-  acknowledged(name: NodeName): void {
+  recordAck(name: NodeName): void {
     this.#ackedMembers.add(name);
   }
 

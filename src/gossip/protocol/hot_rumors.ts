@@ -93,7 +93,7 @@ export class HotRumors {
   }
 
   /** Returns and clears the rumors that haven't been pushed yet. */
-  takeFresh(now: Millis): readonly RumorKey[] {
+  takeUnpushed(now: Millis): readonly RumorKey[] {
     const stillHotKeys = this.#unpushed.filter((key) => this.#mongering.isHot(key));
     this.#unpushed = [];
     this.#nextPushAt = Infinity;
@@ -101,7 +101,7 @@ export class HotRumors {
     return stillHotKeys.slice(-this.#maxBatchRumors);
   }
 
-  isFreshDue(now: Millis): boolean {
+  isPushDue(now: Millis): boolean {
     return now >= this.#nextPushAt;
   }
 

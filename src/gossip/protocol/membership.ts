@@ -292,7 +292,7 @@ export class Membership {
       case "nack":
         return this.#detector.receiveNack(message, name, now);
       case "ack":
-        if (name === message.target) this.#gracefulLeave?.acknowledged(name);
+        if (name === message.target) this.#gracefulLeave?.recordAck(name);
         this.#detector.receiveAck(message);
         if (this.#gracefulLeave !== null) this.#advanceLeave(now);
     }
@@ -308,7 +308,7 @@ export class Membership {
       isNewer(record, this.#table.get(name)!);
     if (!isNewDeathReport) return this.#applyRecord(record, now, sender);
     this.#applyRecord({ ...record, state: "suspect" }, now, sender);
-    this.#detector.reportedDead(name, now);
+    this.#detector.receiveDeathReport(name, now);
   }
 
   /** Merges another member's full membership list. */
@@ -348,7 +348,7 @@ export class Membership {
     if (storedRecord === undefined) return; // The table is full.
     const isStoredProcess = storedRecord.incarnation === from.incarnation &&
       storedRecord.address === from.address;
-    if (isStoredProcess) this.#detector.receivedFrom(from.name);
+    if (isStoredProcess) this.#detector.recordMessageFrom(from.name);
     if (!isStoredProcess || storedRecord.state !== from.state) {
       return this.#sendCorrection(from, storedRecord, now);
     }
@@ -440,7 +440,7 @@ export class Membership {
 
   #probeClaimant(claimant: NameClaimant, now: Millis): void {
     if (claimant.hasTimedOut(now)) return this.#reclaimName(claimant, now);
-    if (!claimant.takeProbe(now)) return;
+    if (!claimant.takeDueProbe(now)) return;
     const { name, address } = claimant.record;
     this.#outbox.checkPort(address);
     this.#outbox.send(address, { type: "ping", target: name, probe: 0 });

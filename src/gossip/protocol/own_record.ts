@@ -92,7 +92,7 @@ export class NameClaimant {
   }
 
   /** Returns whether a probe is due, and if so schedules the next one. */
-  takeProbe(now: Millis): boolean {
+  takeDueProbe(now: Millis): boolean {
     if (now < this.#probeAt) return false;
     this.#probeAt = now + this.#intervalMs;
     return true;

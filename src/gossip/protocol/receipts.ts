@@ -65,7 +65,7 @@ const MAX_INQUIRIES = 8;
 const MAX_TRACKED = 100;
 
 /** Tracks the receipts for the rumors that this node created. */
-export class RumorTracker {
+export class ReceiptTracker {
   /** By sequence number, oldest first. */
   readonly #tracked = new Map<number, TrackedRumor>();
   #deadline: Millis = Infinity;
@@ -203,7 +203,7 @@ export class ArrivalLog {
   /**
    * Returns the receipt that replies to an inquiry, or null if none of the rumors is remembered.
    */
-  answerInquiry(origin: NodeName, { run, seqs }: Inquiry, now: Millis): Receipt | null {
+  replyToInquiry(origin: NodeName, { run, seqs }: Inquiry, now: Millis): Receipt | null {
     const arrivals = seqs.flatMap((seq): Arrival[] => {
       const storedArrival = this.#arrivals.get(toRumorKey({ origin, run, seq }));
       if (storedArrival === undefined) return [];

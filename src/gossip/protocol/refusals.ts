@@ -56,7 +56,7 @@ interface Verification {
    */
   readonly pendingMembers: Set<NodeName> | null;
   hasNack: boolean;
-  pings: number;
+  pingCount: number;
   /** When to send the next ping or decide; Infinity if only a reply can change the outcome. */
   dueAt: Millis;
 }
@@ -223,7 +223,7 @@ export class RefusalVerifier {
       refusedAt: now,
       pendingMembers,
       hasNack: false,
-      pings: 0,
+      pingCount: 0,
       dueAt: now,
     };
     this.#verifications.set(record.name, verification);
@@ -246,7 +246,7 @@ export class RefusalVerifier {
       verification.dueAt = Infinity;
       return;
     }
-    const pingCount = ++verification.pings;
+    const pingCount = ++verification.pingCount;
     verification.dueAt = Math.max(
       now,
       refusedAt + this.#timeoutMs * (pingCount / PINGS_PER_TIMEOUT),

@@ -64,7 +64,7 @@ export class Suspicions {
   }
 
   /** Records that the suspect hasn't replied to this node's own probe. */
-  confirm(name: NodeName, now: Millis): void {
+  recordFailedProbe(name: NodeName, now: Millis): void {
     const suspicion = this.#suspects.get(name);
     if (suspicion === undefined) return;
     suspicion.indirectProbeAt ??= Math.max(now, suspicion.startedAt + this.#timeoutMs / 2);

@@ -129,7 +129,7 @@ type MutableSpread =
   & {
     readonly steps: [Millis, number, number][];
     readonly deliveries: [ProcessId, Millis, true?][];
-    readonly heardBy: Set<number>;
+    readonly receivedBy: Set<number>;
   };
 
 function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
@@ -147,7 +147,7 @@ function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
       case "ended":
         runningProcesses.delete(run);
         for (const rumor of rumors.values()) {
-          rumor.heardBy.delete(run);
+          rumor.receivedBy.delete(run);
           recordStepAt(rumor, at);
         }
         break;
@@ -162,7 +162,7 @@ function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
           deliveries: [],
           halfAt: null,
           allAt: null,
-          heardBy: new Set(),
+          receivedBy: new Set(),
         });
         break;
       case "heard": {
@@ -171,7 +171,7 @@ function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
         rumor.deliveries.push(
           event.by === "supply" ? [node, roundToMicros(at), true] : [node, roundToMicros(at)],
         );
-        if (runningProcesses.has(run)) rumor.heardBy.add(run);
+        if (runningProcesses.has(run)) rumor.receivedBy.add(run);
         recordStepAt(rumor, at);
         break;
       }
@@ -179,11 +179,11 @@ function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
         break; // A node's membership update about a peer doesn't change which nodes are running.
     }
   }
-  return [...rumors.values()].map(({ heardBy: _, ...spread }) => spread);
+  return [...rumors.values()].map(({ receivedBy: _, ...spread }) => spread);
 }
 
 function recordStep(rumor: MutableSpread, at: Millis, runningCount: number): void {
-  const receiverCount = rumor.heardBy.size;
+  const receiverCount = rumor.receivedBy.size;
   const lastStep = rumor.steps.at(-1);
   if (lastStep?.[1] === receiverCount && lastStep[2] === runningCount) return;
   // Only the final state at each time is visible.

@@ -94,8 +94,8 @@ export interface CurvePoint {
 
 /** One trial, cycle by cycle from cycle 0. */
 interface TrialCurve {
-  readonly heard: number[];
-  readonly spreading: number[];
+  readonly reachedCounts: number[];
+  readonly spreadingCounts: number[];
 }
 
 /** Records the spread in each trial, cycle by cycle. */
@@ -110,24 +110,31 @@ export class EpidemicCurve {
 
   startTrial(): void {
     this.#currentTrial = this.#trials.length < MAX_CURVE_TRIALS
-      ? { heard: [], spreading: [] }
+      ? { reachedCounts: [], spreadingCounts: [] }
       : null;
     if (this.#currentTrial !== null) this.#trials.push(this.#currentTrial);
   }
 
   /** Adds the next cycle of the current trial. */
   add(reachedCount: number, spreadingCount: number): void {
-    if (this.#currentTrial === null || this.#currentTrial.heard.length > MAX_CURVE_CYCLES) return;
-    this.#currentTrial.heard.push(reachedCount);
-    this.#currentTrial.spreading.push(spreadingCount);
+    if (this.#currentTrial === null || this.#currentTrial.reachedCounts.length > MAX_CURVE_CYCLES) {
+      return;
+    }
+    this.#currentTrial.reachedCounts.push(reachedCount);
+    this.#currentTrial.spreadingCounts.push(spreadingCount);
   }
 
   /** Returns one point for each cycle, up to the last cycle of any trial. */
   points(): CurvePoint[] {
-    const cycleCount = Math.max(0, ...this.#trials.map(({ heard }) => heard.length));
+    const cycleCount = Math.max(
+      0,
+      ...this.#trials.map(({ reachedCounts }) => reachedCounts.length),
+    );
     return Array.from({ length: cycleCount }, (_, cycle) => {
-      const heard = this.#trials.map((trial) => trial.heard[cycle] ?? trial.heard.at(-1) ?? 0);
-      const spreading = this.#trials.map((trial) => trial.spreading[cycle] ?? 0);
+      const heard = this.#trials.map((trial) =>
+        trial.reachedCounts[cycle] ?? trial.reachedCounts.at(-1) ?? 0
+      );
+      const spreading = this.#trials.map((trial) => trial.spreadingCounts[cycle] ?? 0);
       heard.sort((a, b) => a - b);
       return {
         heard: { mean: mean(heard), low: quantile(heard, 0.05), high: quantile(heard, 0.95) },

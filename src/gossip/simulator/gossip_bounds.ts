@@ -127,9 +127,9 @@ export function exchangeLimits(
   return {
     intervalMs: antiEntropyMs,
     maxSupplyRumors: maxSupplyRumors ?? 500,
-    maxSupplyUnits: 128 * 1024,
+    maxSupplyTextLength: 128 * 1024,
     earlyExchangeMs: 1000,
-    answerTimeoutMs: 1000,
+    replyTimeoutMs: 1000,
     maxRetries: 3,
     maxTimerDelayMs: (1 + faults.driftRate) * faults.timerDelayMaxMs,
   };

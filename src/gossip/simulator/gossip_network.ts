@@ -112,7 +112,7 @@ export class GossipNetwork {
   }
 
   /** The number of messages in flight. */
-  get inFlight(): number {
+  get inFlightCount(): number {
     return this.#inFlightCount;
   }
 
@@ -155,7 +155,7 @@ export class GossipNetwork {
   }
 
   /** Delivers one packet of a connection attempt, if there is a route. */
-  connect(from: ProcessId, to: ProcessId, onArrival: () => void): void {
+  transmitHandshakePacket(from: ProcessId, to: ProcessId, onArrival: () => void): void {
     this.#connections.transmit(from, to, this.#nowUs, (arrivalUs) => {
       this.#deliverAfter(arrivalUs / 1000 - this.#time.nowMs, onArrival);
     });

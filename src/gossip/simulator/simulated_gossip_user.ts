@@ -33,23 +33,23 @@ export class SimulatedGossipUser {
   }
 
   /** Starts rumors at random intervals until `endMs`. */
-  sendUntil(endMs: Millis): void {
+  startRumorsUntil(endMs: Millis): void {
     const pauseMs = this.#random.exponential(this.#options.meanRumorIntervalMs);
     if (this.#time.nowMs + pauseMs >= endMs) return;
     this.#time.after(pauseMs, () => {
-      this.send();
-      this.sendUntil(endMs);
+      this.startRumors();
+      this.startRumorsUntil(endMs);
     });
   }
 
   /** Starts the user's last rumors, including a large one if the run has large rumors. */
-  sendLast(): void {
-    this.send();
+  startLastRumors(): void {
+    this.startRumors();
     if (this.#options.largeRate > 0) this.#node.say(this.#createText(1));
   }
 
   /** Starts one rumor, or a burst of them. */
-  send(): void {
+  startRumors(): void {
     const { burstRate, burstMax } = this.#options;
     const rumorCount = this.#random.chance(burstRate) ? 1 + this.#random.below(burstMax) : 1;
     for (let i = 0; i < rumorCount; i++) this.#node.say(this.#createText());

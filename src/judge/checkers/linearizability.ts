@@ -27,7 +27,7 @@ import type { Outcome } from "../../multicast/checkers/verdict.ts";
 import type { Operation } from "../history/operation.ts";
 import { findCounterConflict } from "./counter_conflict.ts";
 import { type Conflict, findRegisterConflict } from "./register_conflict.ts";
-import { type Budget, hasOrder } from "./search.ts";
+import { type Budget, hasLinearization } from "./search.ts";
 import { findSmallestConflict } from "./smallest_conflict.ts";
 import { type KeyHistory, toKeyHistory } from "./steps.ts";
 
@@ -72,7 +72,7 @@ export function checkLinearizability(
   const checkKey = (key: string, limit: number): void => {
     const history = toKeyHistory(operationsByKey.get(key)!);
     const keyBudget: Budget = { remaining: limit };
-    const isKeyLinearizable = hasOrder(history, keyBudget);
+    const isKeyLinearizable = hasLinearization(history, keyBudget);
     totalBudget.remaining -= limit - keyBudget.remaining;
     if (isKeyLinearizable === true) return;
     const conflict = findSimpleConflict(history);

@@ -41,7 +41,7 @@ export interface Budget {
 const SORT_COST = 8;
 
 /** Returns whether a linearization exists, or null if the budget runs out first. */
-export function hasOrder(history: KeyHistory, budget: Budget): boolean | null {
+export function hasLinearization(history: KeyHistory, budget: Budget): boolean | null {
   budget.remaining -= history.steps.length;
   const steps = narrowIntervals(history);
   return steps !== null && new LinearizationSearch(steps, history, budget).run();

@@ -13,7 +13,7 @@ import type { Operation } from "../history/operation.ts";
 import { findFirstTrue } from "./binary_search.ts";
 import { describeOperation, formatInterval, formatValue } from "./describe_operation.ts";
 import type { Conflict } from "./register_conflict.ts";
-import { type Budget, hasOrder } from "./search.ts";
+import { type Budget, hasLinearization } from "./search.ts";
 import { ADD, ANY, type KeyHistory, MISS, READ, type Step, SWAP } from "./steps.ts";
 
 /**
@@ -29,7 +29,7 @@ export function findSmallestConflict(history: KeyHistory, budget: Budget): Confl
   const answered = history.steps.filter(({ end }) => end < Infinity)
     .sort((one, other) => one.end - other.end);
   const isViolated = (answeredSteps: readonly Step[]) =>
-    hasOrder(keepOnlyResultsOf(history, answeredSteps), budget) === false;
+    hasLinearization(keepOnlyResultsOf(history, answeredSteps), budget) === false;
   const violatingPrefixLength = findFirstTrue(
     answered.length,
     (length) => isViolated(answered.slice(0, length)),

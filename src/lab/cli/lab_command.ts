@@ -3,7 +3,11 @@
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { refuseOnWindows } from "../../cli/windows.ts";
-import { checkLive, checkLog, checkSenders } from "../../compare/cli/experiment_options.ts";
+import {
+  checkLiveOptions,
+  checkLogOptions,
+  checkSenders,
+} from "../../compare/cli/experiment_options.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
 import { DEFAULT_PEERS, type LabOptions, labOptions } from "./lab_options.ts";
 
@@ -44,8 +48,8 @@ export const command: Command<LabOptions> = {
     const peerCount = isLocal ? options.peers ?? DEFAULT_PEERS : undefined;
     checkSenders(options.senders, peerCount);
     checkFaults(options, peerCount);
-    checkLog(options.log, options.out);
-    checkLive(options);
+    checkLogOptions(options.log, options.out);
+    checkLiveOptions(options);
     if (options.loss !== undefined && options.link?.lossRate !== undefined) {
       throw new UsageError("--loss: --link already sets a loss");
     }

@@ -160,7 +160,7 @@ class InventoryLab {
     const { ssh, launcher } = labHosts.getReadyHost(compare);
     const { live, liveListen } = this.#options;
     const pageAddress = live ? await forwardLivePage(ssh.ports, liveListen?.port ?? 0) : undefined;
-    if (pageAddress !== undefined) supervisedHosts.rememberForward(compare, pageAddress.port);
+    if (pageAddress !== undefined) supervisedHosts.recordForwardedPort(compare, pageAddress.port);
     // Name the peers explicitly: peers of an earlier manager at the same address may have
     // registered too.
     const names = peers.map(({ name }) => name);

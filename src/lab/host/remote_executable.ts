@@ -5,7 +5,7 @@
  * The file is renamed into place only after it has been verified, so a partial copy is never used.
  */
 
-import { SECURE_FOLDER } from "../../os/secure_folder.ts";
+import { CHECK_FOLDER_SCRIPT } from "../../os/secure_folder.ts";
 import { commandLine, shellQuote } from "../../os/shell_quote.ts";
 import { buildExecScript, type RemoteExecutable, type RemoteLauncher } from "./remote_launcher.ts";
 import type { SshHost } from "./ssh/ssh_host.ts";
@@ -62,7 +62,7 @@ export function remotePath(host: SshHost, { sha256 }: Executable): string {
  */
 function buildPermissionCheck(file: string): string {
   const lastSlash = file.lastIndexOf("/");
-  return `${SECURE_FOLDER}
+  return `${CHECK_FOLDER_SCRIPT}
 why=$(mpcomm_secure ${commandLine([file.slice(0, lastSlash), file.slice(lastSlash + 1)])})
 [ $? -ne 1 ] || { echo "can't keep mpcomm there safely: $why" >&2; exit 1; }`;
 }

@@ -16,7 +16,7 @@ import {
   warnIfExposed,
 } from "../../cli/warnings.ts";
 import { resolveHost } from "../../net/resolve.ts";
-import { listLostInGroups, listMembers } from "../host/manager_client.ts";
+import { listLostGroupMembers, listMembers } from "../host/manager_client.ts";
 import {
   type ManagerOptions as ManagerServerOptions,
   ManagerServer,
@@ -166,7 +166,7 @@ export async function runManagerList(
     ));
   }
   // Print lost members to stderr, because scripts count the lines of the list on stdout.
-  for (const { name, udp } of await listLostInGroups(options.manager, { authenticator })) {
+  for (const { name, udp } of await listLostGroupMembers(options.manager, { authenticator })) {
     terminal.warn(`${name} (${formatAddress(udp)}) is silent, but may still be alive`);
   }
   return 0;

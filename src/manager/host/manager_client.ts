@@ -52,7 +52,7 @@ class ManagerUnavailableError extends Error {}
  * @throws {Error} with a one-line message that names the manager, if it is unreachable, times out,
  * sends an invalid reply, or refuses the request.
  */
-export async function askManager(
+export async function sendManagerRequest(
   manager: Address,
   request: ManagerRequest,
   options: RequestOptions = {},
@@ -153,7 +153,11 @@ export async function fetchMemberList(
   options: RequestOptions & { readonly group?: string | undefined } = {},
 ): Promise<MemberList> {
   const { group } = options;
-  const reply = await askManager(manager, { type: "list", ...(group && { group }) }, options);
+  const reply = await sendManagerRequest(
+    manager,
+    { type: "list", ...(group && { group }) },
+    options,
+  );
   if (reply.type !== "members") throw unexpectedReplyError(manager, reply);
   const { members, upMs = Infinity, lost = [], isTruncated = false, seenAt } = reply;
   const isComplete = upMs >= LIST_COMPLETE_AFTER_MS && !isTruncated;
@@ -165,7 +169,7 @@ export async function fetchMemberList(
  *
  * @throws {Error} like {@linkcode sendManagerRequest}.
  */
-export async function listLostInGroups(
+export async function listLostGroupMembers(
   manager: Address,
   options: RequestOptions = {},
 ): Promise<readonly LostMember[]> {
@@ -188,12 +192,12 @@ export async function listLostInGroups(
  *
  * @throws {Error} like {@linkcode sendManagerRequest}.
  */
-export async function askToForget(
+export async function sendForgetRequest(
   manager: Address,
   request: ForgetRequest,
   options: RequestOptions = {},
 ): Promise<ForgetOutcome> {
-  const reply = await askManager(manager, { type: "forget", ...request }, options);
+  const reply = await sendManagerRequest(manager, { type: "forget", ...request }, options);
   const { type } = reply;
   if (type === "forgotten" || type === "heard" || type === "unknown") return type;
   throw unexpectedReplyError(manager, reply);
@@ -223,7 +227,11 @@ export async function forgetMember(
     const waitedMs = performance.now() - startedAt;
     const { members, isForGroup } = await fetchMemberList(manager, { ...options, group });
     if (!isForGroup) return "unsupported";
-    const outcome = await askToForget(manager, { by: "operator", name: qualifiedName }, options);
+    const outcome = await sendForgetRequest(
+      manager,
+      { by: "operator", name: qualifiedName },
+      options,
+    );
     const silentMs = members.find((member) => member.name === qualifiedName)?.silentMs ?? Infinity;
     if (outcome !== "heard" || silentMs < waitedMs) return outcome;
     await pause(RENEWAL_POLL_MS, options.signal);
@@ -536,7 +544,7 @@ export class Registration {
     const view = this.#view;
     const viewReport: ViewReport = { ...(id === undefined ? {} : { id }), ...(view && { view }) };
     const options = { timeoutMs, authenticator, signal: this.#abortController.signal };
-    const reply = await askManager(this.#manager, { ...request, ...viewReport }, options);
+    const reply = await sendManagerRequest(this.#manager, { ...request, ...viewReport }, options);
     if (!this.#isInView && this.#view === view) this.#view = null;
     return reply;
   }

@@ -10,9 +10,9 @@ import { createAuthenticator, type SecretOptions } from "../../cli/secret_option
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { fetchMemberList, forgetMember } from "../../manager/host/manager_client.ts";
 import {
-  askMember,
   type MemberRequest,
   type MemberResult,
+  sendMemberRequest,
 } from "../../multicast/host/member_client.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { GroupSurvey, type SurveyOptions, type SurveyTarget } from "../host/group_survey.ts";
@@ -54,7 +54,7 @@ export class GroupAdminClient {
 
   /** Queries the status of all listed processes, and of the members of their views. */
   survey(): Promise<GroupSurvey> {
-    return GroupSurvey.take(this.#targets, this.#surveyOptions);
+    return GroupSurvey.run(this.#targets, this.#surveyOptions);
   }
 
   /** Queries only the processes that responded before, to avoid waiting for timeouts. */
@@ -63,7 +63,7 @@ export class GroupAdminClient {
   }
 
   sendRequest(address: Address, request: MemberRequest): Promise<MemberResult> {
-    return askMember(address, request, {
+    return sendMemberRequest(address, request, {
       authenticator: this.#authenticator,
       timeoutMs: this.#options.timeoutMs,
     });

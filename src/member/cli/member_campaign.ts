@@ -46,7 +46,7 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
     subject: "groups of programs",
     bug,
     isSwarm,
-    isDefault: isDefaultSwarm,
+    isDefaultSwarm,
     settings: [...(isSwarm ? ["--swarm"] : []), ...MEMBER_KNOBS.toArgs(options)],
     commandLine: {
       knobs: MEMBER_KNOBS,
@@ -56,7 +56,7 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
         planMemberCampaign({ ...options, swarm: false, ...MEMBER_KNOBS.unsetAll(), ...knobValues }),
     },
     coveragePoints: [],
-    costs: MEMBER_COSTS,
+    costDescriptions: MEMBER_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
       const runOptions = MEMBER_KNOBS.apply(

@@ -115,7 +115,7 @@ async function removeMember(
   const objectors = namesWithOutcome("reachable")
     .filter((objectorName) =>
       !hasReplacement ||
-      survey.findRespondersMissing(name).some((member) => member.name === objectorName)
+      survey.findRespondersWithSilentMember(name).some((member) => member.name === objectorName)
     );
   const acceptedBy = namesWithOutcome("removed");
   const isForgotten = managerResult === "forgotten";
@@ -143,9 +143,9 @@ async function removeMember(
     terminal.error(`${displayName} was not removed: no reachable process waits for it`);
     return false;
   }
-  const unnotifiedNames = survey.findings.filter(({ kind }) => kind === "unknown").map(({ name }) =>
-    name
-  );
+  const unnotifiedNames = survey.probeResults.filter(({ kind }) => kind === "unknown").map((
+    { name },
+  ) => name);
   if (unnotifiedNames.length > 0) {
     terminal.warn(`couldn't ask ${nameList(unnotifiedNames)} to remove ${displayName}`);
   }

@@ -47,12 +47,12 @@ export async function runMemberStatus(
     })),
     waitingFor: survey.missingNames,
     joiners: survey.joiners,
-    members: survey.findings.map(probeResultToJson),
+    members: survey.probeResults.map(probeResultToJson),
   });
-  if (survey.findings.length > 0) {
+  if (survey.probeResults.length > 0) {
     terminal.result(formatTable(
       ["name", "address", "state", "view", "position", "detail"],
-      survey.findings.map(probeResultToRow),
+      survey.probeResults.map(probeResultToRow),
       { alignRight: [3, 4], styleHeader: terminal.bold },
     ));
   }
@@ -62,7 +62,7 @@ export async function runMemberStatus(
 }
 
 /** Describes in one line whether the group is running, and if not, what it is waiting for. */
-export function describeHealth({ health, views, missingNames, findings }: GroupSurvey): string {
+export function describeHealth({ health, views, missingNames, probeResults }: GroupSurvey): string {
   switch (health) {
     case "running":
       return `The group is running in ${describeView(views[0]!)}`;
@@ -77,7 +77,7 @@ export function describeHealth({ health, views, missingNames, findings }: GroupS
     case "unknown":
       return "Can't determine whether the group is running: no process reports its status";
     case "down":
-      return findings.length === 0
+      return probeResults.length === 0
         ? "The manager knows no member of this group"
         : "No member answers";
   }

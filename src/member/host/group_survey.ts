@@ -51,12 +51,12 @@ export interface SurveyOptions {
 /** A snapshot of the statuses of a group's processes. */
 export class GroupSurvey {
   /** One result per process: the targets in order, then the members discovered through views. */
-  readonly findings: readonly ProbeResult[];
+  readonly probeResults: readonly ProbeResult[];
 
   /**
    * Queries the targets in parallel, then any members of their views that haven't responded yet.
    */
-  static async take(
+  static async run(
     targets: readonly SurveyTarget[],
     options: SurveyOptions,
   ): Promise<GroupSurvey> {
@@ -81,7 +81,7 @@ export class GroupSurvey {
   }
 
   constructor(probeResults: readonly ProbeResult[]) {
-    this.findings = probeResults;
+    this.probeResults = probeResults;
   }
 
   /** Repeats the survey for the processes that responded. */
@@ -91,7 +91,7 @@ export class GroupSurvey {
   }
 
   get responders(): RespondingProcess[] {
-    return this.findings.filter((result) => result.kind === "answered");
+    return this.probeResults.filter((result) => result.kind === "answered");
   }
 
   /** The latest view of each group of this name, running ones first. */
@@ -106,7 +106,7 @@ export class GroupSurvey {
     const runningViews = findLatestViews(this.#runningMembers);
     if (runningViews.length > 0) return runningViews.length > 1 ? "split" : "running";
     if (this.responders.length > 0) return "blocked";
-    return this.findings.some(({ kind }) => kind === "unknown") ? "unknown" : "down";
+    return this.probeResults.some(({ kind }) => kind === "unknown") ? "unknown" : "down";
   }
 
   /**
@@ -131,7 +131,7 @@ export class GroupSurvey {
 
   /** Returns why the named process must not be declared dead, or null if it may be. */
   findRemovalObjection(name: string): string | null {
-    const sameNameResults = this.findings.filter((result) => result.name === name);
+    const sameNameResults = this.probeResults.filter((result) => result.name === name);
     for (const result of sameNameResults) {
       const addressText = formatAddress(result.address);
       if (result.kind === "unknown") {
@@ -148,14 +148,14 @@ export class GroupSurvey {
       return `The group has no member called ${name}`;
     }
     const runningMembers = this.#runningMembers;
-    const objector = this.findRespondersMissing(name).find((member) =>
+    const objector = this.findRespondersWithSilentMember(name).find((member) =>
       runningMembers.includes(member)
     );
     return objector === undefined ? null : `${name} is still reachable from ${objector.name}`;
   }
 
   /** Returns the responders whose view contains a member that has this name and didn't respond. */
-  findRespondersMissing(name: string): RespondingProcess[] {
+  findRespondersWithSilentMember(name: string): RespondingProcess[] {
     const responderIds = new Set(this.responders.map(({ status }) => status.id));
     return this.responders.filter(({ status }) =>
       status.view?.members.some((member) => member.name === name && !responderIds.has(member.id))
@@ -168,8 +168,8 @@ export class GroupSurvey {
       status.view?.members.some((member) => member.id === id)
     );
     if (state !== "joining" || isInView) return false;
-    return reason === "name-conflict" || this.findRespondersMissing(name).length > 0 ||
-      this.findings.some((other) => other.name === name && other.kind === "unreachable") ||
+    return reason === "name-conflict" || this.findRespondersWithSilentMember(name).length > 0 ||
+      this.probeResults.some((other) => other.name === name && other.kind === "unreachable") ||
       this.responders.some(({ status }) =>
         status.reason === "outdated" && status.waitingFor.includes(name)
       );

@@ -23,7 +23,7 @@ const SNAPSHOT_HINT = 'answer snapshot-wanted with {"snapshot":STATE}, or start 
 export interface LogLimitActions {
   warn(reason: string): void;
   /** Leaves the group with an error. */
-  stop(reason: string): void;
+  failAndLeave(reason: string): void;
 }
 
 export class LogLimit {
@@ -34,7 +34,7 @@ export class LogLimit {
   constructor(actions: LogLimitActions) {
     this.#actions = actions;
     this.#fullLogReporter = new DelayedFaultReporter(
-      (reason) => actions.stop(reason),
+      (reason) => actions.failAndLeave(reason),
       FULL_LOG_GRACE_MS,
     );
   }
@@ -47,7 +47,7 @@ export class LogLimit {
       this.#hasWarned = true;
       this.#actions.warn(
         `the program hasn't given a snapshot, so this member keeps ${
-          formatMib(group.logBytes)
+          formatMib(group.logSizeBytes)
         } of ` +
           `messages and will stop at ${formatMib(group.maxLogBytes)}: ${SNAPSHOT_HINT}`,
       );
@@ -57,7 +57,7 @@ export class LogLimit {
       "the program hasn't given a snapshot, and this member has reached its limit of " +
       `${formatMib(group.maxLogBytes)} of messages: ${SNAPSHOT_HINT}`;
     if (phase === "leaving") {
-      if (group.queuedCount > 0) this.#actions.stop(reason);
+      if (group.queuedCount > 0) this.#actions.failAndLeave(reason);
     } else this.#fullLogReporter.set(phase !== "cut-off" && mayLeave(group) ? reason : "");
   }
 

@@ -172,7 +172,7 @@ export class ProgramMember implements Program, RequestHandler {
   readonly #heldMessagesWarning = new DelayedFaultReporter((reason) => this.#warn(reason));
   readonly #logLimit = new LogLimit({
     warn: (reason) => this.#warn(reason),
-    stop: (reason) => this.#failAndLeave(reason),
+    failAndLeave: (reason) => this.#failAndLeave(reason),
   });
   #snapshotTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -212,7 +212,7 @@ export class ProgramMember implements Program, RequestHandler {
   /** Available after `onStart`. */
   get stats(): ProgramStats {
     const { stats, group } = this.#host!;
-    return { ...stats, unreadBytes: this.#output.unreadBytes, logBytes: group.logBytes };
+    return { ...stats, unreadBytes: this.#output.unreadBytes, logBytes: group.logSizeBytes };
   }
 
   /** The number of malformed datagrams received. */
@@ -248,7 +248,7 @@ export class ProgramMember implements Program, RequestHandler {
   snapshot(snapshot: Snapshot): void {
     if (this.#host === null) return this.rejectRequest("no snapshot was wanted");
     try {
-      this.#host.group.snapshot(snapshot);
+      this.#host.group.acceptSnapshot(snapshot);
     } catch (error) {
       this.rejectRequest((error as Error).message);
     }
@@ -296,8 +296,8 @@ export class ProgramMember implements Program, RequestHandler {
         this.#emit({ event: "view", number, members, joined, departed });
         // Another member with a full log can leave only once it knows that this member has the
         // state. Any message from this member proves that, so force a backpressure update.
-        const { logBytes, maxLogBytes } = this.#host!.group;
-        if (logBytes >= maxLogBytes) this.#isBlockingGroup = null;
+        const { logSizeBytes, maxLogBytes } = this.#host!.group;
+        if (logSizeBytes >= maxLogBytes) this.#isBlockingGroup = null;
         this.#readiness.enterView();
         return this.#readiness.update();
       }
@@ -460,9 +460,9 @@ export class ProgramMember implements Program, RequestHandler {
   #applyBootstrapPolicy(): void {
     const { bootstrap = "always", hasRunBefore = false } = this.#options;
     const isAfterLoss = hasRunBefore || this.#host!.hasGroupExisted;
-    this.#readiness.start = isAfterLoss ? "after-loss" : "first";
+    this.#readiness.stateOrigin = isAfterLoss ? "after-loss" : "first";
     if (bootstrap === "always" || bootstrap === "first" && !isAfterLoss) {
-      return this.#options.onBootstrap?.(this.#readiness.start);
+      return this.#options.onBootstrap?.(this.#readiness.stateOrigin);
     }
     const problem = isAfterLoss
       ? "the group has run before, but no member has its state any more"
@@ -479,7 +479,7 @@ export class ProgramMember implements Program, RequestHandler {
    */
   #handlePeerBootstrap(): void {
     if (!this.#options.hasRunBefore && !this.#host?.hasGroupExisted) return;
-    this.#readiness.start = "after-loss";
+    this.#readiness.stateOrigin = "after-loss";
     this.#options.onBootstrap?.("after-loss");
   }
 
@@ -491,16 +491,17 @@ export class ProgramMember implements Program, RequestHandler {
       this.#readiness.update();
       this.#output.flush();
     }
-    const { isBehind, isCatchingUp } = this.#output;
+    const { isLagging, isCatchingUp } = this.#output;
     const isLeaving = this.#readiness.phase === "leaving";
     // The group doesn't wait for a joiner that is catching up. So a lagging joiner holds back the
     // messages that it sends, because delivering them would add to its backlog.
-    const isHeld = isBehind && isCatchingUp && !isLeaving;
-    if (isHeld !== host.group.isHeld) host.act((group) => group.isHeld = isHeld);
-    const isBlocking = isBehind && !isCatchingUp || host.group.isLogFull && !this.#hasSentLastEvent;
+    const isHeld = isLagging && isCatchingUp && !isLeaving;
+    if (isHeld !== host.group.isSendingPaused) host.act((group) => group.isSendingPaused = isHeld);
+    const isBlocking = isLagging && !isCatchingUp ||
+      host.group.isLogFull && !this.#hasSentLastEvent;
     if (isBlocking === this.#isBlockingGroup) return;
     this.#isBlockingGroup = isBlocking;
-    host.act((group) => group.setBehind(isBlocking));
+    host.act((group) => group.setLagging(isBlocking));
   }
 
   /** Schedules a `waiting` event. It is delayed because most waits are brief. */
@@ -524,7 +525,7 @@ export class ProgramMember implements Program, RequestHandler {
     );
     const requiredAction = group.needsSnapshot
       ? "answer snapshot-wanted"
-      : group.isHeld && "read its input";
+      : group.isSendingPaused && "read its input";
     this.#heldMessagesWarning.set(
       requiredAction && group.queuedCount > 0
         ? `the program has to ${requiredAction} before more of its messages are multicast`

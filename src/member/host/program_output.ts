@@ -89,7 +89,7 @@ export class ProgramOutput {
   }
 
   /** Whether the backlog has exceeded 16 MiB, and hasn't been empty since. */
-  get isBehind(): boolean {
+  get isLagging(): boolean {
     return this.#isLagging;
   }
 

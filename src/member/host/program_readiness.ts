@@ -33,7 +33,7 @@ export class ProgramReadiness {
   #isReadyAnnounced = false;
 
   /** The `start` field of the next `ready` event. */
-  start: StateOrigin = "joined";
+  stateOrigin: StateOrigin = "joined";
 
   constructor(output: ProgramOutput, listener: ReadinessListener) {
     this.#output = output;
@@ -76,8 +76,8 @@ export class ProgramReadiness {
   update(): void {
     if (this.#phase !== "loading" || this.#output.unreadBytes > MAX_CAUGHT_UP_BACKLOG_BYTES) return;
     if (!this.#isReadyAnnounced) {
-      this.#listener.announceReady(this.start);
-      this.start = "joined";
+      this.#listener.announceReady(this.stateOrigin);
+      this.stateOrigin = "joined";
       this.#isReadyAnnounced = true;
       this.#output.mark();
     } else if (this.#output.hasReadMark) {

@@ -36,19 +36,19 @@ const STATE_TIMEOUT_MS: Millis = 60_000;
  */
 const MAX_UNSENT_BYTES = 2 ** 18;
 
-/** The default for `logBytes`. */
+/** The default for `logSizeBytes`. */
 const DEFAULT_LOG_BYTES = 16 * 2 ** 20;
 const LOG_SNAPSHOT_FACTOR = 2;
 
 /**
- * A snapshot is overdue once the log has grown by this multiple of `logBytes` since the snapshot
+ * A snapshot is overdue once the log has grown by this multiple of `logSizeBytes` since the snapshot
  * was first requested.
  */
 const OVERDUE_LOG_FACTOR = 4;
 
 /**
  * A program that provides no snapshot is blocked from sending once the log exceeds both
- * `BLOCKING_LOG_FACTOR` times `logBytes` and `BLOCKING_SNAPSHOT_FACTOR` times the last snapshot's
+ * `BLOCKING_LOG_FACTOR` times `logSizeBytes` and `BLOCKING_SNAPSHOT_FACTOR` times the last snapshot's
  * size. The log is full at twice that threshold.
  */
 const BLOCKING_LOG_FACTOR = 16;
@@ -127,7 +127,7 @@ export class ProgramGroup extends NamedGroup {
   #hasRefusedBootstrap = false;
 
   /** While this is set, the program's messages stay in the queue. The other members are not affected. */
-  isHeld = false;
+  isSendingPaused = false;
 
   constructor(
     options: ProgramGroupOptions,
@@ -160,8 +160,8 @@ export class ProgramGroup extends NamedGroup {
   }
 
   /** The size of the messages that are kept for joiners. */
-  get logBytes(): number {
-    return this.#replica.logLengthBytes;
+  get logSizeBytes(): number {
+    return this.#replica.logSizeBytes;
   }
 
   /** The size at which the log is full. */
@@ -170,7 +170,7 @@ export class ProgramGroup extends NamedGroup {
   }
 
   /**
-   * Whether the log has grown by `OVERDUE_LOG_FACTOR` times `logBytes` since a snapshot was
+   * Whether the log has grown by `OVERDUE_LOG_FACTOR` times `logSizeBytes` since a snapshot was
    * requested.
    */
   get isSnapshotOverdue(): boolean {
@@ -182,7 +182,7 @@ export class ProgramGroup extends NamedGroup {
    * received log is already at the maximum size has time to take a snapshot.
    */
   get isLogFull(): boolean {
-    return this.isSnapshotOverdue && this.logBytes >= this.maxLogBytes;
+    return this.isSnapshotOverdue && this.logSizeBytes >= this.maxLogBytes;
   }
 
   /**
@@ -274,7 +274,7 @@ export class ProgramGroup extends NamedGroup {
    *
    * @throws {Error} No snapshot was requested.
    */
-  snapshot(snapshot: Snapshot): void {
+  acceptSnapshot(snapshot: Snapshot): void {
     this.#replica.compact(snapshot);
   }
 
@@ -293,12 +293,12 @@ export class ProgramGroup extends NamedGroup {
    * the log's size.
    */
   expectNoSnapshot(): void {
-    this.#replica.mayExpectSnapshot = false;
+    this.#replica.canProvideSnapshot = false;
   }
 
   /** Notifies the other members that this program is lagging, or has caught up. */
-  setBehind(isLagging: boolean): void {
-    this.#replica.isBehind = isLagging;
+  setLagging(isLagging: boolean): void {
+    this.#replica.isLagging = isLagging;
     this.#sendFlowControl(isLagging ? MessageKind.behind : MessageKind.ready);
   }
 
@@ -316,7 +316,7 @@ export class ProgramGroup extends NamedGroup {
   }
 
   override tick(now: Millis): void {
-    if (this.#replica.isInNewView) this.#onNewView();
+    if (this.#replica.hasUnhandledView) this.#onNewView();
     while (this.#canMulticastNext && this.unsentBytes < MAX_UNSENT_BYTES) {
       const { programSeq, isText, content } = this.#queue[this.#nextIndex++]!;
       this.#queuedBytes -= content.length;
@@ -334,7 +334,8 @@ export class ProgramGroup extends NamedGroup {
   /** Whether the next queued message may be multicast. */
   get #canMulticastNext(): boolean {
     const { laggingIds, needsSnapshot, hasConflict } = this.#replica;
-    return this.#nextIndex < this.#queue.length && !needsSnapshot && !hasConflict && !this.isHeld &&
+    return this.#nextIndex < this.#queue.length && !needsSnapshot && !hasConflict &&
+      !this.isSendingPaused &&
       (laggingIds.size === 0 || this.laggingNames.length === 0);
   }
 
@@ -342,12 +343,12 @@ export class ProgramGroup extends NamedGroup {
    * Notifies joiners if this program is lagging, and forgets the lagging members that have left.
    */
   #onNewView(): void {
-    const { laggingIds, isBehind } = this.#replica;
-    this.#replica.isInNewView = false;
+    const { laggingIds, isLagging } = this.#replica;
+    this.#replica.hasUnhandledView = false;
     for (const id of laggingIds) {
       if (!this.members.some((member) => member.id === id)) laggingIds.delete(id);
     }
-    if (isBehind) this.#sendFlowControl(MessageKind.behind);
+    if (isLagging) this.#sendFlowControl(MessageKind.behind);
   }
 
   #sendFlowControl(kind: number): void {
@@ -392,9 +393,9 @@ class Replica implements Application {
   readonly laggingIds = new Set<number>();
   /** The IDs of the members whose messages have been delivered in the current view. */
   readonly sendersInView = new Set<number>();
-  isBehind = false;
-  isInNewView = false;
-  mayExpectSnapshot = true;
+  isLagging = false;
+  hasUnhandledView = false;
+  canProvideSnapshot = true;
   /**
    * Whether the program has read messages that the group is missing. If so, nothing more is
    * delivered to the program.
@@ -427,11 +428,11 @@ class Replica implements Application {
   }
 
   get needsSnapshot(): boolean {
-    return this.mayExpectSnapshot &&
+    return this.canProvideSnapshot &&
       this.#log.lengthBytes >= this.#staggerFactor * this.blockingThresholdBytes;
   }
 
-  get logLengthBytes(): number {
+  get logSizeBytes(): number {
     return this.#log.lengthBytes;
   }
 
@@ -489,26 +490,31 @@ class Replica implements Application {
     const state = this.#codec.decode(bytes);
     if (state === null) return null;
     const divergence = this.#log.findDivergence(state, isMerge);
-    const { isReset, snapshot, ownCount, missedMessages, seq, toResend } = this.#log.restore(
-      state,
-      this.#selfId,
-    );
+    const { needsReset, snapshot, ownCount, missedMessages, sentCountInState, toResend } = this.#log
+      .restore(
+        state,
+        this.#selfId,
+      );
     this.#snapshotRequests = this.#snapshotRequests.map(() => null);
     if (this.#logBytesAtRequest < Infinity) {
       this.#logBytesAtRequest = Math.min(this.#logBytesAtRequest, this.#log.lengthBytes);
     }
     this.hasConflict ||= divergence !== null;
     if (divergence !== null) {
-      return { ownMessageCount: seq, toResend: [], conflict: describeDivergence(divergence) };
+      return {
+        ownMessageCount: sentCountInState,
+        toResend: [],
+        conflict: describeDivergence(divergence),
+      };
     }
-    if (this.hasConflict) return { ownMessageCount: seq, toResend: [] };
-    if (isReset) {
+    if (this.hasConflict) return { ownMessageCount: sentCountInState, toResend: [] };
+    if (needsReset) {
       this.laggingIds.clear();
       this.#program.restore(snapshot, ownCount);
     }
     for (const { sender, message } of missedMessages) this.#apply(sender, message);
     this.#requestSnapshotIfDue();
-    return { ownMessageCount: seq, toResend };
+    return { ownMessageCount: sentCountInState, toResend };
   }
 
   describeUnmerged(): string {
@@ -518,7 +524,7 @@ class Replica implements Application {
 
   onEvent(event: NamedGroupEvent): void {
     if (event.type === "view") {
-      this.isInNewView = true;
+      this.hasUnhandledView = true;
       this.sendersInView.clear();
     }
     this.#program.onEvent(event);

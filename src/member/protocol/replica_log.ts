@@ -63,14 +63,14 @@ export interface CatchUpPlan {
    * Whether the program has to be reset to the snapshot, or to its initial state if the snapshot is
    * null.
    */
-  readonly isReset: boolean;
+  readonly needsReset: boolean;
   readonly snapshot: Snapshot | null;
   /** The number of this program's messages that the snapshot includes. */
   readonly ownCount: number;
   /** The messages to deliver afterwards. */
   readonly missedMessages: readonly MissedMessage[];
   /** The number of this process's messages in the state. */
-  readonly seq: number;
+  readonly sentCountInState: number;
   /** This process's messages that the state is missing. */
   readonly toResend: readonly Uint8Array[];
 }
@@ -215,14 +215,14 @@ export class ReplicaLog {
     const oldRecords = parseRecords(this.#bytes.subarray(0, this.#lengthBytes));
     const deliveredSeqs = new Map([...this.#senders.values()].map(({ id, seq }) => [id, seq]));
     const allNames = new Map([...names, ...this.state.names]);
-    const isReset = log !== null && !this.#isPrefixOf(from, records, deliveredSeqs);
+    const needsReset = log !== null && !this.#isPrefixOf(from, records, deliveredSeqs);
     this.#resetTo(from);
     this.#keepsLog = log !== null;
     this.#snapshot = snapshot;
     const missedMessages: MissedMessage[] = [];
     const replay = ({ id, message }: LogRecord) => {
       const sender = { id, name: allNames.get(id) ?? "" };
-      const isNew = isReset || readSeq(message) > (deliveredSeqs.get(id) ?? 0);
+      const isNew = needsReset || readSeq(message) > (deliveredSeqs.get(id) ?? 0);
       if (this.add(sender, message) && isNew) missedMessages.push({ sender, message });
     };
     for (const record of records) replay(record);
@@ -234,11 +234,11 @@ export class ReplicaLog {
     // messages back, so that this process doesn't deliver them twice.
     if (!this.#isTotalOrder) { for (const record of oldRecords) replay(record); }
     return {
-      isReset,
+      needsReset,
       snapshot,
       ownCount: from.senders.find(({ id }) => id === selfId)?.own ?? 0,
       missedMessages,
-      seq: sentCountInState,
+      sentCountInState,
       toResend: toResend.map(({ message }) => message),
     };
   }

@@ -165,8 +165,8 @@ export class FaultInjector {
     const durationMs = this.#drawDuration(this.#faults.pauseMaxMs);
     this.#world.counts.slowReads++;
     this.#world.note(`has a program that reads nothing for ${Math.round(durationMs)} ms`, process);
-    process.after(0, () => process.act((group) => group.setBehind(true)));
-    process.after(durationMs, () => process.act((group) => group.setBehind(false)));
+    process.after(0, () => process.act((group) => group.setLagging(true)));
+    process.after(durationMs, () => process.act((group) => group.setLagging(false)));
   }
 
   #crash(victims: readonly SimulatedMember[]): void {

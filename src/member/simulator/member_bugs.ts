@@ -96,7 +96,7 @@ const createSilentlyMergingGroup: MemberParts["makeGroup"] = (options, program, 
       group.setContacts(...setContactsArgs);
     },
     // The new instance didn't request the snapshots that are still in progress.
-    snapshot: () => {},
+    acceptSnapshot: () => {},
   };
   return new Proxy(group, { get: (_, name) => Reflect.get(withOverrides(group, overrides), name) });
 };

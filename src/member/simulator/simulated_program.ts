@@ -68,7 +68,7 @@ export class SimulatedProgram implements Program {
     const content = encodeNumbers(this.sequence, options.stateBytes);
     this.#member.after(processRandom.between(0, MAX_SNAPSHOT_DELAY_MS), () => {
       counts.snapshots++;
-      this.#member.act((group) => group.snapshot({ isJson: false, content }));
+      this.#member.act((group) => group.acceptSnapshot({ isJson: false, content }));
     });
   }
 

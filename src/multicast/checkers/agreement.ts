@@ -14,7 +14,7 @@
  */
 
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
-import { holdsUnless, inconclusive, type Verdict, violated } from "./verdict.ts";
+import { holdsOrInconclusive, inconclusive, type Verdict, violated } from "./verdict.ts";
 
 /** Takes O(D) time for D deliveries. */
 export function checkAgreement(index: MessageIndex): Verdict {
@@ -37,7 +37,7 @@ export function checkAgreement(index: MessageIndex): Verdict {
       ],
     );
   }
-  return holdsUnless("agreement", findInconclusiveReason(index));
+  return holdsOrInconclusive("agreement", findInconclusiveReason(index));
 }
 
 interface Delivery {

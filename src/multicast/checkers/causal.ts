@@ -27,7 +27,7 @@
 
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 import { checkFifoFor } from "./fifo.ts";
-import { holdsUnless, type Verdict, violated } from "./verdict.ts";
+import { holdsOrInconclusive, type Verdict, violated } from "./verdict.ts";
 
 /**
  * Takes O(N·D) time for N processes and D deliveries.
@@ -59,7 +59,7 @@ export function checkCausal(index: MessageIndex, receivers = index.logs): Verdic
         }`;
     }
   }
-  return holdsUnless("causal", inconclusiveReason ?? findUnknownDependencies(index));
+  return holdsOrInconclusive("causal", inconclusiveReason ?? findUnknownDependencies(index));
 }
 
 /** A message was delivered before, or without, one of its dependencies. */

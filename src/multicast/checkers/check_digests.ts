@@ -40,7 +40,7 @@ import {
 import {
   downgradeIfUnobserved,
   holds,
-  holdsUnless,
+  holdsOrInconclusive,
   inconclusive,
   inconclusiveIfTooFewLogs,
   type Property,
@@ -126,7 +126,7 @@ function checkIntegrity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
     inconclusiveReason ??= unsentVerdict?.reason ??
       (areDuplicatesKnown(log.digest) ? null : describePossibleDuplicates(log));
   }
-  return holdsUnless("integrity", inconclusiveReason);
+  return holdsOrInconclusive("integrity", inconclusiveReason);
 }
 
 /** Finds a delivered message that isn't known to have been multicast by its sender. */
@@ -188,7 +188,7 @@ function checkValidity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   if (processWithoutDigest !== undefined) {
     inconclusiveReason ??= `process ${processWithoutDigest} left no digest`;
   }
-  return holdsUnless("validity", inconclusiveReason);
+  return holdsOrInconclusive("validity", inconclusiveReason);
 }
 
 // --- FIFO and causal order
@@ -215,7 +215,7 @@ function checkFifo(
     return violated(property, description, [toWitnessEvent(process, firstSkip)]);
   }
   // If no sequence number was skipped, every delivery was either in sequence or a duplicate.
-  return holdsUnless(property, inconclusiveReason);
+  return holdsOrInconclusive(property, inconclusiveReason);
 }
 
 /**

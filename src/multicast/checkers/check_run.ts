@@ -3,7 +3,7 @@
  *
  * ```ts
  * import { Journal } from "../../history/journal.ts";
- * import { checkRun, firstViolatedVerdict, requiredProperties } from "./check_run.ts";
+ * import { checkRun, firstViolatedVerdict, promised } from "./check_run.ts";
  *
  * const journal = new Journal(0);
  * journal.multicast(1, 1, NaN, 100);
@@ -11,7 +11,7 @@
  * const run = { processes: 1, journals: new Map([[0, journal]]), incomplete: new Set<number>() };
  * const result = checkRun(run);
  * console.assert(result.verdicts.total.outcome === "holds");
- * console.assert(firstViolatedVerdict(requiredProperties("lamport"), result) === null);
+ * console.assert(firstViolatedVerdict(promised("lamport"), result) === null);
  * ```
  */
 

@@ -17,7 +17,13 @@
 
 import type { ProcessId } from "../../base/process.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
-import { holdsUnless, inconclusive, type Property, type Verdict, violated } from "./verdict.ts";
+import {
+  holdsOrInconclusive,
+  inconclusive,
+  type Property,
+  type Verdict,
+  violated,
+} from "./verdict.ts";
 
 /** Takes O(D) time for D deliveries. */
 export function checkFifo(index: MessageIndex): Verdict {
@@ -37,7 +43,7 @@ export function checkFifoFor(
     if (violation !== null) return describeViolation(property, log, violation, index);
     if (log.isDamaged) inconclusiveReason ??= describeGap(log, index);
   }
-  return holdsUnless(property, inconclusiveReason);
+  return holdsOrInconclusive(property, inconclusiveReason);
 }
 
 /** `delivered` was delivered before `earlier`, which the same sender had multicast first. */

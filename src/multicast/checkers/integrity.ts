@@ -13,7 +13,7 @@
  */
 
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
-import { holdsUnless, inconclusive, type Verdict, violated } from "./verdict.ts";
+import { holdsOrInconclusive, inconclusive, type Verdict, violated } from "./verdict.ts";
 
 /** Takes O(D) time for D deliveries. */
 export function checkIntegrity(index: MessageIndex): Verdict {
@@ -25,7 +25,7 @@ export function checkIntegrity(index: MessageIndex): Verdict {
     if (violation !== null) return violation;
     inconclusiveReason ??= findUnconfirmedMulticast(log, index);
   }
-  return holdsUnless("integrity", inconclusiveReason);
+  return holdsOrInconclusive("integrity", inconclusiveReason);
 }
 
 function findDuplicate(log: DeliveryLog, index: MessageIndex): Verdict | null {

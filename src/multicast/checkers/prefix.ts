@@ -8,7 +8,12 @@
  */
 
 import type { DeliveryLog, MessageIndex, WitnessEvent } from "../history/message_index.ts";
-import { holdsUnless, inconclusiveIfTooFewLogs, type Verdict, violated } from "./verdict.ts";
+import {
+  holdsOrInconclusive,
+  inconclusiveIfTooFewLogs,
+  type Verdict,
+  violated,
+} from "./verdict.ts";
 
 /** Takes O(D) time for D deliveries. */
 export function checkPrefix(index: MessageIndex): Verdict {
@@ -33,7 +38,7 @@ export function checkPrefix(index: MessageIndex): Verdict {
       `process ${log.process}'s log differs from process ${longestLog.process}'s, ` +
       "and one of them is damaged";
   }
-  return holdsUnless("prefix", inconclusiveReason);
+  return holdsOrInconclusive("prefix", inconclusiveReason);
 }
 
 /** Returns the longest log, preferring undamaged logs. If there is a tie, returns the first. */

@@ -10,7 +10,7 @@
  */
 
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
-import { holdsUnless, inconclusive, type Verdict, violated } from "./verdict.ts";
+import { holdsOrInconclusive, inconclusive, type Verdict, violated } from "./verdict.ts";
 
 /** Takes O(D) time for D deliveries. */
 export function checkValidity(index: MessageIndex): Verdict {
@@ -33,7 +33,7 @@ export function checkValidity(index: MessageIndex): Verdict {
     inconclusiveReason ??=
       `process ${log.process} didn't finish, and hasn't delivered its ${message}`;
   }
-  return holdsUnless("validity", inconclusiveReason ?? findInconclusiveReason(index));
+  return holdsOrInconclusive("validity", inconclusiveReason ?? findInconclusiveReason(index));
 }
 
 /** Returns the first message that a process multicast and didn't deliver, or -1. */

@@ -114,7 +114,10 @@ export function inconclusiveIfTooFewLogs(
 }
 
 /** Returns `holds`, or `inconclusive` if a reason is given. */
-export function holdsUnless(property: Property, inconclusiveReason: string | null): Verdict {
+export function holdsOrInconclusive(
+  property: Property,
+  inconclusiveReason: string | null,
+): Verdict {
   return inconclusiveReason === null ? holds(property) : inconclusive(property, inconclusiveReason);
 }
 

@@ -66,13 +66,13 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   readonly subject: string;
   readonly bug: PlantedBug | null;
   readonly isSwarm: boolean;
-  readonly isDefault: boolean;
+  readonly isDefaultSwarm: boolean;
   /** The properties whose violation fails a run. */
   readonly requiredProperties: readonly Property[];
   readonly optionalProperties: readonly Property[];
   /** Whether the user chose the required properties with `--check`. */
   readonly hasCheckOption: boolean;
-  readonly costs = ORDER_COSTS;
+  readonly costDescriptions = ORDER_COSTS;
   readonly zeroCounts = zeroOrderCounts();
   readonly coveragePoints: readonly CoveragePoint[];
   readonly suggestedFaultOptions = "--swarm or --loss 10%";
@@ -85,8 +85,8 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     this.order = options.order ?? this.bug?.order ?? "lamport";
     this.subject = this.order;
     this.coveragePoints = requiredCoverage(this.order);
-    this.isDefault = topology === null && !ORDER_KNOBS.isAnySet(options);
-    this.isSwarm = options.swarm || this.isDefault;
+    this.isDefaultSwarm = topology === null && !ORDER_KNOBS.isAnySet(options);
+    this.isSwarm = options.swarm || this.isDefaultSwarm;
     this.hasCheckOption = options.check !== undefined;
     this.requiredProperties = options.check ?? promised(this.order);
     this.optionalProperties = REPORTED_PROPERTIES.filter((property) =>

@@ -48,7 +48,7 @@ export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<Pat
     subject: `paths under ${order}`,
     bug,
     isSwarm,
-    isDefault: isDefaultSwarm,
+    isDefaultSwarm,
     settings: [...(isSwarm ? ["--swarm"] : []), ...ALL_PATH_KNOBS.toArgs(options)],
     commandLine: {
       knobs: ALL_PATH_KNOBS,
@@ -60,7 +60,7 @@ export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<Pat
       plan: (overrides) =>
         planPathCampaign({ ...options, ...ALL_PATH_KNOBS.unsetAll(), swarm: false, ...overrides }),
     },
-    costs: PATH_COSTS,
+    costDescriptions: PATH_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
       const base = isSwarm ? drawPath(seed, order) : defaultPathRun(seed, order);

@@ -48,7 +48,7 @@ interface SavedPlan extends CampaignPlan<OrderRun> {
 }
 
 /** A run to save, and its campaign. */
-export interface SelectedRun {
+export interface RunToSave {
   readonly run: OrderRun;
   readonly plan: SavedPlan;
   readonly tally: SimulationTally;
@@ -66,7 +66,7 @@ type SimulationTrace = NonNullable<ReportableRun["trace"]>;
  * @throws {Error} naming the file, if it can't be written.
  */
 export async function saveSimulation(
-  runToSave: SelectedRun,
+  runToSave: RunToSave,
   { history, report }: Pick<CampaignOptions, "history" | "report">,
   terminal: Terminal,
 ): Promise<void> {
@@ -100,7 +100,7 @@ async function recordTrace(
 
 async function writeLogs(
   historyFolder: string,
-  runToSave: SelectedRun,
+  runToSave: RunToSave,
   trace: SimulationTrace,
   terminal: Terminal,
 ): Promise<void> {
@@ -121,7 +121,7 @@ async function writeLogs(
 
 /** Returns the notes that are saved alongside a run's journals. */
 export function buildSimulationNotes(
-  runToSave: SelectedRun,
+  runToSave: RunToSave,
 ): Omit<
   RunNotes,
   | "senders"
@@ -160,7 +160,7 @@ function minDelayMs({ links, faults }: OrderSimulationOptions, from: number, to:
 
 /** Builds the report that will be written to `file`. */
 async function buildReport(
-  runToSave: SelectedRun,
+  runToSave: RunToSave,
   trace: SimulationTrace,
   file: string,
 ): Promise<ReportData> {
@@ -183,7 +183,7 @@ async function buildReport(
 }
 
 function toReportableRun(
-  { run: { options, result }, plan }: SelectedRun,
+  { run: { options, result }, plan }: RunToSave,
   { names, regions, delaysMs }: Pick<RunNotes, "names" | "regions" | "delaysMs">,
   trace: SimulationTrace,
 ): ReportableRun {
@@ -210,7 +210,7 @@ function toReportableRun(
  */
 function withSimulatedVerdicts(
   runReport: MulticastRunReport,
-  { run: { verdict, result }, plan }: SelectedRun,
+  { run: { verdict, result }, plan }: RunToSave,
 ): MulticastRunReport {
   const toVerdict = (property: string): ReportedVerdict => {
     const violation = verdict.violations.find((candidate) => candidate.property === property);
@@ -257,7 +257,7 @@ function refineLiveness(
 
 /** Summarizes how the run was found, and whether the required properties held. */
 function summarizeCampaign(
-  { run, plan, tally, isShrunk }: SelectedRun,
+  { run, plan, tally, isShrunk }: RunToSave,
   { verdicts }: MulticastRunReport,
 ): string[] {
   const isInconclusive = verdicts.some((verdict) =>
@@ -276,7 +276,7 @@ function summarizeCampaign(
   ];
 }
 
-function buildRunFacts({ run: { options, result }, plan, tally }: SelectedRun): RunNotes["facts"] {
+function buildRunFacts({ run: { options, result }, plan, tally }: RunToSave): RunNotes["facts"] {
   const topology = plan.getTopology(options);
   return [
     ["Processes", String(options.processes)],

@@ -65,7 +65,7 @@ export function assembleRun(
   const { journals, damaged, truncated } = contents;
   // An unreadable `run.json` might have recorded an unfinished process or a corrupted payload.
   const runFileProblem = problems.length === 0 ? null : `${problems[0]!.file} can't be read`;
-  const unobservedReason = runFileProblem ?? contents.unseen ??
+  const unobservedReason = runFileProblem ?? contents.unobservedReason ??
     (notes.version === null ? findNoDeliveryReason(journals) : null);
   const incomplete = runFileProblem === null
     ? findIncomplete(processes, contents, facts, runFile === null && marker === null)
@@ -113,7 +113,7 @@ interface LogContents {
   /**
    * Why some other part of the run may be missing from the logs; null if there is no such reason.
    */
-  unseen: string | null;
+  unobservedReason: string | null;
 }
 
 function readLogs(
@@ -129,7 +129,7 @@ function readLogs(
     truncated: new Set(runInfo.cut),
     missingEventProblems: [],
     skippedEventProblems: [],
-    unseen: null,
+    unobservedReason: null,
   };
   const hasMulticasts = logs.some(({ journal }) => hasEventKind(journal, MULTICAST));
   for (const { log: { file, ignoredKindCounts }, owner, journal, hasGaps, isComplete } of logs) {
@@ -149,7 +149,7 @@ function readLogs(
     };
     if (mayHideMessages(ignoredKindCounts, knownEvents, hasMulticasts)) {
       contents.damaged.add(process);
-      contents.unseen ??= `${file} has events of unknown kinds`;
+      contents.unobservedReason ??= `${file} has events of unknown kinds`;
       const reason = `Events called ${
         formatKindCounts(ignoredKindCounts)
       } are skipped: ${SUPPORTED_KINDS_HINT}`;
@@ -170,7 +170,7 @@ function readLogs(
         reason: "No event says which process wrote this log",
       });
     }
-    contents.unseen ??= `${file} has no events`;
+    contents.unobservedReason ??= `${file} has no events`;
   }
   return contents;
 }

@@ -39,7 +39,7 @@ export interface ReceiverLoad {
  * receiver, since both cause loss and delay. The receiver counts as the bottleneck if it was busy
  * all the time, or if its buffer caused at least half of the loss.
  */
-export function findBottleneck(
+export function determinePathLimit(
   limitedBy: PathLimit,
   { busyRate, droppedRate, lostRate }: ReceiverLoad,
 ): PathLimit {
@@ -70,7 +70,7 @@ export function combinePaths(
     paths.filter(({ to }) => to !== from && to < processCount).map((path): RunPath => {
       const receiverLoad = receiverLoads.get(path.to);
       const limitedBy = receiverLoad
-        ? findBottleneck(path.limitedBy, receiverLoad)
+        ? determinePathLimit(path.limitedBy, receiverLoad)
         : path.limitedBy;
       return { from, ...roundPath(path), limitedBy };
     })

@@ -8,7 +8,7 @@ import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { Contact } from "../protocol/discovery/named_group_events.ts";
 import type { MemberRequest } from "../wire/member_requests.ts";
-import { askMember, type MemberResult } from "./member_client.ts";
+import { type MemberResult, sendMemberRequest } from "./member_client.ts";
 
 /**
  * The timeout is short, because a late notice might be applied to a new process with the same name
@@ -67,7 +67,7 @@ export class DeathNotices {
     const key = `${request.type} ${formatAddress({ host, port })}`;
     if (this.#pendingRequests.has(key)) return;
     const { authenticator, signal } = this.#options;
-    const reply = askMember({ host, port }, request, {
+    const reply = sendMemberRequest({ host, port }, request, {
       authenticator,
       signal,
       timeoutMs: REQUEST_TIMEOUT_MS,

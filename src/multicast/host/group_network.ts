@@ -46,7 +46,7 @@ export type GroupReceiver = Pick<ViewSyncGroup, "receive" | "receiveFrame">;
 
 /** The decoding state for the frames of one channel. */
 interface Channel {
-  readonly run: number;
+  readonly id: number;
   readonly members: readonly Member[];
   readonly reader: DatagramReader;
   readonly frame: Frame;
@@ -96,7 +96,7 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
       highestSegmentKind(this.#options.order),
     );
     this.#channels = [
-      { run: channelId, members, reader, frame: new Frame(memberCount) },
+      { id: channelId, members, reader, frame: new Frame(memberCount) },
       ...this.#channels,
     ];
     const writer = new DatagramWriter(channelId, this.#maxDatagramBytes);
@@ -117,7 +117,7 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
 
   /** Closes a channel, so that its frames are ignored from now on. */
   close(channelId: number): void {
-    this.#channels = this.#channels.filter((channel) => channel.run !== channelId);
+    this.#channels = this.#channels.filter((channel) => channel.id !== channelId);
   }
 
   sendViewMessage(to: Member, message: ViewMessage): void {
@@ -135,7 +135,7 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   }
 
   #receiveFrame(bytes: Uint8Array, group: GroupReceiver, now: Millis): boolean {
-    for (const { run: channelId, members, reader, frame } of this.#channels) {
+    for (const { id: channelId, members, reader, frame } of this.#channels) {
       const result = reader.read(bytes, frame);
       if (result === "other run") continue;
       if (result === "malformed") return false;

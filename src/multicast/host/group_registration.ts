@@ -8,12 +8,12 @@
 
 import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
 import {
-  askToForget,
   fetchMemberList,
   type MemberList,
   Registration,
   type RegistrationState,
   retryWhileUnavailable,
+  sendForgetRequest,
 } from "../../manager/host/manager_client.ts";
 import { isSameProcess } from "../../manager/protocol/group_record.ts";
 import type { LostMember, ProcessDetails } from "../../manager/wire/manager_messages.ts";
@@ -201,7 +201,7 @@ export class GroupRegistration {
     // Older managers list no superseded processes.
     if (!(await this.#fetchList(signal)).isForGroup) return false;
     const request = { by: "replacement", name: this.#qualifiedName(name) } as const;
-    return await askToForget(manager, request, { signal, authenticator }) === "forgotten";
+    return await sendForgetRequest(manager, request, { signal, authenticator }) === "forgotten";
   }
 
   /**
@@ -274,7 +274,7 @@ export class GroupRegistration {
     const { signal } = this.#abortController;
     try {
       for (const { name, udp, id } of dead) {
-        await askToForget(manager, { by: "proof", name, udp, id }, { signal, authenticator });
+        await sendForgetRequest(manager, { by: "proof", name, udp, id }, { signal, authenticator });
       }
     } catch {
       // The processes are proved dead regardless, and the next read repeats the requests.

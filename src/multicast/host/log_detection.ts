@@ -3,7 +3,7 @@
 import { parseLog } from "../../history/parse_log.ts";
 import { ProcessNumbering } from "../../history/process_numbering.ts";
 import { asUtf8 } from "../../os/text_source.ts";
-import { unlessTransient } from "../../os/transient_error.ts";
+import { fallbackUnlessTransient } from "../../os/transient_error.ts";
 
 const SNIFF_BYTES = 65_536;
 /** Matches hidden files and documents. A document may quote events without being a log. */
@@ -16,10 +16,10 @@ const COMPRESSED_LOG_PATTERN =
 export async function looksLikeLog(file: string, name: string): Promise<boolean> {
   if (NON_LOG_PATTERN.test(name)) return false;
   if (COMPRESSED_LOG_PATTERN.test(name)) return true;
-  const chunks = await readHead(file).catch(unlessTransient([]));
+  const chunks = await readHead(file).catch(fallbackUnlessTransient([]));
   if (isJsonWithEvents(await new Blob(chunks).text())) return true;
   const log = await parseLog(ReadableStream.from(chunks), file, new ProcessNumbering(), "?")
-    .catch(unlessTransient(null));
+    .catch(fallbackUnlessTransient(null));
   return log !== null && log.parts.length > 0;
 }
 

@@ -11,7 +11,7 @@ import { type ParsedLog, parseLog } from "../../history/parse_log.ts";
 import { ProcessNumbering } from "../../history/process_numbering.ts";
 import { describeFileError } from "../../os/files.ts";
 import { asUtf8, decodeText } from "../../os/text_source.ts";
-import { isTransient, unlessTransient } from "../../os/transient_error.ts";
+import { fallbackUnlessTransient, isTransient } from "../../os/transient_error.ts";
 import { findRuns } from "../history/find_runs.ts";
 import type { LogFile, LogFolder, LoggedRun } from "../history/log_folder.ts";
 import { readNetworkTrace } from "../history/network_trace_file.ts";
@@ -200,7 +200,10 @@ async function findSkippedLogs(
   for (const name of entries.map(({ name }) => name).sort()) {
     if (readNames.has(name)) continue;
     const file = `${directory}/${name}`;
-    const info = await withFileContext(file, () => Deno.stat(file).catch(unlessTransient(null)));
+    const info = await withFileContext(
+      file,
+      () => Deno.stat(file).catch(fallbackUnlessTransient(null)),
+    );
     if (isLogName(name) && !info?.isDirectory) {
       problems.push({
         file,
@@ -212,7 +215,9 @@ async function findSkippedLogs(
     if (!info?.isFile || !await isUnrecognizedLog(directory, name)) continue;
     problems.push({ file, line: 0, reason: SKIPPED_LOG_REASON });
     if (skipReason !== null) continue;
-    const digests = await hashLogs(directory, [name]).catch(unlessTransient(new Set<string>()));
+    const digests = await hashLogs(directory, [name]).catch(
+      fallbackUnlessTransient(new Set<string>()),
+    );
     const isCopy = digests.size > 0 &&
       digests.isSubsetOf(readDigests ??= await hashLogs(directory, readNames));
     if (!isCopy) skipReason = `${file} wasn't read`;
@@ -330,7 +335,7 @@ export async function listEntries(
   return await withFileContext(directory, async () => {
     const names: string[] = [];
     for await (const { name } of Deno.readDir(directory)) {
-      const info = await Deno.stat(`${directory}/${name}`).catch(unlessTransient(null));
+      const info = await Deno.stat(`${directory}/${name}`).catch(fallbackUnlessTransient(null));
       if (info === null && name.includes("\uFFFD")) {
         throw new Error(`rename ${JSON.stringify(name)}: its name isn't valid UTF-8`);
       }

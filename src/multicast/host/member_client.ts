@@ -31,7 +31,7 @@ export type MemberResult = MemberReply | { readonly type: "unreachable"; readonl
 const OLD_RELEASE_ERROR = "Field type must be one of watch";
 
 /** Sends one request to a member. Never throws. */
-export async function askMember(
+export async function sendMemberRequest(
   address: Address,
   request: MemberRequest,
   options: MemberRequestOptions,

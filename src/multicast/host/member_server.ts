@@ -18,7 +18,7 @@ export type HostStatusFields = Pick<StatusReply, "name" | "id" | "title" | "term
  *
  * @param group Null while the process waits for its manager.
  */
-export function answerRequest(
+export function handleMemberRequest(
   request: MemberRequest,
   hostFields: HostStatusFields,
   group: NamedGroup | null,

@@ -33,7 +33,7 @@ import type { GroupStats } from "../protocol/views/group_stats.ts";
 import type { Member, View } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import { decodeMemberRequest, type MemberReply } from "../wire/member_requests.ts";
-import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
+import { createProbeReply, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import { encodeViewMessage, MAX_MEMBER_HOST_LENGTH } from "../wire/view_messages.ts";
 import { DeathNotices } from "./death_notices.ts";
 import { GroupNetwork, type GroupTraffic } from "./group_network.ts";
@@ -48,7 +48,7 @@ import {
   isBoundTo,
   type ListedMember,
 } from "./member_address.ts";
-import { answerRequest } from "./member_server.ts";
+import { handleMemberRequest } from "./member_server.ts";
 
 export type { FormerMember, GroupSource, ListedMember, MemberStatus };
 
@@ -297,7 +297,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     // to the small probes that this process sends to itself: the resulting pacing slows members on
     // a busy machine.
     const isLarge = bytes.length > this.#socket.payloadCapacity(SAFE_DATAGRAM_BYTES);
-    const reply = isLarge && bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
+    const reply = isLarge && bytes[0] === PROBE_FIRST_BYTE ? createProbeReply(bytes) : null;
     if (reply !== null) return this.#socket.send(reply, from);
     if (this.#group === null || this.#options.receiveLegacy?.(bytes)) return;
     this.#datagramSource = from;
@@ -488,7 +488,12 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const group = this.#group;
     const position = group === null ? null : getPosition?.(group) ?? null;
     const hostFields = { name, id: this.#id, title, terms: this.#settingsHash, position };
-    const reply = answerRequest(decodeMemberRequest(request), hostFields, group, performance.now());
+    const reply = handleMemberRequest(
+      decodeMemberRequest(request),
+      hostFields,
+      group,
+      performance.now(),
+    );
     if (group !== null) this.#socket.scheduleTurn();
     return reply;
   }

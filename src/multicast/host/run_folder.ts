@@ -19,7 +19,7 @@ import type { NetworkTrace } from "../../history/network_trace.ts";
 import { formatRunInfo, type RunInfo } from "../../history/run.ts";
 import { readBoundedFile, writeChunks } from "../../os/files.ts";
 import { pause } from "../../os/pause.ts";
-import { TransientError, unlessTransient } from "../../os/transient_error.ts";
+import { fallbackUnlessTransient, TransientError } from "../../os/transient_error.ts";
 import { hasMembershipChanged } from "../history/group_views.ts";
 import { formatNetworkTrace } from "../history/network_trace_file.ts";
 import {
@@ -291,7 +291,7 @@ async function readMetadataText(directory: string): Promise<string | null> {
   const file = `${directory}/${RUN_METADATA_FILE}`;
   const bytes = await withFileContext(
     file,
-    () => readBoundedFile(file, MAX_METADATA_BYTES).catch(unlessTransient(null)),
+    () => readBoundedFile(file, MAX_METADATA_BYTES).catch(fallbackUnlessTransient(null)),
   );
   try {
     const text = new TextDecoder().decode(bytes ?? new Uint8Array());

@@ -47,7 +47,7 @@ export class Handshake {
   }
 
   /** Whether every process is known to have received a hello from every other. */
-  get isDone(): boolean {
+  get isComplete(): boolean {
     return this.#isComplete;
   }
 

@@ -149,9 +149,9 @@ export async function packLog(
 function findViolationIndex(
   run: Run,
   order: LinearOrder,
-  { property, sighting }: FirstViolation,
+  { property, delivery }: FirstViolation,
 ): number {
-  const { process, position, message } = sighting;
+  const { process, position, message } = delivery;
   if (position < 0) {
     const [sender, seq] = message.split(":").map(Number);
     return order.positionOf(
@@ -213,7 +213,7 @@ export async function packMatrix(
   );
   const focusIndex = violation === null || isLocatedByEvent(violation.property)
     ? 0
-    : Math.max(0, violation.sighting.position);
+    : Math.max(0, violation.delivery.position);
   const first = chooseExcerptStart(focusIndex, total, maxRounds);
   const slice = (column: Uint32Array) => column.subarray(first, first + maxRounds);
   return {

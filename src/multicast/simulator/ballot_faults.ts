@@ -80,7 +80,7 @@ export class BallotFaults {
     bytes: Uint8Array,
   ): boolean {
     const {
-      viewChangeOptions: { ballotInterruptRate, staleBallotRate },
+      membershipOptions: { ballotInterruptRate, staleBallotRate },
       counts,
       faultFreeTracker,
     } = this.#world;
@@ -103,7 +103,7 @@ export class BallotFaults {
     });
     if (now >= withheldUntil) return true;
     counts.lost++;
-    faultFreeTracker.recordFault(now);
+    faultFreeTracker.recordInstantFault(now);
     return false;
   }
 
@@ -118,7 +118,13 @@ export class BallotFaults {
       }
       counts.stale++;
       const { from, bytes } = staleMessage;
-      traffic.arriveAt(time.now + 1, { from, to: slot, sequence: 0, isDuplicate: false, bytes });
+      traffic.scheduleArrival(time.now + 1, {
+        from,
+        to: slot,
+        sequence: 0,
+        isDuplicate: false,
+        bytes,
+      });
       return false;
     });
   }
@@ -167,7 +173,7 @@ export class BallotFaults {
 
   #drawEndTime(): Micros {
     const maxDurationMs: Millis = MAX_FAULT_DURATION_IN_TIMEOUTS *
-      this.#world.viewChangeOptions.failureTimeoutMs!;
+      this.#world.membershipOptions.failureTimeoutMs!;
     const end = this.#world.time.now + 1 +
       Math.floor(this.#random.between(0, maxDurationMs * 1000));
     return Math.min(this.#healsAt, end);

@@ -86,7 +86,7 @@ class RecordedFlight {
   }
 
   /** Records the outcome of one piece. */
-  settle(outcome: Exclude<FlightOutcome, "underway">, now: Millis): void {
+  recordOutcome(outcome: Exclude<FlightOutcome, "underway">, now: Millis): void {
     this.#inFlightCount--;
     if (this.#outcome !== "underway") return; // Another piece has already decided the outcome.
     const isIncomplete = this.#inFlightCount > 0 ||
@@ -106,8 +106,8 @@ interface TrackedDatagram {
   readonly datagram: SentDatagram;
   readonly sentAt: Millis;
   readonly pieces: readonly MessagePiece[];
-  readonly original: readonly RecordedFlight[];
-  readonly duplicate: readonly RecordedFlight[];
+  readonly originalFlights: readonly RecordedFlight[];
+  readonly duplicateFlights: readonly RecordedFlight[];
   copiesInFlight: number;
 }
 
@@ -173,15 +173,15 @@ export class NetworkRecorder implements GroupObserver {
     }
     const { number, outcome } = datagram;
     if (outcome === "cut" || outcome === "lost") {
-      for (const flight of originalFlights) flight.settle(outcome, now);
+      for (const flight of originalFlights) flight.recordOutcome(outcome, now);
     } else {
       const copiesInFlight = outcome === "doubled" ? 2 : 1;
       this.#trackedDatagrams.set(number, {
         datagram,
         sentAt: now,
         pieces,
-        original: originalFlights,
-        duplicate: duplicateFlights,
+        originalFlights,
+        duplicateFlights,
         copiesInFlight,
       });
     }
@@ -191,8 +191,8 @@ export class NetworkRecorder implements GroupObserver {
     const tracked = this.#trackedDatagrams.get(datagramNumber);
     if (tracked === undefined) return; // The datagram carries no message.
     if (--tracked.copiesInFlight === 0) this.#trackedDatagrams.delete(datagramNumber);
-    const flights = isDuplicate ? tracked.duplicate : tracked.original;
-    for (const flight of flights) flight.settle(outcome, now);
+    const flights = isDuplicate ? tracked.duplicateFlights : tracked.originalFlights;
+    for (const flight of flights) flight.recordOutcome(outcome, now);
     if (outcome === "arrived") this.#recordArrival(tracked, now);
   }
 
@@ -229,7 +229,7 @@ export class NetworkRecorder implements GroupObserver {
       this.#parityCounts.set(rowKey, parityCount);
       if (new Set(missing.map(({ coveredIndex }) => coveredIndex)).size > parityCount) return;
       for (const piece of missing) {
-        this.#addToFlight(datagram, piece, true, false, sentAt).settle("arrived", now);
+        this.#addToFlight(datagram, piece, true, false, sentAt).recordOutcome("arrived", now);
       }
     }
     for (const { position } of missing) arrived.add(position);

@@ -38,18 +38,18 @@ export class FaultFreeTracker {
   #longestDelay: Micros = 0;
 
   /** Records an instantaneous fault, such as a lost datagram. */
-  recordFault(now: Micros): void {
+  recordInstantFault(now: Micros): void {
     this.#closePeriod(now);
     this.#periodStart = now;
   }
 
   /** Records the start of a fault with a duration, such as a pause. */
-  faultStarted(now: Micros): void {
+  recordFaultStart(now: Micros): void {
     this.#closePeriod(now);
     this.#activeFaultCount++;
   }
 
-  faultEnded(now: Micros): void {
+  recordFaultEnd(now: Micros): void {
     this.#activeFaultCount--;
     this.#periodStart = now;
   }

@@ -48,7 +48,7 @@ const BUGS: readonly PlantedBug[] = [
       "arrived instead of by process number, so two processes that multicast at the same time " +
       "may each see their own message first",
     caughtBy: "total",
-    makeGroup: withParts({
+    makeGroup: withGroupFactories({
       makeOrdering: (_, context) =>
         new LamportOrdering(context, {
           holdback: new ArrivalOrderQueue(context.size, context.holdbackLimit),
@@ -64,7 +64,7 @@ const BUGS: readonly PlantedBug[] = [
       "the logical clock counts a process's own multicasts and ignores the times of received " +
       "messages, so a reply may have a lower time than the message that it replies to",
     caughtBy: "clock",
-    makeGroup: withParts({
+    makeGroup: withGroupFactories({
       makeOrdering: (_, context) => new LamportOrdering(context, { clock: new UnmergedClock() }),
     }),
   },
@@ -77,7 +77,7 @@ const BUGS: readonly PlantedBug[] = [
       "the head of the hold-back queue is delivered without waiting for all acknowledgements, " +
       "although a message with a lower time may still be in flight",
     caughtBy: "total",
-    makeGroup: withParts({
+    makeGroup: withGroupFactories({
       // Only the ordering gets the faulty ack matrix; the transport keeps the real one.
       makeOrdering: (_, context) => {
         const ackMatrix = new AllAckedMatrix(context.self, context.size);
@@ -93,7 +93,9 @@ const BUGS: readonly PlantedBug[] = [
     explanation: "the clock in an acknowledgement counts even if earlier messages from its " +
       "sender are lost or late, so a message may be delivered before one with a lower time",
     caughtBy: "total",
-    makeGroup: withParts({ makeAckMatrix: (self, size) => new OutOfOrderAckMatrix(self, size) }),
+    makeGroup: withGroupFactories({
+      makeAckMatrix: (self, size) => new OutOfOrderAckMatrix(self, size),
+    }),
   },
   {
     // correct: on receipt of m: unless m was received before, hold it back
@@ -157,7 +159,7 @@ const BUGS: readonly PlantedBug[] = [
     explanation: "messages are delivered on receipt, and the log is sorted by Lamport time at " +
       "the end, so all logs look alike, although applications got the messages in different orders",
     caughtBy: "total",
-    makeGroup: withParts({ makeOrdering: (_, context) => new SortAtEndOrdering(context) }),
+    makeGroup: withGroupFactories({ makeOrdering: (_, context) => new SortAtEndOrdering(context) }),
   },
   {
     // correct: on receipt of V' of p: deliver nothing more of p until V[q] >= V'[q] for all q in it
@@ -168,7 +170,9 @@ const BUGS: readonly PlantedBug[] = [
       "receivers don't wait for a message's dependencies, so a reply may be delivered before the " +
       "message that it replies to",
     caughtBy: "causal",
-    makeGroup: withParts({ makeOrdering: (_, context) => new NoDependencyOrdering(context) }),
+    makeGroup: withGroupFactories({
+      makeOrdering: (_, context) => new NoDependencyOrdering(context),
+    }),
   },
   {
     // correct: before m: send all entries of V that have grown, in as many segments as needed
@@ -179,7 +183,7 @@ const BUGS: readonly PlantedBug[] = [
       "a vector clock is truncated to one segment, so in a large group a message may be " +
       "delivered before one that its sender had seen",
     caughtBy: "causal",
-    makeGroup: withParts({
+    makeGroup: withGroupFactories({
       makeOrdering: (_, context) => new CausalOrdering(withTruncatedClocks(context)),
     }),
   },
@@ -226,7 +230,7 @@ function withProcess(makeProcess: ViewFactories["makeProcess"]): MakeGroup {
 }
 
 /** Returns a factory for the real group, with some components of the process replaced. */
-export function withParts(factories: Partial<GroupFactories>): MakeGroup {
+export function withGroupFactories(factories: Partial<GroupFactories>): MakeGroup {
   return withProcess((options, outbox) =>
     new GroupProcess(options, outbox, { ...DEFAULT_GROUP_FACTORIES, ...factories })
   );

@@ -36,7 +36,7 @@ const PAUSED_RETRY_MICROS: Micros = 50_000;
 /** The parts of the simulation that fault injection uses. */
 export interface FaultWorld {
   readonly options: OrderSimulationOptions;
-  readonly viewChangeOptions: MembershipOptions;
+  readonly membershipOptions: MembershipOptions;
   readonly observer: NetworkObserver | null;
   readonly network: SimulatedNetwork;
   readonly counts: OrderCounts;
@@ -80,8 +80,8 @@ export class OrderFaultInjector {
     this.#world = world;
     this.#random = random;
     this.#membershipRandom = membershipRandom;
-    this.#remainingRestarts = world.viewChangeOptions.restarts;
-    this.#nextFreeSlot = world.options.processes + world.viewChangeOptions.joins;
+    this.#remainingRestarts = world.membershipOptions.restarts;
+    this.#nextFreeSlot = world.options.processes + world.membershipOptions.joins;
   }
 
   inject(plannedFault: Fault): void {
@@ -90,9 +90,9 @@ export class OrderFaultInjector {
     const node = "process" in fault ? world.slots[fault.process] : undefined;
     this.#appliedFaults.set(plannedFault, { fault, node });
     world.observer?.onFaultStart(this.#toProcessNumbers(fault));
-    if (fault.kind === "crash" && world.viewChangeOptions.failureTimeoutMs !== null) {
-      world.faultFreeTracker.recordFault(world.time.now);
-    } else world.faultFreeTracker.faultStarted(world.time.now);
+    if (fault.kind === "crash" && world.membershipOptions.failureTimeoutMs !== null) {
+      world.faultFreeTracker.recordInstantFault(world.time.now);
+    } else world.faultFreeTracker.recordFaultStart(world.time.now);
     switch (fault.kind) {
       case "pause":
         world.counts.paused++;
@@ -115,7 +115,7 @@ export class OrderFaultInjector {
   recover(plannedFault: Fault): void {
     const world = this.#world;
     const { fault, node } = this.#appliedFaults.get(plannedFault)!;
-    world.faultFreeTracker.faultEnded(world.time.now);
+    world.faultFreeTracker.recordFaultEnd(world.time.now);
     if (world.options.faultTargets?.includes("relapses")) this.#maybeRepeat(fault);
     if (fault.kind === "partition") {
       for (const { from, to } of fault.links) world.network.restoreLink(from, to);
@@ -137,13 +137,13 @@ export class OrderFaultInjector {
   addFirewall(fault: Fault): void {
     const { nodes, faultFreeTracker } = this.#world;
     this.#firewalls.add(fault);
-    faultFreeTracker.faultStarted(this.#world.time.now);
+    faultFreeTracker.recordFaultStart(this.#world.time.now);
     for (const node of nodes) this.#refuseConnections(node, node.process.group.view?.members ?? []);
   }
 
   removeFirewall(fault: Fault): void {
     this.#firewalls.delete(fault);
-    this.#world.faultFreeTracker.faultEnded(this.#world.time.now);
+    this.#world.faultFreeTracker.recordFaultEnd(this.#world.time.now);
   }
 
   /** Temporarily cuts a process off from all others, unless the fault period is over. */
@@ -190,7 +190,7 @@ export class OrderFaultInjector {
    * exited.
    */
   shareHost(a: SimulatedNode, b: SimulatedNode): boolean {
-    const { hosts } = this.#world.viewChangeOptions;
+    const { hosts } = this.#world.membershipOptions;
     return a.slot % hosts === b.slot % hosts;
   }
 
@@ -212,7 +212,7 @@ export class OrderFaultInjector {
 
   #crash(node: SimulatedNode): void {
     const world = this.#world;
-    const { restartMaxMs, silentCrashRate, moveRate, failureTimeoutMs } = world.viewChangeOptions;
+    const { restartMaxMs, silentCrashRate, moveRate, failureTimeoutMs } = world.membershipOptions;
     world.counts.crashed++;
     node.hasCrashed = node.hasExited = true;
     for (const packet of node.bufferedPackets) world.traffic.drop(packet);
@@ -230,8 +230,8 @@ export class OrderFaultInjector {
   }
 
   #notifyIfReachable(node: SimulatedNode, exitedNode: SimulatedNode): void {
-    const { viewChangeOptions, network } = this.#world;
-    if (viewChangeOptions.failureTimeoutMs === null || exitedNode.isSilentCrash || node.hasExited) {
+    const { membershipOptions, network } = this.#world;
+    if (membershipOptions.failureTimeoutMs === null || exitedNode.isSilentCrash || node.hasExited) {
       return;
     }
     if (network.isCut(exitedNode.slot, node.slot) || network.isCut(node.slot, exitedNode.slot)) {
@@ -242,8 +242,8 @@ export class OrderFaultInjector {
 
   /** Refuses a node's connections to the `members` that are behind a firewall. */
   #refuseConnections(node: SimulatedNode, members: readonly Member[]): void {
-    const { nodes, viewChangeOptions, counts } = this.#world;
-    if (viewChangeOptions.failureTimeoutMs === null || node.hasExited) return;
+    const { nodes, membershipOptions, counts } = this.#world;
+    if (membershipOptions.failureTimeoutMs === null || node.hasExited) return;
     const links = [...this.#firewalls].flatMap((fault) => "links" in fault ? fault.links : []);
     for (const other of members.map(({ id }) => nodes[id]!)) {
       if (!links.some(({ from, to }) => from === node.slot && to === other.slot)) continue;

@@ -110,18 +110,18 @@ const PROXY_SHARE = 0.3;
 
 interface MembershipPlanInput {
   readonly options: OrderSimulationOptions;
-  readonly changes: MembershipOptions & FaultPlans;
+  readonly membershipOptions: MembershipOptions & FaultPlans;
   /** The number of slots, including those whose processes start later. */
-  readonly slots: number;
+  readonly slotCount: number;
 }
 
 /** Returns the run's joins, restarts, leaves, cuts and firewalls, with their times. */
 export function planMembershipEvents(
-  { options, changes, slots }: MembershipPlanInput,
+  { options, membershipOptions, slotCount }: MembershipPlanInput,
   random: Random,
 ): readonly TimedEvent[] {
   const { processes: size, faultPeriodMs, faults } = options;
-  const { joins, leaves, linkCuts, restartPlan } = changes;
+  const { joins, leaves, linkCuts, restartPlan } = membershipOptions;
   const drawTime = () => Math.floor(random.between(0, faultPeriodMs * 1000));
   const plan: TimedEvent[] = [];
   for (let slot = size; slot < size + joins; slot++) {
@@ -133,17 +133,22 @@ export function planMembershipEvents(
   for (const process of sampleProcesses(size, Math.min(leaves, size - 1), random)) {
     plan.push([drawTime(), { kind: "leave", process }]);
   }
-  const cutOptions = { slots, periodMs: faultPeriodMs, maxMs: faults.partitionMaxMs };
+  const cutOptions = { slots: slotCount, periodMs: faultPeriodMs, maxMs: faults.partitionMaxMs };
   for (
-    const fault of [...drawLinkCuts(linkCuts, cutOptions, random), ...listPlannedFaults(changes)]
+    const fault of [
+      ...drawLinkCuts(linkCuts, cutOptions, random),
+      ...listPlannedFaults(membershipOptions),
+    ]
   ) {
     plan.push([fault.at, { kind: "fault", fault }]);
     if (fault.end !== Infinity) plan.push([fault.end, { kind: "recover", fault }]);
   }
   if (size < 2) return plan;
-  for (let i = 0; i < changes.firewalls; i++) plan.push(...drawFirewall(options, slots, random));
-  for (let i = 0; i < changes.oneWayFaults; i++) {
-    plan.push(...drawOneWayFault(drawTime(), size, slots, random));
+  for (let i = 0; i < membershipOptions.firewalls; i++) {
+    plan.push(...drawFirewall(options, slotCount, random));
+  }
+  for (let i = 0; i < membershipOptions.oneWayFaults; i++) {
+    plan.push(...drawOneWayFault(drawTime(), size, slotCount, random));
   }
   return plan;
 }

@@ -44,9 +44,9 @@ import { OrderTraffic, type TrafficWorld } from "./order_traffic.ts";
 import { createMember, SharedDatagramBuffers } from "./simulated_channels.ts";
 import {
   excludeBlockedByCrash,
-  findDefects,
   findEarlyLeaves,
-  hasNoContacts,
+  findInvariantViolations,
+  hasNoReachableContacts,
   isReachable,
   type ScheduledEvent,
   type SimulatedNode,
@@ -150,7 +150,7 @@ export class OrderSimulation extends Simulation {
     this.#ballotEvents.push({ kind: "founded", members });
     for (const { process } of this.#nodes) process.bootstrap(members);
     for (const p of slowSlots) observer?.onSlowProcess(p, faultPeriodMs);
-    if (slowSlots.size > 0) this.#faultFreeTracker.faultStarted(0);
+    if (slowSlots.size > 0) this.#faultFreeTracker.recordFaultStart(0);
     // The slots that are reserved for restarts at a new address get no faults, because they are
     // empty most of the time.
     for (
@@ -166,7 +166,7 @@ export class OrderSimulation extends Simulation {
       if (fault.end !== Infinity) this.#schedule(fault.end, { kind: "recover", fault });
     }
     const membershipEvents = planMembershipEvents(
-      { options, changes: membershipOptions, slots: slotCount },
+      { options, membershipOptions, slotCount },
       randomStream(options, STREAMS.changes),
     );
     for (const [at, event] of membershipEvents) this.#schedule(at, event);
@@ -210,7 +210,7 @@ export class OrderSimulation extends Simulation {
       traceHash: this.traceHash,
       defects: [
         ...this.#invariantViolations,
-        ...this.#nodes.flatMap(findDefects),
+        ...this.#nodes.flatMap(findInvariantViolations),
         ...findEarlyLeaves(this.#nodes),
       ],
       costs: this.#computeCosts(),
@@ -349,7 +349,7 @@ export class OrderSimulation extends Simulation {
     }
     if (!this.#canMakeProgress) return [];
     return unfinished.filter(({ process }) =>
-      isReachable(this.#nodes[process]!) && !hasNoContacts(process, this.#nodes)
+      isReachable(this.#nodes[process]!) && !hasNoReachableContacts(process, this.#nodes)
     );
   }
 
@@ -430,7 +430,7 @@ export class OrderSimulation extends Simulation {
 
   #heal(): void {
     this.#observer?.onHeal(this.virtualMs);
-    if (this.#slowSlots.size > 0) this.#faultFreeTracker.faultEnded(this.time.now);
+    if (this.#slowSlots.size > 0) this.#faultFreeTracker.recordFaultEnd(this.time.now);
     this.#network.heal();
     this.#faultInjector.notifyExits();
   }
@@ -509,7 +509,7 @@ export class OrderSimulation extends Simulation {
   #createFaultWorld(): FaultWorld {
     return {
       options: this.#options,
-      viewChangeOptions: this.#membershipOptions,
+      membershipOptions: this.#membershipOptions,
       observer: this.#observer,
       network: this.#network,
       counts: this.#counts,

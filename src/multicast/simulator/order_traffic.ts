@@ -11,7 +11,7 @@ import {
   type SimulatedNetwork,
 } from "../../simulation/simulator/simulated_network.ts";
 import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
-import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
+import { createProbeReply, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import { TARGETED_LOSS_RATE } from "./fault_targets.ts";
 import type { GroupObserver } from "./network_recorder.ts";
 import type { FaultFreeTracker } from "./order_bounds.ts";
@@ -61,12 +61,12 @@ export class OrderTraffic {
       now,
       (at, isDuplicate) => {
         faultFreeTracker.recordDelay(at - now);
-        this.arriveAt(at, { from, to, sequence, isDuplicate, bytes });
+        this.scheduleArrival(at, { from, to, sequence, isDuplicate, bytes });
       },
       isTargeted ? TARGETED_LOSS_RATE : 0,
       bytes.length + IP_UDP_HEADER_BYTES,
     );
-    if (outcome === "lost" || outcome === "cut") faultFreeTracker.recordFault(now);
+    if (outcome === "lost" || outcome === "cut") faultFreeTracker.recordInstantFault(now);
     if (observer === null) return;
     const receiver = slots[to]!.number;
     const datagram = {
@@ -79,7 +79,7 @@ export class OrderTraffic {
     observer.onSend(datagram, now / 1000);
   }
 
-  arriveAt(at: Micros, packet: Packet): void {
+  scheduleArrival(at: Micros, packet: Packet): void {
     this.#world.time.atMicros(at, () => this.#arrive(packet));
   }
 
@@ -114,7 +114,7 @@ export class OrderTraffic {
     const { process, number } = slots[packet.to]!;
     this.#reportOutcome(packet, "arrived");
     const bytes = packet.bytes;
-    const reply = bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
+    const reply = bytes[0] === PROBE_FIRST_BYTE ? createProbeReply(bytes) : null;
     if (reply !== null) return this.send(slots[packet.to]!, packet.from, reply, false);
     process.receive(bytes, time.nowMs);
     onReceived(number);
@@ -149,7 +149,7 @@ export class OrderTraffic {
       return true;
     }
     counts.overflowed++;
-    faultFreeTracker.recordFault(time.now);
+    faultFreeTracker.recordInstantFault(time.now);
     this.#reportOutcome(packet, "overflowed");
     return false;
   }

@@ -9,7 +9,7 @@ import { DeadlineTimer, type VirtualTime } from "../../simulation/simulator/virt
 import { type Frame, FrameKind, type GroupOutbox } from "../protocol/frame.ts";
 import { GroupProcess } from "../protocol/group_process.ts";
 import { maxHeaderBytes } from "../wire/datagram_writer.ts";
-import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
+import { createProbeReply, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import type { DatagramUsage } from "./flow_meter.ts";
 import type { MakeProcess, PathOptions } from "./path_options.ts";
 import {
@@ -91,7 +91,7 @@ export class PathMember {
 
   /** Handles a datagram, and classifies it for the flow meter. */
   receive(bytes: Uint8Array, from: ProcessId): DatagramUsage {
-    const reply = bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
+    const reply = bytes[0] === PROBE_FIRST_BYTE ? createProbeReply(bytes) : null;
     if (reply !== null) {
       this.#context.transmit(from, reply);
       return "new";

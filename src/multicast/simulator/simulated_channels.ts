@@ -16,8 +16,8 @@ import { type FaultTarget, isTargetedFrame } from "./fault_targets.ts";
  * cost of a run.
  */
 export class SharedDatagramBuffers {
-  readonly blocks = new BumpAllocator();
-  readonly views = new ViewMessageCache();
+  readonly allocator = new BumpAllocator();
+  readonly viewMessageCache = new ViewMessageCache();
 }
 
 /**
@@ -100,12 +100,12 @@ export class SimulatedChannel implements FrameOutbox {
 
   readonly #transmitToOne = (datagram: Uint8Array): void => {
     const { transmit, datagrams } = this.#options;
-    transmit(this.#slots[this.#receiver]!, datagrams.blocks.copy(datagram), this.#isTargeted);
+    transmit(this.#slots[this.#receiver]!, datagrams.allocator.copy(datagram), this.#isTargeted);
   };
 
   readonly #transmitToAll = (datagram: Uint8Array): void => {
     const { self, transmit, datagrams } = this.#options;
-    const bytes = datagrams.blocks.copy(datagram);
+    const bytes = datagrams.allocator.copy(datagram);
     for (let q = 0; q < this.#slots.length; q++) {
       if (q !== self) transmit(this.#slots[q]!, bytes, this.#isTargeted);
     }

@@ -108,7 +108,9 @@ export function isReachable({ hasExited, isIsolated }: SimulatedNode): boolean {
  * Lists the invariant violations at a node, which no network fault can explain: malformed
  * datagrams, corrupted payloads, dropped messages and inconsistent stop markers.
  */
-export function findDefects({ process, hasCrashed, number: p }: SimulatedNode): string[] {
+export function findInvariantViolations(
+  { process, hasCrashed, number: p }: SimulatedNode,
+): string[] {
   const { malformedCount, firstCorruptedMessage, firstDroppedMessage, group } = process;
   return [
     ...(malformedCount > 0 ? [`process ${p} got ${malformedCount} malformed datagrams`] : []),
@@ -160,7 +162,7 @@ export function excludeBlockedByCrash(
 }
 
 /** Returns whether a process is trying to join, but all its contacts are unreachable. */
-export function hasNoContacts(p: ProcessId, nodes: readonly SimulatedNode[]): boolean {
+export function hasNoReachableContacts(p: ProcessId, nodes: readonly SimulatedNode[]): boolean {
   const { isNonMember, waitingFor } = nodes[p]!.process.group;
   return isNonMember && waitingFor.every((contact) => !isReachable(nodes[contact]!));
 }

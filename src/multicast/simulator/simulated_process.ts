@@ -206,7 +206,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
 
   #receiveMessage(bytes: Uint8Array, now: Millis): boolean {
     const { datagrams, ballots } = this.#options;
-    const message = datagrams.views.decode(bytes);
+    const message = datagrams.viewMessageCache.decode(bytes);
     if (isBallotMessage(message)) ballots.push({ kind: "received", process: this.#self, message });
     return this.#group.receive(message, now);
   }
@@ -303,7 +303,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
     const isTargeted = message.body.type === "decided" &&
       this.#options.faultTargets.includes("decisions");
     const { transmit, datagrams, ballots, listener } = this.#options;
-    const bytes = datagrams.views.encode(message);
+    const bytes = datagrams.viewMessageCache.encode(message);
     if (isBallotMessage(message)) {
       ballots.push({ kind: "sent", message });
       if (!listener.interceptBallot(getSlot(to), message, bytes)) return;

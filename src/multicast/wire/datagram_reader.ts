@@ -20,7 +20,7 @@ import {
 } from "../protocol/frame.ts";
 import { decodeFeedback } from "./feedback_datagram.ts";
 import { ParityDecoder } from "./parity.ts";
-import { decodeMtuProbeAnswer, PROBE_FIRST_BYTE } from "./probe_datagram.ts";
+import { decodeMtuProbeReply, PROBE_FIRST_BYTE } from "./probe_datagram.ts";
 
 /** Each segment takes at least four bytes. */
 const MAX_SEGMENTS_PER_DATAGRAM = 2 ** 14;
@@ -60,7 +60,7 @@ export class DatagramReader {
   read(bytes: Uint8Array, frame: Frame): ReadResult {
     frame.clear();
     if (bytes[0] === PROBE_FIRST_BYTE) return this.#readTextDatagram(bytes, frame);
-    const reader = this.#reader.begin(bytes, 0, bytes.length);
+    const reader = this.#reader.reset(bytes, 0, bytes.length);
     const elementCount = reader.array();
     if (reader.uint(255) !== DATAGRAM_VERSION) return "malformed";
     frame.kind = reader.uint(255);
@@ -84,7 +84,7 @@ export class DatagramReader {
    */
   #readTextDatagram(bytes: Uint8Array, frame: Frame): ReadResult {
     const feedback = decodeFeedback(bytes);
-    const probeReply = feedback === null ? decodeMtuProbeAnswer(bytes, this.#runNumber) : null;
+    const probeReply = feedback === null ? decodeMtuProbeReply(bytes, this.#runNumber) : null;
     const from = feedback?.from ?? probeReply?.from ?? Infinity;
     if ((feedback !== null && feedback.run !== this.#runNumber) || from >= this.#groupSize) {
       return "other run";
@@ -163,7 +163,7 @@ export class DatagramReader {
     frame.firstSeq = recovered.firstSeq;
     frame.recoveredDatagramCount = recovered.parts.length;
     for (const [i, part] of recovered.parts.entries()) {
-      reader.begin(part, 0, part.length);
+      reader.reset(part, 0, part.length);
       const expectedSegmentCount = frame.timestamps.length + recovered.segmentCounts[i]!;
       this.#readSegments(frame);
       // With a wrong count, the following segments would get wrong sequence numbers.

@@ -14,7 +14,7 @@ import type { ProcessId } from "../../base/process.ts";
 
 /** A probe or its reply. */
 export interface Probe {
-  readonly isAnswer: boolean;
+  readonly isReply: boolean;
   /** Identifies the connectivity check that the probe belongs to. */
   readonly checkId: string;
   readonly probeNumber: number;
@@ -42,13 +42,13 @@ export function encodeProbe(
 export function decodeProbe(bytes: Uint8Array): Probe | null {
   const [, kind, checkId, probeNumber] = PATTERN.exec(new TextDecoder().decode(bytes)) ?? [];
   if (checkId === undefined) return null;
-  return { isAnswer: kind === "heard", checkId, probeNumber: Number(probeNumber) };
+  return { isReply: kind === "heard", checkId, probeNumber: Number(probeNumber) };
 }
 
 /** Returns the reply to a probe, or null if the datagram isn't a probe. */
-export function answerProbe(bytes: Uint8Array): Uint8Array<ArrayBuffer> | null {
+export function createProbeReply(bytes: Uint8Array): Uint8Array<ArrayBuffer> | null {
   const probe = decodeProbe(bytes);
-  if (probe === null || probe.isAnswer) return null;
+  if (probe === null || probe.isReply) return null;
   const reply = new Uint8Array(bytes);
   reply.set(new TextEncoder().encode(REPLY_PREFIX));
   return reply;
@@ -68,12 +68,12 @@ export function encodeMtuProbe(run: number, to: ProcessId, sizeBytes: number): U
  * Returns the process that replied to an MTU probe, and the size that the reply confirms. Returns
  * null if the datagram isn't a reply to an MTU probe of this run.
  */
-export function decodeMtuProbeAnswer(
+export function decodeMtuProbeReply(
   datagram: Uint8Array,
   run: number,
 ): { readonly from: ProcessId; readonly bytes: number } | null {
   const probe = decodeProbe(datagram);
-  if (probe === null || !probe.isAnswer || probe.checkId !== run.toString(16)) return null;
+  if (probe === null || !probe.isReply || probe.checkId !== run.toString(16)) return null;
   const bytes = probe.probeNumber % SIZE_RADIX;
   return bytes === datagram.length
     ? { from: Math.floor(probe.probeNumber / SIZE_RADIX), bytes }

@@ -134,7 +134,7 @@ export class LinkEmulator {
   }
 
   /** The number of copies in flight. */
-  get inFlight(): number {
+  get inFlightCount(): number {
     return this.#queue.size;
   }
 
@@ -162,7 +162,7 @@ export class LinkEmulator {
       return;
     }
     if (delays.length === 2) this.#counts.duplicated++;
-    this.#counts.reordered += model.heldBack;
+    this.#counts.reordered += model.heldBackCount;
     this.#dispatch(to, datagram, delays);
   }
 

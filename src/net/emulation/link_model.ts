@@ -73,7 +73,7 @@ export class LinkModel {
   }
 
   /** How many copies of the last datagram are held back, so that later datagrams overtake them. */
-  get heldBack(): number {
+  get heldBackCount(): number {
     return this.#heldBackCount;
   }
 

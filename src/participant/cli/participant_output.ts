@@ -7,7 +7,7 @@ import { printableAscii } from "../../os/line_buffer.ts";
 import { displayState, memberToJson } from "../../persistent/host/coordinator_client.ts";
 import { describeRange } from "../../persistent/protocol/messages.ts";
 import { describeLoss, type LossMarker } from "../host/log_markers.ts";
-import { describeQueued } from "../host/participant_events.ts";
+import { formatQueuedCount } from "../host/participant_events.ts";
 import type {
   Gap,
   Message,
@@ -68,7 +68,7 @@ export class ParticipantOutput extends SessionOutput {
 
   /** Prints how many messages are queued until the next `join`, if any. */
   printQueueReminder(queued: number): void {
-    if (queued > 0) this.notice(`${describeQueued(queued)} will go out after join`);
+    if (queued > 0) this.notice(`${formatQueuedCount(queued)} will go out after join`);
   }
 
   report(event: ParticipantEvent): void {
@@ -228,7 +228,7 @@ function describeStatus(id: string, status: ParticipantStatus): string {
     ? ""
     : ", not connected to the coordinator";
   const logNote = logged === 0 ? "no messages logged" : `logged up to message ${logged}`;
-  const queueNote = queued === 0 ? "" : `; ${describeQueued(queued)} to send`;
+  const queueNote = queued === 0 ? "" : `; ${formatQueuedCount(queued)} to send`;
   const localStatus = `${id} is ${state}${addressText}${connectionNote}; ${logNote}${queueNote}`;
   if (status.cause !== undefined) return `${localStatus}. ${escapeControls(status.cause)}`;
   if (coordinator === null) return `${localStatus}; the coordinator doesn't answer`;

@@ -111,13 +111,13 @@ export class ParticipantSession {
     this.output.report(event);
     if (event.type !== "changed" || event.state === "online") return;
     if (event.why !== "replaced") void this.#enqueue(() => this.#goOnlineAgain());
-    if (this.#hasInputEnded) void this.endOfInput();
+    if (this.#hasInputEnded) void this.handleEndOfInput();
   }
 
   /**
    * Executes a command line after all earlier ones. Resolves once its response has been printed.
    */
-  feed(line: string): Promise<void> {
+  executeLine(line: string): Promise<void> {
     // `quit` interrupts the running command. This only happens in interactive use, since a script's
     // next line isn't read until the command finishes.
     if (line.trim() === "quit") {
@@ -128,11 +128,11 @@ export class ParticipantSession {
   }
 
   /** Handles the end of the input. Quits unless messages may still arrive. */
-  endOfInput(): Promise<void> {
+  handleEndOfInput(): Promise<void> {
     this.#hasInputEnded = true;
     return this.#enqueue(async () => {
       if (this.#host.state === "online") return;
-      if (this.output.refused > 0) {
+      if (this.output.rejectedCount > 0) {
         this.output.warn(`${this.output.self} isn't online, and there are no more commands`);
       }
       await this.disconnectAndQuit();
@@ -236,7 +236,7 @@ export class ParticipantSession {
     }
     this.output.printQueueReminder(this.#host.queued);
     if (failure === null) this.output.ok("quit", "goodbye");
-    else this.output.refuse("quit", failure);
+    else this.output.reject("quit", failure);
     this.#quitDone.resolve();
   }
 
@@ -287,7 +287,7 @@ export class ParticipantSession {
     outcome: CommandOutcome,
     describeSuccess: (seq: number) => string,
   ): void {
-    if (!outcome.ok) this.output.refuse(command, outcome.reason);
+    if (!outcome.ok) this.output.reject(command, outcome.reason);
     else this.output.ok(command, describeSuccess(outcome.seq), outcomeFields(command, outcome.seq));
   }
 }

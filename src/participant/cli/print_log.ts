@@ -46,7 +46,7 @@ class LogPrinter {
       else if (entry.type === "deregistered") this.#handleDeregistration();
       else if (entry.type === "restored" || entry.type === "deleted") this.#reportLoss(entry);
       else if (entry.type === "torn") {
-        const description = entry.hidesLines
+        const description = entry.hasLinesAfterZeros
           ? "a line with zero bytes, and all after it"
           : "an incomplete last line";
         this.#warn(`${entry.path}:${entry.line}: left out ${description}`);

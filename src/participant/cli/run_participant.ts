@@ -60,9 +60,9 @@ export async function runParticipant(
     const openPrompt = () =>
       prompt.open({
         output,
-        feed: (line) => session.feed(line),
+        feed: (line) => session.executeLine(line),
         onScriptEnd: () => {
-          if (host.logLockError === null) void session.endOfInput();
+          if (host.logLockError === null) void session.handleEndOfInput();
           else inputEnded.resolve();
         },
       });
@@ -145,6 +145,6 @@ async function openHost(
 
 /** Executes the commands of `--exec`. Returns whether all succeeded. */
 async function runExecCommands(script: string, session: ParticipantSession): Promise<boolean> {
-  for (const line of splitCommands(script)) await session.feed(line);
-  return session.output.refused === 0;
+  for (const line of splitCommands(script)) await session.executeLine(line);
+  return session.output.rejectedCount === 0;
 }

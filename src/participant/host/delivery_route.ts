@@ -166,7 +166,7 @@ class Outage {
    * Records a status reply in which this member has `registeredAddress`. Returns how long that
    * address has been unreachable, or 0 if the address is new.
    */
-  recordAnswer(registeredAddress: Address): Millis {
+  recordStatusReply(registeredAddress: Address): Millis {
     const address = formatAddress(registeredAddress);
     if (this.blockedMs === null || (this.#registeredAddress ?? address) !== address) {
       this.blockedMs = 0;
@@ -255,7 +255,9 @@ export class DeliveryRoute {
     this.#requestedPort = port ?? listen?.port ?? 0;
     if (noListen) {
       if (port !== undefined) throw new Error("A port can't be used with --no-listen");
-      if (!(await requests.awaitStatus()).acceptsReceive) throw new Error(PORT_REQUIRED_ERROR);
+      if (!(await requests.statusWithRetries()).acceptsReceive) {
+        throw new Error(PORT_REQUIRED_ERROR);
+      }
       this.#switchToOutbound();
     } else {
       await this.#listen(listen?.host ?? await requests.localHost());
@@ -376,7 +378,7 @@ export class DeliveryRoute {
     if (status instanceof Error) return this.#reportUnanswered(outage, status.message);
     const registeredAddress = status.members.find(({ id }) => id === options.id)?.address;
     if (registeredAddress === undefined) return; // A command was in progress, so the status wasn't applied.
-    const blockedMs = outage.recordAnswer(registeredAddress);
+    const blockedMs = outage.recordStatusReply(registeredAddress);
     const hasNewPort = status.acceptsMove === true && await this.#rebind(status, isWaiting);
     if (!isWaiting()) return;
     const shouldFallBack = !hasNewPort && blockedMs > 0 && this.#mayFallBack &&

@@ -5,7 +5,7 @@
 
 import { Buffer } from "node:buffer";
 import { describeFileError, openToRead } from "../../os/files.ts";
-import { unlessTransient } from "../../os/transient_error.ts";
+import { fallbackUnlessTransient } from "../../os/transient_error.ts";
 import { isFileAtPath } from "../../persistent/host/file_paths.ts";
 import type { LogMarker } from "../../persistent/protocol/log_state.ts";
 import { MAX_PAYLOAD_BYTES, type Message } from "../../persistent/protocol/messages.ts";
@@ -34,7 +34,7 @@ export type LogEntry =
     readonly type: "torn";
     readonly path: string;
     readonly line: number;
-    readonly hidesLines: boolean;
+    readonly hasLinesAfterZeros: boolean;
   };
 
 /** A log can't be read. The message is one line that names the file. */
@@ -98,7 +98,7 @@ async function listPartsBefore(
   const currentInfo = currentFile instanceof Deno.FsFile ? await currentFile.stat() : null;
   if (currentFile !== null && !currentInfo?.isFile) return [];
   // If the folder can't be listed, the participant can't have rotated the log.
-  const parts = await listParts(path).catch(unlessTransient([]));
+  const parts = await listParts(path).catch(fallbackUnlessTransient([]));
   if (currentInfo === null) return parts;
   for (const [i, part] of parts.entries()) {
     if (isFileAtPath(currentInfo, part)) return parts.slice(0, i);
@@ -191,7 +191,7 @@ export class LogParser {
       type: "torn",
       path: this.#path,
       line: this.#lineNumber,
-      hidesLines: this.#hasLinesAfterZeros,
+      hasLinesAfterZeros: this.#hasLinesAfterZeros,
     });
   }
 

@@ -12,7 +12,7 @@ import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { pause } from "../../os/pause.ts";
 import {
   type CoordinatorSelector,
-  NoAnswerError,
+  NoReplyError,
   ProtocolMismatchError,
 } from "../../persistent/host/coordinator_selector.ts";
 import { ReconnectBackoff } from "../../persistent/protocol/reconnect_backoff.ts";
@@ -123,7 +123,7 @@ export class OutboundConnection {
 async function awaitOpen(connection: TcpConnection, address: Address): Promise<OpenMessage> {
   const message = await connection.receive();
   if (message === undefined) {
-    throw new NoAnswerError(address, connection.closeReason ?? "no answer");
+    throw new NoReplyError(address, connection.closeReason ?? "no answer");
   }
   const isRefusal = (message as { type?: unknown } | null)?.type === "error";
   const reply = isRefusal ? decodeCoordinatorReply(message) : decodeDeliveryMessage(message);

@@ -73,6 +73,6 @@ export interface ParticipantStatus {
 }
 
 /** Returns `1 queued message` or `2 queued messages`. */
-export function describeQueued(count: number): string {
+export function formatQueuedCount(count: number): string {
   return `${count} queued ${count === 1 ? "message" : "messages"}`;
 }

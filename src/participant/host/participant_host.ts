@@ -29,7 +29,7 @@ import type { CoordinatorStatus } from "../../persistent/wire/persistent_message
 import { DeliveryRoute } from "./delivery_route.ts";
 import {
   type CommandOutcome,
-  describeQueued,
+  formatQueuedCount,
   type MsendOutcome,
   type ParticipantEvent,
   type ParticipantStatus,
@@ -125,7 +125,7 @@ export class ParticipantHost {
     this.#requests = new ParticipantRequests(options, (reason) => this.#warnOnce(reason));
     this.#queue = queue;
     this.#queueSender = new QueueSender(this.#queue, {
-      refusal: () => this.#participant.refusalReason("msend"),
+      refusalReason: () => this.#participant.refusalReason("msend"),
       send: ({ request, payload }) => this.#multicast({ type: "msend", payload, queued: request }),
       onEvent: options.onEvent,
     });
@@ -247,7 +247,7 @@ export class ParticipantHost {
       const reason = this.state === "online"
         ? await this.sendQueued()
         : `${
-          describeQueued(this.queued)
+          formatQueuedCount(this.queued)
         } would be lost: join first, or quit and delete ${this.#queue.path}`;
       if (reason !== null) return { ok: false, reason };
     }

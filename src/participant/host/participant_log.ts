@@ -19,7 +19,7 @@ import { MessageLineWriter } from "./participant_log_line.ts";
 
 const RETRY_MS = 1000;
 
-export interface LogEvents {
+export interface LogListener {
   /** Called when the log is on disk up to message `seq` of the coordinator's current store. */
   readonly onDurable: (seq: number) => void;
   /** Called with the messages that have just been synced to disk. */
@@ -50,7 +50,7 @@ export class ParticipantLog {
   /** The batch for the lines in `#lines`. */
   #nextBatch: Batch = emptyBatch();
   #writeLoop: Promise<void> | null = null;
-  #listener: LogEvents | null = null;
+  #listener: LogListener | null = null;
   /** Why the last write failed, or null if it succeeded. */
   #failure: string | null = null;
   /**
@@ -110,7 +110,7 @@ export class ParticipantLog {
     this.#state = this.#durableState = await this.#file.claim();
   }
 
-  setListener(listener: LogEvents): void {
+  setListener(listener: LogListener): void {
     this.#listener = listener;
     this.#file.onRotationFailed = (reason) =>
       listener.onWarning(`${reason}; logging continues in the same file`);

@@ -77,7 +77,7 @@ export class ParticipantRequests {
    *
    * @throws {Error} with a one-line message on timeout.
    */
-  awaitStatus(): Promise<CoordinatorStatus> {
+  statusWithRetries(): Promise<CoordinatorStatus> {
     return this.#client.status(this.#retryOptions(this.#options.startTimeoutMs));
   }
 

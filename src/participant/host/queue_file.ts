@@ -86,7 +86,7 @@ export class QueueFile {
   }
 
   /** Records that the first message is about to be sent. */
-  markTried(): Promise<void> {
+  markSending(): Promise<void> {
     return this.#applyChange(async () => {
       await this.#writeStatus(STATUS_BYTES.tried);
       this.#queue.markSending();

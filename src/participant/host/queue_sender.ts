@@ -7,7 +7,7 @@ import type { Millis } from "../../base/process.ts";
 import type { QueuedMessage } from "../../persistent/protocol/participant_queue.ts";
 import {
   type CommandOutcome,
-  describeQueued,
+  formatQueuedCount,
   type ParticipantEvent,
 } from "./participant_events.ts";
 import type { QueueFile } from "./queue_file.ts";
@@ -16,7 +16,7 @@ const RETRY_MS: Millis = 1000;
 
 export interface QueueOwner {
   /** Returns why the participant can't multicast now, or null if it can. */
-  readonly refusal: () => string | null;
+  readonly refusalReason: () => string | null;
   readonly send: (message: QueuedMessage) => Promise<CommandOutcome>;
   readonly onEvent: (event: ParticipantEvent) => void;
 }
@@ -54,8 +54,8 @@ export class QueueSender {
   async #run(): Promise<string | null> {
     const reason = await this.#sendAll().catch((error: Error) => error.message);
     if (reason === null) return null;
-    const summary = `${describeQueued(this.#queue.messages.length)} couldn't be sent`;
-    if (!this.#isStopped && this.#owner.refusal() === null) {
+    const summary = `${formatQueuedCount(this.#queue.messages.length)} couldn't be sent`;
+    if (!this.#isStopped && this.#owner.refusalReason() === null) {
       const warning = `${summary}: ${reason}; trying again`;
       if (!this.#hasWarned) this.#owner.onEvent({ type: "warning", reason: warning });
       this.#hasWarned = true;
@@ -67,7 +67,7 @@ export class QueueSender {
   async #sendAll(): Promise<string | null> {
     const queue = this.#queue;
     for (let first; (first = queue.messages[0]) !== undefined;) {
-      if (!first.mayHaveBeenSent && this.#stopReason === null) await queue.markTried();
+      if (!first.mayHaveBeenSent && this.#stopReason === null) await queue.markSending();
       if (this.#stopReason !== null) return this.#stopReason;
       const outcome = await this.#owner.send(first);
       if (!outcome.ok) return outcome.reason;
@@ -85,6 +85,6 @@ export class QueueSender {
   }
 
   get #stopReason(): string | null {
-    return this.#isStopped ? "cancelled" : this.#owner.refusal();
+    return this.#isStopped ? "cancelled" : this.#owner.refusalReason();
   }
 }

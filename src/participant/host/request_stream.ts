@@ -21,7 +21,7 @@ import {
   AttemptErrors,
   type Coordinators,
   CoordinatorSelector,
-  NoAnswerError,
+  NoReplyError,
   ProtocolMismatchError,
 } from "../../persistent/host/coordinator_selector.ts";
 import { ConnectionFence } from "../../persistent/protocol/fencing.ts";
@@ -67,7 +67,7 @@ export interface RequestStreamOptions {
 interface PendingRequest {
   readonly request: Request;
   readonly bytes: number;
-  readonly answer: PromiseWithResolvers<Reply>;
+  readonly reply: PromiseWithResolvers<Reply>;
 }
 
 /** The state of one connection. */
@@ -141,7 +141,7 @@ export class RequestStream {
     const bytes = request.type === "msend" ? request.payload.length : 0;
     const reply = Promise.withResolvers<Reply>();
     if (this.#pending.length === 0) this.#lastProgressAt = performance.now();
-    this.#pending.push({ request, bytes, answer: reply });
+    this.#pending.push({ request, bytes, reply });
     this.#pendingBytes += bytes;
     // Coalesce the requests of one event loop iteration into one write.
     if (!this.#isSendScheduled) setImmediate(() => this.#sendPending());
@@ -272,7 +272,7 @@ export class RequestStream {
     const reason = exceededTimeoutMs === null
       ? connection.closeReason
       : `no answer within ${exceededTimeoutMs} ms`;
-    return new NoAnswerError(address, reason ?? "no answer");
+    return new NoReplyError(address, reason ?? "no answer");
   }
 
   #sendPending(): void {
@@ -333,7 +333,7 @@ export class RequestStream {
       if (mustRetry) return false;
       this.#pending.shift();
       this.#pendingBytes -= oldest.bytes;
-      oldest.answer.resolve(isParseError ? { ...reply, request } : reply);
+      oldest.reply.resolve(isParseError ? { ...reply, request } : reply);
       if (!this.#isFull) this.#signalCapacity();
       return true;
     } catch (error) {
@@ -345,9 +345,9 @@ export class RequestStream {
     if (this.#failure !== null) return;
     this.#failure = failure;
     this.#closeController.abort(failure);
-    for (const { answer } of this.#pending) {
-      answer.promise.catch(() => {}); // The caller of `send` may never await this promise.
-      answer.reject(failure);
+    for (const { reply } of this.#pending) {
+      reply.promise.catch(() => {}); // The caller of `send` may never await this promise.
+      reply.reject(failure);
     }
     this.#pending = [];
     this.#signalCapacity();

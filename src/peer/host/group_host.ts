@@ -335,7 +335,7 @@ export class GroupHost {
    * log to the comparison server.
    */
   #accepts(from: Member, message: ViewMessage | null): boolean {
-    if (this.#links.isCut(from)) return false;
+    if (this.#links.isPartitionedFrom(from)) return false;
     if (message === null) return true;
     const isLateJoin = this.#isComplete && message.body.type === "join";
     return this.#hasViewChanges && message.group === this.#options.run && !isLateJoin;

@@ -59,7 +59,7 @@ export class MemberLinks {
   /** Sends a datagram, whose bytes must not change afterwards. */
   send(to: Member, datagram: Uint8Array, isForAllMembers = false): void {
     if (!this.#addresses.has(to.id)) this.#addMember(to);
-    if (this.isCut(to)) return;
+    if (this.isPartitionedFrom(to)) return;
     if (isForAllMembers) this.#sidePortEligible.add(datagram);
     const { members, self } = this.#options;
     const isSelf = to.id === members[self]!.id;
@@ -77,7 +77,7 @@ export class MemberLinks {
     for (const process of processes) this.#partitionEndTimes.set(process, performance.now() + ms);
   }
 
-  isCut({ id }: Member): boolean {
+  isPartitionedFrom({ id }: Member): boolean {
     return this.#partitionEndTimes.size > 0 && this.#remainingPartitionMs(id) > 0;
   }
 

@@ -18,7 +18,7 @@ import {
   type ReportedPath,
   type StartRequest,
 } from "../../multicast/wire/control_messages.ts";
-import { answerProbe, PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
+import { createProbeReply, PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { loopbackDatagramBytes } from "../../net/datagram_sizes.ts";
 import { type DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
@@ -31,7 +31,7 @@ import { startProgram } from "../../os/subprocess.ts";
 import { GroupHost } from "./group_host.ts";
 import { JournalTransfer } from "./journal_transfer.ts";
 import { computeMachineId } from "./machine_id.ts";
-import { buildLinks, computeMinDelays, type LinkSource, ownRegion } from "./run_links.ts";
+import { buildLinks, computeMinDelays, type LinkSettings, ownRegion } from "./run_links.ts";
 import { RunOwner } from "./run_owner.ts";
 
 /** The interval of progress reports to the comparison server. */
@@ -111,7 +111,7 @@ export interface PeerStats extends GroupStats, GroupTraffic {
   readonly incompleteRuns: number;
 }
 
-export interface PeerHostOptions extends LinkSource {
+export interface PeerHostOptions extends LinkSettings {
   /** The UDP address for multicasts; port 0 means any port. */
   readonly listen: Address;
   /** The TCP port for control; 0 for any. */
@@ -250,7 +250,7 @@ export class PeerHost implements DatagramHandler {
 
   /** Replies to a path probe and returns true; returns false for any other datagram. */
   #replyToProbe(bytes: Uint8Array, from: Deno.NetAddr): boolean {
-    const reply = answerProbe(bytes);
+    const reply = createProbeReply(bytes);
     if (reply !== null) this.#socket.send(reply, from);
     return reply !== null;
   }

@@ -11,7 +11,7 @@ import {
 import { checkRegion, regionOf, type Topology } from "../../net/emulation/topology.ts";
 
 /** A process's link emulation settings. */
-export interface LinkSource {
+export interface LinkSettings {
   /** Delays between regions; null for none. */
   readonly topology: Topology | null;
   /** This process's region; null to have one assigned round-robin. */
@@ -21,7 +21,7 @@ export interface LinkSource {
 }
 
 /** Returns the region of process `self`, or null if it has none. */
-export function ownRegion({ topology, region }: LinkSource, self: ProcessId): string | null {
+export function ownRegion({ topology, region }: LinkSettings, self: ProcessId): string | null {
   return region ?? (topology === null ? null : regionOf(topology, self));
 }
 
@@ -49,7 +49,7 @@ export function computeMinDelays(
  * @throws {RangeError} if a member's region is not in the topology.
  */
 export function buildLinks(
-  settings: LinkSource,
+  settings: LinkSettings,
   self: ProcessId,
   regions: readonly (string | null)[],
 ): ((to: ProcessId) => LinkSpec) | null {

@@ -48,7 +48,7 @@ export interface SidePortsOptions {
 interface SidePort {
   readonly address: Deno.NetAddr;
   probedAt: Millis;
-  answeredAt: Millis;
+  repliedAt: Millis;
 }
 
 /** The known side ports of a member. */
@@ -132,11 +132,11 @@ export class SidePorts {
     const ports = this.#portsByMember.get(from);
     if (ports === undefined) return;
     const probedPort = ports.sidePorts.find((sidePort) => sidePort.address.port === port);
-    if (probedPort !== undefined) probedPort.answeredAt = now;
+    if (probedPort !== undefined) probedPort.repliedAt = now;
     if (port !== address.port) return;
     ports.sidePorts = sidePortNumbers.map((portNumber) =>
       ports.sidePorts.find((sidePort) => sidePort.address.port === portNumber) ??
-        { address: { ...address, port: portNumber }, probedAt: -Infinity, answeredAt: -Infinity }
+        { address: { ...address, port: portNumber }, probedAt: -Infinity, repliedAt: -Infinity }
     );
     for (const sidePort of ports.sidePorts) {
       // The same reply arrives from every port, so don't probe again for each copy.
@@ -152,6 +152,6 @@ export class SidePorts {
   }
 }
 
-function isReachable({ answeredAt }: SidePort, now: Millis): boolean {
-  return now < answeredAt + PROBE_REPLY_TTL_MS;
+function isReachable({ repliedAt }: SidePort, now: Millis): boolean {
+  return now < repliedAt + PROBE_REPLY_TTL_MS;
 }

@@ -54,7 +54,7 @@ function checkSequence(
     }
     if (event.event === "deleted" && event.hasLostAnswers) {
       for (const [key, seq] of seqByRequest) {
-        if (event.first <= seq && seq <= event.lastIncluded) seqByRequest.delete(key);
+        if (event.first <= seq && seq <= event.lastDeleted) seqByRequest.delete(key);
       }
     }
     if (event.event !== "stored") continue;

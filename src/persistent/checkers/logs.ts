@@ -241,7 +241,7 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
         );
         break;
       case "deleted":
-        for (let seq = event.first; seq <= event.lastIncluded; seq++) deletedSeqs.add(seq);
+        for (let seq = event.first; seq <= event.lastDeleted; seq++) deletedSeqs.add(seq);
         break;
       case "register":
       case "reconnect":

@@ -112,7 +112,7 @@ export class MemberLedger {
    * Marks the participant as a member again, for cases in which the store can't know when the
    * membership started.
    */
-  revive(): void {
+  reinstate(): void {
     this.isMember = true;
     for (const message of this.storedWhileAbsent) this.waivedMessages.add(message);
     this.storedWhileAbsent.clear();

@@ -84,7 +84,7 @@ export class Membership {
    * Records as overdue each message up to `seq` that the member is owed but hasn't logged. Logs are
    * in order, so a gap before a logged message is never filled.
    */
-  expectUpTo(seq: number): void {
+  recordOverdueUpTo(seq: number): void {
     while (this.#checkedUpTo < seq) {
       const nextSeq = ++this.#checkedUpTo;
       const message = this.#messages.get(nextSeq);

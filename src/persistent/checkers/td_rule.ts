@@ -75,7 +75,7 @@ class TdChecker {
         return;
       case "deleted":
         for (const [seq, message] of this.#timeline.messages) {
-          if (event.first <= seq && seq <= event.lastIncluded) this.#deletedMessages.add(message);
+          if (event.first <= seq && seq <= event.lastDeleted) this.#deletedMessages.add(message);
         }
         return;
       case "accepted":
@@ -108,7 +108,7 @@ class TdChecker {
     for (const [member, ledger] of this.#ledgers.entries()) {
       const membership = this.#currentMemberships[member]!;
       if (this.#history.isSettled && membership.isOnline && ledger.isMember) {
-        membership.expectUpTo(this.#timeline.messages.size);
+        membership.recordOverdueUpTo(this.#timeline.messages.size);
       }
       const { firstMissingMessage } = ledger;
       if (firstMissingMessage === undefined) continue;
@@ -176,7 +176,7 @@ class TdChecker {
     ledger.loggedMessages.add(message);
     ledger.logEnds.set(log, message);
     const membership = this.#membershipFor(log, message);
-    if (membership.log === log) membership.expectUpTo(message.seq);
+    if (membership.log === log) membership.recordOverdueUpTo(message.seq);
   }
 
   // --- members
@@ -196,7 +196,7 @@ class TdChecker {
         return;
       case "alive":
         // The member's process is still using the session that the backup contains.
-        if (!ledger.isMember && membership.isCurrentSession(event.session)) ledger.revive();
+        if (!ledger.isMember && membership.isCurrentSession(event.session)) ledger.reinstate();
         return;
       case "readmitted":
       case "removed":
@@ -319,7 +319,7 @@ class TdChecker {
       recordedIndex < (lastRequest?.index ?? 0)
     );
     if (earlierRestore !== undefined && earlierRestore !== lastRequest!.recordedRestore) {
-      ledger.revive();
+      ledger.reinstate();
     }
   }
 
@@ -330,7 +330,7 @@ class TdChecker {
   #onSessionStart({ event, member, log = member, at }: MembershipChange, index: number): void {
     const ledger = this.#ledgers[member]!;
     if (!ledger.isMember && event === "reconnect" && !this.#findDetectableRestore(member, log)) {
-      ledger.revive();
+      ledger.reinstate();
     }
     if (!this.#forgottenMembers.delete(member)) return;
     const owedMessage = this.#retainedMessages(member, log, index).find((message) =>

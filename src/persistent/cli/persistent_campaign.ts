@@ -54,14 +54,14 @@ export function planPersistentCampaign(
   options: SimulatePersistentOptions,
 ): CampaignPlan<PersistentRun> {
   const bug = PERSISTENT_BUGS.get(options.bug ?? "") ?? null;
-  const isDefault = !PERSISTENT_KNOBS.isAnySet(options);
-  const isSwarm = options.swarm || isDefault;
+  const isDefaultSwarm = !PERSISTENT_KNOBS.isAnySet(options);
+  const isSwarm = options.swarm || isDefaultSwarm;
   return {
     protocol: "persistent",
     subject: "persistent multicast",
     bug,
     isSwarm,
-    isDefault,
+    isDefaultSwarm,
     settings: [...(isSwarm ? ["--swarm"] : []), ...PERSISTENT_KNOBS.toArgs(options)],
     commandLine: {
       knobs: PERSISTENT_KNOBS,
@@ -98,7 +98,7 @@ export function planPersistentCampaign(
       optionalViolations: [],
     }),
     writeArtifacts: (keptRuns, terminal) => reportCampaign(keptRuns, PERSISTENT_REPORTER, terminal),
-    costs: COST_DESCRIPTIONS,
+    costDescriptions: COST_DESCRIPTIONS,
     zeroCounts: noPersistentFaultCounts(),
     listCountRows: (faults) => [
       ["connections broken", faults.broken],

@@ -58,19 +58,19 @@ export interface RestoredEvent {
    * The latest change that the restored state includes: a granted request, `markedOffline` or an
    * earlier restore. Null for an empty store. An earlier restore may have lost this change.
    */
-  readonly lastIncluded: PersistentEvent | null;
+  readonly lastDeleted: PersistentEvent | null;
   /** Whether the next coordinator can detect the restore without any member's log. */
   readonly isRecorded: boolean;
 }
 
 /**
- * An operator deleted the messages from `first` to `lastIncluded` from the store. Their sequence
+ * An operator deleted the messages from `first` to `lastDeleted` from the store. Their sequence
  * numbers aren't reused.
  */
 export interface DeletedEvent {
   readonly event: "deleted";
   readonly first: number;
-  readonly lastIncluded: number;
+  readonly lastDeleted: number;
   /**
    * Whether the cached replies to the requests for these messages were lost too, so that a retry
    * may store a message again.

@@ -105,9 +105,9 @@ export class Timelines {
     );
   }
 
-  #startTimeline({ lastIncluded }: RestoredEvent, startIndex: number): Timeline {
-    const lastIncludedIndex = lastIncluded === null ? -1 : this.#events.indexOf(lastIncluded);
-    if (lastIncluded !== null && lastIncludedIndex < 0) {
+  #startTimeline({ lastDeleted }: RestoredEvent, startIndex: number): Timeline {
+    const lastIncludedIndex = lastDeleted === null ? -1 : this.#events.indexOf(lastDeleted);
+    if (lastDeleted !== null && lastIncludedIndex < 0) {
       throw new RangeError("A backup ends with an unknown event");
     }
     const parentTimeline = this.#mutableTimelineAt(Math.max(0, lastIncludedIndex));

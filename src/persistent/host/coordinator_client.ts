@@ -29,8 +29,8 @@ import {
   AttemptErrors,
   type Coordinators,
   CoordinatorSelector,
-  NoAnswerError,
   NoLeaderError,
+  NoReplyError,
   ProtocolMismatchError,
 } from "./coordinator_selector.ts";
 import { StallDiagnosis, type StallOptions } from "./stall_diagnosis.ts";
@@ -288,7 +288,7 @@ async function exchange(
     const reason = connection.closeReason ?? "no answer";
     throw connection.isMalformed
       ? new ProtocolMismatchError(address, reason)
-      : new NoAnswerError(address, reason);
+      : new NoReplyError(address, reason);
   }
   try {
     return decodeCoordinatorReply(message);

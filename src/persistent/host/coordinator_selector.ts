@@ -18,7 +18,7 @@ export type Coordinators = Address | readonly Address[];
 const ATTEMPT_TIMEOUT_MS: Millis = 3000;
 
 /** A coordinator was reached but didn't reply. */
-export class NoAnswerError extends Error {
+export class NoReplyError extends Error {
   constructor(address: Address, readonly reason: string) {
     super(`No answer from the coordinator at ${formatAddress(address)} (${reason})`);
   }
@@ -108,7 +108,7 @@ export class AttemptErrors {
   add(address: Address, error: Error): void {
     // The last attempt has little time left, so its timeout must not hide a coordinator's
     // explanation.
-    if (this.#errors.get(address) instanceof NoLeaderError && error instanceof NoAnswerError) {
+    if (this.#errors.get(address) instanceof NoLeaderError && error instanceof NoReplyError) {
       return;
     }
     this.#errors.set(address, error);
@@ -121,7 +121,7 @@ export class AttemptErrors {
 }
 
 function summarizeError(error: Error): string {
-  if (error instanceof NoAnswerError) return error.reason;
+  if (error instanceof NoReplyError) return error.reason;
   if (error instanceof ProtocolMismatchError) return "not a coordinator, or another version";
   if (error.cause instanceof RejectedError) {
     return `rejected the connection: ${error.cause.message}`;

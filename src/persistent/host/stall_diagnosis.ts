@@ -9,7 +9,7 @@
 
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
-import { NoAnswerError, NoLeaderError } from "./coordinator_selector.ts";
+import { NoLeaderError, NoReplyError } from "./coordinator_selector.ts";
 
 /**
  * A request counts as stalled after this time, or sooner with a short timeout. This exceeds a
@@ -118,7 +118,7 @@ export class StallDiagnosis implements Disposable {
     stall.nextProbeAt.set(address, performance.now() + (error === null ? BUSY_RETRY_MS : 0));
     // A coordinator closes its connections when its term ends, which doesn't mean that the cause is
     // gone.
-    if (error instanceof NoAnswerError) return;
+    if (error instanceof NoReplyError) return;
     if (!(error instanceof NoLeaderError)) return void stall.causes.delete(address);
     stall.causes.set(address, error.message);
     if (!stall.reportedCauses.has(error.message)) this.#options.onCause?.(error.message);

@@ -11,7 +11,7 @@
  */
 
 /** The default capacity. Must be a power of two. */
-export const DEFAULT_ANSWER_CAPACITY = 2 ** 20;
+export const DEFAULT_REPLY_CACHE_CAPACITY = 2 ** 20;
 
 /**
  * 32-bit words per entry: three for the hash, and one for the distance to the previous entry in the
@@ -22,7 +22,7 @@ const ENTRY_WORDS = 4;
 /**
  * Maps request keys to sequence numbers. Entries are numbered from 1, in the order of insertion.
  */
-export class AnswerIndex {
+export class ReplyCache {
   readonly #mask: number;
   readonly #seed: number;
   /** The number of the newest entry in each slot, or 0 if the slot is empty. */

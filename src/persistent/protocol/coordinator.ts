@@ -81,7 +81,7 @@ export interface CoordinatorOptions extends PushOptions {
 }
 
 /** A member as `status` shows it. */
-export interface MemberView {
+export interface MemberSummary {
   readonly id: MemberId;
   /** The address that the member listens on, or listened on before it went offline. */
   readonly address: Address;
@@ -234,9 +234,9 @@ export class Coordinator {
   }
 
   /** Returns all members, sorted by ID. */
-  members(now: Millis): MemberView[] {
+  members(now: Millis): MemberSummary[] {
     const at = this.#liveness.readClock(now);
-    const summaries: MemberView[] = [];
+    const summaries: MemberSummary[] = [];
     for (const member of this.#roster.values()) {
       const { record, link } = member;
       if (record === null) continue;
@@ -292,7 +292,7 @@ export class Coordinator {
       const queuedReply = this.#roster.get(request.id)?.record?.queued;
       if (queuedReply?.request === request.request) return queuedReply.seq;
     }
-    return this.#log.findAnswer(key);
+    return this.#log.findCachedReply(key);
   }
 
   #execute(request: Request, key: string, now: Millis): Reply {
@@ -309,7 +309,7 @@ export class Coordinator {
       return this.#okReply(request.request, this.#append(request, key, now));
     }
     const seq = this.#rules.apply(request, now);
-    this.#log.recordAnswer(key, seq, now);
+    this.#log.cacheReply(key, seq, now);
     return this.#okReply(request.request, seq);
   }
 
@@ -436,18 +436,18 @@ export class Coordinator {
       this.#recovery.retentionBoundary(tdMs, this.#offlineTimeoutMs, this.#ageIndex),
     );
     const hasPrunableMessages = upTo > this.#prunedUpTo;
-    const { answerRetentionMs } = this.#limits;
+    const { replyRetentionMs } = this.#limits;
     if (
-      !hasPrunableMessages && at - this.#prunedAt < answerRetentionMs / REPLY_PRUNINGS_PER_RETENTION
+      !hasPrunableMessages && at - this.#prunedAt < replyRetentionMs / REPLY_PRUNINGS_PER_RETENTION
     ) {
       return;
     }
     // Keep old cached replies for a while after a restart: clients of the previous run may still be
     // retrying.
-    const mayPruneReplies = at - this.#startedAt > answerRetentionMs;
+    const mayPruneReplies = at - this.#startedAt > replyRetentionMs;
     if (hasPrunableMessages) PERSISTENT_COVERAGE_POINTS.pruned.hit();
-    if (mayPruneReplies) PERSISTENT_COVERAGE_POINTS.answersPruned.hit();
-    this.#log.prune(upTo, mayPruneReplies ? at - answerRetentionMs : 0);
+    if (mayPruneReplies) PERSISTENT_COVERAGE_POINTS.cachedRepliesPruned.hit();
+    this.#log.prune(upTo, mayPruneReplies ? at - replyRetentionMs : 0);
     for (const member of this.#roster.values()) {
       if (member.record === null || member.cursor >= upTo) continue;
       PERSISTENT_COVERAGE_POINTS.prunedPastCursor.hit();

@@ -14,7 +14,7 @@ export interface CoordinatorLimits {
    * How long replies are cached to deduplicate retries. Must be longer than the time for which any
    * client keeps retrying.
    */
-  readonly answerRetentionMs: Millis;
+  readonly replyRetentionMs: Millis;
   /**
    * An online member is marked offline after a silence of td or of this time, whichever is longer.
    * Until then its messages aren't pruned, since its machine may be asleep or the network down.
@@ -33,7 +33,7 @@ export interface CoordinatorLimits {
 
 export const COORDINATOR_LIMITS: CoordinatorLimits = {
   heartbeatMs: 1000,
-  answerRetentionMs: 300_000,
+  replyRetentionMs: 300_000,
   offlineTimeoutMs: 3_600_000,
   windowBytes: MAX_PAYLOAD_BYTES + 1024,
   pageMessages: 64,

@@ -58,14 +58,14 @@ export class MemoryMessageLog implements MessageLog {
       this.#messages.pop();
       this.#lastAt = previousLastAt;
     });
-    this.recordAnswer(request, message.seq, message.at);
+    this.cacheReply(request, message.seq, message.at);
   }
 
-  recordAnswer(request: string, seq: number, at: Millis): void {
+  cacheReply(request: string, seq: number, at: Millis): void {
     setWithUndo(this.#cachedReplies, request, { seq, at }, this.#undoLog);
   }
 
-  findAnswer(request: string): number | undefined {
+  findCachedReply(request: string): number | undefined {
     return this.#cachedReplies.get(request)?.seq;
   }
 

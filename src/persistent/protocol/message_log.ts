@@ -26,11 +26,11 @@ export interface MemberRecord {
    */
   readonly offlineSince: number | null;
   /** The cached reply to the member's latest request from its offline queue. */
-  readonly queued?: Answer | undefined;
+  readonly queued?: CachedReply | undefined;
 }
 
 /** A request and the sequence number in its reply, stored to deduplicate retries. */
-export interface Answer {
+export interface CachedReply {
   readonly request: string;
   readonly seq: number;
 }
@@ -62,12 +62,12 @@ export interface MessageLog extends HistoryLog {
    * Caches the reply to a request that creates no message. `at` is the time of the reply, in ms
    * since the epoch.
    */
-  recordAnswer(request: string, seq: number, at: number): void;
+  cacheReply(request: string, seq: number, at: number): void;
   /**
    * Returns the sequence number in the cached reply to the request with this key, or undefined if
    * the request is unknown or its reply has been pruned.
    */
-  findAnswer(request: string): number | undefined;
+  findCachedReply(request: string): number | undefined;
 
   /**
    * Returns consecutive messages after `after`, starting at the first one that the store still has.

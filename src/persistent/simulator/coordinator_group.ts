@@ -5,14 +5,14 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { TermRecord } from "../history/persistent_history.ts";
-import type { MemberView } from "../protocol/coordinator.ts";
+import type { MemberSummary } from "../protocol/coordinator.ts";
 import type { Request } from "../protocol/messages.ts";
 import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
 
 /** The coordinators and their store. */
 export interface CoordinatorGroup {
   /** The leader's view of the members; null if there is no leader. */
-  readonly members: MemberView[] | null;
+  readonly members: MemberSummary[] | null;
   /** The number of open delivery connections. */
   readonly openLinkCount: number;
   /** Why the coordinators haven't settled yet; null if they have. */
@@ -25,7 +25,7 @@ export interface CoordinatorGroup {
   /** Accepts a participant's connection. Returns null if that coordinator isn't running. */
   accept(coordinator: number, connection: RequestConnection): ConnectionEnd<Request> | null;
   /** Asks a coordinator for the status. There may be no reply. */
-  status(coordinator: number, onReply: (members: readonly MemberView[]) => void): void;
+  status(coordinator: number, onReply: (members: readonly MemberSummary[]) => void): void;
 
   /** Crashes a coordinator, now or at one of its next steps. */
   crash(): void;

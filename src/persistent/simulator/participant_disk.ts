@@ -112,7 +112,7 @@ export class ParticipantDisk {
       if ("seq" in line) {
         const { seq, at, payload } = line;
         const sender = this.#world.memberNumber(line.sender);
-        this.#world.observe({
+        this.#world.recordEvent({
           event: "logged",
           member,
           seq,
@@ -122,7 +122,7 @@ export class ParticipantDisk {
         });
         this.#world.waitTracker.recordLogged(member, seq);
       } else if (line.type !== "epochs") {
-        this.#world.observe({ event: "marker", member, marker: line });
+        this.#world.recordEvent({ event: "marker", member, marker: line });
       }
     }
   }

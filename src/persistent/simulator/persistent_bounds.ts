@@ -78,7 +78,7 @@ export class PersistentBounds {
   }
 
   /** The longest time from one heartbeat to the next. */
-  heartbeatMs(oneWayMs: Millis): Millis {
+  maxHeartbeatGapMs(oneWayMs: Millis): Millis {
     return this.#heartbeatMs + oneWayMs + 2 * SCHEDULING_DELAY_MAX_MS;
   }
 

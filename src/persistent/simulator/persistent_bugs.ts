@@ -95,7 +95,7 @@ const BUGS: readonly PersistentBug[] = [
       "the coordinator doesn't recognize a repeated request, so a message whose acknowledgement " +
       "was lost is multicast twice",
     caughtBy: "once",
-    makers: withLog(() => ({ findAnswer: () => undefined })),
+    makers: withLog(() => ({ findCachedReply: () => undefined })),
   },
   {
     // correct: offline for longer than td: deliver the messages sent in the last td

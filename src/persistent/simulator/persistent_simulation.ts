@@ -13,7 +13,7 @@ import type { Costs } from "../../simulation/simulator/costs.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import { type WorldResult, WorldSimulation } from "../../simulation/simulator/world_simulation.ts";
 import type { PersistentEvent, PersistentHistory } from "../history/persistent_history.ts";
-import type { MemberView } from "../protocol/coordinator.ts";
+import type { MemberSummary } from "../protocol/coordinator.ts";
 import { MISSED_HEARTBEATS } from "../protocol/limits.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { CoordinatorGroup } from "./coordinator_group.ts";
@@ -147,7 +147,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     }
   }
 
-  observe(event: PersistentEvent): void {
+  recordEvent(event: PersistentEvent): void {
     this.#events.push(event);
     this.#eventTimes.push(this.time.nowMs);
     const { member = 0, seq = 0 } = event as { readonly member?: number; readonly seq?: number };
@@ -174,11 +174,11 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   queryStatus(
     { machineNumber, coordinator, id }: ParticipantMachine,
-    onReply: (member: MemberView | undefined) => void,
+    onReply: (member: MemberSummary | undefined) => void,
   ): void {
     const endpoints = { machine: machineNumber, coordinator, isFromCoordinator: false };
     if (this.net.firewalls.findBlockMode(endpoints) !== null) return;
-    const sendReply = (members: readonly MemberView[]) => {
+    const sendReply = (members: readonly MemberSummary[]) => {
       const member = members.find((member) => member.id === id);
       this.time.at(this.net.drawArrivalTime(endpoints, false), () => onReply(member));
     };

@@ -145,7 +145,7 @@ const LIMIT_KNOBS = {
     duration(10, HOUR_MS),
     "Time between a participant's heartbeats; other timeouts are derived from it (default: 1s)",
   ),
-  answerRetentionMs: optional(
+  replyRetentionMs: optional(
     ["--dedup-window", "--remember"],
     DURATION,
     "How long the coordinator keeps its answers, to repeat them for retried requests (default: 5m)",

@@ -150,7 +150,7 @@ function drawLimits(
     limits.heartbeatMs = heartbeatMs;
     if (random.chance(0.5)) {
       const maxDelayMs = cutMaxMs + sleepMaxMs + DELAY_TAIL_FACTOR * delayMeanMs;
-      limits.answerRetentionMs = Math.ceil(REQUEST_LIFETIME_HEARTBEATS * heartbeatMs + maxDelayMs);
+      limits.replyRetentionMs = Math.ceil(REQUEST_LIFETIME_HEARTBEATS * heartbeatMs + maxDelayMs);
     }
     if (random.chance(0.3)) limits.offlineTimeoutMs = (4 + random.below(20)) * heartbeatMs;
   }

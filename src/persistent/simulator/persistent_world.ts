@@ -5,7 +5,7 @@ import type { Millis } from "../../base/process.ts";
 import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberNumber, PersistentEvent } from "../history/persistent_history.ts";
-import type { MemberView } from "../protocol/coordinator.ts";
+import type { MemberSummary } from "../protocol/coordinator.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { CoordinatorGroup } from "./coordinator_group.ts";
 import type { BlockMode } from "./firewalls.ts";
@@ -45,7 +45,7 @@ export interface PersistentWorld {
   readonly coordinatorGroup: CoordinatorGroup;
 
   /** Appends an event to the history. */
-  observe(event: PersistentEvent): void;
+  recordEvent(event: PersistentEvent): void;
   /** Removes events from the history, because their batch wasn't committed. */
   undo(events: readonly PersistentEvent[]): void;
   /** Restores an undone event to the history, because its batch was committed after all. */
@@ -59,7 +59,7 @@ export interface PersistentWorld {
    */
   queryStatus(
     machine: ParticipantMachine,
-    onReply: (member: MemberView | undefined) => void,
+    onReply: (member: MemberSummary | undefined) => void,
   ): void;
 
   /** Schedules `count` faults at random times in the fault period. */

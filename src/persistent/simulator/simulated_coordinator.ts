@@ -9,7 +9,7 @@ import type { Random } from "../../base/random.ts";
 import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import type { PersistentEvent } from "../history/persistent_history.ts";
-import { Coordinator, type MemberView } from "../protocol/coordinator.ts";
+import { Coordinator, type MemberSummary } from "../protocol/coordinator.ts";
 import type { CoordinatorOutbox, MemberRecord } from "../protocol/message_log.ts";
 import type { LinkCloseReason, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
 import type { Timeline } from "../protocol/store_history.ts";
@@ -104,12 +104,12 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   }
 
   /** The coordinator's view of its members; null while the coordinator is down. */
-  get members(): MemberView[] | null {
+  get members(): MemberSummary[] | null {
     return this.#process?.core.members(this.#hostNow()) ?? null;
   }
 
   /** The number of open delivery connections. */
-  get openLinks(): number {
+  get openLinkCount(): number {
     return this.#process?.links.openCount ?? 0;
   }
 
@@ -172,7 +172,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#process = incarnation;
     this.#lastId++;
     if (!isFirstStart) {
-      this.#world.observe({ event: "restart", at: this.clockMs });
+      this.#world.recordEvent({ event: "restart", at: this.clockMs });
       this.#world.waitTracker.recordRestart();
       this.#markAvailable();
     }
@@ -270,7 +270,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     if (this.isAwake) return;
     this.#markAvailable();
     const sleptMs = this.#world.time.nowMs - this.#asleepSince;
-    this.#world.observe({ event: "restart", at: this.clockMs, sleptMs });
+    this.#world.recordEvent({ event: "restart", at: this.clockMs, sleptMs });
     this.#gate.resume();
   }
 
@@ -393,7 +393,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   /** Records an event that takes effect once the open batch is durable. */
   #observeInBatch(event: PersistentEvent): void {
-    this.#world.observe(event);
+    this.#world.recordEvent(event);
     this.#process!.batch.push(event);
   }
 
@@ -461,7 +461,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   /** Records that a member's connection has ended or couldn't be opened. */
   #observeLinkLost({ id, session }: LinkInfo): void {
     this.#world.waitTracker.recordDisconnect(session);
-    this.#world.observe({ event: "lost", member: this.#world.memberNumber(id), session });
+    this.#world.recordEvent({ event: "lost", member: this.#world.memberNumber(id), session });
   }
 
   /** Records a heartbeat. It takes effect as soon as it arrives, without waiting for a commit. */
@@ -474,7 +474,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       at: this.clockMs,
       isUnsaved: false,
     };
-    this.#world.observe(heartbeat);
+    this.#world.recordEvent(heartbeat);
     this.#world.waitTracker.recordHeartbeat(session);
     this.#process!.unsavedHeartbeats.push(heartbeat);
   }
@@ -493,6 +493,6 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     const member = this.#world.memberNumber(linkInfo.id);
     if (reason === "silent" || reason === "invalid") {
       this.#world.waitTracker.recordDisconnect(session, reason === "silent");
-    } else this.#world.observe({ event: "dismissed", member, session });
+    } else this.#world.recordEvent({ event: "dismissed", member, session });
   }
 }

@@ -247,7 +247,7 @@ export class SimulatedParticipant implements MachineIdentity {
         this.#makeCommand(incarnation, name, payload),
         `${this.host}-${++this.#requestCount}`,
       );
-      this.#world.observe({
+      this.#world.recordEvent({
         event: "requested",
         member: this.machineNumber,
         request: request.request,
@@ -288,11 +288,16 @@ export class SimulatedParticipant implements MachineIdentity {
     }
     this.#disk.write(core.handleReply(reply).markers);
     if (reply.type === "error") {
-      this.#world.observe({ event: "refused", member: this.machineNumber, request });
+      this.#world.recordEvent({ event: "refused", member: this.machineNumber, request });
       return onOutcome("refused");
     }
     if (type !== "msend") return this.#disk.flush(() => onOutcome("ok"));
-    this.#world.observe({ event: "acknowledged", member: this.member, request, seq: reply.seq });
+    this.#world.recordEvent({
+      event: "acknowledged",
+      member: this.member,
+      request,
+      seq: reply.seq,
+    });
     onOutcome("ok");
   }
 
@@ -397,7 +402,7 @@ export class SimulatedParticipant implements MachineIdentity {
         const newMessages = core.deliver(link, message.messages);
         if (newMessages === null) return this.#closeLink(incarnation, link);
         for (const { seq, at } of newMessages) {
-          this.#world.observe({ event: "accepted", member: this.machineNumber, seq, at });
+          this.#world.recordEvent({ event: "accepted", member: this.machineNumber, seq, at });
         }
         this.#disk.write(newMessages);
         // At this point, only a participant with a planted bug has anything to acknowledge.

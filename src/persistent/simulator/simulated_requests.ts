@@ -54,7 +54,7 @@ interface PendingRequest {
   readonly request: Request;
   /** No attempt starts after this time. */
   deadline: Millis;
-  readonly onAnswer: (reply: Reply | null) => void;
+  readonly onReply: (reply: Reply | null) => void;
 }
 
 /** An attempt that is waiting for its reply. */
@@ -113,7 +113,7 @@ export class SimulatedRequests {
     }
     const deadline = this.#world.time.nowMs +
       MAX_ATTEMPTS * (1 + RETRY_DELAY_HEARTBEATS) * this.#heartbeatMs;
-    this.#startAttempt({ request, deadline, onAnswer: onReply }, this.#persistentChannel);
+    this.#startAttempt({ request, deadline, onReply }, this.#persistentChannel);
   }
 
   /** Sends a request once, on a separate connection. There may be no reply. */
@@ -142,7 +142,7 @@ export class SimulatedRequests {
     const { time, options: { faults: { lateRate } } } = this.#world;
     if (time.nowMs > pending.deadline) {
       this.#persistentChannel = null;
-      return pending.onAnswer(null);
+      return pending.onReply(null);
     }
     const channel = openChannel ?? this.#openChannel();
     if (pending.request.type === "msend") this.#persistentChannel = channel;
@@ -185,7 +185,7 @@ export class SimulatedRequests {
     if (channel !== this.#persistentChannel) channel.connection.releaseCaller();
     const { repeatRate } = this.#world.options.faults;
     if (reply.type === "ok" && this.#random.chance(repeatRate)) this.#sendDuplicate(attempt);
-    attempt.pending.onAnswer(reply);
+    attempt.pending.onReply(reply);
   }
 
   /** Starts the timer that retries a request after a timeout. One timer serves all attempts. */

@@ -45,8 +45,8 @@ export class SimulatedStore extends MemoryMessageLog {
     this.#pendingGrant = { message };
   }
 
-  override recordAnswer(request: string, seq: number, at: Millis): void {
-    super.recordAnswer(request, seq, at);
+  override cacheReply(request: string, seq: number, at: Millis): void {
+    super.cacheReply(request, seq, at);
     this.#pendingGrant = { message: null };
   }
 

@@ -1,7 +1,7 @@
 /** A single coordinator with a file store, and the scheduling of its faults. */
 
 import type { Random } from "../../base/random.ts";
-import type { MemberView } from "../protocol/coordinator.ts";
+import type { MemberSummary } from "../protocol/coordinator.ts";
 import type { Request } from "../protocol/messages.ts";
 import type { CoordinatorGroup } from "./coordinator_group.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
@@ -28,12 +28,12 @@ export class SingleCoordinator implements CoordinatorGroup {
     this.#coordinator.onCrash = () => this.#restart();
   }
 
-  get members(): MemberView[] | null {
+  get members(): MemberSummary[] | null {
     return this.#coordinator.members;
   }
 
   get openLinkCount(): number {
-    return this.#coordinator.openLinks;
+    return this.#coordinator.openLinkCount;
   }
 
   start(): void {
@@ -45,7 +45,7 @@ export class SingleCoordinator implements CoordinatorGroup {
     return this.#coordinator.accept(connection);
   }
 
-  status(_: number, onReply: (members: readonly MemberView[]) => void): void {
+  status(_: number, onReply: (members: readonly MemberSummary[]) => void): void {
     const members = this.#coordinator.isAwake ? this.members : null;
     if (members !== null) onReply(members);
   }

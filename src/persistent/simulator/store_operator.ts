@@ -118,10 +118,10 @@ export class StoreOperator {
       counts.recordedRestores++;
     }
     counts.restores++;
-    this.#lastChange = { event: "restored", lastIncluded: lastChange, isRecorded };
-    this.#world.observe(this.#lastChange);
-    for (const { first, last: lastIncluded } of store.deletions) {
-      this.#world.observe({ event: "deleted", first, lastIncluded });
+    this.#lastChange = { event: "restored", lastDeleted: lastChange, isRecorded };
+    this.#world.recordEvent(this.#lastChange);
+    for (const { first, last: lastDeleted } of store.deletions) {
+      this.#world.recordEvent({ event: "deleted", first, lastDeleted });
     }
     waitTracker.recordRestore(restoredLastSeq);
     spans.addInstantFault("restore", null);
@@ -136,10 +136,10 @@ export class StoreOperator {
     if (oldest > newest) return; // All messages were pruned, because no member needs them.
     const kind = random.below(3);
     const first = kind === 1 ? oldest + random.below(newest - oldest + 1) : oldest;
-    const lastIncluded = kind === 2 ? newest : first + random.below(newest - first + 1);
-    store.delete({ first, last: lastIncluded });
+    const lastDeleted = kind === 2 ? newest : first + random.below(newest - first + 1);
+    store.delete({ first, last: lastDeleted });
     this.#world.counts.deletions++;
-    this.#world.observe({ event: "deleted", first, lastIncluded });
+    this.#world.recordEvent({ event: "deleted", first, lastDeleted });
     this.#world.spans.addInstantFault("deletion", null);
   }
 }

@@ -40,7 +40,7 @@ interface TrackedProcess {
    * The time since which the process has been waiting for its next message; null if the log is up
    * to date.
    */
-  owedSince: Millis | null;
+  waitingSince: Millis | null;
   /** The number of consecutive failed connection attempts. */
   failures: number;
   /**
@@ -88,7 +88,7 @@ export class WaitTracker {
       session: null,
       halfOpenSince: null,
       loggedUpTo: 0,
-      owedSince: null,
+      waitingSince: null,
       failures: 0,
       areFailuresCounted: this.#globalFaultCount === 0,
       lastHeartbeatAt: null,
@@ -193,7 +193,7 @@ export class WaitTracker {
     for (const tracked of this.#processes) {
       if (tracked.owner !== owner) continue;
       tracked.session =
-        tracked.owedSince =
+        tracked.waitingSince =
         tracked.redialSince =
         tracked.lastHeartbeatAt =
           null;
@@ -262,7 +262,7 @@ export class WaitTracker {
       "heartbeat",
       tracked,
       lastHeartbeatAt,
-      this.#bounds.heartbeatMs(this.#net.maxDelayMs),
+      this.#bounds.maxHeartbeatGapMs(this.#net.maxDelayMs),
     );
   }
 
@@ -273,15 +273,15 @@ export class WaitTracker {
     this.#lastSeq = Math.max(this.#lastSeq, seq);
     this.costs.recordStored(seq);
     for (const tracked of this.#processes) {
-      if (tracked.session !== null) tracked.owedSince ??= this.#net.time.nowMs;
+      if (tracked.session !== null) tracked.waitingSince ??= this.#net.time.nowMs;
     }
   }
 
   /** Records a logged message. */
   recordLogged(machineNumber: MemberNumber, seq: number): void {
     const tracked = this.#processes[machineNumber]!;
-    if (tracked.owedSince !== null) {
-      const since = Math.max(tracked.owedSince, tracked.faultFreeSince);
+    if (tracked.waitingSince !== null) {
+      const since = Math.max(tracked.waitingSince, tracked.faultFreeSince);
       this.#recordWait(
         "message",
         tracked,
@@ -307,7 +307,7 @@ export class WaitTracker {
   #advanceLog(tracked: TrackedProcess, loggedUpTo: number): void {
     tracked.loggedUpTo = Math.max(tracked.loggedUpTo, loggedUpTo);
     const isWaiting = tracked.session !== null && tracked.loggedUpTo < this.#lastSeq;
-    tracked.owedSince = isWaiting ? this.#net.time.nowMs : null;
+    tracked.waitingSince = isWaiting ? this.#net.time.nowMs : null;
   }
 
   /** Records a wait that ends now, if it is the worst of its kind. */

@@ -62,7 +62,7 @@ export function readDeliver(body: Uint8Array): Message[] | null {
   if (body.length < DELIVER_PREFIX.length || DELIVER_PREFIX.some((byte, i) => body[i] !== byte)) {
     return null;
   }
-  const first = reader.begin(body, DELIVER_PREFIX.length, body.length).count();
+  const first = reader.reset(body, DELIVER_PREFIX.length, body.length).count();
   const count = reader.matchString(MESSAGES_KEY) ? reader.array() / 3 : 0;
   const messages: Message[] = [];
   let previousSender: string | null = null;

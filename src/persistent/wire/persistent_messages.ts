@@ -35,7 +35,7 @@ import {
   requireUtf8,
   text,
 } from "../../codec/validation.ts";
-import type { MemberView } from "../protocol/coordinator.ts";
+import type { MemberSummary } from "../protocol/coordinator.ts";
 import {
   DURABILITY_LEVELS,
   type LinkCloseReason,
@@ -98,7 +98,7 @@ export interface CoordinatorStatus {
   readonly uptimeMs: number;
   readonly rates: ThroughputRates;
   /** Sorted by ID. */
-  readonly members: readonly MemberView[];
+  readonly members: readonly MemberSummary[];
   /** The connections that the coordinator has refused. */
   readonly refused?: Refusals | undefined;
   /** Older coordinators omit it. */
@@ -275,7 +275,7 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
       deliveredPerSecond: number(0, MAX_NUMBER),
     }),
     members: array(
-      record<MemberView>({
+      record<MemberSummary>({
         id: memberId,
         state: oneOf(["online", "offline"]),
         address,

@@ -40,7 +40,7 @@ export class MsendReader {
    * only the most common fields. The payload is a view into `bytes`.
    */
   read(bytes: Uint8Array, start: number, end: number): MsendRequest | null {
-    const reader = this.#reader.begin(bytes, start, end);
+    const reader = this.#reader.reset(bytes, start, end);
     let isMsend = false;
     let request: string | null = null;
     let id: string | null = null;

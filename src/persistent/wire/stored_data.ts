@@ -25,7 +25,7 @@ import {
   type Shape,
   text,
 } from "../../codec/validation.ts";
-import type { Answer, MemberRecord } from "../protocol/message_log.ts";
+import type { CachedReply, MemberRecord } from "../protocol/message_log.ts";
 import { MAX_MEMBERS, MAX_REQUEST_ID_LENGTH, type Message } from "../protocol/messages.ts";
 import type {
   Checkpoint,
@@ -95,7 +95,7 @@ export function decodeMessages(bytes: Uint8Array, lastSeq: number): Message[] {
 }
 
 /** Encodes cached replies. The result is valid until the next page is encoded. */
-export function encodeAnswers(answers: readonly Answer[]): Uint8Array {
+export function encodeAnswers(answers: readonly CachedReply[]): Uint8Array {
   let maxBytes = 0;
   for (const { request } of answers) {
     maxBytes += ANSWER_HEADER_BYTES + MAX_BYTES_PER_CODE_UNIT * request.length;
@@ -110,7 +110,7 @@ export function encodeAnswers(answers: readonly Answer[]): Uint8Array {
 }
 
 /** @throws {SyntaxError | TypeError} If the page is damaged. */
-export function decodeAnswers(bytes: Uint8Array): Answer[] {
+export function decodeAnswers(bytes: Uint8Array): CachedReply[] {
   return answers(decodeValue(bytes), "answers");
 }
 
@@ -155,7 +155,7 @@ function toMessages(values: readonly unknown[], lastSeq: number): Message[] {
   return fromColumns(lastSeq - values.length / 3 + 1, values);
 }
 
-function toAnswerColumns(answers: readonly Answer[]): unknown[] {
+function toAnswerColumns(answers: readonly CachedReply[]): unknown[] {
   const values: unknown[] = [];
   for (const { request, seq } of answers) values.push(request, seq);
   return values;
@@ -168,9 +168,9 @@ function columns(width: number): Check<readonly unknown[]> {
   };
 }
 
-const answers: Check<Answer[]> = (value, field) => {
+const answers: Check<CachedReply[]> = (value, field) => {
   const values = columns(2)(value, field);
-  const result: Answer[] = [];
+  const result: CachedReply[] = [];
   for (let i = 0; i < values.length; i += 2) {
     const request = values[i];
     if (typeof request !== "string") throw invalidField(field, "requests and numbers");
@@ -186,7 +186,7 @@ export const memberRecord: Check<MemberRecord> = record<MemberRecord>({
   session: request,
   cursor: count,
   offlineSince: nullable(count),
-  queued: optional(record<Answer>({ request, seq: count })),
+  queued: optional(record<CachedReply>({ request, seq: count })),
 });
 
 const POSITION_SHAPE: Shape<StreamPosition> = {

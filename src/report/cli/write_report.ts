@@ -4,7 +4,7 @@ import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { isRelayed, sendReportToLab } from "../../cli/lab_relay.ts";
 import { undoOnFailure } from "../../cli/rollback.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { describeFileError, overwrite } from "../../os/files.ts";
+import { describeFileError, overwriteWithRollback } from "../../os/files.ts";
 import { checkWritable, makeFolders } from "../../os/new_paths.ts";
 import { HTML_PREFIX } from "../html_prefix.ts";
 import type { ReportData } from "../report_data.ts";
@@ -85,7 +85,7 @@ export async function writeReport(
     // The lab writes the file and prints its path.
     if (isRelayed()) return sendReportToLab(renderReportHtml(data));
     const page = renderReportHtml(data);
-    await overwrite(file, () => Deno.writeTextFile(file, page));
+    await overwriteWithRollback(file, () => Deno.writeTextFile(file, page));
   } catch (error) {
     throw new Error(`Cannot write ${file}: ${describeFileError(error)}`, { cause: error });
   }

@@ -42,7 +42,7 @@ export interface HoldBackLane {
  *
  * @param droppedAt Maps the arrival of an undelivered message to the event that discarded it.
  */
-export function holdBacks(
+export function findHoldBacks(
   index: EventIndex,
   isIncluded: (message: number) => boolean = () => true,
   droppedAt: (arrival: number) => number = () => NONE,

@@ -56,7 +56,7 @@ export async function runCampaign<Run extends FinishedRun>(
   printer.printStart(seed);
   await campaign.run(printer);
   terminal.progress("");
-  const baseline = plan.isDefault ? await loadBaselineCosts(plan) : null;
+  const baseline = plan.isDefaultSwarm ? await loadBaselineCosts(plan) : null;
   const comparisons = baseline === null ? [] : compareCosts(tally.costs, baseline);
   printer.printCostRegression(seed, tally, comparisons);
   printer.printTotals(seed, tally);
@@ -125,7 +125,7 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
    * The simulation can't be interrupted, because the user wants the results of an interrupted
    * campaign too. A second signal exits the program.
    */
-  async completeRun(run: FinishedRun, terminal: Terminal): Promise<Run> {
+  async loadFullRun(run: FinishedRun, terminal: Terminal): Promise<Run> {
     if (this.#fullRuns.has(run)) return run as Run;
     const { seed } = run.options;
     const neverAborted = new AbortController().signal;
@@ -197,7 +197,7 @@ export async function processSelectedRun<Run extends FinishedRun>(
   if (!shouldShrink && !writesFiles && !printsTimeline) return;
   const selected = failedRun ?? lastRun;
   if (selected === null) return terminal.print("Nothing was saved: no run finished.");
-  const run = await campaign.completeRun(selected, terminal);
+  const run = await campaign.loadFullRun(selected, terminal);
   let selection: SelectedRun<Run> = { run, campaign, plan, isShrunk: false };
   if (shouldShrink) {
     const { shrinkRun } = await import("./shrink_run.ts");

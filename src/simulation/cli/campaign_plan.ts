@@ -31,7 +31,7 @@ export interface RunSource {
 export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   readonly protocol: string;
   /** The flag that selects a campaign, if the command does something else by default. */
-  readonly mode?: string;
+  readonly campaignFlag?: string;
   /** The order, if the simulator has several. */
   readonly order?: string;
   /** The simulated systems, as in "Simulating token rings". */
@@ -41,14 +41,14 @@ export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   /** Whether each seed also chooses the knobs. */
   readonly isSwarm: boolean;
   /** Whether this is a swarm in which no option overrides the knobs that the seeds choose. */
-  readonly isDefault: boolean;
+  readonly isDefaultSwarm: boolean;
   readonly source: RunSource;
   /** The command-line arguments that define the runs, other than the seed and the bug. */
   readonly settings: readonly string[];
   /** The file that contains the saved run, if a saved run is being replayed. */
   readonly file?: string;
   /** The description of each kind of cost. */
-  readonly costs: Readonly<Record<string, string>>;
+  readonly costDescriptions: Readonly<Record<string, string>>;
 
   /** Converts between runs and command lines. */
   readonly commandLine: RunCommandLine<Run>;
@@ -144,7 +144,7 @@ export interface CampaignState<Run extends FinishedRun> {
   readonly tally: SimulationTally<Run>;
   readonly failedRun: FinishedRun | null;
   readonly lastRun: FinishedRun | null;
-  completeRun(run: FinishedRun, terminal: Terminal): Promise<Run>;
+  loadFullRun(run: FinishedRun, terminal: Terminal): Promise<Run>;
   isCaught(run: FinishedRun): boolean;
 }
 

@@ -126,7 +126,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
       `in ${formatInteger(highCostRuns)} of ${formatInteger(runs)} runs, against ${
         formatInteger(Math.round(expected))
       } in ` +
-      `the baseline, this was above ${threshold}: ${plan.costs[kind] ?? kind}`;
+      `the baseline, this was above ${threshold}: ${plan.costDescriptions[kind] ?? kind}`;
     const replayCommand = formatReplayCommand(plan, seed, plan.settings, tally.runs);
     const { traceHash } = tally;
     tally.violationCounts.set(property, 1);
@@ -228,8 +228,8 @@ export class CampaignPrinter<Run extends FinishedRun> {
    * some of them unreachable.
    */
   #findUncovered(tally: SimulationTally<Run>): string[] | undefined {
-    const { isDefault, bug } = this.#plan;
-    if (!isDefault || bug !== null || tally.runs < FULL_COVERAGE_RUNS) return undefined;
+    const { isDefaultSwarm, bug } = this.#plan;
+    if (!isDefaultSwarm || bug !== null || tally.runs < FULL_COVERAGE_RUNS) return undefined;
     return findCoverageGaps(this.#plan, tally);
   }
 

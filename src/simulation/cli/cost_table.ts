@@ -26,7 +26,7 @@ interface ReferenceCosts {
 export function printCosts(
   { costs: tally, runs }: SimulationTally,
   { earlier, baseline }: ReferenceCosts,
-  { costs }: { readonly costs: Readonly<Record<string, string>> },
+  { costDescriptions }: { readonly costDescriptions: Readonly<Record<string, string>> },
   terminal: Terminal,
 ): void {
   const { stats } = tally;
@@ -40,7 +40,7 @@ export function printCosts(
     ...(reference === null ? [] : [earlier === null ? "baseline" : "before", "p95", ""]),
     "costs of a run",
   ];
-  const rows: CostRow[] = groupCosts(Object.keys(stats), costs).map((describedCost) => {
+  const rows: CostRow[] = groupCosts(Object.keys(stats), costDescriptions).map((describedCost) => {
     const { median, p95 } = stats[describedCost.kind]!;
     const { before, change } = comparisons.find(({ kind }) => kind === describedCost.kind) ?? {};
     const beforeCells = before === undefined ? ["", ""] : [before.median, before.p95].map(String);

@@ -33,13 +33,21 @@ function parseVersion(text: string): string {
  * a planted bug continues until the bug is caught.
  */
 export function formatReplayCommand<Run extends FinishedRun>(
-  plan: Pick<CampaignPlan<Run>, "protocol" | "mode" | "order" | "bug" | "settings" | "file">,
+  plan: Pick<
+    CampaignPlan<Run>,
+    "protocol" | "campaignFlag" | "order" | "bug" | "settings" | "file"
+  >,
   seed: number,
   settings = plan.settings,
   runs = plan.bug === null ? null : 1,
 ): string {
-  const { protocol, mode, order, bug, file } = plan;
-  const prefix = ["mpcomm", "simulate", protocol, ...(mode === undefined ? [] : [mode])];
+  const { protocol, campaignFlag, order, bug, file } = plan;
+  const prefix = [
+    "mpcomm",
+    "simulate",
+    protocol,
+    ...(campaignFlag === undefined ? [] : [campaignFlag]),
+  ];
   if (file !== undefined) return commandLine([...prefix, "--replay", file]);
   return commandLine([
     ...prefix,

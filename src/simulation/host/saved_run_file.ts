@@ -18,7 +18,7 @@ import {
 } from "../../codec/validation.ts";
 import type { DirectedLink } from "../../net/emulation/topology.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
-import { describeFileError, overwrite, readTextFile } from "../../os/files.ts";
+import { describeFileError, overwriteWithRollback, readTextFile } from "../../os/files.ts";
 
 const FORMAT_VERSION = 1;
 
@@ -162,7 +162,7 @@ async function replaceFile(path: string, text: string): Promise<void> {
   } catch (error) {
     // A file can be writable even if its folder isn't.
     if (!(error instanceof Deno.errors.PermissionDenied)) throw error;
-    await overwrite(path, () => Deno.writeTextFile(path, text));
+    await overwriteWithRollback(path, () => Deno.writeTextFile(path, text));
   }
 }
 

@@ -114,7 +114,7 @@ export function printTables(run: CheckedRun, terminal: Terminal): void {
   ]);
   const blocks = [
     rows.length > 0 && formatTable(header, rows, { ...style, alignRight: [1, 2, 3, 4, 5, 6, 7] }),
-    describeSummary(summary, run.record.hitAnswerLimit).join("\n"),
+    describeSummary(summary, run.record.hitReplyLimit).join("\n"),
     formatTable(["property", "verdict"], verdicts, style),
   ];
   terminal.print(`\n${blocks.filter(Boolean).join("\n\n")}\n`);

@@ -43,7 +43,7 @@ export async function buildTestReport(
       ...run,
       stderrExcerpt: stderrLines(run),
       summary,
-      statsText: describeSummary(summary, record.hitAnswerLimit),
+      statsText: describeSummary(summary, record.hitReplyLimit),
     }),
   };
 }

@@ -180,7 +180,7 @@ export function buildRunSettings(test: SeededTest, topology: Topology | null): T
     ...size,
     plan: pickPlan(test),
     timeoutMs: claims.timeoutMs,
-    awaitsAllAnswers: claims.availability > 0,
+    awaitsAllReplies: claims.availability > 0,
     linkOf(from, to) {
       const spec = linkSpec(from, to);
       const linkModel = new LinkModel(spec, new Random([seed, Stream.links, from, to]));

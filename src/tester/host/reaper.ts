@@ -109,7 +109,7 @@ export class Reaper implements AsyncDisposable {
   }
 
   /** Asynchronously updates the process trees. */
-  list(): void {
+  requestUpdate(): void {
     if (!this.#isListing) this.#shell.stdin.write("list\n");
     this.#isListing = true;
   }

@@ -121,7 +121,7 @@ class TestRunHost {
     const onAbort = () => this.#finished.resolve();
     const inspectionTimer = setInterval(() => {
       this.#clock.now(); // Otherwise the clock would treat an idle run as a stall.
-      this.#reaper.list();
+      this.#reaper.requestUpdate();
     }, INSPECTION_INTERVAL_MS);
     stop.addEventListener("abort", onAbort);
     let record: RunRecord | null = null;

@@ -48,7 +48,7 @@ const MAX_EXCERPT_LINES = 14;
 interface StderrBuffer {
   readonly decoder: TextDecoder;
   readonly lines: LineSplitter;
-  bytes: number;
+  byteCount: number;
   tail: Uint8Array;
 }
 
@@ -73,12 +73,17 @@ export class Transcript {
 
   addStderr(node: number, bytes: Buffer, at: Millis): void {
     const stderr = this.#stderrByNode.getOrInsertComputed(node, () => (
-      { decoder: new TextDecoder(), lines: new LineSplitter(), bytes: 0, tail: new Uint8Array() }
+      {
+        decoder: new TextDecoder(),
+        lines: new LineSplitter(),
+        byteCount: 0,
+        tail: new Uint8Array(),
+      }
     ));
     stderr.tail = appendTail(stderr.tail, bytes);
     this.#scanForException(node, bytes);
     if (this.observe === null) return;
-    const hasRoom = (stderr.bytes += bytes.length) <= MAX_STDERR_BYTES &&
+    const hasRoom = (stderr.byteCount += bytes.length) <= MAX_STDERR_BYTES &&
       stderr.lines.lines < MAX_STDERR_LINES;
     this.#isComplete &&= hasRoom;
     if (!hasRoom && this.#listener === null) return;

@@ -12,7 +12,7 @@ import type { RequestBody, Workload } from "./workloads/workload.ts";
 export type Diagnostic = Pick<NodeError, "sentence" | "advice">;
 
 /** Returns the outcome that a well-formed reply implies. */
-export function classifyAnswer(
+export function classifyReply(
   request: RequestBody,
   reply: Body,
   workload: Workload,
@@ -27,7 +27,7 @@ export function classifyAnswer(
  *
  * @param mayFail Whether an error is an acceptable reply.
  */
-export function validateAnswer(
+export function validateReply(
   request: RequestBody,
   reply: Body,
   workload: Workload,

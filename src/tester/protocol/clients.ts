@@ -9,7 +9,7 @@
 import { DueQueue } from "../../base/due_queue.ts";
 import { briefJson } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
-import { classifyAnswer, type Diagnostic, validateAnswer } from "./answers.ts";
+import { classifyReply, type Diagnostic, validateReply } from "./answers.ts";
 import type { Body } from "./messages.ts";
 import type { Delivery, Request } from "./run_record.ts";
 import type {
@@ -148,7 +148,7 @@ export class Clients {
    * @returns The request if this is its first reply, a diagnostic if the reply is malformed, or
    * null if the message matches no pending request.
    */
-  handleAnswer(name: string, reply: Body, now: Millis): Request | Diagnostic | null {
+  handleReply(name: string, reply: Body, now: Millis): Request | Diagnostic | null {
     const client = this.#byName.get(name);
     if (client === undefined) return null;
     const id = reply.in_reply_to as number;
@@ -156,11 +156,11 @@ export class Clients {
     if (pending === undefined) return checkUnmatchedReply(client, reply);
     const { request, purpose } = pending;
     const { workload } = this.#context;
-    const diagnostic = validateAnswer(request.body, reply, workload, purpose !== "set-up");
+    const diagnostic = validateReply(request.body, reply, workload, purpose !== "set-up");
     if (diagnostic !== null) return diagnostic;
     client.pending.delete(id);
     this.#repliedTypes.add(request.body.type);
-    request.outcome = classifyAnswer(request.body, reply, workload);
+    request.outcome = classifyReply(request.body, reply, workload);
     request.answer = reply;
     request.answeredAt = now;
     if (client.lastId === id) {

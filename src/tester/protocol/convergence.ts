@@ -22,7 +22,7 @@ export interface ConvergenceOptions {
   /** Whether the network is idle, with no messages in flight. */
   isQuiet(): boolean;
   startRound(): void;
-  hasAnswers(): boolean;
+  isRoundComplete(): boolean;
   interimVerdict(): InterimVerdict;
 }
 
@@ -59,14 +59,14 @@ export class ConvergencePoller {
 
   /** Runs the work that is due. Returns whether the test run is over. */
   tick(now: Millis): boolean {
-    const { endsAt, delayMs, isQuiet, startRound, hasAnswers, interimVerdict } = this.#options;
+    const { endsAt, delayMs, isQuiet, startRound, isRoundComplete, interimVerdict } = this.#options;
     if (now >= this.#nextRoundAt || this.#isFirstRound && isQuiet()) {
       this.#isFirstRound = false;
       this.#nextRoundAt = Infinity;
       this.#isLastRound = now >= endsAt;
       startRound();
     }
-    if (this.#nextRoundAt < Infinity || !hasAnswers()) return false;
+    if (this.#nextRoundAt < Infinity || !isRoundComplete()) return false;
     const verdict = interimVerdict();
     const isDefinite = verdict !== "unsettled";
     if (this.#isLastRound || isDefinite && verdict === this.#lastVerdict) return true;

@@ -92,7 +92,7 @@ export class Network {
     return this.#inFlightChars > MAX_IN_FLIGHT_CHARS;
   }
 
-  cut(cut: PlannedPartition): void {
+  startPartition(cut: PlannedPartition): void {
     this.#partitionEnds.set(cut, Infinity);
   }
 

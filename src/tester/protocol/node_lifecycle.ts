@@ -116,7 +116,7 @@ export class NodeLifecycle {
   }
 
   /** Handles the reply to a request of this type. Only replies to set-up requests matter here. */
-  handleAnswer(node: number, type: string): void {
+  handleReply(node: number, type: string): void {
     if (this.#awaitedTypes.get(node) !== type) return;
     const { setUp, router, now, hostNow } = this.#context;
     this.#awaitedTypes.delete(node);

@@ -112,6 +112,6 @@ export interface RunRecord {
   /** How many requests weren't sent because all clients of their node were busy. */
   readonly skipped: number;
   /** Whether the clients stopped early because the stored replies reached their size limit. */
-  readonly hitAnswerLimit: boolean;
+  readonly hitReplyLimit: boolean;
   readonly nodeError: NodeError | null;
 }

@@ -26,7 +26,7 @@ export function createServices(random: Random): Readonly<Record<ServiceName, Ser
 
 /** The result of a request: a reply, and the key's new value if it was written. */
 interface Effect {
-  readonly answer: Body;
+  readonly reply: Body;
   readonly newValue?: unknown;
 }
 
@@ -35,9 +35,9 @@ function apply(request: Body, value: unknown): Effect {
   const keyNotFound = () => failure(ErrorCode.keyDoesNotExist, "key does not exist");
   switch (request.type) {
     case "read":
-      return value === undefined ? keyNotFound() : { answer: { type: "read_ok", value } };
+      return value === undefined ? keyNotFound() : { reply: { type: "read_ok", value } };
     case "write":
-      return { answer: { type: "write_ok" }, newValue: request.value ?? null };
+      return { reply: { type: "write_ok" }, newValue: request.value ?? null };
     case "cas":
       if (value === undefined) {
         if (request.create_if_not_exists !== true) return keyNotFound();
@@ -45,14 +45,14 @@ function apply(request: Body, value: unknown): Effect {
         const text = `current value ${briefJson(value)} is not ${briefJson(request.from ?? null)}`;
         return failure(ErrorCode.preconditionFailed, text);
       }
-      return { answer: { type: "cas_ok" }, newValue: request.to ?? null };
+      return { reply: { type: "cas_ok" }, newValue: request.to ?? null };
     default:
       return unsupported(request, "read, write and cas");
   }
 }
 
 function failure(code: number, text: string): Effect {
-  return { answer: { type: "error", code, text } };
+  return { reply: { type: "error", code, text } };
 }
 
 function unsupported({ type }: Body, supportedTypes: string): Effect {
@@ -67,9 +67,9 @@ function createLinearizableStore(): Service {
   const values = new Map<string, unknown>();
   return (request) => {
     const key = canonicalJson(request.key);
-    const { answer, newValue } = apply(request, values.get(key));
+    const { reply, newValue } = apply(request, values.get(key));
     if (newValue !== undefined) values.set(key, newValue);
-    return answer;
+    return reply;
   };
 }
 
@@ -97,16 +97,16 @@ function createSequentialStore(random: Random): Service {
       pastValue !== undefined && canonicalJson(value) === canonicalJson(pastValue);
     if (pastEffect.newValue === undefined || equalsPastValue(pastEffect.newValue)) {
       writesSeen.set(from, writeCount - lagWrites);
-      return pastEffect.answer;
+      return pastEffect.reply;
     }
-    const { answer, newValue } = apply(request, values.get(key));
+    const { reply, newValue } = apply(request, values.get(key));
     if (newValue !== undefined) {
       if (undoLog.push({ key, oldValue: values.get(key) }) > MAX_STALE_WRITES) undoLog.shift();
       values.set(key, newValue);
       writeCount++;
     }
     writesSeen.set(from, writeCount);
-    return answer;
+    return reply;
   };
 }
 
@@ -129,9 +129,9 @@ function createLastWriteWinsStore(random: Random): Service {
       receiver.set(key, gossiped);
     }
     const replica = randomReplica();
-    const { answer, newValue } = apply(request, replica.get(key)?.value);
+    const { reply, newValue } = apply(request, replica.get(key)?.value);
     if (newValue !== undefined) replica.set(key, { value: newValue, time: ++time });
-    return answer;
+    return reply;
   };
 }
 
@@ -140,5 +140,5 @@ function createTimestampOracle(): Service {
   return (request) =>
     request.type === "ts"
       ? { type: "ts_ok", ts: nextTimestamp++ }
-      : unsupported(request, "ts").answer;
+      : unsupported(request, "ts").reply;
 }

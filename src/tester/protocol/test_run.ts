@@ -49,7 +49,7 @@ export interface TestRunSettings extends WorkloadSettings {
    * Whether requests without a reply count against the program. If so, the run waits for all
    * replies.
    */
-  readonly awaitsAllAnswers: boolean;
+  readonly awaitsAllReplies: boolean;
   /** The longest delay of a link. */
   readonly delayMs: Millis;
   /** Returns the link between two endpoints. The nodes are numbered first, then the services. */
@@ -186,7 +186,7 @@ export class TestRun {
       traffic: this.#router.network.traffic,
       healedAt: this.#healedAt,
       endedAt: this.#now,
-      hitAnswerLimit: this.#replyCharacters > MAX_REPLY_CHARS,
+      hitReplyLimit: this.#replyCharacters > MAX_REPLY_CHARS,
       nodeError: this.#nodeError,
     };
   }
@@ -261,11 +261,11 @@ export class TestRun {
     if (isDelivery && this.#settings.workload === "multicast") {
       return this.#handleDelivery(node, message);
     }
-    const result = this.#clients.handleAnswer(dest, body, this.#now);
+    const result = this.#clients.handleReply(dest, body, this.#now);
     if (result === null) return this.#countUnsolicited(node, message);
     if ("advice" in result) return this.#fail(node, "output", result);
     this.#replyCharacters += line.length;
-    this.#nodes.handleAnswer(result.node, result.body.type);
+    this.#nodes.handleReply(result.node, result.body.type);
   }
 
   #handleDelivery(node: number, message: Message): void {
@@ -307,7 +307,7 @@ export class TestRun {
     for (const { process, atMs } of crashes) schedule.push(atMs, () => nodes.crash(process));
     for (const { process, atMs } of restarts) schedule.push(atMs, () => nodes.start(process));
     for (const cut of cuts) {
-      schedule.push(cut.fromMs, () => network.cut(cut));
+      schedule.push(cut.fromMs, () => network.startPartition(cut));
       schedule.push(cut.untilMs, () => network.heal(cut, this.#hostNow));
     }
     schedule.push(timeMs, () => this.#endLoad());
@@ -343,11 +343,11 @@ export class TestRun {
   #drain(): void {
     // The faults aren't over until every restarted node is up.
     if (!this.#nodes.areReady) return this.#resetDrainDeadline();
-    const { awaitsAllAnswers, plan, timeoutMs } = this.#settings;
+    const { awaitsAllReplies, plan, timeoutMs } = this.#settings;
     const isPastDeadline = this.#now >= this.#drainEndsAt;
     if (!isPastDeadline && !this.#clients.areIdle) return;
     const { ignoredRequest, hasOutstanding } = this.#clients;
-    if (!isPastDeadline && (ignoredRequest !== null || awaitsAllAnswers && hasOutstanding)) return;
+    if (!isPastDeadline && (ignoredRequest !== null || awaitsAllReplies && hasOutstanding)) return;
     this.#drainEndsAt = Infinity;
     // If messages were lost, a correct program may still be waiting for them.
     const { messages, lost, cut } = this.#router.network.traffic;
@@ -376,7 +376,7 @@ export class TestRun {
           this.#clients.addFinal(node, finalOperation, timeoutMs, this.#now)
         ),
       isQuiet: () => this.#router.network.deadline === Infinity,
-      hasAnswers: () => this.#clients.areIdle,
+      isRoundComplete: () => this.#clients.areIdle,
       interimVerdict: () => interimVerdict(this.record),
     }, this.#now);
   }

@@ -247,7 +247,7 @@ function checkServed({ events, settledAt, endAt }: RingHistory): RingViolation |
  */
 interface Waiter {
   readonly asked: LockRequested;
-  readonly arrivals: number[];
+  readonly arrivalCounts: number[];
 }
 
 /**
@@ -278,7 +278,10 @@ class RotationChecker {
   check(event: RingEvent): Finding | null {
     switch (event.event) {
       case "asked":
-        this.#waiters.set(event.request, { asked: event, arrivals: this.#zeroArrivalCounts() });
+        this.#waiters.set(event.request, {
+          asked: event,
+          arrivalCounts: this.#zeroArrivalCounts(),
+        });
         return null;
       case "withdrawn":
         this.#waiters.delete(event.request);
@@ -294,8 +297,8 @@ class RotationChecker {
   }
 
   #checkArrival(node: ProcessId, at: number): Finding | null {
-    for (const { asked, arrivals } of this.#waiters.values()) {
-      if (++arrivals[node]! < 2) continue;
+    for (const { asked, arrivalCounts } of this.#waiters.values()) {
+      if (++arrivalCounts[node]! < 2) continue;
       const witness =
         `the token arrived at node ${node} a second time at ${formatTime(at)}, while node ` +
         `${asked.node} had been waiting for it since ${formatTime(asked.at)}`;

@@ -12,7 +12,7 @@ import { RING_COVERAGE_POINTS } from "../protocol/coverage.ts";
 import { ringReport } from "../report/ring_report.ts";
 import { RING_BUGS } from "../simulator/ring_bugs.ts";
 import { RING_COSTS } from "../simulator/ring_costs.ts";
-import { noRingFaultCounts } from "../simulator/ring_faults.ts";
+import { zeroRingFaultCounts } from "../simulator/ring_faults.ts";
 import { RingSimulation, type RingSimulationResult } from "../simulator/ring_simulation.ts";
 import type { RingSimulationOptions } from "../simulator/ring_simulation_options.ts";
 import { RECOVERY_LEASES } from "../simulator/ring_simulation_options.ts";
@@ -39,7 +39,7 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
     subject: "token rings",
     bug,
     isSwarm,
-    isDefault: isDefaultSwarm,
+    isDefaultSwarm,
     settings: [...(isSwarm ? ["--swarm"] : []), ...RING_KNOBS.toArgs(options)],
     commandLine: {
       knobs: RING_KNOBS,
@@ -49,7 +49,7 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
         planRingCampaign({ ...options, swarm: false, ...RING_KNOBS.unsetAll(), ...knobValues }),
     },
     coveragePoints: Object.values(RING_COVERAGE_POINTS),
-    costs: RING_COSTS,
+    costDescriptions: RING_COSTS,
     source: { module: import.meta.url, data: options },
     getRunOptions(seed) {
       const base = isSwarm ? drawRingRun(seed) : defaultRingRun(seed);
@@ -63,7 +63,7 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
     simulate: (run) => new RingSimulation(run),
     check: (_, result) => ({ violations: findRingViolations(result), optionalViolations: [] }),
     writeArtifacts: (keptRuns, terminal) => reportCampaign(keptRuns, RING_REPORTER, terminal),
-    zeroCounts: noRingFaultCounts(),
+    zeroCounts: zeroRingFaultCounts(),
     listCountRows: (counts) => [
       ["grants of the lock", counts.grants],
       ["  ended by a lost lease", counts.leasesLost],

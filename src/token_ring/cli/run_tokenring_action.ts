@@ -40,7 +40,7 @@ export async function runTokenringAction(
   const interruption = Promise.withResolvers<number>();
   let waitReasonSuffix = "";
   const timer = new AwakeTimer(timeout ?? Infinity, () => {
-    output.refuse(command, `timed out while waiting for the lock${waitReasonSuffix}`);
+    output.reject(command, `timed out while waiting for the lock${waitReasonSuffix}`);
     interruption.resolve(EXIT_TIMEOUT);
   });
   void signals.untilStopped().then(() => interruption.resolve(signals.exitCode(1)));
@@ -49,7 +49,7 @@ export async function runTokenringAction(
       const summary = `${escapeControls(holder)} has the lock (fence ${fence})`;
       waitReasonSuffix = `: ${summary}`;
       if (!options.try) return terminal.progress(`Waiting for the lock${waitReasonSuffix}`);
-      output.refuse(command, summary);
+      output.reject(command, summary);
       interruption.resolve(EXIT_BUSY);
     },
     quorum(hasQuorum, reachableCount, machineCount, waitReason) {
@@ -59,7 +59,7 @@ export async function runTokenringAction(
     },
   }).then(({ isDone, summary, fence }) => {
     terminal.progress("");
-    if (!isDone) output.refuse(command, summary);
+    if (!isDone) output.reject(command, summary);
     else if (fence === null) output.ok(command, summary);
     else output.locked(fence);
     return isDone ? 0 : 1;

@@ -95,7 +95,7 @@ export class TokenringSession implements LockListener, CommandHandler {
     const previousState = this.state;
     const outcome = this.#lookUpTransition(command, previousState);
     if ("refused" in outcome) {
-      return this.output.refuse(command, this.#explainRefusal(command, outcome.refused));
+      return this.output.reject(command, this.#explainRefusal(command, outcome.refused));
     }
     this.#state = outcome.leadsTo;
     const summary = successMessage(command, previousState);

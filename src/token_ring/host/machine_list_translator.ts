@@ -55,7 +55,7 @@ export class MachineListTranslator {
       isUsed,
       ids: ownLines.map(computeMachineId),
       deadIds: deadLines.map(computeMachineId),
-      successors: replacementIds,
+      replacements: replacementIds,
     };
   }
 

@@ -12,7 +12,7 @@ import { replaceDurably } from "../../os/durable_file.ts";
 import { describeFileError, readBoundedFile } from "../../os/files.ts";
 import { withNewFolder } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
-import { unlessTransient } from "../../os/transient_error.ts";
+import { fallbackUnlessTransient } from "../../os/transient_error.ts";
 import { MAX_PREVIOUS_LISTS, type Vote } from "../protocol/messages.ts";
 import { lineName } from "./ring_machines.ts";
 import {
@@ -401,7 +401,7 @@ async function readSiblingFiles(path: string): Promise<[string, VoteFileContents
     for (const { name } of Deno.readDirSync(folder)) {
       if (name.startsWith(".") || !name.endsWith(".json") || name === basename(path)) continue;
       const siblingPath = join(folder, name);
-      const contents = await readVoteFile(siblingPath).catch(unlessTransient(null));
+      const contents = await readVoteFile(siblingPath).catch(fallbackUnlessTransient(null));
       if (contents !== null) siblings.push([siblingPath, contents]);
     }
   } catch (error) {

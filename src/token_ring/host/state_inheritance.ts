@@ -4,7 +4,7 @@
  */
 
 import { renumberedVote } from "../protocol/acceptor.ts";
-import { afterListChange } from "../protocol/list_change.ts";
+import { computeStateAfterListChange } from "../protocol/list_change.ts";
 import { type ListState, MAX_EPOCH, MAX_PREVIOUS_LISTS, type Vote } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
 import { computeRingId, lineAddress, lineName, toMachineLines } from "./ring_machines.ts";
@@ -143,7 +143,7 @@ export function listsAfterSwitch(
 ): { readonly reported: ListState<readonly string[]>; readonly stored: StoredLists } {
   const { lists } = file;
   const isNewList = (other: readonly string[]) => other.join("\n") === list.join("\n");
-  const reported = afterListChange({ ...lists, vote: file }, lists.current, isNewList);
+  const reported = computeStateAfterListChange({ ...lists, vote: file }, lists.current, isNewList);
   const previous = [...lists.previous.filter((other) => !isNewList(other)), list];
   return { reported, stored: { ...lists, previous } };
 }
@@ -181,7 +181,7 @@ function listsAfterChange(file: VoteFileContents, owner: VoteFileOwner): StoredL
   }
   if (machines === owner.ring) return lists;
   const isNewList = (list: readonly string[]) => list.join("\n") === initial.current.join("\n");
-  const state = afterListChange({ ...lists, vote: file }, lists.current, isNewList);
+  const state = computeStateAfterListChange({ ...lists, vote: file }, lists.current, isNewList);
   return { ...lists, ...state, earlier: [machines ?? file.ring, ...lists.earlier] };
 }
 

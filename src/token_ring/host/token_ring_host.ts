@@ -232,8 +232,8 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
         const isOtherRingOlder = ageMs !== undefined && ageMs + AGE_TOLERANCE_MS > this.#ageMs;
         this.#applyInput(() => {
           if (isOtherRingOlder) {
-            this.#ring.sawOlderRing(remoteList.sender, remoteList.list, this.#now());
-          } else this.#ring.sawOtherList(remoteList.sender, remoteList.list, this.#now());
+            this.#ring.onOlderRing(remoteList.sender, remoteList.list, this.#now());
+          } else this.#ring.onOtherList(remoteList.sender, remoteList.list, this.#now());
         });
       },
     });
@@ -334,7 +334,7 @@ export class TokenRingHost implements TokenRingOutbox, LockProvider {
       malformed: this.malformed,
       isTemporary: this.#options.isTemporary ?? false,
       ...(waitsFor && { waitsFor }),
-      refused: this.#options.authenticator?.refused,
+      refused: this.#options.authenticator?.refusalCounts,
     };
   }
 

@@ -119,7 +119,7 @@ export class Election {
     options: {
       readonly self: ProcessId;
       readonly votesNeeded: number;
-      readonly times: RingTiming;
+      readonly timing: RingTiming;
       readonly hasPreVote: boolean;
     },
     acceptor: Acceptor,
@@ -129,7 +129,7 @@ export class Election {
     this.#self = options.self;
     this.#votesNeeded = options.votesNeeded;
     this.#isPreVoteEnabled = options.hasPreVote;
-    this.#timing = options.times;
+    this.#timing = options.timing;
     this.#acceptor = acceptor;
     this.#random = random;
     this.#timerResetAt = now;

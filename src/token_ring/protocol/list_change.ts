@@ -67,7 +67,7 @@ export interface StoppedMachine extends Pick<ListReport, "ids" | "previous" | "f
 }
 
 /** Returns the state to store when a node that had `oldList` is started with a new list. */
-export function afterListChange<List>(
+export function computeStateAfterListChange<List>(
   oldState: ListState<List> & { readonly vote: Vote },
   oldList: List,
   isNewList: (list: List) => boolean,
@@ -137,7 +137,7 @@ export class ListChange {
   }
 
   /** Why the node must neither vote nor support a token; null if it may. */
-  get wait(): ListWait | null {
+  get waitReason(): ListWait | null {
     return this.#waitReason;
   }
 
@@ -160,7 +160,7 @@ export class ListChange {
    * Records that the node has seen a token, which establishes the list. Only call this if the node
    * has no previous lists.
    */
-  establish(): void {
+  markEstablished(): void {
     if (this.#isEstablished) return;
     this.#isEstablished = true;
     this.#waitReason = null;
@@ -189,7 +189,7 @@ export class ListChange {
    * Whether seeing a token of the current list ends the wait. A token doesn't prove that a previous
    * list is out of use.
    */
-  get endsOnToken(): boolean {
+  get endsWaitOnToken(): boolean {
     return this.#state.previous.length === 0 && !this.#isYielding;
   }
 
@@ -238,7 +238,7 @@ export class ListChange {
   }
 
   /** Records that `sender` uses another list. */
-  sawOtherList(sender: MachineId, list: MachineList, now: Millis): void {
+  recordOtherList(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#isEstablished) return;
     this.#otherLists.set(sender, list);
     this.#updateWait(now);
@@ -254,7 +254,7 @@ export class ListChange {
       this.#isYielding = true;
       this.#isEstablished = false;
     }
-    this.sawOtherList(sender, list, now);
+    this.recordOtherList(sender, list, now);
   }
 
   /** Records a stopped machine of a previous list whose state file was switched to this list. */
@@ -313,7 +313,7 @@ export class ListChange {
   #findReplacedMachines(now: Millis): MachineId[] {
     const hasHeldForLease = (replacementId: MachineId) =>
       now >= (this.#firstReportAt.get(replacementId) ?? Infinity) + this.#options.leaseMs;
-    return [...this.#history.successors ?? []].filter(([, replacementId]) =>
+    return [...this.#history.replacements ?? []].filter(([, replacementId]) =>
       hasHeldForLease(replacementId)
     )
       .map(([id]) => id);

@@ -175,7 +175,7 @@ export class LockGrants {
   }
 
   /** Revokes the current grant if its lease has expired. */
-  expire(now: Millis): void {
+  revokeIfExpired(now: Millis): void {
     if (this.#grant === null || now < this.deadline) return;
     RING_COVERAGE_POINTS.leaseExpired.hit();
     const { request } = this.#grant;

@@ -20,7 +20,7 @@ import {
 interface MachineState {
   /** 0 until the first message from the machine. */
   incarnation: number;
-  next: ProcessId | null;
+  preferredSuccessor: ProcessId | null;
   /**
    * Whether the token last skipped this machine as unreachable, which moved the machine to a later
    * position in the view.
@@ -30,7 +30,7 @@ interface MachineState {
   /** The incarnation that has left the ring; 0 if none has. */
   leftIncarnation: number;
   /** When the machine's last token request (`want`) expires. */
-  wantExpiresAt: Millis;
+  tokenRequestExpiresAt: Millis;
 }
 
 /** The next member, and the view to send with the token. */
@@ -69,11 +69,11 @@ export class Membership {
     this.#timing = timing;
     this.#machines = Array.from({ length: options.size }, () => ({
       incarnation: 0,
-      next: null,
+      preferredSuccessor: null,
       wasSkipped: false,
       isJoining: false,
       leftIncarnation: 0,
-      wantExpiresAt: -Infinity,
+      tokenRequestExpiresAt: -Infinity,
     }));
   }
 
@@ -82,23 +82,23 @@ export class Membership {
   /** Records a machine's incarnation and preferred successor. */
   updateMachine(node: ProcessId, incarnation: number, next: ProcessId | null): void {
     const machine = this.#machines[node]!;
-    machine.next = next;
+    machine.preferredSuccessor = next;
     if (machine.incarnation === incarnation) return;
     if (machine.incarnation !== 0) RING_COVERAGE_POINTS.memberReplaced.hit();
     this.#reachability.reset(node);
     machine.incarnation = incarnation;
-    machine.wantExpiresAt = -Infinity;
+    machine.tokenRequestExpiresAt = -Infinity;
     this.#needsRevision = true;
   }
 
   /** Records that a machine has replied to this node. */
-  recordAnswer(node: ProcessId): void {
+  recordReply(node: ProcessId): void {
     const machine = this.#machines[node]!;
     machine.wasSkipped = false;
     if (machine.isJoining) this.#needsRevision = true;
   }
 
-  joinRequested(node: ProcessId): void {
+  recordJoinRequest(node: ProcessId): void {
     this.#machines[node]!.isJoining = true;
     this.#needsRevision = true;
   }
@@ -108,11 +108,11 @@ export class Membership {
     const machine = this.#machines[node]!;
     machine.leftIncarnation = incarnation;
     this.#needsRevision = true;
-    if (machine.incarnation === incarnation) machine.wantExpiresAt = -Infinity;
+    if (machine.incarnation === incarnation) machine.tokenRequestExpiresAt = -Infinity;
   }
 
-  recordWant(node: ProcessId, now: Millis): void {
-    this.#machines[node]!.wantExpiresAt = now + this.#timing.wantExpiryMs;
+  recordTokenRequest(node: ProcessId, now: Millis): void {
+    this.#machines[node]!.tokenRequestExpiresAt = now + this.#timing.wantExpiryMs;
   }
 
   // --- waiting nodes
@@ -121,7 +121,7 @@ export class Membership {
   hasWaiters(now: Millis): boolean {
     const { members } = this.#view;
     for (let i = 0; i < members.length; i++) {
-      if (this.#machines[members[i]!.node]!.wantExpiresAt > now) return true;
+      if (this.#machines[members[i]!.node]!.tokenRequestExpiresAt > now) return true;
     }
     return false;
   }
@@ -132,7 +132,7 @@ export class Membership {
     for (const { node } of members) {
       const isWaiting = node === this.#self
         ? isSelfWaiting
-        : this.#machines[node]!.wantExpiresAt > now;
+        : this.#machines[node]!.tokenRequestExpiresAt > now;
       if (isWaiting) waiting.push(node);
     }
     return waiting;
@@ -142,8 +142,8 @@ export class Membership {
    * Clears the token request of each node that the token is about to visit. A node repeats its
    * request if necessary.
    */
-  clearWants(nodes: readonly ProcessId[]): void {
-    for (const node of nodes) this.#machines[node]!.wantExpiresAt = -Infinity;
+  clearTokenRequests(nodes: readonly ProcessId[]): void {
+    for (const node of nodes) this.#machines[node]!.tokenRequestExpiresAt = -Infinity;
   }
 
   // --- views
@@ -229,7 +229,7 @@ export class Membership {
     let member = findSuccessor(view, this.#self)!;
     for (; member.node !== to.node; member = findSuccessor(view, member.node)!) {
       const machine = this.#machines[member.node]!;
-      machine.wasSkipped = !machine.wasSkipped && machine.wantExpiresAt > now;
+      machine.wasSkipped = !machine.wasSkipped && machine.tokenRequestExpiresAt > now;
       if (machine.wasSkipped) RING_COVERAGE_POINTS.unreachableSkipped.hit();
       else removedNodes.add(member.node);
     }
@@ -268,12 +268,13 @@ export class Membership {
   #findJoiners(since: Millis): RingMember[] {
     const members: RingMember[] = [];
     for (
-      const [node, { incarnation, next, isJoining, leftIncarnation }] of this.#machines.entries()
+      const [node, { incarnation, preferredSuccessor, isJoining, leftIncarnation }] of this
+        .#machines.entries()
     ) {
       if (
-        isJoining && this.#reachability.answeredAt(node) >= since && incarnation !== leftIncarnation
+        isJoining && this.#reachability.repliedAt(node) >= since && incarnation !== leftIncarnation
       ) {
-        members.push({ node, incarnation, next });
+        members.push({ node, incarnation, next: preferredSuccessor });
       }
     }
     return members;

@@ -101,7 +101,7 @@ export interface Want extends Omit<Hello, "type"> {
  * The token owner's heartbeat, which may also request a lease. Sent to all machines, including
  * those outside the view. The protocol specification calls it `renew`.
  */
-export interface Renew {
+export interface Heartbeat {
   readonly type: "renew";
   readonly epoch: number;
   readonly sequence: number;
@@ -124,7 +124,7 @@ export interface Renew {
  * The reply to a heartbeat. If `isLease` is set, the sender gives the requested promise. The
  * protocol specification calls it `support`.
  */
-export interface Support {
+export interface HeartbeatAck {
   readonly type: "support";
   readonly epoch: number;
   readonly incarnation: number;
@@ -206,8 +206,8 @@ export type RingMessage =
   | Want
   /** The sender is leaving the ring. */
   | { readonly type: "leave"; readonly incarnation: number }
-  | Renew
-  | Support
+  | Heartbeat
+  | HeartbeatAck
   | Propose
   | PromiseMessage
   | Refuse

@@ -12,7 +12,7 @@ import type { Acceptor } from "./acceptor.ts";
 import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import type { LockGrants } from "./lock_grants.ts";
 import type { Membership, NextHop } from "./membership.ts";
-import { GRANTS_PER_EPOCH, type Renew, type Support, type Token } from "./messages.ts";
+import { GRANTS_PER_EPOCH, type Heartbeat, type HeartbeatAck, type Token } from "./messages.ts";
 import { broadcast, type TokenRingOutbox } from "./outbox.ts";
 import type { QuorumChecker } from "./quorum.ts";
 import type { Reachability } from "./reachability.ts";
@@ -49,7 +49,7 @@ export class HeartbeatSchedule {
   }
 
   /** Makes a heartbeat due immediately, to announce a change. */
-  sendNow(now: Millis): void {
+  makeDue(now: Millis): void {
     this.#dueAt = now;
   }
 
@@ -145,7 +145,7 @@ export class TokenOwner {
     this.heartbeats.tokenArrived(now);
     this.#membership.adopt(token.view, token.epoch);
     for (const node of token.waiting) {
-      if (node !== this.#options.self) this.#membership.recordWant(node, now);
+      if (node !== this.#options.self) this.#membership.recordTokenRequest(node, now);
     }
     this.#grants.queue.scheduleAll();
     this.#outbox.tokenArrived(token);
@@ -185,7 +185,7 @@ export class TokenOwner {
     );
     const nextToken = { ...token, sequence: token.sequence + 1, view, waiting };
     if (to === null) return nextToken;
-    this.#membership.clearWants(waiting);
+    this.#membership.clearTokenRequests(waiting);
     this.#membership.adopt(view, token.epoch);
     const handover = new Handover(nextToken, to, this.#timing.handoverTimeoutMs, now);
     this.#location.recordHandover(handover);
@@ -200,11 +200,11 @@ export class TokenOwner {
   retransmit(handover: Handover, now: Millis): boolean {
     if (now >= handover.timeoutAt) {
       RING_COVERAGE_POINTS.tokenUnanswered.hit();
-      this.#location.release();
+      this.#location.dropToken();
       this.#reachability.markUnreachable(handover.to.node);
       return true;
     }
-    if (handover.takeResend(now)) this.#sendToken(handover);
+    if (handover.claimDueResend(now)) this.#sendToken(handover);
     return false;
   }
 
@@ -213,7 +213,7 @@ export class TokenOwner {
   }
 
   /** Handles the reply to a heartbeat, which may extend the lease. */
-  receiveSupport(from: ProcessId, { epoch, sentAt, isLease }: Support): void {
+  receiveHeartbeatAck(from: ProcessId, { epoch, sentAt, isLease }: HeartbeatAck): void {
     const { here } = this.#location;
     if (here === null) return;
     if (isLease && epoch === here.epoch) this.#grants.recordSupport(epoch, from, sentAt);
@@ -265,7 +265,7 @@ export class TokenOwner {
     const token = this.#token;
     const view = this.#membership.reviseView(token, isLeaving, now);
     if (view === token.view) return;
-    this.heartbeats.sendNow(now);
+    this.heartbeats.makeDue(now);
     this.#location.updateToken({ ...token, view });
   }
 
@@ -305,7 +305,7 @@ export class TokenOwner {
     this.#scheduleLeaseRequest(now);
   }
 
-  #createHeartbeat(requestsLease: boolean, now: Millis): Renew {
+  #createHeartbeat(requestsLease: boolean, now: Millis): Heartbeat {
     const { epoch, sequence, view } = this.#token;
     return {
       type: "renew",

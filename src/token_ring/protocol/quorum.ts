@@ -86,8 +86,8 @@ export class QuorumChecker {
     this.#startCheck(now);
   }
 
-  recordAnswer(node: ProcessId, now: Millis): void {
-    this.#reachability.recordAnswer(node, now);
+  recordReply(node: ProcessId, now: Millis): void {
+    this.#reachability.recordReply(node, now);
     this.#finishCheckIfMajorityReplied(now);
   }
 
@@ -121,7 +121,7 @@ export class QuorumChecker {
     const since = hasQuorum
       ? now - this.#timing.quorumCheckIntervalMs
       : this.#checkStartedAt ?? now;
-    this.#outbox.quorumChanged(hasQuorum, 1 + this.#reachability.countAnsweredSince(since));
+    this.#outbox.quorumChanged(hasQuorum, 1 + this.#reachability.countRepliedSince(since));
   }
 
   #startCheck(now: Millis): void {
@@ -146,7 +146,7 @@ export class QuorumChecker {
   #finishCheckIfMajorityReplied(now: Millis): void {
     if (
       this.#checkStartedAt === null ||
-      this.#reachability.countAnsweredSince(this.#checkStartedAt) < this.#repliesNeeded
+      this.#reachability.countRepliedSince(this.#checkStartedAt) < this.#repliesNeeded
     ) {
       return;
     }
@@ -156,6 +156,6 @@ export class QuorumChecker {
   }
 
   #repliedAt(node: ProcessId): Millis {
-    return this.#reachability.answeredAt(node);
+    return this.#reachability.repliedAt(node);
   }
 }

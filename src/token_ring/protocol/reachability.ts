@@ -12,7 +12,7 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 const MAX_UNANSWERED_REQUESTS = 5;
 
 interface PeerState {
-  answeredAt: Millis;
+  repliedAt: Millis;
   /**
    * The number of requests since the last reply, not counting any sent within `retryMs` of the last
    * counted request.
@@ -31,7 +31,7 @@ export class Reachability {
     this.#retryMs = retryMs;
     this.#peers = Array.from(
       { length: size },
-      () => ({ answeredAt: -Infinity, unansweredCount: 0, requestedAt: -Infinity }),
+      () => ({ repliedAt: -Infinity, unansweredCount: 0, requestedAt: -Infinity }),
     );
   }
 
@@ -42,9 +42,9 @@ export class Reachability {
     peer.requestedAt = now;
   }
 
-  recordAnswer(node: ProcessId, now: Millis): void {
+  recordReply(node: ProcessId, now: Millis): void {
     const peer = this.#peers[node]!;
-    peer.answeredAt = now;
+    peer.repliedAt = now;
     peer.unansweredCount = 0;
   }
 
@@ -58,8 +58,8 @@ export class Reachability {
     this.#peers[node]!.unansweredCount = MAX_UNANSWERED_REQUESTS;
   }
 
-  answeredAt(node: ProcessId): Millis {
-    return this.#peers[node]!.answeredAt;
+  repliedAt(node: ProcessId): Millis {
+    return this.#peers[node]!.repliedAt;
   }
 
   /** Returns when the next request may be sent to the machine. */
@@ -80,9 +80,9 @@ export class Reachability {
   }
 
   /** Returns how many machines have replied since the given time. */
-  countAnsweredSince(since: Millis): number {
+  countRepliedSince(since: Millis): number {
     let count = 0;
-    for (const { answeredAt } of this.#peers) if (answeredAt >= since) count++;
+    for (const { repliedAt } of this.#peers) if (repliedAt >= since) count++;
     return count;
   }
 }

@@ -16,7 +16,7 @@ export interface ListHistory extends ListState {
    * Maps machines of previous lists to the machines of the current list that took over their
    * addresses.
    */
-  readonly successors?: ReadonlyMap<MachineId, MachineId>;
+  readonly replacements?: ReadonlyMap<MachineId, MachineId>;
 }
 
 /** `leaseMs` and `idleHoldMs` must be the same on all nodes. */

@@ -30,7 +30,7 @@ export class Handover {
   }
 
   /** Returns whether a retransmission is due, and if so schedules the next one. */
-  takeResend(now: Millis): boolean {
+  claimDueResend(now: Millis): boolean {
     if (now < this.#resendAt) return false;
     this.#backoffMs = Math.min(2 * this.#backoffMs, RESEND_MAX_MS);
     this.#resendAt = now + this.#backoffMs;
@@ -149,14 +149,14 @@ export class TokenLocation {
   }
 
   /** Drops the token, whether it is here or in transit. */
-  release(): void {
+  dropToken(): void {
     this.#here = null;
     this.#handover = null;
   }
 
   /** Drops the token and forgets its owner. */
   markLost(): void {
-    this.release();
+    this.dropToken();
     this.#owner = null;
   }
 }

@@ -28,6 +28,8 @@ import { LockGrants } from "./lock_grants.ts";
 import { Membership, type NextHop } from "./membership.ts";
 import {
   createPreVote,
+  type Heartbeat,
+  type HeartbeatAck,
   type Hello,
   isPreVote,
   type MachineId,
@@ -35,9 +37,7 @@ import {
   PRE_VOTE_EPOCH,
   type Propose,
   type Refuse,
-  type Renew,
   type RingMessage,
-  type Support,
   type Token,
   type TokenMessage,
   type TokenVersion,
@@ -103,7 +103,7 @@ export class TokenRing {
     this.#lastMessageAt = now;
     this.#acceptor = new Acceptor(leaseMs, vote, isQuarantined, now, rules);
     this.#election = new Election(
-      { self, votesNeeded, times: timing, hasPreVote: rules.hasPreVote },
+      { self, votesNeeded, timing, hasPreVote: rules.hasPreVote },
       this.#acceptor,
       random,
       now,
@@ -141,7 +141,7 @@ export class TokenRing {
   /** When `tick` must be called next; Infinity if never. */
   get deadline(): Millis {
     if (this.#hasLeft) return Infinity;
-    if (this.#listChange.wait !== null) {
+    if (this.#listChange.waitReason !== null) {
       return Math.min(this.#listChange.deadline, this.#grants.deadline);
     }
     const { here, handover } = this.#location;
@@ -177,7 +177,7 @@ export class TokenRing {
 
   /** Why the node can't take part in the ring yet; null if it can. */
   get listWait(): ListWait | null {
-    return this.#listChange.wait;
+    return this.#listChange.waitReason;
   }
 
   /**
@@ -239,7 +239,7 @@ export class TokenRing {
     // `hello` would add it again.
     this.#broadcast({ type: "leave", incarnation: this.#options.incarnation });
     const isOutsideRing = !this.#membership.isMember && this.#location.epoch === null;
-    if (isOutsideRing || this.#listChange.wait !== null) this.#finishLeaving();
+    if (isOutsideRing || this.#listChange.waitReason !== null) this.#finishLeaving();
     this.#advance(now);
   }
 
@@ -263,7 +263,7 @@ export class TokenRing {
     if (this.#hasLeft) return;
     this.#lastMessageAt = now;
     const isFirstFromSender = this.#firstTokenDelay.recordMessage(from, now);
-    if (this.#listChange.wait !== null && !this.#isHandledWhileWaiting(message)) {
+    if (this.#listChange.waitReason !== null && !this.#isHandledWhileWaiting(message)) {
       if (message.type === "hello") this.#listChange.receiveHello(from);
       return;
     }
@@ -318,14 +318,14 @@ export class TokenRing {
   }
 
   /** Handles the discovery that `sender` uses another list, which overlaps this node's list. */
-  sawOtherList(sender: MachineId, list: MachineList, now: Millis): void {
+  onOtherList(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#hasLeft) return;
-    this.#listChange.sawOtherList(sender, list, now);
+    this.#listChange.recordOtherList(sender, list, now);
     this.#advance(now);
   }
 
   /** Like `onOtherList`, but the other ring has had a quorum for longer than this node's ring. */
-  sawOlderRing(sender: MachineId, list: MachineList, now: Millis): void {
+  onOlderRing(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#hasLeft || this.#isLeaving) return;
     this.#listChange.yieldTo(sender, list, now);
     this.#advance(now);
@@ -341,7 +341,7 @@ export class TokenRing {
   /** Returns whether this message is handled while the node waits for a list change. */
   #isHandledWhileWaiting({ type }: RingMessage): boolean {
     return type === "query" || type === "report" ||
-      (type === "renew" && this.#listChange.endsOnToken);
+      (type === "renew" && this.#listChange.endsWaitOnToken);
   }
 
   #receiveToken(from: ProcessId, { toIncarnation, token }: TokenMessage, now: Millis): void {
@@ -374,8 +374,8 @@ export class TokenRing {
   }
 
   #recordReply(from: ProcessId, now: Millis): void {
-    this.#membership.recordAnswer(from);
-    this.#quorum.recordAnswer(from, now);
+    this.#membership.recordReply(from);
+    this.#quorum.recordReply(from, now);
   }
 
   /** Probes a machine, unless it was probed very recently. */
@@ -405,12 +405,12 @@ export class TokenRing {
     } else {
       this.#receiveHello(from, message, now);
     }
-    this.#membership.recordWant(from, now);
+    this.#membership.recordTokenRequest(from, now);
   }
 
   #receiveHello(from: ProcessId, { incarnation, next }: Hello | Want, now: Millis): void {
     this.#membership.updateMachine(from, incarnation, next);
-    this.#membership.joinRequested(from);
+    this.#membership.recordJoinRequest(from);
     // Probe the sender, which may join the view soon and must not be removed for requests that went
     // unanswered while it was away.
     if (this.#quorum.isChecking || this.#reachability.isSuspected(from, now)) {
@@ -419,10 +419,10 @@ export class TokenRing {
     this.#owner.sendHeartbeatTo(from, now);
   }
 
-  #receiveHeartbeat(from: ProcessId, message: Renew, now: Millis): void {
+  #receiveHeartbeat(from: ProcessId, message: Heartbeat, now: Millis): void {
     const { epoch, incarnation, sentAt } = message;
     if (this.#acceptor.isSuperseded(epoch)) return this.#refuseSuperseded(from, epoch);
-    this.#listChange.establish();
+    this.#listChange.markEstablished();
     // An owner without a quorum must not keep the others from replacing its token. Older releases
     // keep sending heartbeats in that state.
     const isStalledOwner = !message.hasQuorum && message.fence === null &&
@@ -441,7 +441,7 @@ export class TokenRing {
     this.#outbox.send(from, { type: "refuse", epoch, highestEpoch, waitMs: 0 });
   }
 
-  #recordHeartbeat(from: ProcessId, message: Renew, now: Millis): void {
+  #recordHeartbeat(from: ProcessId, message: Heartbeat, now: Millis): void {
     const { epoch, view, fence } = message;
     this.#observeToken(message, now);
     const isNewView = this.#membership.adopt(view, epoch);
@@ -452,11 +452,11 @@ export class TokenRing {
     if (fence !== null && this.#grants.hasWaitingRequests) this.#outbox.busy(from, fence);
   }
 
-  #receiveHeartbeatAck(from: ProcessId, message: Support, now: Millis): void {
+  #receiveHeartbeatAck(from: ProcessId, message: HeartbeatAck, now: Millis): void {
     const { incarnation, sentAt } = message;
     if (incarnation !== this.#options.incarnation || sentAt > now || this.#isLeaving) return;
     this.#recordReply(from, now);
-    this.#owner.receiveSupport(from, message);
+    this.#owner.receiveHeartbeatAck(from, message);
   }
 
   #receivePropose(from: ProcessId, message: Propose, now: Millis): void {
@@ -526,9 +526,9 @@ export class TokenRing {
 
   #advance(now: Millis): void {
     if (this.#hasLeft) return;
-    if (this.#listChange.wait !== null && !this.#advanceListWait(now)) return;
+    if (this.#listChange.waitReason !== null && !this.#advanceListWait(now)) return;
     if (this.#isWaitingForList) this.#endListWait(now);
-    this.#grants.expire(now);
+    this.#grants.revokeIfExpired(now);
     this.#quorum.tick(now);
     this.#dropSupersededToken(now);
     if (this.#location.here !== null) this.#runOwner(now);
@@ -545,9 +545,9 @@ export class TokenRing {
     // Delay reporting the loss of quorum, because most changes finish within a lease or two.
     if (!this.#isWaitingForList) this.#reportNoQuorumAt = now + 2 * this.#options.leaseMs;
     this.#isWaitingForList = true;
-    this.#grants.expire(now);
+    this.#grants.revokeIfExpired(now);
     this.#listChange.tick(now);
-    if (this.#listChange.wait === null) return true;
+    if (this.#listChange.waitReason === null) return true;
     if (now >= this.#reportNoQuorumAt) this.#quorum.suspend(now);
     return false;
   }
@@ -564,7 +564,7 @@ export class TokenRing {
 
   /** Takes ownership of a token that was received or created here. */
   #takeToken(token: Token, now: Millis): void {
-    this.#listChange.establish();
+    this.#listChange.markEstablished();
     this.#firstTokenDelay.end();
     this.#announcements.stopWanting();
     this.#quorum.start(now);
@@ -638,7 +638,7 @@ export class TokenRing {
     const waiting = this.#membership.waitingAmong(voters, false, now);
     const view = { number: number + 1, members };
     this.#takeToken({ epoch, sequence: sequence + 1, grants: 0, view, waiting }, now);
-    this.#owner.heartbeats.sendNow(now);
+    this.#owner.heartbeats.makeDue(now);
     this.#runOwner(now);
   }
 
@@ -685,7 +685,7 @@ export class TokenRing {
   #finishLeaving(): void {
     if (this.#hasLeft) return;
     this.#hasLeft = true;
-    this.#location.release();
+    this.#location.dropToken();
     this.#outbox.left();
   }
 }

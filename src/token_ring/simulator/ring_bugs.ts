@@ -313,7 +313,7 @@ class BuggyRing extends TokenRing {
   }
 
   /** Makes the node believe that it has received this token. */
-  protected forge(token: Pick<Token, "epoch" | "sequence">, now: Millis): void {
+  protected forgeToken(token: Pick<Token, "epoch" | "sequence">, now: Millis): void {
     const { self, size, incarnation: toIncarnation, next } = this.options;
     const { view } = this.status;
     const members = view.members.length > 0
@@ -332,7 +332,7 @@ class BuggyRing extends TokenRing {
 class StartsWithoutElection extends BuggyRing {
   override start(now: Millis): void {
     const { epoch, sequence } = this.status;
-    this.forge({ epoch: Math.max(1, epoch), sequence: sequence + 1 }, now);
+    this.forgeToken({ epoch: Math.max(1, epoch), sequence: sequence + 1 }, now);
     super.start(now);
   }
 }
@@ -342,7 +342,7 @@ class UnlockForgesToken extends BuggyRing {
     const { epoch, sequence, owner } = this.status;
     super.unlock(request, now);
     if (owner !== this.options.self && epoch > 0) {
-      this.forge({ epoch, sequence: sequence + 1 }, now);
+      this.forgeToken({ epoch, sequence: sequence + 1 }, now);
     }
   }
 }

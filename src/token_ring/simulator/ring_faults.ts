@@ -142,7 +142,7 @@ export const NO_RING_FAULTS: RingFaults = faultDefaults(RING_FAULT_KNOBS);
  * Returns the initial counters of a run's faults and other events, all zero. The keys are part of
  * the JSON output.
  */
-export function noRingFaultCounts() {
+export function zeroRingFaultCounts() {
   return {
     ...zeroFaultCounts(),
     /** Crashes and pauses in the middle of handling an input. */
@@ -184,4 +184,4 @@ export function noRingFaultCounts() {
   };
 }
 
-export type RingFaultCounts = ReturnType<typeof noRingFaultCounts>;
+export type RingFaultCounts = ReturnType<typeof zeroRingFaultCounts>;

@@ -28,7 +28,7 @@ import type {
 import { checkableCrashes, faultFreePeriods, ringBounds, type TokenCrash } from "./ring_bounds.ts";
 import { ringCosts } from "./ring_costs.ts";
 import { RingFaultInjector } from "./ring_fault_injector.ts";
-import { noRingFaultCounts, type RingFaultCounts } from "./ring_faults.ts";
+import { type RingFaultCounts, zeroRingFaultCounts } from "./ring_faults.ts";
 import { RingListChanges } from "./ring_list_changes.ts";
 import { RingMinorityFault } from "./ring_minority_fault.ts";
 import type { RingSimulationOptions } from "./ring_simulation_options.ts";
@@ -80,7 +80,7 @@ export interface RingSimulationResult extends WorldResult {
 
 /** One simulated run. */
 export class RingSimulation extends WorldSimulation<RingSimulationOptions> implements RingWorld {
-  readonly counts = noRingFaultCounts();
+  readonly counts = zeroRingFaultCounts();
   /**
    * The machines of each machines file, in that file's order. The first file has them in numerical
    * order. Files from index `FULL_FILE_COUNT` on list only some machines.
@@ -164,12 +164,12 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   // --- used by the machines
 
   /** Returns a request ID that is unique in this run. */
-  newRequest(): number {
+  nextRequestId(): number {
     return ++this.#lastRequestId;
   }
 
   /** Adds an event to the history and to the trace hash. */
-  observe(untimedEvent: Untimed<RingEvent>): void {
+  record(untimedEvent: Untimed<RingEvent>): void {
     const event: RingEvent = { ...untimedEvent, at: this.time.nowMs };
     this.#events.push(event);
     this.time.addToTrace(EVENT_HASH_CODES[event.event] * 4096 + event.node);

@@ -38,8 +38,8 @@ export interface RingWorld {
   readonly maxListFetchMs: Millis;
   onProcessStart(node: ProcessId): void;
   reportDefect(description: string): void;
-  newRequest(): number;
-  observe(observation: Untimed<RingEvent>): void;
+  nextRequestId(): number;
+  record(observation: Untimed<RingEvent>): void;
   transmit(from: ProcessId, to: ProcessId, packet: RingPacket): void;
   isRejected(from: ProcessId, to: ProcessId): boolean;
   start(self: ProcessId): void;

@@ -79,7 +79,7 @@ export class SimulatedLockUser {
   }
 
   /** Called when the process has crashed. The guard then stops the command. */
-  crashed(): void {
+  onCrash(): void {
     this.#actionId++;
     this.#withdraw();
     if (this.#hold === null) return;
@@ -94,7 +94,7 @@ export class SimulatedLockUser {
   }
 
   /** Takes the lock, unless the grant arrives after its lease has expired. */
-  granted(request: LockRequestId, fence: number, leaseUntil: Millis): void {
+  onGranted(request: LockRequestId, fence: number, leaseUntil: Millis): void {
     const { counts } = this.#world;
     if (this.#node.clock.now >= leaseUntil) {
       counts.late++;
@@ -104,7 +104,7 @@ export class SimulatedLockUser {
     }
     counts.grants++;
     this.#pendingRequest = null;
-    this.#world.observe({ event: "granted", node: this.#node.self, request, fence });
+    this.#world.record({ event: "granted", node: this.#node.self, request, fence });
     const hold = { request, leaseUntil };
     this.#hold = hold;
     this.#enforceLease(hold);
@@ -127,17 +127,17 @@ export class SimulatedLockUser {
   }
 
   /** Passes a lease extension to the guard. */
-  extended(request: LockRequestId, leaseUntil: Millis): void {
+  onExtended(request: LockRequestId, leaseUntil: Millis): void {
     if (this.#hold?.request === request) this.#hold.leaseUntil = leaseUntil;
   }
 
   /** Called after the machine has slept. The guard also detects the sleep, by comparing clocks. */
-  slept(missedMs: Millis): void {
+  onWake(missedMs: Millis): void {
     if (this.#hold !== null) this.#hold.leaseUntil -= missedMs;
   }
 
   /** Called when the lease has expired. The lock doesn't need to be released then. */
-  lost(request: LockRequestId): void {
+  onLockLost(request: LockRequestId): void {
     if (!this.ownsRequest(request)) return; // The guard has already stopped the command.
     this.#withdraw();
     this.#endHold();
@@ -149,9 +149,9 @@ export class SimulatedLockUser {
     const { timedRequestRate, requestTimeoutMaxMs } = this.#world.options;
     // A grant from a crashed process may not have ended yet.
     if (!this.isIdle) return this.#scheduleAction(MAX_ORPHANED_HOLD_MS, () => this.#requestLock());
-    const request = this.#world.newRequest();
+    const request = this.#world.nextRequestId();
     this.#pendingRequest = request;
-    this.#world.observe({ event: "asked", node: this.#node.self, request });
+    this.#world.record({ event: "asked", node: this.#node.self, request });
     const mayCancel = this.#random.chance(timedRequestRate);
     this.#cancelsOnToken = mayCancel && this.#random.chance(0.3);
     if (mayCancel && !this.#cancelsOnToken) {
@@ -190,13 +190,13 @@ export class SimulatedLockUser {
     if (this.#hold === null) return;
     const { request } = this.#hold;
     this.#hold = null;
-    this.#world.observe({ event: "ended", node: this.#node.self, request });
+    this.#world.record({ event: "ended", node: this.#node.self, request });
   }
 
   #withdraw(): void {
     if (this.#pendingRequest === null) return;
     this.#world.counts.withdrawn++;
-    this.#world.observe({
+    this.#world.record({
       event: "withdrawn",
       node: this.#node.self,
       request: this.#pendingRequest,

@@ -11,7 +11,7 @@ import type { Random } from "../../base/random.ts";
 import { SimulatedMachine } from "../../simulation/simulator/simulated_machine.ts";
 import type { RingNodeState } from "../history/ring_history.ts";
 import { renumberedVote } from "../protocol/acceptor.ts";
-import { afterListChange } from "../protocol/list_change.ts";
+import { computeStateAfterListChange } from "../protocol/list_change.ts";
 import {
   GRANTS_PER_EPOCH,
   type ListState,
@@ -89,7 +89,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   #totalSleptMs: Millis = 0;
   #unreportedSleepMs: Millis = 0;
   /** The fault that hits after `steps` more steps; null if none is pending. */
-  #pendingFault: { steps: number; readonly hit: () => void } | null = null;
+  #pendingFault: { steps: number; readonly inject: () => void } | null = null;
 
   constructor(
     world: RingWorld,
@@ -193,7 +193,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       const isNewList = (list: readonly ProcessId[]) =>
         list.length === files[fileIndex]!.length &&
         list.every((machine) => files[fileIndex]!.includes(machine));
-      this.#disk.lists = afterListChange({ ...lists, vote }, this.machines, isNewList);
+      this.#disk.lists = computeStateAfterListChange({ ...lists, vote }, this.machines, isNewList);
     }
     this.#disk.file = fileIndex;
     this.#otherRingFiles = new Set();
@@ -209,7 +209,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** Kills the process now, or after `afterSteps` more steps. */
   crash(afterSteps: number): void {
     if (this.process === null || this.isAsleep) return;
-    if (afterSteps > 0) this.#pendingFault = { steps: afterSteps, hit: () => this.#crashNow() };
+    if (afterSteps > 0) this.#pendingFault = { steps: afterSteps, inject: () => this.#crashNow() };
     else this.#crashNow();
   }
 
@@ -220,7 +220,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       super.pause();
     };
     if (afterSteps > 0 && this.process !== null) {
-      this.#pendingFault = { steps: afterSteps, hit: inject };
+      this.#pendingFault = { steps: afterSteps, inject };
     } else inject();
   }
 
@@ -273,7 +273,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     const missedMs = this.clock.resume();
     this.#totalSleptMs += missedMs;
     this.#unreportedSleepMs += missedMs;
-    for (const user of this.users) user.slept(missedMs);
+    for (const user of this.users) user.onWake(missedMs);
     super.resume();
   }
 
@@ -326,7 +326,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     otherRingFiles.add(file);
     time.after(this.random.between(0, maxListFetchMs), () => {
       if (otherRingFiles !== this.#otherRingFiles) return; // The process has exited.
-      this.handleInput((ring, now) => ring.sawOtherList(sender, files[file]!, now));
+      this.handleInput((ring, now) => ring.onOtherList(sender, files[file]!, now));
     });
   }
 
@@ -404,7 +404,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       tokenArrived: ({ epoch, sequence }) =>
         step(() => {
           world.counts.hops++;
-          world.observe({ event: "arrived", node: self, epoch, sequence });
+          world.record({ event: "arrived", node: self, epoch, sequence });
           for (const user of this.users) user.onTokenArrived();
           world.onTrigger("arrival", self, this.#lastSender);
         }),
@@ -414,16 +414,16 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       granted: (request, fence, until) => {
         const sleptBeforeMs = this.#totalSleptMs;
         step(() =>
-          findUser(request)?.granted(request, fence, until - (this.#totalSleptMs - sleptBeforeMs))
+          findUser(request)?.onGranted(request, fence, until - (this.#totalSleptMs - sleptBeforeMs))
         );
       },
       extended: (request, until) => {
         const sleptBeforeMs = this.#totalSleptMs;
         step(() =>
-          findUser(request)?.extended(request, until - (this.#totalSleptMs - sleptBeforeMs))
+          findUser(request)?.onExtended(request, until - (this.#totalSleptMs - sleptBeforeMs))
         );
       },
-      lost: (request) => step(() => findUser(request)?.lost(request)),
+      lost: (request) => step(() => findUser(request)?.onLockLost(request)),
       left: () => step(() => this.#onLeft()),
     };
   }
@@ -455,10 +455,10 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     const isAlive = () => this.process !== null && incarnation === this.#incarnation;
     if (!isAlive()) return;
     if (this.#pendingFault !== null && this.#pendingFault.steps-- <= 0) {
-      const { hit } = this.#pendingFault;
+      const { inject } = this.#pendingFault;
       this.#pendingFault = null;
       this.world.counts.struckInTurn++;
-      hit();
+      inject();
     }
     if (this.isPaused) this.#deferredOutputs.push(() => this.#performOutput(incarnation, action));
     else if (isAlive()) action();
@@ -468,7 +468,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     if (this.process === null) return;
     if (this.isOwner) this.world.onTokenLost(this.self, null);
     this.removeProcess("crash");
-    for (const user of this.users) user.crashed();
+    for (const user of this.users) user.onCrash();
     this.world.onExit(this.self);
   }
 

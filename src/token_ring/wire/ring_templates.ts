@@ -99,7 +99,7 @@ export class RingTemplates {
     const { head, tail, from, to: toIncarnation, view } = template;
     const end = bytes.length - tail.length;
     if (end < head.length || !matchesAt(bytes, tail, end)) return null;
-    const reader = this.#reader.begin(bytes, head.length, end);
+    const reader = this.#reader.reset(bytes, head.length, end);
     const epoch = reader.count();
     const sequence = reader.count();
     const grants = reader.count();
@@ -115,7 +115,7 @@ function createTokenTemplate(
   from: ProcessId,
   { toIncarnation, token }: TokenMessage,
 ): TokenTemplate | null {
-  const reader = new MsgpackReader().begin(bytes, 1, bytes.length);
+  const reader = new MsgpackReader().reset(bytes, 1, bytes.length);
   for (let i = 0; i <= HEADER_ELEMENTS; i++) reader.count();
   const head = bytes.slice(0, reader.position);
   for (let i = 0; i < VARYING_FIELD_COUNT; i++) reader.count();

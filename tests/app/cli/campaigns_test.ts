@@ -46,7 +46,7 @@ async function check<Run extends FinishedRun>(
     assert.deepEqual(run!.verdict.violations, [], formatReplayCommand(plan, seed));
   }
   assert.deepEqual(findCoverageGaps(plan, tally).filter((what) => !rare.includes(what)), []);
-  const wordless = Object.keys(tally.costs.stats).filter((kind) => !plan.costs[kind]);
+  const wordless = Object.keys(tally.costs.stats).filter((kind) => !plan.costDescriptions[kind]);
   assert.deepEqual(wordless, [], "costs are named in words");
   const baseline = await loadBaselineCosts(plan) ?? {};
   const changed = compareCosts(tally.costs, baseline).filter(({ change }) => change !== null);

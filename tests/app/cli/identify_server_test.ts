@@ -3,7 +3,7 @@ import { encodeFrame } from "../../../src/codec/framing.ts";
 import { decodeManagerRequest } from "../../../src/manager/wire/manager_messages.ts";
 import { decodeControlRequest } from "../../../src/multicast/wire/control_messages.ts";
 import { decodeWatchRequest } from "../../../src/multicast/wire/liveness_messages.ts";
-import { describeAnswer } from "../../../src/net/identify_server.ts";
+import { identifyFromReply } from "../../../src/net/identify_server.ts";
 import {
   decodeCoordinatorRequest,
   decodeDeliveryMessage,
@@ -74,11 +74,11 @@ ioTest("a client that finds another server at a port reports what it is", async 
 
 Deno.test("other servers are identified by how they reject the probe", () => {
   const bytes = (text: string) => Uint8Array.from(text, (letter) => letter.charCodeAt(0));
-  assert.equal(describeAnswer(bytes("<!DOCTYPE HTML>\n<html>")), "an HTTP server");
-  assert.match(describeAnswer(bytes("\x15\x03\x01\0\x02\x02\x46"))!, /TLS/);
-  assert.equal(describeAnswer(bytes("-ERR what\r\n")), 'a server that says "-ERR what"');
+  assert.equal(identifyFromReply(bytes("<!DOCTYPE HTML>\n<html>")), "an HTTP server");
+  assert.match(identifyFromReply(bytes("\x15\x03\x01\0\x02\x02\x46"))!, /TLS/);
+  assert.equal(identifyFromReply(bytes("-ERR what\r\n")), 'a server that says "-ERR what"');
   for (const nothing of ["", "\0", "\xff\xfe\x01", "\0\0\0\x01\x07"]) {
-    assert.equal(describeAnswer(bytes(nothing)), null);
+    assert.equal(identifyFromReply(bytes(nothing)), null);
   }
 });
 
@@ -96,7 +96,7 @@ Deno.test("each server's decoder rejects an unknown type with the text that iden
   for (const [decode, types, server] of servers) {
     assert.throws(() => decode({ type: "who" }), ({ message: reason }: Error) => {
       assert.ok(reason.startsWith(`Field type must be one of ${types}`), reason);
-      assert.equal(describeAnswer(encodeFrame({ type: "error", reason })), server);
+      assert.equal(identifyFromReply(encodeFrame({ type: "error", reason })), server);
       return true;
     });
   }

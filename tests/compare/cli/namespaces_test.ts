@@ -12,7 +12,8 @@ const reason = await whyNoNamespaces();
 /** Says in the list of tests why some are skipped. */
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 
-const OPEN = /warning: anybody who can reach \S+ can take part and read along: close the group/;
+const OPEN =
+  /warning: anyone who can reach \S+ can take part and read the messages: close the group/;
 
 ioTest(`manager, peers and comparison server on four machines find each other${skipped}`, {
   ignore: reason !== null,
@@ -37,7 +38,7 @@ ioTest(`manager, peers and comparison server on four machines find each other${s
   for (const server of [manager, p0, p1]) await server.complaint(OPEN);
 
   await using hidden = startPeer(third!, at, "p3", "127.0.0.1:0");
-  await hidden.complaint(/warning: no other machine can reach 127\.0\.0\.1: leave out --listen/);
+  await hidden.complaint(/warning: no other machine can reach 127\.0\.0\.1: omit --listen/);
   await hidden.stop();
 
   // Beside the manager, its loopback address leads to it, but not the others back.

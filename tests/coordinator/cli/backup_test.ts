@@ -177,7 +177,7 @@ function loadedFrom(path: string) {
 
 for (
   const fixture of [
-    ["../host/store_of_format_1.db"],
+    ["../host/sqlite/store_of_format_1.db"],
     ...["b6ae84b", "9f4620cf"].map((commit) =>
       ["group.db", "group.db-wal"].map((name) => `../../released/persistent/${commit}/${name}`)
     ),

@@ -41,7 +41,7 @@ function makeStore(path: string, messages: number): void {
   log.saveMember(
     { id: "b", address, state: "online", session: "t", cursor: 0, offlineSince: null, queued },
   );
-  log.recordAnswer("a s", 0, 9000);
+  log.cacheReply("a s", 0, 9000);
   log.commit();
   log.prune(300, 0);
   while (log.clean());

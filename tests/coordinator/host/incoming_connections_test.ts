@@ -5,7 +5,7 @@ import type { CoordinatorEvent } from "../../../src/coordinator/host/coordinator
 import { CoordinatorHost } from "../../../src/coordinator/host/coordinator_host.ts";
 import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
-import type { MemberView } from "../../../src/persistent/protocol/coordinator.ts";
+import type { MemberSummary } from "../../../src/persistent/protocol/coordinator.ts";
 import type { Reply, Request } from "../../../src/persistent/protocol/messages.ts";
 import { ioTest } from "../../permissions.ts";
 import { delivered, hear, OutboundMember } from "../../persistent/host/outbound_member.ts";
@@ -132,7 +132,7 @@ ioTest("an outbound member has the same window as any other", async () => {
   for (const text of texts) await coordinator.msend("ada", text);
   using link = await ada.connect();
   assert.deepEqual(await delivered(link), texts.slice(0, 1));
-  const [{ backlog, inFlight }] = coordinator.host.status().members as [MemberView];
+  const [{ backlog, inFlight }] = coordinator.host.status().members as [MemberSummary];
   assert.deepEqual([backlog, inFlight], [2, 1]);
   void link.send({ type: "logged", seq: 1 });
   assert.deepEqual(await delivered(link), texts.slice(1));

@@ -35,9 +35,9 @@ const LIMITS = {
   exchange: {
     intervalMs: 10_000,
     maxSupplyRumors: 2,
-    maxSupplyUnits: 100,
+    maxSupplyTextLength: 100,
     earlyExchangeMs: 1000,
-    answerTimeoutMs: 1000,
+    replyTimeoutMs: 1000,
     maxRetries: 3,
     maxTimerDelayMs: 0,
   },

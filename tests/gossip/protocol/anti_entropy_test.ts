@@ -48,7 +48,7 @@ function exchange(asking: Side, other: Side): string[] {
   say(asking, other)(asking.antiEntropy.openingDigest());
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     const { to, from, message } = next;
-    if (message.type === "digest") to.antiEntropy.answerDigest(message, 0, say(to, from));
+    if (message.type === "digest") to.antiEntropy.replyToDigest(message, 0, say(to, from));
     else if (message.type === "supply") {
       const isAnyNew = message.rumors.map((rumor) => to.take(rumor)).includes(true);
       to.antiEntropy.receiveSupply(message, isAnyNew, 0, say(to, from));
@@ -111,8 +111,8 @@ Deno.test("an exchange with a random partner is due about every interval", () =>
 
 Deno.test("nodes that come up trigger one early exchange", () => {
   const side = new Side(10_000);
-  side.antiEntropy.peerUp("10.0.0.7:7001", 100);
-  side.antiEntropy.peerUp("10.0.0.8:7001", 100);
+  side.antiEntropy.onPeerUp("10.0.0.7:7001", 100);
+  side.antiEntropy.onPeerUp("10.0.0.8:7001", 100);
   const at = side.antiEntropy.deadline;
   assert.ok(at >= 100 && at <= 1100);
   assert.equal(side.antiEntropy.takeDuePartner(at), "10.0.0.7:7001");
@@ -122,10 +122,10 @@ Deno.test("nodes that come up trigger one early exchange", () => {
 
 Deno.test("early exchanges follow when rumors have cooled, and then the regular interval resumes", () => {
   const side = new Side(10_000);
-  side.antiEntropy.scheduleEarly(100);
+  side.antiEntropy.scheduleEarlyExchanges(100);
   const at = side.antiEntropy.deadline;
   assert.ok(at >= 100 && at <= 1100);
-  side.antiEntropy.scheduleEarly(at - 0.5);
+  side.antiEntropy.scheduleEarlyExchanges(at - 0.5);
   assert.ok(side.antiEntropy.deadline <= at, "not later");
   for (let next = at, i = 0; i < 2; i++, next = side.antiEntropy.deadline) {
     assert.ok(next <= at + i * 1500, "soon");
@@ -134,7 +134,7 @@ Deno.test("early exchanges follow when rumors have cooled, and then the regular 
   }
   assert.ok(side.antiEntropy.deadline >= at + 5000, "and then in their time");
   const without = new Side(null);
-  without.antiEntropy.scheduleEarly(100);
+  without.antiEntropy.scheduleEarlyExchanges(100);
   assert.equal(without.antiEntropy.deadline, Infinity);
 });
 
@@ -150,7 +150,7 @@ Deno.test("an unanswered digest is retried a few times", () => {
 
 Deno.test("without an interval there are no exchanges", () => {
   const side = new Side(null);
-  side.antiEntropy.peerUp("10.0.0.7:7001", 100);
+  side.antiEntropy.onPeerUp("10.0.0.7:7001", 100);
   assert.equal(side.antiEntropy.deadline, Infinity);
   assert.equal(side.antiEntropy.takeDuePartner(1e9), null);
 });

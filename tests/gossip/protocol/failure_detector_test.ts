@@ -122,7 +122,7 @@ Deno.test("an indirect ack counts, and so does any message from the member", () 
     bench.runToPing();
     bench.run(900);
     if (answer === "ack") bench.detector.receiveAck({ type: "ack", target: "ada", probe: 1 });
-    else bench.detector.receivedFrom("ada");
+    else bench.detector.recordMessageFrom("ada");
     assert.deepEqual(bench.run(100), ["ping ada 2 to ada:1"]);
   }
 });
@@ -132,7 +132,7 @@ Deno.test("an ack for another probe or from another member doesn't count", () =>
   bench.runToPing();
   bench.detector.receiveAck({ type: "ack", target: "ada", probe: 7 });
   bench.detector.receiveAck({ type: "ack", target: "ben", probe: 1 });
-  bench.detector.receivedFrom("ben");
+  bench.detector.recordMessageFrom("ben");
   assert.ok(bench.run(1000).includes("ada is suspect"));
 });
 
@@ -150,7 +150,7 @@ Deno.test("a suspect is notified until it refutes the suspicion or times out", (
   alive.runToPing();
   alive.run(3000);
   alive.learn("ada", "alive", 2);
-  alive.detector.receivedFrom("ada");
+  alive.detector.recordMessageFrom("ada");
   alive.take();
   assert.ok(!alive.run(999).includes("confront ada"));
 });
@@ -173,8 +173,8 @@ Deno.test("another node's suspicion has the same timeout, and that node notifies
   const lines: string[] = [];
   for (let i = 0; i < 499; i++) {
     lines.push(...bench.run(10));
-    bench.detector.receivedFrom("ada");
-    bench.detector.receivedFrom("ben");
+    bench.detector.recordMessageFrom("ada");
+    bench.detector.recordMessageFrom("ben");
   }
   assert.ok(!lines.some((line) => line.startsWith("check") || line.includes("dead")));
   assert.ok(bench.run(20).includes("ada is dead"));
@@ -207,8 +207,8 @@ function refusedBench(): { bench: Bench; run: (ms: number) => string[] } {
   bench.detector.refused("ada:1", bench.now);
   const run = (ms: number) =>
     Array.from({ length: ms }, () => {
-      bench.detector.receivedFrom("ben");
-      bench.detector.receivedFrom("cyd");
+      bench.detector.recordMessageFrom("ben");
+      bench.detector.recordMessageFrom("cyd");
       return bench.run(1);
     }).flat();
   return { bench, run };
@@ -256,7 +256,7 @@ Deno.test("a node that is asked to verify a refusal reports the port's answer", 
   ask("ada:1", PORT_CHECK_PROBE);
   bench.detector.refused("ada:1", bench.now);
   assert.deepEqual(bench.take(), ["nack ada to ben:1"]);
-  bench.detector.receivedFrom("ada");
+  bench.detector.recordMessageFrom("ada");
   ask("ada:1", PORT_CHECK_PROBE);
   bench.detector.refused("ada:1", bench.now);
   assert.deepEqual(bench.take(), [], "this port refuses although ada is alive");
@@ -304,7 +304,7 @@ Deno.test("each member is probed once in a round, in another order each time (SW
   for (let round = 0; round < 20; round++) {
     const probed = names.map(() => {
       const target = bench.runToPing()[0]!.split(" ")[1]!;
-      bench.detector.receivedFrom(target);
+      bench.detector.recordMessageFrom(target);
       return target;
     });
     assert.deepEqual(probed.toSorted(), names);
@@ -318,7 +318,7 @@ Deno.test("a new member is probed in the current round, and a departed one isn't
     const bench = new Bench("ada", "ben", "cyd", "dan", "eve");
     const next = () => {
       const target = bench.runToPing()[0]!.split(" ")[1]!;
-      bench.detector.receivedFrom(target);
+      bench.detector.recordMessageFrom(target);
       return target;
     };
     const probed = Array.from({ length: already + 1 }, next);

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import type { Arrival } from "../../../src/gossip/protocol/messages.ts";
-import { RumorTracker } from "../../../src/gossip/protocol/receipts.ts";
+import { ReceiptTracker } from "../../../src/gossip/protocol/receipts.ts";
 
 function arrival(seq: number, hops: number, isByMongering = true, ageMs = 0): Arrival {
   return { seq, hops, isByMongering, ageMs };
 }
 
 Deno.test("the last receipt gives a rumor's delay and the nodes that it missed", () => {
-  const tracker = new RumorTracker();
+  const tracker = new ReceiptTracker();
   tracker.track(1, ["bob", "cem", "dan"], 100);
   assert.deepEqual(tracker.spreadStats, [
     { peerCount: 3, reached: 0, missed: 3, lastMs: null, lastHops: 0 },
@@ -30,7 +30,7 @@ Deno.test("the last receipt gives a rumor's delay and the nodes that it missed",
 });
 
 Deno.test("receipts from later joiners and for untracked rumors don't count", () => {
-  const tracker = new RumorTracker();
+  const tracker = new ReceiptTracker();
   tracker.track(1, ["bob"], 0);
   tracker.recordReceipt("eve", arrival(1, 1), 5);
   tracker.recordReceipt("bob", arrival(2, 1), 5);
@@ -40,14 +40,14 @@ Deno.test("receipts from later joiners and for untracked rumors don't count", ()
 });
 
 Deno.test("the latest hundred rumors are tracked", () => {
-  const tracker = new RumorTracker();
+  const tracker = new ReceiptTracker();
   for (let seq = 1; seq <= 150; seq++) tracker.track(seq, seq === 51 ? ["bob"] : [], seq);
   assert.equal(tracker.spreadStats.length, 100);
   assert.equal(tracker.spreadStats[0]!.peerCount, 1);
 });
 
 Deno.test("a missing receipt is requested with backoff, and the answer counts", () => {
-  const tracker = new RumorTracker();
+  const tracker = new ReceiptTracker();
   assert.equal(tracker.deadline, Infinity);
   tracker.track(1, ["bob", "cem"], 0);
   tracker.track(2, ["bob", "cem", "dan"], 500);

@@ -33,9 +33,9 @@ function reportOf(events: readonly GossipEvent[], nodes = 3) {
       exchange: {
         intervalMs: 9,
         maxSupplyRumors: 9,
-        maxSupplyUnits: 9,
+        maxSupplyTextLength: 9,
         earlyExchangeMs: 9,
-        answerTimeoutMs: 9,
+        replyTimeoutMs: 9,
         maxRetries: 9,
         maxTimerDelayMs: 9,
       },

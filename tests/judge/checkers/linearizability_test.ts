@@ -6,7 +6,7 @@ import { findCounterConflict } from "../../../src/judge/checkers/counter_conflic
 import { checkLinearizability } from "../../../src/judge/checkers/linearizability.ts";
 import { narrowIntervals } from "../../../src/judge/checkers/narrow_intervals.ts";
 import { findRegisterConflict } from "../../../src/judge/checkers/register_conflict.ts";
-import { hasOrder } from "../../../src/judge/checkers/search.ts";
+import { hasLinearization } from "../../../src/judge/checkers/search.ts";
 import { findSmallestConflict } from "../../../src/judge/checkers/smallest_conflict.ts";
 import { SWAP, toKeyHistory } from "../../../src/judge/checkers/steps.ts";
 import type { Operation, OperationKind } from "../../../src/judge/history/operation.ts";
@@ -72,7 +72,7 @@ function tryHistories(
 
 Deno.test("the search finds an order where trying all of them does, and only there", () => {
   tryHistories(effort(10_000), (history, isRight) => {
-    assert.equal(hasOrder(toKeyHistory(history), AMPLE), isRight);
+    assert.equal(hasLinearization(toKeyHistory(history), AMPLE), isRight);
   });
 });
 
@@ -87,7 +87,11 @@ Deno.test("the search agrees on the first operations of correct and faulty store
       const begun = history.filter((operation) => operation.key === key).slice(0, 16);
       const isRight = isLinearizable(begun);
       counts[isRight ? "right" : "wrong"]++;
-      assert.equal(hasOrder(toKeyHistory(begun), AMPLE), isRight, `seed ${seed}, ${bug}, ${key}`);
+      assert.equal(
+        hasLinearization(toKeyHistory(begun), AMPLE),
+        isRight,
+        `seed ${seed}, ${bug}, ${key}`,
+      );
     }
   }
   assert.ok(Math.min(counts.right, counts.wrong) > effort(300) / 10, JSON.stringify(counts));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readAddress } from "../../../src/base/address.ts";
 import { encodeFrame } from "../../../src/codec/framing.ts";
-import { askManager } from "../../../src/manager/host/manager_client.ts";
+import { sendManagerRequest } from "../../../src/manager/host/manager_client.ts";
 import { assertRefused, type Ending } from "../../cli/processes.ts";
 import { refuses, runHere, startHere } from "../../cli/run_here.ts";
 import { addressOf, Group, plain, startManager } from "../../compare/cli/group.ts";
@@ -101,7 +101,7 @@ ioTest("a peer that leaves is removed immediately, and a silent one after its le
   await untilClosed(address, encodeFrame("nonsense"));
   const nowhere = { host: "127.0.0.1", port: 9 };
   const silent = { name: "p1", udp: nowhere, control: nowhere, region: null };
-  await askManager(readAddress(address)!, { type: "register", ...silent });
+  await sendManagerRequest(readAddress(address)!, { type: "register", ...silent });
   assert.deepEqual(await names(address), ["p1", "p2"], "its lease is still on");
   await manager.event("member", ({ change, name }) => change === "expired" && name === "p1");
   assert.deepEqual(await names(address), ["p2"]);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { askManager, fetchMemberList } from "../../../src/manager/host/manager_client.ts";
+import { fetchMemberList, sendManagerRequest } from "../../../src/manager/host/manager_client.ts";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import {
   ManagerStateFile,
@@ -24,7 +24,7 @@ async function listen(store: ManagerStateFile) {
 
 async function register({ address }: ManagerServer, name: string, id: number) {
   const udp = { host: "192.0.2.1", port: id };
-  const reply = await askManager(address, {
+  const reply = await sendManagerRequest(address, {
     type: "register",
     name,
     id,
@@ -48,7 +48,7 @@ ioTest("a registration is on disk when it is answered, and lost after a restart"
   const { members, lost } = await fetchMemberList(second.address, { group: "g" });
   assert.deepEqual([members, lost.map(({ name, id }) => [name, id])], [[], [["g/a", 2]]]);
 
-  await askManager(first.address, { type: "deregister", name: "g/a", lease });
+  await sendManagerRequest(first.address, { type: "deregister", name: "g/a", lease });
   assert.deepEqual(stateFile(path).load(), []);
 });
 
@@ -58,7 +58,8 @@ ioTest("the file is written for a new view, but not for a repeated one or a peer
   await using manager = await listen(stateFile(path));
   const { lease } = await register(manager, "g/a", 2);
   const view = { group: 1, number: 1, members: [] };
-  const renew = () => askManager(manager.address, { type: "renew", name: "g/a", lease, view });
+  const renew = () =>
+    sendManagerRequest(manager.address, { type: "renew", name: "g/a", lease, view });
   await renew();
   assert.deepEqual(stateFile(path).load()[0]!.views, [view]);
   Deno.removeSync(path);
@@ -114,7 +115,7 @@ ioTest("a failure to write is reported once, and the next request tries again", 
   assert.equal(manager.stats.isUnsaved, true);
 
   Deno.removeSync(`${folder}/blocked`);
-  await askManager(manager.address, { type: "renew", name: "g/a", lease });
+  await sendManagerRequest(manager.address, { type: "renew", name: "g/a", lease });
   assert.match(warnings[1]!, /is up to date again/);
   assert.equal(manager.stats.isUnsaved, false);
   assert.equal(stateFile(path).load()[0]!.processes.length, 2);

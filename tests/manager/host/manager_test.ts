@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import type { Address } from "../../../src/base/address.ts";
 import { encodeFrame } from "../../../src/codec/framing.ts";
 import {
-  askManager,
   fetchMemberList,
   listMembers,
   Registration,
   type RegistrationOptions,
   type RegistrationState,
+  sendManagerRequest,
 } from "../../../src/manager/host/manager_client.ts";
 import {
   type ManagerOptions,
@@ -105,22 +105,22 @@ ioTest("many processes can register concurrently", async () => {
 ioTest("a process that doesn't renew disappears when its lease expires", async () => {
   const changes = new Events<MembershipChange>();
   const { manager, clock, address } = await stoppedManager({ onChange: changes.push });
-  await askManager(address, { type: "register", ...registrant("ada", 1000) });
+  await sendManagerRequest(address, { type: "register", ...registrant("ada", 1000) });
   clock.ms = 5000;
-  const reply = await askManager(address, { type: "register", ...registrant("bob", 2000) });
+  const reply = await sendManagerRequest(address, { type: "register", ...registrant("bob", 2000) });
   assert.ok(reply.type === "registered" && reply.leaseMs === 10_000);
   clock.ms = 9999;
   assert.deepEqual(await names(address), ["ada", "bob"]);
   clock.ms = 10_000;
   assert.deepEqual(await names(address), ["bob"]);
   const { lease } = reply;
-  const renewed = await askManager(address, { type: "renew", name: "bob", lease });
+  const renewed = await sendManagerRequest(address, { type: "renew", name: "bob", lease });
   assert.deepEqual(renewed, { type: "renewed", leaseMs: 10_000 });
   clock.ms = 19_999;
   assert.deepEqual(await names(address), ["bob"]);
   clock.ms = 20_000;
   assert.deepEqual(await names(address), []);
-  assert.deepEqual(await askManager(address, { type: "renew", name: "bob", lease }), {
+  assert.deepEqual(await sendManagerRequest(address, { type: "renew", name: "bob", lease }), {
     type: "unknown",
   });
   const kinds: string[] = [];
@@ -135,7 +135,7 @@ ioTest("a process that doesn't renew disappears when its lease expires", async (
 ioTest("a lease expires even without requests", async () => {
   const changes = new Events<MembershipChange>();
   const manager = await ManagerServer.listen(LOOPBACK, { leaseMs: 20, onChange: changes.push });
-  await askManager(manager.address, { type: "register", ...registrant("ada", 1000) });
+  await sendManagerRequest(manager.address, { type: "register", ...registrant("ada", 1000) });
   assert.equal((await changes.next()).type, "joined");
   assert.equal((await changes.next()).type, "expired");
   await manager.close();
@@ -151,7 +151,7 @@ ioTest("a registration outlives its lease many times over, because it renews", a
   const proxy = await TcpServer.listen(LOOPBACK, async (connection) => {
     for await (const message of connection) {
       clock.ms += 89;
-      const reply = await askManager(address, decodeManagerRequest(message));
+      const reply = await sendManagerRequest(address, decodeManagerRequest(message));
       events.push(reply.type);
       await connection.send(reply);
     }
@@ -252,7 +252,7 @@ ioTest("an unspecified host is replaced by the registration's source", async () 
 ioTest("a manager on all addresses sees IPv4 visitors as such", async () => {
   const manager = await ManagerServer.listen({ host: "::", port: 0 });
   const address = { host: "127.0.0.1", port: manager.address.port };
-  await askManager(address, { type: "register", ...registrant("ada", 1000, "0.0.0.0") });
+  await sendManagerRequest(address, { type: "register", ...registrant("ada", 1000, "0.0.0.0") });
   assert.equal((await listMembers(address))[0]?.udp.host, "127.0.0.1");
   await manager.close();
 });
@@ -358,11 +358,11 @@ ioTest("a process whose lease has expired is listed as lost until it is replaced
   const { manager, clock, address } = await stoppedManager({ leaseMs: 1000 });
   const ada = { name: "g/ada", udp: { host: "10.0.0.1", port: 7 }, region: null };
   const register = { type: "register", ...ada, control: ada.udp } as const;
-  await askManager(address, register);
+  await sendManagerRequest(address, register);
   assert.deepEqual((await fetchMemberList(address)).lost, []);
   clock.ms += 1001;
   assert.deepEqual((await fetchMemberList(address)).lost, [{ name: ada.name, udp: ada.udp }]);
-  await askManager(address, { ...register, name: "g/ben", isAddressForwarded: false });
+  await sendManagerRequest(address, { ...register, name: "g/ben", isAddressForwarded: false });
   assert.deepEqual((await fetchMemberList(address)).lost, []);
   await manager.close();
 });

@@ -1,9 +1,6 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import {
-  decodeMtuProbeAnswer,
-  encodeMtuProbe,
-} from "../../../src/multicast/wire/probe_datagram.ts";
+import { decodeMtuProbeReply, encodeMtuProbe } from "../../../src/multicast/wire/probe_datagram.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
@@ -59,5 +56,5 @@ ioTest("a member answers a probe for jumbo frames", async () => {
   clearTimeout(timer);
   socket.close();
   program.close();
-  assert.deepEqual(decodeMtuProbeAnswer(answer, 7), { from: 1, bytes: 8952 });
+  assert.deepEqual(decodeMtuProbeReply(answer, 7), { from: 1, bytes: 8952 });
 });

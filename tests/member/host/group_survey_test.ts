@@ -36,7 +36,7 @@ function survey(
   answers: Readonly<Record<number, MemberResult>>,
   isFromFile = false,
 ): Promise<GroupSurvey> {
-  return GroupSurvey.take(targets.split(" ").map(target), {
+  return GroupSurvey.run(targets.split(" ").map(target), {
     groupName: "g",
     isFromFile,
     requestStatus: ({ port }) =>
@@ -44,8 +44,8 @@ function survey(
   });
 }
 
-function rows({ findings }: GroupSurvey): string[] {
-  return findings.map(({ name, address, kind }) => `${name}${address.port} ${kind}`);
+function rows({ probeResults }: GroupSurvey): string[] {
+  return probeResults.map(({ name, address, kind }) => `${name}${address.port} ${kind}`);
 }
 
 Deno.test("a survey follows the view to members that aren't in the file", async () => {

@@ -58,12 +58,12 @@ Deno.test("a program with a large backlog shows its progress, and is behind unti
   const { output } = reader;
   reader.add(20);
   while (output.readBytes < 20 * MIB) {
-    assert.ok(output.isBehind);
+    assert.ok(output.isLagging);
     const before = output.readBytes;
     await reader.read();
     assert.ok(output.readBytes > before && output.readBytes <= before + MIB);
   }
-  assert.ok(!output.isBehind);
+  assert.ok(!output.isLagging);
   assert.deepEqual(reader.failures, []);
 });
 
@@ -72,7 +72,7 @@ Deno.test("a program that has closed its input isn't behind, and nothing is kept
   reader.add(20);
   await reader.close();
   reader.add(20);
-  assert.deepEqual([reader.output.isBehind, reader.output.unreadBytes], [false, 0]);
+  assert.deepEqual([reader.output.isLagging, reader.output.unreadBytes], [false, 0]);
 });
 
 Deno.test("a joiner's backlog may exceed a catch-up of any size by the slack, and no more", () => {

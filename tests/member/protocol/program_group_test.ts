@@ -7,7 +7,7 @@ import { VirtualPrograms } from "./virtual_programs.ts";
 Deno.test("a slow program that has crashed and rejoined no longer blocks the group", () => {
   const world = new VirtualPrograms({ names: ["a", "b", "c"] });
   const [a, b, c] = begin(world, "a", "b", "c");
-  b.group.setBehind(true);
+  b.group.setLagging(true);
   assert.ok(world.runUntil(() => a.group.laggingNames.length > 0));
   world.kill(b);
   const again = world.start("b");
@@ -20,12 +20,12 @@ Deno.test("a slow program that has crashed and rejoined no longer blocks the gro
 Deno.test("a program that leaves while it is behind sends all its messages first", () => {
   const world = new VirtualPrograms({ names: ["a", "b"] });
   const [a, b] = begin(world, "a", "b");
-  b.group.setBehind(true);
+  b.group.setLagging(true);
   assert.ok(world.runUntil(() => b.group.laggingNames.length > 0));
   b.say("the last word");
   b.leave();
   world.run(100);
-  b.group.setBehind(false);
+  b.group.setLagging(false);
   assert.ok(world.runUntil(() => b.group.hasLeft));
   assert.deepEqual(a.list, ["the last word"]);
 });
@@ -199,7 +199,7 @@ Deno.test("a joiner counts as another copy of the state only once it has multica
   assert.ok(world.runUntil(() => a.list.length > 0));
   isClogged = true;
   const joiner = world.start("b");
-  joiner.group.setBehind(false);
+  joiner.group.setLagging(false);
   assert.ok(world.runUntil(() => a.members.length === 2));
   world.run(500);
   assert.ok(!a.group.hasOtherCopy);

@@ -73,10 +73,10 @@ function runRandom(kind: "static" | "open", seed: number): void {
         cut([...latest.values()].map(({ self }) => self.port), cuts, random);
       }
     } else if (choice < 0.3) {
-      if (slow.delete(program)) program.group.setBehind(false);
+      if (slow.delete(program)) program.group.setLagging(false);
       else if (!program.isLeaving) {
         slow.add(program);
-        program.group.setBehind(true);
+        program.group.setLagging(true);
       }
     } else if (program.members.length > 0) program.say(text);
   };
@@ -90,7 +90,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
   }
   cuts.clear();
   for (const program of latest.values()) program.isStopped = false;
-  for (const program of slow) if (program.isActive) program.group.setBehind(false);
+  for (const program of slow) if (program.isActive) program.group.setLagging(false);
   const startAgain = () => {
     for (const [name, program] of latest) if (isGone(program)) latest.set(name, world.start(name));
   };

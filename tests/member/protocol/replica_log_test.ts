@@ -32,10 +32,10 @@ function textsOf(messages: readonly Uint8Array[]): string[] {
 
 /** Returns the steps that bring one log up to another's state. */
 function catchUp(own: ReplicaLog, other: ReplicaLog, self = ADA.id) {
-  const { isReset, snapshot, missedMessages, ...rest } = own.restore(other.state, self);
+  const { needsReset, snapshot, missedMessages, ...rest } = own.restore(other.state, self);
   return {
     ...rest,
-    isReset,
+    isReset: needsReset,
     snapshot: snapshot && decoder.decode(snapshot.content),
     missed: textsOf(missedMessages.map(({ message }) => message)),
     toResend: textsOf(rest.toResend),

@@ -96,7 +96,7 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
 
   /** Provides the requested snapshots. */
   answer(): void {
-    for (const snapshot of this.#snapshots.splice(0)) this.group.snapshot(snapshot);
+    for (const snapshot of this.#snapshots.splice(0)) this.group.acceptSnapshot(snapshot);
   }
 
   #hear(sender: string, own: number, text: string): void {

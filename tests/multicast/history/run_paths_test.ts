@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import {
   combinePaths,
-  findBottleneck,
+  determinePathLimit,
   type PathMeasurements,
 } from "../../../src/multicast/history/run_paths.ts";
 
@@ -16,14 +16,14 @@ Deno.test("a limit between two processes is the receiver's if that one was too b
     [{ ...IDLE, droppedRate: 0.01 }, "path"],
   ] as const;
   for (const [receiver, expected] of cases) {
-    assert.equal(findBottleneck("path", receiver), expected);
+    assert.equal(determinePathLimit("path", receiver), expected);
   }
 });
 
 Deno.test("a busy receiver doesn't explain a sender with nothing to send", () => {
   const busy = { busyRate: 1, droppedRate: 0.5, lostRate: 0.5 };
-  assert.equal(findBottleneck("sender", busy), "sender");
-  assert.equal(findBottleneck("receiver", IDLE), "receiver");
+  assert.equal(determinePathLimit("sender", busy), "sender");
+  assert.equal(determinePathLimit("receiver", IDLE), "receiver");
 });
 
 const PATH = {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import type { Address } from "../../../src/base/address.ts";
 import {
-  askManager,
   defaultListenAddress,
   fetchMemberList,
   forgetMember,
+  sendManagerRequest,
 } from "../../../src/manager/host/manager_client.ts";
 import { type ManagerOptions, ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import type { Registrant } from "../../../src/manager/wire/manager_messages.ts";
@@ -72,7 +72,7 @@ async function open(
 async function register(manager: Address, name: string, id: number, more?: Partial<Registrant>) {
   const control = { host: "127.0.0.1", port: freePort() };
   const registrant = { name: `g/${name}`, id, udp: udpOf(id), control, region: null, ...more };
-  await askManager(manager, { type: "register", ...registrant });
+  await sendManagerRequest(manager, { type: "register", ...registrant });
 }
 
 /** Waits until the manager lists these IDs as lost. */

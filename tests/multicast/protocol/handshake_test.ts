@@ -58,7 +58,7 @@ class HandshakeNetwork {
   }
 
   get allDone(): boolean {
-    return this.processes.every(({ isDone }) => isDone);
+    return this.processes.every(({ isComplete }) => isComplete);
   }
 }
 
@@ -66,7 +66,7 @@ const { replyRequested, done } = FrameFlag;
 
 Deno.test("a process alone is ready from the start", () => {
   const { processes: [alone] } = new HandshakeNetwork(1);
-  assert.ok(alone!.isDone);
+  assert.ok(alone!.isComplete);
   assert.equal(alone!.deadline, Infinity);
   assert.deepEqual(alone!.awaitedProcesses, []);
 });
@@ -87,14 +87,14 @@ Deno.test("two processes need a hello and an answer each way, and measure the ro
     { from: 1, to: 0, flags: done, at: 5000, echo: 100 },
     { from: 1, to: 0, flags: done | replyRequested, at: 5000, echo: -1 },
   ]);
-  assert.equal(b.isDone, false, "b does not know that a can hear it");
+  assert.equal(b.isComplete, false, "b does not know that a can hear it");
   assert.deepEqual(b.awaitedProcesses, [0]);
 
   assert.equal(cluster.arrive(answers[0]!, 130), 30);
-  assert.ok(a.isDone);
+  assert.ok(a.isComplete);
   assert.equal(a.deadline, Infinity);
   for (const hello of cluster.take()) cluster.arrive(hello, 5050);
-  assert.ok(b.isDone);
+  assert.ok(b.isComplete);
 });
 
 Deno.test("a process that is done still answers, since its last hello may have been lost", () => {
@@ -104,11 +104,11 @@ Deno.test("a process that is done still answers, since its last hello may have b
   cluster.take().forEach((hello) => cluster.arrive(hello, 0));
   cluster.arrive(cluster.take()[0]!, 0);
   cluster.take(); // All of a's later hellos to b are lost.
-  assert.ok(a.isDone && !b.isDone);
+  assert.ok(a.isComplete && !b.isComplete);
   b.tick(20);
   cluster.take().forEach((hello) => cluster.arrive(hello, 20));
   cluster.take().forEach((hello) => cluster.arrive(hello, 20));
-  assert.ok(b.isDone);
+  assert.ok(b.isComplete);
 });
 
 Deno.test("hellos are repeated with backoff, and only to processes that aren't ready", () => {
@@ -133,13 +133,13 @@ Deno.test("data counts as a hello of a process that is ready", () => {
   const [a] = cluster.processes as [Handshake];
   a.receiveData(1);
   assert.deepEqual(a.awaitedProcesses, [2]);
-  assert.equal(a.isDone, false);
+  assert.equal(a.isComplete, false);
   a.receiveData(2);
-  assert.ok(a.isDone);
+  assert.ok(a.isComplete);
   a.tick(0);
   assert.deepEqual(cluster.take(), []);
   a.receiveData(2);
-  assert.ok(a.isDone);
+  assert.ok(a.isComplete);
 });
 
 Deno.test("an impossible echo gives no sample", () => {
@@ -172,7 +172,7 @@ Deno.test("no process is done before all have heard from all, whatever is lost, 
           if (arrives && network.length > 0) cluster.arrive(network[pick % network.length]!, now);
           else cluster.processes[process % size]!.tick(now);
           network.push(...cluster.take());
-          const anyDone = cluster.processes.some(({ isDone }) => isDone);
+          const anyDone = cluster.processes.some(({ isComplete }) => isComplete);
           assert.ok(!anyDone || cluster.allHeardAll, "done before all have heard from all");
         }
         if (cluster.allDone) completed++;
@@ -208,7 +208,7 @@ Deno.test("the handshake waits for a process that starts late", () => {
     for (const process of [a, b]) process.tick(now);
     for (const hello of cluster.take()) if (hello.to !== 2) cluster.arrive(hello, now);
   }
-  assert.ok(!a.isDone && !b.isDone);
+  assert.ok(!a.isComplete && !b.isComplete);
   assert.deepEqual([a.awaitedProcesses, b.awaitedProcesses], [[2], [2]]);
   const started = now;
   while (!cluster.allDone) {

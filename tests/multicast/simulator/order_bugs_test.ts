@@ -10,7 +10,7 @@ import { SortAtEndOrdering } from "../../../src/multicast/simulator/buggy_orderi
 import {
   ORDER_BUGS,
   type PlantedBug,
-  withParts,
+  withGroupFactories,
 } from "../../../src/multicast/simulator/order_bugs.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import {
@@ -161,7 +161,7 @@ Deno.test("with fixed membership, no bug shows up as a malformed datagram or a b
 
 Deno.test("sort-at-end leaves equal logs behind although the deliveries differ", () => {
   const orderings: SortAtEndOrdering[] = [];
-  const makeGroup = withParts({
+  const makeGroup = withGroupFactories({
     makeOrdering: (_, context) => {
       const ordering = new SortAtEndOrdering(context);
       orderings.push(ordering);

@@ -92,7 +92,7 @@ Deno.test("drained waits until nothing is in flight, or everything is dropped", 
     assert.ok(!isDrained);
     end();
     await drained;
-    assert.equal(world.emulator.inFlight, 0);
+    assert.equal(world.emulator.inFlightCount, 0);
   }
   assert.equal(world.transmitted.length, 1);
 });
@@ -102,13 +102,13 @@ Deno.test("a datagram is transmitted when its delay is over", () => {
     const world = new World({ delayMs });
     world.send(1, 7);
     assert.equal(world.transmitted.length, 0);
-    assert.equal(world.emulator.inFlight, 1);
+    assert.equal(world.emulator.inFlightCount, 1);
     world.clock.settle();
     assert.equal(world.transmitted.length, 1);
     const { at, number } = world.transmitted[0]!;
     assert.ok(at >= delayMs - 1e-9 && at < delayMs + 0.02, `${at} after ${delayMs}`);
     assert.equal(number, 7);
-    assert.equal(world.emulator.inFlight, 0);
+    assert.equal(world.emulator.inFlightCount, 0);
     assert.equal(world.emulator.counts.delayed, 1);
   }
 });
@@ -331,13 +331,13 @@ Deno.test("the bytes in flight are bounded, small datagrams included, and sendin
     const { emulator, clock, transmitted } = new World({ delayMs: 40 });
     const datagram = new Uint8Array(size);
     for (let sent = 0; sent < room + 10; sent++) emulator.send(1, datagram);
-    assert.equal(emulator.inFlight, room);
+    assert.equal(emulator.inFlightCount, room);
     assert.equal(emulator.counts.lost, 10);
     assert.equal(emulator.counts.overflowed, 10);
     clock.settle();
     assert.equal(transmitted.length, room);
     emulator.send(1, datagram);
-    assert.equal(emulator.inFlight, 1);
+    assert.equal(emulator.inFlightCount, 1);
     emulator.close();
   }
 });
@@ -347,7 +347,7 @@ Deno.test("a datagram and its duplicate are both in flight, or neither is", () =
   const datagram = new Uint8Array(2 ** 20 - OVERHEAD_BYTES); // 64 fit
   world.emulator.send(1, new Uint8Array(4));
   for (let sent = 0; sent < 40; sent++) world.emulator.send(1, datagram);
-  assert.equal(world.emulator.inFlight, 2 * (1 + 31));
+  assert.equal(world.emulator.inFlightCount, 2 * (1 + 31));
   assert.equal(world.emulator.counts.overflowed, 9);
   assert.equal(world.emulator.counts.duplicated, 32);
   world.emulator.close();
@@ -362,7 +362,7 @@ Deno.test("closing drops everything in flight and stops", () => {
     world.send(9, 6);
     world.clock.settle();
     assert.equal(world.transmitted.length, 0);
-    assert.equal(world.emulator.inFlight, 0);
+    assert.equal(world.emulator.inFlightCount, 0);
     world.emulator.close();
   }
 });

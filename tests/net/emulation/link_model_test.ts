@@ -16,7 +16,7 @@ function decide(knobs: Partial<LinkSpec>, seed = 1, count = COUNT): Fates {
   let heldBack = 0;
   const delays = Array.from({ length: count }, () => {
     const copies = [...fate.next()];
-    heldBack += fate.heldBack;
+    heldBack += fate.heldBackCount;
     return copies;
   });
   return { delays, heldBack };
@@ -91,7 +91,7 @@ Deno.test("reordering works on a link without delay", () => {
 Deno.test("held-back copies of one datagram are counted each, and of a lost one not at all", () => {
   const spec = { ...PERFECT_LINK, reorderRate: 1, duplicateRate: 1, lossRate: 0.5 };
   const fate = new LinkModel(spec, new Random(3));
-  for (let i = 0; i < 100; i++) assert.equal(fate.next().length, fate.heldBack);
+  for (let i = 0; i < 100; i++) assert.equal(fate.next().length, fate.heldBackCount);
 });
 
 Deno.test("the same seed decides the same, and another one doesn't", () => {

@@ -51,14 +51,14 @@ function makeSession(more: Partial<SessionHost> = {}) {
 /** Returns the participant calls that a line causes. */
 async function callsFor(line: string): Promise<unknown[][]> {
   const { session, did } = makeSession();
-  await session.feed(line);
+  await session.executeLine(line);
   return did;
 }
 
 /** Returns the error for a line that isn't a command and has no effect. */
 async function refusalOf(line: string): Promise<string> {
   const { session, did, streams } = makeSession();
-  await session.feed(line);
+  await session.executeLine(line);
   const { event, command, reason } = streams.events[0]!;
   assert.deepEqual([event, did], ["error", []], line);
   return `${command}: ${reason}`;
@@ -76,7 +76,7 @@ Deno.test("commands may have surrounding spaces, and a port where one is allowed
   }
   for (const line of ["", " ", "\t"]) assert.deepEqual(await callsFor(line), []);
   const { session, streams } = makeSession();
-  await session.feed("  quit ");
+  await session.executeLine("  quit ");
   await session.quit;
   assert.deepEqual(streams.events, [{ event: "ok", command: "quit" }]);
 });
@@ -104,7 +104,7 @@ Deno.test("an unknown command gets a suggestion", async () => {
 
 Deno.test("help describes each command", async () => {
   const { session, streams } = makeSession();
-  await session.feed("help");
+  await session.executeLine("help");
   assert.deepEqual(streams.events, [{ event: "ok", command: "help" }]);
   assert.match(streams.err, /^join \[port\] +become a member[^]*^quit +disconnect/m);
   assert.doesNotMatch(streams.err, /undefined/);
@@ -172,12 +172,12 @@ Deno.test("a member rejoins if the coordinator marks it offline, but not if it i
   });
   const change = async (why: "left" | "replaced") => {
     session.handleEvent({ type: "changed", state: "offline", why });
-    await session.feed("");
+    await session.executeLine("");
     return joined;
   };
-  await session.feed("register");
+  await session.executeLine("register");
   assert.equal(await change("left"), 0);
-  await session.feed("join");
+  await session.executeLine("join");
   assert.equal(await change("left"), 2);
   assert.equal(await change("replaced"), 2);
 });
@@ -190,9 +190,9 @@ Deno.test("quit ends a command that waits for the coordinator", async () => {
     stopRetryingLog: () => {},
     cancel: () => waiting.resolve({ ok: false, reason: "given up" }),
   });
-  const joining = session.feed("join");
+  const joining = session.executeLine("join");
   await Promise.resolve(); // By now it waits.
-  await session.feed("quit");
+  await session.executeLine("quit");
   await joining;
   await session.quit;
   assert.deepEqual(streams.events.map(({ command }) => command), ["join", "quit"]);

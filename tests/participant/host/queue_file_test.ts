@@ -23,7 +23,10 @@ async function found(log: string) {
 ioTest(
   "a queue is the same after a restart at any step, and its file is gone when it is empty",
   async () => {
-    const step = fc.oneof(fc.uint8Array(), fc.constantFrom("markTried", "removeFirst", "restart"));
+    const step = fc.oneof(
+      fc.uint8Array(),
+      fc.constantFrom("markSending", "removeFirst", "restart"),
+    );
     await fc.assert(
       fc.asyncProperty(fc.array(step), async (steps) => {
         using folder = new TemporaryFolder();

@@ -90,11 +90,11 @@ for (const isClosed of [true, false]) {
       await comparison.close();
       for (const attacker of attackers) attacker.close();
       for (const peer of peers) await peer.close();
-      for (const { refused } of authenticators) {
+      for (const { refusalCounts } of authenticators) {
         // Both kinds of datagrams and connections are counted.
-        const { open = 0, foreign = 0, flood = 0, sealed = 0 } = refused;
-        if (isClosed) assert.ok(open > 0 && foreign + flood > 0, JSON.stringify(refused));
-        else assert.ok(sealed > 0, JSON.stringify(refused));
+        const { open = 0, foreign = 0, flood = 0, sealed = 0 } = refusalCounts;
+        if (isClosed) assert.ok(open > 0 && foreign + flood > 0, JSON.stringify(refusalCounts));
+        else assert.ok(sealed > 0, JSON.stringify(refusalCounts));
       }
     },
   );

@@ -11,7 +11,7 @@ import { createTopology } from "../../../src/net/emulation/topology.ts";
 import {
   buildLinks,
   computeMinDelays,
-  type LinkSource,
+  type LinkSettings,
   ownRegion,
 } from "../../../src/peer/host/run_links.ts";
 
@@ -19,9 +19,9 @@ const topology = createTopology("t", [
   { from: "eu", to: "us", spec: { ...PERFECT_LINK, delayMs: 40, jitterMs: 5 } },
   { from: "eu", to: "eu", spec: { ...PERFECT_LINK, delayMs: 1 } },
 ]);
-const emulated: LinkSource = { topology, region: null, link: null };
+const emulated: LinkSettings = { topology, region: null, link: null };
 
-function delays(source: LinkSource, self: number, regions: (string | null)[]) {
+function delays(source: LinkSettings, self: number, regions: (string | null)[]) {
   return computeMinDelays(buildLinks(source, self, regions), self, regions.length);
 }
 
@@ -44,7 +44,7 @@ Deno.test("no link delays a datagram by less than it is known to", () => {
 });
 
 Deno.test("no delays are reported if no link has one", () => {
-  const plain: LinkSource = { topology: null, region: null, link: null };
+  const plain: LinkSettings = { topology: null, region: null, link: null };
   assert.equal(delays(plain, 0, [null, null]), null);
   assert.equal(delays({ ...plain, link: parseLinkSpec("loss=1%") }, 0, [null, null]), null);
   assert.equal(delays(emulated, 0, [null]), null);

@@ -28,8 +28,8 @@ class LossBuilder extends HistoryBuilder {
   }
 
   /** Restores a backup without messages. */
-  restore(lastIncluded: PersistentEvent | null, isRecorded: boolean, at: number): void {
-    this.events.push({ event: "restored", lastIncluded, isRecorded }, { event: "restart", at });
+  restore(lastDeleted: PersistentEvent | null, isRecorded: boolean, at: number): void {
+    this.events.push({ event: "restored", lastDeleted, isRecorded }, { event: "restart", at });
     this.lastSeq = 0;
   }
 
@@ -174,7 +174,7 @@ Deno.test("a member may skip exactly the deleted messages, with a marker", () =>
     run.register(B, 0);
     for (const at of [1, 2, 3]) run.store(at);
     run.log(B, 1);
-    run.events.push({ event: "deleted", first: 1, lastIncluded: 2 });
+    run.events.push({ event: "deleted", first: 1, lastDeleted: 2 });
     if (skipped !== null) {
       run.addMarkers(B, { type: "deleted", first: skipped[0], last: skipped[1] });
     }

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { AnswerIndex } from "../../../src/persistent/protocol/answer_index.ts";
+import { ReplyCache } from "../../../src/persistent/protocol/answer_index.ts";
 
 Deno.test("an index finds the latest answers, and none that were truncated", () => {
   const random = new Random([1]);
-  const index = new AnswerIndex(16, 7);
+  const index = new ReplyCache(16, 7);
   /** The answers that were added and not truncated. Null where a later one has overwritten it. */
   const added: (string | null)[] = [];
   const gone: string[] = [];
@@ -25,7 +25,7 @@ Deno.test("an index finds the latest answers, and none that were truncated", () 
 });
 
 Deno.test("no request is mistaken for a similar one", () => {
-  const index = new AnswerIndex(2 ** 18, 0);
+  const index = new ReplyCache(2 ** 18, 0);
   const name = (n: number) => `${n % 3} 66d8c408-d1f1-49f6-b91a-f200a935dcbb-${n}`;
   for (let n = 1; n <= 2 ** 18; n++) {
     assert.equal(index.find(name(n)), undefined);

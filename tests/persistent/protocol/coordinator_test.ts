@@ -116,7 +116,7 @@ Deno.test("old answers are forgotten, but not before five minutes", () => {
   host.wait(299_000);
   assert.equal(host.grant({ type: "msend", id: "A", request: "x" }), 1);
   host.wait(100_000);
-  assert.equal(host.log.findAnswer("A x"), undefined);
+  assert.equal(host.log.findCachedReply("A x"), undefined);
 });
 
 // --- membership
@@ -845,7 +845,7 @@ Deno.test("a queued message is stored once, however much later it is repeated", 
   assert.equal(first.type, "ok");
   host.grant({ type: "disconnect", id: "a" });
   host.wait(600_000);
-  assert.equal(host.log.findAnswer("a q1"), undefined, "other answers are forgotten by now");
+  assert.equal(host.log.findCachedReply("a q1"), undefined, "other answers are forgotten by now");
   host.restart();
   host.join("a", "reconnect");
   assert.deepEqual(send("q1"), first);

@@ -43,7 +43,7 @@ Deno.test("a batch that is lost or fails leaves nothing, whatever was in it", ()
     messages: log.read(0, 1000, 1000),
     last: [log.lastSeq, log.lastAt],
     members: [...log.members()].sort((a, b) => a.id < b.id ? -1 : 1),
-    answers: [0, 1, 2, 3, 4, 5].map((request) => log.findAnswer(`r${request}`)),
+    answers: [0, 1, 2, 3, 4, 5].map((request) => log.findCachedReply(`r${request}`)),
   });
   fc.assert(fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
     const log = new MemoryMessageLog("s");
@@ -77,5 +77,5 @@ Deno.test("pruned messages are gone, but the last sequence number and time remai
   log.prune(4, 25);
   log.commit();
   assert.deepEqual([log.lastSeq, log.lastAt, log.firstSince(0)], [4, 40, 5]);
-  assert.deepEqual([log.findAnswer("r2"), log.findAnswer("r3")], [undefined, 3]);
+  assert.deepEqual([log.findCachedReply("r2"), log.findCachedReply("r3")], [undefined, 3]);
 });

@@ -210,7 +210,7 @@ Deno.test("after a restore, numbers are reused and membership follows the backup
     [30, stored(1, 0)],
     [40, logged(0, 1)],
     [50, change("deregister", 0)],
-    [60, { event: "restored", lastIncluded: backup, isRecorded: true }],
+    [60, { event: "restored", lastDeleted: backup, isRecorded: true }],
     [70, { event: "removed", member: 0, log: 0, lastSeq: 0 }],
     [80, { event: "readmitted", member: 1, log: 1, lastSeq: 0, after: 0, since: 5_000_000 }],
     [80, change("reconnect", 1)],

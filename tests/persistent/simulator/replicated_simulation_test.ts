@@ -150,7 +150,7 @@ Deno.test("after a trim, the bucket's checkpoint counts even if its own entry wa
     coordinators: 3,
     servers: 1,
     heartbeatMs: 200,
-    answerRetentionMs: 5746,
+    replyRetentionMs: 5746,
     pingIntervalMs: 73,
     leaderTimeoutMs: 884,
     maintenanceIntervalMs: 440,

@@ -1,6 +1,6 @@
 /** Sample wire messages between participants and the coordinator. */
 
-import type { MemberView } from "../../../src/persistent/protocol/coordinator.ts";
+import type { MemberSummary } from "../../../src/persistent/protocol/coordinator.ts";
 import type {
   CoordinatorReply,
   CoordinatorRequest,
@@ -11,7 +11,7 @@ import type {
 export const address = { host: "127.0.0.1", port: 40001 };
 export const payload = new TextEncoder().encode("hello");
 
-export const member: MemberView = {
+export const member: MemberSummary = {
   id: "ada",
   state: "online",
   address,

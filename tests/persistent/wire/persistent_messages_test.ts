@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { encodeFrame } from "../../../src/codec/framing.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
-import type { MemberView } from "../../../src/persistent/protocol/coordinator.ts";
+import type { MemberSummary } from "../../../src/persistent/protocol/coordinator.ts";
 import { MAX_MEMBERS, MAX_PAYLOAD_BYTES } from "../../../src/persistent/protocol/messages.ts";
 import {
   decodeCoordinatorReply,
@@ -47,7 +47,7 @@ Deno.test("takeOver and session may be left out, and be nil", () => {
 });
 
 Deno.test("a status of the largest group fits a frame", () => {
-  const longest: MemberView = {
+  const longest: MemberSummary = {
     ...member,
     id: "\u6f22".repeat(64),
     address: { host: "h".repeat(253), port: 65_535 },

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { NONE } from "../../../src/report/model/event_index.ts";
 import { GroupHistory } from "../../../src/report/model/group_history.ts";
-import { holdBacks } from "../../../src/report/model/hold_backs.ts";
+import { findHoldBacks } from "../../../src/report/model/hold_backs.ts";
 import { CHANGED, sceneOf } from "../changed_group.ts";
 import { eventName } from "./columns.ts";
 
@@ -39,7 +39,7 @@ Deno.test("deliveries by state transfer aren't shown as events", () => {
 });
 
 Deno.test("a crashed sender's message waits until the view change discards it", () => {
-  const [, lane] = holdBacks(index, undefined, (arrival) => group.droppedAt(arrival));
+  const [, lane] = findHoldBacks(index, undefined, (arrival) => group.droppedAt(arrival));
   const dropped = lane!.holdBacks.filter(({ deliveryEvent }) => deliveryEvent === NONE);
   assert.deepEqual(dropped.map(({ arrivalEvent }) => nameOf(arrivalEvent)), ["r2:1@1"]);
   assert.deepEqual(dropped.map(({ droppedAt }) => nameOf(droppedAt)), ["d0:2@1"]);

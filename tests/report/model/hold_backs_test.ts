@@ -5,14 +5,14 @@ import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import {
   computeQueueLengths,
   findEndOfWait,
-  holdBacks,
+  findHoldBacks,
 } from "../../../src/report/model/hold_backs.ts";
 import { columnsOf, randomColumns } from "./columns.ts";
 
 Deno.test("a message delivered in the next step wasn't held back", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "d0:1@0", "r0:1@1", "m0:2@0", "d0:1@1"), 2);
   assert.deepEqual(
-    holdBacks(index).map(({ holdBacks }) => holdBacks.map(({ arrivalEvent }) => arrivalEvent)),
+    findHoldBacks(index).map(({ holdBacks }) => holdBacks.map(({ arrivalEvent }) => arrivalEvent)),
     [
       [3],
       [],
@@ -25,7 +25,7 @@ Deno.test("a message delivered in the next step, but later in time, was held bac
     columnsOf("m0:1@0 0", "r0:1@1 15", "r0:1@2 40", "d0:1@2 40", "d0:1@1 60", "d0:1@0 80"),
     3,
   );
-  const held = holdBacks(index).map(({ holdBacks }) =>
+  const held = findHoldBacks(index).map(({ holdBacks }) =>
     holdBacks.map(({ arrivalEvent, deliveryEvent }) => [arrivalEvent, deliveryEvent])
   );
   assert.deepEqual(held, [[[0, 5]], [[1, 4]], []]);
@@ -42,7 +42,7 @@ Deno.test("a process's own message waits from its multicast, and others from the
     columnsOf("m0:1@0", "m1:1@1", "r0:1@1", "d0:1@1", "r1:1@0", "d0:1@0", "d1:1@1"),
     2,
   );
-  const [first, second] = holdBacks(index);
+  const [first, second] = findHoldBacks(index);
   assert.deepEqual(first, {
     holdBacks: [
       { message: index.find(0, 1), arrivalEvent: 0, deliveryEvent: 5, row: 0, droppedAt: NONE },
@@ -64,7 +64,7 @@ Deno.test("a process's own message waits from its multicast, and others from the
 
 Deno.test("a duplicate that arrives after the delivery doesn't wait", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "r0:1@1", "d0:1@1", "r0:1@1"), 2);
-  assert.deepEqual(holdBacks(index)[1]!.holdBacks, []);
+  assert.deepEqual(findHoldBacks(index)[1]!.holdBacks, []);
 });
 
 Deno.test("an undelivered message waits until the run ends or its process crashes", () => {
@@ -75,7 +75,7 @@ Deno.test("an undelivered message waits until the run ends or its process crashe
   const fault = { kind: "crash" as const, process: 1, links: [], at: 20, end: null };
   const time = buildTimeAxis(index)!;
   const order = buildOrderAxis(index);
-  assert.deepEqual(holdBacks(index)[1]!.holdBacks.map(({ deliveryEvent }) => deliveryEvent), [
+  assert.deepEqual(findHoldBacks(index)[1]!.holdBacks.map(({ deliveryEvent }) => deliveryEvent), [
     NONE,
   ]);
   assert.equal(findEndOfWait(time, [], 1), 30);
@@ -88,7 +88,7 @@ Deno.test("an undelivered message waits until the run ends or its process crashe
 Deno.test("messages can be filtered out", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "m0:2@0", "d0:2@0", "d0:1@0"), 1);
   const wanted = index.find(0, 1);
-  assert.deepEqual(holdBacks(index, (message) => message === wanted)[0], {
+  assert.deepEqual(findHoldBacks(index, (message) => message === wanted)[0], {
     holdBacks: [{ message: wanted, arrivalEvent: 0, deliveryEvent: 3, row: 0, droppedAt: NONE }],
     rows: 1,
   });
@@ -98,7 +98,7 @@ Deno.test("bars in a row never overlap, and there are no more rows than waiting 
   for (let seed = 1; seed <= 20; seed++) {
     const random = new Random(seed);
     const index = new EventIndex(randomColumns(random, 4, 200), 4);
-    holdBacks(index).forEach((lane, process) => {
+    findHoldBacks(index).forEach((lane, process) => {
       const waiting = Array.from(
         { length: 201 },
         (_, time) =>

@@ -53,7 +53,7 @@ export function virtualRun(program: VirtualProgram, options: Any = {}) {
     timeMs: 1000,
     settleMs: 10_000,
     neighbours: "grid",
-    awaitsAllAnswers: claims.availability > 0,
+    awaitsAllReplies: claims.availability > 0,
     delayMs: spec.delayMs + spec.jitterMs,
     linkOf(from, to) {
       const link = new LinkModel(spec, new Random([seed, 9, from, to]));

@@ -10,13 +10,13 @@ import {
 import { computeRingTiming } from "../../../src/token_ring/protocol/ring_options.ts";
 
 const LEASE_MS = 1000;
-const times = computeRingTiming(LEASE_MS);
+const timing = computeRingTiming(LEASE_MS);
 const NOTHING = { epoch: 0, sequence: 0 };
 
 /** Node 0 of five, at its first start unless it has voted. */
 function election(epoch = 0, seed = 1): { election: Election; acceptor: Acceptor } {
   const acceptor = new Acceptor(LEASE_MS, { epoch, candidate: 0 }, false, 0);
-  const options = { self: 0, votesNeeded: 3, times, hasPreVote: true };
+  const options = { self: 0, votesNeeded: 3, timing, hasPreVote: true };
   return { election: new Election(options, acceptor, new Random(seed), 0), acceptor };
 }
 
@@ -72,9 +72,9 @@ Deno.test("the answers to a pre-vote give the candidate the epoch to ask for", (
 Deno.test("a node that has just seen the token gives a pre-vote only to a better-informed candidate", () => {
   const { election: one } = election(4);
   one.resetTimer(100);
-  assert.equal(one.preVoteWaitMs(false, 100), times.heartbeatFreshMs);
+  assert.equal(one.preVoteWaitMs(false, 100), timing.heartbeatFreshMs);
   assert.equal(one.preVoteWaitMs(true, 100), 0);
-  assert.equal(one.preVoteWaitMs(false, 100 + times.heartbeatFreshMs), 0);
+  assert.equal(one.preVoteWaitMs(false, 100 + timing.heartbeatFreshMs), 0);
 });
 
 Deno.test("a node started without a known token campaigns immediately, in the first epoch", () => {
@@ -95,10 +95,10 @@ Deno.test("a node that has seen a heartbeat waits for the next one, started or n
   one.resetTimer(10);
   one.start(50);
   assert.ok(
-    one.deadline >= 10 + times.electionTimeoutMs &&
-      one.deadline <= 10 + 1.25 * times.electionTimeoutMs,
+    one.deadline >= 10 + timing.electionTimeoutMs &&
+      one.deadline <= 10 + 1.25 * timing.electionTimeoutMs,
   );
-  assert.equal(one.advance(NOTHING, 0, 10 + times.electionTimeoutMs - 1), null);
+  assert.equal(one.advance(NOTHING, 0, 10 + timing.electionTimeoutMs - 1), null);
 });
 
 Deno.test("each heartbeat postpones the campaign, and nodes have different timeouts", () => {
@@ -109,7 +109,8 @@ Deno.test("each heartbeat postpones the campaign, and nodes have different timeo
   });
   for (const deadline of deadlines) {
     assert.ok(
-      deadline >= 700 + times.electionTimeoutMs && deadline <= 700 + 1.25 * times.electionTimeoutMs,
+      deadline >= 700 + timing.electionTimeoutMs &&
+        deadline <= 700 + 1.25 * timing.electionTimeoutMs,
     );
   }
   assert.equal(new Set(deadlines).size, deadlines.length);
@@ -120,10 +121,10 @@ Deno.test("shortly after a heartbeat, a candidate with an older token gets no vo
   one.resetTimer(100);
   assert.deepEqual(one.checkVoteRequest(1, 1, true, 100), {
     highestEpoch: 0,
-    waitMs: times.heartbeatFreshMs,
+    waitMs: timing.heartbeatFreshMs,
   });
   assert.equal(one.checkVoteRequest(1, 1, false, 100), null, "the other knows as much");
-  assert.equal(one.checkVoteRequest(1, 1, true, 100 + times.heartbeatFreshMs), null);
+  assert.equal(one.checkVoteRequest(1, 1, true, 100 + timing.heartbeatFreshMs), null);
 });
 
 Deno.test("the candidate's own vote is cast last, when it decides", () => {
@@ -179,7 +180,7 @@ Deno.test("the same epoch is asked for again, after pauses, and only of those wh
     pauses.push(now - last);
     last = now;
   }
-  assert.ok(pauses.every((ms) => ms >= times.campaignMinMs && ms <= times.campaignMaxMs));
+  assert.ok(pauses.every((ms) => ms >= timing.campaignMinMs && ms <= timing.campaignMaxMs));
   assert.ok(new Set(pauses).size > 5, "two candidates don't go on disturbing each other");
 });
 
@@ -234,10 +235,13 @@ Deno.test("a voter gives its candidate less time than the election timeout", () 
   const { election: one, acceptor } = election(4);
   acceptor.castVote(5, 3, 200);
   one.votedForOther(200);
-  assert.ok(one.deadline >= 200 + times.campaignMaxMs);
-  assert.ok(one.deadline <= 200 + 2 * times.campaignMaxMs);
+  assert.ok(one.deadline >= 200 + timing.campaignMaxMs);
+  assert.ok(one.deadline <= 200 + 2 * timing.campaignMaxMs);
   one.resetTimer(300);
-  assert.ok(one.deadline >= 300 + times.electionTimeoutMs, "a heartbeat restores the full timeout");
+  assert.ok(
+    one.deadline >= 300 + timing.electionTimeoutMs,
+    "a heartbeat restores the full timeout",
+  );
 });
 
 Deno.test("after the last epoch there are no more, and no deadline", () => {

@@ -46,34 +46,34 @@ function node(history: Partial<ListHistory>, isQuarantined = false) {
 Deno.test("a node waits for a majority of its previous list, and takes the highest floor", () => {
   const { change, said, report } = node({ previous: [THREE], floor: 4 });
   for (const joiner of [3, 4]) report(joiner);
-  assert.deepEqual(change.wait, { reason: "previous-list", missing: [1, 2], needed: 1 });
+  assert.deepEqual(change.waitReason, { reason: "previous-list", missing: [1, 2], needed: 1 });
   report(1, { previous: [THREE], floor: 9 });
-  assert.deepEqual([change.wait, said], [null, [[9, true]]]);
+  assert.deepEqual([change.waitReason, said], [null, [[9, true]]]);
 });
 
 Deno.test("a report to an earlier process doesn't count, nor one of a new machine with an old name", () => {
   const { change, report } = node({ previous: [THREE] });
   report(1, { toIncarnation: INCARNATION - 1 });
   report(2, { ids: [102] });
-  assert.notEqual(change.wait, null);
+  assert.notEqual(change.waitReason, null);
   report(2, { ids: [102, 2] });
-  assert.equal(change.wait, null);
+  assert.equal(change.waitReason, null);
 });
 
 Deno.test("a node counts only once its own previous lists have majorities", () => {
   const { change, report } = node({ previous: [THREE] });
   report(1, { previous: [[1, 4, 9], THREE] });
-  assert.deepEqual(change.wait, { reason: "other-nodes", nodes: [1] });
+  assert.deepEqual(change.waitReason, { reason: "other-nodes", nodes: [1] });
   report(4);
-  assert.equal(change.wait, null);
+  assert.equal(change.waitReason, null);
 });
 
 Deno.test("a late node joins a ring that a majority runs, but doesn't trust fewer", () => {
   const { change, report } = node({ previous: [[0, 8, 9]] });
   for (const other of [1, 2]) report(other, { isEstablished: true, floor: 6 });
-  assert.notEqual(change.wait, null);
+  assert.notEqual(change.waitReason, null);
   report(3, { isEstablished: true });
-  assert.deepEqual([change.wait, change.epochFloor], [null, 6]);
+  assert.deepEqual([change.waitReason, change.epochFloor], [null, 6]);
 });
 
 Deno.test("a node neither reports nor continues while an earlier process's support may last", () => {
@@ -81,7 +81,7 @@ Deno.test("a node neither reports nor continues while an earlier process's suppo
   const query = { type: "query", incarnation: 5, isChanging: true } as const;
   report(1);
   change.receiveQuery(1, query, LEASE_MS - 1);
-  assert.deepEqual([change.wait, said], [{ reason: "other-nodes", nodes: [] }, []]);
+  assert.deepEqual([change.waitReason, said], [{ reason: "other-nodes", nodes: [] }, []]);
   change.receiveQuery(1, query, LEASE_MS);
   // It stores that it has used the list before another node depends on that.
   assert.deepEqual(said.map((each) => "type" in each ? each.type : each), [
@@ -94,50 +94,50 @@ Deno.test("a node neither reports nor continues while an earlier process's suppo
 Deno.test("dead machines count after a lease, and the ring skips the epochs that they may have had", () => {
   const { change } = node({ previous: [THREE], floor: 4, deadIds: [1, 2] });
   change.tick(0);
-  assert.notEqual(change.wait, null);
+  assert.notEqual(change.waitReason, null);
   change.tick(LEASE_MS);
-  assert.deepEqual([change.wait, change.epochFloor], [null, 4 + EPOCHS_SKIPPED_FOR_DEAD]);
+  assert.deepEqual([change.waitReason, change.epochFloor], [null, 4 + EPOCHS_SKIPPED_FOR_DEAD]);
 });
 
 Deno.test("a new machine that hears of a change waits until a node has completed it", () => {
   const { change, report } = node({});
   change.receiveQuery(1, { type: "query", incarnation: 5, isChanging: true }, 0);
   report(2);
-  assert.deepEqual(change.wait, { reason: "other-nodes", nodes: [1] });
+  assert.deepEqual(change.waitReason, { reason: "other-nodes", nodes: [1] });
   report(1, { isEstablished: true, floor: 6 });
-  assert.deepEqual([change.wait, change.epochFloor], [null, 6]);
+  assert.deepEqual([change.waitReason, change.epochFloor], [null, 6]);
 });
 
 Deno.test("a new machine waits while another list that it has heard of could have a majority", () => {
   const { change, report } = node({});
-  change.sawOtherList(3, [0, 1, 2, 3], 0);
-  assert.deepEqual(change.wait, { reason: "other-list", missing: [1, 2, 3] });
+  change.recordOtherList(3, [0, 1, 2, 3], 0);
+  assert.deepEqual(change.waitReason, { reason: "other-list", missing: [1, 2, 3] });
   report(1);
-  assert.equal(change.wait, null);
+  assert.equal(change.waitReason, null);
 });
 
 Deno.test("a node of a running ring ignores other lists", () => {
   const { change } = node({});
-  change.establish();
-  change.sawOtherList(8, [0, 8, 9], 0);
+  change.markEstablished();
+  change.recordOtherList(8, [0, 8, 9], 0);
   change.receiveQuery(1, { type: "query", incarnation: 5, isChanging: true }, 0);
-  assert.equal(change.wait, null);
+  assert.equal(change.waitReason, null);
 });
 
 Deno.test("a ring stops for an older one, until a majority of that has joined it", () => {
   const { change, report } = node({});
-  change.establish();
+  change.markEstablished();
   change.yieldTo(1, [1, 2, 9], 0);
   report(3, { isEstablished: true });
-  assert.deepEqual(change.wait, { reason: "other-list", missing: [1, 2, 9] });
-  assert.equal(change.endsOnToken, false);
+  assert.deepEqual(change.waitReason, { reason: "other-list", missing: [1, 2, 9] });
+  assert.equal(change.endsWaitOnToken, false);
   report(1, { previous: [[1, 2, 9]], floor: 5 });
-  assert.notEqual(change.wait, null);
+  assert.notEqual(change.waitReason, null);
   report(2, { previous: [[1, 2, 9]], floor: 7 });
-  assert.deepEqual([change.wait, change.epochFloor], [null, 7]);
+  assert.deepEqual([change.waitReason, change.epochFloor], [null, 7]);
   // A node of the older ring takes a while to notice that it has no quorum.
   change.yieldTo(9, [1, 2, 9], 2);
-  assert.equal(change.wait, null);
+  assert.equal(change.waitReason, null);
 });
 
 Deno.test("a stopped machine counts with its floor, once its last promise has expired", () => {
@@ -146,16 +146,16 @@ Deno.test("a stopped machine counts with its floor, once its last promise has ex
     { ids: [8], previous: [[0, 8, 9]], floor: 6, quarantineMs: LEASE_MS },
     0,
   );
-  assert.notEqual(change.wait, null);
+  assert.notEqual(change.waitReason, null);
   change.tick(LEASE_MS);
-  assert.deepEqual([change.wait, change.epochFloor], [null, 6]);
+  assert.deepEqual([change.waitReason, change.epochFloor], [null, 6]);
 });
 
 Deno.test("a machine counts as dead a lease after another has reported from its address", () => {
-  const { change, report } = node({ previous: [[0, 8, 9]], successors: new Map([[8, 1]]) });
+  const { change, report } = node({ previous: [[0, 8, 9]], replacements: new Map([[8, 1]]) });
   report(1);
   change.tick(LEASE_MS);
-  assert.notEqual(change.wait, null);
+  assert.notEqual(change.waitReason, null);
   change.tick(2 * LEASE_MS);
-  assert.deepEqual([change.wait, change.epochFloor], [null, EPOCHS_SKIPPED_FOR_DEAD]);
+  assert.deepEqual([change.waitReason, change.epochFloor], [null, EPOCHS_SKIPPED_FOR_DEAD]);
 });

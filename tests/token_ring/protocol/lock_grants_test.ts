@@ -89,10 +89,10 @@ Deno.test("more support extends the grant in use, and without it the grant is lo
   support(grants, 300);
   assert.deepEqual(outputs, [["extended", 7, 300 + SPAN_MS]]);
   assert.equal(grants.deadline, 300 + SPAN_MS);
-  grants.expire(300 + SPAN_MS - 1);
+  grants.revokeIfExpired(300 + SPAN_MS - 1);
   assert.ok(grants.isInUse);
-  grants.expire(300 + SPAN_MS);
-  grants.expire(300 + SPAN_MS);
+  grants.revokeIfExpired(300 + SPAN_MS);
+  grants.revokeIfExpired(300 + SPAN_MS);
   assert.deepEqual(outputs.slice(1), [["lost", 7]]);
   assert.deepEqual([grants.isInUse, grants.fence, grants.deadline], [false, null, Infinity]);
 });

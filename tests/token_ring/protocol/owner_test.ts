@@ -39,6 +39,6 @@ Deno.test("a lease is requested immediately, then frequently, and periodically o
   signs.recordSent(true, 1100);
   signs.scheduleLeaseRequest(TIMES.leaseLowMs + 1, 1100);
   assert.equal(signs.dueAt, 1100 + TIMES.heartbeatIntervalMs);
-  signs.sendNow(1200);
+  signs.makeDue(1200);
   assert.equal(signs.dueAt, 1200);
 });

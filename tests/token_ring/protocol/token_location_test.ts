@@ -17,7 +17,7 @@ function resends(of: Handover, untilMs: number): number[] {
   const times: number[] = [];
   while (of.deadline < Math.min(of.timeoutAt, untilMs)) {
     const at = of.deadline;
-    if (of.takeResend(at)) times.push(at - 1000);
+    if (of.claimDueResend(at)) times.push(at - 1000);
   }
   return times;
 }
@@ -28,22 +28,22 @@ Deno.test("a token that is not acknowledged is sent again, at first soon and the
 
 Deno.test("a token is due once for each time, and not before", () => {
   const sent = handover();
-  assert.equal(sent.takeResend(1019), false);
-  assert.equal(sent.takeResend(1020), true);
-  assert.equal(sent.takeResend(1020), false);
+  assert.equal(sent.claimDueResend(1019), false);
+  assert.equal(sent.claimDueResend(1020), true);
+  assert.equal(sent.claimDueResend(1020), false);
 });
 
 Deno.test("after a sleep the token is retransmitted once, not for each missed deadline", () => {
   const sent = handover(5000);
-  assert.equal(sent.takeResend(3000), true);
-  assert.equal(sent.takeResend(3000), false);
+  assert.equal(sent.claimDueResend(3000), true);
+  assert.equal(sent.claimDueResend(3000), false);
   assert.ok(sent.deadline > 3000);
 });
 
 Deno.test("the handover times out, and the timeout is a deadline", () => {
   const sent = handover(30);
   assert.equal(sent.timeoutAt, 1030);
-  sent.takeResend(1020);
+  sent.claimDueResend(1020);
   assert.equal(sent.deadline, 1030);
 });
 

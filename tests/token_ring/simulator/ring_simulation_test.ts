@@ -11,8 +11,8 @@ import type { LockEnded, LockGranted } from "../../../src/token_ring/history/rin
 import { RING_BUGS } from "../../../src/token_ring/simulator/ring_bugs.ts";
 import {
   NO_RING_FAULTS,
-  noRingFaultCounts,
   type RingFaultCounts,
+  zeroRingFaultCounts,
 } from "../../../src/token_ring/simulator/ring_faults.ts";
 import { RingSimulation } from "../../../src/token_ring/simulator/ring_simulation.ts";
 import type { RingSimulationOptions } from "../../../src/token_ring/simulator/ring_simulation_options.ts";
@@ -35,7 +35,7 @@ const RING = new SimulatorTests({
 const SELDOM: ReadonlySet<keyof RingFaultCounts> = new Set(["late", "overflowed", "swallowed"]);
 
 Deno.test("fifty rings keep what is promised whatever goes wrong", () => {
-  const counts = noRingFaultCounts();
+  const counts = zeroRingFaultCounts();
   for (let seed = 1; seed <= 50; seed++) addFaultCounts(counts, RING.real(seed).faults);
   for (const [kind, count] of Object.entries(counts) as [keyof RingFaultCounts, number][]) {
     if (!SELDOM.has(kind)) assert.ok(count >= 3, `${kind} happened ${count} times`);

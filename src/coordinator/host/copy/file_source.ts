@@ -152,10 +152,13 @@ export class FileSource implements Disposable {
   }
 
   #takeSnapshot(): Snapshot {
-    const { store, history, lastSeq, lastAt, lastAnswer } = this.#reader;
+    const { store, history, lastSeq, lastAt, lastAnswerIndex } = this.#reader;
     const prunedUpTo = this.#prunedUpTo();
     const members = this.#reader.members();
-    return { state: { store, history, lastSeq, lastAt, prunedUpTo, members }, lastAnswer };
+    return {
+      state: { store, history, lastSeq, lastAt, prunedUpTo, members },
+      lastAnswer: lastAnswerIndex,
+    };
   }
 
   #prunedUpTo(): number {

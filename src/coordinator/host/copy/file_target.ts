@@ -12,7 +12,7 @@ import { basename, dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import type { Millis } from "../../../base/process.ts";
 import { isFileAtPath, syncParentFolder } from "../../../persistent/host/file_paths.ts";
-import type { Answer } from "../../../persistent/protocol/message_log.ts";
+import type { CachedReply } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import { addBackupChecksum } from "../sqlite/sqlite_backup.ts";
 import { toFileError, toStoreError, transientError } from "../sqlite/sqlite_errors.ts";
@@ -92,7 +92,7 @@ class TempStoreFile implements StoreSink, Disposable {
   readonly #statements: Statements;
   readonly #resources: DisposableStack;
   readonly #bufferedMessages: Message[] = [];
-  readonly #bufferedAnswers: Answer[] = [];
+  readonly #bufferedAnswers: CachedReply[] = [];
   #lastAnswerAt: Millis = 0;
   #unsyncedBytes = 0;
   #lastSeq = 0;
@@ -138,7 +138,7 @@ class TempStoreFile implements StoreSink, Disposable {
     await this.#flushIfDue();
   }
 
-  async addAnswers(answers: readonly Answer[], at: Millis): Promise<void> {
+  async addAnswers(answers: readonly CachedReply[], at: Millis): Promise<void> {
     for (const answer of answers) this.#bufferedAnswers.push(answer);
     this.#lastAnswerAt = at;
     this.#unsyncedBytes += ITEM_OVERHEAD_BYTES * answers.length;

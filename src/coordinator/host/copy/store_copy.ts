@@ -13,8 +13,8 @@
 import { setImmediate } from "node:timers/promises";
 import type { Millis } from "../../../base/process.ts";
 import { TransientError } from "../../../os/transient_error.ts";
-import { DEFAULT_ANSWER_CAPACITY } from "../../../persistent/protocol/answer_index.ts";
-import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
+import { DEFAULT_REPLY_CACHE_CAPACITY } from "../../../persistent/protocol/answer_index.ts";
+import type { CachedReply, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import {
   compareLogWithStore,
@@ -50,7 +50,7 @@ export interface StoreSink {
   /** Receives one or more consecutive messages. */
   addMessages(messages: readonly Message[]): Promise<void>;
   /** Receives one or more answers, none of them later than `at`. */
-  addAnswers(answers: readonly Answer[], at: Millis): Promise<void>;
+  addAnswers(answers: readonly CachedReply[], at: Millis): Promise<void>;
 }
 
 /**
@@ -161,7 +161,7 @@ class VerifyingSink implements StoreSink {
     this.#options.onProgress(this.#sink === null ? "checked" : "copied", this.#messageCount);
   }
 
-  async addAnswers(answers: readonly Answer[], at: Millis): Promise<void> {
+  async addAnswers(answers: readonly CachedReply[], at: Millis): Promise<void> {
     await this.#forward((sink) => sink.addAnswers(answers, at));
     this.#answerCount += answers.length;
   }
@@ -183,7 +183,7 @@ class VerifyingSink implements StoreSink {
     return {
       state,
       messages: messageCount,
-      answers: Math.min(this.#answerCount, DEFAULT_ANSWER_CAPACITY),
+      answers: Math.min(this.#answerCount, DEFAULT_REPLY_CACHE_CAPACITY),
     };
   }
 

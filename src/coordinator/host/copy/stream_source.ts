@@ -41,7 +41,7 @@ import {
 
 /** A sequential read needs almost no cached answers and few cached positions. */
 const READER_OPTIONS = {
-  limits: { ...REPLICATION_LIMITS, maxAnswers: 16, maxCachedPositions: 256 },
+  limits: { ...REPLICATION_LIMITS, maxCachedReplies: 16, maxCachedPositions: 256 },
   seed: 0,
 };
 

@@ -12,7 +12,7 @@
 
 import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
-import type { Answer } from "../../../persistent/protocol/message_log.ts";
+import type { CachedReply } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import { splitIntoPages } from "../../../persistent/protocol/recent_messages.ts";
 import {
@@ -169,7 +169,7 @@ class EntryWriter implements StoreSink {
     }
   }
 
-  async addAnswers(items: readonly Answer[]): Promise<void> {
+  async addAnswers(items: readonly CachedReply[]): Promise<void> {
     this.#checkpoint ??= await this.#endMessages();
     for (let i = 0; i < items.length; i += MAX_ITEMS_PER_ENTRY) {
       const answers = items.slice(i, i + MAX_ITEMS_PER_ENTRY);

@@ -4,7 +4,7 @@
  */
 
 import { sumBy } from "../../../base/sum.ts";
-import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
+import type { CachedReply, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import {
   isMemberId,
   MAX_MEMBERS,
@@ -188,10 +188,10 @@ async function readMessages(rows: Iterable<Row | null>, sink: StoreSink): Promis
  */
 async function readAnswers(rows: Iterable<Row | null>, lastSeq: number, sink: StoreSink) {
   const scan = newTableScan();
-  let batch: Answer[] = [];
+  let batch: CachedReply[] = [];
   let highestSeq = 0;
   let count = 0;
-  const isInOrder = (previous: RowItems<Answer>, next: RowItems<Answer>) =>
+  const isInOrder = (previous: RowItems<CachedReply>, next: RowItems<CachedReply>) =>
     previous.last < next.first;
   for (const row of consistentRows(Iterator.from(rows).map(DECODERS.answers), isInOrder, scan)) {
     for (const answer of row.items) {

@@ -4,7 +4,7 @@
  */
 
 import { integer, text } from "../../../codec/validation.ts";
-import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
+import type { CachedReply, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import { fromColumns } from "../../../persistent/wire/message_columns.ts";
 import {
@@ -69,7 +69,7 @@ function decodeMessageRow([seq, time, third, fourth]: Row): RowItems<Message> {
   return toRowItems(items, last, at);
 }
 
-function decodeAnswerRow([n, time, third, fourth]: Row): RowItems<Answer> {
+function decodeAnswerRow([n, time, third, fourth]: Row): RowItems<CachedReply> {
   const last = nonNegativeInteger(n, "n");
   const at = nonNegativeInteger(time, "at");
   if (typeof third === "string") {

@@ -36,7 +36,7 @@ import {
 /** The result of reading the bucket and the entries after the checkpoint. */
 interface StreamScan {
   readonly reader: StoreReader;
-  readonly salvage: RecoveryPlan;
+  readonly recoveryPlan: RecoveryPlan;
   /**
    * The number of answers in the entries after the checkpoint, and the number of missing answers.
    */
@@ -80,17 +80,20 @@ export async function repairStream(
 
   options.signal.throwIfAborted();
   await jetStream.admin.create();
-  const { reader, salvage } = scan;
+  const { reader, recoveryPlan } = scan;
   const history = withDeletions(findings.state.history, findings.lost);
   const name = crypto.randomUUID();
   // No process replies to pings for this leader name, so the next coordinator takes over.
   const leader = {
     name,
     address: { host: "127.0.0.1", port: 1 },
-    tdMs: salvage.state.leader?.tdMs ?? 0,
+    tdMs: recoveryPlan.state.leader?.tdMs ?? 0,
   };
-  const termStart = { term: name, leader, time: salvage.state.time, name };
-  const repairTask = reader.repair({ ...salvage, state: { ...salvage.state, history } }, termStart);
+  const termStart = { term: name, leader, time: recoveryPlan.state.time, name };
+  const repairTask = reader.repair(
+    { ...recoveryPlan, state: { ...recoveryPlan.state, history } },
+    termStart,
+  );
   // These few writes aren't interrupted by signals.
   if (await new ReplicatedStore(jetStream).run(repairTask)) return { result: "repaired", findings };
   throw new Error("the stream has changed meanwhile: stop all of its coordinators first");
@@ -140,7 +143,7 @@ function* scanStream(): Task<StreamScan> {
     answers += entry.answers.length;
     answersSoFar = entry.answered;
   };
-  const limits = { ...REPLICATION_LIMITS, maxAnswers: 16 };
+  const limits = { ...REPLICATION_LIMITS, maxCachedReplies: 16 };
   const stream = new OptionalStream({
     limits,
     now: () => performance.now(),
@@ -149,11 +152,11 @@ function* scanStream(): Task<StreamScan> {
   const reader = yield* StoreReader.open(stream, { limits, seed: 0, onEntry });
   const recoveryPlan = reader.planRecovery();
   lostAnswers += Math.max(0, recoveryPlan.state.answered - (answersSoFar ?? Infinity));
-  return { reader, salvage: recoveryPlan, answers, lostAnswers };
+  return { reader, recoveryPlan, answers, lostAnswers };
 }
 
 function* readMessages(
-  { reader, salvage: { state } }: StreamScan,
+  { reader, recoveryPlan: { state } }: StreamScan,
   onProgress: CopyOptions["onProgress"],
 ): Task<{ messages: number; gaps: Deletion[] }> {
   const gaps: Deletion[] = [];
@@ -168,7 +171,7 @@ function* readMessages(
 }
 
 function buildFindings(scan: StreamScan, gaps: readonly Deletion[], messages: number): Findings {
-  const { salvage: { state: checkpoint, loss, problems }, answers, lostAnswers } = scan;
+  const { recoveryPlan: { state: checkpoint, loss, problems }, answers, lostAnswers } = scan;
   const state = toStoreState(checkpoint);
   // The operator is allowed to delete messages that every member has acknowledged.
   const acknowledgedByAll = Math.min(state.lastSeq, ...state.members.map(({ cursor }) => cursor));

@@ -211,7 +211,7 @@ export class JetStream {
   }
 
   /** Replies to pings for the coordinator with this name. */
-  answerPings(name: string, createPong: () => Pong): void {
+  replyToPings(name: string, createPong: () => Pong): void {
     this.#connection.subscribe(this.#pingSubject(name), {
       callback: (error, ping) =>
         void (error === null && ping.respond(encodeMetadata(createPong()))),

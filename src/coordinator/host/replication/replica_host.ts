@@ -123,7 +123,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     this.#advertisedAddress = advertise(this.address);
     const options = { ...PUSH_OPTIONS, tdMs, name, seed, address: this.#advertisedAddress };
     jetStream.quota.query = () => findFreeSpace(jetStream, this.#options.monitors);
-    jetStream.answerPings(name, () => replica.handlePing(this.#clock.now()));
+    jetStream.replyToPings(name, () => replica.handlePing(this.#clock.now()));
     const replica = this.#replica = new Replica(options, this, this.#clock.now());
     this.#clock.subscribe(null, ({ at }, aheadMs) => replica.clockSetAhead(aheadMs, at));
     this.#backgroundWork = this.#pollServers();
@@ -195,8 +195,8 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
       onEvent,
       onError: this.#fatalError.reject,
       now: () => this.#clock.now(),
-      log: (term) => term.log,
-      confirm: (term, onConfirmed) => term.confirmLeadership(onConfirmed),
+      storeSummary: (term) => term.log,
+      confirmLeadership: (term, onConfirmed) => term.confirmLeadership(onConfirmed),
       describeConfirmationTimeout: () =>
         `${NO_LEADER_TEXTS.storeUnavailable}: ${this.#storeFailure ?? "the servers don't answer"}`,
       storeStatusFields: () => ({ acknowledgement: this.#acknowledgement, leader, location }),

@@ -121,11 +121,11 @@ export function toFileError(error: unknown, path: string): Error {
  * closed the store.
  */
 export function toOpeningError(error: unknown, path: string): Error {
-  return (isNoAccess(error) ? diagnoseAccess(path) : null) ?? toStoreError(error, path);
+  return (isAccessError(error) ? diagnoseAccess(path) : null) ?? toStoreError(error, path);
 }
 
 /** Whether SQLite couldn't create one of a store's files, or open it for writing. */
-export function isNoAccess(error: unknown): boolean {
+export function isAccessError(error: unknown): boolean {
   return NO_ACCESS_PATTERN.test((error as Error).message);
 }
 

@@ -97,7 +97,7 @@ export class StoreFile {
     const guard = new FileGuard(this.path, this.realPath, wal);
     const checkpointer = new Checkpointer(this.#connection, this.space, {
       onCheckpoint: (id) => this.onCheckpoint(id),
-      onMainWritten: () => guard.noteCheckpoint(),
+      onMainWritten: () => guard.recordCheckpoint(),
       onBackgroundProgress: () => this.checkpoint(),
     });
     this.#disk = { guard, checkpointer };
@@ -271,7 +271,7 @@ export class StoreFile {
   #runFinalCheckpoint(checkpointer: Checkpointer): boolean {
     if (!this.#mayCheckpoint()) return false;
     try {
-      this.space.beforeClosing();
+      this.space.prepareToClose();
       checkpointer.finish();
       return true;
     } catch {

@@ -59,7 +59,7 @@ export class FileGuard {
   }
 
   /** Records that this process has written to the main file. */
-  noteCheckpoint(): void {
+  recordCheckpoint(): void {
     this.#mainInfo = this.#statMain() ?? this.#mainInfo;
   }
 

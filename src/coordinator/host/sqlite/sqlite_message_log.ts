@@ -9,7 +9,7 @@
  * const payload = new TextEncoder().encode("hello");
  * log.append({ seq: 1, at: 1_732_100_000_000, sender: "ada", payload }, "ada 1");
  * log.commit();
- * console.assert(log.findAnswer("ada 1") === 1);
+ * console.assert(log.findCachedReply("ada 1") === 1);
  * console.assert(log.read(0, 10, 1000)[0]?.sender === "ada");
  * ```
  *
@@ -19,8 +19,15 @@
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { AnswerIndex, DEFAULT_ANSWER_CAPACITY } from "../../../persistent/protocol/answer_index.ts";
-import type { Answer, MemberRecord, MessageLog } from "../../../persistent/protocol/message_log.ts";
+import {
+  DEFAULT_REPLY_CACHE_CAPACITY,
+  ReplyCache,
+} from "../../../persistent/protocol/answer_index.ts";
+import type {
+  CachedReply,
+  MemberRecord,
+  MessageLog,
+} from "../../../persistent/protocol/message_log.ts";
 import type { MemberId, Message } from "../../../persistent/protocol/messages.ts";
 import {
   MAX_LOAD_BYTES,
@@ -90,7 +97,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   #pendingMetadata: StoreMetadata | null = null;
   readonly #db: DatabaseSync;
   readonly #statements: Statements;
-  readonly #answerLookup: AnswerIndex;
+  readonly #answerLookup: ReplyCache;
   readonly #answerCapacity: number;
   readonly #members = new Map<MemberId, MemberRecord>();
   /**
@@ -103,7 +110,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   #lastAnswerIndex = 0;
   /** The open batch. Its answers are already in `#answerLookup`. */
   #pendingMessages: Message[] = [];
-  #pendingAnswers: Answer[] = [];
+  #pendingAnswers: CachedReply[] = [];
   #lastAnswerAt = 0;
   readonly #memberChanges = new Map<MemberId, MemberRecord | null>();
   /** Messages up to this sequence number, and answers from before this time, may be deleted. */
@@ -127,13 +134,13 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   private constructor(file: StoreFile, options: StoreOptions) {
-    const { answersKept = DEFAULT_ANSWER_CAPACITY, fresh = false } = options;
+    const { answersKept = DEFAULT_REPLY_CACHE_CAPACITY, fresh = false } = options;
     const { db } = file;
     this.file = file;
     this.#db = db;
     this.#answerCapacity = answersKept;
     this.#statements = prepareStatements(db);
-    this.#answerLookup = new AnswerIndex(
+    this.#answerLookup = new ReplyCache(
       answersKept,
       crypto.getRandomValues(new Uint32Array(1))[0]!,
     );
@@ -255,7 +262,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   append(message: Message, request: string): void {
     this.#pendingMessages.push(message);
-    this.recordAnswer(request, message.seq, message.at);
+    this.cacheReply(request, message.seq, message.at);
   }
 
   /**
@@ -266,7 +273,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     for (const message of messages) this.#pendingMessages.push(message);
   }
 
-  recordAnswer(request: string, seq: number, at: number): void {
+  cacheReply(request: string, seq: number, at: number): void {
     this.#pendingAnswers.push({ request, seq });
     this.#lastAnswerAt = at;
     this.#answerLookup.add(request, seq);
@@ -388,12 +395,12 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   // --- reading
 
-  findAnswer(request: string): number | undefined {
+  findCachedReply(request: string): number | undefined {
     return this.#answerLookup.find(request);
   }
 
   /** Yields the answers in the file, oldest first. */
-  *answers(): Generator<Answer> {
+  *answers(): Generator<CachedReply> {
     try {
       for (const row of iterateRows<PageRow>(this.#statements.answers, 0)) {
         yield* decodeAnswerPage(row);

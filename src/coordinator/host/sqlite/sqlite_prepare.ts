@@ -19,7 +19,7 @@ export interface PreparedFiles extends StoreInspection {
    * The path to which a write-ahead log (WAL) that doesn't belong to the store was moved, or null
    * if there was no such WAL.
    */
-  readonly foreignWal: string | null;
+  readonly foreignWalPath: string | null;
   /** Warnings for the operator. */
   readonly warnings: readonly string[];
 }
@@ -49,17 +49,17 @@ export function prepareFiles(path: string, fresh: boolean): PreparedFiles {
   // SQLite would discard a WAL whose main file is missing, although that file may only have been
   // moved.
   const isOrphan = !hasStore && !fresh && (walSizeBytes(realPath) ?? 0) > 0;
-  const foreignWal = incomplete === "foreign-wal" || isOrphan ? moveWalAside(realPath) : null;
-  if (foreignWal !== null) {
+  const foreignWalPath = incomplete === "foreign-wal" || isOrphan ? moveWalAside(realPath) : null;
+  if (foreignWalPath !== null) {
     const reason = isOrphan
       ? `${path} was missing, so this is a new store, but ${path}-wal has changes of an earlier one`
       : `${path} was replaced, and ${path}-wal has changes of the file that was there before`;
-    warnings.push(`${reason}; it is kept as ${foreignWal}`);
+    warnings.push(`${reason}; it is kept as ${foreignWalPath}`);
   }
   // Remove any old marker. Otherwise a crash during creation would leave an empty file with a
   // marker, which looks like a lost store.
   if (!hasStore) removeFiles(realPath, ["-marker"]);
-  return { ...inspection, foreignWal, warnings };
+  return { ...inspection, foreignWalPath, warnings };
 }
 
 /** Renames the WAL to an unused name, and returns that name. */
@@ -78,10 +78,10 @@ function moveWalAside(path: string): string {
 }
 
 /** Restores a WAL that was moved aside, after a failed start. */
-export function restoreWal({ realPath, foreignWal }: PreparedFiles): void {
+export function restoreWal({ realPath, foreignWalPath }: PreparedFiles): void {
   try {
-    if (foreignWal !== null && !pathExists(`${realPath}-wal`)) {
-      Deno.renameSync(foreignWal, `${realPath}-wal`);
+    if (foreignWalPath !== null && !pathExists(`${realPath}-wal`)) {
+      Deno.renameSync(foreignWalPath, `${realPath}-wal`);
     }
   } catch {
     // The WAL is kept under its new name, and the original error matters more.

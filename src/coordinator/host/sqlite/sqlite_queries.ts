@@ -1,7 +1,7 @@
 /** Reads and writes the rows of a store's file. */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
+import type { CachedReply, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import type { MemberId, Message } from "../../../persistent/protocol/messages.ts";
 import { splitIntoPages } from "../../../persistent/protocol/recent_messages.ts";
 import {
@@ -137,7 +137,7 @@ export function* readMessagesAfter(statement: StatementSync, after: number): Gen
 }
 
 /** Decodes a row of `Statements.answers`. */
-export function decodeAnswerPage({ last, at, page, checksum }: PageRow): Answer[] {
+export function decodeAnswerPage({ last, at, page, checksum }: PageRow): CachedReply[] {
   verifyChecksum(checksum, [last, at, page]);
   return decodeAnswers(page);
 }
@@ -184,7 +184,7 @@ function splitAtGaps(messages: readonly Message[]): (readonly Message[])[] {
 /** Adds answers in the open transaction. `last` and `at` are the index and time of the last one. */
 export function insertAnswers(
   statements: Statements,
-  answers: readonly Answer[],
+  answers: readonly CachedReply[],
   last: number,
   at: number,
 ): void {

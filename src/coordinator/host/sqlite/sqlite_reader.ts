@@ -5,13 +5,13 @@
  */
 
 import { DatabaseSync, type StatementSync } from "node:sqlite";
-import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
+import type { CachedReply, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import type { StoreHistory } from "../../../persistent/protocol/store_history.ts";
 import type { ClockReading } from "../machine_clock.ts";
 import {
   type Incompleteness,
-  isNoAccess,
+  isAccessError,
   probeWritable,
   StoreError,
   toStoreError,
@@ -48,7 +48,7 @@ import {
 const BUSY_TIMEOUT_MS = 1000;
 
 /** An answer (a cached reply to a request), with the time of the last answer in the same commit. */
-export interface TimedAnswer extends Answer {
+export interface TimedAnswer extends CachedReply {
   readonly at: number;
   /** Its index among the store's answers. */
   readonly n: number;
@@ -195,7 +195,7 @@ export class SqliteReader implements Disposable {
   }
 
   /** The index of the latest answer, or 0 if there is none. */
-  get lastAnswer(): number {
+  get lastAnswerIndex(): number {
     const query = `SELECT max(n) AS n FROM ${this.format === 1 ? "answers" : "answer_pages"}`;
     return Number(this.#read(() => this.db.prepare(query).get())!.n);
   }
@@ -277,7 +277,7 @@ function connect(
     return db;
   } catch (error) {
     db.close();
-    if (!isNoAccess(error)) throw error;
+    if (!isAccessError(error)) throw error;
     return openMainFile(realPath); // The folder is read-only.
   }
 }

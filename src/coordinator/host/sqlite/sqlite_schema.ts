@@ -5,7 +5,7 @@
 
 import type { DatabaseSync } from "node:sqlite";
 import { describeFileError } from "../../../os/files.ts";
-import type { Answer } from "../../../persistent/protocol/message_log.ts";
+import type { CachedReply } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import { MAX_LOAD_BYTES, takeMessages } from "../../../persistent/protocol/page_cache.ts";
 import { encodeAnswers, encodeMessages } from "../../../persistent/wire/stored_data.ts";
@@ -235,7 +235,7 @@ export function migrateFormat1(db: DatabaseSync): void {
     deleteMessages.run(last.seq);
   }
   for (;;) {
-    const answers = selectAnswers.all() as unknown as (Answer & { n: number; at: number })[];
+    const answers = selectAnswers.all() as unknown as (CachedReply & { n: number; at: number })[];
     const last = answers.at(-1);
     if (last === undefined) break;
     insertAnswers.run(last.n, last.at, encodeAnswers(answers));

@@ -121,7 +121,7 @@ export class DiskSpace {
   }
 
   /** Shrinks the reserve to what the next start needs, and frees space for the final checkpoint. */
-  beforeClosing(): void {
+  prepareToClose(): void {
     this.#reserve.shrink(RESERVE_BYTES);
     if (this.#isLowOnSpace) this.#reserve.release();
   }

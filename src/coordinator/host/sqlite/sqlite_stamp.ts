@@ -18,7 +18,12 @@ import { existsSync, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
 import { PAGE_BYTES, WAL_MAGIC } from "../repair/sqlite_wal.ts";
-import { type Incompleteness, isNoAccess, mayBeDiskFull, probeWritable } from "./sqlite_errors.ts";
+import {
+  type Incompleteness,
+  isAccessError,
+  mayBeDiskFull,
+  probeWritable,
+} from "./sqlite_errors.ts";
 import { hasTable, readPragma } from "./sqlite_schema.ts";
 import { readMarker } from "./store_marker.ts";
 
@@ -125,7 +130,7 @@ export function openSnapshot(
     // If another user created the index, the store's owner would be locked out.
     return open(hasIndex || probeWritable(`${path}-wal`) === null ? "" : "readonly_shm=1");
   } catch (error) {
-    if (hasIndex || !isNoAccess(error)) throw error;
+    if (hasIndex || !isAccessError(error)) throw error;
   }
   // No process is using the store, and no index can be created, as in a mounted snapshot. In
   // exclusive mode, SQLite keeps the index in memory. But SQLite can't take an exclusive lock on a

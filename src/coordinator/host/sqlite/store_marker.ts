@@ -129,7 +129,7 @@ export class MarkerWriter {
   }
 
   /** Sets {@linkcode StoreMarker.checkpoint}, and writes the marker immediately. */
-  noteCheckpoint(stampId: string | null): void {
+  recordCheckpoint(stampId: string | null): void {
     this.#checkpointStampId = stampId;
     this.#write();
   }

@@ -58,7 +58,7 @@ export class Deployment {
     const run = deployments.get(compare)?.run;
     let exitCode = run?.exitCode ?? EXIT_FAILURE;
     if (run?.fetchState === "leaving" && run.commandLine === this.#runs.runCommandLine) {
-      this.#hosts.notice(
+      this.#hosts.printNotice(
         compare,
         "the results have already been fetched; only the clean-up is left",
       );
@@ -184,13 +184,16 @@ export class Deployment {
       const state = await deployed.inspect();
       const remainingOwners = state === null ? new Map() : await deployed.remove();
       if (state !== null && remainingOwners.size === 0) {
-        this.#hosts.notice(host, "removed ~/mpcomm-deploy");
+        this.#hosts.printNotice(host, "removed ~/mpcomm-deploy");
       }
       if (!isExplicit) return;
-      if (state === null) this.#hosts.notice(host, "nothing was deployed");
+      if (state === null) this.#hosts.printNotice(host, "nothing was deployed");
       for (const [role, owner] of remainingOwners) {
         const subject = role === "compare" ? "run and its results stay" : `${role} stays`;
-        this.#hosts.notice(host, `the ${subject}: used by ${owner} ("--force" removes it too)`);
+        this.#hosts.printNotice(
+          host,
+          `the ${subject}: used by ${owner} ("--force" removes it too)`,
+        );
       }
     });
     return 0;

@@ -171,7 +171,7 @@ export class DeploymentHosts {
     );
   }
 
-  notice({ host }: InventoryHost, text: string): void {
+  printNotice({ host }: InventoryHost, text: string): void {
     this.#terminal.notice(`${host}: ${text}`);
   }
 }

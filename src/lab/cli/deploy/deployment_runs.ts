@@ -42,7 +42,7 @@ export class DeploymentRuns {
       const statusPhrase = isRunning
         ? "is in progress: showing its output"
         : "has ended in the meantime";
-      this.#hosts.notice(compare, `the run ${statusPhrase}`);
+      this.#hosts.printNotice(compare, `the run ${statusPhrase}`);
     } else if (isRunning) {
       throw hostFailure(
         compare,
@@ -50,7 +50,7 @@ export class DeploymentRuns {
       );
     } else {
       if (run?.fetchState === "unfetched") {
-        this.#hosts.notice(
+        this.#hosts.printNotice(
           compare,
           "fetching the results of the previous run, which has ended in the meantime",
         );
@@ -75,7 +75,7 @@ export class DeploymentRuns {
     const deployments = await this.#hosts.inspect([compare]);
     const isRunning = deployments.get(compare)?.running.has("compare");
     if (isRunning) checkRunOwnership(compare, deployments);
-    this.#hosts.notice(compare, isRunning ? "stopping the run" : "no run is in progress");
+    this.#hosts.printNotice(compare, isRunning ? "stopping the run" : "no run is in progress");
     if (!isRunning) return 0;
     await this.#hosts.forEachHost([compare], (deployed) => deployed.stop("compare"));
     return await this.fetch();
@@ -124,7 +124,7 @@ export class DeploymentRuns {
       [compare],
       (deployed) => deployed.startRun(id, this.#buildRunArgs(), secret),
     );
-    this.#hosts.notice(compare, `the run has started: ${this.runCommandLine}`);
+    this.#hosts.printNotice(compare, `the run has started: ${this.runCommandLine}`);
   }
 
   /** The comparison server's command line, which the compare host stores to identify the run. */

@@ -101,7 +101,7 @@ export class SupervisedHosts {
   }
 
   /** Records a forwarded port, so that it is forwarded again after a reconnect. */
-  rememberForward(host: InventoryHost, port: number): void {
+  recordForwardedPort(host: InventoryHost, port: number): void {
     this.#forwardedPorts.set(host, port);
   }
 

@@ -9,7 +9,7 @@ import { quote } from "../../../cli/quote.ts";
 import { writeFully } from "../../../cli/terminal/write_fully.ts";
 import { RUN_METADATA_FILE } from "../../../multicast/host/log_directory.ts";
 import { commitRun, createDraft, isWrittenFile } from "../../../multicast/host/run_folder.ts";
-import { describeFileError, overwrite, writeChunks } from "../../../os/files.ts";
+import { describeFileError, overwriteWithRollback, writeChunks } from "../../../os/files.ts";
 
 /** The files that the user requested. */
 export interface RequestedFiles {
@@ -119,7 +119,7 @@ export class ReceivedFiles implements Disposable {
     try {
       // Overwrite the destination, because it may be a file that can't be replaced, such as a
       // device.
-      await overwrite(path, () => writeChunks(path, chunks));
+      await overwriteWithRollback(path, () => writeChunks(path, chunks));
       this.#onReport(path);
     } catch (error) {
       this.#failure ??= `Cannot write ${path}: ${describeFileError(error)}`;

@@ -43,7 +43,7 @@ export async function checkSessionLimit(ssh: SshHost, count: number): Promise<vo
 }
 
 /** Matches the start of the command line of an mpcomm process. */
-const MPCOMM_COMMAND_PATTERN = /^.*\/mpcomm\.js /;
+const OWN_COMMAND_PATTERN = /^.*\/mpcomm\.js /;
 const MAX_COMMAND_LENGTH = 60;
 
 /**
@@ -68,7 +68,7 @@ pid=$({ ss -Hlnp --${transport} "sport = :${port}" | sed -n 's/.*pid=\\([0-9]*\\
   const [, pid, command] = /^owner (\d+) (.*)$/m.exec(output) ?? [];
   if (pid === undefined || command === undefined) return null;
   if (command.includes(`/${DEPLOY_FOLDER}/`)) return '"mpcomm deploy", whose "down" ends it';
-  const shortCommand = command.replace(MPCOMM_COMMAND_PATTERN, "mpcomm ");
+  const shortCommand = command.replace(OWN_COMMAND_PATTERN, "mpcomm ");
   const truncatedCommand = shortCommand.length > MAX_COMMAND_LENGTH
     ? `${shortCommand.slice(0, MAX_COMMAND_LENGTH - 1)}…`
     : shortCommand;

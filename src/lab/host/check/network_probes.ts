@@ -81,7 +81,7 @@ export async function probeNetwork(
   try {
     await Promise.all(probes.map((probe) => probe.ready));
     const testablePaths = paths.filter(({ from, to, transport, address }) =>
-      probes[from]!.isRunning && probes[to]!.canAnswer(transport, address.port)
+      probes[from]!.isRunning && probes[to]!.canReply(transport, address.port)
     );
     const results = new PathResults(testablePaths);
     const targets = targetsByHost(testablePaths, probes);
@@ -177,7 +177,7 @@ class HostProbe {
   }
 
   /** Returns whether anything on the host would reply to a probe at this port. */
-  canAnswer(transport: string, port: number): boolean {
+  canReply(transport: string, port: number): boolean {
     if (!this.isRunning) return false;
     return !this.#readyMessage.taken.some((entry) =>
       entry.transport === transport && entry.port === port && transport === "udp" && !entry.answers

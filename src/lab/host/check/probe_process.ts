@@ -276,7 +276,7 @@ class ProbeProcess {
       if (probe?.checkId !== this.#plan.check) continue;
       const isLarge = datagram.length === SAFE_DATAGRAM_BYTES;
       if (probe.probeNumber === LOCAL_PATH_INDEX) this.#onLocalReply();
-      else if (probe.isAnswer) {
+      else if (probe.isReply) {
         this.#recordOutcome(probe.probeNumber, isLarge ? "reached" : "small");
       } else {
         this.#pendingArrivals.push([probe.probeNumber, isLarge]);

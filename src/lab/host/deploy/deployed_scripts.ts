@@ -1,7 +1,7 @@
 /** The shell scripts of {@linkcode DeployedHost}. */
 
 import { RELAY_MARKER } from "../../../net/relay_frames.ts";
-import { SECURE_FOLDER } from "../../../os/secure_folder.ts";
+import { CHECK_FOLDER_SCRIPT } from "../../../os/secure_folder.ts";
 import { ROLES } from "../../protocol/messages.ts";
 import { DETACH_FUNCTION } from "../ssh/ssh_args.ts";
 
@@ -13,7 +13,7 @@ export const NOT_DEPLOYED_ERROR = "nothing is deployed there";
  * Shell functions shared by all scripts. No script may contain the deployment folder's full path,
  * or the function `processes` would match the shell that runs the script.
  */
-export const SHELL_LIBRARY = `${DETACH_FUNCTION}${SECURE_FOLDER}
+export const SHELL_LIBRARY = `${DETACH_FUNCTION}${CHECK_FOLDER_SCRIPT}
 umask 077
 die() { echo "$1" >&2; exit 1; }
 nap() { sleep 0.2 2>/dev/null || sleep 1; }

@@ -149,14 +149,14 @@ export class Bootstrap {
   }
 
   /** Returns the members of an existing group that have replied recently. */
-  answeringMembers(now: Millis): readonly Member[] {
+  respondingMembers(now: Millis): readonly Member[] {
     return this.#groupMembers.filter(({ name }) =>
       now - (this.#replyTimes.get(name) ?? -Infinity) < ADMISSION_TIMEOUT_MS
     );
   }
 
   /** Whether an existing group has replied recently. */
-  hasRecentAnswer(now: Millis): boolean {
+  hasRecentReply(now: Millis): boolean {
     return now - this.#lastReplyAt < ADMISSION_TIMEOUT_MS;
   }
 
@@ -204,7 +204,7 @@ export class Bootstrap {
    * @param joiners The other processes that are requesting to join.
    * @param isFirstJoin Whether this process has never been in a group.
    */
-  founders(
+  initialMembers(
     self: Member,
     joiners: readonly Member[],
     isFirstJoin: boolean,
@@ -223,7 +223,7 @@ export class Bootstrap {
    * Returns the processes that a joiner is waiting for, and the members that reply to the joiner.
    */
   awaitedMembers(self: Member, joiners: readonly Member[], now: Millis): AwaitedMembers {
-    if (this.hasRecentAnswer(now)) {
+    if (this.hasRecentReply(now)) {
       return now - this.#searchStartedAt < ADMISSION_TIMEOUT_MS
         ? NONE_AWAITED
         : this.#awaitedGroupMembers(self, now);
@@ -249,7 +249,7 @@ export class Bootstrap {
 
   #awaitedGroupMembers(self: Member, now: Millis): AwaitedMembers {
     const memberNames = this.#groupMembers.map(({ name }) => name);
-    const responderNames = this.answeringMembers(now).map(({ name }) => name);
+    const responderNames = this.respondingMembers(now).map(({ name }) => name);
     if (this.#groupMembers.some(({ id, name }) => name === self.name && id !== self.id)) {
       return { names: [self.name], answered: responderNames, reason: "name-conflict" };
     }

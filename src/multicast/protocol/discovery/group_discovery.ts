@@ -227,7 +227,7 @@ export class GroupDiscovery {
     const joiners = this.#group.pendingJoiners(now);
     if (minority === null) {
       const awaitedMembers = this.#bootstrap.awaitedMembers(self, joiners, now);
-      if (awaitedMembers.names.length > 0 || this.#bootstrap.hasRecentAnswer(now)) {
+      if (awaitedMembers.names.length > 0 || this.#bootstrap.hasRecentReply(now)) {
         return awaitedMembers;
       }
       return this.#recovery.awaitedByNonMember(joiners);
@@ -248,7 +248,7 @@ export class GroupDiscovery {
     const joiners = this.#group.pendingJoiners(now);
     const present = [
       self,
-      ...minority?.survivors ?? this.#bootstrap.answeringMembers(now),
+      ...minority?.survivors ?? this.#bootstrap.respondingMembers(now),
       ...joiners,
     ];
     const suspectsWithName = suspectedMembers.filter((member) => member.name === name);
@@ -348,7 +348,7 @@ export class GroupDiscovery {
       this.#isNonMember = true;
       this.#wasExcluded = this.#options.preventsSplitBrain;
       this.isMerging ||= this.isSplit;
-      this.#recordLaterViewMembers(this.#group.successors);
+      this.#recordLaterViewMembers(this.#group.excludingViewMembers);
     }
     this.#context.callbacks.onEvent(event);
     if (event.type !== "view") return;
@@ -390,7 +390,7 @@ export class GroupDiscovery {
    * outdated.
    */
   #recordLaterViewMembers(members: readonly Member[]): void {
-    if (this.#lastViewNumber > 0) this.#recovery.recordSuccessors(this.#group.self, members);
+    if (this.#lastViewNumber > 0) this.#recovery.recordLaterViewMembers(this.#group.self, members);
   }
 
   /** Discards the current `ViewSyncGroup`, and replaces it with a new one that has no view yet. */
@@ -473,7 +473,7 @@ export class GroupDiscovery {
   }
 
   #checkMergeTimeout(now: Millis): void {
-    const isWaiting = this.isMerging && this.#isNonMember && this.#bootstrap.hasRecentAnswer(now);
+    const isWaiting = this.isMerging && this.#isNonMember && this.#bootstrap.hasRecentReply(now);
     this.#mergingSince = isWaiting ? Math.min(this.#mergingSince, now) : Infinity;
     if (now - this.#mergingSince >= MERGE_TIMEOUT_MS && this.#context.hasHistory()) {
       this.#context.onMergeFailed();
@@ -491,7 +491,7 @@ export class GroupDiscovery {
     if (this.#lastViewNumber === 0) this.#groupNumbers.expire(now);
     this.#bootstrap.recordLastView(self, this.#lastViewNumber);
     const initialMembers = mayCreate
-      ? this.#bootstrap.founders(self, joiners, isFirstJoin, now)
+      ? this.#bootstrap.initialMembers(self, joiners, isFirstJoin, now)
       : null;
     if (initialMembers !== null) {
       this.#createGroup(this.#groupNumbers.draw(this.#options.random), initialMembers, now);
@@ -597,7 +597,7 @@ export class GroupDiscovery {
       // The sender isn't in a group either. The process with the later view will create one.
       const isSenderAhead =
         (view - this.#lastViewNumber || this.#groupNumbers.wildcard - group) > 0;
-      if (this.#isNonMember && isSenderAhead && !this.#bootstrap.hasRecentAnswer(now)) {
+      if (this.#isNonMember && isSenderAhead && !this.#bootstrap.hasRecentReply(now)) {
         this.#groupNumbers.adopt(group, now);
         this.#discardGroup(this.#group.self);
         this.#requestJoin([]);
@@ -606,7 +606,7 @@ export class GroupDiscovery {
       if (view === 0) this.#sendSettings(members, currentView.number);
       this.#relayAnnouncement(message, now);
       this.#resolveSplitBrain(currentView, { group, members }, now);
-    } else if (this.#isNonMember && !this.#bootstrap.hasRecentAnswer(now)) {
+    } else if (this.#isNonMember && !this.#bootstrap.hasRecentReply(now)) {
       this.isMerging ||= this.#lastViewNumber > 0;
       this.#groupNumbers.adopt(group, now);
       this.#bootstrap.recordGroup(from, members, false, now);
@@ -663,7 +663,7 @@ export class GroupDiscovery {
     const { self } = this.#group;
     const { preventsSplitBrain, isAddressForwarded = false } = this.#options;
     // The announcement of a group without a quorum lists fewer members than the group's replies do.
-    const isSenderResponding = this.#bootstrap.answeringMembers(now).some(({ id }) =>
+    const isSenderResponding = this.#bootstrap.respondingMembers(now).some(({ id }) =>
       id === from.id
     );
     if (preventsSplitBrain && view === 0 && isSenderResponding) return true;

@@ -36,7 +36,7 @@ export class Recovery {
   }
 
   /** Records the members of a view that followed the last view of `self`. */
-  recordSuccessors(self: Member, members: readonly Member[]): void {
+  recordLaterViewMembers(self: Member, members: readonly Member[]): void {
     this.#laterViewMembers = members.filter(({ id }) => id !== self.id);
   }
 

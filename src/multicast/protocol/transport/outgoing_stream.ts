@@ -199,7 +199,7 @@ export class OutgoingStream {
   }
 
   /** Records a round-trip time to q, and the one-way delay within it. */
-  sample(q: ProcessId, roundTripMs: Millis, oneWayMs: Millis, now: Millis): void {
+  addSample(q: ProcessId, roundTripMs: Millis, oneWayMs: Millis, now: Millis): void {
     this.#windows[q]!.sample(roundTripMs, oneWayMs, this.#sentBytes.totalBytes, now);
     this.#updateLimits();
   }
@@ -257,7 +257,7 @@ export class OutgoingStream {
     }
     if (this.#lastSentSeq === 0) this.#startedAt = now;
     const previousSentSeq = this.#lastSentSeq;
-    let allowedBytes = this.#pacer.allowedBytes(this.#pacingRate, this.#queuedBytes, now);
+    let allowedBytes = this.#pacer.refill(this.#pacingRate, this.#queuedBytes, now);
     const packsDatagrams = this.#packsDatagrams;
     this.#sendingPacker.startDatagram();
     while (this.hasUnsent) {

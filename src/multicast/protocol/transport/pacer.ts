@@ -46,7 +46,7 @@ export class Pacer {
    * Sets the rate in bytes per millisecond, and returns how many bytes may be sent now. Returns 0
    * until the credit covers a quantum, or all of `waitingBytes`.
    */
-  allowedBytes(rate: number, waitingBytes: number, now: Millis): number {
+  refill(rate: number, waitingBytes: number, now: Millis): number {
     this.#rate = rate;
     if (rate === Infinity) return Infinity;
     const maxCreditBytes = Math.max(this.hasBacklog ? 0 : this.#burstBytes, MAX_CATCH_UP_MS * rate);

@@ -47,7 +47,7 @@ export class PathMtu {
   /**
    * Starts the search. Call it when larger datagrams would be useful; later calls have no effect.
    */
-  search(now: Millis): void {
+  startSearch(now: Millis): void {
     if (this.#hasStarted || this.#candidateSizes.length === 0) return;
     this.#hasStarted = true;
     this.#scheduleProbes(true, now);
@@ -136,7 +136,7 @@ export class PathMtuDiscovery {
     let smallestBytes = Infinity;
     for (const path of this.#paths) {
       if (path === null) continue;
-      if (batchBytes > SEARCH_THRESHOLD_BYTES) path.search(now);
+      if (batchBytes > SEARCH_THRESHOLD_BYTES) path.startSearch(now);
       if (path.bytes < smallestBytes) smallestBytes = path.bytes;
     }
     return smallestBytes === Infinity ? 0 : smallestBytes;

@@ -176,7 +176,7 @@ export class ReliableMulticast {
    */
   sampleRoundTrip(q: ProcessId, roundTripMs: Millis, oneWayMs: Millis, now: Millis): void {
     this.#links[q]!.sample(roundTripMs, now);
-    this.#outgoing.sample(q, roundTripMs, oneWayMs, now);
+    this.#outgoing.addSample(q, roundTripMs, oneWayMs, now);
     // The window may have opened, or the path may need another measurement.
     if (this.#outgoing.hasUnsent || this.#links[q]!.needsRemeasuring) this.#needsTick = true;
   }

@@ -43,7 +43,7 @@ class MessageCounts {
   }
 
   /** Adds the counts of a view that has ended. */
-  add(
+  addEndedView(
     { view: { members }, process, hasState, deliveredCounts, receivedCounts }: ViewProcess,
   ): void {
     this.retransmittedCount += process.retransmittedCount;
@@ -183,7 +183,7 @@ export class CrossViewMessages {
    *
    * @param includesApplicationState Whether a joiner needs the application's state.
    */
-  state(includesApplicationState: boolean): GroupState {
+  captureState(includesApplicationState: boolean): GroupState {
     const applicationState = includesApplicationState ? this.#application.saveState() : EMPTY_STATE;
     return {
       deliveredCounts: this.counts.deliveredCounts,
@@ -220,7 +220,7 @@ export class CrossViewMessages {
 
   /** Keeps the counts, the clock and the measurements of a view that has ended. */
   endView(endedView: ViewProcess): void {
-    this.counts.add(endedView);
+    this.counts.addEndedView(endedView);
     this.#logicalTime = Math.max(this.#logicalTime, endedView.process.time);
     this.#roundTripMs = endedView.roundTripMs || this.#roundTripMs;
     this.#lastContactAt = endedView.lastContactAt;

@@ -130,7 +130,7 @@ export class EndedViews {
   }
 
   /** Replies to a process whose view differs from this member's current `view`. */
-  answerOtherView(from: Member, viewNumber: number, body: ViewMessageBody, view: View): void {
+  replyToOtherView(from: Member, viewNumber: number, body: ViewMessageBody, view: View): void {
     const flush = this.#flushes.get(viewNumber);
     // If the requested flush has already been closed, the member's only option is to rejoin.
     const successor = body.type === "want" ? undefined : this.#successors.get(viewNumber);

@@ -179,7 +179,7 @@ export class FailureDetector {
   }
 
   /** Records evidence from outside this view that p is alive. */
-  refute(p: ProcessId, now: Millis): void {
+  refuteCrash(p: ProcessId, now: Millis): void {
     this.#peers[p]!.refute(this.#failureTimeoutMs, now);
   }
 
@@ -209,14 +209,14 @@ export class FailureDetector {
     const sender = this.#peers[from]!;
     const senderHasNoQuorum = silentMembers.includes(this.#self) &&
       2 * reachableCount <= this.#peers.length;
-    if (!senderHasNoQuorum || now >= sender.isolatedUntil) sender.lacksQuorumSince = Infinity;
+    if (!senderHasNoQuorum || now >= sender.isolatedUntil) sender.noQuorumSince = Infinity;
     if (senderHasNoQuorum) {
-      sender.lacksQuorumSince = Math.min(sender.lacksQuorumSince, now);
+      sender.noQuorumSince = Math.min(sender.noQuorumSince, now);
       sender.isolatedUntil = now + ISOLATION_HEARTBEAT_INTERVALS * this.heartbeatMs;
     }
     // Just after a partition heals, both sides briefly report that they have no quorum.
     const isPersistent =
-      now - sender.lacksQuorumSince >= ISOLATION_HEARTBEAT_INTERVALS * this.heartbeatMs;
+      now - sender.noQuorumSince >= ISOLATION_HEARTBEAT_INTERVALS * this.heartbeatMs;
     sender.isIsolated = senderHasNoQuorum && (reachableCount === 1 || isPersistent);
     for (const p of silentMembers) if (p !== this.#self) this.#peers[p]!.isSuspectedByOthers = true;
     for (const p of crashedMembers) {
@@ -399,7 +399,7 @@ class PeerState {
   isIsolated = false;
   isolatedUntil: Millis = Infinity;
   /** When the member started reporting continuously that it has no quorum. */
-  lacksQuorumSince: Millis = Infinity;
+  noQuorumSince: Millis = Infinity;
   /** Whether a view change is waiting for a reply from the member. */
   isReplyExpected = false;
   /** Whether the member has been pinged and hasn't replied. */

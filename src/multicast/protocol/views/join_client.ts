@@ -39,7 +39,7 @@ export class JoinClient {
     this.#setContacts(contacts);
   }
 
-  recordAnswer({ id }: Member): void {
+  recordReply({ id }: Member): void {
     this.#responderIds.add(id);
   }
 

@@ -29,7 +29,7 @@ interface CurrentView {
 
 interface JoinRequest {
   readonly member: Member;
-  readonly answeredIds: ReadonlySet<number>;
+  readonly responderIds: ReadonlySet<number>;
   readonly requestedAt: Millis;
 }
 
@@ -83,7 +83,11 @@ export class JoinRequests {
         (other.name === member.name || !isForwarded(member, responderIds));
       if (isPredecessor) this.#requests.delete(other.id); // Replies no longer reach the earlier process.
     }
-    this.#requests.set(member.id, { member, answeredIds: new Set(responderIds), requestedAt: now });
+    this.#requests.set(member.id, {
+      member,
+      responderIds: new Set(responderIds),
+      requestedAt: now,
+    });
   }
 
   withdraw({ id }: Member): void {
@@ -137,8 +141,8 @@ export class JoinRequests {
    */
   admissibleJoiners(members: readonly Member[], now: Millis): Member[] {
     return this.pendingJoiners(now).filter((member) => {
-      const { answeredIds } = this.#requests.get(member.id)!;
-      return members.every(({ id }) => answeredIds.has(id)) &&
+      const { responderIds } = this.#requests.get(member.id)!;
+      return members.every(({ id }) => responderIds.has(id)) &&
         !members.some((other) => isSameMember(other, member));
     });
   }

@@ -50,7 +50,7 @@ export interface ViewChangeContext {
 }
 
 /** The part of the failure detector that a coordinator consults. */
-export interface FailureDetectorView {
+export interface FailureDetectorQueries {
   /** Whether p seems to have crashed, or is proven dead. */
   hasCrashed(p: ProcessId): boolean;
   /** Whether p is proven dead. */
@@ -73,7 +73,7 @@ export class ViewChange {
   readonly #view: View;
   readonly #self: ProcessId;
   readonly #context: ViewChangeContext;
-  readonly #detector: FailureDetectorView;
+  readonly #detector: FailureDetectorQueries;
   /** The highest ballot seen. Lower ones are ignored. */
   #promisedBallot = 0;
   #acceptedProposal: AcceptedProposal | null = null;
@@ -106,7 +106,7 @@ export class ViewChange {
     view: View,
     self: ProcessId,
     context: ViewChangeContext,
-    detector: FailureDetectorView,
+    detector: FailureDetectorQueries,
   ) {
     this.#view = view;
     this.#self = self;

@@ -278,7 +278,7 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** Whether this member has been frozen for a while, and can't reach a quorum. */
-  lacksQuorum(now: Millis): boolean {
+  hasLostQuorum(now: Millis): boolean {
     if (now - this.frozenAt < NO_QUORUM_TIMEOUT_MS || this.#viewChange.decision !== null) {
       return false;
     }
@@ -337,7 +337,7 @@ export class ViewProcess implements GroupOutbox {
     if (p === -1 || positionOf(from, successor.members) !== -1) this.#isDecisionHandedOver = true;
     if (p !== -1) {
       this.#announcers = [p, ...this.#announcers.filter((q) => q !== p)];
-      this.#detector.refute(p, this.#now);
+      this.#detector.refuteCrash(p, this.#now);
     }
     this.#membershipDueAt = -Infinity;
   }

@@ -69,7 +69,7 @@ export class ViewSyncGroup {
   /** Whether this process has left permanently. */
   hasLeft = false;
   /** The members of the view that last excluded this process. */
-  successors: readonly Member[] = [];
+  excludingViewMembers: readonly Member[] = [];
 
   constructor(
     self: Member,
@@ -107,13 +107,13 @@ export class ViewSyncGroup {
 
   /** Whether this process is in no view, or in one without a quorum. */
   get hasNoQuorum(): boolean {
-    return this.view === null || this.#viewProcess!.lacksQuorum(this.#now);
+    return this.view === null || this.#viewProcess!.hasLostQuorum(this.#now);
   }
 
   /** Whether the quorum is lost permanently, because all unreachable members have crashed. */
   get hasLostQuorumPermanently(): boolean {
     const viewProcess = this.#viewProcess;
-    return viewProcess !== null && viewProcess.lacksQuorum(this.#now) &&
+    return viewProcess !== null && viewProcess.hasLostQuorum(this.#now) &&
       viewProcess.unreachable.every((p) => viewProcess.hasCrashed(p));
   }
 
@@ -258,7 +258,7 @@ export class ViewSyncGroup {
   create(groupNumber: number, members: readonly Member[], now: Millis, firstViewNumber = 1): void {
     this.#groupNumber = groupNumber;
     const view: View = { group: groupNumber, number: firstViewNumber, members, joiners: [] };
-    this.#installView(view, 0, this.#messages.state(false), now);
+    this.#installView(view, 0, this.#messages.captureState(false), now);
     this.#reportedMembers = members; // The initial members are not reported as having joined.
     this.#reportView(view, [], now);
   }
@@ -353,7 +353,7 @@ export class ViewSyncGroup {
       // exchange.
       const isOldDecision = body.type === "decided" && viewNumber < viewProcess.view.number;
       if (!isOldDecision) {
-        this.#endedViews.answerOtherView(sender, viewNumber, body, viewProcess.view);
+        this.#endedViews.replyToOtherView(sender, viewNumber, body, viewProcess.view);
       }
       return true;
     }
@@ -449,7 +449,7 @@ export class ViewSyncGroup {
     if (nextPosition === -1) return this.#handleExclusion(successor.members, view.members);
     const newView = nextView(view, successor);
     const isProvider = nextPosition === 0 && successor.joiners.length > 0;
-    const state = isJoiner ? null : this.#messages.state(isProvider);
+    const state = isJoiner ? null : this.#messages.captureState(isProvider);
     this.#installView(newView, successor.time, state, now);
     if (!isJoiner) this.#reportView(newView, departures, viewProcess.frozenAt);
   }
@@ -507,7 +507,7 @@ export class ViewSyncGroup {
 
   /** Reports the loss or the return of the quorum. Returns true while there is no quorum. */
   #reportQuorumChange(viewProcess: ViewProcess, now: Millis): boolean {
-    const hasNoQuorum = viewProcess.lacksQuorum(now);
+    const hasNoQuorum = viewProcess.hasLostQuorum(now);
     if (!hasNoQuorum && this.#reportedUnreachable === "") return false;
     const unreachableMembers = hasNoQuorum
       ? viewProcess.unreachable.map((p) => viewProcess.view.members[p]!)
@@ -527,7 +527,7 @@ export class ViewSyncGroup {
   }
 
   #handleExclusion(nextMembers: readonly Member[], formerMembers: readonly Member[]): void {
-    this.successors = nextMembers;
+    this.excludingViewMembers = nextMembers;
     this.#viewProcess = null;
     this.#endedViews.closeFlushes();
     this.hasLeft = this.#mayLeave;
@@ -544,7 +544,7 @@ export class ViewSyncGroup {
     now: Millis,
   ): void {
     if (body.type === "inside") {
-      if (viewNumber > 0) this.#joinClient.recordAnswer(sender);
+      if (viewNumber > 0) this.#joinClient.recordReply(sender);
       this.#joinClient.addContacts(this.#withoutSelf(body.members));
     } else if (body.type === "decided") {
       const { successor } = body;

@@ -13,7 +13,7 @@
 
 import type { Address } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
-import type { Answer, MemberRecord } from "../message_log.ts";
+import type { CachedReply, MemberRecord } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";
 import type { StoreHistory } from "../store_history.ts";
 
@@ -47,7 +47,7 @@ export interface Entry extends StreamPosition {
   /** The entry's messages, the last of which has the sequence number `lastSeq`. */
   readonly messages: readonly Message[];
   /** The cached replies, which deduplicate retries. The name is part of the stored format. */
-  readonly answers: readonly Answer[];
+  readonly answers: readonly CachedReply[];
   /** Updated records and removed members. No member is in both lists. */
   readonly members: readonly MemberRecord[];
   readonly removed: readonly MemberId[];

@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import { AnswerIndex } from "../answer_index.ts";
+import { ReplyCache } from "../answer_index.ts";
 import type { MemberRecord } from "../message_log.ts";
 import type { MemberId } from "../messages.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "../store_history.ts";
@@ -36,7 +36,7 @@ const ITEM_OVERHEAD_BYTES = 64;
 export class Ledger {
   readonly #limits: ReplicationLimits;
   readonly #members = new Map<MemberId, MemberRecord>();
-  readonly #replyCache: AnswerIndex;
+  readonly #replyCache: ReplyCache;
   /**
    * Checkpoints that can be written once the replies cached before them have expired, oldest first.
    */
@@ -65,7 +65,7 @@ export class Ledger {
    */
   constructor(checkpoint: Checkpoint, limits: ReplicationLimits, seed: number) {
     this.#limits = limits;
-    this.#replyCache = new AnswerIndex(limits.maxAnswers, seed);
+    this.#replyCache = new ReplyCache(limits.maxCachedReplies, seed);
     this.adopt(checkpoint);
     if (this.#isComplete) {
       this.#checkpointCandidates.push(this.#eligibleCheckpoint = checkpoint);
@@ -103,7 +103,7 @@ export class Ledger {
    * Returns the sequence number in the cached reply to a request, or undefined if the request is
    * unknown or its reply has expired.
    */
-  findAnswer(request: string): number | undefined {
+  findCachedReply(request: string): number | undefined {
     return this.#replyCache.find(request);
   }
 
@@ -177,10 +177,10 @@ export class Ledger {
     if (entry.padding !== undefined) this.#paddingIndexes = [...this.#paddingIndexes, entry.index];
     this.#cacheRecentEntry(entry);
     const { time = -Infinity, answered = 0 } = this.#checkpointCandidates.at(-1) ?? {};
-    const { maintenanceIntervalMs, maxAnswers } = this.#limits;
+    const { maintenanceIntervalMs, maxCachedReplies } = this.#limits;
     if (
       entry.time - time >= maintenanceIntervalMs ||
-      entry.answered - answered >= CANDIDATE_SPACING * maxAnswers
+      entry.answered - answered >= CANDIDATE_SPACING * maxCachedReplies
     ) {
       this.#addCandidate();
     }
@@ -237,7 +237,7 @@ export class Ledger {
    */
   selectCheckpoint(repliesBefore: Millis): Checkpoint | undefined {
     if (this.#checkpointCandidates.at(-1)?.index !== this.#position.index) this.#addCandidate();
-    const evictedUpTo = this.#position.answered - this.#limits.maxAnswers;
+    const evictedUpTo = this.#position.answered - this.#limits.maxCachedReplies;
     const eligibleIndex = this.#checkpointCandidates.findLastIndex(({ time, answered }) =>
       time < repliesBefore || answered <= evictedUpTo
     );

@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import { DEFAULT_ANSWER_CAPACITY } from "../answer_index.ts";
+import { DEFAULT_REPLY_CACHE_CAPACITY } from "../answer_index.ts";
 
 export interface ReplicationLimits {
   /** How often followers ping the leader and read its new entries. */
@@ -49,7 +49,7 @@ export interface ReplicationLimits {
    */
   readonly reserveBytes: number;
   /** The maximum number of cached replies. Must be a power of two. */
-  readonly maxAnswers: number;
+  readonly maxCachedReplies: number;
   /**
    * The maximum number of cached entry positions. With fewer, finding an old entry takes more
    * calls.
@@ -68,7 +68,7 @@ export const REPLICATION_LIMITS: ReplicationLimits = {
   recreateDelayMs: 5000,
   entryBytes: 256 * 1024,
   reserveBytes: 32 * 1024,
-  maxAnswers: DEFAULT_ANSWER_CAPACITY,
+  maxCachedReplies: DEFAULT_REPLY_CACHE_CAPACITY,
   maxCachedPositions: 16_384,
 };
 

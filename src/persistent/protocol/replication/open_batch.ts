@@ -6,7 +6,7 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import type { Answer, MemberRecord } from "../message_log.ts";
+import type { CachedReply, MemberRecord } from "../message_log.ts";
 import { MAX_ID_LENGTH, MAX_REQUEST_ID_LENGTH, type MemberId, type Message } from "../messages.ts";
 import type { StoreHistory } from "../store_history.ts";
 import { emptyEntry, type Entry, type StreamPosition } from "./entries.ts";
@@ -36,7 +36,7 @@ const MAX_REPLY_BYTES = REPLY_BYTES +
 /** The contents of one entry. */
 interface EntryDraft {
   readonly messages: Message[];
-  readonly answers: Answer[];
+  readonly answers: CachedReply[];
   /** The new record of each changed member, or null for a removed member. */
   readonly changes: Map<MemberId, MemberRecord | null>;
   identity: StoreIdentity | null;
@@ -81,12 +81,12 @@ export class OpenBatch {
   append(message: Message, request: string): void {
     this.#draftWithRoom(messageBytes(message), this.#entryBytes).messages.push(message);
     this.messages.push(message);
-    this.recordAnswer(request, message.seq);
+    this.cacheReply(request, message.seq);
     this.#justAppendedSeq = message.seq;
   }
 
   /** Adds a cached reply to the entry that holds the request's changes. */
-  recordAnswer(request: string, seq: number): void {
+  cacheReply(request: string, seq: number): void {
     const draft = this.#drafts.at(-1)!;
     draft.answers.push({ request, seq });
     draft.bytes += replyBytes(request);
@@ -117,7 +117,7 @@ export class OpenBatch {
   }
 
   /** Returns the sequence number in this batch's reply to a request, if any. */
-  findAnswer(request: string): number | undefined {
+  findCachedReply(request: string): number | undefined {
     return this.#seqByRequest.get(request);
   }
 
@@ -168,7 +168,7 @@ export function withCopies(snapshot: Entry, sources: readonly Entry[], maxBytes 
   for (const record of snapshot.members) freeBytes -= recordBytes(record.id, record);
   freeBytes = Math.min(freeBytes, maxBytes);
   const messages: Message[] = [];
-  const replies = new Map<string, Answer>();
+  const replies = new Map<string, CachedReply>();
   for (const source of sources.toReversed()) {
     for (const reply of source.answers.toReversed()) {
       if (replies.has(reply.request) || replyBytes(reply.request) > freeBytes) continue;

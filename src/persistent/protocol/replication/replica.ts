@@ -431,7 +431,7 @@ export class Replica {
       warn: (reason) => this.#outbox.warn(reason),
       groupTime: (now) => this.#groupTime(now),
       isStoreFailing: () => this.#reportedFailure !== null,
-      hasMoved: () => formatAddress(this.#address) !== address,
+      hasAddressChanged: () => formatAddress(this.#address) !== address,
       run: (task) => this.#tasks.run(task),
       end: () => {
         // Back off, so that a recurring failure doesn't fill the stream with new terms.

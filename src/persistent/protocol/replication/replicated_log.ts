@@ -89,7 +89,7 @@ export class ReplicatedLog implements MessageLog {
   }
 
   /** Cached replies older than this are no longer needed. */
-  get answersBefore(): Millis {
+  get pruneRepliesBefore(): Millis {
     return this.#pruneRepliesBefore;
   }
 
@@ -140,8 +140,8 @@ export class ReplicatedLog implements MessageLog {
     this.#batch.append(message, request);
   }
 
-  recordAnswer(request: string, seq: number): void {
-    this.#batch.recordAnswer(request, seq);
+  cacheReply(request: string, seq: number): void {
+    this.#batch.cacheReply(request, seq);
   }
 
   saveMember(record: MemberRecord): void {
@@ -186,8 +186,8 @@ export class ReplicatedLog implements MessageLog {
 
   // --- reading
 
-  findAnswer(request: string): number | undefined {
-    return this.#batch.findAnswer(request) ?? this.#ledger.findAnswer(request);
+  findCachedReply(request: string): number | undefined {
+    return this.#batch.findCachedReply(request) ?? this.#ledger.findCachedReply(request);
   }
 
   /**

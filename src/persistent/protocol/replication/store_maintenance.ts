@@ -81,7 +81,7 @@ export class StoreMaintenance {
   /** Updates the bucket. Returns a checkpoint that the bucket is known to have reached, if any. */
   *#updateBucket(): Task<Checkpoint | undefined> {
     const { ledger, log, limits, now, warn } = this.#context;
-    const checkpoint = ledger.selectCheckpoint(log.answersBefore);
+    const checkpoint = ledger.selectCheckpoint(log.pruneRepliesBefore);
     try {
       const isSaved = checkpoint !== undefined && (yield* saveCheckpoint("checkpoint", checkpoint));
       yield* this.#saveLatest();

@@ -8,7 +8,7 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import type { Coordinator, CoordinatorCore, MemberView } from "../coordinator.ts";
+import type { Coordinator, CoordinatorCore, MemberSummary } from "../coordinator.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
 import { describeRange, type MemberId, type Request, startsSession } from "../messages.ts";
 import type { Deletion, LogPosition } from "../store_history.ts";
@@ -24,7 +24,7 @@ export interface TermContext extends MaintenanceContext {
   /** Whether the store has been reported to the host as unavailable. */
   isStoreFailing(): boolean;
   /** Whether this coordinator's address has changed since the term started. */
-  hasMoved(): boolean;
+  hasAddressChanged(): boolean;
   /** Runs a task concurrently with the others. */
   run(task: Task<void>): void;
   /** Ends the term. */
@@ -94,7 +94,7 @@ export class Term implements CoordinatorCore {
    * During a turn, this uses the turn's start time. With a later time, the coordinator would apply
    * the td rule with a different cutoff than the one that the turn looks up.
    */
-  members(now: Millis): MemberView[] {
+  members(now: Millis): MemberSummary[] {
     const time = this.#context.groupTime(now);
     return this.#coordinator.members(this.#isInTurn ? this.#turnTime : time);
   }
@@ -214,7 +214,7 @@ export class Term implements CoordinatorCore {
     this.#hasEnded ||= failure !== null;
     // Followers relay requests to the address in the term's first entry, so a new address needs a
     // new term.
-    this.#hasEnded ||= this.#context.hasMoved();
+    this.#hasEnded ||= this.#context.hasAddressChanged();
     if (this.#hasEnded) this.#context.end();
   }
 

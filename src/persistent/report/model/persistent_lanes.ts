@@ -58,9 +58,9 @@ export function persistentLanes(
         messageMarks(message, report, isHighlighted(i)).map((mark) => ({
           ...mark,
           onSelect: () => onSelect(i),
-          rank: paintOrder(mark, selected === i),
+          paintOrder: paintOrder(mark, selected === i),
         }))
-      ).sort((a, b) => a.rank - b.rank),
+      ).sort((a, b) => a.paintOrder - b.paintOrder),
       ...buildViolationMarks(violations, (member) => member + 1),
     ],
     lines: deliveryLines(messages[selected ?? -1]),

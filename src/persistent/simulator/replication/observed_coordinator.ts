@@ -60,7 +60,7 @@ export class ObservedCoordinator {
     this.#time = time;
     this.#nextTickAt = time + this.#heartbeatMs;
     if (this.#isCurrentLeader) {
-      world.observe({ event: "restart", at: this.#clampToTermClock(time) });
+      world.recordEvent({ event: "restart", at: this.#clampToTermClock(time) });
     }
     const closeLink: typeof outbox.closeLink = (link, reason) => {
       this.#links.delete(link);
@@ -123,8 +123,8 @@ export class ObservedCoordinator {
         log.append(message, key);
         this.#addedByRequest = { message, key };
       },
-      recordAnswer: (key, seq, at) => {
-        log.recordAnswer(key, seq, at);
+      cacheReply: (key, seq, at) => {
+        log.cacheReply(key, seq, at);
         this.#addedByRequest = { message: null, key };
       },
       saveMember: (record) => {
@@ -169,7 +169,11 @@ export class ObservedCoordinator {
       time > this.#nextTickAt + LATE_TICK_HEARTBEATS * this.#heartbeatMs;
     if (isLate && this.#isCurrentLeader) {
       const sleptMs = Math.floor(time - this.#time);
-      this.#context.world.observe({ event: "restart", at: this.#clampToTermClock(time), sleptMs });
+      this.#context.world.recordEvent({
+        event: "restart",
+        at: this.#clampToTermClock(time),
+        sleptMs,
+      });
     }
     return this.#time = time;
   }
@@ -228,14 +232,14 @@ export class ObservedCoordinator {
       at,
       isUnsaved: true,
     };
-    world.observe(heartbeat);
+    world.recordEvent(heartbeat);
     this.#unsavedHeartbeats.push(heartbeat);
   }
 
   #onLinkLost(id: MemberId, session: string): void {
     const { world } = this.#context;
     if (this.#isCurrentLeader) {
-      world.observe({ event: "lost", member: world.memberNumber(id), session });
+      world.recordEvent({ event: "lost", member: world.memberNumber(id), session });
     }
   }
 }

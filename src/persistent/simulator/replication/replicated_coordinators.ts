@@ -4,7 +4,7 @@ import { type Address, formatAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Random } from "../../../base/random.ts";
 import type { TermRecord } from "../../history/persistent_history.ts";
-import type { MemberView } from "../../protocol/coordinator.ts";
+import type { MemberSummary } from "../../protocol/coordinator.ts";
 import type { Reply, Request } from "../../protocol/messages.ts";
 import type { CoordinatorGroup } from "../coordinator_group.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
@@ -51,12 +51,12 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     world.waitTracker.faultStarted(null);
   }
 
-  get members(): MemberView[] | null {
+  get members(): MemberSummary[] | null {
     return this.#leader?.term?.members ?? null;
   }
 
   get openLinkCount(): number {
-    return this.#leader?.term?.openLinks ?? 0;
+    return this.#leader?.term?.openLinkCount ?? 0;
   }
 
   get unsettledReason(): string | null {
@@ -124,17 +124,17 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
       reply === null ? connection.closeCallee() : connection.sendToCaller(reply as Reply);
     return {
       receive: (request) =>
-        process.whenRunning(() => process.handleRequest({ request, answer: sendReply })),
+        process.whenRunning(() => process.handleRequest({ request, reply: sendReply })),
       closed: () => {}, // The request is executed regardless.
     };
   }
 
-  status(coordinator: number, onReply: (members: readonly MemberView[]) => void): void {
+  status(coordinator: number, onReply: (members: readonly MemberSummary[]) => void): void {
     const process = this.#processes[coordinator];
     const sendReply = (members: unknown) => {
-      if (members !== null) onReply(members as readonly MemberView[]);
+      if (members !== null) onReply(members as readonly MemberSummary[]);
     };
-    process?.whenRunning(() => process.handleRequest({ request: null, answer: sendReply }));
+    process?.whenRunning(() => process.handleRequest({ request: null, reply: sendReply }));
   }
 
   /**
@@ -145,7 +145,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     const process = this.#processes[this.#random.below(this.#processes.length)];
     const removal = { type: "deregister", id: "nobody", request: "removal" } as const;
     const request = this.#random.chance(0.5) ? removal : null;
-    process?.whenRunning(() => process.handleRequest({ request, answer: () => {} }));
+    process?.whenRunning(() => process.handleRequest({ request, reply: () => {} }));
   }
 
   #startProcess(coordinator: number): void {

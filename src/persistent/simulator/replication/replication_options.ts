@@ -28,7 +28,7 @@ import type { Term } from "../../protocol/replication/term.ts";
 export type SimulatedLimits = Partial<
   Omit<
     ReplicationLimits,
-    "maxAnswers" | "pauseCheckMs" | "quarantineMs" | "reserveBytes" | "recreateDelayMs"
+    "maxCachedReplies" | "pauseCheckMs" | "quarantineMs" | "reserveBytes" | "recreateDelayMs"
   >
 >;
 

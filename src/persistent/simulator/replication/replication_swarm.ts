@@ -33,7 +33,7 @@ export function drawIsReplicated(seed: number): boolean {
 
 /** Draws a run with servers from its seed. */
 export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
-  const { answerRetentionMs: _, ...run } = drawPersistentRun(seed);
+  const { replyRetentionMs: _, ...run } = drawPersistentRun(seed);
   const random = new Random([seed, STREAM.run]);
   // Entries are deleted only after a term has lasted for the whole deduplication window.
   const isLong = random.chance(0.25);
@@ -55,7 +55,7 @@ export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
     servers: random.chance(0.8) ? 3 : random.chance(0.5) ? 1 : 5,
     ...(random.chance(0.4) ? { adminRequests: 1 + random.below(200) } : {}),
     intervalMaxMs: spreadsMessages ? Math.ceil(faultPeriodMs / run.messages) : run.intervalMaxMs,
-    ...(isLong ? { heartbeatMs, answerRetentionMs: maxRetryAgeMs(faults, heartbeatMs) } : {}),
+    ...(isLong ? { heartbeatMs, replyRetentionMs: maxRetryAgeMs(faults, heartbeatMs) } : {}),
     ...drawLimits(random),
     faults,
     faultPeriodMs,

@@ -213,7 +213,7 @@ export class SimulatedReplica implements TermProcess {
       this.term?.end(isClean);
       if (isClean) {
         for (const requester of [...this.#relayedRequests, ...this.#waitingRequests]) {
-          requester.answer(null);
+          requester.reply(null);
         }
       }
       this.#machine.onCrash(isClean);
@@ -263,7 +263,7 @@ export class SimulatedReplica implements TermProcess {
     const { time, options: { heartbeatMs = DEFAULT_HEARTBEAT_MS } } = this.#cluster.world;
     time.after(LEADER_WAIT_HEARTBEATS * heartbeatMs, () =>
       this.whenRunning(() => {
-        if (this.#waitingRequests.delete(requester)) requester.answer(null);
+        if (this.#waitingRequests.delete(requester)) requester.reply(null);
       }));
   }
 
@@ -271,10 +271,10 @@ export class SimulatedReplica implements TermProcess {
   #relay(requester: Requester, { address }: Leader): void {
     if (!this.step()) return;
     const { world: { time }, servers } = this.#cluster;
-    const relayReply: Requester["answer"] = (answer) =>
+    const relayReply: Requester["reply"] = (answer) =>
       time.after(servers.drawDelayMs(), () =>
         this.whenRunning(() => {
-          if (this.#relayedRequests.delete(requester) && this.step()) requester.answer(answer);
+          if (this.#relayedRequests.delete(requester) && this.step()) requester.reply(answer);
         }));
     this.#relayedRequests.add(requester);
     time.after(servers.drawDelayMs(), () => {
@@ -284,7 +284,7 @@ export class SimulatedReplica implements TermProcess {
       leader.whenRunning(() =>
         leader.term === null
           ? relayReply(null)
-          : leader.handleRequest({ ...requester, answer: relayReply })
+          : leader.handleRequest({ ...requester, reply: relayReply })
       );
     });
   }
@@ -294,7 +294,7 @@ export class SimulatedReplica implements TermProcess {
     this.term?.end(true);
     this.term = null;
     this.leader = leader;
-    for (const requester of this.#relayedRequests) requester.answer(null);
+    for (const requester of this.#relayedRequests) requester.reply(null);
     this.#relayedRequests.clear();
     if (leader !== null) this.#serveWaitingRequests();
   }
@@ -327,6 +327,6 @@ function replicationLimits(options: PersistentSimulationOptions): ReplicationLim
   }
   return {
     ...limits,
-    maxAnswers: Math.min(limits.maxAnswers, 2 ** (32 - Math.clz32(replyCapacity))),
+    maxCachedReplies: Math.min(limits.maxCachedReplies, 2 ** (32 - Math.clz32(replyCapacity))),
   };
 }

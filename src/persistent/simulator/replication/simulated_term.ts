@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import type { MemberView } from "../../protocol/coordinator.ts";
+import type { MemberSummary } from "../../protocol/coordinator.ts";
 import type { CoordinatorOutbox } from "../../protocol/message_log.ts";
 import type { Reply, Request } from "../../protocol/messages.ts";
 import type { Term } from "../../protocol/replication/term.ts";
@@ -25,7 +25,7 @@ export interface Requester {
   /**
    * Sends the reply and closes the connection. If the reply is null, only closes the connection.
    */
-  answer(answer: Reply | readonly MemberView[] | null): void;
+  reply(answer: Reply | readonly MemberSummary[] | null): void;
 }
 
 /** The leader's process. */
@@ -64,7 +64,7 @@ export class SimulatedTerm {
     this.#links = new SimulatedLinks(cluster.world, this.#makeLinksHost());
   }
 
-  get members(): MemberView[] {
+  get members(): MemberSummary[] {
     return this.#term!.members(this.#process.now());
   }
 
@@ -76,7 +76,7 @@ export class SimulatedTerm {
     return this.#term!.deadline === Infinity;
   }
 
-  get openLinks(): number {
+  get openLinkCount(): number {
     return this.#links.openCount;
   }
 
@@ -100,7 +100,7 @@ export class SimulatedTerm {
     this.record.isActingLeader = false;
     this.#links.end(isClean);
     if (isClean) {
-      for (const { requester } of this.#requesters.values()) requester.answer(null);
+      for (const { requester } of this.#requesters.values()) requester.reply(null);
     }
   }
 
@@ -119,7 +119,7 @@ export class SimulatedTerm {
     });
   }
 
-  #sendReply(connection: number, answer: Reply | readonly MemberView[]): void {
+  #sendReply(connection: number, answer: Reply | readonly MemberSummary[]): void {
     if (!this.#process.step()) return;
     const { requester, arrivedAt } = this.#requesters.get(connection)!;
     this.#requesters.delete(connection);
@@ -129,7 +129,7 @@ export class SimulatedTerm {
         arrivedAt,
       };
     }
-    requester.answer(answer);
+    requester.reply(answer);
   }
 
   // --- turns
@@ -198,7 +198,7 @@ export class SimulatedTerm {
         const linkInfo = this.#process.step() ? this.#links.close(link, reason) : undefined;
         if (linkInfo === undefined || reason === "silent" || reason === "invalid") return;
         const { id, session } = linkInfo;
-        world.observe({ event: "dismissed", member: world.memberNumber(id), session });
+        world.recordEvent({ event: "dismissed", member: world.memberNumber(id), session });
       },
     };
     return outbox;

@@ -299,9 +299,9 @@ export class StreamOperator implements OperatorObserver {
     this.#states.dropEarlierStates();
   }
 
-  #reportDeleted(first: number, lastIncluded: number): void {
-    if (first <= lastIncluded) {
-      this.#world.observe({ event: "deleted", first, lastIncluded, hasLostAnswers: true });
+  #reportDeleted(first: number, lastDeleted: number): void {
+    if (first <= lastDeleted) {
+      this.#world.recordEvent({ event: "deleted", first, lastDeleted, hasLostAnswers: true });
     }
   }
 

@@ -135,7 +135,7 @@ export class TermTracker implements StreamObserver {
     event: PersistentEvent,
     isCommittedBy: PendingGrant["isCommittedBy"],
   ): void {
-    this.#world.observe(event);
+    this.#world.recordEvent(event);
     this.#world.undo([event]);
     term.pendingGrants.push({ event, isCommittedBy });
   }
@@ -176,12 +176,12 @@ export class TermTracker implements StreamObserver {
     const recoveredEntry = this.#entries.findLast(({ position, term }) =>
       term === state.term && position.answered === state.answered && position.time <= state.time
     );
-    const lastIncluded = recoveredEntry?.lastChange ?? null;
-    if (lastIncluded === this.#lastChange && loss === null) return;
+    const lastDeleted = recoveredEntry?.lastChange ?? null;
+    if (lastDeleted === this.#lastChange && loss === null) return;
     const isRecorded = loss !== null ||
       recoveredEntry !== undefined && operator.isBucketAhead(recoveredEntry.position);
-    this.#lastChange = { event: "restored", lastIncluded, isRecorded };
-    this.#world.observe(this.#lastChange);
+    this.#lastChange = { event: "restored", lastDeleted, isRecorded };
+    this.#world.recordEvent(this.#lastChange);
     this.#world.spans.addInstantFault("restore", null);
     operator.onRestored(state.lastSeq);
   }

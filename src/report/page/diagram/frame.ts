@@ -18,7 +18,7 @@ export interface BarLayout {
   readonly stride: number;
 }
 
-export interface Frame {
+export interface RenderFrame {
   readonly scene: Scene;
   readonly axis: Axis;
   readonly viewport: Viewport;
@@ -51,7 +51,7 @@ export interface Frame {
 
 /** Returns a function that converts axis positions to pixels from the plot's left edge. */
 export function xScale(
-  { viewport: { start, end }, width }: Frame,
+  { viewport: { start, end }, width }: RenderFrame,
 ): (position: number) => number {
   const pxPerUnit = width / (end - start);
   return (position) => (position - start) * pxPerUnit;
@@ -62,7 +62,7 @@ export function xScale(
  * received by state transfer are always hidden.
  */
 export function isEventShown(
-  { scene, isShown, layout }: Pick<Frame, "scene" | "isShown" | "layout">,
+  { scene, isShown, layout }: Pick<RenderFrame, "scene" | "isShown" | "layout">,
   event: number,
 ): boolean {
   const { index } = scene;
@@ -71,7 +71,7 @@ export function isEventShown(
 }
 
 /** Whether an event is dimmed because it is unrelated to the selected one. */
-export function isDimmed({ cones, relatedEvents }: Frame, event: number): boolean {
+export function isDimmed({ cones, relatedEvents }: RenderFrame, event: number): boolean {
   return cones !== null && cones.relations[event] === CONCURRENT && !relatedEvents.has(event);
 }
 

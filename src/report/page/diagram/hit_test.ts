@@ -2,7 +2,7 @@
 
 import { NONE } from "../../model/event_index.ts";
 import { sortByStackingOrder } from "../../model/event_navigation.ts";
-import { type Frame, isEventShown, xScale } from "./frame.ts";
+import { isEventShown, type RenderFrame, xScale } from "./frame.ts";
 import type { MessageLine } from "./message_lines.ts";
 import { describeGroupAt } from "./paint_group.ts";
 import { barGeometry } from "./paint_hold_backs.ts";
@@ -17,7 +17,7 @@ const OVERLAP_PX = 2;
  * event that a bar or line at that point leads to.
  */
 export function eventsAt(
-  frame: Frame,
+  frame: RenderFrame,
   lines: readonly MessageLine[],
   x: number,
   y: number,
@@ -30,7 +30,7 @@ export function eventsAt(
   return event === NONE ? [] : [event];
 }
 
-function markEventsAt(frame: Frame, px: number, py: number): number[] {
+function markEventsAt(frame: RenderFrame, px: number, py: number): number[] {
   const { scene: { index }, axis: { positions }, layout: { yByProcess }, viewport } = frame;
   const x = xScale(frame);
   const candidates: { readonly event: number; readonly distance: number }[] = [];
@@ -54,7 +54,7 @@ function markEventsAt(frame: Frame, px: number, py: number): number[] {
   );
 }
 
-function barEventAt(frame: Frame, px: number, py: number): number {
+function barEventAt(frame: RenderFrame, px: number, py: number): number {
   const { layout, holdBackLanes } = frame;
   const { stride } = frame.bars;
   for (const process of layout.shownProcesses) {

@@ -10,7 +10,7 @@ import {
   lineStart,
 } from "../../model/flight_lines.ts";
 import { FLIGHT_DASHES } from "./flight_markers.ts";
-import { type Frame, MARGIN_PX, xScale } from "./frame.ts";
+import { MARGIN_PX, type RenderFrame, xScale } from "./frame.ts";
 
 /**
  * The maximum total length of all lines in pixels, while the window is moving and while it is at
@@ -54,7 +54,7 @@ export interface PaintedLines {
 }
 
 /** Returns the lines in the window or, if there are too many, those of a sample of the messages. */
-export function computeVisibleLines(frame: Frame): PaintedLines {
+export function computeVisibleLines(frame: RenderFrame): PaintedLines {
   const lines = [
     ...untracedLines(frame),
     ...tracedLines(frame),
@@ -78,7 +78,7 @@ function paintCost({ x1, y1, x2, y2, style }: MessageLine): number {
 
 /** Whether a line belongs to the message that is selected or under the pointer. */
 export function isHighlighted(
-  { scene: { index }, cones, hoveredEvent }: Frame,
+  { scene: { index }, cones, hoveredEvent }: RenderFrame,
   { message }: MessageLine,
 ): boolean {
   if (message < 0) return false;
@@ -87,7 +87,7 @@ export function isHighlighted(
 }
 
 /** Returns the lines of messages that the network trace doesn't cover. */
-function untracedLines(frame: Frame): MessageLine[] {
+function untracedLines(frame: RenderFrame): MessageLine[] {
   const {
     scene: { index, isTraced, group },
     axis: { positions },
@@ -127,7 +127,7 @@ function untracedLines(frame: Frame): MessageLine[] {
   return lines;
 }
 
-function tracedLines(frame: Frame): MessageLine[] {
+function tracedLines(frame: RenderFrame): MessageLine[] {
   const { scene: { flights }, axis, layout: { yByProcess }, isShown } = frame;
   const x = xScale(frame);
   const areAllMessagesShown = !isShown.includes(0);
@@ -146,7 +146,7 @@ function tracedLines(frame: Frame): MessageLine[] {
 }
 
 /** Returns stubs of equal height towards the processes that haven't received a message yet. */
-function inTransitLines(frame: Frame): MessageLine[] {
+function inTransitLines(frame: RenderFrame): MessageLine[] {
   const {
     scene: { index, inTransit },
     axis: { positions },
@@ -200,6 +200,6 @@ export function toMessageLine(
   };
 }
 
-function isInWindow({ width }: Frame, x1: number, x2: number): boolean {
+function isInWindow({ width }: RenderFrame, x1: number, x2: number): boolean {
   return Math.max(x1, x2) >= -MARGIN_PX && Math.min(x1, x2) <= width + MARGIN_PX;
 }

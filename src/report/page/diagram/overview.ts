@@ -5,7 +5,7 @@
 
 import type { Viewport } from "../../model/viewport.ts";
 import { h, resetCanvas } from "../elements.ts";
-import { type Frame, isEventShown } from "./frame.ts";
+import { isEventShown, type RenderFrame } from "./frame.ts";
 
 const HEIGHT_PX = 40;
 /** Dragging within this distance of the window's edge resizes the window. */
@@ -53,7 +53,7 @@ export class Overview {
   }
 
   /** Paints the density of the run's events, and its faults and violations. */
-  paint(frame: Frame, fullRange: Viewport): void {
+  paint(frame: RenderFrame, fullRange: Viewport): void {
     this.#fullRange = fullRange;
     const width = Math.max(1, this.element.clientWidth);
     const context = resetCanvas(this.#canvas, width, HEIGHT_PX);
@@ -137,7 +137,7 @@ function handleAt(pointerPx: number, left: number, right: number): DragHandle {
 
 function paintDensity(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   x: (position: number) => number,
   width: number,
 ): void {
@@ -159,7 +159,7 @@ function paintDensity(
 
 function paintFaultBands(
   context: CanvasRenderingContext2D,
-  { scene: { faults, healedAt }, axis, palette }: Frame,
+  { scene: { faults, healedAt }, axis, palette }: RenderFrame,
   x: (position: number) => number,
   width: number,
 ): void {

@@ -1,12 +1,12 @@
 /** Paints the axis with its ticks, and the lanes. */
 
 import { formatInteger } from "../../../base/plural.ts";
-import { FONT_SIZE_PX, type Frame, xScale } from "./frame.ts";
+import { FONT_SIZE_PX, type RenderFrame, xScale } from "./frame.ts";
 
 const MIN_TICK_SPACING_PX = 90;
 
 /** Paints ticks over the full height, with labels at the top. */
-export function paintAxis(context: CanvasRenderingContext2D, frame: Frame): void {
+export function paintAxis(context: CanvasRenderingContext2D, frame: RenderFrame): void {
   const { viewport: { start, end }, width, layout, palette, axis } = frame;
   const x = xScale(frame);
   const step = niceStep((end - start) * MIN_TICK_SPACING_PX / width, axis.kind === "order" ? 1 : 0);
@@ -36,7 +36,7 @@ export function paintAxis(context: CanvasRenderingContext2D, frame: Frame): void
 }
 
 /** Paints the horizontal line of each lane. */
-export function paintLanes(context: CanvasRenderingContext2D, frame: Frame): void {
+export function paintLanes(context: CanvasRenderingContext2D, frame: RenderFrame): void {
   const { width, layout, palette } = frame;
   context.strokeStyle = palette.muted;
   context.globalAlpha = 0.7;

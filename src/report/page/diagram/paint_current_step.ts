@@ -5,7 +5,7 @@
 
 import { lineEnd, lineStart } from "../../model/flight_lines.ts";
 import { stepPosition } from "../../model/steps/order_steps.ts";
-import { type Frame, xScale } from "./frame.ts";
+import { type RenderFrame, xScale } from "./frame.ts";
 import { toMessageLine } from "./message_lines.ts";
 import { isOnScreen } from "./paint_marks.ts";
 
@@ -14,7 +14,7 @@ const TOP_PX = 24;
 const RING_RADIUS_PX = 11;
 
 /** Paints the cursor above everything else, if it is in view. */
-export function paintCurrentStep(context: CanvasRenderingContext2D, frame: Frame): void {
+export function paintCurrentStep(context: CanvasRenderingContext2D, frame: RenderFrame): void {
   const { currentStep, axis, layout, palette } = frame;
   if (currentStep === null) return;
   const x = xScale(frame)(stepPosition(currentStep, axis));
@@ -41,7 +41,7 @@ export function paintCurrentStep(context: CanvasRenderingContext2D, frame: Frame
 }
 
 /** Highlights the current step's message copy with a thicker line. */
-function paintCurrentFlight(context: CanvasRenderingContext2D, frame: Frame): void {
+function paintCurrentFlight(context: CanvasRenderingContext2D, frame: RenderFrame): void {
   const { currentStep, axis, layout: { yByProcess } } = frame;
   const currentFlight = currentStep?.flight ?? null;
   if (currentFlight === null) return;

@@ -6,13 +6,13 @@
 import type { FaultBand } from "../../model/fault_bands.ts";
 import { FAULT_ROW_PX } from "../../model/lane_layout.ts";
 import { drawCross } from "./flight_markers.ts";
-import { FONT_SIZE_PX, type Frame, xScale } from "./frame.ts";
+import { FONT_SIZE_PX, type RenderFrame, xScale } from "./frame.ts";
 
 /** The top of the fault area, below the axis labels. */
 const TOP_PX = 20;
 
 /** Paints the faults, below everything else. */
-export function paintFaults(context: CanvasRenderingContext2D, frame: Frame): void {
+export function paintFaults(context: CanvasRenderingContext2D, frame: RenderFrame): void {
   const { scene: { faults, healedAt }, width, group } = frame;
   context.font = `${FONT_SIZE_PX}px ${frame.palette.fontFamily}`;
   context.textBaseline = "middle";
@@ -31,7 +31,7 @@ export function paintFaults(context: CanvasRenderingContext2D, frame: Frame): vo
   context.globalAlpha = 1;
 }
 
-function bandPixels(frame: Frame, { from, to }: FaultBand): [left: number, right: number] {
+function bandPixels(frame: RenderFrame, { from, to }: FaultBand): [left: number, right: number] {
   const { axis, width } = frame;
   const x = xScale(frame);
   return [x(axis.positionAt(from)), to === Infinity ? width + 1 : x(axis.positionAt(to))];
@@ -40,7 +40,7 @@ function bandPixels(frame: Frame, { from, to }: FaultBand): [left: number, right
 /** Paints a labelled bar above the lanes; a partition also shades the lanes. */
 function paintLinkFault(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   { fault: { kind }, label, row }: FaultBand,
   left: number,
   right: number,
@@ -78,7 +78,7 @@ function paintLinkFault(
 
 function paintProcessFault(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   { fault: { kind, process } }: FaultBand,
   left: number,
   right: number,
@@ -124,7 +124,7 @@ function paintProcessFault(
 
 function paintHealedLine(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   healedAt: number,
 ): void {
   const { palette, layout, width, axis } = frame;

@@ -8,7 +8,7 @@ import type { InstallationSpan, LaneExit, ViewBand } from "../../model/group_lay
 import { FAULT_ROW_PX } from "../../model/lane_layout.ts";
 import { describeInstallation, describeView, memberNames } from "../../model/view_change_text.ts";
 import { drawCross } from "./flight_markers.ts";
-import { FONT_SIZE_PX, type Frame, MARGIN_PX, xScale } from "./frame.ts";
+import { FONT_SIZE_PX, MARGIN_PX, type RenderFrame, xScale } from "./frame.ts";
 
 /** The top of the view bands, below the axis labels. */
 const TOP_PX = 20;
@@ -19,7 +19,7 @@ const HATCH_SPACING_PX = 4;
 const TRANSFER_ICON_HALF_WIDTH_PX = 5;
 
 /** Paints a band for each view, labelled above the lanes with the view's number and members. */
-export function paintViews(context: CanvasRenderingContext2D, frame: Frame): void {
+export function paintViews(context: CanvasRenderingContext2D, frame: RenderFrame): void {
   const { group, layout, palette, width } = frame;
   if (group === null) return;
   const top = bandsTop(frame);
@@ -46,7 +46,7 @@ export function paintViews(context: CanvasRenderingContext2D, frame: Frame): voi
 }
 
 /** Returns the candidate labels, longest first. */
-function viewLabels({ view }: ViewBand, { scene: { names } }: Frame): string[] {
+function viewLabels({ view }: ViewBand, { scene: { names } }: RenderFrame): string[] {
   const { number, members } = view;
   return [
     `view ${number}: ${memberNames(view, names)}`,
@@ -60,7 +60,7 @@ function viewLabels({ view }: ViewBand, { scene: { names } }: Frame): string[] {
  * Paints each lane's line: dashed while the process was excluded, and omitted before the process
  * started and after it exited.
  */
-export function paintLaneSegments(context: CanvasRenderingContext2D, frame: Frame): void {
+export function paintLaneSegments(context: CanvasRenderingContext2D, frame: RenderFrame): void {
   const { group, layout: { shownProcesses, yByProcess }, palette } = frame;
   if (group === null) return;
   context.strokeStyle = palette.muted;
@@ -84,7 +84,7 @@ export function paintLaneSegments(context: CanvasRenderingContext2D, frame: Fram
 
 function paintExit(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   { at, reason }: LaneExit,
   y: number,
 ): void {
@@ -116,7 +116,10 @@ function paintExit(
  * Paints view installations and exits: a hatched box for a stall, and a document icon for a state
  * transfer.
  */
-export function paintViewInstallations(context: CanvasRenderingContext2D, frame: Frame): void {
+export function paintViewInstallations(
+  context: CanvasRenderingContext2D,
+  frame: RenderFrame,
+): void {
   const { group, layout, palette, width } = frame;
   if (group === null) return;
   for (const process of layout.shownProcesses) {
@@ -157,7 +160,7 @@ export function paintViewInstallations(context: CanvasRenderingContext2D, frame:
 
 function paintStateTransfer(
   context: CanvasRenderingContext2D,
-  { palette }: Frame,
+  { palette }: RenderFrame,
   x: number,
   y: number,
 ): void {
@@ -181,7 +184,7 @@ function paintStateTransfer(
 }
 
 /** Describes the view or view installation at a point. Returns null if there is none. */
-export function describeGroupAt(frame: Frame, x: number, y: number): string | null {
+export function describeGroupAt(frame: RenderFrame, x: number, y: number): string | null {
   const { group, layout, scene: { names, report: { views = [] } } } = frame;
   if (group === null) return null;
   const halfHeightPx = stallHalfHeight(frame);
@@ -203,22 +206,22 @@ export function describeGroupAt(frame: Frame, x: number, y: number): string | nu
 }
 
 /** Returns the top of the view bands, below the link faults. */
-function bandsTop({ scene: { faults } }: Frame): number {
+function bandsTop({ scene: { faults } }: RenderFrame): number {
   return TOP_PX + countFaultRows(faults) * FAULT_ROW_PX;
 }
 
-function stallHalfHeight({ layout }: Frame): number {
+function stallHalfHeight({ layout }: RenderFrame): number {
   return Math.min(14, layout.gap * 0.3);
 }
 
-function stallBox(frame: Frame, span: InstallationSpan): [left: number, right: number] {
+function stallBox(frame: RenderFrame, span: InstallationSpan): [left: number, right: number] {
   const [left, right] = toPixels(frame, span);
   return [span.installation.isJoiner ? right : Math.min(left, right - MIN_STALL_PX), right];
 }
 
 /** Converts a span to pixels, clamped to just beyond the window's edges. */
 function toPixels(
-  frame: Frame,
+  frame: RenderFrame,
   { from, to }: { readonly from: number; readonly to: number },
 ): [left: number, right: number] {
   const x = xScale(frame);

@@ -9,7 +9,7 @@ import { NONE } from "../../model/event_index.ts";
 import { computeQueueLengths, findEndOfWait } from "../../model/hold_backs.ts";
 import type { HoldBack } from "../../model/hold_backs.ts";
 import type { LaneLayout } from "../../model/lane_layout.ts";
-import { type BarLayout, DIM_OPACITY, type Frame, MARGIN_PX, xScale } from "./frame.ts";
+import { type BarLayout, DIM_OPACITY, MARGIN_PX, type RenderFrame, xScale } from "./frame.ts";
 
 /** The distance of the first bar from the lane, and the maximum pitch (the height of a row). */
 const OFFSET_PX = 7;
@@ -32,7 +32,7 @@ const MAX_MOVING_BARS = 1500;
 const MAX_RESTING_BARS = 6000;
 
 /** Lays out the bars in a window. */
-export function layOutBars(frame: Omit<Frame, "bars">): BarLayout {
+export function layOutBars(frame: Omit<RenderFrame, "bars">): BarLayout {
   const { axis: { positions }, viewport: { start, end }, layout, holdBackLanes, isMoving } = frame;
   let rowsUsed = 0;
   let barCount = 0;
@@ -58,11 +58,11 @@ function pitchFor(rows: number, { barSpace }: LaneLayout): number {
   return Math.min(MAX_PITCH_PX, (barSpace - OFFSET_PX) / rows);
 }
 
-function rowPitch({ layout, bars: { rows } }: Frame): number {
+function rowPitch({ layout, bars: { rows } }: RenderFrame): number {
   return pitchFor(rows, layout);
 }
 
-export function paintHoldBacks(context: CanvasRenderingContext2D, frame: Frame): void {
+export function paintHoldBacks(context: CanvasRenderingContext2D, frame: RenderFrame): void {
   const isSampled = frame.bars.stride > 1;
   for (const process of frame.layout.shownProcesses) {
     if (frame.holdBackLanes[process]!.rows === 0) continue;
@@ -73,7 +73,7 @@ export function paintHoldBacks(context: CanvasRenderingContext2D, frame: Frame):
 }
 
 /** Returns a bar's geometry, for painting and hit testing. */
-export function barGeometry(frame: Frame, process: number, holdBack: HoldBack): Bar {
+export function barGeometry(frame: RenderFrame, process: number, holdBack: HoldBack): Bar {
   const { arrivalEvent, row } = holdBack;
   const { axis, layout } = frame;
   const x = xScale(frame);
@@ -88,7 +88,7 @@ export function barGeometry(frame: Frame, process: number, holdBack: HoldBack): 
 }
 
 function endOfBar(
-  { axis, group, scene: { faults } }: Frame,
+  { axis, group, scene: { faults } }: RenderFrame,
   process: number,
   { deliveryEvent, droppedAt }: HoldBack,
 ): number {
@@ -105,7 +105,7 @@ export interface Bar {
   readonly thickness: number;
 }
 
-function paintBars(context: CanvasRenderingContext2D, frame: Frame, process: number): void {
+function paintBars(context: CanvasRenderingContext2D, frame: RenderFrame, process: number): void {
   const { width, holdBackLanes, scene: { index }, palette } = frame;
   const { stride } = frame.bars;
   const dashOffset = xScale(frame)(frame.axis.start) % (DASH_PX + DASH_GAP_PX);
@@ -155,7 +155,7 @@ const patternCache = new Map<string, CanvasPattern | null>();
  * future, is on the event's lane, or is part of the event's violation.
  */
 function isRelated(
-  { cones, relatedEvents, scene: { index } }: Frame,
+  { cones, relatedEvents, scene: { index } }: RenderFrame,
   process: number,
   bar: HoldBack,
 ): boolean {
@@ -166,7 +166,11 @@ function isRelated(
     (bar.deliveryEvent === NONE || cones.relations[bar.deliveryEvent] === relation);
 }
 
-function paintQueueLength(context: CanvasRenderingContext2D, frame: Frame, process: number): void {
+function paintQueueLength(
+  context: CanvasRenderingContext2D,
+  frame: RenderFrame,
+  process: number,
+): void {
   const { width, holdBackLanes, layout, scene: { index }, palette, axis } = frame;
   const x = xScale(frame);
   const lane = index.lane(process);

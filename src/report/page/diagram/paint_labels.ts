@@ -2,7 +2,7 @@
 
 import { DELIVER, MULTICAST } from "../../event_columns.ts";
 import { findLabelPosition, type PixelRange } from "../../model/lane_layout.ts";
-import { FONT_SIZE_PX, type Frame, isDimmed, xScale } from "./frame.ts";
+import { FONT_SIZE_PX, isDimmed, type RenderFrame, xScale } from "./frame.ts";
 import { isDense, type VisibleEvents } from "./paint_marks.ts";
 import type { Palette } from "./palette.ts";
 
@@ -32,7 +32,7 @@ export interface Label {
  */
 export function placeLabels(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   visible: VisibleEvents,
 ): Label[] {
   const { scene, cones, layout: { gap } } = frame;
@@ -62,7 +62,7 @@ export function placeLabels(
 
 export function paintLabels(
   context: CanvasRenderingContext2D,
-  { scene: { index }, palette, layout: { yByProcess } }: Frame,
+  { scene: { index }, palette, layout: { yByProcess } }: RenderFrame,
   labels: readonly Label[],
 ): void {
   context.textAlign = "center";
@@ -83,7 +83,7 @@ export function paintLabels(
 /** Places a label. Returns null if there is no room. */
 function placeLabel(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   { event, isFocused, maxShift }: { event: number; isFocused: boolean; maxShift: number },
   occupiedByProcess: Map<number, PixelRange[]>,
 ): Label | null {

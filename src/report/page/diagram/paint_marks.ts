@@ -6,7 +6,14 @@
 
 import { DELIVER, MULTICAST, RECEIVE } from "../../event_columns.ts";
 import { NONE } from "../../model/event_index.ts";
-import { DIM_OPACITY, type Frame, isDimmed, isEventShown, MARGIN_PX, xScale } from "./frame.ts";
+import {
+  DIM_OPACITY,
+  isDimmed,
+  isEventShown,
+  MARGIN_PX,
+  type RenderFrame,
+  xScale,
+} from "./frame.ts";
 
 /**
  * The shapes for an immediate delivery, which is drawn inside the disc of its multicast or the ring
@@ -35,7 +42,7 @@ export interface VisibleEvents {
 }
 
 /** Finds the events in the window. */
-export function findVisibleEvents(frame: Frame): VisibleEvents {
+export function findVisibleEvents(frame: RenderFrame): VisibleEvents {
   const { axis: { kind, positions }, viewport: { start, end }, scene: { index } } = frame;
   const events: number[] = [];
   let countInWindow = 0;
@@ -57,17 +64,17 @@ export function findVisibleEvents(frame: Frame): VisibleEvents {
  * If the window shows no events, returns the run's first event that passes the filter. Otherwise
  * returns {@linkcode NONE}.
  */
-export function firstOffscreenEvent(frame: Frame): number {
+export function firstOffscreenEvent(frame: RenderFrame): number {
   if (findVisibleEvents(frame).events.length > 0) return NONE;
   return frame.axis.positions.findIndex((_, event) => isEventShown(frame, event));
 }
 
 /** Whether there are too many events for individual marks. */
-export function isDense({ width, layout }: Frame, { events }: VisibleEvents): boolean {
+export function isDense({ width, layout }: RenderFrame, { events }: VisibleEvents): boolean {
   return events.length > MAX_EVENTS_PER_PX * width * layout.shownProcesses.length;
 }
 
-function markRadius({ width, layout }: Frame, { events }: VisibleEvents): number {
+function markRadius({ width, layout }: RenderFrame, { events }: VisibleEvents): number {
   const spacing = width * layout.shownProcesses.length / Math.max(1, events.length);
   return Math.min(MAX_RADIUS_PX, Math.max(MIN_RADIUS_PX, spacing / 2.4));
 }
@@ -75,7 +82,7 @@ function markRadius({ width, layout }: Frame, { events }: VisibleEvents): number
 /** Paints the events. Where marks overlap, the one with a label is on top. */
 export function paintMarks(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   visible: VisibleEvents,
   labelledEvents: ReadonlySet<number>,
 ): void {
@@ -110,7 +117,7 @@ function drawMark(
 
 function paintShapes(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   visible: VisibleEvents,
   labelledEvents: ReadonlySet<number>,
 ): void {
@@ -172,7 +179,7 @@ function fillMarks(
 /** Paints the number of events in each pixel of a lane: deliveries upwards, others downwards. */
 function paintDensity(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   { events }: VisibleEvents,
 ): void {
   const { scene: { index }, axis, layout, palette, width } = frame;
@@ -237,6 +244,6 @@ function drawSilhouette(
   context.closePath();
 }
 
-export function isOnScreen({ width }: Frame, x: number): boolean {
+export function isOnScreen({ width }: RenderFrame, x: number): boolean {
   return x >= -MARGIN_PX && x <= width + MARGIN_PX;
 }

@@ -7,7 +7,7 @@ import { CONCURRENT, FUTURE, PAST, SELECTED } from "../../model/causal_cones.ts"
 import { NONE } from "../../model/event_index.ts";
 import type { FlightStyle } from "../../model/flight_lines.ts";
 import { drawRetransmission, drawSquare, FLIGHT_DASHES, MARKERS } from "./flight_markers.ts";
-import { DIM_OPACITY, type Frame } from "./frame.ts";
+import { DIM_OPACITY, type RenderFrame } from "./frame.ts";
 import { isHighlighted, type MessageLine, type PaintedLines } from "./message_lines.ts";
 
 /** If there are more outlines than this, they aren't dashed, because that would take too long. */
@@ -17,7 +17,7 @@ const MAX_OPAQUE_LINES = 100;
 
 export function paintMessages(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   { lines }: PaintedLines,
 ): void {
   const { cones } = frame;
@@ -43,7 +43,7 @@ export function paintMessages(
 /** Paints all lines of one style together, since each stroke call is slow. */
 function paintLineGroup(
   context: CanvasRenderingContext2D,
-  { palette }: Frame,
+  { palette }: RenderFrame,
   groupKey: string,
   lines: readonly MessageLine[],
 ): void {
@@ -71,12 +71,15 @@ const OPACITY_BY_EMPHASIS: ReadonlyMap<string, number> = new Map([
   ["highlighted", 1],
 ]);
 
-function highlightedStyleKey(frame: Frame, { sender, style, targetEvent }: MessageLine): string {
+function highlightedStyleKey(
+  frame: RenderFrame,
+  { sender, style, targetEvent }: MessageLine,
+): string {
   const isUnrelated = relationToSelection(frame, targetEvent) === CONCURRENT;
   return `${sender % 8} ${isUnrelated ? "unrelated" : "highlighted"} ${style}`;
 }
 
-function styleKey(frame: Frame, { sender, style, targetEvent }: MessageLine): string {
+function styleKey(frame: RenderFrame, { sender, style, targetEvent }: MessageLine): string {
   return `${sender % 8} ${
     relationToSelection(frame, targetEvent) === CONCURRENT ? "dim" : "normal"
   } ${style}`;
@@ -86,7 +89,10 @@ function styleKey(frame: Frame, { sender, style, targetEvent }: MessageLine): st
  * Returns the causal relation of a line's target event to the selected event. Returns `SELECTED` if
  * nothing is selected, or if the line is related only through a violation.
  */
-function relationToSelection({ cones, relatedEvents, scene }: Frame, targetEvent: number): number {
+function relationToSelection(
+  { cones, relatedEvents, scene }: RenderFrame,
+  targetEvent: number,
+): number {
   if (cones === null) return SELECTED;
   if (targetEvent === NONE) return CONCURRENT;
   const relation = cones.relations[targetEvent]!;
@@ -105,7 +111,7 @@ function relationToSelection({ cones, relatedEvents, scene }: Frame, targetEvent
 /** Outlines the lines in the causal past and future, in a different style for each. */
 function paintOutlines(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   lines: readonly MessageLine[],
 ): void {
   const { palette } = frame;
@@ -135,7 +141,7 @@ function paintOutlines(
 /** Marks a copy that arrived without causing an event. */
 function paintIgnoredMarker(
   context: CanvasRenderingContext2D,
-  { palette, cones }: Frame,
+  { palette, cones }: RenderFrame,
   { x2, y2, sender }: MessageLine,
 ): void {
   context.globalAlpha = cones === null ? 1 : DIM_OPACITY * 2;
@@ -151,7 +157,7 @@ function paintIgnoredMarker(
 /** Paints the outcome of a copy at the end of its line, or a retransmission marker at the start. */
 function paintMarker(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   line: MessageLine,
 ): void {
   const { style, x1, y1, x2, y2, sender, targetEvent } = line;

@@ -6,14 +6,14 @@
 import { RECEIVE } from "../../event_columns.ts";
 import { FUTURE, PAST } from "../../model/causal_cones.ts";
 import { drawCross } from "./flight_markers.ts";
-import { type Frame, xScale } from "./frame.ts";
+import { type RenderFrame, xScale } from "./frame.ts";
 import { barGeometry } from "./paint_hold_backs.ts";
 import { isOnScreen } from "./paint_marks.ts";
 
 const BAND_HEIGHT_PX = 13;
 
 /** Paints the bands of the causal past and future, below everything else. */
-export function paintCones(context: CanvasRenderingContext2D, frame: Frame): void {
+export function paintCones(context: CanvasRenderingContext2D, frame: RenderFrame): void {
   const { cones, scene: { index }, axis, layout, palette, width } = frame;
   if (cones === null) return;
   const x = xScale(frame);
@@ -40,7 +40,7 @@ export function paintCones(context: CanvasRenderingContext2D, frame: Frame): voi
  * Paints rings around the selected event, the one under the pointer, and violations, above
  * everything else.
  */
-export function paintRings(context: CanvasRenderingContext2D, frame: Frame): void {
+export function paintRings(context: CanvasRenderingContext2D, frame: RenderFrame): void {
   const { cones, relatedEvents, hoveredEvent, scene, palette } = frame;
   context.setLineDash([]);
   const { kind } = scene.index.columns;
@@ -76,7 +76,7 @@ function paintBand(
 
 function paintViolation(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   event: number,
 ): void {
   const point = eventPoint(frame, event);
@@ -92,7 +92,7 @@ function paintViolation(
 
 function paintRing(
   context: CanvasRenderingContext2D,
-  frame: Frame,
+  frame: RenderFrame,
   event: number,
   radius: number,
   colour: string,
@@ -107,7 +107,11 @@ function paintRing(
 }
 
 /** Paints the bar of the selected message, even if sampling omitted it. */
-function paintSelectedBar(context: CanvasRenderingContext2D, frame: Frame, event: number): void {
+function paintSelectedBar(
+  context: CanvasRenderingContext2D,
+  frame: RenderFrame,
+  event: number,
+): void {
   const { scene: { index }, holdBackLanes, palette } = frame;
   const process = index.columns.process[event]!;
   const message = index.messageOf[event]!;
@@ -127,7 +131,7 @@ function paintSelectedBar(context: CanvasRenderingContext2D, frame: Frame, event
 }
 
 /** Returns the screen position of an event, or null if it isn't visible. */
-export function eventPoint(frame: Frame, event: number): { x: number; y: number } | null {
+export function eventPoint(frame: RenderFrame, event: number): { x: number; y: number } | null {
   const { scene: { index }, axis, layout, isShown } = frame;
   const y = layout.yByProcess[index.columns.process[event]!]!;
   const x = xScale(frame)(axis.positions[event]!);

@@ -10,7 +10,7 @@ import { NONE } from "../../model/event_index.ts";
 import { chooseExcerpt, type Excerpt } from "../../model/excerpt.ts";
 import { countFaultRows } from "../../model/fault_bands.ts";
 import { laneOrder } from "../../model/formats.ts";
-import { type HoldBackLane, holdBacks } from "../../model/hold_backs.ts";
+import { findHoldBacks, type HoldBackLane } from "../../model/hold_backs.ts";
 import { type LaneLayout, layOutLanes } from "../../model/lane_layout.ts";
 import { MessageFilter } from "../../model/message_filter.ts";
 import { filterScene, type Scene } from "../../model/scene.ts";
@@ -121,7 +121,7 @@ export class RunFilter {
       (_, m) => messages.has(index.senderOf(m), index.seqOf(m)) ? 1 : 0,
     );
     const { process } = index.columns;
-    const holdBackLanes = holdBacks(
+    const holdBackLanes = findHoldBacks(
       index,
       (message) => isShown[message] === 1,
       (arrival) => scene.group?.droppedAt(arrival) ?? NONE,

@@ -23,7 +23,7 @@ import type { LoadedRun } from "../section.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { onThemeChange } from "../theme.ts";
 import { createFaultList, describeSelection, formatDiagramLabel } from "./diagram_text.ts";
-import { type Frame, isEventShown } from "./frame.ts";
+import { isEventShown, type RenderFrame } from "./frame.ts";
 import { CONTROLS_HINT, type KeyCommand, keyToCommand } from "./keyboard.ts";
 import { createDiagramLegend } from "./legend.ts";
 import { Overview } from "./overview.ts";
@@ -449,7 +449,7 @@ export class SpaceTimeDiagram {
     this.#frameLoop.request();
   }
 
-  #buildFrame({ scene, window, layout, isShown, holdBackLanes }: ShownRun): Frame {
+  #buildFrame({ scene, window, layout, isShown, holdBackLanes }: ShownRun): RenderFrame {
     const viewport: Viewport = window.viewport;
     const frame = {
       scene,

@@ -5,7 +5,7 @@ import { nextInStack } from "../../model/event_navigation.ts";
 import type { LaneLayout } from "../../model/lane_layout.ts";
 import type { Scene } from "../../model/scene.ts";
 import { h, resetCanvas } from "../elements.ts";
-import { type Frame, isEventShown } from "./frame.ts";
+import { isEventShown, type RenderFrame } from "./frame.ts";
 import { listenToGestures } from "./gestures.ts";
 import { eventsAt } from "./hit_test.ts";
 import { computeVisibleLines, type PaintedLines } from "./message_lines.ts";
@@ -106,7 +106,7 @@ export class Stage {
   readonly #tooltip = h("div", { class: "diagram-tip", hidden: true, "aria-hidden": "true" });
   readonly #listener: StageListener;
   #width = 0;
-  #lastPainted: { frame: Frame; lines: PaintedLines } | null = null;
+  #lastPainted: { frame: RenderFrame; lines: PaintedLines } | null = null;
   /** The tooltip for a view marker under the pointer. */
   #markerTooltip: { readonly text: string; readonly x: number; readonly y: number } | null = null;
 
@@ -171,7 +171,7 @@ export class Stage {
   }
 
   /** Paints a frame, and returns the events and lines that it contained. */
-  paint(frame: Frame): { visible: VisibleEvents; paintedLines: PaintedLines } {
+  paint(frame: RenderFrame): { visible: VisibleEvents; paintedLines: PaintedLines } {
     const visible = findVisibleEvents(frame);
     const paintedLines = computeVisibleLines(frame);
     this.#lastPainted = { frame, lines: paintedLines };
@@ -198,7 +198,7 @@ export class Stage {
   }
 
   /** Returns the visible event nearest to the middle of the plot, or -1. */
-  nearestToMiddle(frame: Frame): number {
+  nearestToMiddle(frame: RenderFrame): number {
     const { axis: { positions }, viewport: { start, end } } = frame;
     const middle = (start + end) / 2;
     let nearestEvent = NONE;
@@ -246,7 +246,7 @@ export class Stage {
     if (this.#lastPainted !== null) this.#positionTooltip(this.#lastPainted.frame);
   }
 
-  #positionTooltip(frame: Frame): void {
+  #positionTooltip(frame: RenderFrame): void {
     const { hoveredEvent, width } = frame;
     const point = this.#markerTooltip ??
       (hoveredEvent === NONE || !isEventShown(frame, hoveredEvent)

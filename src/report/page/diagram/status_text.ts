@@ -3,7 +3,7 @@
 import { formatInteger } from "../../../base/plural.ts";
 import { EXTENT_SUFFIX } from "../../model/event_text.ts";
 import type { MessageFilter } from "../../model/message_filter.ts";
-import type { Frame } from "./frame.ts";
+import type { RenderFrame } from "./frame.ts";
 import type { PaintedLines } from "./message_lines.ts";
 import { isDense, type VisibleEvents } from "./paint_marks.ts";
 
@@ -18,7 +18,7 @@ export interface FrameContents {
 
 /** Describes a frame, in sentences. */
 export function formatStatus(
-  frame: Frame,
+  frame: RenderFrame,
   { visible, paintedLines, filter, isExcerpt }: FrameContents,
 ): string {
   return [
@@ -37,14 +37,14 @@ export function formatStatus(
   ].filter((sentence) => sentence !== "").join(" ");
 }
 
-function describeClocks({ axis, scene: { sharesClock } }: Frame): string {
+function describeClocks({ axis, scene: { sharesClock } }: RenderFrame): string {
   if (axis.kind === "order" || sharesClock) return "";
   return "⚠ The processes' clocks may disagree: on this axis, a message may seem to arrive before it was " +
     "multicast. Compare only times of the same process.";
 }
 
 function describeEvents(
-  { scene: { index, report } }: Frame,
+  { scene: { index, report } }: RenderFrame,
   visible: VisibleEvents,
   isExcerpt: boolean,
 ): string {
@@ -64,14 +64,14 @@ function describeEvents(
     `${formatInteger(total)} shown.`;
 }
 
-function describeLog({ scene: { index, report: { log } } }: Frame): string {
+function describeLog({ scene: { index, report: { log } } }: RenderFrame): string {
   if (log === null || index.length >= log.total) return "";
   return `The report contains events ${formatInteger(log.first + 1)} to ` +
     `${formatInteger(log.first + index.length)}; the others are only in the logs.`;
 }
 
 function describeFilter(
-  { layout, scene: { index } }: Frame,
+  { layout, scene: { index } }: RenderFrame,
   { events, countInWindow }: VisibleEvents,
   filter: MessageFilter,
 ): string {
@@ -85,7 +85,7 @@ function describeFilter(
     `${formatInteger(countInWindow - events.length)} of these events.`;
 }
 
-function describeQueues(frame: Frame): string {
+function describeQueues(frame: RenderFrame): string {
   const { layout, holdBackLanes, scene: { extent } } = frame;
   const maxRows = layout.shownProcesses.reduce(
     (rows, process) => Math.max(rows, holdBackLanes[process]!.rows),
@@ -97,7 +97,7 @@ function describeQueues(frame: Frame): string {
     `to ${formatInteger(maxRows)}${EXTENT_SUFFIX[extent]}. Filter by message to see all bars.`;
 }
 
-function describeTrace({ scene: { report: { trace } } }: Frame): string {
+function describeTrace({ scene: { report: { trace } } }: RenderFrame): string {
   if (trace === null || trace.left === 0) return "";
   return `${formatInteger(trace.left)} copies that the network carried are not shown.`;
 }

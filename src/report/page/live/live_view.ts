@@ -161,9 +161,9 @@ export class LiveView {
         this.#run?.addRestarted(message);
         return this.#processes.refresh();
       case "view":
-        return this.#run?.view(message);
+        return this.#run?.recordView(message);
       case "progress":
-        this.#run?.progress(message);
+        this.#run?.updateProgress(message);
         this.#processes.refresh();
         this.#showSlowest(message);
         return this.#orders.progress(message);

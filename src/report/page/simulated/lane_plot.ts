@@ -39,7 +39,11 @@ export function leftMargin(names: readonly string[], width: number): number {
 }
 
 /** Returns the duration of one pixel, in milliseconds. */
-export function pixelMs(names: readonly string[], { from, to }: TimeSpan, width: number): number {
+export function computeMsPerPixel(
+  names: readonly string[],
+  { from, to }: TimeSpan,
+  width: number,
+): number {
   return (to - from) / (width - leftMargin(names, width) - MARGIN.right);
 }
 
@@ -47,7 +51,7 @@ export function drawLanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSize
   const { lanes, lines } = items;
   const { from, to } = window;
   const { width, laneHeight } = sizes;
-  const msPerPixel = pixelMs(lanes, window, width);
+  const msPerPixel = computeMsPerPixel(lanes, window, width);
   const bars = clipBars(items.bars, window, msPerPixel);
   const marks = dropOverlapping(
     items.marks.filter(({ at }) => at >= from && at <= to),

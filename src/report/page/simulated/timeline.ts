@@ -13,7 +13,7 @@ import { type Chart, type ChartOptions, createChart, dataTable } from "../chart.
 import { h } from "../elements.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { createFaultPatterns } from "./fault_patterns.ts";
-import { drawLanePlot, leftMargin, pixelMs } from "./lane_plot.ts";
+import { computeMsPerPixel, drawLanePlot, leftMargin } from "./lane_plot.ts";
 
 export interface TimelineOptions extends Omit<ChartOptions, "draw"> {
   /** Returns what to draw, which may depend on a selection. */
@@ -73,7 +73,7 @@ export function createTimeline(
   /** Zooming keeps the cursor fixed if it is in view. */
   const zoomAnchor = () => cursorAt >= window.from && cursorAt <= window.to ? cursorAt : undefined;
   const timeAt = (px: number) => window.from + (px - leftMargin(lanes, width)) * msPerPixel();
-  const msPerPixel = () => pixelMs(lanes, window, width);
+  const msPerPixel = () => computeMsPerPixel(lanes, window, width);
   const actions: WindowActions = {
     earlier: () => setWindow(bounds.step(window, -1)),
     later: () => setWindow(bounds.step(window, 1)),

@@ -19,7 +19,7 @@ export type OperationSteps = Generator<RequestBody, void, Body | null>;
 export type ClientOperation = (client: string, node: number) => OperationSteps;
 
 /** A field that a reply must have. */
-export interface AnswerField {
+export interface ReplyField {
   readonly name: string;
   /** Describes the expected value, such as "a whole number". */
   readonly expected: string;
@@ -28,7 +28,7 @@ export interface AnswerField {
 
 export interface Workload {
   /** The required field of the reply, by request type. Some replies have no required field. */
-  readonly fields: Readonly<Record<string, AnswerField>>;
+  readonly fields: Readonly<Record<string, ReplyField>>;
   /** Draws the next operation at random. The choice doesn't depend on any reply. */
   draw(): ClientOperation;
   /** The request that each node receives after `init`. */
@@ -51,15 +51,15 @@ export function singleRequest(request: RequestBody): ClientOperation {
   };
 }
 
-export function anyField(name: string): AnswerField {
+export function anyField(name: string): ReplyField {
   return { name, expected: "any value", isValid: () => true };
 }
 
-export function integerField(name: string): AnswerField {
+export function integerField(name: string): ReplyField {
   return { name, expected: "a whole number", isValid: Number.isSafeInteger };
 }
 
-export function listField(name: string): AnswerField {
+export function listField(name: string): ReplyField {
   return { name, expected: "a list", isValid: (value) => isListOf(value, () => true) };
 }
 

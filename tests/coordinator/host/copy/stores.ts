@@ -6,7 +6,7 @@ import type {
   StoreSource,
   StoreState,
 } from "../../../../src/coordinator/host/copy/store_copy.ts";
-import type { Answer, MemberRecord } from "../../../../src/persistent/protocol/message_log.ts";
+import type { CachedReply, MemberRecord } from "../../../../src/persistent/protocol/message_log.ts";
 import type { Message } from "../../../../src/persistent/protocol/messages.ts";
 import { type Deletion, EMPTY_HISTORY } from "../../../../src/persistent/protocol/store_history.ts";
 
@@ -14,7 +14,7 @@ import { type Deletion, EMPTY_HISTORY } from "../../../../src/persistent/protoco
 export interface Contents {
   readonly state: StoreState;
   readonly messages: readonly Message[];
-  readonly answers: readonly Answer[];
+  readonly answers: readonly CachedReply[];
 }
 
 /** Options for a copy that isn't cancelled or observed. */
@@ -66,7 +66,7 @@ export function fileSource(path: string): StoreSource {
 /** Reads all of a source. */
 export async function contentsOf(source: StoreSource): Promise<Contents> {
   const messages: Message[] = [];
-  const answers: Answer[] = [];
+  const answers: CachedReply[] = [];
   const state = await source({
     addMessages: (part) => Promise.resolve(void messages.push(...part)),
     addAnswers: (part) => Promise.resolve(void answers.push(...part)),

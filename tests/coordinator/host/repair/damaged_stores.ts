@@ -5,7 +5,7 @@ import { gunzipSync } from "node:zlib";
 import type { Random } from "../../../../src/base/random.ts";
 import { PAGE_BYTES } from "../../../../src/coordinator/host/repair/sqlite_wal.ts";
 import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
-import type { Answer, MemberRecord } from "../../../../src/persistent/protocol/message_log.ts";
+import type { CachedReply, MemberRecord } from "../../../../src/persistent/protocol/message_log.ts";
 import type { Message } from "../../../../src/persistent/protocol/messages.ts";
 import type { StoreHistory } from "../../../../src/persistent/protocol/store_history.ts";
 
@@ -18,7 +18,7 @@ export interface Contents {
   readonly lastSeq: number;
   readonly members: readonly MemberRecord[];
   readonly messages: readonly Message[];
-  readonly answers: readonly Answer[];
+  readonly answers: readonly CachedReply[];
 }
 
 /** Reads a store as a coordinator does. */

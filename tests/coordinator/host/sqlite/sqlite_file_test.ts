@@ -323,7 +323,7 @@ withPaths("so does what a crash during a checkpoint leaves", (path, copy) => {
   using log = open(path);
   store(log, 3);
   const marker = new MarkerWriter(path, log, assert.fail);
-  log.file.onCheckpoint = (id) => marker.noteCheckpoint(id);
+  log.file.onCheckpoint = (id) => marker.recordCheckpoint(id);
   const { db } = log.file;
   const { exec } = db;
   db.exec = (statement) => {

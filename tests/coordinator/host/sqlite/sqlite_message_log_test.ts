@@ -53,7 +53,7 @@ withStore("what is committed is there after it is opened again", (path) => {
     append(log, 40);
     log.saveMember(ADA);
     log.saveMember({ ...ADA, id: "ben", state: "offline", offlineSince: 1234 });
-    log.recordAnswer("ada x", 7, 1500);
+    log.cacheReply("ada x", 7, 1500);
     log.commit();
     log.removeMember("ben");
     log.saveMember({ ...ADA, cursor: 9 });
@@ -64,9 +64,9 @@ withStore("what is committed is there after it is opened again", (path) => {
   assert.equal(log.lastSeq, 40);
   assert.equal(log.lastAt, 1400);
   assert.deepEqual([...log.members()], [{ ...ADA, cursor: 9 }]);
-  assert.equal(log.findAnswer("ada 17"), 17);
-  assert.equal(log.findAnswer("ada x"), 7);
-  assert.equal(log.findAnswer("ada 41"), undefined);
+  assert.equal(log.findCachedReply("ada 17"), 17);
+  assert.equal(log.findCachedReply("ada x"), 7);
+  assert.equal(log.findCachedReply("ada 41"), undefined);
   const [first] = log.read(16, 1, 1000);
   assert.deepEqual({ ...first, payload: [...first!.payload] }, {
     seq: 17,
@@ -83,13 +83,13 @@ withStore("what is not committed can be read, and is gone after a crash", (path)
     append(log, 2);
     log.saveMember(ADA);
     assert.equal(log.lastSeq, 5);
-    assert.equal(log.findAnswer("ada 5"), 5);
+    assert.equal(log.findCachedReply("ada 5"), 5);
     assert.deepEqual(seqs(log, 3), [4, 5]);
     assert.deepEqual([...log.members()], [ADA]);
   }
   using log = SqliteMessageLog.open(path);
   assert.equal(log.lastSeq, 3);
-  assert.equal(log.findAnswer("ada 5"), undefined);
+  assert.equal(log.findCachedReply("ada 5"), undefined);
   assert.deepEqual([...log.members()], []);
 });
 
@@ -141,8 +141,8 @@ withStore("pruned messages and answers go away, and the numbers go on", (path) =
   }
   using log = SqliteMessageLog.open(path);
   assert.equal(log.lastSeq, 1000);
-  assert.equal(log.findAnswer("ada 899"), undefined);
-  assert.equal(log.findAnswer("ada 900"), 900);
+  assert.equal(log.findCachedReply("ada 899"), undefined);
+  assert.equal(log.findCachedReply("ada 900"), 900);
   store(log, 1);
   log.prune(999, 0);
   while (log.clean());
@@ -161,8 +161,8 @@ withStore("pruning keeps pace with a constant stream, in a file that doesn't gro
   assert.ok(log.kept < 1500, `${log.kept} messages are kept`);
   const laterBytes = fileBytes(path);
   assert.ok(laterBytes < 1.5 * sizeBytes, `${sizeBytes} bytes have become ${laterBytes}`);
-  assert.equal(log.findAnswer(`ada ${log.lastSeq - 1000}`), log.lastSeq - 1000);
-  assert.equal(log.findAnswer(`ada ${log.lastSeq - 2000}`), undefined);
+  assert.equal(log.findCachedReply(`ada ${log.lastSeq - 1000}`), log.lastSeq - 1000);
+  assert.equal(log.findCachedReply(`ada ${log.lastSeq - 2000}`), undefined);
 });
 
 withStore("a file that has become mostly empty is shortened", (path) => {
@@ -194,13 +194,13 @@ withStore("one of format 1 is migrated whole, once, and goes on", (path) => {
       ADA,
       { ...ADA, id: "ben", state: "offline", offlineSince: 1234 },
     ]);
-    assert.equal(log.findAnswer("ada x"), 7);
+    assert.equal(log.findCachedReply("ada x"), 7);
     for (let seq = 4; seq <= 700; seq++) {
       const payload = new Uint8Array(seq === 400 ? 1_000_000 : seq % 7).fill(seq);
       const at = 1000 + 10 * seq;
       assert.deepEqual(log.read(seq - 1, 1, 0), [{ seq, at, sender: "ada", payload }]);
       assert.equal(log.firstSince(at - 9), seq);
-      assert.equal(log.findAnswer(`ada ${seq}`), seq);
+      assert.equal(log.findCachedReply(`ada ${seq}`), seq);
     }
     store(log, 1);
   }
@@ -255,7 +255,7 @@ withStore("fresh is empty and has another name", (path) => {
   using log = SqliteMessageLog.open(path, { fresh: true });
   assert.notEqual(log.store, name);
   assert.equal(log.lastSeq, 0);
-  assert.equal(log.findAnswer("ada 1"), undefined);
+  assert.equal(log.findCachedReply("ada 1"), undefined);
   assert.deepEqual([...log.members()], []);
 });
 
@@ -310,7 +310,7 @@ withStore("nothing is stored in a file that was moved away, until it is back", (
   assert.throws(() => store(log, 1), /store\.db: moved or deleted; put it back/);
   Deno.writeTextFileSync(path, "");
   assert.throws(() => store(log, 1), /moved or deleted/);
-  assert.equal(log.findAnswer("ada 2"), undefined);
+  assert.equal(log.findCachedReply("ada 2"), undefined);
   Deno.renameSync(`${path}.old`, path);
   store(log, 1);
   assert.equal(log.lastSeq, 2);

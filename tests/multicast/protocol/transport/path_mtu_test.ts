@@ -19,14 +19,14 @@ function simulate(pathMtu: PathMtu, from: number, ms: number, carries: (bytes: n
 Deno.test("the largest confirmed size is used, and no size is probed before it is needed", () => {
   const pathMtu = new PathMtu([1452, 8952, 16_000]);
   assert.equal(simulate(pathMtu, 0, 1000, () => true), 0);
-  pathMtu.search(1000);
+  pathMtu.startSearch(1000);
   assert.equal(simulate(pathMtu, 1000, 1500, (bytes) => bytes < 9000), 3 + 2);
   assert.equal(pathMtu.bytes, 8952);
 });
 
 Deno.test("a path that drops all larger sizes is probed with backoff, up to every ten minutes", () => {
   const pathMtu = new PathMtu([16_000]);
-  pathMtu.search(0);
+  pathMtu.startSearch(0);
   assert.equal(simulate(pathMtu, 0, 2000, () => false), 3);
   assert.equal(pathMtu.bytes, 0);
   assert.ok(simulate(pathMtu, 2000, 3_600_000, () => false) < 3 * 15);
@@ -37,7 +37,7 @@ Deno.test("a path that drops all larger sizes is probed with backoff, up to ever
 
 Deno.test("a size that the path no longer carries is abandoned after repeated losses", () => {
   const pathMtu = new PathMtu([16_000]);
-  pathMtu.search(0);
+  pathMtu.startSearch(0);
   simulate(pathMtu, 0, 100, () => true);
   pathMtu.revalidate(500);
   assert.equal(simulate(pathMtu, 500, 1000, () => true), 0, "it has just been answered");

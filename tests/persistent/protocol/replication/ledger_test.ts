@@ -10,9 +10,9 @@ import { REPLICATION_LIMITS } from "../../../../src/persistent/protocol/replicat
 const TERM = "one-1";
 
 /** A ledger of so many entries, a second apart, each with one answer. */
-function ledgerOf(entries: number, maxAnswers: number): Ledger {
+function ledgerOf(entries: number, maxCachedReplies: number): Ledger {
   const checkpoint = { ...INITIAL_POSITION, term: TERM, store: "one", leader: null, members: [] };
-  const ledger = new Ledger(checkpoint, { ...REPLICATION_LIMITS, maxAnswers }, 1);
+  const ledger = new Ledger(checkpoint, { ...REPLICATION_LIMITS, maxCachedReplies }, 1);
   for (let i = 1; i <= entries; i++) {
     const answers = [{ request: `ada ${i}`, seq: i }];
     ledger.apply({ ...emptyEntry(ledger.position, TERM, 1000 * i), answered: i, answers });
@@ -30,7 +30,7 @@ Deno.test("a checkpoint leaves out only answers from before a time", () => {
 Deno.test("a checkpoint leaves out answers that have been evicted", () => {
   const ledger = ledgerOf(100, 16);
   assert.equal(ledger.selectCheckpoint(0)?.index, 84);
-  assert.deepEqual([84, 85].map((i) => ledger.findAnswer(`ada ${i}`)), [undefined, 85]);
+  assert.deepEqual([84, 85].map((i) => ledger.findCachedReply(`ada ${i}`)), [undefined, 85]);
 });
 
 Deno.test("a follower that has never written a checkpoint has one for the last minutes", () => {

@@ -82,7 +82,7 @@ Deno.test("the longest records of all members fit, after a message of any length
     append(batch, longId(0), REQUEST, bytes);
     for (let i = 0; i < MAX_MEMBERS; i++) {
       batch.setMember(longId(i), recordOf(longId(i), REQUEST, "h".repeat(253)));
-      batch.recordAnswer(`${longId(i)} ${REQUEST}`, LARGE);
+      batch.cacheReply(`${longId(i)} ${REQUEST}`, LARGE);
     }
     const entries = entriesOf(batch);
     assert.equal(entries.flatMap(({ members }) => members).length, MAX_MEMBERS);

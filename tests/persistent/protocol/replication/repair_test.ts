@@ -182,7 +182,7 @@ Deno.test("after a purge while no coordinator ran, members stay and the loss is 
 });
 
 Deno.test("the stream alone is enough, also after its beginning was cleaned up", () => {
-  const [stage, one] = group({ limits: { answerRetentionMs: 2000 } });
+  const [stage, one] = group({ limits: { replyRetentionMs: 2000 } });
   stage.pass(3100);
   for (const id of ["ada", "ben"]) one.ask("deregister", id);
   one.ask("register", "ben", "second");
@@ -200,7 +200,7 @@ for (const isRunning of [false, true]) {
   for (const bucketAge of ["older", "later", "missing"] as const) {
     const where = isRunning ? "under a running leader" : "while no coordinator runs";
     Deno.test(`a stream is restored ${where}, and the bucket is ${bucketAge}`, () => {
-      const [stage, one] = group({ limits: { answerRetentionMs: 2000 } });
+      const [stage, one] = group({ limits: { replyRetentionMs: 2000 } });
       const older = stage.states.latest.bucket;
       one.ask("msend", "ada");
       const { stream } = stage.states.latest;
@@ -222,7 +222,7 @@ for (const isRunning of [false, true]) {
 }
 
 Deno.test("an older bucket alone is no restore", () => {
-  const [stage, one] = group({ limits: { answerRetentionMs: 2000 } });
+  const [stage, one] = group({ limits: { replyRetentionMs: 2000 } });
   const { bucket } = stage.states.latest;
   one.ask("register", "cy");
   stage.pass(20_000);

@@ -46,7 +46,7 @@ export class Stage {
 
   /** Starts a coordinator; no time passes. */
   add(name: string, aheadMs: Millis = 0): Actor {
-    const replication = { maxAnswers: 1024, ...this.#options.replication };
+    const replication = { maxCachedReplies: 1024, ...this.#options.replication };
     const options = { tdMs: 1000, ...this.#options, replication };
     const actor = new Actor(this, { name, address: ADDRESS, seed: 1, ...options }, aheadMs);
     this.actors.set(name, actor);
