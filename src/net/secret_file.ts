@@ -4,7 +4,7 @@ import { fchmodSync, fstatSync } from "node:fs";
 import { formatSecret, parseSecret, stretchPassphrase } from "../codec/encryption/secret.ts";
 import { readTextFile } from "../os/files.ts";
 import type { GroupCipher } from "./authenticator.ts";
-import { createGroupCipher } from "./sealed_stream.ts";
+import { createGroupCipher } from "./encrypted_stream.ts";
 
 const MAX_FILE_BYTES = 4096;
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Authenticator } from "../../src/net/authenticator.ts";
 import { type DatagramHandler, DatagramSocket } from "../../src/net/datagram_socket.ts";
-import { createGroupCipher } from "../../src/net/sealed_stream.ts";
+import { createGroupCipher } from "../../src/net/encrypted_stream.ts";
 import { connectTcp } from "../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../src/net/tcp_connection.ts";
 import { TcpServer } from "../../src/net/tcp_server.ts";

@@ -10,8 +10,8 @@ import { binaryVariables, userEnvironment, type Variables } from "../../os/envir
 import { waitAtMost } from "../../os/pause.ts";
 import { signalGroup } from "../../os/process_groups.ts";
 import { startNodeChild, startProgram } from "../../os/subprocess.ts";
-import type { Diagnostic } from "../protocol/answers.ts";
 import { DATA_VARIABLE, type Message, nodeName } from "../protocol/messages.ts";
+import type { Diagnostic } from "../protocol/replies.ts";
 import type { NodeError } from "../protocol/run_record.ts";
 import { LineSplitter, parseLine, truncateLine } from "../wire/node_lines.ts";
 import { type ProcessTree, type Reaper, TAG_VARIABLE } from "./reaper.ts";

@@ -9,8 +9,8 @@
 import { DueQueue } from "../../base/due_queue.ts";
 import { briefJson } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
-import { classifyReply, type Diagnostic, validateReply } from "./answers.ts";
 import type { Body } from "./messages.ts";
+import { classifyReply, type Diagnostic, validateReply } from "./replies.ts";
 import type { Delivery, Request } from "./run_record.ts";
 import type {
   ClientOperation,

@@ -5,9 +5,9 @@
 import { briefJson } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import type { Diagnostic } from "./answers.ts";
 import { APPLICATION_ADDRESS, type Body, type Message, nodeName, SERVICES } from "./messages.ts";
 import { type Link, Network, type Packet } from "./network.ts";
+import type { Diagnostic } from "./replies.ts";
 import type { Flight, FlightOutcome } from "./run_record.ts";
 import { createServices, type Service } from "./services.ts";
 

@@ -11,8 +11,8 @@
  */
 
 import { briefJson, truncate } from "../../base/json_text.ts";
-import type { Diagnostic } from "../protocol/answers.ts";
 import { type Body, MAX_LINE_LENGTH, type Message } from "../protocol/messages.ts";
+import type { Diagnostic } from "../protocol/replies.ts";
 
 /** A number with this many digits may not fit in a double. */
 const LONG_NUMBER = /\d{16}/;

@@ -5,7 +5,7 @@ import { EMPTY_FAULT_PLAN } from "../../../src/base/fault_plan.ts";
 import { Comparison } from "../../../src/compare/host/comparison.ts";
 import type { Member } from "../../../src/manager/wire/manager_messages.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
-import { createGroupCipher } from "../../../src/net/sealed_stream.ts";
+import { createGroupCipher } from "../../../src/net/encrypted_stream.ts";
 import { PeerHost } from "../../../src/peer/host/peer_host.ts";
 import { ioTest } from "../../permissions.ts";
 

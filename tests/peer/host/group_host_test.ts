@@ -4,7 +4,7 @@ import { once } from "node:events";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
 import { type DatagramHandler, DatagramSocket } from "../../../src/net/datagram_socket.ts";
-import { createGroupCipher } from "../../../src/net/sealed_stream.ts";
+import { createGroupCipher } from "../../../src/net/encrypted_stream.ts";
 import { GroupHost } from "../../../src/peer/host/group_host.ts";
 import { Payloads } from "../../../src/peer/host/payload.ts";
 import { NaiveClient } from "../../docs/naive_client.ts";

@@ -13,9 +13,9 @@
 import { setImmediate } from "node:timers/promises";
 import type { Millis } from "../../../base/process.ts";
 import { TransientError } from "../../../os/transient_error.ts";
-import { DEFAULT_REPLY_CACHE_CAPACITY } from "../../../persistent/protocol/answer_index.ts";
 import type { CachedReply, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
+import { DEFAULT_REPLY_CACHE_CAPACITY } from "../../../persistent/protocol/reply_cache.ts";
 import {
   compareLogWithStore,
   type Deletion,

@@ -19,10 +19,6 @@
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import {
-  DEFAULT_REPLY_CACHE_CAPACITY,
-  ReplyCache,
-} from "../../../persistent/protocol/answer_index.ts";
 import type {
   CachedReply,
   MemberRecord,
@@ -35,6 +31,10 @@ import {
   PageCache,
   takeMessages,
 } from "../../../persistent/protocol/page_cache.ts";
+import {
+  DEFAULT_REPLY_CACHE_CAPACITY,
+  ReplyCache,
+} from "../../../persistent/protocol/reply_cache.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "../../../persistent/protocol/store_history.ts";
 import type { ClockReading } from "../machine_clock.ts";
 import type { FileOptions } from "./sqlite_connection.ts";

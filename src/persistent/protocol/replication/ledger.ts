@@ -4,9 +4,9 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import { ReplyCache } from "../answer_index.ts";
 import type { MemberRecord } from "../message_log.ts";
 import type { MemberId } from "../messages.ts";
+import { ReplyCache } from "../reply_cache.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "../store_history.ts";
 import {
   type Checkpoint,

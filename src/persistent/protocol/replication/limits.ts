@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import { DEFAULT_REPLY_CACHE_CAPACITY } from "../answer_index.ts";
+import { DEFAULT_REPLY_CACHE_CAPACITY } from "../reply_cache.ts";
 
 export interface ReplicationLimits {
   /** How often followers ping the leader and read its new entries. */

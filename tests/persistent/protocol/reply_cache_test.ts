@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { ReplyCache } from "../../../src/persistent/protocol/answer_index.ts";
+import { ReplyCache } from "../../../src/persistent/protocol/reply_cache.ts";
 
 Deno.test("an index finds the latest answers, and none that were truncated", () => {
   const random = new Random([1]);
