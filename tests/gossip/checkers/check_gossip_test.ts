@@ -534,7 +534,7 @@ Deno.test("a digest must get the oldest missing rumors that fit, and a reply onl
   assert.match(check(0, [1], true), /supplied 1 rumors instead of 2/);
   assert.match(check(0, [2, 3], true), /didn't supply the oldest/);
   assert.match(check(0, [1, 2], false), /said that there are no more/);
-  assert.match(check(3, [], false, makeDigest(3, false)), /prolonged an exchange/);
+  assert.match(check(3, [], false, makeDigest(3, false)), /continued an exchange unnecessarily/);
   assert.match(check(4, [], false), /didn't ask its partner for the rumors/);
   assert.match(check(4, [], false, makeDigest(3, true)), /replied with a question/);
   assert.match(check(4, [], false, makeDigest(2, false)), /listed 2 of its 3 rumors/);
