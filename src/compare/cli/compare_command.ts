@@ -15,9 +15,9 @@ export const command: Command<CompareOptions> = {
     "in how many rounds the processes disagreed. Without --messages, it asks how many messages " +
     "to send, runs, and asks again; 0 exits. Each round has its own logs and report: " +
     "DIR/round-2, report-2.html...",
-    "With --logs, it checks existing logs: the *.jsonl files of a folder as one run, or each " +
-    "subfolder as a run of the order that it is named after. The logs of a folder may mention up " +
-    `to ${MAX_LOGGED_PROCESSES} processes.`,
+    "With --logs, it checks existing logs: a folder's *.jsonl files as one run, or each " +
+    "subfolder as a separate run, whose order is the subfolder's name. The logs of a folder may " +
+    `mention up to ${MAX_LOGGED_PROCESSES} processes.`,
     "Exit code 3: a promised property was violated. Exit code 1: processes didn't finish, or the " +
     "logs aren't enough to check everything that was promised.",
   ],

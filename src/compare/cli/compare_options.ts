@@ -52,8 +52,8 @@ const logsOptions = object("Check logs", {
   order: maybe(
     "--order",
     orderList(),
-    "The order whose promises to check, if no subfolder is named after one (default: the one " +
-      "that the logs name, or else lamport)",
+    "The order whose promises to check, unless subfolder names specify it (default: the one that " +
+      "the logs name, or else lamport)",
   ),
   check: maybe(
     "--check",

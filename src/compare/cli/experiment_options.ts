@@ -58,9 +58,10 @@ export function experimentOptions() {
     outstanding: maybe(
       "--outstanding",
       wholeNumber("N", { min: 1, max: MESSAGE_COUNT_RANGE.max }),
-      "A process pauses while N of its own messages are in flight: not yet delivered locally or, " +
-        "if it delivers them immediately, sent less than one round trip to the farthest process " +
-        "ago. With 1, it sends one message at a time (default: as many as flow control allows)",
+      "A process pauses while N of its own messages are in flight. A message is in flight until " +
+        "it is delivered locally or, if local delivery is immediate, for one round trip to the " +
+        "farthest process. With 1, it sends one message at a time (default: as many as flow " +
+        "control allows)",
     ),
     senders: maybe(
       "--senders",
@@ -88,8 +89,8 @@ export function experimentOptions() {
       "--log",
       word({ metavar: "LOG", noun: "kind of log", keywords: LOG_MODES }),
       "full",
-      "What processes record of a run: full, or none for runs that don't fit in memory; those " +
-        "are checked by counts and fingerprints, as far as possible",
+      "What processes log: 'full', or 'none' for runs that don't fit in memory; such runs are " +
+        "checked by counts and fingerprints, as far as possible",
     ),
     out: maybe(
       "--out",
@@ -130,7 +131,7 @@ export function liveOptions() {
       "--live-wait",
       duration({ minMs: 0, maxMs: 3600 * SECOND_MS }),
       60 * SECOND_MS,
-      "Start when the page is opened, or after this time, in scripts too; in a terminal, Enter " +
+      "Start when the page is opened or after this time, even in scripts; in a terminal, Enter " +
         "starts the run immediately",
     ),
   };

@@ -122,19 +122,19 @@ export class LiveServer {
         });
       case `${this.#path}events`:
         if (isCrossOrigin(request) || isNavigation(request)) {
-          return errorResponse(403, "Only the page at this address can use this");
+          return errorResponse(403, "Only the live page itself can make this request");
         }
         return this.#openEventStream(request);
       case this.#path.slice(0, -1):
         return new Response(null, { status: 308, headers: { location: this.#path } });
       default:
-        return errorResponse(404, "There is nothing here: open the whole link that mpcomm printed");
+        return errorResponse(404, "Not found: open the full link that mpcomm printed");
     }
   }
 
   #openEventStream(request: Request): Response {
     if (this.feed.readerCount >= MAX_VIEWERS) {
-      return errorResponse(503, "Too many people are watching already");
+      return errorResponse(503, "This page has too many viewers");
     }
     const body = this.feed.read(request.headers.get("last-event-id"));
     return new Response(body, { headers: { ...HEADERS, "content-type": "text/event-stream" } });

@@ -31,8 +31,8 @@ export function reportCheck(terminal: Terminal, storeName: string, outcome: Chec
   }
   if (result === "whole" && findings.hasChecksums === false) {
     terminal.notice(
-      "An earlier version created this file without checksums, so changed bytes may go unnoticed. " +
-        "A copy made by mpcomm coordinator migrate has them.",
+      "An earlier version created this file without checksums, so corruption may go unnoticed. " +
+        "To add them, copy it with 'mpcomm coordinator migrate'.",
     );
   }
   const memberCount = state?.members.length ?? 0;
@@ -93,7 +93,7 @@ function describeLoss(loss: LostData, affected: readonly string[]): string {
       return `Lost: the answers to ${
         loss.count === 0 ? "some" : `at least ${loss.count}`
       } recent ` +
-        "requests; if a participant repeats one, it is done twice";
+        "requests; if a participant retries one, it is executed twice";
     case "history":
       return "Lost: the history of restores and deletions, if the store had one";
     case "name":

@@ -45,7 +45,7 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
       return warn(event.reason, terminal);
     case "leaderless":
       terminal.event({ event: "role", role: "follower", leader: null });
-      return terminal.print("No coordinator is known to lead");
+      return terminal.print("There is no known leader");
     case "acknowledgement":
       terminal.event({ event: "acknowledgement", ...event.acknowledgement });
       return reportDurability(event.acknowledgement, terminal);

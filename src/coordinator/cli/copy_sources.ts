@@ -62,7 +62,7 @@ export async function openSource(
       error,
       option,
       error instanceof DamagedSourceError
-        ? `${pathOrUrl}: ${error.message}; ${formatRepairCommand(pathOrUrl)} saves the rest`
+        ? `${pathOrUrl}: ${error.message}; ${formatRepairCommand(pathOrUrl)} recovers the rest`
         : undefined,
     );
   if (pathOrUrl === IN_MEMORY) throw wrapError(new Error(IN_MEMORY_ERROR));
@@ -114,7 +114,7 @@ async function openReplicated(
         option,
         natsLocation,
         error instanceof DamagedSourceError
-          ? new UnusableStoreError(`${error.message}; ${REPAIR_STREAM_HINT} saves the rest`)
+          ? new UnusableStoreError(`${error.message}; ${REPAIR_STREAM_HINT} recovers the rest`)
           : error,
       ),
     [Symbol.asyncDispose]: () => jetStream.close(),
@@ -181,7 +181,7 @@ export async function fetchStatusWithLocation(
   if (location === undefined) {
     throw new UsageError(
       "--coordinator: it runs an earlier version, which doesn't report where its store is: use " +
-        "--store, and stop the coordinator first if that is a file",
+        "--store, and if the store is a file, stop the coordinator first",
     );
   }
   if (location === IN_MEMORY) throw new UsageError(`--coordinator: ${IN_MEMORY_ERROR}`);

@@ -110,7 +110,7 @@ export async function openReplica(
   if (acknowledgement === null) return null;
   const areServersLocal = location.servers.every(({ host }) => isLoopback(host));
   if (authenticator.cipher !== null && !jetStream.isEncrypted && !areServersLocal) {
-    terminal.warn("the secret doesn't encrypt the traffic to the NATS servers: give them TLS");
+    terminal.warn("the secret doesn't encrypt the traffic to the NATS servers: enable TLS on them");
   }
   const getAdvertisedAddress = (listening: Address) =>
     chooseAdvertisedAddress(listening, options.advertise, jetStream.server?.client_ip);

@@ -82,7 +82,9 @@ export function runMigration(
 ): Promise<number> {
   // Two URLs may name the same stream, which --fresh would destroy.
   if (parseNatsUrl("--from", from) !== null && parseNatsUrl("--to", to) !== null) {
-    throw new UsageError("one of --from and --to must be a file: migrate to a file, and from that");
+    throw new UsageError(
+      "one of --from and --to must be a file: migrate to a file first, then from that file",
+    );
   }
   return runPlan({
     command: "migrate",
@@ -95,7 +97,7 @@ export function runMigration(
 
 function requireFile(path: string): void {
   if (parseNatsUrl("FILE", path) === null) return;
-  throw new UsageError("a backup is a file: give the URL to --store");
+  throw new UsageError("a backup is a file: pass the URL with --store");
 }
 
 async function runPlan(plan: CopyPlan, terminal: Terminal): Promise<number> {

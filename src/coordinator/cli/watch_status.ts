@@ -84,7 +84,7 @@ class AppendingView implements StatusView {
   }
 
   show(status: CoordinatorStatus): void {
-    if (this.#isUnreachable) this.#terminal.notice("The coordinator answers now");
+    if (this.#isUnreachable) this.#terminal.notice("The coordinator is responding now");
     this.#isUnreachable = false;
     this.#terminal.result(formatCurrentTime());
     reportStatus(status, this.#terminal);

@@ -88,7 +88,8 @@ export const MAX_SNAPSHOT_ATTEMPTS = 32;
 /** Returns the error for a source that has reached `MAX_SNAPSHOT_ATTEMPTS`. */
 export function prunedTooFastError(): Error {
   return new TransientError(
-    "the store is pruned faster than it can be read: try again with less load, or nearer to it",
+    "the store is pruned faster than it can be read: try again under lighter load, or from a " +
+      "machine closer to the store",
   );
 }
 

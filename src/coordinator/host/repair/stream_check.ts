@@ -135,13 +135,14 @@ function* scanStream(): Task<StreamScan> {
   let answers = 0;
   let lostAnswers = 0;
   const onEntry = (entry: Entry) => {
-    const answeredBefore = entry.answered - entry.answers.length;
+    const { answered: totalReplyCount } = entry;
+    const answeredBefore = totalReplyCount - entry.answers.length;
     // The leader that wrote a snapshot has already handled any losses before the snapshot.
     lostAnswers = entry.isSnapshot
       ? 0
       : lostAnswers + Math.max(0, answeredBefore - (answersSoFar ?? answeredBefore));
     answers += entry.answers.length;
-    answersSoFar = entry.answered;
+    answersSoFar = totalReplyCount;
   };
   const limits = { ...REPLICATION_LIMITS, maxCachedReplies: 16 };
   const stream = new OptionalStream({
@@ -175,7 +176,8 @@ function buildFindings(scan: StreamScan, gaps: readonly Deletion[], messages: nu
   const state = toStoreState(checkpoint);
   // The operator is allowed to delete messages that every member has acknowledged.
   const acknowledgedByAll = Math.min(state.lastSeq, ...state.members.map(({ cursor }) => cursor));
-  const firstNeeded = Math.max(state.prunedUpTo, loss?.membersAfter ?? acknowledgedByAll) + 1;
+  const lostMembersResumeSeq = loss?.membersAfter;
+  const firstNeeded = Math.max(state.prunedUpTo, lostMembersResumeSeq ?? acknowledgedByAll) + 1;
   const lost = gaps
     .filter(({ last }) => last >= firstNeeded)
     .flatMap(({ first, last }) =>
@@ -183,7 +185,7 @@ function buildFindings(scan: StreamScan, gaps: readonly Deletion[], messages: nu
     )
     .map((range): LostData => ({ what: "messages", ...range }));
   if (loss !== null) lost.push({ what: "end", after: loss.after, upTo: loss.upTo });
-  if (loss?.membersAfter !== undefined) lost.push(UNKNOWN_MEMBERS);
+  if (lostMembersResumeSeq !== undefined) lost.push(UNKNOWN_MEMBERS);
   if (lostAnswers > 0 && problems.length > 0) lost.push({ what: "answers", count: lostAnswers });
   if (state.store === "") lost.push({ what: "name" });
   const isAnythingRecoverable = state.store !== "" || state.members.length + messages > 0;

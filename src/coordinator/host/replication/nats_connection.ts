@@ -368,7 +368,8 @@ function certificateRejectedError(cert: string | undefined, alert: string): Unus
     });
   }
   return new UnusableStoreError(
-    `${prefix} (${alert}): it must be for clients, and from its ca_file`,
+    `${prefix} (${alert}): it must allow client authentication, and be signed by a CA in the ` +
+      "server's ca_file",
   );
 }
 
@@ -409,7 +410,8 @@ async function checkServer(connection: NatsConnection): Promise<void> {
   const { jetstream: hasJetStream, cluster, max_payload: maxBytes } = connection.info!;
   if (maxBytes < MAX_PUBLICATION_BYTES) {
     throw new UnusableStoreError(
-      `the server's max_payload is ${maxBytes} bytes for this login: messages need its default, 1 MB`,
+      `the server's max_payload is ${maxBytes} bytes for this login: mpcomm needs the default, 1 ` +
+        "MB",
     );
   }
   if (hasJetStream || cluster && await forwardsToJetStream(connection)) return;

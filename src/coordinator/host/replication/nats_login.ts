@@ -93,7 +93,7 @@ export async function readCredentials(login: NatsLogin): Promise<Credentials> {
       if (seed) return "the server refuses the login with the nkey in NATS_NKEY";
       if (user || token) return "the server refuses the user, password or token";
       const certificateNote = tls.cert
-        ? " doesn't take the certificate in NATS_CERT for a user, and"
+        ? " doesn't map the certificate in NATS_CERT to a user, and"
         : "";
       return `the server${certificateNote} refuses a connection without a login: set NATS_USER and ` +
         "NATS_PASSWORD, NATS_TOKEN, NATS_CREDS or NATS_NKEY";

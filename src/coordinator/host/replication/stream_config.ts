@@ -115,7 +115,7 @@ function onlyFor(part: StorePart, rule: Rule): Rule {
 const SIZE_LIMIT_RULE: Rule = (value, { part, settings }) => {
   if (!isLimit(value)) return null;
   if (settings.discard !== "new") {
-    return "a limit by which it drops messages: set it to -1, or discard to new";
+    return "a limit that makes it drop messages: set it to -1, or discard to new";
   }
   return part === "bucket" && settings.max_msgs_per_subject !== 1
     ? "which old checkpoints would use up: set it to -1, or max_msgs_per_subject to 1"
@@ -133,7 +133,7 @@ const RULES: Readonly<Record<string, Rule>> = {
     "so it keeps messages only for consumers",
     "set it to limits, or if NATS refuses that, restore a backup with --fresh",
   ),
-  max_age: mustBeUnset("a limit by which it drops messages", "set it to 0"),
+  max_age: mustBeUnset("a limit that makes it drop messages", "set it to 0"),
   max_msgs: (value, context) =>
     context.part === "bucket" && isLimit(value)
       ? "which may drop or refuse a checkpoint: set it to -1"
@@ -143,7 +143,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   // All entries have the same subject. The bucket only needs the latest value of each key.
   max_msgs_per_subject: onlyFor(
     "stream",
-    (value) => isLimit(value) ? "a limit by which it drops messages: set it to -1" : null,
+    (value) => isLimit(value) ? "a limit that makes it drop messages: set it to -1" : null,
   ),
   storage: oneOf(["file"], "so a restart of the servers loses it", RECREATE_ADVICE),
   persist_mode: oneOf(
@@ -171,10 +171,10 @@ const RULES: Readonly<Record<string, Rule>> = {
   // Settings that add or move messages. An entry's index must be its sequence number in the stream.
   subjects: (value, { group, part }) =>
     (value as readonly string[]).length > 1
-      ? `so it takes messages of other programs: set it to ${partSubject(group, part)}`
+      ? `so it accepts messages from other programs: set it to ${partSubject(group, part)}`
       : null,
-  mirror: mustBeUnset("so it takes another stream's messages", RECREATE_ADVICE),
-  sources: mustBeUnset("so it takes other streams' messages"),
+  mirror: mustBeUnset("so it copies another stream's messages", RECREATE_ADVICE),
+  sources: mustBeUnset("so it copies other streams' messages"),
   subject_transform: mustBeUnset("so messages are stored under other subjects"),
   subject_delete_marker_ttl: mustBeUnset("so the servers add messages of their own", "set it to 0"),
   allow_msg_schedules: mustBeUnset("so the servers can add and delete messages", RECREATE_ADVICE),
@@ -187,7 +187,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   discard_new_per_subject: mustBeUnset("so it refuses further writes", "set it to false"),
   no_ack: mustBeUnset("so no write is confirmed", "set it to false"),
   sealed: mustBeUnset("so nothing can be written", RECREATE_ADVICE),
-  allow_msg_counter: mustBeUnset("so it only takes counters", RECREATE_ADVICE),
+  allow_msg_counter: mustBeUnset("so it only accepts counters", RECREATE_ADVICE),
   deny_purge: onlyFor(
     "stream",
     mustBeUnset("so it would grow until the servers are full", RECREATE_ADVICE),

@@ -53,7 +53,7 @@ export function prepareFiles(path: string, fresh: boolean): PreparedFiles {
   if (foreignWalPath !== null) {
     const reason = isOrphan
       ? `${path} was missing, so this is a new store, but ${path}-wal has changes of an earlier one`
-      : `${path} was replaced, and ${path}-wal has changes of the file that was there before`;
+      : `${path} was replaced, and ${path}-wal has changes of the previous file`;
     warnings.push(`${reason}; it is kept as ${foreignWalPath}`);
   }
   // Remove any old marker. Otherwise a crash during creation would leave an empty file with a

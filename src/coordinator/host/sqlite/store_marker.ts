@@ -162,10 +162,8 @@ export class MarkerWriter {
       if (this.#hasWarned) return;
       this.#hasWarned = true;
       this.#onWarning(
-        `${this.#path}: ${
-          describeFileError(error)
-        }; without this file, only members that have lost ` +
-          "messages notice if an older copy replaces the store",
+        `${this.#path}: ${describeFileError(error)}; without this file, replacing the store with ` +
+          "an older copy is detected only by members that have lost messages",
       );
     }
   }
