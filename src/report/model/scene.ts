@@ -110,7 +110,7 @@ function stallGaps(group: GroupHistory | null): ReadonlyMap<number, number> {
  */
 const UNLOGGED_CAUSES: ReadonlyMap<string, string> = new Map([
   ["lamport", "the acknowledgements and clocks"],
-  ["sequencer", "the sequencer's numbers"],
+  ["sequencer", "the sequencer's ordering messages"],
 ]);
 
 function runExtent({ log, summary }: MulticastRunReport, index: EventIndex): RunExtent {

@@ -21,21 +21,20 @@ export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
     seed: maybe(
       "--seed",
       wholeNumber("SEED", { min: 0, max: 0xffff_ffff }),
-      "Seed of the first run (default: a new one, which is printed); each further run uses " +
-        "the next one",
+      "Seed of the first run (default: a new one, which is printed); each later run uses the " +
+        "next seed",
     ),
     seedFrom: seedFromOption,
     runs: maybe(
       "--runs",
       runCount(),
-      "Number of runs, or forever: until you stop it (default: 1; with --bug, until the bug is " +
-        "caught, but at most 1000)",
+      "Number of runs, or 'forever' to run until interrupted (default: 1; with --bug, until the " +
+        "bug is caught, but at most 1000)",
     ),
     jobs: maybe(
       "--jobs",
       wholeNumber("N", { min: 1, max: 1024 }),
-      "Number of threads that simulate (default: one for each core); the results don't depend " +
-        "on it",
+      "Number of simulation threads (default: one for each core); doesn't affect the results",
     ),
     swarm: toggle(["--swarm"], "Let each seed determine its own group, load and faults"),
     each: toggle(["--each"], "Print each run, with its hash"),
@@ -47,8 +46,8 @@ export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
     compare: maybe(
       "--compare",
       file(),
-      "Compare what the runs cost, in time and traffic, with an earlier campaign: a file with " +
-        "its --json output",
+      "Compare the runs' time and traffic costs with those of an earlier campaign, given as a " +
+        "file of its --json output",
     ),
     shrink: toggle(["--shrink"], "Look for a smaller run that still fails"),
     save: maybe(
@@ -72,12 +71,12 @@ export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
  */
 export function campaignHelpParagraphs(systemName: string): string[] {
   return [
-    `With --swarm, each seed determines its own ${systemName}, load and faults, except where the ` +
-    "options below fix them. This is the default if you give none of them. Otherwise, omitted " +
-    "options have the defaults shown, which describe a world without faults.",
+    `With --swarm, each seed determines its own ${systemName}, load and faults; any options ` +
+    "below that you give override its choices. --swarm is the default if you give none of these " +
+    "options. Without it, omitted options have the defaults shown, which inject no faults.",
     "The same seed gives the same run on every machine. Each violation is printed with the " +
     "command that replays its run. Exit code 3: a promised property was violated, or the runs " +
-    "cost more than the baseline. Exit code 1: no run caught the bug of --bug.",
+    "cost more than the baseline. Exit code 1: no run caught the bug planted with --bug.",
   ];
 }
 

@@ -243,12 +243,12 @@ export class CampaignPrinter<Run extends FinishedRun> {
   ): string {
     const { bug, isSwarm, hintIfFailed, suggestedFaultOptions } = this.#plan;
     const runsText = runs === 1 ? "this run" : `these ${formatInteger(runs)} runs`;
-    if (runs === 0) return "No run was finished.";
+    if (runs === 0) return "No run finished.";
     if (failedRuns > 0) return hintIfFailed ?? hintAfterFailure(options);
     if (violations > 0) return "To see what has changed, compare with another version: --compare.";
     if (bug !== null) return `The bug wasn't caught in ${runsText}.`;
     if (!this.#plan.hadNoFaults(faults)) {
-      return "No run violated a property; --bug list shows planted bugs that do.";
+      return "No run violated a property; '--bug list' shows planted bugs that do.";
     }
     return isSwarm
       ? `There were no faults in ${runsText}, so little was tested: try --runs 1000.`

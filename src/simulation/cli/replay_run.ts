@@ -98,7 +98,7 @@ function parseSavedOptions<Options extends OutputOptions>(
     if (!(error instanceof UsageError)) throw error;
     const likelyCause = version === BUILD_DESCRIPTION
       ? "damaged"
-      : `damaged, or saved by another mpcomm, ${version}`;
+      : `damaged, or saved by a different version of mpcomm, ${version}`;
     throw inputError(error, `--replay: ${file}: ${likelyCause}`);
   }
 }

@@ -124,7 +124,9 @@ export function parseSavedRun(text: string): SavedRun {
       `saved by a newer mpcomm, in format ${format}; this one reads ${FORMAT_VERSION}`,
     );
   }
-  if (format !== FORMAT_VERSION) throw new Error("damaged: its format isn't a number from 1");
+  if (format !== FORMAT_VERSION) {
+    throw new Error("damaged: its format isn't a positive integer");
+  }
   try {
     return checkSavedRun(contents, "run");
   } catch (error) {

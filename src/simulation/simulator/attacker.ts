@@ -45,7 +45,7 @@ export const CIPHER_BUGS: readonly AuthenticationBug[] = [
     name: "nonce-again",
     explanation:
       "a restarted process has the same key and counts its datagrams from 1, so two datagrams " +
-      "are sealed with the same nonce, and an attacker learns about both",
+      "are sealed with the same nonce, which leaks information about both",
     makeCipher: (options, machine) =>
       new DatagramCipher({ ...options, session: new Uint8Array(SESSION_BYTES).fill(machine + 1) }),
   },
@@ -54,8 +54,8 @@ export const CIPHER_BUGS: readonly AuthenticationBug[] = [
     // bug:     accept a datagram if its number is new
     name: "replay-across-runs",
     explanation:
-      "datagrams of a sender that has exited are still accepted, so an attacker can replay to a " +
-      "new process the datagrams that were sent to an earlier one",
+      "datagrams of a sender that has exited are still accepted, so an attacker can record " +
+      "datagrams sent to one process and replay them to its successor",
     makeCipher: (options) =>
       new DatagramCipher(options, { ...ALL_REPLAY_DEFENCES, verifiesFreshness: false }),
   },

@@ -126,7 +126,7 @@ export const MACHINE_KNOBS = {
     "--late-max",
     DURATION,
     0,
-    "Longest delay with which a node's timers fire",
+    "Longest time by which a node's timers fire late",
   ),
 };
 

@@ -22,8 +22,8 @@ export function explainMissing(record: RunRecord, from: number, to: number, sinc
   if (crash !== undefined && crashedNodes(record).has(from)) {
     return `n${from} crashed ${
       formatAt(crash.atMs)
-    }: do the others forward what they received from it, and ` +
-      "does it wait for them where it has to?";
+    }: do the other nodes forward what they received ` +
+      `from n${from}, and does n${from} wait for their acknowledgements where necessary?`;
   }
   const cut = plan.cuts.find((candidate) =>
     separates(candidate, from, to) && candidate.fromMs - IN_FLIGHT_MS <= since &&
@@ -41,8 +41,8 @@ export function explainMissing(record: RunRecord, from: number, to: number, sinc
   const dropped = traffic.lost + traffic.cut;
   if (dropped > 0) return `The network dropped ${plural(dropped, "message")}: ${retransmitHint}`;
   if (traffic.messages === 0) return "The nodes never sent each other a message";
-  return "No message was lost: does each node forward what it receives? If it just needs more time, " +
-    "raise --settle";
+  return "No message was lost: does each node forward what it receives? If the program just needs " +
+    "longer to converge, raise --settle";
 }
 
 /**

@@ -114,7 +114,8 @@ const UNSUPPORTED_CODES: readonly unknown[] = [10, 12];
 const MIN_SUCCESS_FRACTION = 0.1;
 
 const STILL_CONVERGING_ADVICE =
-  "Nodes were still changing when that time was over: if they just need more time, raise --settle";
+  "Nodes were still changing when the settling time ended: if they just need longer to converge, " +
+  "raise --settle";
 
 /** Checks a finished test run. */
 export function checkRun(record: RunRecord, claims: Claims): CheckResult {
@@ -206,11 +207,10 @@ function checkAvailability(record: RunRecord, { availability, timeoutMs }: Claim
     outcome !== "ok" || answeredAt - requestedAt > timeoutMs
   );
   if (eligible.length - unsuccessful.length < availability * eligible.length - 1e-9) {
-    const sentence = `${formatInteger(unsuccessful.length)} of ${
-      plural(eligible.length, "request")
-    } didn't succeed in time, and ${shareText} must; the first: ${
-      describeOutcome(unsuccessful[0]!)
-    }`;
+    const sentence =
+      `${formatInteger(unsuccessful.length)} of ${plural(eligible.length, "request")} didn't ` +
+      `succeed in time, but ${shareText} must succeed; first failure: ` +
+      `${describeOutcome(unsuccessful[0]!)}`;
     return createFinding(property, { sentence, requests: [unsuccessful[0]!] });
   }
   if (record.requests.every(({ isFinal }) => isFinal)) {
@@ -233,7 +233,7 @@ function checkAvailability(record: RunRecord, { availability, timeoutMs }: Claim
     const successText = `only ${successCount} of ${plural(eligible.length, "request")} succeeded`;
     return inconclusiveFinding(
       property,
-      `${successText}; the last that didn't: ${describeOutcome(unsuccessful.at(-1)!)}`,
+      `${successText}; last failure: ${describeOutcome(unsuccessful.at(-1)!)}`,
     );
   }
   return createFinding(property, null);

@@ -86,7 +86,8 @@ function* findWrongSums(
     if (isPossible(valueOf(read) - sum)) continue;
     const detail = indeterminate.length === 0
       ? ""
-      : `, and the difference isn't among the ${indeterminate.length} that may have happened`;
+      : `, and no subset of the ${indeterminate.length} that may have happened explains the ` +
+        "difference";
     yield {
       sentence: `${formatRunEnd(record)}, n${read.node} shows ${valueOf(read)}, but the ${
         plural(required.length, "acknowledged add")

@@ -210,8 +210,9 @@ function* findGaps(requests: readonly Request[], logs: Logs): Generator<Violatio
         sentence:
           `${describeObservation(skipped)}, but n${poll.node} omitted it from a poll from offset ` +
           `${startOffset} to ${lastOffset} ${formatAt(poll.answeredAt)}`,
-        advice: "A consumer moves on, and never gets it: does a poll stop at the first offset " +
-          "whose message isn't there yet?",
+        advice:
+          "A consumer would move past it and never receive it: does a poll stop at the first " +
+          "offset whose message isn't there yet?",
         requests: [skipped.request, poll],
       };
     }

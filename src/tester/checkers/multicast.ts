@@ -37,7 +37,7 @@ export type ClaimedOrder = (typeof CLAIMED_ORDERS)[number];
 
 const DESCRIPTIONS = {
   integrity: "A node delivers a message at most once, and only if it was multicast",
-  validity: "A node delivers its own messages, and answers each request for one",
+  validity: "A node delivers its own messages, and answers each multicast request",
   agreement: "If one node delivers a message, all nodes do",
   fifo: "Each node's messages are delivered in the order in which it multicast them",
   causal:
@@ -194,7 +194,7 @@ function findUnknownMessage(record: RunRecord): Violation | null {
     sentence: `n${node} delivered ${briefJson(message)} ${
       formatAt(delivery.at)
     }, which no node multicast`,
-    advice: 'The "message" of a delivery must be that of the request, unchanged',
+    advice: 'The "message" of a delivery must be the request\'s "message", unchanged',
     requests: [],
     nodes: [node],
     at: delivery.at,
@@ -261,6 +261,7 @@ function explainUndelivered(record: RunRecord, originRequest: Request, node: num
   }
   const { traffic: { lost, cut }, plan: { crashes } } = record;
   return lost + cut + crashes.length === 0
-    ? "Does a node deliver its own messages too, and the last ones, which no others follow?"
+    ? "Does a node also deliver its own messages, and the final messages, after which no more " +
+      "arrive?"
     : "Is the node still waiting for a message that was lost, or for a node that has crashed?";
 }

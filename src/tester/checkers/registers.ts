@@ -29,10 +29,8 @@ export function checkRegisters(record: RunRecord): Finding[] {
   return [createFinding(LINEARIZABILITY, {
     sentence: `${violation.sentence} (in seconds)`,
     advice: rejectedRequest !== undefined
-      ? `n${rejectedRequest.node} answered with error ${
-        rejectedRequest.answer!.code
-      }, which means that the ` +
-        "request had no effect: where that isn't certain, use 13"
+      ? `n${rejectedRequest.node} answered with error ${rejectedRequest.answer!.code}, which ` +
+        "means that the request had no effect: if that isn't certain, use error 13"
       : explainRestart(record, nodes, firstRequestedAt) ??
         "Can a node answer from a stale copy, or before enough other nodes have a write?",
     requests: involved,

@@ -109,7 +109,7 @@ function* findUnexpectedElements(set: ObservedSet): Generator<Violation> {
             add.answer!.code
           }`,
           advice:
-            "This code means that the request had no effect; where that isn't certain, use 13",
+            "This code means that the request had no effect; if that isn't certain, use error 13",
           requests: [add, read],
         }
         : {

@@ -35,7 +35,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     name: "answer-before-stored",
     explanation:
       "the leader replies to requests as soon as it has sent their entry to the servers, so " +
-      "messages are lost that their senders believe are safe",
+      "messages can be lost after they were acknowledged",
     caughtBy: "durable",
     ...withReplicatedStore({ interceptCalls: acknowledgeEarly }),
   },
@@ -120,7 +120,8 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     // bug:     treat the loss as a server failure
     name: "trimmed-taken-for-failure",
     explanation:
-      "the leader keeps asking for messages that were trimmed from the stream, so members get nothing more",
+      "the leader keeps requesting messages that were trimmed from the stream, so members stop " +
+      "receiving messages",
     caughtBy: "liveness",
     ...withReplicatedStore({
       replicaParts: { makeStream: (context) => new NoSkipStream(context) },

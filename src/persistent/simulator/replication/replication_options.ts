@@ -100,8 +100,8 @@ export const REPLICATION_KNOBS = {
   servers: optional(
     "--servers",
     count(1, 9),
-    "Number of servers that keep the store (default: 3 for several coordinators; a single one has " +
-      "a file, and the options below do nothing)",
+    "Number of servers that keep the store (default: 3 for several coordinators; a single " +
+      "coordinator uses a file, and the options below have no effect)",
   ),
   adminRequests: optional(
     ["--admin-requests", "--inquiries"],

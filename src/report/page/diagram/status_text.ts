@@ -99,5 +99,5 @@ function describeQueues(frame: RenderFrame): string {
 
 function describeTrace({ scene: { report: { trace } } }: RenderFrame): string {
   if (trace === null || trace.left === 0) return "";
-  return `${formatInteger(trace.left)} copies that the network carried are not shown.`;
+  return `${formatInteger(trace.left)} network transmissions are not shown.`;
 }

@@ -101,7 +101,7 @@ export class LiveView {
       { class: "heading" },
       this.#title,
       this.#status,
-      h("p", { class: "muted" }, "At the end, the report appears here."),
+      h("p", { class: "muted" }, "The report will appear here when the experiment ends."),
     );
     this.element = h(
       "div",

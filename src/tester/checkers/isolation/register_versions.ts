@@ -74,7 +74,7 @@ function checkReadOfOwnWrite(
     history.addAnomaly(
       "read-uncommitted",
       [transaction],
-      (a) => `${a} ${readText} before it wrote that itself`,
+      (a) => `${a} ${readText} before writing that value itself`,
     );
   }
   if (previousStep === undefined) return false;

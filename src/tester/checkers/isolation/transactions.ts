@@ -121,7 +121,7 @@ export class Transactions {
     this.addDependency(transaction, reader, "wr", (a, b) => `${b} ${readText}, which ${a} wrote`);
     if (isLast || transaction === reader) return;
     const describe = (a: string, b: string) =>
-      `${b} ${readText}, which ${a} wrote before it wrote again`;
+      `${b} ${readText}, which ${a} wrote and then overwrote`;
     this.addAnomaly(
       "read-committed",
       [transaction, reader],
