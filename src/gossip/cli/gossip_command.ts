@@ -12,11 +12,10 @@ export const command: Command<GossipOptions> = {
     "sends it to a few others, chosen at random, until too many of them already know it. Nodes " +
     "that a rumor missed, or that were cut off or joined late, get it by anti-entropy: two nodes " +
     "compare all the rumors that they have seen.",
-    'The file has lines of NAME HOST:PORT (# begins a comment), or is a JSON object {"NAME": ' +
-    '"HOST:PORT"}. It can differ between machines: to join a network, it is enough to add one ' +
-    "node that is in it. Nodes learn from each other which nodes are up and which are down. A " +
-    "node reads the file again when it changes, and looks for missing nodes at their new " +
-    "addresses.",
+    'The file has lines of NAME HOST:PORT (# starts a comment), or is a JSON object {"NAME": ' +
+    '"HOST:PORT"}. It can differ between machines: to join a network, it is enough to add one of ' +
+    "its nodes. Nodes learn from each other which nodes are up and which are down. A node " +
+    "rereads the file when it changes, and looks for missing nodes at their new addresses.",
     "Commands, one per line: add NAME (connect to this node from the file), say TEXT, list (show " +
     "the rumors that are kept), status, help, quit. quit, Ctrl-C, and Ctrl-D in a terminal " +
     "notify the other nodes and exit. When a script's input on stdin ends, the node keeps " +
@@ -28,8 +27,9 @@ export const command: Command<GossipOptions> = {
   ],
   parser,
   examples: {
-    "gossip --machines m.txt": "asks for the names; type say hello",
-    "gossip --machines m.txt --name a --peers b,c --generate 30s": "a word every half minute or so",
+    "gossip --machines m.txt": "asks for the names; then type 'say hello'",
+    "gossip --machines m.txt --name a --peers b,c --generate 30s":
+      "spread a word about every 30 seconds",
     "gossip --machines m.txt --name b --peers a --mode push-pull --blind --k 2 --json":
       "use another variant of rumor mongering, and print JSON for a program to read",
   },

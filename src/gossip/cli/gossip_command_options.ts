@@ -48,13 +48,14 @@ export const parser = merge(
     generate: maybe(
       "--generate",
       duration(GENERATE_BOUNDS),
-      "Say a word at random times, this long apart on average, from " +
-        `${formatBounds(GENERATE_BOUNDS)} (default: say nothing)`,
+      `Spread a word at random intervals with this mean, from ${formatBounds(GENERATE_BOUNDS)} ` +
+        "(default: generate no rumors)",
     ),
     words: maybe(
       "--words",
       file(),
-      "A file with the words to say, one per line (default: a built-in list of English words)",
+      "A file with the words for --generate, one per line (default: a built-in list of English " +
+        "words)",
     ),
   }),
   object("How rumors spread", {
@@ -63,8 +64,8 @@ export const parser = merge(
       "--k",
       wholeNumber("K", K_BOUNDS),
       5,
-      "How long nodes keep spreading a rumor. With a larger K, fewer nodes are missed, but " +
-        `more is sent; from ${K_BOUNDS.min} to ${K_BOUNDS.max}`,
+      "How long nodes keep spreading a rumor. A larger K misses fewer nodes, but causes more " +
+        `traffic; from ${K_BOUNDS.min} to ${K_BOUNDS.max}`,
     ),
     fanout: defaulted(
       "--fanout",
@@ -85,10 +86,10 @@ export const parser = merge(
       "--anti-entropy",
       durationOrOff(ANTI_ENTROPY_BOUNDS),
       10_000,
-      "How often, on average, a node asks another one to compare all that they have heard, " +
-        `from ${
+      "How often, on average, a node compares all its rumors with another node's, from " +
+        `${
           formatBounds(ANTI_ENTROPY_BOUNDS)
-        }. With off, a node that a rumor missed never gets it`,
+        }. With 'off', a node that misses a rumor never gets it`,
     ),
     link: linkOption("Emulate a bad network for outgoing datagrams"),
   }),

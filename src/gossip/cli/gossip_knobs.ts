@@ -52,8 +52,8 @@ const epidemicOptions = object("Epidemic", {
     "--k",
     numberRange("K", { min: 1, max: MAX_K }),
     { first: 1, last: 5 },
-    "How long nodes keep spreading the rumor: with a larger K, fewer nodes are missed, but " +
-      "more is sent; a number or a range",
+    "How long nodes keep spreading the rumor: a larger K misses fewer nodes, but causes more " +
+      "traffic; a number or a range",
   ),
   fanout: defaulted(
     "--fanout",
@@ -96,7 +96,7 @@ const swarmOptions = merge(
     }),
     plain: toggle(
       ["--plain"],
-      "Take no settings from the seed: omitted options have the defaults shown, which inject no " +
+      "Take no settings from the seed: omitted options use the defaults shown, which inject no " +
         "faults",
     ),
     ...swarmCampaignOptions,
@@ -109,7 +109,7 @@ const swarmOptions = merge(
     ),
     blind: toggle(
       ["--blind"],
-      "Lose interest in a rumor after sending it, whatever the receivers know",
+      "Lose interest in a rumor after sending it, even if it was new to the receivers",
     ),
   }),
   object("Load (with --swarm)", knobOptions(GOSSIP_LOAD_KNOBS)),

@@ -120,7 +120,7 @@ export class GossipSession {
   /** Adds the named node from the file. */
   add(args: string): void {
     const [name = "", ...extraArgs] = args.trim().split(/\s+/);
-    if (name === "") throw new UsageError("which node? add NAME");
+    if (name === "") throw new UsageError("the node's name is missing: add NAME");
     if (extraArgs.length > 0) throw new UsageError("one name at a time");
     const record = this.#node.report.peers.find((peer) => peer.name === name);
     // A node that has left can be added again.

@@ -19,7 +19,7 @@ export const mongeringOptions = {
   ),
   blind: toggle(
     ["--blind"],
-    "Lose interest in a rumor after sending it, whatever the receivers know",
+    "Lose interest in a rumor after sending it, even if it was new to the receivers",
   ),
   stop: defaulted(stop.flag, createParser(stop.kind), stop.default!, stop.help),
 };

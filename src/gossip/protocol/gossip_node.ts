@@ -202,7 +202,7 @@ export class GossipNode {
    */
   say(text: string, now: Millis): Rumor {
     if (!fitsRumor(text)) {
-      throw new RangeError(`A rumor has at most ${MAX_RUMOR_BYTES} bytes`);
+      throw new RangeError(`A rumor can have at most ${MAX_RUMOR_BYTES} bytes`);
     }
     const { name: origin, run, wantsReceipts: wantsReceipt } = this.#options;
     const rumor: Rumor = { origin, run, seq: ++this.#lastSeq, text, wantsReceipt, hops: 0 };

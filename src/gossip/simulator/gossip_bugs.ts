@@ -168,7 +168,7 @@ const BUGS: readonly GossipBug[] = [
     name: "refusal-is-proof",
     explanation:
       "a silent node whose port refuses a connection is declared dead immediately, so a firewall " +
-      "between two nodes gets a node reported down that all others reach",
+      "between two nodes gets one reported down although all others can reach it",
     caughtBy: "reachable",
     makeNode: (...args) => new TrustsRefusals(...args),
   },
@@ -195,8 +195,8 @@ const BUGS: readonly GossipBug[] = [
     // correct: halfway through a suspicion, a node asks other nodes to relay the suspect's reply.
     name: "suspects-alone",
     explanation:
-      "a node doesn't ask others about its suspect, so if only one node reaches both, the " +
-      "suspect's refutation may arrive too late",
+      "a node doesn't ask others about a node that it suspects, so if only one node reaches " +
+      "both, the suspect's refutation may arrive too late",
     caughtBy: "reachable",
     makeNode: withDroppedSends((message) => message.type === "ping-request" && message.probe === 0),
   },

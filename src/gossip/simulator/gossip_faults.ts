@@ -72,7 +72,8 @@ export const GOSSIP_FAULT_KNOBS = {
     ["--name-conflicts", "--namesakes"],
     count(0, 200),
     0,
-    "Number of nodes that are started a second time elsewhere; only one of the two can stay",
+    "Number of nodes that are started a second time elsewhere; only one of the two can keep " +
+      "running",
   ),
   /** Transient nodes evict other nodes from a small peer table. */
   transientNodes: fault(

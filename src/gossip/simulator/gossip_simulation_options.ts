@@ -50,15 +50,15 @@ const NODE_KNOBS = {
     "--stop",
     oneOf({ metavar: "RULE", noun: "rule", keywords: ["counter", "coin"] }),
     "counter",
-    "Lose interest after k such contacts in a row (counter), or with a chance of 1 in k at each " +
-      "of them (coin)",
+    "Lose interest after k contacts in a row that count under --feedback or --blind (counter), " +
+      "or with a chance of 1 in k at each one (coin)",
   ),
   k: setting(
     "--k",
     count(1, MAX_K, "K"),
     5,
-    "How long nodes keep spreading a rumor: with a larger K, fewer nodes are missed, but more " +
-      "is sent",
+    "How long nodes keep spreading a rumor: a larger K misses fewer nodes, but causes more " +
+      "traffic",
   ),
   fanout: setting("--fanout", count(1, 100), 3, "How many nodes a node contacts in each round"),
   intervalMs: setting("--interval", POSITIVE_DURATION, 200, "Time between two gossip rounds"),
@@ -66,8 +66,8 @@ const NODE_KNOBS = {
     "--anti-entropy",
     durationOr("off", 1, HOUR_MS),
     10_000,
-    "Mean time between a node's anti-entropy exchanges, in which two nodes compare all their rumors; " +
-      "with off, a rumor may not reach every node",
+    "Mean time between a node's anti-entropy exchanges, in which two nodes compare all their " +
+      "rumors; with 'off', a rumor may not reach every node",
   ),
   probeIntervalMs: setting(
     "--probe-interval",
@@ -103,7 +103,7 @@ const NODE_KNOBS = {
     "--keep-bytes",
     MEMORY_SIZE,
     64 * MIB_BYTES,
-    "Largest amount of memory for these rumors",
+    "Maximum memory for the rumors that a node keeps",
   ),
   maxRanges: optional(
     ["--max-ranges", "--max-pieces"],
@@ -150,7 +150,7 @@ const NODE_KNOBS = {
     "--receipts",
     SWITCH,
     true,
-    "Whether nodes acknowledge the rumors that they receive, on or off",
+    "Whether nodes acknowledge the rumors that they receive: 'on' or 'off'",
   ),
 } satisfies KnobsFor<GossipSettings>;
 
@@ -161,7 +161,7 @@ export const GOSSIP_NETWORK_KNOBS = {
     "--founder",
     SWITCH,
     false,
-    "Whether all others join through the first node, which has no seeds itself, on or off",
+    "Whether all other nodes join through the first one, which has no seeds itself: 'on' or 'off'",
   ),
   mode: setting(
     "--mode",
@@ -200,7 +200,7 @@ export const GOSSIP_LOAD_KNOBS = {
     "--large-max",
     count(1, 200_000, "CHARS"),
     20_000,
-    "Largest length of these rumors, in characters",
+    "Maximum length of a large rumor, in characters",
   ),
 };
 
@@ -217,13 +217,18 @@ export const GOSSIP_PHASE_KNOBS = {
     "After everything has healed, the nodes must find each other within this time (default: " +
       "depends on how many there are, and how often they probe)",
   ),
-  loadMs: setting("--load", DURATION, 5000, "How long users start rumors after that"),
+  loadMs: setting(
+    "--load",
+    DURATION,
+    5000,
+    "How long users keep starting rumors after the recovery period",
+  ),
   livenessMs: setting(
     "--liveness",
     PERIOD,
     0,
-    "After that, every node must get every rumor within this time (default: depends on the " +
-      "anti-entropy interval)",
+    "After the load ends, every node must get every rumor within this time (default: depends on " +
+      "the anti-entropy interval)",
   ),
 };
 

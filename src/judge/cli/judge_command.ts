@@ -31,9 +31,9 @@ export const command: Command<JudgeOptions> = {
     "Each client, in any language, logs its requests and their results, one JSON object per line:",
     // The spaces let the help wrap this line.
     '{"client": "c1", "op": "put", "key": "x", "value": 1, "start": 12.001, "end": 12.004}',
-    "op is get, put, delete, cas (with old, and result: true or false) or add. start and end are " +
-    "times on one clock, in any unit. Omit end if there was no answer. An operation that " +
-    'certainly had no effect has "failed":true. docs/judge.md has the details.',
+    '"op" is get, put, delete, cas (with "old", and "result": true or false) or add. "start" and ' +
+    '"end" are times on one clock, in any unit. Omit "end" if there was no answer. Mark an ' +
+    'operation that definitely had no effect with "failed":true. See docs/judge.md for details.',
     "Exit code 3: the history isn't linearizable. Exit code 1: the logs are incomplete or " +
     "unreadable, or the check would take too long.",
   ],

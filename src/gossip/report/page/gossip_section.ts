@@ -16,10 +16,10 @@ export function epidemicElements({ nodes, tables, summary }: EpidemicReport): Ch
     h(
       "p",
       { class: "prose" },
-      `One rumor among ${formatCount(nodes)} nodes, in synchronous cycles. The higher k, the ` +
-        "longer a node keeps spreading it. Residue: the share of nodes that never hear it. " +
-        "Traffic: how often it is sent, per node. Last and average cycle: when the last node and " +
-        "the average node hear it.",
+      `One rumor among ${formatCount(nodes)} nodes, in synchronous cycles. The larger k is, the ` +
+        "longer a node keeps spreading the rumor. Residue: the share of nodes that never receive " +
+        "it. Traffic: how often it is sent, per node. Last and average cycle: when the last node " +
+        "and the average node receive it.",
     ),
     summary === null ? null : h("p", { class: "prose" }, h("strong", {}, summary)),
     ...tables.flatMap((table) => [

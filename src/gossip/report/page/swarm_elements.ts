@@ -161,13 +161,13 @@ function spreadChart(swarm: GossipSwarmReport, selector: Dropdown): Chart {
   return createChart({
     title: "How far each rumor spread: share of the live nodes",
     description:
-      `${plural(rumors.length, "rumor")}, one curve each: the share of the live nodes that ` +
-      "had heard it; a restarted node has heard nothing",
+      `${plural(rumors.length, "rumor")}, one curve each: the share of the live nodes that had ` +
+      "received it; a restarted node starts with no rumors",
     draw,
     table: () =>
       dataTable(
         "Rumors",
-        ["rumor", "started", "heard by", "half after", "all after"],
+        ["rumor", "started", "heard by", "time to reach half", "time to reach all"],
         rumors.map((rumor) => [
           rumorName(rumor, nodes),
           formatTimestamp(rumor.startedAt),
@@ -189,8 +189,8 @@ function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport):
     xLabel: "started at, in seconds",
     yLabel: "received after, in milliseconds",
     description:
-      `For each of ${plural(rumors.length, "rumor")}, how long it took until half of the ` +
-      `live nodes had heard it, and until all had; ${fullySpreadCount} got that far`,
+      `For each of ${plural(rumors.length, "rumor")}, the time to reach half of the live nodes, ` +
+      `and to reach all of them; ${fullySpreadCount} reached all`,
     durations: rumors.flatMap((rumor) => spreadDurations(rumor, nodes)),
     legend: createProcessLegend([
       "half of the live nodes had received the rumor",

@@ -180,7 +180,7 @@ async function probeHosts(
     .filter(({ transport }) => transport === "tcp" || !isRunInProgress);
   try {
     return await probeNetwork(probeTargets, paths, stop, (done, total) => {
-      terminal.progress(`Checking the network: ${done} of ${total} paths are done`);
+      terminal.progress(`Checking the network: ${done} of ${total} paths checked`);
     });
   } finally {
     terminal.progress("");

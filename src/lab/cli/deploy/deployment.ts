@@ -60,7 +60,7 @@ export class Deployment {
     if (run?.fetchState === "leaving" && run.commandLine === this.#runs.runCommandLine) {
       this.#hosts.printNotice(
         compare,
-        "the results have already been fetched; only the clean-up is left",
+        "the results have already been fetched; only the cleanup remains",
       );
     } else {
       try {
