@@ -74,7 +74,7 @@ async function checkExecutable(file: string): Promise<string | null> {
 export function startError(command: string, error: unknown): CommandError {
   if (error instanceof Deno.errors.NotFound) {
     // The system doesn't report whether the file or its interpreter is missing.
-    const reason = "it has vanished, or names an interpreter that is missing";
+    const reason = "it no longer exists, or names an interpreter that is missing";
     return new CommandError(`Can't run ${command}: ${reason}`, EXIT_NOT_FOUND);
   }
   const reason = error instanceof Deno.errors.PermissionDenied

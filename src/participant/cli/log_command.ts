@@ -16,15 +16,16 @@ const parser = merge(
 export const command: Command<InferValue<typeof parser>> = {
   usage: ["log FILE"],
   description: [
-    "Prints the messages in a participant's log, oldest first, as NUMBER TIME SENDER: TEXT. It " +
-    "starts with the parts that participant --rotate has created. The participant may be running.",
+    "Prints the messages in a participant's log, oldest first, as NUMBER TIME SENDER: TEXT. " +
+    "Older files created by participant --rotate are printed first. The participant may be " +
+    "running.",
     "With --json, stdout has the events store, message and deregistered. A message that isn't " +
     "valid UTF-8 has its exact bytes in the field base64.",
   ],
   parser,
   examples: {
     "log a.log": "a line for each message",
-    "log a.log --json": "the same for programs",
+    "log a.log --json": "the same as JSON",
   },
   async run({ log }, terminal) {
     return await (await import("./print_log.ts")).printLog(log, terminal);

@@ -75,9 +75,8 @@ const parser = merge(
     advertise: maybe(
       "--advertise",
       listenAddress(),
-      "The address where the coordinator reaches this participant, if a port is forwarded to it " +
-        "or it is in a cloud; port 0 stands for the port that it listens on (default: the " +
-        "address of --listen)",
+      "The address where the coordinator reaches this participant, behind port forwarding or in " +
+        "a cloud; port 0 means the port that it listens on (default: the address of --listen)",
     ),
     noListen: toggle(
       ["--no-listen"],
@@ -119,15 +118,15 @@ export const command: Command<ParticipantOptions> = {
     "order for all members.",
     "Always start with join: the first time, the participant becomes a member; after that, it " +
     "continues where its log ends. If the coordinator can't be reached yet, join waits.",
-    "The coordinator delivers to a port of the participant. If it can't reach that port, as " +
-    "behind NAT or a firewall, join gets the messages over an outbound connection instead. " +
-    "register and reconnect only warn.",
+    "The coordinator delivers messages to the participant's port. If it can't reach that port " +
+    "(behind NAT or a firewall), 'join' uses an outbound connection instead; 'register' and " +
+    "'reconnect' only warn.",
     "CONFIG has three lines: the ID, the log file, and the coordinator's HOST PORT (or several, " +
     "separated by commas). --id, --log and --coordinator override it.",
-    "Commands, one per line: join [port], disconnect, deregister, msend [message], status, " +
-    "help, quit. join does either register [port] or reconnect [port], which are commands too. Each " +
-    "command gets one answer, either ok or why it failed. Without a port, any free one is " +
-    "used. The message is everything after msend and one space.",
+    "Commands, one per line: join [port], disconnect, deregister, msend [message], status, help, " +
+    "quit. 'join' runs register [port] or reconnect [port], which are also commands. Each " +
+    "command prints one reply: 'ok' or an error. Without a port, any free one is used. The " +
+    "message is everything after 'msend' and one space.",
     "While a member is offline, msend puts the message into a queue on disk, next to the log. " +
     "After join, the queue is sent first, in order, and each message exactly once.",
     "quit, Ctrl-C, and Ctrl-D in a terminal disconnect and exit. At the end of a script on " +
@@ -143,7 +142,7 @@ export const command: Command<ParticipantOptions> = {
   parser,
   examples: {
     "participant --id a --log a.log --coordinator 127.0.0.1:5000": "type join, then msend hello",
-    "participant a.conf --exec join": "the same with a file, joining immediately",
+    "participant a.conf --exec join": "the same with a config file, joining immediately",
     "participant a.conf --no-listen --exec join": "the same without opening a port",
     "participant a.conf msend --stdin": "meanwhile, multicast the lines of stdin",
   },

@@ -68,7 +68,7 @@ export class ParticipantOutput extends SessionOutput {
 
   /** Prints how many messages are queued until the next `join`, if any. */
   printQueueReminder(queued: number): void {
-    if (queued > 0) this.notice(`${formatQueuedCount(queued)} will go out after join`);
+    if (queued > 0) this.notice(`${formatQueuedCount(queued)} will be sent after join`);
   }
 
   report(event: ParticipantEvent): void {
@@ -202,7 +202,7 @@ export class ParticipantOutput extends SessionOutput {
     } else if (why === "left") {
       this.terminal.warn(`the coordinator now considers ${this.self} ${state}`);
     } else {
-      this.terminal.warn(`the coordinator says that ${this.self} is ${state}`);
+      this.terminal.warn(`the coordinator reports that ${this.self} is ${state}`);
     }
   }
 }

@@ -442,7 +442,7 @@ export class DeliveryRoute {
       participant.applyStatus(reply.standing, stateVersion);
       await this.#context.onStateChange(null);
     } else if (outage.markReported("move refused")) {
-      this.#warn(`the coordinator refuses the new address (${reply.reason}); trying again`);
+      this.#warn(`the coordinator rejected the new address (${reply.reason}); trying again`);
     }
   }
 

@@ -63,7 +63,7 @@ export function checkQueueHeader(head: Uint8Array, id: MemberId): void {
   }
   const owner = /^for (\S+)$/.exec(rest)?.[1];
   if (owner === undefined) {
-    throw new SyntaxError("it isn't the queue of a participant: move it away");
+    throw new SyntaxError("it isn't the queue of a participant: move it elsewhere");
   }
   if (owner !== id) throw new SyntaxError(`it is the queue of ${owner}, not of ${id}`);
 }

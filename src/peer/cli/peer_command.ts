@@ -65,8 +65,8 @@ export const command: Command<PeerOptions> = {
   usage: ["peer --manager HOST:PORT [OPTIONS]"],
   description: [
     "Runs one process of the group. It registers with the manager and waits for a comparison " +
-    "server's start signal. Then it multicasts its messages over UDP, hands over its log, and " +
-    "waits for the next run.",
+    "server's start signal. Then it multicasts its messages over UDP, sends its log to the " +
+    "server, and waits for the next run.",
     "Multicasts use UDP; start signals and logs use TCP (the control port), on the same host. If " +
     "--listen sets a port, the control port has the same number unless --control-port overrides " +
     "it. Otherwise both are any free ports.",

@@ -189,7 +189,9 @@ function printEvent(event: PeerEvent, terminal: Terminal): void {
     case "halted": {
       const { without } = event;
       terminal.event({ event: "halted", without });
-      if (without.length > 0) terminal.print(`Too few are left without ${without.join(", ")}`);
+      if (without.length > 0) {
+        terminal.print(`Too few members remain without ${without.join(", ")}`);
+      }
       return;
     }
     case "outside":

@@ -179,7 +179,7 @@ export class JournalFile {
   #warnSlow(): void {
     if (this.#hasWarnedSlow) return;
     this.#hasWarnedSlow = true;
-    this.#onWarning(`writing ${this.#path} is slow: the log is behind the run`);
+    this.#onWarning(`writing ${this.#path} is slow: the log is lagging behind the run`);
   }
 }
 

@@ -24,7 +24,8 @@ export const command: Command<SimulatePersistentOptions> = {
   ],
   parser,
   examples: {
-    "simulate persistent --swarm --runs 1000": "a thousand groups, loads and faults",
+    "simulate persistent --swarm --runs 1000":
+      "a thousand runs with varied groups, loads and faults",
     "simulate persistent --bug online-before-replay": "see a bug being caught",
     "simulate persistent --td 2s --coordinator-crashes 20 --clock-step-max 10s --seed 7":
       "a group whose coordinator keeps crashing",

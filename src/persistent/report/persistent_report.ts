@@ -93,11 +93,11 @@ export const PERSISTENT_PROPERTY_DESCRIPTIONS: Readonly<Record<string, string>> 
     "No member gets messages that the td rule withholds, or that were sent while it wasn't " +
     "registered",
   promised: "Members that are online get everything that the td rule promises",
-  fifo: "A participant's requests take effect in its own order or not at all",
-  loss: "Logs record what restores and deletions have lost, and nothing else",
+  fifo: "A participant's requests take effect in the order that it sent them, or not at all",
+  loss: "Logs record exactly the losses that restores and deletions caused",
   place:
     "A process that was replaced by another process of the same member can't act for that member",
-  pace: "No member waits longer than the network, the disks and the faults of the run explain",
+  pace: "No member waits longer than network delays, disk delays and the run's faults account for",
   liveness: "After the faults end, the run finishes in time",
 };
 

@@ -47,8 +47,8 @@ const BUGS: readonly PersistentBug[] = [
     // bug:     it gets live messages immediately, and the missed ones a little later
     name: "online-before-replay",
     explanation:
-      "a member that reconnects is online before it has been sent the messages that it missed, " +
-      "so new messages overtake older ones",
+      "a member that reconnects is marked online before it has been sent the messages that it " +
+      "missed, so new messages overtake older ones",
     caughtBy: "order",
     makers: withTrustingParticipants(
       withParts({ makeLink: (...link) => new LiveFirstLink(...link) }).makeCoordinator,
@@ -102,8 +102,8 @@ const BUGS: readonly PersistentBug[] = [
     // bug:     offline for longer than td: deliver one message for each second of td
     name: "td-as-count",
     explanation:
-      "td is used as a number of messages, so a member that was away for longer gets one message " +
-      "for each second of td, however old they are",
+      "td is treated as a number of messages, so a member that was offline for longer than td " +
+      "gets one message per second of td, however old the messages are",
     caughtBy: "promised",
     makers: withParts({ cursorAfterReconnect: cursorByCount }),
   },
@@ -140,7 +140,7 @@ const BUGS: readonly PersistentBug[] = [
     // bug:     report the last received message, which may still be being written
     name: "received-taken-for-logged",
     explanation:
-      "on a new connection, a participant reports messages as logged that are still being " +
+      "on a new connection, a participant reports messages as logged while they are still being " +
       "written, so a crash loses them",
     caughtBy: "promised",
     makers: {
@@ -191,8 +191,8 @@ const BUGS: readonly PersistentBug[] = [
     // bug:     a refused connection counts as proof
     name: "refusal-taken-for-exit",
     explanation:
-      "the coordinator takes a refused connection as proof that a participant has exited, so one " +
-      "behind a rejecting firewall loses messages while it is online",
+      "the coordinator treats a refused connection as proof that a participant has exited, so a " +
+      "participant behind a rejecting firewall loses messages while it is online",
     caughtBy: "promised",
     makers: { ...REAL_PROTOCOLS, isProofOfExit: () => true },
   },

@@ -97,14 +97,14 @@ const LOAD_KNOBS = {
   interval: range(
     "--interval",
     { minMs: 5, maxMs: 50 },
-    "Time between two commands of a participant: a range such as 5-20ms to draw from, or a " +
-      "fixed time",
+    "Time between a participant's commands: a fixed time, or a range such as 5-20ms for random " +
+      "times",
   ),
   gridMs: setting(
     "--grid",
     DURATION,
     0,
-    "Round the times of commands to multiples of this, so that many are equal; 0ms for none",
+    "Round command times to multiples of this, so that many coincide; 0ms disables rounding",
   ),
   payloadBytes: setting(
     "--payload",
@@ -135,7 +135,7 @@ const LOAD_KNOBS = {
     "--push-pause",
     DURATION,
     0,
-    "After each push, the coordinator pauses for this time per participant that it pushed to",
+    "After each push, the coordinator pauses this long for each participant that it pushed to",
   ),
 };
 
@@ -148,13 +148,13 @@ const LIMIT_KNOBS = {
   replyRetentionMs: optional(
     ["--dedup-window", "--remember"],
     DURATION,
-    "How long the coordinator keeps its answers, to repeat them for retried requests (default: 5m)",
+    "How long the coordinator caches its replies for retried requests (default: 5m)",
   ),
   offlineTimeoutMs: optional(
     ["--member-timeout", "--give-up"],
     DURATION,
-    "The coordinator stops waiting for an online member that is silent for td and at least this time " +
-      "(default: 60m)",
+    "The coordinator stops waiting for an online member that has been silent for td or this " +
+      "long, whichever is longer (default: 60m)",
   ),
   windowBytes: optional(
     "--window-bytes",
@@ -181,7 +181,7 @@ export const PERSISTENT_FAULT_KNOBS = {
   /** A connection preserves order despite the random delays. */
   delayMeanMs: {
     ...DELIVERY_KNOBS.delayMeanMs,
-    help: "Mean one-way delay; the part above the shortest delay is exponentially distributed",
+    help: "Mean one-way delay; the excess over the minimum delay is exponentially distributed",
   },
   /** When a connection breaks, the messages in flight are lost. */
   breakRate: fault("--breaks", SHARE, 0, "Probability that a message breaks its connection"),
@@ -231,7 +231,7 @@ export const PERSISTENT_FAULT_KNOBS = {
     0,
     "Share of requests that are delayed, and arrive after their sender has abandoned them",
   ),
-  lateMaxMs: fault("--late-max", DURATION, 20_000, "Longest delay of such a request"),
+  lateMaxMs: fault("--late-max", DURATION, 20_000, "Longest delay of a late request"),
   restores: fault(
     "--restores",
     FAULT_COUNT,

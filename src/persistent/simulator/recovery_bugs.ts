@@ -76,8 +76,8 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
     // bug:     it stays
     name: "revived-member-kept",
     explanation:
-      "a member that deregistered after the backup stays in the restored store, so it gets messages " +
-      "from its period of deregistration when it joins again",
+      "a member that deregistered after the backup stays in the restored store, so when it " +
+      "rejoins, it gets messages that were sent while it was deregistered",
     caughtBy: "forbidden",
     makers: withIgnoredLogs(({ isMember }) => !isMember),
   },

@@ -348,7 +348,12 @@ export class Replica {
       this.#now,
     );
     const leader = { name, address: this.#address, tdMs };
-    const termStart = { term, leader, time: Math.floor(this.#groupTime()), name: this.#epoch };
+    const termStart = {
+      term,
+      leader,
+      time: Math.floor(this.#groupTime()),
+      name: this.#shortTermId,
+    };
     if (yield* reader.startTerm(recoveryPlan, termStart)) {
       if (recoveryPlan.loss !== null) REPLICATION_COVERAGE_POINTS.restoreRecorded.hit();
       this.#lastOwnTerm = term;
@@ -372,8 +377,8 @@ export class Replica {
     if (loss === null && !isRosterUnknown) this.#damagedSince = null;
     else if (state.term !== this.#lastOwnTerm) {
       const { leaderTimeoutMs } = this.#context.limits;
-      // Time spent waiting for the servers mostly doesn't count toward the grace period, because
-      // the store may have been repaired in the meantime.
+      // A gap between two observations of the damage counts for at most a fifth of the grace
+      // period, because the store may have been repaired in the meantime.
       const unobservedMs = Math.max(0, this.#now - this.#damageSeenAt - leaderTimeoutMs / 5);
       this.#damagedSince = this.#damagedSince === null
         ? this.#now
@@ -444,7 +449,7 @@ export class Replica {
     };
     this.#reportedTerm = this.#term;
     this.#reportFailure(null);
-    const epoch = this.#epoch;
+    const epoch = this.#shortTermId;
     this.#outbox.lead((outbox) =>
       new Term(
         context,
@@ -455,7 +460,7 @@ export class Replica {
   }
 
   /** A short name for this coordinator's latest term. */
-  get #epoch(): string {
+  get #shortTermId(): string {
     return `${this.#options.name.slice(-12)}-${this.#termCount}`;
   }
 
@@ -485,8 +490,11 @@ function describeRecovery(
   );
   if (missing.length > MAX_LISTED_GAPS) lostRanges.push(`others up to ${missing.at(-1)!.last}`);
   if (loss !== null) {
-    const upperBound = loss.upTo > loss.after ? `at least up to ${loss.upTo}` : "if there were any";
-    lostRanges.push(`messages after ${loss.after}, ${upperBound},`);
+    lostRanges.push(
+      loss.upTo > loss.after
+        ? `messages after ${loss.after}, at least up to ${loss.upTo},`
+        : `any messages after ${loss.after}`,
+    );
   }
   if (lostRanges.length === 0) return `${problemText}: the store has been repaired`;
   const isSingleMessage = loss === null && missing[0]!.first === missing.at(-1)!.last;

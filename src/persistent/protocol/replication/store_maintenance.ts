@@ -66,7 +66,7 @@ export class StoreMaintenance {
       holes > (this.#checkedHoleCount ?? holes) && !space.isNearlyFull
     ) {
       REPLICATION_COVERAGE_POINTS.trimDetected.hit();
-      warn("entries have been deleted from the stream: storing the members again");
+      warn("entries have been deleted from the stream: storing the member list again");
       log.requestSnapshot(holes > 0 ? Infinity : first);
     }
     this.#checkedHoleCount = holes;
@@ -90,7 +90,7 @@ export class StoreMaintenance {
       return isSaved ? checkpoint : undefined;
     } catch (error) {
       if (!(error instanceof MissingFailure)) throw error;
-      if (this.#bucketMissingSince === null) warn(`${error.message}: it will be created again`);
+      if (this.#bucketMissingSince === null) warn(`${error.message}: it will be recreated`);
       this.#bucketMissingSince ??= now();
       if (now() - this.#bucketMissingSince < limits.recreateDelayMs) return undefined;
       yield* call("create", {});

@@ -169,7 +169,7 @@ export class StoreReader {
     yield* this.#readCheckpoint("latest");
     const checkpoint = this.#bucketCheckpoints.get("checkpoint");
     if (checkpoint?.store === "") {
-      throw new StreamFailure("a restore or a migration to it hasn't finished: run that again");
+      throw new StreamFailure("a restore or a migration to it hasn't finished: rerun that command");
     }
     const { last } = this.#bounds = yield* this.stream.bounds();
     this.#lastIndexAtOpen = last;

@@ -286,5 +286,6 @@ export class Term implements CoordinatorCore {
 
 function describeDeletion({ first, last }: Deletion): string {
   const subject = `${describeRange(first, last)} ${first === last ? "is" : "are"}`;
-  return `${subject} missing from the stream: members that still need any are notified and skip them`;
+  return `${subject} missing from the stream: members that haven't received them will be notified and ` +
+    "skip them";
 }
