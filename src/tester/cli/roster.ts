@@ -138,7 +138,10 @@ export async function parseRoster(
   }
   if (submissions.size === 0) throw new SyntaxError(`${path}: lists no programs`);
   if (!/[\r\n]/.test(text.trim()) && submissions.values().some(looksLikeJoinedLines)) {
-    warn(`${path}: the file is one line: if it lists several programs, put each on its own line`);
+    warn(
+      `${path}: the file has only one line; if it lists several programs, put each on its own ` +
+        "line",
+    );
   }
   for (const { name } of submissions.values()) firstLineByName.delete(name);
   for (const [name, line] of firstLineByName) {

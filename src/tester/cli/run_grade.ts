@@ -72,8 +72,7 @@ export async function runGrade(
     `Grading ${plural(submissions.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
   );
   const grades = new Map<Submission, Grade>();
-  const showProgress = () =>
-    terminal.progress(`${grades.size} of ${submissions.length} are graded`);
+  const showProgress = () => terminal.progress(`${grades.size} of ${submissions.length} graded`);
   showProgress();
   await findInParallel(submissions, jobs, signals.stop, async (submission, stop) => {
     const grade = await gradeSubmission(submission, reportPaths.get(submission) ?? null, stop);
@@ -253,7 +252,7 @@ function formatGrades(
       ? `${property} was violated: `
       : "";
     const stderrNote = property === "protocol" && stderr.length > 0
-      ? ` Its stderr ends: ${stderr.at(-1)}`
+      ? ` Last line of its stderr: ${stderr.at(-1)}`
       : "";
     return escapeControls(
       `${submission.name}, ${submission.column}: ${prefix}${sentence}.${stderrNote}`,

@@ -165,7 +165,7 @@ async function trySeeds(
   ];
   const showProgress = () => {
     const { right, inconclusive } = tally.counts;
-    if (runs > 1) terminal.progress(`${right + inconclusive} of ${runs} seeds, none wrong so far`);
+    if (runs > 1) terminal.progress(`${right + inconclusive} of ${runs} seeds, no failures so far`);
   };
   showProgress();
   await findInParallel(Array(runs).keys(), jobs, stop, async (seedOffset, stop) => {
@@ -184,9 +184,8 @@ async function trySeeds(
   if (runs > 1 && tally.representative !== null) {
     const completedRuns = sum(Object.values(tally.counts));
     terminal.print(
-      `After ${
-        plural(completedRuns, "run")
-      }, this is the one of seed ${tally.representative.test.seed}:`,
+      `After ${plural(completedRuns, "run")}, showing the run with seed ` +
+        `${tally.representative.test.seed}:`,
     );
   }
   return tally;
@@ -265,7 +264,7 @@ async function shrinkAndPrint(
   });
   terminal.progress("");
   if (shrunk === null) {
-    terminal.print(stop.aborted ? "None was found so far." : "None was found.");
+    terminal.print(stop.aborted ? "None found so far." : "None was found.");
     return null;
   }
   const { smallest, runs, repeats, failures } = shrunk;

@@ -40,13 +40,13 @@ export const command: Command<TestOptions> = {
       "does it catch up after a cut?",
     "test lin-kv --faults cut,stop,crash --time 30s --runs 50 -- ./raft":
       "look for a failing run, and shrink it",
-    "test --grade class.txt --runs 5 --report pages": "grade all programs of a class",
+    "test --grade class.txt --runs 5 --report pages": "grade all the programs in a class",
   },
   check({ workload, command, grade, trace, runs = 1 }, args) {
     const strayArgument = findStrayArgument(command, args);
     if (strayArgument !== undefined) {
       throw new UsageError(
-        `unexpected ${quote(strayArgument)} before --: the whole command goes after it`,
+        `unexpected ${quote(strayArgument)} before --: put the whole command after --`,
       );
     }
     if (trace && (grade !== undefined || runs > 1)) {

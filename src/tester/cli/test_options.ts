@@ -109,10 +109,13 @@ export const loadOptions = object("Requests", {
   ),
   clients: declareOption(
     OPTION_PARSERS.clients,
-    "How many clients, each with one request at a time (default: two for each node; multicast " +
-      "uses one)",
+    "Number of clients, each sending one request at a time (default: two for each node; " +
+      "multicast uses one)",
   ),
-  rate: declareOption(OPTION_PARSERS.rate, "Requests per second, over all clients (default: 100)"),
+  rate: declareOption(
+    OPTION_PARSERS.rate,
+    "Requests per second, across all clients (default: 100)",
+  ),
   timeMs: declareOption(
     OPTION_PARSERS.timeMs,
     "How long clients send requests (default: 5s, or until the last planned fault; for echo, " +
@@ -162,8 +165,8 @@ export const faultOptions = object("Faults", {
   link: linkOption("Delay, loss and other faults of the links between nodes"),
   cuts: faultListOption(
     ...OPTION_PARSERS.cuts,
-    "Cut nodes off from each other: with 0,1/2,3,4@2s-4s, n0 and n1 reach none of the others. " +
-      "This and the next three may be lists, or be given several times",
+    "Partition the nodes: with 0,1/2,3,4@2s-4s, n0 and n1 can't reach the others. This option " +
+      "and the next three accept lists, and can be repeated",
   ),
   crashes: faultListOption(...OPTION_PARSERS.crashes, "Kill a node, as by kill -9, such as 2@3s"),
   restarts: faultListOption(
@@ -223,13 +226,13 @@ export const testParser = merge(
     report: maybe(
       "--report",
       file(),
-      "Write a page with all messages and stderr in a diagram; with --grade, a folder of pages",
+      "Write a page with a diagram of all messages and stderr; with --grade, a folder of pages",
     ),
     grade: maybe(
       "--grade",
       file(),
-      "Test all programs in a file with lines of NAME WORKLOAD COMMAND, or of NAME COMMAND if a " +
-        "workload is given here",
+      "Test all programs listed in a file. Each line is NAME WORKLOAD COMMAND, or NAME COMMAND " +
+        "if you give a workload here",
     ),
   }),
   outputOptions,
@@ -247,15 +250,15 @@ export const FOREIGN_OPTIONS: Readonly<Record<string, string>> = {
   "--bin": `the program comes last, after --, ${EXAMPLE}`,
   "--node-count": "write --nodes",
   "--time-limit": "write --time",
-  "--concurrency": "write --clients with the number of all clients",
+  "--concurrency": "write --clients with the total number of clients",
   "--latency": "write --link delay=100ms",
   "--latency-dist": "write --link delay=100ms,jitter=100ms",
   "--nemesis": "write --faults cut",
-  "--nemesis-interval": "state each cut, as in --cut 0,1/2,3,4@2s-4s",
+  "--nemesis-interval": "specify each cut, as in --cut 0,1/2,3,4@2s-4s",
   "--consistency-models": "write --isolation",
-  "--key-count": "leave it out: transactions use four keys at a time",
-  "--max-txn-length": "leave it out: a transaction has up to four steps",
-  "--max-writes-per-key": "leave it out: a key is written 16 times",
+  "--key-count": "omit it: transactions use four keys at a time",
+  "--max-txn-length": "omit it: a transaction has up to four steps",
+  "--max-writes-per-key": "omit it: a key is written 16 times",
   "--test-count": "write --runs",
   "--log-stderr": "write --trace",
   "--log-net-send": "write --trace",

@@ -95,7 +95,9 @@ export function checkTest(test: TestSpec): void {
       `--topology: expects regions; for the neighbours of nodes use --neighbours ${test.topology}`,
     );
   }
-  if (clients < nodes) reject(`--clients: each of the ${nodes} nodes needs one, got ${clients}`);
+  if (clients < nodes) {
+    reject(`--clients: each of the ${nodes} nodes needs one, got ${clients}`);
+  }
   if (rate * timeMs / 1000 > MAX_REQUESTS) {
     reject(
       `--rate: a run has at most ${MAX_REQUESTS} requests: use a lower rate, or a shorter --time`,

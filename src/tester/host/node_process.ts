@@ -228,7 +228,7 @@ export class NodeProcess {
         sentence: `used ${Math.ceil(usedMiB)} MiB of memory, but the limit is ${
           Math.floor(limitMiB)
         }`,
-        advice: "Look for something that only grows, or allow more with --max-memory",
+        advice: "Look for data that grows without bound, or raise the limit with --max-memory",
       });
     }
     const { lines, partialLine: { length } } = this.#lines;
@@ -267,9 +267,8 @@ export class NodeProcess {
     if (line === undefined) return null;
     return {
       sentence: `${sentence}; only after its input was closed did it print ${truncateLine(line)}`,
-      advice:
-        `${FLUSH_ADVICE}. Read stdin line by line, not up to its end. If it does both, it is slow: ` +
-        "allow more with --timeout",
+      advice: `${FLUSH_ADVICE}. Read stdin line by line, without waiting for EOF. If the program ` +
+        "already does both, it is too slow: increase --timeout",
     };
   }
 

@@ -65,7 +65,7 @@ export class Router {
     if (!this.#addressesByName.has(src) && !isClient(src)) {
       return {
         sentence: `sent ${briefJson(body)} with "src": ${briefJson(src)}`,
-        advice: `"src" is the node's own name: keep the "node_id" that came with init`,
+        advice: '"src" must be the node\'s own name: keep the "node_id" from the init message',
       };
     }
     if (this.#addressesByName.has(dest) || isClient(dest) || dest === APPLICATION_ADDRESS) {
@@ -73,7 +73,8 @@ export class Router {
     }
     return {
       sentence: `sent ${briefJson(body)} to ${briefJson(dest)}, which is not a known name`,
-      advice: `"dest" is one of the "node_ids" that came with init, the "src" of a request, ` +
+      advice:
+        '"dest" must be one of the "node_ids" from the init message, the "src" of a request, ' +
         `${APPLICATION_ADDRESS} for a delivery, or a service: ${SERVICES.join(", ")}`,
     };
   }

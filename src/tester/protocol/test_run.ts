@@ -249,8 +249,8 @@ export class TestRun {
     this.#fail(node, "silence", {
       sentence: `didn't answer ${type} within ${waitedMs / 1000} s`,
       advice:
-        `Print a line with "type": "${type}_ok" and "in_reply_to" for it, and flush stdout. ` +
-        "If it is only slow, allow more with --timeout",
+        `Reply with a line that has "type": "${type}_ok" and "in_reply_to", and flush stdout. If ` +
+        "the program is just slow, increase --timeout",
     });
   }
 
@@ -287,7 +287,7 @@ export class TestRun {
     if (++this.#unsolicitedCount <= MAX_UNSOLICITED_MESSAGES + expected) return;
     this.#fail(node, "excess", {
       sentence: `floods ${dest} with unsolicited messages, such as ${briefJson(body)}`,
-      advice: "Look for a loop that prints",
+      advice: "Look for a loop that keeps printing messages",
     });
   }
 

@@ -152,6 +152,6 @@ export function describeSummary(summary: TestRunStats, hitReplyLimit: boolean): 
     skipped > 0 && `Requests skipped because clients were still waiting: ${formatCount(skipped)}.`,
     hitReplyLimit && "Clients stopped early: their answers had reached 256 MiB.",
     lateMs !== null && lateMs.p99 >= LATENESS_WARNING_MS &&
-    `This machine was too busy to hand messages over in time; they were late by ${format(lateMs)}.`,
+    `This machine was too busy to pass messages on in time; they were late by ${format(lateMs)}.`,
   ].filter((sentence) => sentence !== false);
 }

@@ -37,7 +37,7 @@ export type LockedRunResult =
   | { readonly type: "ended"; readonly code: number }
   /** The lock was lost while the command ran. */
   | { readonly type: "lost"; readonly reason: string }
-  /** With `--try`: the lock was taken. */
+  /** With `--try`: the lock is already held. */
   | { readonly type: "busy"; readonly holder: string; readonly fence: number }
   /** The wait for the lock timed out. The reason may be empty. */
   | { readonly type: "timeout"; readonly reason: string }
@@ -64,8 +64,8 @@ export class LockedRun {
   readonly #options: LockedRunOptions;
   readonly #interruption = Promise.withResolvers<LockedRunResult>();
   /**
-   * Whether the command was started. From then on, timeouts and signals no longer end the run,
-   * unless it turns out that the command was never launched.
+   * Whether `command.start` was called. From then on, timeouts and signals no longer end the run,
+   * unless it turns out that the process was never spawned.
    */
   #isStarted = false;
   /** Why the request is still waiting; empty if unknown. */
@@ -134,7 +134,7 @@ export class LockedRun {
   }
 
   /**
-   * Waits until the command has exited, or until it is known that the command was never launched.
+   * Waits until the command has exited, or until it is known that the process was never spawned.
    *
    * @param lossReason Returns why the lock was lost during the wait, or null.
    */
@@ -196,8 +196,10 @@ export class LockedRun {
         this.#waitReason = `${escapeControls(holder)} has it (fence ${fence})`;
         terminal.progress(`Waiting for the lock: ${this.#waitReason}`);
       },
-      quorum: (hasQuorum, reached, machines, waitsFor) => {
-        const waitReason = hasQuorum ? "" : describeNoQuorum(reached, machines, waitsFor);
+      quorum: (hasQuorum, reachableCount, machineCount, quorumWaitReason) => {
+        const waitReason = hasQuorum
+          ? ""
+          : describeNoQuorum(reachableCount, machineCount, quorumWaitReason);
         if (waitReason === this.#waitReason || this.#isStarted) return;
         this.#waitReason = waitReason;
         if (hasQuorum) return;

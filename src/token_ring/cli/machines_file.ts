@@ -78,7 +78,9 @@ export async function resolveListenAddress(
 ): Promise<Address | undefined> {
   const { listen, advertise } = options;
   if (listen?.port === 0) {
-    throw new UsageError("--listen: a node needs a fixed port, since the others' files name it");
+    throw new UsageError(
+      "--listen: a node needs a fixed port, because the other nodes' machines files list it",
+    );
   }
   if (advertise === undefined) return listen;
   const { name, address: listedAddress } = ownMachine;

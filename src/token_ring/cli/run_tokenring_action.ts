@@ -91,7 +91,8 @@ async function assertAcceptsCommands(
     if (takesCommands) return;
     throw new Error(
       isTemporary
-        ? `${nodeAddress.node} is only running for a lock -- COMMAND: start a node first`
+        ? `${nodeAddress.node} is a temporary node, started by 'lock -- COMMAND': start a ` +
+          "permanent node first"
         : `${nodeAddress.node} runs an earlier version of mpcomm: type ${command} in its own terminal`,
     );
   } finally {

@@ -22,7 +22,7 @@ export const command: Command<SimulateTokenringOptions> = {
   ],
   parser,
   examples: {
-    "simulate tokenring --swarm --runs 1000": "a thousand rings, loads and faults",
+    "simulate tokenring --swarm --runs 1000": "a thousand runs with varied rings, loads and faults",
     "simulate tokenring --bug start-twice": "see a bug being caught",
     "simulate tokenring --nodes 5 --holder-crashes 20 --fault-period 60s --seed 7":
       "a ring in which the node with the token keeps crashing",

@@ -18,8 +18,8 @@ export const command: Command<TokenringOptions> = {
     "lock. This holds through crashes, pauses and partitions. The lock can be granted as long as " +
     "a majority of the machines in the file can talk to each other; a minority reports no " +
     "quorum, and grants nothing.",
-    "The file has lines of NAME HOST:PORT (# begins a comment), or is a JSON object " +
-    '{"NAME": "HOST:PORT"}. All nodes need the same machines in it, in any order, and the same --lease.',
+    'The file has lines of NAME HOST:PORT (# starts a comment), or is a JSON object {"NAME": ' +
+    '"HOST:PORT"}. All nodes must list the same machines, in any order, and use the same --lease.',
     "To add, remove or move machines, restart the nodes with the new file, together or one by " +
     "one. A node remembers its previous file, and waits until a majority of those machines runs " +
     "with the new one; fencing numbers keep growing. Machines that are new to the ring must be " +
@@ -28,8 +28,8 @@ export const command: Command<TokenringOptions> = {
     "node), lock, unlock, status, help, quit. quit, Ctrl-C, and Ctrl-D in a terminal pass the " +
     "token on and leave the ring. When a script's input on stdin ends, the node keeps running " +
     "until it is stopped.",
-    "start, lock, unlock and status also work as an ACTION, for the node that already runs on " +
-    "this machine. lock returns when the node has the lock, which it keeps until unlock.",
+    "start, lock, unlock and status also work as an ACTION, which is sent to the node running on " +
+    "this machine. lock returns once the node has the lock; the node keeps it until unlock.",
     "lock -- COMMAND waits for the lock, and runs a command while holding it. If a node with the " +
     "given name runs on this machine, the command uses it; otherwise it becomes that node until " +
     "the command exits. The command finds its fencing number, which grows with every grant, in " +
@@ -42,7 +42,7 @@ export const command: Command<TokenringOptions> = {
   ],
   parser,
   examples: {
-    "tokenring --machines m.txt": "asks for the names; type start, then lock",
+    "tokenring --machines m.txt": "prompts for the names; type 'start', then 'lock'",
     "tokenring --machines m.txt --name a --start --json":
       "a node for a program, or to run in the background",
     "tokenring --machines m.txt --name a lock --timeout 10s -- make deploy":

@@ -49,7 +49,8 @@ export const parser = merge(
       "--listen",
       listenAddress(),
       "The UDP and TCP address to listen on, such as 0.0.0.0:6001 behind NAT or in a container. " +
-        "Give it to lock, status and the other actions too (default: the node's address in the file)",
+        "Also pass it to lock, status and the other actions (default: the node's address in the " +
+        "file)",
     ),
     advertise: maybe(
       "--advertise",
@@ -80,8 +81,9 @@ export const parser = merge(
     dead: maybe(
       "--dead",
       names(),
-      "After a change of the machines file: don't wait for these machines, which the file no " +
-        "longer lists at the same address. If they still run, two nodes can have the lock",
+      "After the machines file changes: don't wait for these machines, which it no longer lists " +
+        "at the same address. If they are still running, two nodes may hold the lock at the same " +
+        "time",
     ),
     try: toggle(["--try"], "With lock: don't wait if the lock is taken"),
     timeout: maybe(

@@ -165,8 +165,8 @@ const BUGS: readonly RingBug[] = [
     // correct: the holder treats its lease as 20 % shorter than the majority's promise.
     name: "lease-without-drift",
     explanation:
-      "a lease is counted as long as the majority's promise, without a margin, so it outlasts " +
-      "the promise if the holder's clock is slower than the others",
+      "a lease lasts as long as the majority's promise, without a margin, so it outlasts the " +
+      "promise if the holder's clock is slower than the others",
     caughtBy: "exclusion",
     makeRing: (...args) => new IgnoresClockDrift(...args),
   },
@@ -194,8 +194,8 @@ const BUGS: readonly RingBug[] = [
     // correct: a candidate requests votes only after a majority has agreed in a pre-vote.
     name: "no-pre-vote",
     explanation:
-      "a candidate gets votes although it can't hear them, and its voters wait for it each time " +
-      "it asks again, so a node that can send but not receive stops the lock",
+      "a candidate gets votes although it can't receive them, and its voters wait for it each " +
+      "time it asks again, so a node that can send but not receive blocks the lock",
     caughtBy: "majority",
     makeRing: withRules({ hasPreVote: false }),
   },
@@ -221,8 +221,8 @@ const BUGS: readonly RingBug[] = [
     // correct: a node has a quorum only if a majority replies to it.
     name: "one-way-quorum",
     explanation:
-      "a node treats the quorum of the token's owner as its own, so a node that no other can " +
-      "hear reports that it could get the lock",
+      "a node treats the quorum of the token's owner as its own, so a node whose messages reach " +
+      "no other node reports that it could get the lock",
     caughtBy: "majority",
     makeRing: (...args) => new TrustsOwnersQuorum(...args),
   },

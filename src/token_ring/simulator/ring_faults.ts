@@ -68,8 +68,8 @@ export const RING_FAULT_KNOBS = {
     "--one-way",
     DURATION,
     0,
-    "For how long, until the end of the fault period, a minority of the nodes can't send, can't " +
-      "receive, or has lost some of its links",
+    "How long a minority of the nodes can't send, can't receive, or loses some of its links; " +
+      "this lasts until the fault period ends",
   ),
   rejectRate: fault(
     "--rejects",

@@ -63,9 +63,9 @@ export const RING_LOAD_KNOBS = {
     "--starters",
     count(1, 64),
     1,
-    "Number of nodes whose user types start, each time the node starts",
+    "Number of nodes whose user types 'start' each time the node starts",
   ),
-  startMaxMs: setting("--start-max", DURATION, 0, "Longest time until the user types start"),
+  startMaxMs: setting("--start-max", DURATION, 0, "Longest time until the user types 'start'"),
   /** These nodes start at a random time during the fault period. */
   lateNodes: setting(
     "--late-nodes",
@@ -83,13 +83,13 @@ export const RING_LOAD_KNOBS = {
     "--other-files",
     SHARE,
     0,
-    "Share of starts at which a node's machines file lists the nodes in a different order",
+    "Share of node starts in which the machines file lists the nodes in a different order",
   ),
   users: setting("--users", count(1, 100), 1, "Number of users of the lock at each node"),
   pause: range(
     "--interval",
     { minMs: 5, maxMs: 500 },
-    "Time between two requests of a user: a range such as 5-20ms to draw from, or a fixed time",
+    "Time between a user's requests: a range to draw from, such as 5-20ms, or a fixed time",
   ),
   holdMaxMs: setting(
     "--hold-max",
@@ -107,7 +107,7 @@ export const RING_LOAD_KNOBS = {
     "--long-hold-max",
     DURATION,
     2 * LEASE_MS,
-    "Longest time of such a long hold",
+    "Maximum duration of such a long hold",
   ),
   timedRequestRate: setting(
     ["--timed-requests", "--give-ups"],

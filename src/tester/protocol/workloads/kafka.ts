@@ -26,7 +26,7 @@ export function createKafkaWorkload(random: Random): Workload {
   const consumers = new Map<string, Offsets>();
   const finalOffsets = new Map<number, Offsets>();
   /**
-   * The keys of the logs that have been sent a message. Programs may reject a whole poll if it
+   * The keys of the logs that a client has appended to. Programs may reject a whole poll if it
    * names any other log.
    */
   const usedKeys = new Set<string>();

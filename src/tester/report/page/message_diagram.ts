@@ -233,7 +233,7 @@ function createDiagramLegend(): HTMLElement {
     { icon: ICONS.dot, text: "answer" },
     { icon: ICONS.newToken, text: "delivery" },
     { icon: ICONS.tick, text: "line of stderr" },
-    { icon: ICONS.crash, text: "dead; between lanes: cut" },
+    { icon: ICONS.crash, text: "node is dead; between lanes: link is cut" },
     { icon: ICONS.pause, text: "stopped" },
   ]);
 }

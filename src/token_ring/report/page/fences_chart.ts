@@ -83,7 +83,7 @@ export function fencesChart(ring: RingReport): Chart {
 function explainFences(fences: readonly number[], hasViolation: boolean): string {
   const exampleFence = fences.findLast((fence) => fence > FENCES_PER_EPOCH);
   const example = exampleFence === undefined
-    ? "; the numbers of this run are different"
+    ? "; this run uses different numbers"
     : `: ${formatCount(exampleFence)} is grant ${
       formatCount(exampleFence % FENCES_PER_EPOCH)
     } of epoch ${Math.floor(exampleFence / FENCES_PER_EPOCH)}`;
