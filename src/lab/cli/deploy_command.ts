@@ -22,7 +22,8 @@ export const command: Command<DeployOptions> = {
       "set everything up, run, fetch the results, and clean up",
     "deploy up --inventory hosts.txt --wait 120s":
       "wait up to two minutes for machines that are starting",
-    "deploy run --inventory hosts.txt --order causal": "one of several runs",
+    "deploy run --inventory hosts.txt --order causal":
+      "run one experiment on hosts that are already set up",
     "deploy logs tokyo --inventory hosts.txt": "the output of one host",
   },
   check({ verb, host }) {

@@ -36,7 +36,7 @@ export const command: Command<LabOptions> = {
     "lab --out logs --json": "keep the logs, and print JSON",
     "lab --order none,lamport --report report.html": "write an HTML report",
     "lab --interval 50-200ms --live": "watch it happen, in a browser",
-    "lab --inventory hosts.txt --check": "see whether hosts in a cloud reach each other",
+    "lab --inventory hosts.txt --check": "check that cloud hosts can reach each other",
     "lab --inventory hosts.txt --report report.html": "run the same experiment on those hosts",
   },
   /**

@@ -37,10 +37,10 @@ export function networkOptions(defaultTopologyLabel: string) {
     loss: maybe(
       "--loss",
       percentage(),
-      "Share of datagrams to lose, such as 1%; the same as --link loss=1% (default: that of " +
-        "the topology)",
+      "Share of datagrams to drop, such as 1%; the same as --link loss=1% (default: that of the " +
+        "topology)",
     ),
-    link: linkOption("What every link does to datagrams, replacing values of the topology", ""),
+    link: linkOption("How every link affects datagrams; overrides the topology's values", ""),
   };
 }
 
@@ -108,7 +108,7 @@ export const labOptions = merge(
   }),
   object(
     "Closed group",
-    secretOption("anybody on this machine can, or with --inventory only the lab's processes"),
+    secretOption("any user of this machine can, or with --inventory only the lab's processes"),
   ),
   outputOptions,
 );

@@ -20,8 +20,9 @@ const parser = merge(
     advertise: maybe(
       "--advertise",
       listenAddress(),
-      "The address where others reach the manager, behind NAT or in a cloud, which is printed " +
-        "for their --manager; port 0 means the port of --listen (default: the address of --listen)",
+      "The address at which others reach the manager, if it is behind NAT or in a cloud; printed " +
+        "for use with --manager. Port 0 means the port of --listen (default: the address of " +
+        "--listen)",
     ),
     state: maybe(
       "--state",
@@ -45,8 +46,8 @@ export const command: Command<ManagerOptions> = {
   description: [
     "Runs the group manager, a TCP registry where peers register and look up the other peers. A " +
     "peer that dies is removed from the list shortly afterwards.",
-    "A member of a group of programs stays listed while it may be alive, even across a restart " +
-    "of the manager, so that no second group with its name starts.",
+    "A member of a group of programs stays listed as long as it may be alive, even across a " +
+    "restart of the manager. This prevents a second group with the same name from starting.",
   ],
   parser,
   examples: {

@@ -62,8 +62,8 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
     const { lostCount } = manager.stats;
     if (lostCount > 0) {
       terminal.print(
-        `Members of groups of programs that may still be alive: ${lostCount}; mpcomm manager list ` +
-          "shows them",
+        `Members of groups of programs that may still be alive: ${lostCount}; run 'mpcomm ` +
+          "manager list' to see them",
       );
     }
     printReachability(manager.address, terminal, options.advertise);

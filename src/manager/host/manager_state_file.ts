@@ -108,8 +108,8 @@ export class ManagerStateFile implements GroupStore {
     } catch (error) {
       if (!this.#isFailing) {
         onWarning(
-          `${(error as Error).message}; if this manager is restarted, a second group of programs ` +
-            "may start beside the first. Fix that, or choose a file with --state",
+          `${(error as Error).message}; if this manager is restarted, a group of programs may be ` +
+            "started twice. Fix the error, or choose another file with --state",
         );
       }
       this.#isFailing = true;

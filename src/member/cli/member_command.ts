@@ -21,7 +21,7 @@ const managerGroupOptions = object("A group at a manager", {
   manager: required(
     "--manager",
     connectAddress(),
-    "The group manager, where members find each other; mpcomm manager starts one",
+    "The group manager, where members find each other; start one with 'mpcomm manager'",
   ),
   group: required("--group", name(), "The group's name, the same for all its members"),
   name: maybe(
@@ -54,7 +54,7 @@ const parser = merge(
         keywords: ["lamport", "sequencer", "causal", "fifo"] as const,
       }),
       "lamport",
-      "The order of messages, the same for all members; see mpcomm help order",
+      "The order of messages, the same for all members; see 'mpcomm help order'",
     ),
     failureTimeoutMs: defaulted(
       renamed("--failure-timeout", "--patience"),
@@ -70,8 +70,8 @@ const parser = merge(
       "--bootstrap",
       word({ metavar: "WHEN", noun: "policy", keywords: ["always", "first", "never"] as const }),
       "always",
-      "When this member may start the group with an empty state: always; first, unless the group " +
-        "is known to have run before; or never. Otherwise it exits with an error",
+      "When this member may start the group with an empty state: 'always', 'first' (unless the " +
+        "group is known to have run before) or 'never'. If it may not, it exits with an error",
     ),
     replace: toggle(
       ["--replace"],
@@ -93,8 +93,8 @@ const parser = merge(
     listen: maybe(
       "--listen",
       listenAddress(),
-      "The UDP address where you receive; port 0 means any free port (default: your address " +
-        "in the file, or any port of the address from which the manager is reached)",
+      "The UDP address to listen on; port 0 means any free port (default: your address in the " +
+        "file, or any port on the address used to reach the manager)",
     ),
     advertise: maybe(
       "--advertise",
@@ -142,8 +142,8 @@ export const command: Command<MemberOptions> = {
     "others are proven dead. Otherwise it waits: mpcomm member status shows for whom, and mpcomm " +
     "member remove NAME declares a member dead. The state is in memory, and is lost if all " +
     "members exit.",
-    "The exit code is 1 if the member leaves with undelivered messages, or before a joiner has received " +
-    "the only copy of the state.",
+    "The exit code is 1 if the member leaves with undelivered messages, or if it holds the only " +
+    "copy of the state and leaves before a joiner has received it.",
   ],
   takesStdout: true,
   parser,

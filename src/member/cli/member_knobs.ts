@@ -15,7 +15,7 @@ import {
 export const parser = merge(
   object("Campaign", {
     ...campaignOptions(MEMBER_BUGS),
-    seconds: toggle(["--timeline"], "Print what happened in the run that --save keeps"),
+    seconds: toggle(["--timeline"], "Print the events of the run that --save writes"),
   }),
   object("Group and load", knobOptions(MEMBER_LOAD_KNOBS)),
   object("Faults", knobOptions(MEMBER_FAULT_KNOBS)),

@@ -17,7 +17,7 @@ export const groupSelectionOptions = or(
   }),
   object("A group from a file", {
     members: required("--members", file(), "A file with the names and addresses of all members"),
-    group: maybe("--group", name(), "The group's name (default: whichever the members have)"),
+    group: maybe("--group", name(), "The group's name (default: the name that the members report)"),
   }),
   { errors: { noMatch: [text("--manager or --members is missing")] } },
 );

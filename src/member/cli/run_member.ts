@@ -64,7 +64,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   const name = options.name ?? generateDefaultName();
   if (`${options.group}/${name}`.length > MAX_NAME_LENGTH) {
     throw new UsageError(
-      `--group and --name have at most ${MAX_NAME_LENGTH - 1} characters together`,
+      `--group and --name can have at most ${MAX_NAME_LENGTH - 1} characters combined`,
     );
   }
   const groupSource = await loadGroupSource(options, name, terminal);

@@ -78,7 +78,7 @@ export function describeHealth({ health, views, missingNames, probeResults }: Gr
       return "Can't determine whether the group is running: no process reports its status";
     case "down":
       return probeResults.length === 0
-        ? "The manager knows no member of this group"
+        ? "The manager has no record of any member of this group"
         : "No member answers";
   }
 }

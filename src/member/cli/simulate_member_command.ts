@@ -23,10 +23,10 @@ export const command: Command<SimulateMemberOptions> = {
   ],
   parser,
   examples: {
-    "simulate member --swarm --runs 1000": "a thousand groups, loads and faults",
+    "simulate member --swarm --runs 1000": "a thousand runs with random groups, loads and faults",
     "simulate member --bug refusal-is-proof": "see a bug being caught",
     "simulate member --peers 5 --partitions 2 --rejecting 100% --seed 7 --timeline":
-      "what five members do behind firewalls that reject",
+      "show how five members behave behind rejecting firewalls",
   },
   check: checkDelays,
   async run(options, terminal) {

@@ -506,7 +506,7 @@ class Member<State> implements Group {
   async multicast(message: string | Uint8Array): Promise<number> {
     const isText = typeof message === "string";
     if (!isText && !(message instanceof Uint8Array)) {
-      throw new TypeError("A message is a string or a Uint8Array");
+      throw new TypeError("A message must be a string or a Uint8Array");
     }
     const length = isText ? Buffer.byteLength(message) : message.length;
     if (length > MAX_MESSAGE_BYTES) {
@@ -619,7 +619,9 @@ class Member<State> implements Group {
   async #restore({ snapshot, own }: RestoreLine): Promise<void> {
     if (this.#programState === null) return;
     const { restore, initialState } = this.#programState;
-    if (snapshot === undefined) throw new Error("Other programs of this group have a binary state");
+    if (snapshot === undefined) {
+      throw new Error("Other programs in this group use binary snapshots");
+    }
     await restore(snapshot === null ? JSON.parse(initialState.json) : snapshot as State, own);
   }
 
@@ -640,8 +642,8 @@ class Member<State> implements Group {
     if (unsupported === null || this.#hasWarnedAboutState) return;
     this.#hasWarnedAboutState = true;
     const reason =
-      `the snapshot has ${unsupported.description} at ${unsupported.path}, which JSON doesn't preserve: ` +
-      "restore will get something else";
+      `the snapshot has ${unsupported.description} at ${unsupported.path}, which JSON doesn't ` +
+      "preserve: restore will receive a different value";
     process.stderr.write(`mpcomm: warning: ${reason}\n`);
     this.#pendingLines.push({ event: "warning", reason });
   }

@@ -41,7 +41,8 @@ export const MEMBER_LOAD_KNOBS = {
     "--per-machine",
     count(1, 16),
     1,
-    "Number of members on each machine; when one exits, the kernel proves this to the others",
+    "Number of members on each machine; when one exits, the kernel gives the others proof of its " +
+      "exit",
   ),
   discovery: setting(
     "--discovery",
@@ -133,7 +134,7 @@ export const MEMBER_FAULT_KNOBS = {
   ),
   linkCuts: {
     ...MACHINE_KNOBS.linkCuts,
-    help: "How often one machine can't send to one other machine",
+    help: "How often the link from one machine to another fails in one direction",
   },
   proxyFailures: fault(
     "--proxy-failures",
@@ -161,7 +162,7 @@ export const MEMBER_FAULT_KNOBS = {
     "--mass-crashes",
     FAULT_COUNT,
     0,
-    "How often half of the processes or more crash together",
+    "How often at least half of the processes crash together",
   ),
   silentCrashRate: fault(
     "--silent-crashes",

@@ -40,8 +40,8 @@ export class Executables {
       const localExecutable = findRunningExecutable();
       if (localExecutable === null) {
         throw new UsageError(
-          "--executables: there is no executable to copy, because this mpcomm isn't one: run " +
-            "'deno task release' in its source tree to build executables in dist/release",
+          "--executables: no executable to copy, because this mpcomm runs from source: run 'deno " +
+            "task release' in its source tree to build executables in dist/release",
         );
       }
       return new Executables(/^(.*)[\\/]/.exec(localExecutable)?.[1] ?? ".", localExecutable);

@@ -78,15 +78,15 @@ claims() {
       s/.*mpcomm"* .* --manager \\([^ ]*\\) .*/- - ${UNKNOWN_OWNER} (manager \\1)/p'
   fi
 }
-# Sets $ours if the inventory claims the process of role $1, and $who to the other owners.
+# Sets $ours if this inventory claims the process of role $1; lists the others in $other_owners.
 read_claims() {
-  ours='' who='' since=''
+  ours='' other_owners='' since=''
   { read -r since <"run/$1.since"; } 2>/dev/null
   while read -r contents place text; do
     case "$contents $place $text" in
       '  ') ;;
       ${isForced ? "*" : ownPatterns.map((text) => `*${text}*`).join(" | ")}) ours=1 ;;
-      *) who="$who\${who:+ and }$text since $since" ;;
+      *) other_owners="$other_owners\${other_owners:+ and }$text since $since" ;;
     esac
   done <<END
 $(claims "$1")

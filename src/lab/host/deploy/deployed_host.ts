@@ -112,25 +112,25 @@ mkdir -p ${folders.join(" ")} || exit 1
 script=${shellQuote(script)}
 options() { grep '^"$mpcomm" '; }
 read_secret ${role}
-if ! runs ${role}; then
-  keep_secret ${role}
+if ! is_running ${role}; then
+  store_secret ${role}
   launch ${role} "$script"
-elif [ "$(cat run/${role}.sh)" != "$script" ] || [ -n "$renewed" ]; then
+elif [ "$(cat run/${role}.sh)" != "$script" ] || [ -n "$secret_changed" ]; then
   read_claims ${role}
-  if [ -z "$who" ]; then
+  if [ -z "$other_owners" ]; then
     ${isRunInProgress ? "die 'a run is in progress, and this would change it'" : ""}
     stop_role ${role}
-    keep_secret ${role}
+    store_secret ${role}
     launch ${role} "$script"
-  elif [ -n "$renewed" ] ||
+  elif [ -n "$secret_changed" ] ||
     [ "$(options <run/${role}.sh)" != "$(printf '%s\\n' "$script" | options)" ]; then
-    die "its ${role} has other options, and belongs to $who"
+    die "its ${role} has other options, and belongs to $other_owners"
   fi
 fi
 claim ${role}
 until grep '"listening"' run/${role}.json; do
-  runs ${role} || { tail -n 20 log/${role}.log >&2; exit 1; }
-  nap
+  is_running ${role} || { tail -n 20 log/${role}.log >&2; exit 1; }
+  short_sleep
 done`);
         void writeText(child, `${secret ?? ""}\n`);
         return child;
@@ -166,15 +166,15 @@ cat run/manager.next`;
 echo "$code" 1<>code.new && mv code.new code`;
     const bytes = new TextEncoder().encode(`${secret ?? ""}\n`);
     const commands = `lock
-! runs compare || die 'another run has just begun'
+! is_running compare || die 'another run has just begun'
 read_secret compare
-keep_secret compare
+store_secret compare
 rm -rf out run/fate
 mkdir out
 : >out/${resultsFile} >out/stderr.txt
 put out/id.new ${id}
 put out/words ${shellQuote(commandLine(args))}
-put out/code.new 1 # For when it is killed: the disk may be full by then.
+put out/code.new 1 # The exit code if the run is killed; the disk may be full by then.
 launch compare ${shellQuote(script)}`;
     await this.#ssh.run(this.#shellLibrary + commands, { bytes });
   }
@@ -217,7 +217,7 @@ done`);
   /** Stops the process of a role, unless another inventory claims it. */
   async stop(role: string): Promise<void> {
     await this.#run(
-      `lock\nunclaim ${role}\nread_claims ${role}\n[ -n "$who" ] || stop_role ${role}`,
+      `lock\nunclaim ${role}\nread_claims ${role}\n[ -n "$other_owners" ] || stop_role ${role}`,
     );
   }
 

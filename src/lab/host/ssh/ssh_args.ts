@@ -28,7 +28,7 @@ export async function detectSsh(): Promise<readonly string[]> {
     return defaultOptions(new TextDecoder().decode(stderr));
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
-    throw new Error("there is no ssh on this machine: install the OpenSSH client");
+    throw new Error("ssh isn't installed on this machine: install the OpenSSH client");
   }
 }
 

@@ -39,7 +39,7 @@ interface HostInfo {
   readonly home: string;
 }
 
-const COMMAND_FAILED_ERROR = "a command failed there";
+const COMMAND_FAILED_ERROR = "a remote command failed";
 const CONNECTION_LOST_ERROR = "the connection broke";
 /** How long to wait for ssh's error message after a connection has failed. */
 const ERROR_WAIT_MS = 500;

@@ -164,7 +164,7 @@ export class SupervisedHost implements ConnectionSource {
       const { code } = await session.status;
       throw new Error(
         await ssh.explainTransportError(code, errorOutput) ?? extractErrorLine(errorOutput) ??
-          "its shell has ended",
+          "its shell has exited",
       );
     }
     const timer = setInterval(

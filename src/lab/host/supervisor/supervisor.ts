@@ -37,7 +37,7 @@ export const FOLDER_PREFIX = "mpcomm-folder ";
 export const EXIT_PREFIX = "mpcomm-ended ";
 
 export const SUPERVISOR_GONE_ERROR =
-  "what the lab started there has ended: the host rebooted, or it had no contact with this " +
+  "the lab's processes on this host have stopped: the host rebooted, or had no contact with this " +
   "machine for too long";
 
 /** The grace period for processes to exit. */
