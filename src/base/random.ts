@@ -95,7 +95,7 @@ export class Random {
    */
   chance(probability: number): boolean {
     if (!(probability >= 0 && probability <= 1)) {
-      throw new RangeError(`A probability is between 0 and 1, not ${probability}`);
+      throw new RangeError(`The probability must be between 0 and 1, not ${probability}`);
     }
     return this.float() < probability;
   }
@@ -114,7 +114,7 @@ export class Random {
    */
   exponential(mean: number): number {
     if (!(mean >= 0 && mean < Infinity)) {
-      throw new RangeError(`A mean is 0 or more and finite, not ${mean}`);
+      throw new RangeError(`The mean must be finite and non-negative, not ${mean}`);
     }
     for (let integerPart = 0;; integerPart++) {
       const first = this.float();
@@ -152,7 +152,9 @@ export function seededGenerator(words: readonly number[]): Xoshiro128 {
 function mixSeedWords(words: readonly number[]): bigint {
   let seed: bigint | undefined;
   for (const word of words) {
-    if (!Number.isSafeInteger(word)) throw new RangeError(`A seed is a safe integer, not ${word}`);
+    if (!Number.isSafeInteger(word)) {
+      throw new RangeError(`The seed must be a safe integer, not ${word}`);
+    }
     const bits = BigInt.asUintN(64, BigInt(word));
     seed = seed === undefined ? bits : splitMix64(seed) ^ bits;
   }

@@ -26,9 +26,9 @@ export type SecretCommandOptions = InferValue<typeof parser>;
 export const command: Command<SecretCommandOptions> = {
   usage: ["secret > FILE"],
   description: [
-    "Prints a new secret. If a group's commands get --secret-file FILE, only processes with that " +
-    "secret can take part or read the traffic. Copy the file to each machine of the group, for " +
-    "example with scp. See mpcomm help security.",
+    "Prints a new secret. If a group is started with --secret-file FILE, only processes with " +
+    "that secret can take part or read the traffic. Copy the file to each machine of the group, " +
+    "for example with scp. See mpcomm help security.",
     "If the output goes to a file, only you can read that file.",
   ],
   parser,
@@ -44,7 +44,7 @@ export const command: Command<SecretCommandOptions> = {
     terminal.event({ event: "secret", secret });
     if (!terminal.json) terminal.write(`${secret}\n`);
     if (terminal.isStdoutTerminal) {
-      terminal.notice("Add > group.key to keep it in a file that only you can read");
+      terminal.notice("Add '> group.key' to save the secret in a file that only you can read");
     }
     return 0;
   },

@@ -131,7 +131,7 @@ export async function checkTopologyRereadable(nameOrFile: string): Promise<void>
   const info = await Deno.stat(nameOrFile).catch(() => null); // Loading the file will report any error.
   if (info?.isFifo || /^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/)/.test(nameOrFile)) {
     throw new UsageError(
-      `--topology: ${nameOrFile}: several processes read it, so save it to a file`,
+      `--topology: ${nameOrFile}: must be readable by several processes, so save it to a file`,
     );
   }
 }

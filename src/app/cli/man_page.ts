@@ -34,15 +34,16 @@ const OUTPUT_SECTION_TITLE = "Output";
 
 /** Environment variables that a user may set or read. */
 export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
-  ["NO_COLOR", "If it is set and not empty, output has no colours, as with --no-color."],
-  ["TERM", "If it is dumb, input is read as plain lines, without line editing."],
+  ["NO_COLOR", "If set and not empty, output has no colours, as with --no-color."],
+  ["TERM", "If set to 'dumb', input is read as plain lines, without line editing."],
   [
     FENCE_VARIABLE,
-    "The fencing number of the grant; tokenring ... lock sets it for the command that it runs.",
+    "The lock's fencing token. Set by 'tokenring ... lock' for the command that it runs.",
   ],
   [
     DATA_VARIABLE,
-    "A node's data folder, which survives a --restart; test sets it for the program that it runs.",
+    "A node's data folder, which survives a --restart. Set by 'mpcomm test' for the program " +
+    "under test.",
   ],
   [
     SECRET_VARIABLE,
@@ -50,7 +51,8 @@ export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
   ],
   [
     "NATS_USER",
-    "With NATS_PASSWORD, a coordinator's login at NATS servers, unless the URL has one.",
+    "The user name for a coordinator's NATS login, with NATS_PASSWORD, unless the URL contains a " +
+    "login.",
   ],
   ["NATS_PASSWORD", "The password of NATS_USER."],
   ["NATS_PASSWORD_FILE", "A file with that password."],
@@ -62,38 +64,38 @@ export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
   ["NATS_KEY", "The private key of NATS_CERT, unless it is in the same file."],
   [
     "NATS_TLS_FIRST",
-    "If it is true, TLS starts before a NATS server's greeting (handshake_first).",
+    "If set to 'true', TLS starts before a NATS server's greeting (handshake_first).",
   ],
   ["NATS_CA", "The certificate of the CA that signed the NATS servers' certificates."],
   [
     "MPCOMM_DEBUG",
-    "If it is 1, errors are printed with a stack trace.",
+    "If set to 1, errors are printed with a stack trace.",
   ],
   [
     "MPCOMM_LAB_SILENCE",
-    "How many milliseconds the hosts of a lab wait for its heartbeat before they stop all its " +
+    "How many milliseconds a lab's hosts wait for a heartbeat before they stop all of the lab's " +
     "processes (default: 7200000, two hours).",
   ],
   [
     "XDG_STATE_HOME",
-    "Where a token ring node stores its vote, a manager its named groups, and a member the " +
-    "record that its group has run (default: ~/.local/state).",
+    "The state folder. It holds token ring votes, a manager's named groups, and the marker files " +
+    "in which members record that their group has run (default: ~/.local/state).",
   ],
   [
     "XDG_CACHE_HOME",
     "Where the self-extracting executable unpacks itself (default: ~/.cache).",
   ],
-  ["HOME", "The parent of these two folders, if their variables aren't set."],
+  ["HOME", "The base of the default state and cache folders."],
   [
     "TMPDIR",
-    "Where the executable unpacks itself if it can't write to the cache, or if another user can " +
-    "(default: /tmp).",
+    "Where the executable unpacks itself if the cache folder isn't writable, or is writable by " +
+    "other users (default: /tmp).",
   ],
   [
     "NODE_OPTIONS",
-    "Like other NODE_, DENO_ and OTEL_ variables, it doesn't affect the self-extracting executable " +
-    "or the npm package, and reaches the programs that they run. Only those that choose " +
-    `certificates apply to mpcomm: ${CERTIFICATE_VARIABLES.join(", ")}.`,
+    "Ignored by the self-extracting executable and the npm package, like other NODE_, DENO_ and " +
+    "OTEL_ variables, but passed to child processes. Only the certificate variables apply to " +
+    `mpcomm itself: ${CERTIFICATE_VARIABLES.join(", ")}.`,
   ],
 ];
 
@@ -145,14 +147,14 @@ export async function renderManPage(
     )).flat(),
     ...listSection("Exit status", EXIT_CODES.map(([code, meaning]) => [code, `${meaning}.`])),
     paragraph(
-      "tokenring ... lock exits with the code of the command that it runs, or with codes of " +
+      "'tokenring ... lock' exits with the code of the command that it runs, or with codes of " +
         "its own.",
     ),
     ...listSection("Environment", ENVIRONMENT_VARIABLES),
     paragraph("Other variables whose names begin with MPCOMM_ are for internal use."),
     ...listSection("Files", FILES),
     section("Copyright"),
-    paragraph("Copyright (c) 2026 the mpcomm authors. mpcomm is under the MIT License."),
+    paragraph("Copyright (c) 2026 the mpcomm authors. mpcomm is released under the MIT License."),
   ];
   return joinParts(parts);
 }

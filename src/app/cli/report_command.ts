@@ -39,8 +39,8 @@ export const command: Command<ReportOptions> = {
     "order.",
     "With --shiviz, it writes a file for ShiViz instead; add --out to get both. ShiViz is " +
     "slow with many events, so the file contains at most 5000: the beginning of each run.",
-    "The exit code doesn't depend on the verdicts, unlike with compare --logs. It is 1 if a log " +
-    "is damaged or has nothing to check; the files are still written.",
+    "Unlike 'compare --logs', this command doesn't base its exit code on the verdicts. It exits " +
+    "with 1 if a log is damaged or has nothing to check; the files are still written.",
   ],
   parser,
   examples: {

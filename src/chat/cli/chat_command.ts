@@ -35,8 +35,8 @@ const parser = merge(
     listen: maybe(
       "--listen",
       listenAddress(),
-      "The UDP address where you receive; port 0 means any free port (default: your address " +
-        "in the file, or any port of the address from which the manager is reached)",
+      "The UDP address to listen on; port 0 means any free port (default: your address in the " +
+        "file, or any port on the local address used to reach the manager)",
     ),
     advertise: maybe(
       "--advertise",
@@ -58,8 +58,8 @@ const parser = merge(
     ),
     witness: toggle(
       ["--witness"],
-      "Send and show no lines, but vote on membership: with a third member, a chat of two people " +
-        "continues when one of them is unreachable",
+      "Only vote on membership, without sending or showing lines: with a witness as a third " +
+        "member, a chat of two people continues when one of them is unreachable",
     ),
     link: linkOption("Emulate a bad network for outgoing datagrams"),
   }),
@@ -92,8 +92,8 @@ export const command: Command<ChatOptions> = {
     "Without a terminal, stdout has lines of NAME: TEXT, with control characters escaped, and " +
     "stderr has the notices. With --json, stdout has the events listening, waiting, unanswered, " +
     "view, deliver, earlier, silent, heard, blocked, outside, who, generating, warning and " +
-    "undelivered. The last means that no other member has seen your final lines; the exit code " +
-    "is then 1.",
+    "undelivered. 'undelivered' means that no other member has seen your final lines; the exit " +
+    "code is then 1.",
   ],
   parser,
   examples: {

@@ -198,7 +198,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
       "has gone without a goodbye",
       "have gone without a goodbye",
     );
-    this.#announce(namesWithReason("silent"), "can't be heard any more", "can't be heard any more");
+    this.#announce(namesWithReason("silent"), "is no longer reachable", "are no longer reachable");
   }
 
   #announce(names: readonly string[], singular: string, pluralForm: string): void {

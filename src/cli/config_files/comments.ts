@@ -5,7 +5,7 @@
  * With a separator other than whitespace, `#` is data
  *
  * - before a digit, in a free-text column, or
- * - if the row is valid only with the text that follows.
+ * - if treating it as a comment would make the row invalid.
  *
  * At the start of a line, `#` is data only in a row that looks like a spreadsheet's: see
  * `hashStartsEntry`.
@@ -63,29 +63,29 @@ const COMMENT_LINE_PATTERN = /^(?:([\s,;|+-]*)#|\s*\/\/)/;
 
 export function stripComment<Field extends string>(
   rawLine: string,
-  line: number,
+  lineNumber: number,
   layout: TableLayout,
   schema: FileSchema<Field>,
 ): StrippedLine {
   const match = COMMENT_LINE_PATTERN.exec(rawLine);
-  const isData = match === null || hashStartsEntry(rawLine, line, match, layout, schema);
+  const isData = match === null || hashStartsEntry(rawLine, lineNumber, match, layout, schema);
   if (!isData) {
-    const isAmbiguous = mayBeEntry(rawLine, line, match, layout, schema);
-    return { row: parseRow(rawLine, line, match[1]?.length ?? 0), isAmbiguous };
+    const isAmbiguous = mayBeEntry(rawLine, lineNumber, match, layout, schema);
+    return { row: parseRow(rawLine, lineNumber, match[1]?.length ?? 0), isAmbiguous };
   }
   const hashPositions = findHashes(rawLine, layout.separator)
     .filter((at) => at >= (match?.[0].length ?? 0)).take(MAX_HASHES + 1).toArray();
   if (hashPositions.length === 0) {
-    return { row: parseRow(rawLine, line, rawLine.length), isAmbiguous: false };
+    return { row: parseRow(rawLine, lineNumber, rawLine.length), isAmbiguous: false };
   }
   const candidateEnds = hashPositions.length > MAX_HASHES
     ? hashPositions
     : [...hashPositions, rawLine.length];
   const rows = (layout.separator === " " ? [candidateEnds[0]!] : candidateEnds)
     .filter((end) =>
-      end === candidateEnds.at(-1) || !isNumberSignInText(rawLine, end, layout, schema)
+      end === candidateEnds.at(-1) || !isHashPartOfValue(rawLine, end, layout, schema)
     )
-    .map((end) => parseRow(rawLine, line, end));
+    .map((end) => parseRow(rawLine, lineNumber, end));
   const row = rows.length === 1 ? rows[0]! : rows.find(layout.isEntry) ?? rows[0]!;
   return { row, isAmbiguous: commentMayBeData(row, layout, schema) };
 }
@@ -95,7 +95,7 @@ export function describeAmbiguousComment({ line, comment }: Row, fileName: strin
   return `${fileName}:${line}: ${
     quote(trim(comment))
   } is treated as a comment: if it isn't one, put ` +
-    "its value in quotes";
+    "the whole value in quotes";
 }
 
 /**
@@ -124,7 +124,7 @@ const NUMBERED_ROW = /^#\d+\b(?![^,;|\t]*[,;] )/;
  */
 function hashStartsEntry<Field extends string>(
   rawLine: string,
-  line: number,
+  lineNumber: number,
   { 1: leadingText }: RegExpExecArray,
   layout: TableLayout,
   schema: FileSchema<Field>,
@@ -133,13 +133,13 @@ function hashStartsEntry<Field extends string>(
   if (!layout.isSeparatorShared || !NUMBERED_ROW.test(rawLine.slice(leadingText.length))) {
     return false;
   }
-  if (!isNumberSignInText(rawLine, leadingText.length, layout, schema)) return false;
+  if (!isHashPartOfValue(rawLine, leadingText.length, layout, schema)) return false;
   const laterHashes = findHashes(rawLine, layout.separator).filter((at) => at > leadingText.length)
     .take(
       MAX_HASHES,
     );
   return [...laterHashes, rawLine.length].some((end) =>
-    layout.isEntry(parseRow(rawLine, line, end))
+    layout.isEntry(parseRow(rawLine, lineNumber, end))
   );
 }
 
@@ -149,7 +149,7 @@ function hashStartsEntry<Field extends string>(
  */
 function mayBeEntry<Field extends string>(
   rawLine: string,
-  line: number,
+  lineNumber: number,
   { 0: commentPrefix, 1: leadingText = "" }: RegExpExecArray,
   { separator, hasHeader, isEntry }: TableLayout,
   schema: FileSchema<Field>,
@@ -159,7 +159,8 @@ function mayBeEntry<Field extends string>(
   const { allowsLeadingHash } = schema;
   // A row with a typo isn't a valid entry, but a leading number still suggests data.
   if (allowsLeadingHash && /^[\s#]*\d/.test(rest)) return true;
-  const isEntryWithoutMarker = () => isEntry(parseRow(leadingText + rest.replace(/^#+/, ""), line));
+  const isEntryWithoutMarker = () =>
+    isEntry(parseRow(leadingText + rest.replace(/^#+/, ""), lineNumber));
   if (!/^[^\s#]/.test(rest)) {
     return allowsLeadingHash && hasHeader && isDelimited && isEntryWithoutMarker();
   }
@@ -192,7 +193,7 @@ function commentMayBeData<Field extends string>(
 }
 
 /** Whether a `#` is a number sign: it precedes a digit, in a free-text or ignored column. */
-function isNumberSignInText<Field extends string>(
+function isHashPartOfValue<Field extends string>(
   rawLine: string,
   position: number,
   layout: TableLayout,

@@ -21,14 +21,14 @@ export const blocks = [
       "loss",
       "The datagram never arrives. 1% to 5% is a bad network, 20% a test of retransmission.",
     ],
-    ["duplicate", "It arrives twice, and each copy is delayed independently."],
+    ["duplicate", "The datagram arrives twice; each copy has its own delay."],
     ["delay", "The one-way delay, added to that of the real network."],
     [
       "jitter",
       "The delay varies between delay - jitter and delay + jitter, so datagrams overtake each " +
       "other.",
     ],
-    ["reorder", "It is held back, so that later ones overtake it."],
+    ["reorder", "Later datagrams overtake one that is held back."],
   ),
   paragraph(
     "lab --loss 5% is short for lab --link loss=5%. With --topology, the values in --link " +
@@ -85,8 +85,8 @@ export const blocks = [
     ],
   ),
   paragraph(
-    "They are off by default, unless --swarm chooses them; gossip has them only with --swarm. " +
-      "The --help of each simulation explains its options.",
+    "Faults are off by default, unless --swarm chooses them; in gossip they require --swarm. " +
+      "Each simulation's --help explains its options.",
   ),
   heading("What happens in a run, and how it is checked"),
   paragraph(

@@ -52,7 +52,7 @@ export const blocks = [
     ],
     [
       "observers",
-      "They see who sends how much to whom. A secret that leaks later decrypts recorded " +
+      "They see who sends how much to whom. A secret leaked later can decrypt recorded " +
       "datagrams, but not recorded connections.",
     ],
     [
@@ -148,8 +148,8 @@ export const blocks = [
     ["user", "Run it as a separate user, not as root: it needs no privileged port."],
     [
       "files",
-      "The secret, stores (also on NATS) and logs are in plain text. Your umask, or the NATS " +
-      "login, decides who can read the last two.",
+      "The secret, stores (also on NATS) and logs are plain text. Your umask or the NATS login " +
+      "controls who can read stores and logs.",
     ],
   ),
   examples({

@@ -61,8 +61,7 @@ export const blocks = [
     ["deregister", "Ends the membership: later messages are never delivered."],
     [
       "td 0",
-      "Members who were away get only what is sent from their return on, including in that " +
-      "same millisecond.",
+      "Returning members get only messages sent from the millisecond of their return onwards.",
     ],
   ),
   heading("What is guaranteed, and what isn't"),
