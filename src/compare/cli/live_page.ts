@@ -110,7 +110,7 @@ export class LivePage {
     ]);
     waitController.abort();
     if (timeout.aborted && !stop.aborted) {
-      this.#terminal.print("Nobody has opened the page: starting anyway");
+      this.#terminal.print("The page hasn't been opened: starting anyway");
     }
   }
 

@@ -453,7 +453,7 @@ class ComparisonServer {
       this.#terminal.warn(`${order}: ${describeMalformed(malformed)}`);
     }
     if ((digests ?? run.journals).size === 0) {
-      this.#terminal.print(`${order}: nothing can be checked: no process handed over its log.`);
+      this.#terminal.print(`${order}: nothing can be checked: no process sent its log.`);
     } else if (summary.messages === 0 && messages > 0) {
       this.#terminal.print(
         `${order}: nothing can be checked: the run ended before anything was multicast.`,

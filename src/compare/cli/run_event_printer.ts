@@ -82,7 +82,9 @@ export class RunEventPrinter {
             : `are left without ${this.#formatProcesses(event.without)}`);
       }
       case "lost":
-        return `${event.processes.length === 0 ? "nobody is" : "too few are"} left: the run ends`;
+        return `${
+          event.processes.length === 0 ? "no process is" : "too few are"
+        } left: the run ends`;
       case "view":
         return this.#describeView(event);
     }

@@ -555,7 +555,7 @@ function decodeReply(rawReply: unknown, manager: Address): ManagerReply {
     return decodeManagerReply(rawReply);
   } catch (error) {
     throw new Error(
-      `${formatAddress(manager)} doesn't answer like a manager (${(error as Error).message})`,
+      `${formatAddress(manager)} doesn't respond like a manager (${(error as Error).message})`,
       { cause: error },
     );
   }

@@ -95,7 +95,7 @@ export function checkFaults(run: PlannedRun, peerCount: number | undefined): voi
   const { order, log, interval, messages, timeoutMs } = run;
   if (order?.includes("none")) {
     throw new UsageError(
-      `${optionName}: with the order none, members never change: use another order`,
+      `${optionName}: --order none doesn't support membership changes; use another order`,
     );
   }
   if (log === "none") {
@@ -135,7 +135,7 @@ export function checkPlanFits(plan: FaultPlan, peerCount: number): void {
   const { process, atMs } = pausedCrash;
   throw new UsageError(
     `--crash: process ${process} is paused at ${formatDuration(atMs)}: crash it before or after ` +
-      "that",
+      "the pause",
   );
 }
 

@@ -66,7 +66,8 @@ function checkAttributable({ logs, directory, runFile }: LogFolder): void {
   const ambiguousLog = logs.find(isAmbiguous);
   if (ambiguousLog !== undefined) {
     throw new Error(
-      `${ambiguousLog.file} doesn't say which process some of its events belong to: add "process" to all`,
+      `${ambiguousLog.file} has events that don't identify their process: add "process" to every ` +
+        "event",
     );
   }
 }
@@ -101,8 +102,8 @@ function findMarkedRuns({ logs, processNumbering, directory }: LogFolder): RunLo
   );
   if (new Set(partsWithoutRunId.map(({ length }) => length)).size > 1) {
     throw new Error(
-      `The logs in ${directory} have different numbers of runs, and nothing says which belong ` +
-        "together: put the lines of each run in a separate folder",
+      `The logs in ${directory} have different numbers of runs, so the runs can't be matched: ` +
+        "put the lines of each run in a separate folder",
     );
   }
   const maxRunCount = parts.reduce((max, { length }) => Math.max(max, length), 0);
@@ -285,7 +286,7 @@ function numberInFileName({ file, name }: LogFile): ProcessKey {
   const number = numbers.length === 1 ? toKey(numbers[0]) : null;
   if (number !== null) return number;
   throw new Error(
-    `Nothing says which process wrote ${file}: add "process" to its events, or name the file ` +
+    `Can't determine which process wrote ${file}: add "process" to its events, or name the file ` +
       "after the process",
   );
 }

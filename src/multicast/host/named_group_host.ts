@@ -181,7 +181,8 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       if (options.preventsSplitBrain && !host.#liveness.isListening) {
         const addressText = formatAddress(host.address);
         throw new Error(
-          `Another program listens at ${addressText} on TCP, where members look for this one`,
+          `Another program is listening on ${addressText} (TCP), where the other members expect ` +
+            "this member",
         );
       }
       await host.#start();

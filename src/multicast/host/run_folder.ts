@@ -238,8 +238,8 @@ async function checkNoForeignFiles(directory: string, messageSuffix = ""): Promi
   const foreign = names.find((name) => !ownNames.includes(name));
   if (foreign === undefined) return;
   throw new Error(
-    `${directory}/${foreign} isn't as mpcomm wrote it, and would be read as a part of the new run: ` +
-      `move it away, or use another folder${messageSuffix}`,
+    `${directory}/${foreign} wasn't written by mpcomm or has been modified, and would be read as ` +
+      `part of the new run: move it away, or use another folder${messageSuffix}`,
   );
 }
 

@@ -41,7 +41,7 @@ export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
     bug: maybe(
       "--bug",
       word({ metavar: "NAME", noun: "bug", keywords: [...bugs.keys(), LIST_BUGS] }),
-      "Run the protocol with a planted bug; list explains all of them",
+      "Run the protocol with a planted bug; '--bug list' describes the available bugs",
     ),
     compare: maybe(
       "--compare",

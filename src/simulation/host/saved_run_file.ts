@@ -115,10 +115,10 @@ export function parseSavedRun(text: string): SavedRun {
     contents = JSON.parse(text);
   } catch {
     const hasPrefix = text.startsWith(SAVED_RUN_PREFIX);
-    throw new Error(hasPrefix ? "cut off or damaged" : "not a run that --save has written");
+    throw new Error(hasPrefix ? "cut off or damaged" : "not a run saved with --save");
   }
   const { mpcomm, format } = (contents ?? {}) as { mpcomm?: unknown; format?: unknown };
-  if (mpcomm !== FILE_KIND) throw new Error("not a run that --save has written");
+  if (mpcomm !== FILE_KIND) throw new Error("not a run saved with --save");
   if (typeof format === "number" && format > FORMAT_VERSION) {
     throw new Error(
       `saved by a newer mpcomm, in format ${format}; this one reads ${FORMAT_VERSION}`,

@@ -60,7 +60,7 @@ ioTest(
       }
       await Deno.writeTextFile(`${rounds[1]}/lamport/mine.jsonl`, "");
       const refusal =
-        /^mpcomm compare: --out: \S+\/round-2\/lamport\/mine\.jsonl isn't as mpcomm wrote/;
+        /^mpcomm compare: --out: \S+\/round-2\/lamport\/mine\.jsonl wasn't written by mpcomm/;
       assertRefused(await runHere([...args, "--messages", "4"]), 2, refusal);
       await Deno.remove(`${rounds[1]}/lamport/mine.jsonl`);
       assert.equal((await runHere([...args, "--messages", "4"])).code, 0);
@@ -75,7 +75,7 @@ ioTest("a round without results doesn't use up its number", () =>
     const away = ["compare", "--manager", group.address, "--out", dir, ...FAST];
     const { code, stdout } = await runHere(away, "1\n1\n");
     assert.equal(
-      stdout.match(/nothing can be checked: no process handed over its log/g)?.length,
+      stdout.match(/nothing can be checked: no process sent its log/g)?.length,
       2,
     );
     assert.deepEqual([...Deno.readDirSync(dir)].map(({ name }) => name), ["lamport"]);

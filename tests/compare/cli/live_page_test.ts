@@ -177,7 +177,7 @@ ioTest("a viewer is waited for once", async () => {
   const { show, streams } = live;
   await show.waitForViewer(NEVER);
   await show.waitForViewer(NEVER);
-  assert.equal(streams.out.match(/Nobody has opened the page: starting anyway/g)?.length, 1);
+  assert.equal(streams.out.match(/The page hasn't been opened: starting anyway/g)?.length, 1);
 });
 
 ioTest("Enter starts without a viewer", async () => {

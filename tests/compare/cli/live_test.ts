@@ -20,7 +20,7 @@ ioTest("a comparison without viewers runs normally", async () => {
   const { code, events, stderr } = await group.compare(...RUNS, "--live-wait", "1ms");
   assert.deepEqual(events.map(({ event }) => event), ["live", "run", "run"]);
   assert.match(String(events[0]!["url"]), /^http:\/\/127\.0\.0\.1:\d+\/$/);
-  assert.match(stderr, /Nobody has opened the page: starting anyway/);
+  assert.match(stderr, /The page hasn't been opened: starting anyway/);
   for (const run of runsOf({ events })) assertClean(run, 20);
   assert.equal(code, 0);
 });

@@ -65,6 +65,6 @@ Deno.test("processes without a quorum are printed, with the members that they wa
   );
   assert.deepEqual(
     linesOf({ type: "lost", processes: [0] }, { type: "lost", processes: [] }),
-    ["too few are left: the run ends", "nobody is left: the run ends"],
+    ["too few are left: the run ends", "no process is left: the run ends"],
   );
 });

@@ -312,10 +312,10 @@ ioTest("a missing manager is reported in one line", async () => {
 
 ioTest("a server that isn't a manager is named", async () => {
   const answers: [unknown, RegExp][] = [
-    ["hello", /doesn't answer like a manager \(A message must be a map\)$/],
+    ["hello", /doesn't respond like a manager \(A message must be a map\)$/],
     [{ type: "members" }, /\(In message members: Field members must be an array/],
     [{ type: "renewed", leaseMs: 5 }, /answered renewed to a different request$/],
-    [new Date(0).toISOString(), /doesn't answer like a manager/],
+    [new Date(0).toISOString(), /doesn't respond like a manager/],
   ];
   for (const [answer, message] of answers) {
     const server = await TcpServer.listen(LOOPBACK, async (connection) => {

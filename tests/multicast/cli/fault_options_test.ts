@@ -39,7 +39,7 @@ Deno.test("a plan can be written as options again", () => {
 ioTest("a plan that can't be played is refused before anything starts", async () => {
   const refusals: Readonly<Record<string, RegExp>> = {
     "--crash 6@3s": /--crash: there is no process 6, only 0 to 5/,
-    "--crash 2@3s --order lamport,none": /--crash: with the order none, members never change/,
+    "--crash 2@3s --order lamport,none": /--crash: --order none doesn't support membership changes/,
     "--restart 2@3s": /--restart: process 2 is alive at 3s/,
     "--stop 2@3s-5s --crash 2@4s": /--crash: process 2 is paused at 4s: crash it before/,
     "--stop 2@3s-5s --log none": /--stop: with --log none, nothing would be known/,

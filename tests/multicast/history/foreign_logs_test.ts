@@ -133,7 +133,7 @@ Deno.test("a log whose events name no process is attributed by its file name", a
   }
   await assert.rejects(checkTexts({ "x.jsonl": DELIVERY(1), "y.jsonl": DELIVERY(2) }), {
     message:
-      'Nothing says which process wrote x.jsonl: add "process" to its events, or name the file ' +
+      `Can't determine which process wrote x.jsonl: add "process" to its events, or name the file ` +
       "after the process",
   });
 });
@@ -160,7 +160,7 @@ Deno.test("it is an error if some events of a log have no process", async () => 
   for (const text of [rows.join("\n"), lines.join("")]) {
     await assert.rejects(checkTexts({ "all.csv": text }), {
       message:
-        'all.csv doesn\'t say which process some of its events belong to: add "process" to all',
+        'all.csv has events that don\'t identify their process: add "process" to every event',
     });
   }
 });

@@ -53,7 +53,8 @@ ioTest("a log that isn't ours is named before a run, and stays", async () => {
     const before = await Deno.readTextFile(`${folder}/${name}`).catch(() => null);
     await Deno.writeTextFile(`${folder}/${name}`, text);
     await checkRunFolder(`${dir}`, ["lamport"]);
-    const refusal = (error: Error) => error.message.startsWith(`${folder}/${name} isn't as mpcomm`);
+    const refusal = (error: Error) =>
+      error.message.startsWith(`${folder}/${name} wasn't written by mpcomm`);
     await assert.rejects(checkRunFolder(`${dir}`, ["lamport", "fifo"]), refusal);
     await assert.rejects(write(`${dir}`, 1), refusal);
     assert.equal(await Deno.readTextFile(`${folder}/${name}`), text);
@@ -73,7 +74,7 @@ ioTest("a folder with a run.json that a person wrote is left alone", async () =>
   await Deno.writeTextFile(`${dir}/fifo/run.json`, '{"processes":1,"events":[1]}');
   await assert.rejects(
     checkRunFolder(`${dir}`, ["fifo"]),
-    /fifo\/0\.jsonl isn't as mpcomm wrote it/,
+    /fifo\/0\.jsonl wasn't written by mpcomm/,
   );
 });
 
@@ -84,7 +85,7 @@ ioTest("a run that b6ae84b wrote is replaced, unless its logs have changed", asy
   delete facts.files;
   await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(facts));
   await Deno.writeTextFile(`${folder}/2.jsonl`, "{}\n", { append: true });
-  await assert.rejects(checkRunFolder(`${dir}`, ["fifo"]), /fifo\/2\.jsonl isn't/);
+  await assert.rejects(checkRunFolder(`${dir}`, ["fifo"]), /fifo\/2\.jsonl wasn't written/);
   facts.events[2]++;
   await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(facts));
   await checkRunFolder(`${dir}`, ["fifo"]);

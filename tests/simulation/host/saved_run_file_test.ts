@@ -91,7 +91,7 @@ Deno.test("a truncated or foreign file is refused", () => {
     });
   }
   for (const text of ["", "{}", "null", "[1]", "7", "<!doctype html>", '{"mpcomm":"run"}']) {
-    assert.throws(() => parseSavedRun(text), { message: "not a run that --save has written" });
+    assert.throws(() => parseSavedRun(text), { message: "not a run saved with --save" });
   }
 });
 

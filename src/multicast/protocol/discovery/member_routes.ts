@@ -10,9 +10,9 @@
  * - If a member doesn't reply to a joiner at its listed address, the joiner also tries the member's
  *   advertised address. A reply from there means that the member hasn't moved to the listed address
  *   yet.
- * - A host name may resolve to a process's predecessor, or not resolve at all. A copy of each reply
- *   goes to the source address, so that a joiner learns why it has to wait, and a second group
- *   learns of the first.
+ * - If a host name is stale (it resolves to the previous incarnation) or doesn't resolve, replies
+ *   are also sent to the source address. This shows a joiner that the group exists but can't reach
+ *   it yet, and lets two groups that formed separately discover each other.
  */
 
 import type { Address } from "../../../base/address.ts";
@@ -67,9 +67,10 @@ export class MemberRoutes {
     view: View | null,
   ): void {
     const isJoiner = body.type === "join";
-    const isReplyFromAdvertised = body.type === "inside" && hasSameAddress(address, from) &&
+    const isAnnouncement = body.type === "inside";
+    const isReplyFromAdvertised = isAnnouncement && hasSameAddress(address, from) &&
       (this.#unansweredCounts.get(from.id) ?? 0) > MAX_UNANSWERED_JOINS;
-    if (!isJoiner && !isReplyFromAdvertised && !(body.type === "inside" && viewNumber === 0)) {
+    if (!isJoiner && !isReplyFromAdvertised && !(isAnnouncement && viewNumber === 0)) {
       return;
     }
     const isAdvertised = isJoiner
@@ -91,9 +92,8 @@ export class MemberRoutes {
     view: View | null,
   ): { readonly message: ViewMessage; readonly address: Address } | null {
     if (message.body.type === "join") {
-      return this.#countJoinAndCheckTimeout(to, message.body.heard)
-        ? { message, address: to }
-        : null;
+      const { heard: responderIds } = message.body;
+      return this.#countJoinAndCheckLimit(to, responderIds) ? { message, address: to } : null;
     }
     const source = this.#sources.get(to.id);
     if (message.body.type !== "inside" || source === undefined) return null;
@@ -110,7 +110,7 @@ export class MemberRoutes {
    * Counts a join request, and returns whether too many requests to the member's listed address
    * have gone without a reply.
    */
-  #countJoinAndCheckTimeout(member: Member, responderIds: readonly number[]): boolean {
+  #countJoinAndCheckLimit(member: Member, responderIds: readonly number[]): boolean {
     if (responderIds.includes(member.id) || hasSameAddress(this.addressOf(member), member)) {
       this.#unansweredCounts.delete(member.id);
       return false;
