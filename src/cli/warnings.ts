@@ -178,7 +178,7 @@ export function printViewerHint(
   if (!isLoopback(host) || sshServer === undefined) return;
   const target = formatAddress({ host, port });
   terminal.notice(
-    `To open it on your own machine, run there: ssh -N -L ${port}:${target} ${sshServer}`,
+    `To open it, run this on your own machine: ssh -N -L ${port}:${target} ${sshServer}`,
   );
 }
 

@@ -36,7 +36,7 @@ const COMMENTED_OUT = /^\s*(?:#|\/\/)\s*\{/;
  */
 export function parseRecord(line: string, noun: "event" | "operation"): JsonObject {
   if (!line.startsWith("{") && COMMENTED_OUT.test(line)) {
-    throw new SyntaxError(`JSON has no comments: remove the line, or what is before the ${noun}`);
+    throw new SyntaxError(`JSON has no comments: remove the line, or the text before the ${noun}`);
   }
   const text = withoutLoggerPrefix(line).trimEnd();
   try {

@@ -377,7 +377,7 @@ function describeMissingKind(fields: JsonObject): string {
     return describeMissingField("event", fields);
   }
   const names = unknownFields.map(formatValue).join(", ");
-  return `"event" is missing, and ${names} may mean that this isn't a delivery`;
+  return `"event" is missing, and ${names} suggests that this may not be a delivery`;
 }
 
 function parseMarker({ run, order, process, peers, name }: JsonObject): RunStartMarker | null {

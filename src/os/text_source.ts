@@ -27,7 +27,7 @@ export function decodeText(bytes: Uint8Array): string {
   const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
   // UTF-16 without a byte order mark may be valid UTF-8, with a zero byte next to each ASCII
   // character.
-  if (text.includes("\0")) throw new TypeError("The text has zero bytes");
+  if (text.includes("\0")) throw new TypeError("The text contains NUL bytes");
   return text;
 }
 

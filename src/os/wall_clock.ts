@@ -11,7 +11,7 @@
  * const clock = new WallClock();
  * const sentAt = clock.now();
  * console.assert(clock.now() >= sentAt);
- * console.assert(clock.forwardJumpsMs === 0, "the machine has slept, or its clock was set");
+ * if (clock.forwardJumpsMs > 0) console.log("the machine slept, or its clock was set");
  * ```
  */
 

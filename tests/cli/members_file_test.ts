@@ -66,7 +66,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   '\n["a"]': 'f:2: expected NAME HOST:PORT, found "\\"a\\""',
   '{"a": "h"}': 'f:1: "h" has no port: expected HOST:PORT',
   '{"peers": {"a": "h:1"},\n"nodes": {"b": "h:2"}}':
-    'f:2: expected nothing else beside "peers", found "\\"nodes\\": {\\"b\\": \\"h:2\\"}"',
+    'f:2: expected no other key besides "peers", found "\\"nodes\\": {\\"b\\": \\"h:2\\"}"',
   "a localhost:1\nb 127.0.0.1:1":
     "f:2: 127.0.0.1:1 is the same as localhost:1, the address of a on line 1",
   "Our machines\na h:1": 'f:1: "machines" has no port: expected HOST:PORT',

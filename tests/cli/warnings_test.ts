@@ -114,7 +114,7 @@ Deno.test("an ssh user gets a hint on how to open a page that only this machine 
   const ssh = "192.0.2.7 50022 192.0.2.1 22";
   assert.equal(
     said("127.0.0.1", ssh),
-    "To open it on your own machine, run there: ssh -N -L 8080:127.0.0.1:8080 192.0.2.1\n",
+    "To open it, run this on your own machine: ssh -N -L 8080:127.0.0.1:8080 192.0.2.1\n",
   );
   assert.equal(said("127.0.0.1", ""), "");
   assert.equal(said("192.0.2.1", ssh), "");

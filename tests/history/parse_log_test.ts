@@ -108,7 +108,7 @@ const UNREADABLE: [line: string, reason: string][] = [
   ["{}", '"event" is missing'],
   [
     '{"type":"send","process":0,"sender":0,"seq":1}',
-    '"event" is missing, and "type" may mean that this isn\'t a delivery',
+    '"event" is missing, and "type" suggests that this may not be a delivery',
   ],
   ['{"event":7}', '"event" is 7, not a string'],
   ['{"event":"","process":0,"sender":0,"seq":1}', '"event" is empty'],

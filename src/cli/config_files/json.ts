@@ -102,7 +102,7 @@ class JsonFile {
     if (extraMember === undefined) return listMember.value;
     throw this.error(
       extraMember,
-      `expected nothing else beside ${quote(scalarText(listMember.name) ?? "")}`,
+      `expected no other key besides ${quote(scalarText(listMember.name) ?? "")}`,
     );
   }
 

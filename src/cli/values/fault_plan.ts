@@ -90,7 +90,7 @@ export function parsePartitions(text: string): readonly PlannedPartition[] {
     const parts = processText.split("/").map(parseProcessList);
     if (parts.length < 2) {
       throw new SyntaxError(
-        `${quote(processText)} has no second part: write two, such as ${example}`,
+        `${quote(processText)} has only one side: specify two, such as ${example}`,
       );
     }
     const allProcesses = parts.flat();

@@ -7,7 +7,7 @@ import { completeList, parseDistinct, parseKeyword } from "./keywords.ts";
 import { valueParser } from "./value_parser.ts";
 
 function parseOrderName(text: string): Order {
-  if (text === "") throw new SyntaxError(`An order is empty: use ${ORDERS.join(", ")}`);
+  if (text === "") throw new SyntaxError(`The order is empty: use ${ORDERS.join(", ")}`);
   return parseKeyword(text, { noun: "order", keywords: ORDERS }, 2);
 }
 

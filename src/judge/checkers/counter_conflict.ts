@@ -49,10 +49,8 @@ export function findCounterConflict(history: KeyHistory): Conflict | null {
     const { operation } = read;
     if (Number.isNaN(sum)) {
       const sentence =
-        `${describeOperation(operation)} ${
-          formatInterval(operation)
-        }, but nobody wrote anything there: ` +
-        "they only added to it";
+        `${describeOperation(operation)} ${formatInterval(operation)}, but no client wrote a ` +
+        "value there: clients only added to it";
       return { sentence, operations: [operation] };
     }
     const isTooLow = sum < lowerBound;
@@ -88,7 +86,7 @@ function describeTooLow(adds: readonly Operation[], lowerBound: number, read: Op
 }
 
 function describeTooHigh(adds: readonly Operation[], upperBound: number, read: Operation): string {
-  if (adds.length === 0) return "nobody else had added anything";
+  if (adds.length === 0) return "no other client had added anything";
   const boundText = `it can't have been more than ${upperBound} by ${formatTime(read.end)}`;
   if (adds.length > MAX_LISTED_ADDS) return boundText;
   return `${boundText}: ${

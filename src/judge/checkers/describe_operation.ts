@@ -48,7 +48,7 @@ export function describeOperation(operation: Operation): string {
     }
     case "cas":
       return hasResponse && result !== true
-        ? `${clientName} was told that ${keyName} isn't ${formatValue(old)}`
+        ? `${clientName} found that ${keyName} isn't ${formatValue(old)}`
         : old === null
         ? `${clientName} found nothing at ${keyName} and wrote ${formatValue(value)}`
         : `${clientName} swapped ${keyName} = ${formatValue(old)} for ${formatValue(value)}`;
@@ -75,7 +75,7 @@ export function describeEarlierOperation(
       return `${clientName} had added ${formatValue(value)}`;
     case "cas":
       return result === false
-        ? `${clientName} had been told that it isn't ${formatValue(old)}`
+        ? `${clientName} had found that it isn't ${formatValue(old)}`
         : old === null
         ? `${clientName} had written ${formatValue(value)}`
         : `${clientName} had swapped ${formatValue(old)} for ${formatValue(value)}`;

@@ -172,10 +172,8 @@ function explainStaleRead(
     ? `deleted ${formatValue(operation.key)}`
     : `wrote ${formatValue(observed)}`;
   return {
-    sentence:
-      `${describeOperation(operation)} ${formatInterval(operation)}, but ${
-        describeEarlierOperation(lastStep.operation)
-      } by ${formatTime(lastStep.end)}, ` +
+    sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ` +
+      `${describeEarlierOperation(lastStep.operation)} by ${formatTime(lastStep.end)}, ` +
       `and nobody ${restoringAction} ${period}`,
     operations: [...writer ? [writer] : [], lastStep.operation, operation],
   };
@@ -199,11 +197,10 @@ function explainUnwrittenRead(
   const reason = relatedWrite === undefined
     ? `nobody ever wrote ${valueText}`
     : relatedWrite === failedWrite
-    ? `when ${formatValue(relatedWrite.client)} tried to write ${valueText}, that failed`
+    ? `${formatValue(relatedWrite.client)}'s attempt to write ${valueText} failed`
     : relatedWrite === laterWrite
-    ? `nobody wrote ${valueText} before ${formatValue(relatedWrite.client)} did, from ${
+    ? `nobody wrote ${valueText} until ${formatValue(relatedWrite.client)} did, starting at ` +
       formatTime(relatedWrite.start)
-    } on`
     : `${formatValue(relatedWrite.client)} wrote ${valueText} as a ${typeof relatedWrite
       .value}, not as a ${typeof observed}`;
   return {

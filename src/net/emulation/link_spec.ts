@@ -102,7 +102,7 @@ const KEY_LIST = [...LINK_PARAMETERS.keys()].join(", ");
  */
 export function parseLinkSpec(text: string): Partial<LinkSpec> {
   if (text === "") {
-    throw new SyntaxError("A link is empty: write one such as delay=40ms,jitter=5ms,loss=1%");
+    throw new SyntaxError("The link is empty: write one such as delay=40ms,jitter=5ms,loss=1%");
   }
   const spec: { -readonly [Field in keyof LinkSpec]?: number } = {};
   for (const item of text.split(",")) {

@@ -20,6 +20,7 @@ import { isStillConverging } from "./eventual.ts";
 import {
   createFinding,
   formatAt,
+  formatSeconds,
   inconclusiveFinding,
   successfulRequests,
   type Violation,
@@ -60,10 +61,9 @@ function findDuplicateId(record: RunRecord): Violation | null {
     const isSameNode = earlier.node === request.node;
     return {
       sentence:
-        `n${earlier.node} gave out the id ${briefJson(id)} ${formatAt(earlier.answeredAt)}, and ` +
-        `n${request.node} gave it out ${isSameNode ? "again" : "too"} ${
-          formatAt(request.answeredAt)
-        }`,
+        `n${earlier.node} issued the id ${briefJson(id)} ${formatAt(earlier.answeredAt)}, and ` +
+        `n${request.node} issued it ${isSameNode ? "again" : "too"} ` +
+        formatAt(request.answeredAt),
       advice: isSameNode
         ? explainRestart(record, [request.node], earlier.answeredAt)
         : "Each node counts independently: is the node's name part of its ids?",
@@ -244,7 +244,9 @@ function describeOutcome(
 ): string {
   const requestText = `n${node} was asked ${briefJson(body)} ${formatAt(requestedAt)}`;
   if (answer === null) return `${requestText}, and never answered`;
-  if (outcome === "ok") return `${requestText}, and answered only ${formatAt(answeredAt)}`;
+  if (outcome === "ok") {
+    return `${requestText}, and didn't answer until ${formatSeconds(answeredAt)}`;
+  }
   const text = answer.text === undefined ? "" : `: ${briefJson(answer.text)}`;
   return `${requestText}, and answered with error ${answer.code}${text}`;
 }

@@ -266,9 +266,8 @@ function* findMissingMessages(record: RunRecord, logs: Logs): Generator<Violatio
     if (missing === undefined) continue;
     const { request } = missing;
     yield {
-      sentence: `${describeObservation(missing)}, but no poll of n${node} has it ${
-        formatRunEnd(record)
-      }`,
+      sentence: `${describeObservation(missing)}, but no poll of n${node} returns it ` +
+        formatRunEnd(record),
       advice: explainMissing(record, request.node, node, request.requestedAt),
       requests: [request, polls.at(-1)!],
       at: request.answeredAt,

@@ -96,7 +96,7 @@ export function checkTest(test: TestSpec): void {
     );
   }
   if (clients < nodes) {
-    reject(`--clients: each of the ${nodes} nodes needs one, got ${clients}`);
+    reject(`--clients: each of the ${nodes} nodes needs a client, got ${clients}`);
   }
   if (rate * timeMs / 1000 > MAX_REQUESTS) {
     reject(
@@ -106,7 +106,7 @@ export function checkTest(test: TestSpec): void {
   if (planEndMs(test) > timeMs) {
     const actual = formatDuration(timeMs);
     const needed = formatDuration(planEndMs(test));
-    reject(`--time: after ${actual} the run is over, but faults are planned until ${needed}`);
+    reject(`--time: the run ends after ${actual}, but faults are planned until ${needed}`);
   }
   if (faults !== undefined && firstFaultOption(test) !== null) {
     reject(`--faults: can't be used with ${firstFaultOption(test)}`);

@@ -266,7 +266,7 @@ export class NodeProcess {
     );
     if (line === undefined) return null;
     return {
-      sentence: `${sentence}; only after its input was closed did it print ${truncateLine(line)}`,
+      sentence: `${sentence}; only after its stdin was closed did it print ${truncateLine(line)}`,
       advice: `${FLUSH_ADVICE}. Read stdin line by line, without waiting for EOF. If the program ` +
         "already does both, it is too slow: increase --timeout",
     };

@@ -37,7 +37,7 @@ export interface RunResult {
   readonly stderrExcerpt: StderrExcerpt | null;
 }
 
-/** How often memory use is checked. */
+/** How often processes are inspected and progress is reported. */
 const INSPECTION_INTERVAL_MS = 250;
 
 /** Executes a test run, and leaves no process behind. Returns null if it was stopped. */

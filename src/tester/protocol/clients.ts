@@ -250,7 +250,7 @@ function checkUnmatchedReply(
   const isKnown = typeof id === "number" && id >= 1 && id <= lastId;
   if (type === undefined || reply.type !== `${type}_ok` || isKnown) return null;
   return {
-    sentence: `answered ${type} with ${briefJson(reply, 160)}, which names no request`,
+    sentence: `answered ${type} with ${briefJson(reply, 160)}, which doesn't identify a request`,
     advice: `The body of an answer needs "in_reply_to" with the "msg_id" of its request: ${lastId}`,
   };
 }

@@ -70,7 +70,7 @@ Deno.test("what is not a plan is refused with the reason", () => {
     "2@3s-3s": '"3s-3s" is a single point in time: write a range such as 3s-5s',
   });
   refuses(parsePartitions, {
-    "0,1@2s-3s": '"0,1" has no second part: write two, such as 0,1/2,3,4@2s-8s',
+    "0,1@2s-3s": '"0,1" has only one side: specify two, such as 0,1/2,3,4@2s-8s',
     "0/1,0@2s-3s": 'Process 0 appears twice in "0/1,0"',
   });
 });

@@ -17,9 +17,9 @@ Deno.test("a list of orders keeps its order and round-trips", () => {
 Deno.test("an order that doesn't exist or comes twice is refused by its name", () => {
   const known = `use ${ORDERS.join(", ")}`;
   refuses(parseOrderList, {
-    "": `An order is empty: ${known}`,
-    "none,": `An order is empty: ${known}`,
-    "none,,lamport": `An order is empty: ${known}`,
+    "": `The order is empty: ${known}`,
+    "none,": `The order is empty: ${known}`,
+    "none,,lamport": `The order is empty: ${known}`,
     "none,lamprot": 'There is no order "lamprot": did you mean lamport?',
     "LAMPORT": 'There is no order "LAMPORT": did you mean lamport?',
     "none, lamport": 'There is no order " lamport": did you mean lamport?',

@@ -219,7 +219,7 @@ Deno.test("a sentence names the operations, and what came between them", () => {
     ],
     ["c2 read x = 7 from 5 to 6, but nobody ever wrote 7", "c1 put 1 1-2", "c2 get 7 5-6"],
     [
-      "c2 read x = 7 from 1 to 2, but nobody wrote 7 before c1 did, from 3 on",
+      "c2 read x = 7 from 1 to 2, but nobody wrote 7 until c1 did, starting at 3",
       "c1 put 7 3-4",
       "c2 get 7 1-2",
     ],
@@ -248,7 +248,7 @@ Deno.test("a write that failed and is read all the same is named", () => {
   const { violations } = checkLinearizability([{ ...write!, failed: true }, read!]);
   assert.equal(
     violations[0]?.sentence,
-    "c2 read x = 7 from 3 to 4, but when c1 tried to write 7, that failed",
+    "c2 read x = 7 from 3 to 4, but c1's attempt to write 7 failed",
   );
 });
 

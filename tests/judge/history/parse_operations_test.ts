@@ -89,7 +89,7 @@ Deno.test("unreadable lines are reported with file and line", async () => {
     [`${PUT}${GET}`, "Several operations on one line: put each on its own line"],
     [PUT.replace("}", ",}"), "Not JSON: remove the comma before } or ]"],
     ["{", "An operation spans several lines: put each on one line, as jq -c does"],
-    [`# ${PUT}`, "JSON has no comments: remove the line, or what is before the operation"],
+    [`# ${PUT}`, "JSON has no comments: remove the line, or the text before the operation"],
     ["{}", '"op" is missing'],
     [PUT.replace("put", "write"), '"op" is "write", not one of get, put, delete, cas, add'],
     [PUT.replace('"c1"', "[1]"), '"client" is a list, neither a string nor a number'],

@@ -33,7 +33,7 @@ Deno.test("a link is parsed with any of its parameters, in any order", () => {
 
 Deno.test("a bad link is refused with a message that names the key", () => {
   const keys = "use delay, jitter, loss, duplicate, reorder";
-  refuses("", "A link is empty: write one such as delay=40ms,jitter=5ms,loss=1%");
+  refuses("", "The link is empty: write one such as delay=40ms,jitter=5ms,loss=1%");
   refuses("dely=40ms", `The link has no "dely": ${keys}`);
   refuses("Delay=40ms", `The link has no "Delay": ${keys}`);
   refuses("__proto__=1%", `The link has no "__proto__": ${keys}`);

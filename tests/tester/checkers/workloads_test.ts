@@ -24,7 +24,7 @@ Deno.test("ids are compared as JSON values", () => {
   assert.equal(ids(1, "1"), "right");
   assert.match(
     ids({ a: 1, b: 2 }, { b: 2, a: 1 }),
-    /^uniqueness: n0 gave out .* n1 gave it out too/,
+    /^uniqueness: n0 issued .* n1 issued it too/,
   );
 });
 
@@ -122,7 +122,10 @@ const WRONG_LOGS: [script: Script, verdict: RegExp][] = [
     log().ask(1, COMMIT).ask(2, LIST, { offsets: { 0: 21 } }),
     /^resumption: .* committed offset 20/,
   ],
-  [log().finally().ask(1, poll(0), msgs([10, 1])), /^validity: n0 put 2 .* no poll of n1 has it/],
+  [
+    log().finally().ask(1, poll(0), msgs([10, 1])),
+    /^validity: n0 put 2 .* no poll of n1 returns it/,
+  ],
 ];
 
 for (const [script, verdict] of WRONG_LOGS) {
@@ -147,7 +150,7 @@ Deno.test("a missing key or a failed precondition is checked like any other answ
   );
   const cas = (from: number) => written().ask(1, { type: "cas", key: 0, from, to: 2 }, 22, result);
   assert.equal(cas(5).verdict("lin-kv"), "right");
-  assert.match(cas(1).verdict("lin-kv"), /^linearizability: .* c1@n1 was told that key:0 isn't 1/);
+  assert.match(cas(1).verdict("lin-kv"), /^linearizability: .* c1@n1 found that key:0 isn't 1/);
 });
 
 const multicast = (message: string) => ({ type: "multicast", message });

@@ -178,7 +178,10 @@ Deno.test("an answer counts after its client has moved on, but not beyond the ti
       : send(others[0] ?? name, { ...body, isBack: true }, src)
   );
   const late = virtualRun(detour, { link: { delayMs: 300 }, timeoutMs: 200, availability: 1 });
-  assert.match(late.reason!.sentence!, /didn't succeed in time.* and answered only at 0\.300 s$/);
+  assert.match(
+    late.reason!.sentence!,
+    /didn't succeed in time.* and didn't answer until 0\.300 s$/,
+  );
 });
 
 Deno.test("a program that has converged finishes early, and one that hasn't gets all its time", () => {
