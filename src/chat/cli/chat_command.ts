@@ -82,7 +82,7 @@ export const command: Command<ChatOptions> = {
     "missing. With --manager, the members register with a group manager: the first one starts " +
     "alone, and others can join and leave at any time.",
     "Each line that you type is sent to everyone, except for commands: /start and /stop " +
-    "generating lines, /who, /help and /quit. To begin a line with /, type //.",
+    "generating lines, /who, /help and /quit. To start a line with /, type //.",
     "The chat continues while a majority of members can reach each other. A member that has " +
     "crashed or is unreachable is removed, and can rejoin at any time. New members see the most " +
     "recent lines.",

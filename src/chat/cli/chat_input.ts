@@ -24,7 +24,7 @@ export const CHAT_COMMANDS: SessionCommands<CommandTarget> = new SessionCommands
     run: (session) => session.listMembers(),
   },
   help: { description: "list these commands", run: ({ output }) => output.help(CHAT_COMMANDS) },
-  quit: { description: "say goodbye and exit", run: (session) => session.end() },
+  quit: { description: "leave the chat and exit", run: (session) => session.end() },
 });
 
 export type ChatInput =
@@ -49,7 +49,7 @@ export function parseChatInput(line: string): ChatInput {
   }
   const suggestion = CHAT_COMMANDS.findSimilarName(command);
   const hint = suggestion === undefined
-    ? "/help lists the commands; to begin a line with /, type //"
+    ? "/help lists the commands; to start a line with /, type //"
     : `did you mean /${suggestion}?`;
   return { type: "invalid", reason: `no command ${quote(`/${command}`)} (${hint}); not sent` };
 }

@@ -32,7 +32,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
       case "listening": {
         const address = formatAddress(event.address);
         this.event({ event: "listening", address });
-        return this.notice(`${this.self} receives at ${address} (UDP)`);
+        return this.notice(`${this.self} is listening on ${address} (UDP)`);
       }
       case "waiting":
         this.event({ event: "waiting", for: event.names });
@@ -88,14 +88,14 @@ export class ChatOutput extends SessionOutput implements Disposable {
   reportLeaving(inFlight: number): void {
     this.#hasAnnouncedJoin = true;
     const pendingNote = inFlight === 0 ? "" : `; lines still to be delivered: ${inFlight}`;
-    this.notice(`Saying goodbye${pendingNote}`);
+    this.notice(`Leaving the chat${pendingNote}`);
   }
 
   /** Reports how many of the user's lines no other member has received. */
   reportUndelivered(lineCount: number): void {
     this.event({ event: "undelivered", lines: lineCount });
     const subject = lineCount === 1 ? "your last line was" : `your last ${lineCount} lines were`;
-    this.printWarning(`${subject} not delivered to anybody else`);
+    this.printWarning(`${subject} not delivered to any other member`);
   }
 
   /** Prints the reply to a command. A terminal shows it even with `--quiet`. */
@@ -131,7 +131,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
 
   override help(commands: SessionCommands<never>): void {
     for (const line of commands.help) this.printReply(`/${line}`);
-    this.printReply("Everything else is sent to everyone; to begin a line with /, type //");
+    this.printReply("Everything else is sent to everyone; to start a line with /, type //");
   }
 
   /** Cancels the pending notice. */
@@ -195,8 +195,8 @@ export class ChatOutput extends SessionOutput implements Disposable {
     this.#announce(namesWithReason("left"), "has left", "have left");
     this.#announce(
       namesWithReason("ended"),
-      "has gone without a goodbye",
-      "have gone without a goodbye",
+      "has exited unexpectedly",
+      "have exited unexpectedly",
     );
     this.#announce(namesWithReason("silent"), "is no longer reachable", "are no longer reachable");
   }

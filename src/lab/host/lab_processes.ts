@@ -156,7 +156,7 @@ export class LabProcesses {
     const errorOutput = await stderr;
     if (interrupter.hasTimedOut) {
       throw new Error(
-        `no output for ${drainTimeoutMs / 1000} s: the rest of it is lost`,
+        `no output for ${drainTimeoutMs / 1000} s: the remaining output is lost`,
       );
     }
     const transportError = await launcher.explainTransportError(code, errorOutput);

@@ -105,8 +105,8 @@ function describeWaiting(
   if (answered.some((name) => names.includes(name))) {
     return `Waiting to be admitted to the group of ${formattedNames}; ${STATUS_HINT}`;
   }
-  return `No answer from ${formattedNames}, but from ${nameList(answered)} in the same group: ` +
-    `is there a firewall or a broken link? If not, ${formatRemovalHint(names)}`;
+  return `No answer from ${formattedNames}, although ${nameList(answered)} in the same group ` +
+    `answered: is there a firewall or a broken link? If not, ${formatRemovalHint(names)}`;
 }
 
 function describeCutOff(
@@ -118,8 +118,8 @@ function describeCutOff(
     case "admission":
       return `${prefix}: the group has removed this member, which is trying to rejoin`;
     case "name-conflict":
-      return `${prefix}, and one of those names is asking to join again: the earlier process may ` +
-        `still be alive; ${formatRemovalHint(from)}`;
+      return `${prefix}, and a process with one of those names is asking to join: the earlier process ` +
+        `may still be alive; ${formatRemovalHint(from)}`;
     case "outdated":
       return `${prefix}, who may have delivered messages that ${selfName} has missed; ${
         formatRemovalHint(from)

@@ -75,7 +75,7 @@ function describeRisk(names: readonly string[], survey: GroupSurvey): string {
   const hasState = survey.responders.some(({ status }) => status.view !== null || status.position);
   const lossRisk = hasState
     ? `messages that only ${formattedNames} delivered are lost`
-    : "no reachable process has the group's state, so it may start again empty";
+    : "no reachable process has the group's state, so the group may restart with an empty state";
   return `${splitRisk}; ${lossRisk}`;
 }
 
@@ -140,7 +140,7 @@ async function removeMember(
     return false;
   }
   if (acceptors.length === 0) {
-    terminal.error(`${displayName} was not removed: no reachable process waits for it`);
+    terminal.error(`${displayName} was not removed: no reachable process is waiting for it`);
     return false;
   }
   const unnotifiedNames = survey.probeResults.filter(({ kind }) => kind === "unknown").map((

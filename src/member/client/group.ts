@@ -510,7 +510,7 @@ class Member<State> implements Group {
     }
     const length = isText ? Buffer.byteLength(message) : message.length;
     if (length > MAX_MESSAGE_BYTES) {
-      throw new RangeError(`A message has at most ${MAX_MESSAGE_BYTES} bytes, not ${length}`);
+      throw new RangeError(`A message must not exceed ${MAX_MESSAGE_BYTES} bytes, got ${length}`);
     }
     const multicast = isText ? message : { base64: Buffer.from(message).toString("base64") };
     if (this.#isLeaving) throw this.#failure ?? new Error(LEFT_GROUP_MESSAGE);

@@ -33,6 +33,7 @@ export interface Channel {
   end(): void;
   /** Encodes a delivered message. `isSelf` is true if this program sent it. */
   deliver(sender: string, seq: number, isText: boolean, content: Uint8Array, isSelf: boolean): void;
+  /** Encodes a `restore` event. The state includes this program's first `ownCount` messages. */
   restore(snapshot: Snapshot | null, ownCount: number): void;
   writeEvent(event: ChannelEvent): void;
   readonly bufferedBytes: number;

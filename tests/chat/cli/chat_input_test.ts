@@ -30,11 +30,11 @@ Deno.test("an unknown command is refused in one line that helps", () => {
   const reasons: Readonly<Record<string, string>> = {
     "/hlep": 'no command "/hlep" (did you mean /help?); not sent',
     "/usr/bin/env is full":
-      'no command "/usr/bin/env" (/help lists the commands; to begin a line with /, type //); not sent',
-    "/": 'no command "/" (/help lists the commands; to begin a line with /, type //); not sent',
+      'no command "/usr/bin/env" (/help lists the commands; to start a line with /, type //); not sent',
+    "/": 'no command "/" (/help lists the commands; to start a line with /, type //); not sent',
     "/quit now": "/quit takes no arguments; not sent",
     "/constructor":
-      'no command "/constructor" (/help lists the commands; to begin a line with /, type //); not sent',
+      'no command "/constructor" (/help lists the commands; to start a line with /, type //); not sent',
   };
   for (const [line, reason] of Object.entries(reasons)) {
     assert.deepEqual(parseChatInput(line), { type: "invalid", reason }, line);

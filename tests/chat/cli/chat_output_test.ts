@@ -35,7 +35,7 @@ const EVENTS: readonly ChatEvent[] = [
 ];
 
 const NOTICES = [
-  "alice receives at [::1]:7001 (UDP)",
+  "alice is listening on [::1]:7001 (UDP)",
   "Waiting for bob",
   "No answer from dave and erin: gone, or behind a firewall?",
   "You are in the chat with bob; /help lists the commands",
@@ -44,7 +44,7 @@ const NOTICES = [
   "You are cut off from bob; your lines are kept, and sent later",
   "Lines appear again",
   "carol has left",
-  "bob has gone without a goodbye",
+  "bob has exited unexpectedly",
   "bob is back",
   "You were removed from the chat; trying to rejoin",
   "You are back in the chat with bob",
@@ -114,7 +114,7 @@ Deno.test("with --json every event is an object on stdout, and text goes to stde
   ]);
   assert.match(
     err,
-    /^alice receives .*\nWaiting for bob\nNo answer .*\nYou are .*\nEarlier.*\nbob: hi\\n\\u001b\[2J\ncarol has joined\n/,
+    /^alice is listening .*\nWaiting for bob\nNo answer .*\nYou are .*\nEarlier.*\nbob: hi\\n\\u001b\[2J\ncarol has joined\n/,
   );
   assert.equal(printed({ json: true, quiet: true }).err, "mpcomm chat: warning: something odd\n");
 });
@@ -223,7 +223,7 @@ Deno.test("a user who leaves before the chat starts gets no start notice", () =>
   using output = new ChatOutput(new Terminal({ command: "m", streams }), "ada");
   output.reportLeaving(2);
   output.report({ type: "view", number: 1, members: ["ada", "ben"], joined: [], departed: [] });
-  assert.equal(streams.err, "Saying goodbye; lines still to be delivered: 2\n");
+  assert.equal(streams.err, "Leaving the chat; lines still to be delivered: 2\n");
 });
 
 ioTest("docs/chat.md has all events, with their fields", async () => {

@@ -15,7 +15,7 @@ ioTest("on a terminal, incoming lines don't disturb the line being typed", {
 }, async () => {
   await using chats = Chats.of("alice", "bob");
   const alice = chats.runProcess(chats.words("alice", "--no-color"), ON_TERMINAL);
-  const begin = `HH:MM:SS * alice receives at ${
+  const begin = `HH:MM:SS * alice is listening on ${
     chats.addresses[0]
   } (UDP)\nHH:MM:SS * Waiting for bob\n`;
   await person.sees(alice, `${begin}alice>`);
@@ -35,7 +35,7 @@ ioTest("on a terminal, incoming lines don't disturb the line being typed", {
   await alice.type("\x03");
   assert.equal((await alice.end()).code, 130);
   await alice.prints((output) =>
-    person.screenOf(output).replace(LATE, "") === `${said}HH:MM:SS * Saying goodbye`
+    person.screenOf(output).replace(LATE, "") === `${said}HH:MM:SS * Leaving the chat`
   );
   await inViewOf(bob, "bob");
 });

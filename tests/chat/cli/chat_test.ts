@@ -71,7 +71,7 @@ ioTest("members start in any order, and report whom they wait for", async () => 
     ],
   );
   const alice = chats.run(chats.words("alice"));
-  await alice.complaint(/^alice receives at .*\nWaiting for (bob and carol|bob)\n/);
+  await alice.complaint(/^alice is listening on .*\nWaiting for (bob and carol|bob)\n/);
   await carol.event("waiting", isFor("bob"));
   const bob = chats.start("bob");
   await Promise.all([carol, bob].map((member) => inViewOf(member, "alice", "bob", "carol")));
@@ -180,7 +180,7 @@ ioTest("a second process with a live member's name is refused, and exits", async
   const { code, stderr } = await second.end();
   assert.match(
     stderr,
-    /: your last line was not delivered to anybody else\n.*: bob is already in the chat; choose another name\n$/,
+    /: your last line was not delivered to any other member\n.*: bob is already in the chat; choose another name\n$/,
   );
   assert.equal(code, 1);
   const { reason } = await alice.event("warning");

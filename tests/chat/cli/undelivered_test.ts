@@ -18,6 +18,6 @@ ioTest("quitting while cut off reports the lost lines, to a user and to a script
   await alice.type("two\n/quit\n");
   const { code, events, stderr } = await alice.end();
   assert.deepEqual(events.at(-1), { event: "undelivered", lines: 2 });
-  assert.match(stderr, /warning: your last 2 lines were not delivered to anybody else\n$/);
+  assert.match(stderr, /warning: your last 2 lines were not delivered to any other member\n$/);
   assert.equal(code, 1);
 });

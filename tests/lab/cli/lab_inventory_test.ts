@@ -358,7 +358,7 @@ test("a port for the page that is in use on the host is refused", ["eu"], async 
   const words = [...hosts.words, "--quiet", "--live", "--live-listen", place];
   const ending = await runToEnd(words, { env: { ...hosts.env, FAKE_TAKEN: place } });
   const port = place.slice(place.indexOf(":") + 1);
-  assertRefused(ending, 1, `mpcomm lab: a: port ${port} is in use there`);
+  assertRefused(ending, 1, `mpcomm lab: a: port ${port} is already in use on that host`);
 });
 
 test("an executable that isn't the release's is refused", ["eu"], async (hosts) => {

@@ -65,6 +65,6 @@ ioTest("an interrupted process that stops producing output is killed and reporte
 }, async () => {
   await assert.rejects(
     run("exec cat", "all", AbortSignal.abort()),
-    /^Error: no output for 0\.05 s: the rest of it is lost$/,
+    /^Error: no output for 0\.05 s: the remaining output is lost$/,
   );
 });

@@ -205,7 +205,7 @@ ioTest("a lost member can be removed at the manager while no member runs", async
   const { code, health } = await members.status();
   assert.deepEqual([code, health], [1, "down"]);
   const removal = await members.run("remove", ["a", "--yes"]);
-  assert.match(removal.stderr, /may start again empty/);
+  assert.match(removal.stderr, /may restart with an empty state/);
   assert.equal(removal.stdout, "Removed a at the manager\nNo member is running\n");
   await untilView(members.start("b"), "b");
 });

@@ -189,7 +189,7 @@ export class Deployment {
       if (!isExplicit) return;
       if (state === null) this.#hosts.printNotice(host, "nothing was deployed");
       for (const [role, owner] of remainingOwners) {
-        const subject = role === "compare" ? "run and its results stay" : `${role} stays`;
+        const subject = role === "compare" ? "run and its results were kept" : `${role} was kept`;
         this.#hosts.printNotice(
           host,
           `the ${subject}: used by ${owner} ("--force" removes it too)`,
@@ -257,7 +257,7 @@ export class Deployment {
       (initialDeployments.get(host)?.ownRoles.size ?? 0) === 0
     );
     if (newHosts.length < hosts.length) {
-      this.#terminal.warn('earlier deployments stay ("down" removes them)');
+      this.#terminal.warn('earlier deployments were kept ("down" removes them)');
     }
     await this.down(newHosts, false).catch((error) => printFailures(error, this.#terminal));
   }

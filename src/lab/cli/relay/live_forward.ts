@@ -38,7 +38,9 @@ export async function forwardLivePage(ports: SshPorts, port: number): Promise<Ad
     await ports.forward(localPort);
     return { host: LOOPBACK_HOST, port: localPort };
   }
-  throw new Error(port === 0 ? "no port is free on both machines" : `port ${port} is in use there`);
+  throw new Error(
+    port === 0 ? "no port is free on both machines" : `port ${port} is already in use on that host`,
+  );
 }
 
 /**

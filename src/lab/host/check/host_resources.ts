@@ -62,8 +62,8 @@ pid=$({ ss -Hlnp --${transport} "sport = :${port}" | sed -n 's/.*pid=\\([0-9]*\\
 [ -z "$pid" ] || echo "folder $(readlink "/proc/$pid/cwd")"`);
   const [, folder = ""] = /^folder (\S+)$/m.exec(output) ?? [];
   if (SUPERVISOR_FOLDER_PATTERN.test(folder)) {
-    return "another lab: wait for it, or if nobody needs it any more, end it with " +
-      `'rm -r ${folder}' on that host`;
+    return "another lab: wait for it to finish, or if it is no longer needed, stop it with 'rm -r " +
+      `${folder}' on that host`;
   }
   const [, pid, command] = /^owner (\d+) (.*)$/m.exec(output) ?? [];
   if (pid === undefined || command === undefined) return null;

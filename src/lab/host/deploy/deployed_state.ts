@@ -45,10 +45,10 @@ export function parseDeploymentState(output: string): DeploymentState {
   for (const role of ROLES.filter((role) => files.has(`run/${role}.runs`))) {
     const startedAt = files.get(`run/${role}.since`);
     const address = /"address":"(.*?)"/.exec(files.get(`run/${role}.json`) ?? "")?.[1];
-    const addressNote = address === undefined ? "" : `: listens at ${address}`;
+    const addressNote = address === undefined ? "" : `: listening on ${address}`;
     running.set(
       role,
-      `runs since ${startedAt} (process ${files.get(`run/${role}.runs`)})${addressNote}`,
+      `running since ${startedAt} (process ${files.get(`run/${role}.runs`)})${addressNote}`,
     );
   }
   const code = files.get("out/code");

@@ -52,8 +52,7 @@ const ERROR_EXPLANATIONS: readonly (readonly [RegExp, (...match: string[]) => st
   ],
   [
     /Could not resolve hostname (.*?): (.*)$/m,
-    (name, reason) =>
-      `there is no address for ${name} (${reason}): check the name and your network`,
+    (name, reason) => `can't resolve ${name} (${reason}): check the name and your network`,
   ],
   [
     /^channel \d+: open failed: (?:connect failed: )?(.*)$/m,

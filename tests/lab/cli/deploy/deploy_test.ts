@@ -53,8 +53,8 @@ test("nothing changes during a run, and every follower gets its results", 2, asy
   const inventory = await site.hosts.read();
   await site.deploy(0, "up");
   const { stdout: status } = await site.deploy(0, "status");
-  assert.match(status, /^a: manager runs since \S+Z \(process \d+\): listens at somewhere$/m);
-  assert.match(status, /^a: no run so far\nb: peer runs since/m);
+  assert.match(status, /^a: manager running since \S+Z \(process \d+\): listening on somewhere$/m);
+  assert.match(status, /^a: no run so far\nb: peer running since/m);
   await using first = site.start("run", ...WAITING);
   await first.output(/^option: 9$/m);
   const number = () => Deno.readTextFileSync(site.file("b", "run/peer.pid"));
@@ -181,7 +181,7 @@ test("deploy all takes down only the processes that it started", 3, async (site)
   // It goes when the run is to begin.
   await site.atLogin("b", when("until grep", AWAY));
   const late = await site.deploy(1, "all", "--seed", "0");
-  assert.match(late.stderr, /earlier deployments stay \("down" removes them\)$/m);
+  assert.match(late.stderr, /earlier deployments were kept \("down" removes them\)$/m);
   assert.equal(site.deployed(), "ab");
   // Logs that can't be had are named.
   await site.hosts.write(two);
@@ -209,7 +209,7 @@ test("inventories that share hosts touch only their own processes", 3, async (si
   await run.output(/^option: 9$/m);
   const before = await site.processes();
   const { stderr: down } = await site.deploy(0, "down", ...theirs);
-  for (const what of ["manager stays", "run and its results stay"]) {
+  for (const what of ["manager was kept", "run and its results were kept"]) {
     assert.match(
       down,
       new RegExp(`^a: the ${what}: used by ${user} \\("--force" removes it too\\)$`, "m"),
@@ -231,7 +231,7 @@ test("inventories that share hosts touch only their own processes", 3, async (si
   // An idle manager that is found serves both, and stays.
   await site.deploy(0, "all", ...theirs, "--seed", "0");
   assert.equal(site.deployed(), "ab");
-  assert.match((await site.deploy(0, "status")).stdout, /^a: manager runs .* somewhere$/m);
+  assert.match((await site.deploy(0, "status")).stdout, /^a: manager running .* somewhere$/m);
 
   // Versions before made no claims.
   for (const role of ["manager", "peer"]) await Deno.remove(site.file("a", `run/${role}.claims`));
@@ -239,9 +239,12 @@ test("inventories that share hosts touch only their own processes", 3, async (si
   const { stderr: old } = await site.deploy(0, "down", ...theirs);
   assert.match(
     old,
-    new RegExp(`^a: the manager stays: used by another inventory \\(port ${port}\\)`, "m"),
+    new RegExp(`^a: the manager was kept: used by another inventory \\(port ${port}\\)`, "m"),
   );
-  assert.match(old, /^a: the peer stays: used by another inventory \(manager 127\.0\.0\.1:\d+\)/m);
+  assert.match(
+    old,
+    /^a: the peer was kept: used by another inventory \(manager 127\.0\.0\.1:\d+\)/m,
+  );
   await site.deploy(0, "down");
   assert.equal(site.deployed(), "");
   assert.deepEqual(await site.processes(), []);
@@ -425,7 +428,7 @@ test("an up that fails its checks stops nothing, and leaves nothing new", 3, asy
   await site.hosts.write(three.replace("manager,compare,peer", "manager,compare"));
   await site.atLogin("b", when("mpcomm --version", "echo broken >&2; exit 1"));
   assert.match((await site.deploy(1, "up")).stderr, /b: .*broken/);
-  assert.match((await site.deploy(1, "status")).stdout, /^a: peer runs since/m);
+  assert.match((await site.deploy(1, "status")).stdout, /^a: peer running since/m);
   assert.equal(site.deployed(), "ab");
 });
 

@@ -16,7 +16,7 @@ const SAID: Readonly<Record<string, string | null>> = {
   "Permissions 0644 for '/k' are too open.\nTimeout, server a not responding.\n":
     "Timeout, server a not responding.",
   [`ssh: Could not resolve hostname b: Name or service not known\n${CLOSED}`]:
-    "there is no address for b (Name or service not known): check the name and your network",
+    "can't resolve b (Name or service not known): check the name and your network",
   [`bash: line 1: exec: nonesuch: not found\n${CLOSED}`]: "bash: line 1: exec: nonesuch: not found",
   [CLOSED]: "kex_exchange_identification: Connection closed by remote host",
   "/c: line 2: Bad configuration option: x\n/c: terminating, 1 bad configuration options\n":
