@@ -78,7 +78,7 @@ function checkStep(
 
 function checkDigest(digest: Digest, seenRumors: SeenRumorsModel): string | null {
   if (!hasSeenAllListed(seenRumors, digest)) {
-    return "sent a digest with a rumor that it hadn't heard";
+    return "sent a digest with a rumor that it hadn't received";
   }
   let listedCount = 0;
   for (const { ranges } of digest.entries) {
@@ -114,7 +114,7 @@ function checkSupply(
     return "didn't supply the oldest missing rumors, with one more hop";
   }
   if (isMore === expectedRumors.length < missingRumors.length) return null;
-  return `supplied ${rumors.length} of ${missingRumors.length} rumors, and said that there ` +
+  return `supplied ${rumors.length} of ${missingRumors.length} rumors, and reported that there ` +
     (isMore ? "are more" : "are no more");
 }
 
@@ -129,7 +129,7 @@ function checkFollowUpDigest(
   if (sent.length !== 1 || reply?.message.type !== "digest" || reply.to !== partner) {
     return "didn't ask its partner for the rumors that it was missing";
   }
-  if (reply.message.isOpening) return "replied with a question, which may go on forever";
+  if (reply.message.isOpening) return "replied with an opening digest, which could loop forever";
   return checkDigest(reply.message, seenRumors);
 }
 

@@ -18,7 +18,7 @@ export function checkLatencyBounds(history: GossipHistory): GossipViolation | nu
     if (!isLate && !(isLost && limitMs < Infinity)) continue;
     const uninformedNodes = [...uninformed.values()];
     const outcome = isLost
-      ? "its node left before any other had it"
+      ? "its node left before any other node received it"
       : (knownAt === Infinity
         ? `node ${uninformedNodes.join(", ")} still hadn't learned of it at ${formatTime(endAt)}`
         : `the last node learned of it only at ${formatTime(knownAt)}`) +
@@ -33,6 +33,6 @@ export function checkLatencyBounds(history: GossipHistory): GossipViolation | nu
 }
 
 function describeTrigger({ kind, node, rumor }: Propagation): string {
-  if (rumor !== null) return `${formatRumor(rumor)} was said`;
+  if (rumor !== null) return `${formatRumor(rumor)} was created`;
   return kind === "up" ? `node ${node} started` : `node ${node} exited`;
 }

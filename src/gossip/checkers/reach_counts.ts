@@ -31,11 +31,8 @@ export function checkReachCounts(history: GossipHistory): GossipViolation | null
         stableNodeIds.has(node);
       const minCount = mustCountAll ? receivers.intersection(stableNodeIds).size : 0;
       if (reportedCount >= minCount && reportedCount <= receivers.size) continue;
-      const witness =
-        `at the end, node ${node} counted ${
-          formatRumor(rumor)
-        } as having reached ${reportedCount} ` +
-        `other nodes, but it was heard by ${receivers.size}`;
+      const witness = `at the end, node ${node} counted ${formatRumor(rumor)} as having reached ` +
+        `${reportedCount} other nodes, but it had reached ${receivers.size}`;
       return { property: "measured", witness, place: rumorLocation(rumor, [node], endAt) };
     }
   }

@@ -56,7 +56,7 @@ export function checkIntegrity({ events }: GossipHistory): GossipViolation | nul
     }
   }
   for (const { node, run, at, seq } of undeliveredOwnRumors.values()) {
-    const witness = `node ${node} didn't hear its own rumor ${seq}, said at ` +
+    const witness = `node ${node} didn't deliver its own rumor ${seq}, created at ` +
       formatTime(at);
     const place = rumorLocation({ origin: node, run, seq }, [node], at);
     return { property: "intact", witness, place };
@@ -68,8 +68,8 @@ function checkDelivery(
   { rumor, text, node, at, by }: RumorDelivered,
   creation?: RumorCreated,
 ): string | null {
-  const witnessPrefix = `node ${node} heard ${formatRumor(rumor)} at ${formatTime(at)}`;
-  if (creation === undefined) return `${witnessPrefix}, which no node had said`;
+  const witnessPrefix = `node ${node} received ${formatRumor(rumor)} at ${formatTime(at)}`;
+  if (creation === undefined) return `${witnessPrefix}, which no node had created`;
   if (text !== creation.text) return `${witnessPrefix} with a different text`;
   const isOwn = creation.node === node && by === "self";
   return by === "self" && !isOwn ? `${witnessPrefix} as its own` : null;

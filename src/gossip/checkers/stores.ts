@@ -36,7 +36,7 @@ function findDeliveryInSkippedGap(
     const seenRumors = seenByRun.getOrInsertComputed(run, () => new SeenRumorsModel(maxRanges));
     if (seenRumors.has(rumorKey(rumor))) {
       const witness =
-        `node ${node} heard ${formatRumor(rumor)}, though it should have skipped the gap that ` +
+        `node ${node} received ${formatRumor(rumor)}, though it should have skipped the gap that ` +
         `contained it: it may track only ${maxRanges} ranges`;
       return { property: "kept", witness, place: rumorLocation(rumor, [node], at) };
     }
@@ -126,10 +126,8 @@ export function checkEventualDelivery(history: GossipHistory): GossipViolation |
   const residue = missCount / (rumors.size * Math.max(1, upNodes.length - 1));
   const witness =
     `at the end, ${formatRumor(firstMissing.rumor)} was in some node's list, but node ` +
-    `${
-      firstMissing.nodes.join(", ")
-    } hadn't heard it; ${missedRumors.length} of ${rumors.size} rumors ` +
-    `weren't everywhere, which is a residue of ${(100 * residue).toFixed(2)} %`;
+    `${firstMissing.nodes.join(", ")} hadn't received it; ${missedRumors.length} of ` +
+    `${rumors.size} rumors hadn't reached all nodes, a residue of ${(100 * residue).toFixed(2)} %`;
   const place = rumorLocation(firstMissing.rumor, firstMissing.nodes, history.endAt);
   return { property: "everywhere", witness, place };
 }

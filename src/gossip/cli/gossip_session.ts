@@ -107,7 +107,7 @@ export class GossipSession {
 
   /** Spreads `text` as a rumor, without trimming or otherwise changing it. */
   say(text: string): void {
-    if (text.trim() === "") throw new UsageError("there is nothing to say: say TEXT");
+    if (text.trim() === "") throw new UsageError("the rumor's text is missing: say TEXT");
     try {
       const rumor = this.#node.say(text);
       this.output.ok("say", "", { id: formatRumorId(rumor) });
@@ -121,7 +121,7 @@ export class GossipSession {
   add(args: string): void {
     const [name = "", ...extraArgs] = args.trim().split(/\s+/);
     if (name === "") throw new UsageError("the node's name is missing: add NAME");
-    if (extraArgs.length > 0) throw new UsageError("one name at a time");
+    if (extraArgs.length > 0) throw new UsageError("expected only one name");
     const record = this.#node.report.peers.find((peer) => peer.name === name);
     // A node that has left can be added again.
     const addedNames = record?.state === "left" ? [] : [...this.#addedNames];

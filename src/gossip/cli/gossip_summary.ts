@@ -92,7 +92,9 @@ export function describeSummary(summary: GossipSummary): string[] {
   ];
   if (hops !== null) lines.push(`Hops to this node: ${hops.mean} on average, ${hops.max} at most`);
   if (residue === null || missing === null) return lines;
-  const subject = followed === 1 ? "The latest one said here" : `The latest ${followed} said here`;
+  const subject = followed === 1
+    ? "The latest rumor started here"
+    : `The latest ${followed} rumors started here`;
   const residueText =
     `rumor mongering missed ${formatPercent(residue)} of the other nodes, and ${
       formatPercent(missing)
@@ -100,7 +102,7 @@ export function describeSummary(summary: GossipSummary): string[] {
     "haven't sent a receipt";
   const lastNodeText = lastMs === null || lastHops === null
     ? ""
-    : `; the last node had it after ${lastMs.mean} ms (hops ${lastHops.mean}) on average, ` +
+    : `; the last node received it after ${lastMs.mean} ms (hops ${lastHops.mean}) on average, ` +
       `${lastMs.max} ms (hops ${lastHops.max}) at most`;
   return [...lines, `${subject}: ${residueText}${lastNodeText}`];
 }

@@ -61,7 +61,7 @@ export async function runEpidemics(
   const epidemic = { nodes, mode, reaction, stop, fanout };
   const table = await runner.run(epidemic, options.k, () => trials);
   if (table.rows.length === 0) {
-    terminal.print("No trial was finished.");
+    terminal.print("No trials completed.");
     return signals.exitCode(0);
   }
   terminal.result(formatRows(table.rows, terminal));
@@ -93,8 +93,8 @@ export async function runEpidemics(
     ],
   );
   terminal.print(
-    "Residue: the share of nodes that never heard the rumor. Traffic: how often it was sent, " +
-      "per node. Heard: in which cycle.",
+    "Residue: the share of nodes that never received the rumor. Traffic: how often it was sent, " +
+      "per node. Heard: the cycle in which it arrived.",
   );
   return signals.exitCode(0);
 }
@@ -214,7 +214,7 @@ function summarizeComparison(
   measureCount: number,
   { within, beyond, undecided }: Readonly<Record<DeviationVerdict, number>>,
 ): string {
-  if (measureCount === 0) return "No row was finished.";
+  if (measureCount === 0) return "No rows completed.";
   const headline = beyond + undecided === 0
     ? `All ${measureCount} figures are within the tolerances.`
     : `${within} of ${measureCount} figures are within the tolerances.`;

@@ -91,7 +91,7 @@ function printSummary(node: GossipHost, output: GossipOutput, terminal: Terminal
   output.printSummary(node.report);
   const { malformed, unconfirmedCount } = node.report;
   if (unconfirmedCount > 0) {
-    terminal.warn(`No other node has confirmed ${unconfirmedCount} of the rumors said here`);
+    terminal.warn(`No other node has confirmed ${unconfirmedCount} of the rumors started here`);
   }
   if (malformed > 0) terminal.warn(describeMalformed(malformed));
 }
@@ -167,7 +167,7 @@ export function watchMachines(
         try {
           machines = await loadGossipMachines(path, () => {}); // Warnings were printed at start-up.
         } catch (error) {
-          warn(`${(error as Error).message}; keeping the addresses that were read before`);
+          warn(`${(error as Error).message}; keeping the previous addresses`);
         }
       }
       previousVersion = version;

@@ -59,7 +59,7 @@ export function parseWords(text: string, path: string): readonly string[] {
   const tooLongIndex = lines.findIndex(({ length }) => length > MAX_WORD_LENGTH);
   if (tooLongIndex >= 0) {
     throw new Error(
-      `${path}:${tooLongIndex + 1}: a word has at most ${MAX_WORD_LENGTH} characters`,
+      `${path}:${tooLongIndex + 1}: a word can have at most ${MAX_WORD_LENGTH} characters`,
     );
   }
   const words = withoutQuotes(withoutEmptyColumns(lines.filter((line) => line !== "")));

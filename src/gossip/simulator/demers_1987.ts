@@ -2,8 +2,7 @@
  * The tables of Demers et al., Epidemic Algorithms for Replicated Database Maintenance, 1987,
  * section 1.4, and the tolerances for comparing a simulation with them.
  *
- * The paper's average delays are omitted, because they aren't the mean time at which nodes received
- * the rumor.
+ * The paper's t_avg is omitted: it isn't comparable with the simulator's mean delivery time.
  *
  * Two of the paper's values come from few or widely scattered trials, so the mean of many trials
  * necessarily differs from them. Pull with k = 3 misses 3.5 nodes in a million, not 4.0. In the

@@ -26,7 +26,8 @@ function findLongWait({ events, settledAt, bounds }: RingHistory): Finding | nul
 
 function describeLongWait({ asked, idleMs }: LockWait, limitMs: number): string {
   return `node ${asked.node} asked for the lock at ${formatTime(asked.at)} and waited for ` +
-    `${formatTime(idleMs)} while it was free; the network explains only ${formatTime(limitMs)}`;
+    `${formatTime(idleMs)} while it was free; network delays account for only ` +
+    `${formatTime(limitMs)}`;
 }
 
 /** Finds a slow recovery from a crash of the token's owner, when there was no other fault. */

@@ -58,7 +58,7 @@ const NO_REPLY_RESULT: LockedRunResult = {
 };
 
 /** The outcome of one lock request: a final result, or a retry. */
-type AttemptResult = LockedRunResult | { readonly type: "again" };
+type AttemptResult = LockedRunResult | { readonly type: "retry" };
 
 export class LockedRun {
   readonly #options: LockedRunOptions;
@@ -92,7 +92,7 @@ export class LockedRun {
         const accessOrResult = await this.#connect();
         if ("type" in accessOrResult) return accessOrResult;
         const result = await this.#attempt(accessOrResult);
-        if (result.type !== "again") return result;
+        if (result.type !== "retry") return result;
         await pause(RETRY_DELAY_MS * (1 + Math.random()));
       }
     } finally {
@@ -145,7 +145,7 @@ export class LockedRun {
     const { launched, exited } = command;
     try {
       const { code, terminatedBy } = await exited;
-      if (!await launched) return { type: "again" };
+      if (!await launched) return { type: "retry" };
       const reason = lossReason() ??
         (terminatedBy === "lease" ? "its lease wasn't extended in time" : null);
       return reason === null ? { type: "ended", code } : { type: "lost", reason };
@@ -166,7 +166,7 @@ export class LockedRun {
         if (signals.stop.aborted) return;
         const now = performance.now();
         // This process was suspended, and the lease has already expired.
-        if (until <= now) return resolve({ type: "again" });
+        if (until <= now) return resolve({ type: "retry" });
         this.#isStarted = true;
         command.start({ fence, remainingMs: until - now, countedFrom: now });
         void command.launched.then((wasLaunched) =>
@@ -179,7 +179,7 @@ export class LockedRun {
         if (this.#isStarted) command.extend(until - now, now);
       },
       lost: (reason) => {
-        if (!this.#isStarted) return resolve({ type: "again" });
+        if (!this.#isStarted) return resolve({ type: "retry" });
         lossReason = reason;
         command.handleLockLost();
       },

@@ -93,7 +93,8 @@ async function assertAcceptsCommands(
       isTemporary
         ? `${nodeAddress.node} is a temporary node, started by 'lock -- COMMAND': start a ` +
           "permanent node first"
-        : `${nodeAddress.node} runs an earlier version of mpcomm: type ${command} in its own terminal`,
+        : `${nodeAddress.node} runs an earlier version of mpcomm: type '${command}' in the ` +
+          "terminal where that node runs",
     );
   } finally {
     client.close();

@@ -36,8 +36,8 @@ export class TokenringOutput extends SessionOutput implements Disposable {
       ? "a ring of one"
       : `one of ${machineCount} machines`;
     const hint = isStarted
-      ? "the ring has been started before"
-      : "to begin, type start at one of them";
+      ? "the ring has already been started"
+      : "type 'start' at any node to create the token";
     this.notice(`${this.self} at ${formattedAddress}, ${ringDescription}: ${hint}`);
   }
 
@@ -152,10 +152,8 @@ export function describeNoQuorum(
 ): string {
   if (waitReason !== undefined) return `no quorum: ${waitReason}`;
   const verb = reachableCount === 1 ? "answers" : "answer";
-  return `no quorum: only ${reachableCount} of ${machineCount} machines ${verb}; ${
-    majoritySize(machineCount)
-  } are ` +
-    "needed, so this node is not granted the lock";
+  return `no quorum: only ${reachableCount} of ${machineCount} machines ${verb}; ` +
+    `${majoritySize(machineCount)} are needed, so this node can't get the lock`;
 }
 
 /**

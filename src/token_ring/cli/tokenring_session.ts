@@ -200,7 +200,9 @@ export class TokenringSession implements LockListener, CommandHandler {
   #explainRefusal(command: RingCommand, reason: string): string {
     const { holder, node } = this.#node.status;
     const isHeldByOtherClient = command !== "start" && holder === node && this.#state !== "holding";
-    return isHeldByOtherClient ? `${reason}: a lock -- COMMAND has it until it ends` : reason;
+    return isHeldByOtherClient
+      ? `${reason}: a 'lock -- COMMAND' holds it until the command exits`
+      : reason;
   }
 
   #refuseRequester(reason: string): void {

@@ -13,7 +13,10 @@ import type { SimulatedNetwork } from "../../simulation/simulator/simulated_netw
 import type { RingWorld } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
-/** A step is one output of a process, such as a send or a disk write. */
+/**
+ * The maximum number of steps before a scheduled fault takes effect. A step is one output of a
+ * process, such as a send or a disk write.
+ */
 const MAX_STEPS_UNTIL_FAULT = 12;
 
 /**
@@ -100,19 +103,19 @@ export class RingFaultInjector {
 
   /** Returns a node that believes it holds the token, or a random node if there is none. */
   pickHolder(): ProcessId {
-    const holders = this.#nodes.filter(({ isOwner }) => isOwner);
+    const holders = this.#nodes.filter(({ holdsToken }) => holdsToken);
     if (holders.length === 0) return this.#randomNode();
     return holders[this.#random.below(holders.length)]!.self;
   }
 
-  #crash(self: ProcessId): void {
-    this.#nodes[self]!.crash(this.#drawSteps());
+  #crash(nodeId: ProcessId): void {
+    this.#nodes[nodeId]!.crash(this.#drawSteps());
   }
 
   /** Pauses a node after `steps` steps. */
-  pause(self: ProcessId, steps: number): void {
+  pause(nodeId: ProcessId, steps: number): void {
     const { options: { faults, leaseMs }, counts, time } = this.#world;
-    const node = this.#nodes[self]!;
+    const node = this.#nodes[nodeId]!;
     const durationMs = this.#random.between(0, faults.pauseMaxMs);
     counts.paused++;
     if (node.users.some(({ isHolding }) => isHolding) && durationMs > leaseMs) {
@@ -123,8 +126,8 @@ export class RingFaultInjector {
   }
 
   /** Suspends the machine, which stops its clock. */
-  #suspendMachine(self: ProcessId): void {
-    const node = this.#nodes[self]!;
+  #suspendMachine(nodeId: ProcessId): void {
+    const node = this.#nodes[nodeId]!;
     if (node.isAsleep || !node.isUp) return;
     const { pauseMaxMs } = this.#world.options.faults;
     node.sleep(this.#random.between(0, pauseMaxMs), this.#random.chance(0.7));
@@ -134,19 +137,19 @@ export class RingFaultInjector {
    * Restarts a node at a new address. The node can reach the others immediately, but each of them
    * keeps sending to the old address for a while.
    */
-  #moveToNewAddress(self: ProcessId): void {
-    const node = this.#nodes[self]!;
+  #moveToNewAddress(nodeId: ProcessId): void {
+    const node = this.#nodes[nodeId]!;
     if (!node.isUp || node.isAsleep) return;
     this.#world.counts.moved++;
     node.crash(0);
-    for (const { to: other } of this.linksFrom(self)) {
-      this.cutFor([{ from: other, to: self }], this.#random.between(0, MAX_LOOKUP_MS));
+    for (const { to: other } of this.linksFrom(nodeId)) {
+      this.cutFor([{ from: other, to: nodeId }], this.#random.between(0, MAX_LOOKUP_MS));
     }
   }
 
   /** Makes a node leave gracefully. */
-  leave(self: ProcessId): void {
-    const node = this.#nodes[self]!;
+  leave(nodeId: ProcessId): void {
+    const node = this.#nodes[nodeId]!;
     if (!node.isUp) return;
     for (const user of node.users) user.leave();
     node.leave();
@@ -162,15 +165,15 @@ export class RingFaultInjector {
   // --- links
 
   /** Isolates a node, immediately or after delaying its incoming messages for a while. */
-  #isolate(self: ProcessId): void {
+  #isolate(nodeId: ProcessId): void {
     const { options: { leaseMs }, time } = this.#world;
     const mode = ISOLATION_MODES[this.#random.below(ISOLATION_MODES.length)]!;
-    const links = this.linksToAndFrom(self).filter(({ from }) =>
-      mode === "both" || (from === self) === (mode !== "deaf")
+    const links = this.linksToAndFrom(nodeId).filter(({ from }) =>
+      mode === "both" || (from === nodeId) === (mode !== "deaf")
     );
     const delayMs = mode === "late" ? this.#random.between(0, leaseMs) : 0;
     if (mode === "late") {
-      this.clogFor(this.linksToAndFrom(self).filter(({ to }) => to === self), delayMs);
+      this.clogFor(this.linksToAndFrom(nodeId).filter(({ to }) => to === nodeId), delayMs);
     }
     time.after(this.#random.between(0, delayMs), () => this.#cutForRandomTime(links));
   }
@@ -213,13 +216,13 @@ export class RingFaultInjector {
     for (const { from, to } of links) this.#network.clog(from, to, endMicros);
   }
 
-  linksToAndFrom(self: ProcessId): Link[] {
-    return this.linksFrom(self).flatMap((link) => [link, { from: link.to, to: self }]);
+  linksToAndFrom(nodeId: ProcessId): Link[] {
+    return this.linksFrom(nodeId).flatMap((link) => [link, { from: link.to, to: nodeId }]);
   }
 
   /** Returns the links from this node to all other nodes. */
-  linksFrom(self: ProcessId): Link[] {
-    const otherNodes = [...this.#nodes.keys()].filter((node) => node !== self);
-    return otherNodes.map((to) => ({ from: self, to }));
+  linksFrom(nodeId: ProcessId): Link[] {
+    const otherNodes = [...this.#nodes.keys()].filter((node) => node !== nodeId);
+    return otherNodes.map((to) => ({ from: nodeId, to }));
   }
 }

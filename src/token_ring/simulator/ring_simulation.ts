@@ -352,10 +352,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     const busyNodes = this.#nodes.filter(({ users }) => users.some(({ isIdle }) => !isIdle));
     this.#unsettledReason = busyNodes.length === 0
       ? null
-      : `at node ${
-        busyNodes.map(({ self }) => self).join(", ")
-      } a user still waits for the lock, ` +
-        "or holds it";
+      : `at node ${busyNodes.map(({ self }) => self).join(", ")} a user is still waiting for the ` +
+        "lock, or holding it";
     if (this.#unsettledReason === null && this.#quietAt === Infinity) {
       this.#quietAt = this.time.nowMs;
     }

@@ -115,7 +115,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   }
 
   /** Whether the node believes that it holds the token. */
-  get isOwner(): boolean {
+  get holdsToken(): boolean {
     const owner = this.process?.node.status.owner ?? null;
     return owner !== null && this.machines[owner] === this.self;
   }
@@ -466,7 +466,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   #crashNow(): void {
     if (this.process === null) return;
-    if (this.isOwner) this.world.onTokenLost(this.self, null);
+    if (this.holdsToken) this.world.onTokenLost(this.self, null);
     this.removeProcess("crash");
     for (const user of this.users) user.onCrash();
     this.world.onExit(this.self);

@@ -191,20 +191,20 @@ Deno.test("another process of the node may hear it again", () => {
 
 Deno.test("a delivered rumor was never said, has another text, or is wrongly delivered as the node's own", () => {
   assert.deepEqual(new HistoryBuilder().hear(1, rumor(0)).check({ settledAt: Infinity }), [
-    "intact: node 1 heard rumor 1 of node 0 (process 10) at 0.001 s, which no node had said",
+    "intact: node 1 received rumor 1 of node 0 (process 10) at 0.001 s, which no node had created",
   ]);
   const [changed] = new HistoryBuilder().say(0).hear(1, rumor(0), "0!").hear(2, rumor(0)).check();
-  assert.match(changed!, /^intact: node 1 heard rumor 1 of .* with a different text$/);
+  assert.match(changed!, /^intact: node 1 received rumor 1 of .* with a different text$/);
   const [own] = new HistoryBuilder().say(0).hear(1, rumor(0), "0", "self").hear(2, rumor(0))
     .check();
-  assert.match(own!, /^intact: node 1 heard rumor 1 of node 0 .* as its own$/);
+  assert.match(own!, /^intact: node 1 received rumor 1 of node 0 .* as its own$/);
 });
 
 Deno.test("a node doesn't hear what its own user says", () => {
   const builder = new HistoryBuilder();
   builder.events.push({ event: "said", at: 5, node: 1, run: 11, seq: 1, text: "" });
   assert.deepEqual(builder.check(), [
-    "intact: node 1 didn't hear its own rumor 1, said at 0.005 s",
+    "intact: node 1 didn't deliver its own rumor 1, created at 0.005 s",
   ]);
 });
 
@@ -281,7 +281,7 @@ Deno.test("a node that is missing a rumor from another node's store adds to the 
   const builder = new HistoryBuilder().spreadToAll(0).say(1).hear(0, rumor(1));
   assert.deepEqual(builder.check(), [
     "everywhere: at the end, rumor 1 of node 1 (process 11) was in some node's list, but node " +
-    "2 hadn't heard it; 1 of 2 rumors weren't everywhere, which is a residue of 25.00 %",
+    "2 hadn't received it; 1 of 2 rumors hadn't reached all nodes, a residue of 25.00 %",
   ]);
   assert.deepEqual(builder.check({ settledAt: Infinity }), []);
 });
@@ -438,7 +438,7 @@ Deno.test("a rumor reaches the last node too late, or never", () => {
   const late = connectedNetwork().say(0).hear(1, rumor(0)).pass(9).hear(2, rumor(0));
   assert.match(
     latencyViolation(late)!,
-    /^rumor 1 of node 0 .* was said at .*, and the last node learned of it only/,
+    /^rumor 1 of node 0 .* was created at .*, and the last node learned of it only/,
   );
   const never = connectedNetwork().say(0).hear(2, rumor(0));
   assert.match(
@@ -470,7 +470,10 @@ Deno.test("a rumor may be lost in a crash, but not in a graceful leave", () => {
   const end = (isGoodbye: boolean) =>
     connectedNetwork().say(2).end(2, isGoodbye).peer(0, 2, false).peer(1, 2, false);
   assert.equal(latencyViolation(end(false)), undefined);
-  assert.match(latencyViolation(end(true))!, /and its node left before any other had it$/);
+  assert.match(
+    latencyViolation(end(true))!,
+    /and its node left before any other node received it$/,
+  );
 });
 
 Deno.test("a node claims to have reached more or fewer than it has", () => {
@@ -486,7 +489,7 @@ Deno.test("a node claims to have reached more or fewer than it has", () => {
     check(3)!,
     /^at the end, node 0 counted rumor 1 .* as having reached 3 other nodes, but/,
   );
-  assert.match(check(1)!, /as having reached 1 other nodes, but it was heard by 2$/);
+  assert.match(check(1)!, /as having reached 1 other nodes, but it had reached 2$/);
 });
 
 // --- firewalls
@@ -533,12 +536,12 @@ Deno.test("a digest must get the oldest missing rumors that fit, and a reply onl
   assert.equal(check(4, [], false, makeDigest(3, false)), "");
   assert.match(check(0, [1], true), /supplied 1 rumors instead of 2/);
   assert.match(check(0, [2, 3], true), /didn't supply the oldest/);
-  assert.match(check(0, [1, 2], false), /said that there are no more/);
+  assert.match(check(0, [1, 2], false), /reported that there are no more/);
   assert.match(check(3, [], false, makeDigest(3, false)), /continued an exchange unnecessarily/);
   assert.match(check(4, [], false), /didn't ask its partner for the rumors/);
-  assert.match(check(4, [], false, makeDigest(3, true)), /replied with a question/);
+  assert.match(check(4, [], false, makeDigest(3, true)), /replied with an opening digest/);
   assert.match(check(4, [], false, makeDigest(2, false)), /listed 2 of its 3 rumors/);
-  assert.match(check(4, [], false, makeDigest(4, false)), /that it hadn't heard/);
+  assert.match(check(4, [], false, makeDigest(4, false)), /that it hadn't received/);
 });
 
 Deno.test("exchanges must start when they are due, and only then", () => {

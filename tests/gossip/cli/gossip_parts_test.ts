@@ -124,7 +124,7 @@ ioTest(
     await Deno.rename(`${path}.new`, path);
     await changed.until("the new addresses", () => ports.join() === "1,2");
     assert.equal(warnings.length, 1);
-    assert.match(warnings[0]!, /m\.txt:2: .*; keeping the addresses that were read before$/);
+    assert.match(warnings[0]!, /m\.txt:2: .*; keeping the previous addresses$/);
   },
 );
 
@@ -154,10 +154,10 @@ Deno.test("a line is a command, and the text of say is kept unchanged", () => {
 
 Deno.test("an invalid command is refused with a reason", () => {
   const cases: [line: string, word: string, reason: RegExp][] = [
-    ["say", "say", /^there is nothing to say: say TEXT$/],
-    ["say   ", "say", /^there is nothing to say/],
-    ["add", "add", /^which node\? add NAME$/],
-    ["add a b", "add", /^one name at a time$/],
+    ["say", "say", /^the rumor's text is missing: say TEXT$/],
+    ["say   ", "say", /^the rumor's text is missing/],
+    ["add", "add", /^the node's name is missing: add NAME$/],
+    ["add a b", "add", /^expected only one name$/],
     ["quit now", "quit", /^quit takes no arguments$/],
     ["lst", "lst", /^no command "lst": did you mean list\?$/],
     [
@@ -281,8 +281,8 @@ Deno.test("the measures follow from what a node counts", () => {
     "Rumors: 4, sent 10 times (2.5 per rumor); 5 duplicates received, 1 arrived by " +
     "anti-entropy; 7.75 messages per rumor in total",
     "Hops to this node: 2.25 on average, 4 at most",
-    "The latest 3 said here: rumor mongering missed 28 % of the other nodes, and 24 % haven't " +
-    "sent a receipt; the last node had it after 175 ms (hops 4) on average, 250 ms (hops 5) at most",
+    "The latest 3 rumors started here: rumor mongering missed 28 % of the other nodes, and 24 % haven't " +
+    "sent a receipt; the last node received it after 175 ms (hops 4) on average, 250 ms (hops 5) at most",
   ]);
 });
 

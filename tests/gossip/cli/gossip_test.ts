@@ -206,7 +206,7 @@ ioTest("in text output a rumor is one line, with its origin and hops", async () 
   await ask(b, "say caf\u00e9 \u001b[31mred");
   await a.output(/^b: café \\u001b\[31mred \(hops 1\)\n/m);
   await a.type("say me too\nlist\nstatus\nhelp\nad b\nlist all\nsay\nadd\nadd a b\n");
-  await a.complaint(/^mpcomm gossip: add: one name at a time$/m);
+  await a.complaint(/^mpcomm gossip: add: expected only one name$/m);
   const line = "a: me too (hops 0)\n";
   await a.output(new RegExp(`${RegExp.escape(line)}b: .*\\n${RegExp.escape(line)}`));
   await a.output(
@@ -217,8 +217,8 @@ ioTest("in text output a rumor is one line, with its origin and hops", async () 
     const complaint of [
       /^mpcomm gossip: ad: no command "ad": did you mean add\?$/m,
       /^mpcomm gossip: list: list takes no arguments$/m,
-      /^mpcomm gossip: say: there is nothing to say: say TEXT$/m,
-      /^mpcomm gossip: add: which node\? add NAME$/m,
+      /^mpcomm gossip: say: the rumor's text is missing: say TEXT$/m,
+      /^mpcomm gossip: add: the node's name is missing: add NAME$/m,
     ]
   ) {
     await a.complaint(complaint);
@@ -273,7 +273,7 @@ ioTest("bad files are refused with the line", async () => {
   const file = `${network.folder}/bad.txt`;
   const words: [content: string | Uint8Array, complaint: string][] = [
     ["\n \n", ": the file has no words"],
-    [`a\n${"x".repeat(1001)}\n`, ":2: a word has at most 1000 characters"],
+    [`a\n${"x".repeat(1001)}\n`, ":2: a word can have at most 1000 characters"],
     [new Uint8Array([0xff]), ": not a text file in UTF-8: save it in that encoding"],
     ["x ".repeat(5_000_000), ": longer than 8388608 bytes"],
   ];

@@ -100,7 +100,7 @@ ioTest("text output is a table with an explanation of its columns", async () => 
   assert.match(lines[1]!, /^k +residue +traffic +last heard +average$/);
   assert.match(lines[2]!, /^1 +0\.\d+ +1\.\d+ +\d+\.\d +\d\.\d$/);
   assert.match(lines[3]!, /^2 +0\.\d+ +\d\.\d+ +\d+\.\d +\d\.\d$/);
-  assert.match(lines[4]!, /^Residue: the share of nodes that never heard the rumor\. /);
+  assert.match(lines[4]!, /^Residue: the share of nodes that never received the rumor\. /);
   assert.equal(lines.length, 5);
 });
 
@@ -184,7 +184,7 @@ ioTest("Ctrl-C interrupts a long trial", async () => {
   running.kill("SIGINT");
   const { code, stdout } = await running.end();
   assert.equal(code, 130);
-  assert.match(stdout, /^No trial was finished\.$/m);
+  assert.match(stdout, /^No trials completed\.$/m);
 });
 
 testRefusals(new SimulateCommand(...GOSSIP), [

@@ -190,9 +190,9 @@ Deno.test("the steps of a gossip run show which node started and heard each rumo
   ]);
   assert.deepEqual(swarmSteps(swarm, null).map(({ at, text }) => `${at} ${text}`), [
     "10 n0 started its rumor 1: news",
-    "20 n1 heard n0's rumor 1 after 10.0 ms; now half of the live nodes have",
+    "20 n1 heard n0's rumor 1 after 10.0 ms; it has now reached half of the live nodes",
     "30 n1 marked n2 as down",
-    "40 n2 got n0's rumor 1 by anti-entropy after 30.0 ms; now all live nodes have",
+    "40 n2 got n0's rumor 1 by anti-entropy after 30.0 ms; it has now reached all live nodes",
     "50 the faults ended",
   ]);
 });

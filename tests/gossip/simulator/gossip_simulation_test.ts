@@ -185,12 +185,12 @@ GOSSIP.testBugs(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNo
     witness: /^node \d+ heard rumor \d+ of node \d+ .* again at .* s, after hearing it/,
   },
   "no-anti-entropy": {
-    witness: /hadn't heard it; \d+ of \d+ rumors weren't everywhere, which is a residue/,
+    witness: /hadn't received it; \d+ of \d+ rumors hadn't reached all nodes, a residue/,
   },
   "highest-only": {
-    witness: /hadn't heard it; \d+ of \d+ rumors weren't everywhere, which is a residue/,
+    witness: /hadn't received it; \d+ of \d+ rumors hadn't reached all nodes, a residue/,
   },
-  "cuts-long-rumors": { witness: /^node \d+ heard rumor \d+ .* with a different text$/ },
+  "cuts-long-rumors": { witness: /^node \d+ received rumor \d+ .* with a different text$/ },
   "keeps-everything": {
     witness: /^at the end, the list of node \d+ had \d+ rumors of \d+ bytes, which is too/,
     from: 13,

@@ -227,8 +227,8 @@ Deno.test("a free lock is not granted in time", () => {
       .arrive(901, 2, 3).check({ bounds });
   assert.deepEqual(waiting(601), []);
   assert.deepEqual(waiting(602), [
-    "pace: node 1 asked for the lock at 0.002 s and waited for 0.602 s while it was free; the " +
-    "network explains only 0.601 s",
+    "pace: node 1 asked for the lock at 0.002 s and waited for 0.602 s while it was free; " +
+    "network delays account for only 0.601 s",
   ]);
 });
 

@@ -51,7 +51,10 @@ ioTest("a client that stops waiting for the lock doesn't get it later", async ()
   const command = ring.lock("a", [], ["sleep", "60"]);
   await a.event("holder", ({ fence }) => Number(fence) % 10 === 2);
   const [, refusal] = await runAction(ring, "a", "unlock");
-  assert.equal(refusal, "error you don't have the lock: a lock -- COMMAND has it until it ends");
+  assert.equal(
+    refusal,
+    "error you don't have the lock: a 'lock -- COMMAND' holds it until the command exits",
+  );
   const waiting = startHere(ring.words("a", "lock", "--json"));
   await ring.untilWaiting("a");
   waiting.kill("SIGINT");
@@ -87,7 +90,7 @@ ioTest("a missing or outdated node is reported with a hint", async () => {
   });
   assert.match(
     (await runAction(ring, "a", "unlock")).join(" "),
-    /^1 .*a runs an earlier version of mpcomm: type unlock in its own terminal$/,
+    /^1 .*a runs an earlier version of mpcomm: type 'unlock' in the terminal where that node runs$/,
   );
   await server.close();
 });

@@ -77,7 +77,7 @@ ioTest("a minority reports no quorum, and doesn't grant the lock", async () => {
   assert.ok(Number(reached) < 3);
   assert.deepEqual({ needed, machines }, { needed: 3, machines: 5 });
   await a.complaint(
-    /no quorum: only \d of 5 machines answers?; 3 are needed, so this node is not /,
+    /no quorum: only \d of 5 machines answers?; 3 are needed, so this node can't /,
   );
   await ask(a, "lock");
   const command = ["touch", `${ring.folder}/never`];

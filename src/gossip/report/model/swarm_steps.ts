@@ -34,9 +34,9 @@ function rumorSteps(rumor: RumorSpread, nodes: readonly string[]): Step[] {
   };
   const milestoneSuffix = (at: number) =>
     at === allAt
-      ? "; now all live nodes have"
+      ? "; it has now reached all live nodes"
       : at === halfAt
-      ? "; now half of the live nodes have"
+      ? "; it has now reached half of the live nodes"
       : "";
   // Skip the delivery at the origin, which coincides with the start.
   const remoteDeliveries = deliveries.filter(([node, at]) => node !== origin || at > startedAt);
