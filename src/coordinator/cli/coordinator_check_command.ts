@@ -59,7 +59,7 @@ export const command: Command<CoordinatorCheckOptions> = {
       throw new UsageError("give only one of STORE, --store and --coordinator");
     }
     if (repair && coordinator !== undefined) {
-      throw new UsageError("--repair: stop the coordinator, and name its store with --store");
+      throw new UsageError("--repair: stop the coordinator, and specify its store with --store");
     }
   },
   async run(options, terminal) {

@@ -82,7 +82,7 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
 function describeRestore(memberId: string | null, { after, upTo }: Loss): string {
   const cause = memberId === null
     ? "was restored from a copy"
-    : `is an older copy, which lacks messages that ${memberId} has`;
+    : `is an older copy, which is missing messages that ${memberId} has`;
   const endPosition = after === 0 ? "before the first message" : `at message ${after}`;
   const lostRange = describeRange(after + 1, upTo);
   const lossSummary = upTo > after

@@ -158,7 +158,7 @@ export async function openSourceOfCoordinator(
       const state = await source.read(sink);
       if (matchesStatus(state, status)) return state;
       throw new UsageError(
-        `--coordinator: here, ${location} isn't the store that it uses: ${advice}`,
+        `--coordinator: on this machine, ${location} isn't the coordinator's store: ${advice}`,
       );
     },
     wrapError: (error) => error instanceof UsageError ? error : source.wrapError(error),

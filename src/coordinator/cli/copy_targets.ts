@@ -89,7 +89,7 @@ function openFile(
   try {
     if (path === IN_MEMORY) throw new Error("a copy in memory would be lost immediately");
     if (source.path !== null && isStoreFile(source.path, path)) {
-      throw new Error(`${path} belongs to the store that is copied`);
+      throw new Error(`${path} is part of the store being copied`);
     }
     existingFile = resources.use(new ReplacedFile(path));
     if (existingFile.hasContents) checkReplaceable(existingFile);
@@ -172,5 +172,5 @@ async function openReplicated(
 }
 
 function storeExistsError(name: string): UsageError {
-  return new UsageError(`there is a store at ${name} already; --fresh replaces it`);
+  return new UsageError(`a store already exists at ${name}; --fresh replaces it`);
 }

@@ -60,7 +60,8 @@ export async function runCheck(
     const { state } = outcome.findings;
     if (status && outcome.result === "whole" && !matchesStatus(state!, status)) {
       throw new UsageError(
-        `--coordinator: here, ${pathOrUrl} isn't the store that it uses: run this on the coordinator's machine`,
+        `--coordinator: on this machine, ${pathOrUrl} isn't the coordinator's store: run this on ` +
+          "the coordinator's machine",
       );
     }
     reportCheck(terminal, natsLocation === null ? pathOrUrl : formatNatsUrl(natsLocation), outcome);

@@ -124,7 +124,7 @@ function requireDurability(
 ): void {
   const levels: readonly (string | undefined)[] = DURABILITY_LEVELS;
   if (levels.indexOf(acknowledgement.means) >= levels.indexOf(acknowledge)) return;
-  const message = `--acknowledge: ${acknowledge} was asked for, but ${
+  const message = `--acknowledge: ${acknowledge} was requested, but ${
     describeDurability(acknowledgement)
   }`;
   const isDurabilityKnown = acknowledgement.servers?.some(({ syncs }) => syncs === false) ??

@@ -113,7 +113,7 @@ async function runPlan(plan: CopyPlan, terminal: Terminal): Promise<number> {
     return 0;
   } catch (error) {
     if (target?.isIncomplete) {
-      terminal.warn(`${target.name} can't be used until this command has been run again`);
+      terminal.warn(`${target.name} can't be used until you rerun this command`);
     }
     if (!signals.stop.aborted) throw error;
     if (!target?.isIncomplete) terminal.warn("stopped; nothing has changed");

@@ -68,7 +68,7 @@ export async function msendLines(
     await Promise.all(pendingReplies);
     if (onlyLine.includes("\r")) {
       const advice = "if it has several lines, convert it with tr '\\r' '\\n'";
-      terminal.warn(`stdin is one message, since a CR alone ends no line; ${advice}`);
+      terminal.warn(`stdin is one message, since a CR alone isn't a line break; ${advice}`);
     }
   } finally {
     clearInterval(timer);

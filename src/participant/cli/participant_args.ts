@@ -23,7 +23,7 @@ export interface ParticipantOptions extends SecretOptions, ServiceOptions, Outpu
 }
 
 /** The hint for users who type commands after the options. */
-export const EXEC_HINT = "commands go into --exec, as in --exec 'join; msend hello'";
+export const EXEC_HINT = "pass commands with --exec, as in --exec 'join; msend hello'";
 
 /**
  * Whether the command multicasts the lines of stdin. If no config file is given, the parser takes

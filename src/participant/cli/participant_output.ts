@@ -61,7 +61,7 @@ export class ParticipantOutput extends SessionOutput {
     if (lockError !== null) return this.terminal.error(`--log: ${lockError}`);
     const summary = state === "offline"
       ? `${this.self} has ${describeLogged(lastSeq)} in ${logPath}; join continues there`
-      : "this log belongs to no member; type join to begin";
+      : "this log doesn't belong to a member yet; type join to start";
     this.terminal.notice(escapeControls(summary));
     this.printQueueReminder(queued);
   }
@@ -132,7 +132,7 @@ export class ParticipantOutput extends SessionOutput {
         const reason = isNewMember
           ? `${this.self} is a new member, and receives only later messages`
           : "older than td, or removed from the log";
-        return `${this.#logPath} lacks ${describeRange(first, last)}: ${reason}`;
+        return `${this.#logPath} is missing ${describeRange(first, last)}: ${reason}`;
       }
       case "new log":
         return `${this.#logPath} is new: the messages that ${this.self} received up to number ` +

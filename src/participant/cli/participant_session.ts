@@ -201,9 +201,8 @@ export class ParticipantSession {
       return this.#respond("msend", outcome, (seq) => `message ${seq} is stored`);
     }
     const { waiting: queuedCount } = outcome;
-    const summary = `queued; it goes out after join${
-      queuedCount === 1 ? "" : `, as the last of ${queuedCount}`
-    }`;
+    const summary = "queued; it will be sent after " +
+      `join${queuedCount === 1 ? "" : `, as the last of ${queuedCount}`}`;
     this.output.ok("msend", summary, { queued: true, waiting: queuedCount });
   }
 
@@ -305,7 +304,7 @@ function outcomeFields(command: string, seq: number): Readonly<Record<string, un
 function parsePort(text: string): number | undefined {
   const [digits, ...extraArguments] = text.split(/\s+/).filter((word) => word !== "");
   if (digits === undefined) return undefined;
-  if (extraArguments.length > 0) throw new UsageError("only a port can follow");
+  if (extraArguments.length > 0) throw new UsageError("expected at most one argument, a port");
   try {
     return parseWholeNumber(digits, { min: 0, max: MAX_PORT });
   } catch (error) {

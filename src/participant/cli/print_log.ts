@@ -47,9 +47,9 @@ class LogPrinter {
       else if (entry.type === "restored" || entry.type === "deleted") this.#reportLoss(entry);
       else if (entry.type === "torn") {
         const description = entry.hasLinesAfterZeros
-          ? "a line with zero bytes, and all after it"
+          ? "a line with zero bytes, and everything after it"
           : "an incomplete last line";
-        this.#warn(`${entry.path}:${entry.line}: left out ${description}`);
+        this.#warn(`${entry.path}:${entry.line}: skipped ${description}`);
       }
     }
     this.#flush();
@@ -98,7 +98,7 @@ class LogPrinter {
   /** Warns of a gap if the log skips the messages from `#lastSeq + 1` to `seq`. */
   #warnIfGap(seq: number): void {
     if (this.#lastSeq === null || seq <= this.#lastSeq) return;
-    this.#warn(`the log lacks ${describeRange(this.#lastSeq + 1, seq)}`);
+    this.#warn(`the log is missing ${describeRange(this.#lastSeq + 1, seq)}`);
   }
 
   #warn(reason: string): void {

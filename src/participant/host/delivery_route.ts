@@ -397,10 +397,8 @@ export class DeliveryRoute {
     if (this.#hasReportedFallback) return;
     this.#hasReportedFallback = true;
     this.#warn(
-      `the coordinator can't connect to ${
-        formatAddress(registeredAddress)
-      }, probably because of NAT or a ` +
-        "firewall, so messages come over an outbound connection instead; nothing is lost",
+      `the coordinator can't connect to ${formatAddress(registeredAddress)}, probably because of ` +
+        "NAT or a firewall, so messages arrive over an outbound connection instead; nothing is lost",
     );
   }
 
@@ -464,15 +462,13 @@ export class DeliveryRoute {
       const cause = acceptsReceive
         ? this.#outboundConnection?.failure ?? "no answer yet"
         : PORT_REQUIRED_ERROR;
-      return this.#warn(`the outbound connection fails, so no messages come: ${cause}`);
+      return this.#warn(`the outbound connection is failing, so no messages arrive: ${cause}`);
     }
     const advice = acceptsReceive ? "disconnect and use join, which needs no open port; or " : "";
     this.#warn(
-      `the coordinator can't connect to ${
-        formatAddress(registeredAddress)
-      }, so no messages come: ${advice}` +
-        "open a TCP port to this machine, and name it with --listen, or behind NAT with " +
-        "--advertise too",
+      `the coordinator can't connect to ${formatAddress(registeredAddress)}, so no messages ` +
+        `arrive: ${advice}open a TCP port to this machine, and specify it with --listen, or behind ` +
+        "NAT with --advertise too",
     );
   }
 

@@ -477,8 +477,8 @@ export class ParticipantHost {
   #warnAboutPossibleDuplicate(): void {
     if (!this.#queue.messages[0]?.mayHaveBeenSent) return;
     const reason =
-      "the first queued message was in flight when the earlier membership ended; it is sent " +
-      "again, and others may get it twice";
+      "the first queued message was in flight when the earlier membership ended; it will be " +
+      "resent, and others may get it twice";
     this.#options.onEvent({ type: "warning", reason });
   }
 

@@ -217,7 +217,7 @@ const NEWLINE = 10;
 
 /** The error for a log whose last line is really several lines. */
 export const BAD_LINE_ENDINGS_REASON =
-  "its lines don't end in LF or CRLF: save it with those line ends";
+  "its lines don't end in LF or CRLF: save it with one of those line endings";
 
 /**
  * Reads a log of `size` bytes backwards to the last `store` marker, so that long logs open quickly.

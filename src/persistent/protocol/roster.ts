@@ -1,6 +1,6 @@
 /**
- * The members, with the open batch's changes to them. The changes are kept if the batch commits,
- * and undone if it fails.
+ * The group's members, including the uncommitted changes of the current batch (one store
+ * transaction). The changes are kept if the batch commits, and undone if it fails.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -148,8 +148,8 @@ export class Roster {
   }
 
   /**
-   * Undoes the batch's changes, except for heartbeats. Returns the members that the batch had
-   * changed.
+   * Undoes the batch's changes, and returns the members that it had changed. A member's progress,
+   * such as its last heartbeat time, is restored only if the batch started a session for it.
    */
   rollBack(): Member[] {
     for (const [member, { record, progress }] of this.#undoRecords) {

@@ -18,8 +18,8 @@ import type { PersistentFaultCounts, PersistentFaults } from "./persistent_simul
 export const MAX_BREAK_DETECTION_MS: Millis = 200;
 
 /**
- * The callbacks of one side of a connection. Neither is called after `closed` has been called, or
- * after that side has closed the connection.
+ * The callbacks of one side of a connection. No callback runs once this side has closed the
+ * connection, or has been notified that it is closed.
  */
 export interface ConnectionEnd<In> {
   receive(message: In): void;
@@ -36,6 +36,7 @@ export type Delivery =
 export type SimulatedDeliveryReply =
   | {
     readonly type: "opened";
+    /** The sequence number of the last message in the participant's log. */
     readonly logged: number;
     /** The timestamp of message `logged`, if the log has it. */
     readonly at?: Millis | undefined;

@@ -14,7 +14,7 @@ ioTest("an in-memory store is refused if --acknowledge requires more", async () 
     const words = [...COORDINATOR, "--store", ":memory:", "--acknowledge", level];
     const { code, stderr } = await runHere(words);
     assert.equal(code, 2);
-    assert.match(stderr, new RegExp(`--acknowledge: ${level} was asked for, but .* memory only`));
+    assert.match(stderr, new RegExp(`--acknowledge: ${level} was requested, but .* memory only`));
   }
 });
 
@@ -71,7 +71,7 @@ ioTest(
     await cluster.startServer(0, { syncs: false, more: `http: "127.0.0.1:${freePort()}"` });
     const { code, stderr } = await coordinator.end();
     assert.equal(code, 1);
-    assert.match(stderr, /disk was asked for, but .* whether n1 syncs is unknown/);
+    assert.match(stderr, /disk was requested, but .* whether n1 syncs is unknown/);
   },
 );
 
@@ -90,7 +90,7 @@ ioTest("--acknowledge disk applies to every running server", { ignore: !CAN_SYNC
   await cluster.startServer(follower, { syncs: false, more });
   const { code, stderr } = await coordinator.end();
   assert.equal(code, 1);
-  assert.match(stderr, /disk was asked for, but .* runs without sync_interval: always\n$/);
+  assert.match(stderr, /disk was requested, but .* runs without sync_interval: always\n$/);
 });
 
 ioTest(

@@ -247,13 +247,13 @@ ioTest("a backup or a restore that is refused changes nothing", async () => {
     ["backup nats://127.0.0.1:1 --store @/store.db", /a backup is a file/],
     ["backup @/notes.txt --store @/store.db", /isn't a backup; --fresh replaces it/],
     ["backup @/other.db --store @/store.db", /isn't a backup; --fresh replaces it/],
-    ["backup @/store.db --store @/store.db --fresh", /belongs to the store/],
-    ["backup @/link.db --store @/store.db --fresh", /belongs to the store/],
-    ["backup @/store.db-wal --store @/store.db --fresh", /belongs to the store/],
+    ["backup @/store.db --store @/store.db --fresh", /is part of the store/],
+    ["backup @/link.db --store @/store.db --fresh", /is part of the store/],
+    ["backup @/store.db-wal --store @/store.db --fresh", /is part of the store/],
     ["backup @/backup.db --store @/flipped.db", /damaged/],
-    ["restore @/backup.db --store @/store.db", /a store at .* already; --fresh replaces it/],
+    ["restore @/backup.db --store @/store.db", /a store already exists at .*; --fresh replaces it/],
     ["restore @/backup.db --store @/notes.txt --fresh", /not a coordinator's store/],
-    ["restore @/backup.db --store @/backup.db --fresh", /belongs to the store/],
+    ["restore @/backup.db --store @/backup.db --fresh", /is part of the store/],
     ["restore @/backup.db --store :memory:", /in memory/],
     ["restore @/none.db --store @/store.db --fresh", /none\.db: no such store/],
     ["restore @/empty.db --store @/store.db --fresh", /empty\.db: /],
@@ -298,7 +298,7 @@ ioTest("--coordinator needs the secret, and the same store that the coordinator 
   }
   await refuses(["coordinator", ...words, ...key], /can't be read from here .*no such store/);
   await makeStore(store, 3);
-  await refuses(["coordinator", ...words, ...key], /isn't the store that it uses/);
+  await refuses(["coordinator", ...words, ...key], /isn't the coordinator's store/);
 });
 
 ioTest("--coordinator refuses a store in memory", async () => {

@@ -223,5 +223,5 @@ ioTest("coordinator check: a missing stream, and unsafe settings", NEEDS_NATS, a
   await group.kill(0);
   await administer(cluster, ({ streams }) => streams.update("mpcomm", { max_age: 1e15 }));
   assert.match((await check(2, url)).text, /max_age/);
-  await refuses(["coordinator", "check", url, "--repair"], /nothing is repaired.*max_age/);
+  await refuses(["coordinator", "check", url, "--repair"], /can't repair the store.*max_age/);
 });

@@ -138,8 +138,8 @@ withServer(
     await refused(/--from: there is no store at nats:/, url, `${folder}/b.db`);
     await refused(/--from: .*none\.db: no such store/, `${folder}/none.db`, url);
     assert.equal((await migrate(path, url)).code, 0);
-    await refused(/--to: there is a store at nats:.* already/, path, url);
-    await refused(/--to: there is a store at .*a\.db already/, url, path);
+    await refused(/--to: a store already exists at nats:.*/, path, url);
+    await refused(/--to: a store already exists at .*a\.db/, url, path);
     await refused(/--to: .*notes\.txt: not a coordinator's store/, url, text, "--fresh");
     assert.deepEqual([...Deno.readDirSync(folder)].map(({ name }) => name).sort(), [
       "a.db",

@@ -179,7 +179,7 @@ ioTest("a start that fails neither deletes nor creates a stream", WITH_SERVER, a
   for (const store of [[...cluster.words("old"), "--fresh"], cluster.words("new")]) {
     await isRefused(words(store, "--listen", address), /in use/, 1);
     await isRefused(words(store, "--metrics", address), /in use/, 1);
-    await isRefused(words(store, "--acknowledge", "disk"), /disk was asked for/);
+    await isRefused(words(store, "--acknowledge", "disk"), /disk was requested/);
     await isRefused(words(store, "--secret-file", "/no/such.key"), /no such file/);
   }
   assert.deepEqual(await operator.list(), before);
@@ -244,7 +244,7 @@ ioTest("one unsuitable server of three doesn't stop a start", { ignore: !CAN_SYN
   await leads(["--store", `nats://${formatAddress(cluster.addresses[odd]!)}`]);
 
   await using fresh = startHere(words(cluster.words(), "--fresh"));
-  await fresh.complaint(/nothing is deleted, since no stream can be made on 3 servers/);
+  await fresh.complaint(/nothing was deleted, because no stream can be created on 3 servers/);
   await fresh.stop();
   await using jetStream = await open(cluster.addresses);
   assert.ok((await jetStream.describe())!.state.last_seq > 0);

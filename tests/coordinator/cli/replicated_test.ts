@@ -173,7 +173,7 @@ withServer("if the servers have lost messages, the group goes on and says so", a
     await Deno.remove(cluster.storeOf(0), { recursive: true });
     await cp(copy, cluster.storeOf(0), { recursive: true });
   });
-  await group.coordinators[0]!.complaint(/an older copy, which lacks messages that ada has/);
+  await group.coordinators[0]!.complaint(/an older copy, which is missing messages that ada has/);
   await ada!.complaint(/restored/);
   await runCommands(ada!, "msend later");
   await got(ada!, "later");

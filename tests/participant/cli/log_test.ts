@@ -46,7 +46,7 @@ ioTest("a log in parts reads like one in a single file", async () => {
 
 ioTest("a log may be saved by an editor, torn, or have gaps", async () => {
   const text = HEAD + line(1);
-  const torn = "mpcomm log: warning: a.log:3: left out an incomplete last line\n";
+  const torn = "mpcomm log: warning: a.log:3: skipped an incomplete last line\n";
   for (
     const [content, stderr] of [
       [`\ufeff${text}\n# mine\n`.replaceAll("\n", "\r\n"), ""],
@@ -54,9 +54,12 @@ ioTest("a log may be saved by an editor, torn, or have gaps", async () => {
       [text + line(2).slice(0, -2), torn],
       [
         `${text}2\t\0\0\0\n${line(3)}`,
-        torn.replace(/an inc.*/, "a line with zero bytes, and all after it"),
+        torn.replace(/an inc.*/, "a line with zero bytes, and everything after it"),
       ],
-      [`${text}# store s after 4 for a\n`, "mpcomm log: warning: the log lacks messages 2 to 4\n"],
+      [
+        `${text}# store s after 4 for a\n`,
+        "mpcomm log: warning: the log is missing messages 2 to 4\n",
+      ],
     ]
   ) {
     const ending = await read({ "": content! });

@@ -123,7 +123,7 @@ ioTest(
     };
     assert.match(
       String(await away("kim", old)),
-      /kim\.log lacks message 2: older than td, or remo/,
+      /kim\.log is missing message 2: older than td, or remo/,
     );
     const another = (log: string) =>
       Deno.writeTextFileSync(log, "# store former after 9 for pia\n");
@@ -142,7 +142,10 @@ ioTest("a member that the coordinator has forgotten registers again, and reports
   assert.deepEqual([code, stderr], [1, "mpcomm coordinator remove: noa is not registered\n"]);
   await runCommands(mia, "msend 1", "msend 2");
   await runCommands(noa, "join");
-  assert.match(String(warnings(noa)), /^.*noa\.log lacks messages 1 to 2: noa is a new member/);
+  assert.match(
+    String(warnings(noa)),
+    /^.*noa\.log is missing messages 1 to 2: noa is a new member/,
+  );
   await runCommands(noa, "disconnect", "join");
   assert.equal(warnings(noa).length, 1);
   assert.match(

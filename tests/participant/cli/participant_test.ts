@@ -90,7 +90,7 @@ ioTest("a command in the wrong state is refused with the reason, and nothing is 
     await refuses(line, /^a is deregistered: join first$/);
   }
   await refuses("register 70000", /whole number from 0 to 65535/);
-  await refuses("register 1 2", /only a port can follow/);
+  await refuses("register 1 2", /at most one argument, a port/);
   await refuses("deregister now", /takes no arguments/);
   await refuses("regster", /no command "regster": did you mean register\?/);
   await runCommands(a, "register", "msend hello");
@@ -282,7 +282,7 @@ ioTest("without --json, stdout has messages and responses, and stderr has errors
   ]);
   assert.equal(
     stderr,
-    "this log belongs to no member; type join to begin\n" +
+    "this log doesn't belong to a member yet; type join to start\n" +
       "mpcomm participant: msend: This log doesn't belong to a member yet: join first\n",
   );
 });
@@ -325,7 +325,10 @@ ioTest("a config file is equivalent to the options, and its errors are reported"
     const lines = ["# a", "", "a", group.logPath("a"), `  ${address}`, ""];
     await Deno.writeTextFile(path, `\uFEFF${lines.join("\r\n")}`);
     const { code, stderr } = await runHere(["participant", path, "--exec", "status; quit"]);
-    assert.deepEqual([code, stderr], [0, "this log belongs to no member; type join to begin\n"]);
+    assert.deepEqual([code, stderr], [
+      0,
+      "this log doesn't belong to a member yet; type join to start\n",
+    ]);
   }
   const wrong: readonly (readonly [content: string, complaint: string])[] = [
     ["", ":1: expected the participant's ID, found the end of the file"],
@@ -355,7 +358,10 @@ ioTest("a coordinator addressed by this machine's name counts as local", async (
   const coordinator = group.place.replace("127.0.0.1", "0x7f000001"); // A name for this machine that works everywhere.
   const words = ["--id", "a", "--log", group.logPath("a"), "--coordinator", coordinator];
   const { code, stderr } = await runHere(["participant", ...words, "--exec", "join; quit"]);
-  assert.deepEqual([code, stderr], [0, "this log belongs to no member; type join to begin\n"]);
+  assert.deepEqual([code, stderr], [
+    0,
+    "this log doesn't belong to a member yet; type join to start\n",
+  ]);
 });
 
 ioTest("options that are missing or don't go together are refused", async () => {

@@ -144,7 +144,10 @@ ioTest("register doesn't fall back: it names the cause, and suggests join", asyn
   const ada = await stage.member({ advertise: unusedAddress() });
   await ada.host.register(freePort());
   await ada.reports("warning");
-  assert.match(ada.warnings[0]!, /can't connect to 127.0.0.1:\d+, so no messages come: .*use join/);
+  assert.match(
+    ada.warnings[0]!,
+    /can't connect to 127.0.0.1:\d+, so no messages arrive: .*use join/,
+  );
   assert.equal((await ada.host.status()).outbound, false);
 });
 
@@ -233,7 +236,7 @@ ioTest("a coordinator of an earlier version isn't given an outbound address", as
   const ada = await stage.member({ coordinator: earlier.address, advertise });
   assert.equal((await ada.host.join()).ok, true);
   await ada.reports("warning");
-  assert.match(ada.warnings[0]!, /so no messages come: open a TCP port/);
+  assert.match(ada.warnings[0]!, /so no messages arrive: open a TCP port/);
   assert.ok(!earlier.requests.some((one) => "address" in one && isOutbound(one.address)));
 });
 

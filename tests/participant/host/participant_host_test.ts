@@ -279,8 +279,8 @@ ioTest(
     await changed.promise;
     assert.deepEqual([stage.host.state, asked], ["unregistered", 2]);
     assert.deepEqual(warnings, [
-      `the coordinator can't connect to 127.0.0.1:${port}, so no messages come: open a TCP port to ` +
-      "this machine, and name it with --listen, or behind NAT with --advertise too",
+      `the coordinator can't connect to 127.0.0.1:${port}, so no messages arrive: open a TCP port to ` +
+      "this machine, and specify it with --listen, or behind NAT with --advertise too",
     ]);
   },
 );

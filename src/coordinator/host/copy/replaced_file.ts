@@ -86,7 +86,7 @@ export class ReplacedFile implements Disposable {
   release(): void {
     this.#resources.dispose();
     if (fileIdentity(this.#path) !== this.#fileIdentity) {
-      throw transientError(this.#path, "another process has written it meanwhile");
+      throw transientError(this.#path, "another process has written to it in the meantime");
     }
     lockWal(this.#path)[Symbol.dispose](); // Check again: an empty or damaged file couldn't be locked earlier.
   }

@@ -130,14 +130,14 @@ export async function copyStore(
     return verifier.finish(await source(verifier));
   } catch (error) {
     options.signal.throwIfAborted();
-    throw verifier.isInSink ? error : new SourceError(error as Error);
+    throw verifier.isErrorFromSink ? error : new SourceError(error as Error);
   }
 }
 
 /** Wraps a sink, and checks that no needed message is missing. */
 class VerifyingSink implements StoreSink {
-  /** True during a call to the wrapped sink, and after such a call has failed. */
-  isInSink = false;
+  /** Whether an error thrown now is the wrapped sink's: true during a call, and after it fails. */
+  isErrorFromSink = false;
   readonly #sink: StoreSink | null;
   readonly #options: CopyOptions;
   readonly #gaps: Deletion[] = [];
@@ -191,9 +191,9 @@ class VerifyingSink implements StoreSink {
   async #forward(add: (sink: StoreSink) => Promise<void>): Promise<void> {
     this.#options.signal.throwIfAborted();
     if (this.#sink === null) return;
-    this.isInSink = true;
+    this.isErrorFromSink = true;
     await add(this.#sink);
-    this.isInSink = false;
+    this.isErrorFromSink = false;
   }
 }
 

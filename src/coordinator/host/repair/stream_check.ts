@@ -75,7 +75,7 @@ export async function repairStream(
   if (outcome.result === "whole" || findings.state === null) return outcome;
   const unsafeSettings = jetStream.admin.unsafeSettings();
   if (unsafeSettings !== null) {
-    throw new UnusableStoreError(`nothing is repaired, because ${unsafeSettings}`);
+    throw new UnusableStoreError(`can't repair the store: ${unsafeSettings}`);
   }
 
   options.signal.throwIfAborted();

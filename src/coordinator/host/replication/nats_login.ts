@@ -225,7 +225,7 @@ export class LoginFile {
       const hint = /\bU[A-Z2-7]{55}\b/.test(this.#text) ? ", not the public key" : "";
       throw this.error(`no nkey seed: expected 58 characters that begin with SU${hint}`);
     }
-    if (!text.startsWith("SU")) throw this.error("the seed isn't a user's, which begins with SU");
+    if (!text.startsWith("SU")) throw this.error("not a user seed: user seeds begin with SU");
     const seed = new TextEncoder().encode(text);
     try {
       nkeys.fromSeed(seed);

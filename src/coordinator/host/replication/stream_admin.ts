@@ -295,10 +295,9 @@ export class StreamAdmin {
     const freeBytes = await this.accountFreeBytes(replicas) + freedBytes;
     if (bytes > freeBytes) {
       throw new Error(
-        `nothing is deleted, since the copy needs ${
-          formatMebibytes(bytes)
-        } and the account has room for ` +
-          `${formatMebibytes(Math.max(0, freeBytes))}: raise its JetStream limit (max_file)`,
+        `nothing was deleted, because the copy needs ${formatMebibytes(bytes)} and the account ` +
+          `has room for ${formatMebibytes(Math.max(0, freeBytes))}: raise its JetStream limit ` +
+          "(max_file)",
       );
     }
     // Clients can't read a server's storage limit, but the server refuses a reservation that
@@ -451,7 +450,7 @@ export class StreamAdmin {
       const placementNote = replicas > 1 ? ` on ${replicas} servers` : "";
       throw toAdminError(
         error,
-        `nothing is deleted, since ${failureSubject} can be made${placementNote}: `,
+        `nothing was deleted, because ${failureSubject} can be created${placementNote}: `,
       );
     }
   }

@@ -241,7 +241,7 @@ function retryIfFull<T>(path: string, attempt: (isExclusive: boolean) => T): T {
 
 function formatIncompleteWarning(path: string): string {
   return `${path} has no members or messages. If it was copied from a non-empty store of an earlier ` +
-    `version, it lacks ${path}-wal: stop the coordinator, and copy both files`;
+    `version, ${path}-wal is missing: stop the coordinator, and copy both files`;
 }
 
 function clearStamp(db: DatabaseSync): void {

@@ -224,7 +224,7 @@ for (const [limit, options] of Object.entries(SIZE_LIMITS)) {
       return writeReplicatedStore(jetStream, sourceOf({ ...contents, messages }), UNWATCHED);
     };
     await restore(25);
-    await assert.rejects(restore(50), /nothing is deleted, since .* 2\.4 MiB/);
+    await assert.rejects(restore(50), /nothing was deleted, because .* 2\.4 MiB/);
     assert.equal((await served(jetStream))?.messages.length, 25);
     await restore(30); // It fits only without the old store.
     assert.equal((await served(jetStream))?.messages.length, 30);

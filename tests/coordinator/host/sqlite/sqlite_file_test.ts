@@ -370,7 +370,7 @@ withPaths(
     copyReleasedStore(1, path);
     sql(path, "DELETE FROM members; DELETE FROM messages; DELETE FROM answers");
     using log = open(path);
-    assert.match(log.file.warnings.join(), /has no members or messages.* lacks \S+-wal/);
+    assert.match(log.file.warnings.join(), /has no members or messages.* \S+-wal is missing/);
   },
 );
 
