@@ -63,7 +63,7 @@ async function connect(
   await writeAll(stream, concat(PROLOGUE, initiator.message));
   const reply = await readGreeting(stream);
   if (reply === null) {
-    throw new ClosedInHandshakeError("it may have no secret, or be about to end");
+    throw new ClosedInHandshakeError("it may have no secret, or may be shutting down");
   }
   if (!startsWithPrologue(reply)) throw new RejectedError(parseRefusal(reply));
   if (reply.length < GREETING_BYTES) throw new Error("it closed the connection too early");
@@ -129,7 +129,7 @@ function parseRefusal(bytes: Uint8Array): string {
     reader.push(bytes);
     return text(1, 200)((decodeValue(reader.read()!) as { reason: unknown }).reason, "reason");
   } catch {
-    return "it doesn't answer like mpcomm";
+    return "its reply isn't in mpcomm's protocol";
   }
 }
 

@@ -94,7 +94,7 @@ function identifyMpcommServer(bytes: Uint8Array): string | null {
     const match = Object.entries(SERVER_SIGNATURES).find(([signature]) =>
       reason.includes(signature)
     );
-    return match?.[1] ?? "another program of mpcomm";
+    return match?.[1] ?? "another kind of mpcomm server";
   } catch {
     return null;
   }

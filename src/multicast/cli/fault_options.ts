@@ -37,8 +37,8 @@ export function faultOptions() {
     restarts: faultListOption(
       PLAN_OPTIONS.restarts,
       pointFaults(),
-      "Restart a killed process, such as 2@6s. A lab restarts it for you; with compare alone, " +
-        "restart it yourself under the same name",
+      "Restart a killed process, such as 2@6s. A lab restarts it for you; if you run 'compare' " +
+        "without a lab, restart it yourself under the same name",
     ),
     stops: faultListOption(
       PLAN_OPTIONS.stops,

@@ -20,7 +20,7 @@ export const command: Command<SimulateOrderOptions> = {
   ],
   parser,
   examples: {
-    "simulate order --swarm --runs 1000": "a thousand groups, loads and networks",
+    "simulate order --swarm --runs 1000": "a thousand runs with random groups, loads and networks",
     "simulate order --order none --swarm --runs 100": "what goes wrong without an order",
     "simulate order --bug no-tie-break --shrink": "see a bug being caught",
     "simulate order --peers 5 --messages 200 --loss 20% --partitions 3 --seed 7":

@@ -81,13 +81,13 @@ const LIMIT_KNOBS = {
   holdbackLimit: optional(
     "--held-back",
     powerOfTwo(4, 32_768),
-    "How many fragments of a process can wait to be delivered, a power of two (default: the " +
+    "How many fragments from each process can wait to be delivered, a power of two (default: the " +
       "protocol's own limit)",
   ),
   reorderLimit: optional(
     "--ahead",
     powerOfTwo(4, 32_768),
-    "How many fragments of a process can arrive early, a power of two (default: the " +
+    "How many fragments from each process can arrive early, a power of two (default: the " +
       "protocol's own limit)",
   ),
   sharedBufferBytes: optional(
@@ -110,8 +110,8 @@ const LIMIT_KNOBS = {
   dedupWindow: optional(
     ["--dedup-window", "--remembered"],
     powerOfTwo(8, 65_536),
-    "With the order none: how many messages of each sender are remembered to detect duplicates, a " +
-      "power of two (default: the protocol's own limit)",
+    "With --order none: how many messages from each sender are remembered to detect duplicates, " +
+      "a power of two (default: the protocol's own limit)",
   ),
 } satisfies KnobsFor<GroupLimits>;
 

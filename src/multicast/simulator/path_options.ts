@@ -97,15 +97,15 @@ export const PATH_LOAD_KNOBS = {
     "--busy",
     duration(0, 1000),
     0,
-    "How long the second process takes for each datagram; further datagrams wait in a buffer of " +
-      "Linux's default size",
+    "How long the second process takes to handle each datagram; further datagrams wait in a " +
+      "buffer of Linux's default size",
   ),
   durationMs: setting(
     "--time",
     duration(10_000, HOUR_MS),
     defaultDurationMs("nothing"),
-    "How long the processes multicast; the first quarter isn't measured (default: 20s, beside tcp " +
-      "100s)",
+    "How long the processes multicast; the first quarter isn't measured (default: 20s, or 100s " +
+      "with --beside tcp)",
   ),
 };
 
