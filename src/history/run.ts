@@ -1,6 +1,6 @@
 /**
- * A run: the journals of a group that multicast in one order, and the metadata stored next to them
- * in `run.json`.
+ * A run: the journals of a group that used one delivery order, and the metadata stored next to
+ * them in `run.json`.
  *
  * ```json
  * {"processes":3,"incomplete":[2],"latencyOf":"last-delivery","seed":7}

@@ -37,7 +37,7 @@ export interface ConnectOptions extends ConnectionOptions {
    *
    * @default {false}
    */
-  readonly isServer?: boolean;
+  readonly peerIsServer?: boolean;
 }
 
 /**
@@ -57,7 +57,7 @@ export async function connectTcp(
 export async function openTcp(
   peerKind: string,
   address: Address,
-  options: Pick<ConnectOptions, "timeoutMs" | "signal" | "isServer" | "authenticator"> = {},
+  options: Pick<ConnectOptions, "timeoutMs" | "signal" | "peerIsServer" | "authenticator"> = {},
 ): Promise<ByteStream> {
   const { timeoutMs = 5000 } = options;
   const isLocal = address.host === Deno.env.get(OWN_HOST_VARIABLE);
@@ -81,7 +81,12 @@ export async function openTcp(
       ? await handshake(conn, options.authenticator, signal)
       : conn;
   } catch (error) {
-    throw connectError(signal.aborted ? signal.reason : error, peerKind, address, options.isServer);
+    throw connectError(
+      signal.aborted ? signal.reason : error,
+      peerKind,
+      address,
+      options.peerIsServer,
+    );
   } finally {
     clearTimeout(timer);
   }

@@ -24,13 +24,13 @@ function describeListenError(error: unknown, address: Address): string {
  * Wraps a failure to connect to `peerKind`, such as "manager", and adds a hint. The original error
  * is the cause.
  *
- * @param isServer Whether users start the peer with `--listen`.
+ * @param peerIsServer Whether users start the peer with `--listen`.
  */
 export function connectError(
   error: unknown,
   peerKind: string,
   address: Address,
-  isServer = false,
+  peerIsServer = false,
 ): Error {
   if (error instanceof RejectedError) {
     const message = `The ${peerKind} at ${
@@ -38,15 +38,15 @@ export function connectError(
     } rejected the connection: ${error.message}`;
     return new Error(message, { cause: error });
   }
-  const reason = `${shortReason(error)}${connectHint(error, address, isServer)}`;
+  const reason = `${shortReason(error)}${connectHint(error, address, peerIsServer)}`;
   return new Error(`No ${peerKind} at ${formatAddress(address)} (${reason})`, { cause: error });
 }
 
 /** Returns a hint that starts with a colon, or "". */
-function connectHint(error: unknown, { host, port }: Address, isServer: boolean): string {
+function connectHint(error: unknown, { host, port }: Address, peerIsServer: boolean): string {
   if (error instanceof Deno.errors.ConnectionRefused) {
     if (isLoopback(host)) return ": is it running on this machine?";
-    if (!isServer) return "";
+    if (!peerIsServer) return "";
     const wildcardAddress = formatAddress({ host: wildcardHostFor(host), port });
     return `: is it running, and open to other machines with --listen ${wildcardAddress}?`;
   }

@@ -152,7 +152,7 @@ export function mayBePending({ properties }: RunSummary): boolean {
 }
 
 /** Whether rounds may be out of order only because deliveries are still pending. */
-export function mayStillAgree(run: RunSummary): boolean {
+export function isDisorderTolerated(run: RunSummary): boolean {
   return mayBePending(run) && run.properties.total !== "violated";
 }
 

@@ -5,8 +5,8 @@ import { formatTable } from "../base/table.ts";
 import { describeBottleneck, formatPathCells, PATH_COLUMNS } from "./path_text.ts";
 import {
   formatRunTitle,
+  isDisorderTolerated,
   mayBePending,
-  mayStillAgree,
   permanentlyLost,
   PROMISED_PROPERTIES,
   promisedProperties,
@@ -42,7 +42,7 @@ export function formatRuns(
     row("rounds", (run) => formatInteger(run.rounds)),
     row(
       "rounds out of order",
-      (run) => highlightCount(run.roundsOutOfOrder, styles, mayStillAgree(run)),
+      (run) => highlightCount(run.roundsOutOfOrder, styles, isDisorderTolerated(run)),
     ),
     row("lost", (run) => highlightCount(permanentlyLost(run), styles, mayBePending(run))),
     ...(runs.some(({ undelivered }) => undelivered !== undefined)
@@ -88,7 +88,9 @@ export function formatRuns(
     styleHeader: (text) => styles.bold(text),
     maxWidth,
   });
-  const unknownNote = runs.some(({ log }) => log === "none") ? "; - unknown without logs" : "";
+  const unknownNote = runs.some(({ log }) => log === "none")
+    ? "; a dash means unknown without logs"
+    : "";
   const asteriskNote = runs.some(({ demanded }) => demanded !== undefined)
     ? "* checked"
     : "* promised by the order";

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { connectError } from "../../src/net/tcp_errors.ts";
 
-function message(error: unknown, host: string, isServer: boolean): string {
-  return connectError(error, "manager", { host, port: 5678 }, isServer).message;
+function message(error: unknown, host: string, peerIsServer: boolean): string {
+  return connectError(error, "manager", { host, port: 5678 }, peerIsServer).message;
 }
 
 Deno.test("a connection error includes a hint", () => {
   const refused = new Deno.errors.ConnectionRefused("Connection refused (os error 111)");
   for (
-    const [host, isServer, advice] of [
+    const [host, peerIsServer, advice] of [
       ["127.0.0.1", true, ": is it running on this machine?"],
       ["10.0.0.5", true, ": is it running, and open to other machines with --listen 0.0.0.0:5678?"],
       [
@@ -23,7 +23,7 @@ Deno.test("a connection error includes a hint", () => {
   ) {
     const where = host.includes(":") ? `[${host}]` : host;
     assert.equal(
-      message(refused, host, isServer),
+      message(refused, host, peerIsServer),
       `No manager at ${where}:5678 (connection refused${advice})`,
     );
   }

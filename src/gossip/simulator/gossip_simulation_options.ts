@@ -50,8 +50,8 @@ const NODE_KNOBS = {
     "--stop",
     oneOf({ metavar: "RULE", noun: "rule", keywords: ["counter", "coin"] }),
     "counter",
-    "Lose interest after k contacts in a row that count under --feedback or --blind (counter), " +
-      "or with a chance of 1 in k at each one (coin)",
+    "When a node stops spreading a rumor: after k consecutive counted contacts (counter), or " +
+      "with probability 1/k after each (coin). --feedback and --blind decide which contacts count",
   ),
   k: setting(
     "--k",

@@ -61,7 +61,7 @@ export async function sendManagerRequest(
   const connection = await connectTcp("manager", manager, {
     timeoutMs,
     deadlineMs: timeoutMs,
-    isServer: true,
+    peerIsServer: true,
     authenticator,
     ...(signal && { signal }),
   }).catch((error: Error) => {
@@ -274,7 +274,7 @@ export async function defaultListenAddress(
     await findExternalHost(manager, 4) !== null;
   const fallbackAddress = { host: listensOnAllInterfaces ? "0.0.0.0" : "127.0.0.1", port: 0 };
   if (isLoopback(manager.host)) return fallbackAddress;
-  const connection = await connectTcp("manager", manager, { timeoutMs, isServer: true });
+  const connection = await connectTcp("manager", manager, { timeoutMs, peerIsServer: true });
   const { host } = connection.local;
   connection.close();
   return isLoopback(host) ? fallbackAddress : { host, port: 0 };

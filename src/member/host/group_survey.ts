@@ -111,8 +111,8 @@ export class GroupSurvey {
 
   /**
    * The names of the unreachable processes that the group is waiting for. Reports from members take
-   * precedence over reports from joiners, because a joiner keeps waiting for a removed member with
-   * the joiner's name until the view changes.
+   * precedence over reports from joiners, because a joiner that reuses a removed member's name
+   * keeps reporting that name as missing until the next view.
    */
   get missingNames(): string[] {
     const members = this.responders.filter(({ status }) => status.view !== null);

@@ -102,7 +102,7 @@ export class OutboundConnection {
     using connection = await connectTcp("coordinator", address, {
       timeoutMs,
       deadlineMs: timeoutMs,
-      isServer: true,
+      peerIsServer: true,
       authenticator: this.#authenticator,
       signal,
     });

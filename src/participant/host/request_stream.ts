@@ -220,7 +220,7 @@ export class RequestStream {
     const attemptTimeoutMs = this.#selector.attemptTimeoutMs(this.#timeoutMs);
     using connection = await connectTcp("coordinator", address, {
       signal,
-      isServer: true,
+      peerIsServer: true,
       authenticator: this.#options.authenticator,
       timeoutMs: Math.min(CONNECT_TIMEOUT_MS, attemptTimeoutMs),
     });

@@ -221,7 +221,7 @@ export class CoordinatorClient {
     using connection = await connectTcp("coordinator", address, {
       timeoutMs: attemptMs,
       deadlineMs: attemptMs,
-      isServer: true,
+      peerIsServer: true,
       authenticator: this.#authenticator,
       ...(signal === undefined ? {} : { signal }),
     });

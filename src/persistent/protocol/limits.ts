@@ -27,7 +27,7 @@ export interface CoordinatorLimits {
    * fits a nearly full window.
    */
   readonly pageMessages: number;
-  /** How many recent messages to cache in memory. The cache covers many turns. */
+  /** How many recent messages to cache in memory: those of many event-loop turns. */
   readonly cachedMessages: number;
 }
 

@@ -180,7 +180,7 @@ export class SimulatedRequests {
     const attempt = this.#currentAttempt;
     if (attempt?.channel !== channel) return; // The attempt was abandoned.
     this.#currentAttempt = null;
-    this.#world.waitTracker.recordReply(this.#machine.machineNumber, attempt.sentAt);
+    this.#world.waitTracker.recordWaitEnd(this.#machine.machineNumber, attempt.sentAt);
     if (channel.fence.mustRetry(reply)) return this.#startAttempt(attempt.pending, channel);
     if (channel !== this.#persistentChannel) channel.connection.releaseCaller();
     const { repeatRate } = this.#world.options.faults;
@@ -203,7 +203,7 @@ export class SimulatedRequests {
           return this.#startReplyTimer();
         }
         if (!channel.connection.isBroken) {
-          waitTracker.recordReply(this.#machine.machineNumber, sentAt);
+          waitTracker.recordWaitEnd(this.#machine.machineNumber, sentAt);
         }
         this.#retry(attempt);
       }));

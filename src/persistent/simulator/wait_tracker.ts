@@ -298,7 +298,7 @@ export class WaitTracker {
   }
 
   /** Records the end of the wait for a reply to a request that was sent at `since`. */
-  recordReply(machineNumber: MemberNumber, since: Millis): void {
+  recordWaitEnd(machineNumber: MemberNumber, since: Millis): void {
     const tracked = this.#processes[machineNumber]!;
     if (since < tracked.faultFreeSince) return;
     this.#recordWait("reply", tracked, since, this.#bounds.maxReplyMs(this.#net.maxDelayMs));

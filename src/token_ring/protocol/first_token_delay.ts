@@ -1,6 +1,6 @@
 /**
  * Delays a ring's first token while some machines are silent. Those machines may be running with
- * another list, and their replies may have been lost.
+ * a different machines file, and their replies may have been lost.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -10,8 +10,8 @@ import type { RingTiming, TokenRingOptions } from "./ring_options.ts";
 export class FirstTokenDelay {
   readonly #silentNodes = new Set<ProcessId>();
   /**
-   * All nodes receive the last silent machine's first message at the same moment, so their
-   * campaigns are staggered.
+   * This node's offset. All nodes receive the last silent machine's first message at the same
+   * moment, and would otherwise all start an election then.
    */
   readonly #staggerMs: Millis;
   #until: Millis = -Infinity;

@@ -65,7 +65,7 @@ ioTest("without logs the table is the same, with dashes for unknown values", asy
   assert.match(stdout, /^total +\* holds$/m);
   assert.match(stdout, /^causal +\* inconclusive$/m);
   assert.match(stdout, /^latency p50 +-$/m);
-  assert.match(stdout, /; - unknown without logs$/m);
+  assert.match(stdout, /; a dash means unknown without logs$/m);
   assert.match(stdout, /all 3 processes delivered the same 60 messages in the same order/);
   assert.equal(code, 0);
 });

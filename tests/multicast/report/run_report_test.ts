@@ -149,7 +149,7 @@ Deno.test("values that are unknown without logs are shown as a dash, and left ou
   for (const row of ["rounds out of order", "lost", "duplicated", "bytes per message"]) {
     assert.match(table, new RegExp(`^${row} +-$`, "m"));
   }
-  assert.match(table, /; - unknown without logs$/);
+  assert.match(table, /; a dash means unknown without logs$/);
   assert.doesNotMatch(formatRuns([run("fifo")], PLAIN), /without logs/);
   assert.deepEqual(summarizeRuns([run("fifo", unknown)]), []);
 });

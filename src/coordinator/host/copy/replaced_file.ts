@@ -48,6 +48,7 @@ export class ReplacedFile implements Disposable {
     // A rename would bypass write protection, and could replace another user's store.
     if (!isOpenInProcess(path)) requireWritable(path);
     try {
+      // Throws if the file belongs to another program.
       isStoreFile(path);
     } catch (error) {
       if (isTransient(error)) throw error;

@@ -6,8 +6,8 @@ import { formatAverage, formatCount, formatMs } from "../../model/formats.ts";
 import { findVerdictEvent } from "../../model/violation_events.ts";
 import type { MulticastRunReport, ReportedVerdict } from "../../report_data.ts";
 import {
+  isDisorderTolerated,
   mayBePending,
-  mayStillAgree,
   permanentlyLost,
   REPORTED_PROPERTIES,
   type RunSummary,
@@ -79,7 +79,7 @@ function countRows(runs: readonly RunSummary[]): HTMLElement[] {
     metricRow(
       "rounds out of order",
       runs,
-      (run) => highlightCount(run.roundsOutOfOrder, mayStillAgree(run)),
+      (run) => highlightCount(run.roundsOutOfOrder, isDisorderTolerated(run)),
     ),
     metricRow("lost", runs, (run) => highlightCount(permanentlyLost(run), mayBePending(run))),
     ...(runs.some(({ undelivered }) => undelivered !== undefined)
