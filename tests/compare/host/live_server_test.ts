@@ -212,7 +212,7 @@ ioTest("viewers are limited, and a slot is freed when one leaves", async () => {
   const [first, ...others] = await Promise.all(places);
   const refused = await fetch(new URL("/events", server.url));
   assert.equal(refused.status, 503);
-  assert.match(await refused.text(), /Too many/);
+  assert.match(await refused.text(), /too many viewers/);
   await first!.leave();
   await untilReaders(feed, 15);
   const next = await Viewer.open(server.url);
