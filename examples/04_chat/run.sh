@@ -30,7 +30,7 @@ for name in alice bob carol; do
 done
 
 # If a port was taken after all, try again with others.
-for name in alice bob carol; do until_says 1 'receives|in use' "$dir/$name.says"; done
+for name in alice bob carol; do until_says 1 'is listening|in use' "$dir/$name.says"; done
 grep -q 'in use' "$dir"/*.says && { sh "$0"; exit; }
 
 # Each says four lines, and goes when all have seen all twelve.
