@@ -10,6 +10,13 @@
  * group.js, group.d.ts  what `import "mpcomm"` means: src/member/client/group.ts, and its types
  * LICENSES              those of the packages in the program
  * ```
+ *
+ * The command is a shell script that `exec`s Deno. A JavaScript launcher would work in any Windows
+ * shell, but doubles the start-up time and intercepts signals.
+ *
+ * Deno reads `package.json` too. A `deno` entry in `dependencies` would replace the Deno that runs
+ * the tasks, so it is an optional dependency, which npm installs anyway. `nodeModulesDir` is `none`
+ * in `deno.json`, or Deno would look for packages in `node_modules`.
  */
 
 import { join } from "node:path";

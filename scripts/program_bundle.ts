@@ -1,4 +1,10 @@
-/** The program as JavaScript modules that know the commit they were made from. */
+/**
+ * The program as JavaScript modules that know the commit they were made from.
+ *
+ * The bundle isn't minified, because Deno's minifier drops a `using` declaration whose variable is
+ * never read, and with it the cleanup. It is split into modules, so that a start reads only those
+ * that its command needs; a single file doubles the CPU time of a start.
+ */
 
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";

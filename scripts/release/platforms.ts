@@ -1,4 +1,10 @@
-/** The platforms of a release, and the Deno of each. */
+/**
+ * The platforms of a release, and the Deno of each.
+ *
+ * `runtimes.json` pins each Deno by SHA-512: the newest one available for the platform, up to the
+ * tested version. To change a pin, enter the version and the output of `npm view PACKAGE@VERSION
+ * dist.integrity`.
+ */
 
 import type { ExecutableKind } from "./executable_kind.ts";
 import type { PinnedPackage } from "./npm_package.ts";

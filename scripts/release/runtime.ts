@@ -1,4 +1,9 @@
-/** The Deno of another platform, as stored in its package. */
+/**
+ * The Deno of another platform, as stored in its package.
+ *
+ * A release embeds the package's original archive. The runtime thus keeps the signature that macOS
+ * requires, and the build is reproducible, because nothing depends on the local zlib.
+ */
 
 import { Buffer } from "node:buffer";
 import { gunzipSync } from "node:zlib";

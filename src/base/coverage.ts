@@ -12,6 +12,9 @@
  * TABLE_FULL.hit();
  * console.assert(TABLE_FULL.hits === 1);
  * ```
+ *
+ * Conditions observed from outside the protocol would miss much, and line coverage doesn't say what
+ * matters.
  */
 
 export class CoveragePoint {

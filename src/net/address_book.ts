@@ -13,6 +13,9 @@
  *   schedulers reuse addresses.
  *
  * All of this work is triggered by sends rather than timers, so an idle peer costs nothing.
+ *
+ * Following every DNS change instead would divert a live peer's traffic whenever a name server is
+ * wrong.
  */
 
 import { type Address, formatAddress } from "../base/address.ts";

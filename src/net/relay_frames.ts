@@ -4,6 +4,10 @@
  *
  * A frame is a kind byte, a four-byte big-endian length, and the payload. Anything that shells
  * print before the marker line is skipped.
+ *
+ * With separate stdout and stderr, progress could overtake the result table. `ssh -tt` merges them,
+ * but has no end of input. Files travel as they are written, because `--live` can't wait for the
+ * end of the run.
  */
 
 import { Buffer } from "node:buffer";

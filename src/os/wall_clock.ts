@@ -13,6 +13,9 @@
  * console.assert(clock.now() >= sentAt);
  * if (clock.forwardJumpsMs > 0) console.log("the machine slept, or its clock was set");
  * ```
+ *
+ * After the system clock is set back, this clock runs slow until the system clock has caught up.
+ * Stopping it would delay every deadline.
  */
 
 import type { Millis } from "../base/process.ts";

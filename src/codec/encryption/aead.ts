@@ -10,6 +10,11 @@
  * console.assert(open(key, 7, new Uint8Array([1, 2]), sealed)?.[0] === 3);
  * console.assert(open(key, 8, new Uint8Array([1, 2]), sealed) === null);
  * ```
+ *
+ * In `node:crypto`, it is several times faster than AES-256-GCM for large datagrams.
+ * `@noble/ciphers` is faster for 100 bytes, but hardly helps a running group, and lowers a
+ * coordinator's throughput. This module is loaded only with a secret, because `node:crypto` is slow
+ * to load.
  */
 
 import { createCipheriv, createDecipheriv } from "node:crypto";

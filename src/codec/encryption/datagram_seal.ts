@@ -15,6 +15,11 @@
  *
  * Outgoing datagrams are queued during the handshake. A restarted process has a new session, and
  * sends an `ask` when it hears from a session that it doesn't know.
+ *
+ * Pairwise keys would encrypt a multicast once per member, timestamps would need synchronized
+ * clocks, and rings, chats and gossip have no run number to derive a key from. Members have no
+ * individual keys, so an attacker can divert one member's traffic to another: a unicast names its
+ * recipient, and so must any message that grants a right.
  */
 
 import { hkdfSync } from "node:crypto";

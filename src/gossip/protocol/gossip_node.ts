@@ -12,6 +12,10 @@
  * - Time: `tick` when the deadline is reached.
  *
  * Times are in milliseconds on the node's own monotonic clock.
+ *
+ * A new rumor is forwarded immediately, so its latency depends on the number of hops and not on the
+ * gossip interval. Nodes don't exchange settings, which released nodes would drop as malformed: a
+ * node that is pulled from pulls back, and one that gets feedback gives feedback.
  */
 
 import type { Millis } from "../../base/process.ts";

@@ -17,6 +17,9 @@
  *
  * After one verification, further refusals at that address are ignored until the address accepts a
  * connection. A permanent firewall therefore causes at most one false report per node.
+ *
+ * SWIM's timeouts alone are either slow or wrong on a busy machine, and asking only a sample of the
+ * nodes would miss the one that gets through.
  */
 
 import type { Millis } from "../../base/process.ts";

@@ -26,6 +26,9 @@
  * Two moves are pruned: overwriting a value that remaining steps must observe, if no step writes it
  * again; and continuing once a monotonic counter has passed a value that a remaining step must
  * observe.
+ *
+ * A checker only for histories with unique writes would be simpler, but it excludes `cas`, `delete`
+ * and counters, and is no faster on those histories.
  */
 
 import { findFirstTrue } from "./binary_search.ts";

@@ -13,6 +13,10 @@
  * Members of a reported view are recorded even if they never registered with this manager. Two
  * groups with one name have different group numbers and separate latest views, so a report from one
  * group never removes members of the other.
+ *
+ * A timeout can't replace these rules, because a long partition outlasts any. Registrations are
+ * accepted even while the record can't be saved: refusing them would keep joiners out of a healthy
+ * group.
  */
 
 import { type Address, isLoopback } from "../../base/address.ts";

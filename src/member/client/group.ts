@@ -22,6 +22,10 @@
  *
  * The member runs in a child process, `mpcomm member`, so it keeps responding while this program is
  * busy.
+ *
+ * The two processes exchange JSON, which keeps a codec out of this file, over `node:child_process`,
+ * which also works on Node.js and takes half the CPU of `Deno.Command`. Both state functions are
+ * required, because a program that omitted them would notice only when the first snapshot is due.
  */
 
 import { Buffer } from "node:buffer";

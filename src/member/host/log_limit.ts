@@ -5,6 +5,8 @@
  * a member whose log is full pauses the group, and then leaves with an error. If several logs are
  * full, the members leave one at a time, youngest first, and the member with the only copy of the
  * state stays.
+ *
+ * Pausing the group indefinitely would let one listener stop all writers.
  */
 
 import type { ProgramGroup } from "../protocol/program_group.ts";

@@ -4,6 +4,11 @@
  * With this log, programs needn't handle joiners themselves. A member that joins or rejoins
  * receives the snapshot and the messages that it is missing, and so reaches the same state as the
  * other members.
+ *
+ * Asking the program for its state at each join would require every program to answer promptly.
+ *
+ * A joiner also checks that its own deliveries are a prefix of the group's. If they aren't, it
+ * leaves gracefully, so that the other side keeps its quorum.
  */
 
 import type { Member } from "../../multicast/protocol/views/view.ts";

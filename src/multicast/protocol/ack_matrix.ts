@@ -4,6 +4,11 @@
  *
  * Every frame carries its sender's whole row of cumulative acknowledgements, so the next frame
  * makes up for a lost one.
+ *
+ * Counting acknowledgements per message instead would cost a datagram per message and receiver, and
+ * three one-way delays when an earlier concurrent message waits for its own. Acknowledging only to
+ * the sender would be cheaper with many silent members, but couldn't tell third parties that a
+ * message is stable.
  */
 
 import type { ProcessId } from "../../base/process.ts";

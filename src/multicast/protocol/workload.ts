@@ -1,6 +1,10 @@
 /**
  * The workload of an experiment: a process multicasts at random intervals, optionally with a limit
  * on its outstanding messages. Simulated processes use the same schedule.
+ *
+ * A message that its sender delivers immediately still counts as outstanding for one round trip. A
+ * closed loop then means the same for every order, without acknowledgements that would add to the
+ * measured cost.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";

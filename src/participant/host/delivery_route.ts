@@ -4,6 +4,9 @@
  * While the participant is online but has no delivery connection, this module polls the
  * coordinator's status to find the cause. It then listens at the machine's new address, falls back
  * to an outbound connection, or warns the user.
+ *
+ * It announces a new address with `move`, which keeps the session. `reconnect` would apply the td
+ * rule to a member that never went offline.
  */
 
 import { addAbortListener } from "node:events";

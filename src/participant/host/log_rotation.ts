@@ -8,6 +8,9 @@
  * the old file under the part's name, and then renames a new file, complete and synced, over the
  * log's path. A crash between these steps leaves one file with both names, and the next start
  * removes the part's name.
+ *
+ * With two renames, the log would be missing in between, so a crash or a second process would lose
+ * the membership.
  */
 
 import {

@@ -4,6 +4,9 @@
  * When a machine disappears, TCP takes minutes to notice. A comparison server therefore sends
  * heartbeats. If they stop, the next server that asks to start a run takes over the peer. Until
  * another server asks, the owner may stay silent for longer, since it may only be suspended.
+ *
+ * TCP's own timers are too slow: the first keepalive comes after two hours, retransmission lasts 15
+ * minutes, and Deno can shorten neither.
  */
 
 import type { Millis } from "../../base/process.ts";

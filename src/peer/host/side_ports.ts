@@ -9,6 +9,8 @@
  *
  * Nearby members don't use side ports: their data in flight fits in one buffer, and spreading
  * datagrams over ports reorders them.
+ *
+ * A receiving thread wouldn't help, since it needs a core too.
  */
 
 import type { Millis } from "../../base/process.ts";

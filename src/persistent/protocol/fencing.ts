@@ -10,6 +10,9 @@
  * If a client is still waiting when its request is refused, it retries with the current token, so
  * several processes can send for one member. This also makes it safe to forget tokens: they aren't
  * stored, and a restart or a new leader fences off all earlier requests.
+ *
+ * A counter in each request would save the round trip, but needs a durable counter in every sender,
+ * a write per message, and a record of every member that has ever deregistered.
  */
 
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";

@@ -6,6 +6,10 @@
  * relays and `status` of any version can carry it. The address must be unique, because it
  * distinguishes two processes with the same ID, and machines behind different NATs often have the
  * same private address.
+ *
+ * A flag next to the address would need new store formats, and released followers would drop it.
+ * Deliveries don't use the request connection, where they would delay replies and confuse relays
+ * that count them.
  */
 
 import { type Address, formatAddress } from "../../base/address.ts";

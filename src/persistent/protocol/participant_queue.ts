@@ -7,6 +7,9 @@
  * - a message is sent only after the previous one is marked done on disk, so only the first message
  *   in the queue can be in doubt;
  * - the coordinator caches its reply to a member's latest queued request.
+ *
+ * Pipelining would be faster, but after a long absence it would be unknown which messages were
+ * stored. The queue has its own file, so that every release can read the log.
  */
 
 import { assert } from "../../base/assert.ts";

@@ -6,6 +6,9 @@
  * **epoch** with a unique ID, and participants keep the latest epochs in their logs. Comparing the
  * two lists shows exactly where a log and a store diverge, without any clock, like Kafka's leader
  * epochs or PostgreSQL's timelines.
+ *
+ * Comparing only the last message would fail once it is pruned. If a log and a store share no
+ * epoch, the member is warned, and may get duplicates.
  */
 
 import type { Millis } from "../../base/process.ts";

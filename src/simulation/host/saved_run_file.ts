@@ -3,6 +3,10 @@
  *
  * The file has all options, including those with default values, so a later version can replay it
  * even if its defaults or the meaning of its seeds have changed.
+ *
+ * It also has the states of the random generators, so the generator is part of the format. A whole
+ * stream follows from 16 bytes, including draws that only a later release makes. The drawn numbers
+ * themselves would take megabytes, and run out.
  */
 
 import type { Millis } from "../../base/process.ts";

@@ -8,6 +8,9 @@
  *
  * The reaper also lists the machine's processes, because spawning a process from mpcomm for that
  * purpose would block the emulated network for milliseconds.
+ *
+ * The list gives each node's memory use. `ulimit -v` can't limit that, since Java, Go and Node.js
+ * reserve far more than they use, and students' accounts can seldom create control groups.
  */
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";

@@ -1,5 +1,8 @@
 /**
  * Routes the messages of a test run to nodes, services and clients. Times are on the host's clock.
+ *
+ * Messages between nodes are forwarded verbatim. Serializing them again would round 64-bit numbers,
+ * and double the cost.
  */
 
 import { briefJson } from "../../base/json_text.ts";

@@ -1,6 +1,9 @@
 /**
  * Merges the state files left by a node's earlier processes, which may have had other machine
  * lists, into the initial state of a new process.
+ *
+ * If a removed machine's state file is in the same folder and can be locked, that machine isn't
+ * running. The file then counts as its report, once the new list has been recorded in it.
  */
 
 import { renumberedVote } from "../protocol/acceptor.ts";

@@ -6,6 +6,9 @@
  * pre-votes, as in Raft (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 9.6). As a
  * result, a node that can't reach a majority, or that is the only one not to see the token, never
  * requests real votes.
+ *
+ * A pre-vote is a proposal for a past epoch, because released nodes answer that, but not a new
+ * datagram type. It also serves as the probe of `quorum.ts`.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";

@@ -5,6 +5,9 @@
  * Each reply to a lease request (`renew`) echoes the request's send time, on the holder's clock.
  * The support starts when the request arrives, which is later, so with equal clock rates the lease
  * expires before the support. The lease is shortened by a fifth to allow for clock drift.
+ *
+ * Supporters make no such allowance, so they can be of any release. Time that a machine spends
+ * asleep counts against a lease that it holds, but not against one that it supports.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";

@@ -14,6 +14,10 @@
  * of the list. If they are, they still wait once they learn of the change or of the previous list,
  * but nothing can stop them if they learn of neither. If they later discover a ring that uses the
  * previous list and has had a quorum for longer, they stop granting the lock.
+ *
+ * Joint consensus itself would keep the lock available, but nodes with the old file would have to
+ * count votes from a list that they don't know. Half of the previous list isn't enough, since the
+ * two halves could move to different lists.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";

@@ -4,6 +4,9 @@
  * A node's number is its index in a list, so each datagram identifies the list whose numbers it
  * uses. A node initially uses its own list, and replies to each peer using the list that the peer
  * used last. The protocol only ever sees local numbers.
+ *
+ * Released nodes don't number by name. Adopting one list everywhere would need a winner, and would
+ * restart nodes during a lease.
  */
 
 import type { ProcessId } from "../../base/process.ts";

@@ -8,6 +8,11 @@
  * copies the messages up to that point. If some messages are pruned before they are copied, the
  * source takes a later snapshot, in which they are no longer needed. That is why the state is
  * copied last, and why it may mark messages as pruned even though the target already has them.
+ *
+ * A copy made by the coordinator would share its thread, and expose every message on its port.
+ * SQLite's backup API restarts at each write by another process, and one long read transaction
+ * would let the WAL grow. A backup is an ordinary store file, so that every reader of stores can
+ * use it.
  */
 
 import { setImmediate } from "node:timers/promises";

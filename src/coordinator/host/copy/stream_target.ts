@@ -8,6 +8,9 @@
  * copy's first write replaces the bucket's checkpoint with a marker: a checkpoint without a store
  * name, which coordinators reject. The copy's last write replaces the marker. An interruption
  * therefore leaves either the old store, the marker, or the complete copy.
+ *
+ * If the bucket were deleted with the stream, an interrupted restore would look like a new, empty
+ * store.
  */
 
 import { assert } from "../../../base/assert.ts";

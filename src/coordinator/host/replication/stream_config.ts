@@ -4,6 +4,10 @@
  *
  * The rules cover every field of `StreamConfig` in nats-server's `server/stream.go`, from 2.9 to
  * 2.15. A field that a later server adds is accepted only with its zero value.
+ *
+ * While a setting is unsafe, writes fail as if the servers were down, so the protocol needs no
+ * extra state. Exiting would make an operator restart every coordinator, and resetting the setting
+ * would overrule the operator.
  */
 
 import { MAX_ENTRY_BYTES } from "../../../persistent/protocol/replication/limits.ts";

@@ -4,6 +4,8 @@
  * A second coordinator is excluded by a `flock` on the write-ahead log (WAL), on which SQLite takes
  * no locks itself. Coordinators of earlier versions are excluded because they need SQLite's
  * exclusive lock, which they can't acquire while any other connection is open.
+ *
+ * A `flock` on the main file would collide with SQLite's locks on macOS and NFS.
  */
 
 import { realpathSync } from "node:fs";

@@ -16,6 +16,11 @@
  * Writes are buffered in memory as the open batch, which `commit` writes in one transaction. Pruned
  * rows are deleted incrementally between commits. Their space is reused, and is returned to the
  * file system when more than half of the file is empty.
+ *
+ * A row holds a commit rather than a message: syncing 500 messages takes little longer than syncing
+ * one, so CPU per message is the limit. A thread that waits for the disk would add half to a
+ * commit's time. A custom write-ahead log would save a fifth of a lone message's latency, but be a
+ * second file to copy and recover.
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";

@@ -1,6 +1,10 @@
 /**
  * Prepares the files at a store's path before a coordinator opens them with SQLite, and undoes the
  * preparation if the coordinator fails to start.
+ *
+ * A complete main file that replaces a crashed store counts as a restore, and the leftover WAL is
+ * kept under another name. An empty file only causes a warning, because a failed copy looks like
+ * `--store $(mktemp)`, which releases accept.
  */
 
 import { existsSync, rmSync } from "node:fs";

@@ -3,6 +3,8 @@
  * has its full size. When the disk is full, the store releases the reserve, so that members can
  * still join, leave and catch up, and messages can be deleted. In SQLite, even deleting needs
  * space.
+ *
+ * Querying the free space instead isn't enough: another program may take it a moment later.
  */
 
 import { statSync } from "node:fs";

@@ -12,6 +12,9 @@
  * The main file alone therefore reads as `partial`. Anything that includes the WAL reads as `open`:
  * both files together, SQLite's own backups, and a main file that another program has checkpointed.
  * The stamp in the WAL also names the stamps that its main file may have.
+ *
+ * A flag that is set while the coordinator runs would be simpler, but would also refuse SQLite's
+ * own backups, and a crashed store that `sqlite3` has opened.
  */
 
 import { existsSync, statSync } from "node:fs";

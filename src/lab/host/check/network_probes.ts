@@ -1,6 +1,11 @@
 /**
  * Runs probes on several hosts to test the paths between the hosts. Each host needs one `ssh`
  * session, regardless of the number of paths.
+ *
+ * Probes send from the ports that the processes will use, because stateful firewalls treat other
+ * ports differently. All probes listen before any sends, so silence means that the path is blocked.
+ * A deployed peer that holds the port answers probes itself. The comparison server couldn't
+ * diagnose this: it notices only after a timeout, and can't tell the direction.
  */
 
 import type { Millis } from "../../../base/process.ts";

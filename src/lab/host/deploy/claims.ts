@@ -4,6 +4,9 @@
  * Inventories may share a host, and even a process. Each inventory that starts or reuses a process
  * claims the process with a line in `run/ROLE.claims`. The process keeps running until the last
  * claim is withdrawn.
+ *
+ * An inventory is recognised by its contents or its path, so an edited file and a colleague's copy
+ * both match.
  */
 
 import { shellQuote } from "../../../os/shell_quote.ts";

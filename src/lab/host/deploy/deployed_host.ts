@@ -9,6 +9,10 @@
  *
  * Each process's parent is a shell that runs the start script. The script's path identifies the
  * process even if its PID has been reused.
+ *
+ * Every command reads this state first, so it can resume after an interruption. A daemon would have
+ * to be installed, updated and secured. The lab's supervisor doesn't fit either: it must leave
+ * nothing behind, whereas a deployment must never stop by itself.
  */
 
 import { skipPreamble } from "../../../net/relay_frames.ts";

@@ -3,6 +3,8 @@
  *
  * All commands are multiplexed over one master connection, and never open a separate connection.
  * The master process runs a remote script that waits until its stdin is closed.
+ *
+ * `ControlPersist` isn't used, because its connection would outlive the lab.
  */
 
 import type { Millis } from "../../../base/process.ts";

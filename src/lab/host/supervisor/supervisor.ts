@@ -15,6 +15,10 @@
  *
  * All per-connection scripts exit with the supervisor, even if the host hasn't noticed that their
  * connection is dead.
+ *
+ * If the lab's input ends while `sshd` is alive, the lab has exited. If `sshd` is gone as well,
+ * only the connection broke, and the supervisor waits. Output goes to files, because a hung
+ * connection would otherwise stop the experiment.
  */
 
 import { RELAY_MARKER } from "../../../net/relay_frames.ts";

@@ -10,6 +10,9 @@
  * A program group (see `NamedGroupOptions.preventsSplitBrain`) is created only if no contact can be
  * in another group: each contact is requesting to join, is proven dead, or was removed by an
  * operator.
+ *
+ * A majority of the members file wouldn't be enough, because the group may have shrunk to one
+ * member. Votes on disk would survive the loss of all members, but cost a disk write per message.
  */
 
 import type { Millis } from "../../../base/process.ts";

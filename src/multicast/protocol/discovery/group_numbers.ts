@@ -2,6 +2,8 @@
  * Group numbers. The high 24 bits are the list ID, which identifies the list of members, so that
  * only processes with the same list share a group. A group keeps its number when its members file
  * changes, so a joiner may adopt the group's list ID in place of its own.
+ *
+ * The number has to depend on the names, because released members wouldn't recognise any other.
  */
 
 import type { Millis } from "../../../base/process.ts";

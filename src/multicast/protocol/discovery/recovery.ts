@@ -6,6 +6,11 @@
  * messages. So the survivors continue automatically only if they were in contact with the other
  * members until those members died. Otherwise an operator has to accept the loss by removing the
  * dead members.
+ *
+ * This rule depends on timing: the proofs must arrive before the majority could have timed the
+ * survivors out. A suspicion can exclude them sooner, so the survivors print a warning. Always
+ * waiting for an operator would stop a group whenever most of its processes are killed together on
+ * one machine.
  */
 
 import type { Millis } from "../../../base/process.ts";

@@ -14,6 +14,9 @@
  * The vector is sent as a separate segment with only the changed entries, and applies to all later
  * segments of the stream. FIFO links make that sufficient (Singhal and Kshemkalyani 1992). So
  * messages that are multicast with no delivery in between share one vector.
+ *
+ * The paper puts a full vector in each message, which in a group of twenty is longer than a short
+ * message. A delta in each message would add a length field to every segment of every order.
  */
 
 import type { ProcessId } from "../../../base/process.ts";

@@ -24,6 +24,11 @@
  * too, so delivery is uniform. That costs one more hop in groups of more than four. With fixed
  * membership no process waits for this, so a process that crashes may have delivered messages that
  * no other will.
+ *
+ * Sending each message through the sequencer (method PB) would make all of the group's bytes leave
+ * one process N - 1 times, and need point-to-point streams. A position takes 8 bytes, and covers
+ * everything that arrived in one turn. Separate sequence-number messages would need a second set of
+ * gaps, timeouts and acknowledgements.
  */
 
 import type { ProcessId } from "../../../base/process.ts";

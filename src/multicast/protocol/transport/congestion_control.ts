@@ -10,6 +10,17 @@
  *
  * Loss without queueing delay doesn't count as congestion unless the loss rate is high, which means
  * that a device on the path drops the excess traffic.
+ *
+ * The window follows CUBIC after three reductions that leave the queue in place, until the queue
+ * has been empty for two round trips, or twelve after a loss. Every ten seconds the sender briefly
+ * uses half of the window: if throughput holds, the queue was its own.
+ *
+ * Replies to hello frames provide the measurements. They carry the receiver's clock, which gives
+ * the one-way delay, whereas cumulative acknowledgements reveal nothing beyond a gap.
+ *
+ * Unmodified BBR doesn't fit, because its 25 % probe overflows the receive buffer on a long path.
+ * Loss-based windows fill every queue, and one window for the whole group would miss the queues on
+ * its faster paths.
  */
 
 import type { PathLimit } from "../../../base/path_state.ts";

@@ -2,6 +2,9 @@
  * Datagram packing: if a message doesn't fit into a datagram's free space and that space is large,
  * the message is split to fill the datagram. Otherwise, with messages of 1000 bytes, a third of
  * each Ethernet datagram would stay empty, and a datagram costs the same however full it is.
+ *
+ * Without pacing, a full window must open by a quarter before sending resumes, since one message
+ * per acknowledgement would swamp a slow neighbour.
  */
 
 /** The minimum size of a segment on the wire, without its payload. */

@@ -3,6 +3,11 @@
  * ("parities") to each stripe of data datagrams, so that a receiver can reconstruct lost datagrams
  * without waiting for a retransmission. Parities go only to receivers that report losses, and only
  * while the stream doesn't saturate a path.
+ *
+ * Without parities, each loss blocks the whole group, for two more round trips in Lamport's order.
+ * They add about a third to the bytes at 1 % loss; sending everything twice costs more, and leaves
+ * far more gaps. A parity arrives a fifth of a round trip after its data and looks like reordering,
+ * so gap requests wait for it without a special rule.
  */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";

@@ -3,6 +3,9 @@
  * senders' datagrams, or to send its own. So the process measures the queueing delay in its receive
  * buffer by sending a probe to itself, and if the delay is long, it advertises one rate limit to
  * all senders.
+ *
+ * The limit is a multiple of the average rate. Lowering it for as long as datagrams are queued
+ * wouldn't work, because they always are when CPU is scarce.
  */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";

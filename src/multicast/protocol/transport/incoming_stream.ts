@@ -1,6 +1,10 @@
 /**
  * The receiving end of one sender's stream: it reorders segments, drops duplicates, and requests
  * missing segments with negative acknowledgements (NACKs).
+ *
+ * A gap is requested once it is slightly older than the recently observed reordering, as in RACK
+ * (RFC 8985); the variance of the round trip says little about reordering. Each gap has its own
+ * timer, so it isn't requested again before the retransmission can have arrived.
  */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";

@@ -2,6 +2,9 @@
  * Packetization layer path MTU discovery (RFC 8899, sections 4 and 5). A datagram size is used once
  * a probe of that size has been acknowledged. The size is abandoned when probes are no longer
  * acknowledged, since a path may change and silently drop datagrams that it used to carry.
+ *
+ * Fragments of messages always fit the initial size, in case the path changes. IP fragmentation is
+ * avoided, because one lost fragment loses the whole datagram.
  */
 
 import { Backoff } from "../../../base/backoff.ts";

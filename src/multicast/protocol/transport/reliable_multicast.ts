@@ -18,6 +18,9 @@
  *
  * Methods by role: `receive` is input, `multicast` and `acknowledge` are commands, `tick` does the
  * work that is due, and `deadline` says when to call it next.
+ *
+ * Heartbeats aren't used for repairs: they would load an idle group forever, and detect a lost tail
+ * later than a timeout does.
  */
 
 import type { PathState } from "../../../base/path_state.ts";

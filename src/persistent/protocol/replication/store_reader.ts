@@ -11,6 +11,9 @@
  * A lagging server can make the stream look shorter than it is. That is harmless, because a repair
  * is an ordinary conditional append: the servers refuse it unless the stream really ends at the
  * expected index.
+ *
+ * Reading the stream's state after each append would detect damage sooner, but double the calls on
+ * the hot path. Refusing a damaged store would stop members that are missing nothing.
  */
 
 import type { Millis } from "../../../base/process.ts";

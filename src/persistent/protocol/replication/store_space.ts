@@ -9,6 +9,10 @@
  * For a while after a refused write, the leader accepts messages only after it has written extra
  * padding to test that they fit. It also compacts the stream without waiting for the stored replies
  * to expire.
+ *
+ * The reserve can't be in the bucket, which doesn't count towards the stream's `max_bytes`. Nor can
+ * the leader reply without an entry, since a deposed leader could do that too. Padding doesn't help
+ * against `max_msgs`, so the host keeps spare entries below that limit (`stream_admin.ts`).
  */
 
 import type { Millis } from "../../../base/process.ts";
