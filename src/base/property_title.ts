@@ -1,0 +1,105 @@
+/**
+ * The names that people see for the checked properties.
+ *
+ * A property has an ID and a title. IDs appear in JSON, in saved runs and in option values, and
+ * never change. Titles appear in the terminal and in reports.
+ *
+ * ```ts
+ * import { propertyTitle } from "./property_title.ts";
+ *
+ * console.assert(propertyTitle("exclusion") === "mutual exclusion");
+ * ```
+ */
+
+/**
+ * The title of each property, by ID. A title is a noun phrase that fits "... was violated", and is
+ * the literature's term where there is one. Protocols that share an ID share its title.
+ */
+export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entries({
+  // Every simulator
+  "liveness": "liveness",
+  "pace": "bounded latency",
+  "defect": "absence of internal errors",
+  "costs": "baseline cost",
+
+  // Ordered multicast
+  "integrity": "integrity",
+  "validity": "validity",
+  "agreement": "agreement",
+  "fifo": "FIFO order",
+  "causal": "causal order",
+  "total": "total order",
+  "prefix": "prefix order",
+  "clock": "clock condition",
+  "views": "virtual synchrony",
+  "paxos": "Paxos safety",
+
+  // A network path
+  "rate": "link utilization",
+  "start": "fast startup",
+  "queue": "bounded queueing delay",
+  "share": "bandwidth fairness",
+  "receiver": "flow control",
+  "repeats": "retransmission efficiency",
+  "recovery": "throughput recovery",
+  "status": "path estimate accuracy",
+
+  // Groups of programs
+  "one-sequence": "split-brain prevention",
+  "split-detection": "split-brain detection",
+  "durability": "durability",
+  "clean-leave": "graceful leave",
+  "self-recovery": "automatic recovery",
+
+  // Persistent multicast
+  "durable": "durability",
+  "once": "no duplication",
+  "order": "log order",
+  "forbidden": "delivery only to eligible members",
+  "promised": "guaranteed delivery",
+  "loss": "accurate loss reporting",
+  "place": "session exclusivity",
+  "leader": "leader fencing",
+  "time": "clock continuity",
+
+  // Token ring
+  "exclusion": "mutual exclusion",
+  "fencing": "fencing number monotonicity",
+  "one-token": "token uniqueness",
+  "majority": "majority availability",
+  "alive": "ring convergence",
+  "served": "starvation freedom",
+  "rotation": "bounded waiting",
+
+  // Gossip
+  "intact": "rumor integrity",
+  "kept": "rumor retention",
+  "peers": "up/down event alternation",
+  "members": "membership convergence",
+  "everywhere": "eventual delivery",
+  "silent": "quiescence",
+  "bounded": "bounded message count",
+  "measured": "reach count accuracy",
+  "reachable": "failure detector accuracy",
+  "exchanges": "anti-entropy correctness",
+  "schedule": "anti-entropy schedule",
+
+  // The workloads of `mpcomm test`
+  "protocol": "protocol conformance",
+  "availability": "availability",
+  "echo": "echo correctness",
+  "uniqueness": "uniqueness",
+  "linearizability": "linearizability",
+  "completeness": "poll completeness",
+  "resumption": "committed offset safety",
+  "read-uncommitted": "read uncommitted",
+  "read-committed": "read committed",
+  "snapshot-isolation": "snapshot isolation",
+  "serializable": "serializability",
+  "strict-serializable": "strict serializability",
+}));
+
+/** Returns a property's title. An unknown ID, as in a file from a later release, is its own title. */
+export function propertyTitle(id: string): string {
+  return PROPERTY_TITLES.get(id) ?? id;
+}
