@@ -8,142 +8,177 @@ import { isGuardInvocation, runGuardAndExit } from "./src/token_ring/host/guard/
 /** All commands. Each is loaded only when it is needed, which keeps the others fast. */
 export const COMMANDS: CommandTable = {
   "lab": {
+    purpose: "experiments",
     brief: "Run a whole experiment, here or on other machines",
     load: () => import("./src/lab/cli/lab_command.ts"),
   },
   "deploy": {
-    brief: "Run an experiment that continues without this machine",
+    purpose: "experiments",
+    brief: "Run an experiment unattended on other machines",
     load: () => import("./src/lab/cli/deploy_command.ts"),
   },
   "manager": {
+    purpose: "assignments",
     brief: "Run the group manager, where processes register",
     load: () => import("./src/manager/cli/manager_command.ts"),
   },
   "manager list": {
-    brief: "List the registered processes",
+    purpose: "operations",
+    brief: "List the processes registered with a manager",
     load: () => import("./src/manager/cli/manager_list_command.ts"),
   },
   "peer": {
-    brief: "Run a process of the group",
+    purpose: "assignments",
+    brief: "Run a process that multicasts to the group",
     load: () => import("./src/peer/cli/peer_command.ts"),
   },
   "compare": {
-    brief: "Run the registered processes and check their logs",
+    purpose: "assignments",
+    brief: "Run the peers, and compare their delivery orders",
     load: () => import("./src/compare/cli/compare_command.ts"),
   },
   "judge": {
+    purpose: "experiments",
     brief: "Check a history for linearizability",
     load: () => import("./src/judge/cli/judge_command.ts"),
   },
   "test": {
+    purpose: "experiments",
     brief: "Test your own program under injected faults",
     load: () => import("./src/tester/cli/test_command.ts"),
   },
   "chat": {
+    purpose: "assignments",
     brief: "Chat, with every line in the same order for everyone",
     load: () => import("./src/chat/cli/chat_command.ts"),
   },
   "member": {
+    purpose: "operations",
     brief: "Join a group on behalf of a program in any language",
     load: () => import("./src/member/cli/member_command.ts"),
   },
   "member status": {
-    brief: "Show a group's view, and who blocks it",
+    purpose: "operations",
+    brief: "Show a group's view, and which members block it",
     load: () => import("./src/member/cli/member_status_command.ts"),
   },
   "member remove": {
+    purpose: "operations",
     brief: "Declare unreachable members dead",
     load: () => import("./src/member/cli/member_remove_command.ts"),
   },
   "coordinator": {
+    purpose: "assignments",
     brief: "Store and deliver the messages of a persistent multicast",
     load: () => import("./src/coordinator/cli/coordinator_command.ts"),
   },
   "coordinator status": {
-    brief: "List its members and their backlogs",
+    purpose: "operations",
+    brief: "List a coordinator's members and their backlogs",
     load: () => import("./src/coordinator/cli/coordinator_status_command.ts"),
   },
   "coordinator remove": {
-    brief: "Remove a member permanently",
+    purpose: "operations",
+    brief: "Remove a participant permanently",
     load: () => import("./src/coordinator/cli/coordinator_remove_command.ts"),
   },
   "coordinator backup": {
-    brief: "Back up its store while it runs",
+    purpose: "operations",
+    brief: "Back up a coordinator's store while it runs",
     load: () => import("./src/coordinator/cli/coordinator_backup_command.ts"),
   },
   "coordinator restore": {
-    brief: "Restore its store from a backup",
+    purpose: "operations",
+    brief: "Restore a coordinator's store from a backup",
     load: () => import("./src/coordinator/cli/coordinator_restore_command.ts"),
   },
   "coordinator check": {
-    brief: "Check its store, or repair it",
+    purpose: "operations",
+    brief: "Check a coordinator's store, or repair it",
     load: () => import("./src/coordinator/cli/coordinator_check_command.ts"),
   },
   "coordinator migrate": {
-    brief: "Copy its store to NATS, or back",
+    purpose: "operations",
+    brief: "Copy a coordinator's store to NATS, or back",
     load: () => import("./src/coordinator/cli/coordinator_migrate_command.ts"),
   },
   "participant": {
+    purpose: "assignments",
     brief: "Send and receive persistent multicasts",
     load: () => import("./src/participant/cli/participant_command.ts"),
   },
   "log": {
+    purpose: "operations",
     brief: "Print the messages in a participant's log",
     load: () => import("./src/participant/cli/log_command.ts"),
   },
   "tokenring": {
+    purpose: "assignments",
     brief: "Pass a token around, and run commands under its lock",
     load: () => import("./src/token_ring/cli/tokenring_command.ts"),
   },
   "gossip": {
+    purpose: "assignments",
     brief: "Spread rumors from node to node until everyone has them",
     load: () => import("./src/gossip/cli/gossip_command.ts"),
   },
   "simulate": {
+    purpose: "simulations",
     brief: "Simulate a protocol under injected faults",
     load: () => import("./src/app/cli/simulate_command.ts"),
   },
   "simulate order": {
+    purpose: "simulations",
     brief: "Simulate ordered multicast",
     load: () => import("./src/multicast/cli/simulate_order_command.ts"),
   },
   "simulate path": {
-    brief: "Simulate how a group uses a path",
+    purpose: "simulations",
+    brief: "Simulate a group's congestion control on a network path",
     load: () => import("./src/multicast/cli/simulate_path_command.ts"),
   },
   "simulate member": {
+    purpose: "simulations",
     brief: "Simulate a group of programs",
     load: () => import("./src/member/cli/simulate_member_command.ts"),
   },
   "simulate persistent": {
+    purpose: "simulations",
     brief: "Simulate persistent multicast",
     load: () => import("./src/persistent/cli/simulate_persistent_command.ts"),
   },
   "simulate tokenring": {
+    purpose: "simulations",
     brief: "Simulate the token ring",
     load: () => import("./src/token_ring/cli/simulate_tokenring_command.ts"),
   },
   "simulate gossip": {
+    purpose: "simulations",
     brief: "Simulate the spread of rumors",
     load: () => import("./src/gossip/cli/simulate_gossip_command.ts"),
   },
   "secret": {
+    purpose: "operations",
     brief: "Generate a shared secret for a group",
     load: () => import("./src/cli/secret_command.ts"),
   },
   "report": {
+    purpose: "experiments",
     brief: "Generate an HTML report from the logs of runs",
     load: () => import("./src/app/cli/report_command.ts"),
   },
   "help": {
+    purpose: "reference",
     brief: "Print help on a command or a topic",
     load: () => import("./src/app/cli/help_command.ts"),
   },
   "man": {
+    purpose: "reference",
     brief: "Print the man page",
     load: () => import("./src/app/cli/man_command.ts"),
   },
   "completion": {
+    purpose: "reference",
     brief: "Print a completion script for bash, zsh or fish",
     load: () => import("./src/app/cli/completion_command.ts"),
   },

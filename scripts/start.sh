@@ -119,7 +119,7 @@ mpcomm_tune() {
     if { nice -n 5 /bin/sh -c :; } 2>/dev/null; then mpcomm_nice='nice -n 5'; fi ;;
   esac
   case " $* " in
-  ' participant'*' --stdin '* | ' coordinator status '* | ' coordinator remove '* | *' --help '*)
+  ' participant'*' --stdin '* | ' coordinator status '* | ' coordinator remove '* | *' --help'*)
     mpcomm_tuning= ;;
   ' participant '*)
     mpcomm_set MALLOC_ARENA_MAX 1 # glibc would keep a pool for each thread.

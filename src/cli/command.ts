@@ -10,6 +10,22 @@ import type { Terminal } from "./terminal/terminal.ts";
  */
 export type Examples = Readonly<Record<string, string>>;
 
+/**
+ * The part of a command's reference that `--help` shows. It should fit two screens: about 48 lines
+ * of 80 columns, and at most 55.
+ */
+export interface ShortHelp {
+  /** How many examples to show, counted from the first. Defaults to all. */
+  readonly exampleCount?: number;
+  /** Paragraphs to show instead of the command's description. */
+  readonly description?: readonly string[];
+  /** The most used options and arguments, such as `--peers` or `CONFIG`. Defaults to all. */
+  readonly options?: readonly ShortHelpOption[];
+}
+
+/** An option's name, or its name and a shorter description than that of the reference. */
+export type ShortHelpOption = string | readonly [name: string, description: string];
+
 /** A command. Every module named `*_command.ts` exports one as `command`. */
 export interface Command<Options extends OutputOptions = OutputOptions> {
   /** The usage lines of the help, without `mpcomm`. */
@@ -18,6 +34,8 @@ export interface Command<Options extends OutputOptions = OutputOptions> {
   readonly description: readonly string[];
   /** The examples of the help. The tests check that every example parses. */
   readonly examples: Examples;
+  /** What `--help` shows, if the whole reference (`--help-all`) is too long for it. */
+  readonly shortHelp?: ShortHelp;
   /** Whether the command writes its own data to stdout. */
   readonly takesStdout?: boolean;
   /**
@@ -34,8 +52,12 @@ export interface Command<Options extends OutputOptions = OutputOptions> {
   run(options: Options, terminal: Terminal, table: CommandTable): Promise<number>;
 }
 
+/** What a command is for. `mpcomm --help` lists the commands by purpose. */
+export type Purpose = "assignments" | "experiments" | "simulations" | "operations" | "reference";
+
 export interface CommandEntry {
-  /** One line for the list of all commands. */
+  readonly purpose: Purpose;
+  /** One line for the list of all commands. It is also the first line of the command's help. */
   readonly brief: string;
   /** Loads the command. Commands are loaded lazily to keep startup fast. */
   readonly load: () => Promise<{ readonly command: Command }>;

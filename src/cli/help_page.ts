@@ -30,13 +30,14 @@ export function formatUsage(usage: readonly string[], layout: HelpLayout): strin
 
 /** Formats a list of commands with their summaries. */
 export function formatCommandList(
+  title: string,
   names: readonly string[],
   table: CommandTable,
   layout: HelpLayout,
 ): string {
   const nameWidth = Math.max(...names.map((name) => name.length));
   return [
-    heading("Commands", layout),
+    heading(title, layout),
     ...names.map((name) => `  ${name.padEnd(nameWidth)}  ${table[name]?.brief}`),
   ].join("\n");
 }

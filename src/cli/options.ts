@@ -72,7 +72,8 @@ export const outputOptions = object("Output", {
   ),
   quiet: toggle(["--quiet"], "Print only results and errors"),
   noColor: toggle(["--no-color"], "Print without colours, as if NO_COLOR were set"),
-  help: toggle(["-h", "--help"], "Print this help"),
+  help: toggle(["-h", "--help"], "Print examples and the most used options"),
+  helpAll: toggle(["--help-all"], "Print the full reference, with all options"),
 });
 
 /** The values of {@linkcode outputOptions}. */

@@ -77,7 +77,7 @@ ioTest("deploy.sh has no hosts but those that its user lists", { ignore }, async
 });
 
 ioTest("each verb is explained", async () => {
-  const { stdout } = await runToEnd(["deploy", "--help"]);
+  const { stdout } = await runToEnd(["deploy", "--help-all"]);
   for (const verb of ["all", "up", "run", "status", "logs", "fetch", "stop", "down"]) {
     assert.match(stdout, new RegExp(`\\b${verb}: `));
   }

@@ -138,7 +138,8 @@ ioTest(
     const [, words] = /^\.\.\/deploy\.sh (.* )all /m.exec(commands)!;
     assert.ok(words!.includes(`-i ${written} `));
     const { stdout } = await new Deno.Command(join(CLOUD, "deploy.sh"), { args: ["-h"] }).output();
-    const help = new TextDecoder().decode(stdout) + (await runHere(["deploy", "--help"])).stdout;
+    const help = new TextDecoder().decode(stdout) +
+      (await runHere(["deploy", "--help-all"])).stdout;
     const options = words!.match(/(?<= |^)-[-\w]+/g)!;
     assert.ok(options.includes("--wait"));
     for (const option of options) assert.match(help, new RegExp(`^  ${option}\\b`, "m"));

@@ -137,7 +137,7 @@ async function buildProgramParser(
       return commandWithBrief(name, argsParser, entry.brief);
     }),
   );
-  return anyOf([...parsers, option("-h", "--help"), option("--version")]);
+  return anyOf([...parsers, option("-h", "--help"), option("--help-all"), option("--version")]);
 }
 
 /** Builds the parser for a command's arguments: its own options, or a subcommand. */

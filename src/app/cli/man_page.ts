@@ -2,7 +2,6 @@
 
 import type { DocEntry, DocSection } from "@optique/core/doc";
 import { formatMessage } from "@optique/core/message";
-import { getDocPage } from "@optique/core/parser";
 import { formatUsageTerm } from "@optique/core/usage";
 import type { Command, CommandTable, Examples } from "../../cli/command.ts";
 import { EXIT_CODES } from "../../cli/exit_codes.ts";
@@ -11,6 +10,7 @@ import type { Block, TermDefinition } from "../../cli/topics/topic.ts";
 import { CERTIFICATE_VARIABLES } from "../../os/runtime_variables.ts";
 import { DATA_VARIABLE } from "../../tester/protocol/messages.ts";
 import { FENCE_VARIABLE } from "../../token_ring/host/guard/guard_entry.ts";
+import { optionSections, OUTPUT_SECTION_TITLE } from "./command_help.ts";
 import {
   bold,
   escapeRoff,
@@ -28,9 +28,6 @@ import { relatedTopics, type TopicEntry, TOPICS } from "./topics.ts";
 
 /** A term that is wider than this gets a line to itself. */
 const MAX_TERM_COLUMNS = 19;
-
-/** The title of the section with the options common to all commands. */
-const OUTPUT_SECTION_TITLE = "Output";
 
 /** Environment variables that a user may set or read. */
 export const ENVIRONMENT_VARIABLES: readonly TermDefinition[] = [
@@ -193,10 +190,6 @@ function commandParts(name: string, command: Command): readonly string[] {
     examplesPart(command.examples),
     ...(topics.length === 0 ? [] : [paragraph(`See also the topics below: ${topics.join(", ")}.`)]),
   ];
-}
-
-function optionSections({ parser }: Command): readonly DocSection[] {
-  return getDocPage(parser)?.sections ?? [];
 }
 
 function optionParts({ title, entries }: DocSection): readonly string[] {

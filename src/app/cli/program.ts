@@ -15,7 +15,8 @@ import { versionLine } from "../../cli/version.ts";
 import { findInvalidArgument } from "../../os/process_bytes.ts";
 import { exitWith } from "./start_up.ts";
 
-const HELP_OPTIONS = ["-h", "--help"];
+const FULL_HELP_OPTION = "--help-all";
+const HELP_OPTIONS = ["-h", "--help", FULL_HELP_OPTION];
 const OUTPUT_OPTIONS = ["--json", "--quiet", "--no-color"];
 
 /** How long a stopped or failed command waits for its output to be read if the reader stalls. */
@@ -168,10 +169,11 @@ async function runCommand(
 ): Promise<number> {
   const { command } = await entry.load();
   if (asksForHelp(args)) {
-    const { formatCommandHelp } = await import("./command_help.ts");
+    const { formatCommandHelp, formatShortHelp } = await import("./command_help.ts");
+    const formatPage = asksForFullHelp(args) ? formatCommandHelp : formatShortHelp;
     printHelp(
       createHelpTerminal(terminalOptions, args),
-      (layout) => formatCommandHelp(name, table, command, layout),
+      (layout) => formatPage(name, table, command, layout),
     );
     return EXIT_SUCCESS;
   }
@@ -199,10 +201,11 @@ async function runWithoutCommand(
     throw new UsageError("no command: start with 'mpcomm lab', or see 'mpcomm --help'");
   }
   if (HELP_OPTIONS.includes(arg)) {
-    const { formatProgramHelp } = await import("./program_help.ts");
+    const { formatFullProgramHelp, formatProgramHelp } = await import("./program_help.ts");
+    const formatPage = asksForFullHelp(args) ? formatFullProgramHelp : formatProgramHelp;
     printHelp(
       createHelpTerminal(terminalOptions, args),
-      (layout) => formatProgramHelp(table, layout),
+      (layout) => formatPage(table, layout),
     );
     return EXIT_SUCCESS;
   }
@@ -229,11 +232,15 @@ function subcommandNames(table: CommandTable, name: string): string[] {
 }
 
 /**
- * Whether `-h` or `--help` appears before `--`. Help takes precedence over all other arguments,
- * even invalid ones.
+ * Whether `-h`, `--help` or `--help-all` appears before `--`. Help takes precedence over all other
+ * arguments, even invalid ones.
  */
 function asksForHelp(args: readonly string[]): boolean {
   return argsBeforeSeparator(args).some((arg) => HELP_OPTIONS.includes(arg));
+}
+
+function asksForFullHelp(args: readonly string[]): boolean {
+  return argsBeforeSeparator(args).includes(FULL_HELP_OPTION);
 }
 
 /** Creates the terminal for help. `--json` is honoured although the options aren't parsed. */

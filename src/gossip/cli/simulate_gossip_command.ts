@@ -42,13 +42,33 @@ export const command: Command<SimulateGossipOptions> = {
     "simulate gossip": "a thousand nodes that push, with feedback and counters",
     "simulate gossip --mode pull --k 1..3 --trials 5000 --seed 7":
       "the same with nodes that ask for rumors",
-    "simulate gossip --nodes 100000 --mode push-pull --k 2 --trials 1":
-      "one rumor in a very large network",
     "simulate gossip --against demers": "the paper's tables next to simulated ones",
     "simulate gossip --swarm --runs 1000": "a thousand networks, loads and faults",
     "simulate gossip --swarm --bug no-anti-entropy": "see a bug being caught",
+    "simulate gossip --nodes 100000 --mode push-pull --k 2 --trials 1":
+      "one rumor in a very large network",
     "simulate gossip --swarm --plain --nodes 20 --loss 20% --partitions 3 --seed 7":
       "one network with three partitions",
+  },
+  shortHelp: {
+    exampleCount: 5,
+    description: [
+      "Spreads one rumor among many nodes, and prints how many it missed, the traffic and the " +
+      "delay. With --swarm, it runs complete nodes under injected faults instead, and checks " +
+      "that every node gets every rumor.",
+    ],
+    options: [
+      "--nodes",
+      ["--mode", "push, pull or push-pull"],
+      ["--k", "How long nodes keep spreading the rumor"],
+      "--trials",
+      "--against",
+      ["--swarm", "Simulate whole networks with faults"],
+      ["--runs", "Number of runs with faults"],
+      ["--bug", "Plant a bug; '--bug list' describes them"],
+      ["--seed", "Seed for all random numbers"],
+      ["--report", "Write an HTML report with charts"],
+    ],
   },
   check(options) {
     if ("against" in options) return;

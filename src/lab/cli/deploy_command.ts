@@ -26,6 +26,24 @@ export const command: Command<DeployOptions> = {
       "run one experiment on hosts that are already set up",
     "deploy logs tokyo --inventory hosts.txt": "the output of one host",
   },
+  shortHelp: {
+    description: [
+      "Runs an experiment on the hosts of an inventory, through ssh. A run continues even if " +
+      "this machine is switched off. After an interruption, the same command continues where it " +
+      "stopped.",
+      "VERB is all (the default: up, run, down), check, up, run, status, logs, fetch, stop or " +
+      "down.",
+    ],
+    options: [
+      "--inventory",
+      "--results",
+      "--messages",
+      "--order",
+      "--wait",
+      "--ssh-config",
+      "--accept-new-host-keys",
+    ],
+  },
   check({ verb, host }) {
     if (host !== undefined && verb !== "logs") {
       throw new UsageError(`${verb} takes no argument, got "${host}"`);

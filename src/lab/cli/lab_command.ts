@@ -22,7 +22,11 @@ export const command: Command<LabOptions> = {
   parser: labOptions,
   examples: {
     "lab": "compare no ordering with each order",
+    "lab --order none,lamport --report report.html": "write an HTML report",
+    "lab --interval 50-200ms --live": "watch it happen, in a browser",
     "lab --peers 5 --messages 200 --order lamport --loss 20%": "total order on a terrible network",
+    "lab --peers 5 --crash 2@3s --restart 2@6s": "kill a process and restart it",
+    "lab --inventory hosts.txt --report report.html": "run the experiment on cloud hosts",
     "lab --topology lan --link duplicate=10%,reorder=20% --seed 7":
       "a bad local network, with a seed",
     "lab --peers 3 --messages 100000 --payload 64 --interval 0ms --topology lan":
@@ -31,13 +35,26 @@ export const command: Command<LabOptions> = {
       "one message at a time, to measure latency",
     "lab --peers 3 --messages 1000000 --interval 0ms --topology lan --log none":
       "millions of messages in little memory",
-    "lab --peers 5 --crash 2@3s --restart 2@6s": "kill a process and restart it",
     "lab --peers 5 --cut 0,1/2,3,4@2s-8s": "partition the group, then heal it",
     "lab --out logs --json": "keep the logs, and print JSON",
-    "lab --order none,lamport --report report.html": "write an HTML report",
-    "lab --interval 50-200ms --live": "watch it happen, in a browser",
     "lab --inventory hosts.txt --check": "check that cloud hosts can reach each other",
-    "lab --inventory hosts.txt --report report.html": "run the same experiment on those hosts",
+  },
+  shortHelp: {
+    exampleCount: 6,
+    options: [
+      "--peers",
+      ["--messages", "Messages from each process (default: 50)"],
+      ["--order", "Orders to run: none, fifo, causal, lamport, sequencer (default: all)"],
+      ["--interval", "Time between a process's multicasts"],
+      ["--topology", "Delays between regions: aws-2020 (the default), lan or a file"],
+      ["--loss", "Share of datagrams to drop, such as 1%"],
+      ["--crash", "Kill a process: 2@3s kills process 2 after 3s"],
+      ["--seed", "Seed for all random numbers"],
+      ["--out", "Keep the logs in this folder"],
+      "--report",
+      ["--live", "Serve a page that shows the run as it happens"],
+      ["--inventory", "Run on the hosts in this file, through ssh"],
+    ],
   },
   /**
    * Rejects conflicting options: two loss rates, more senders than processes, `--out` without logs,

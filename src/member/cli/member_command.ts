@@ -153,6 +153,27 @@ export const command: Command<MemberOptions> = {
     "member --members members.txt --name a --format msgpack":
       "with the members from a file, and binary messages",
   },
+  shortHelp: {
+    description: [
+      "A program starts this command, writes the messages to multicast, and reads what the " +
+      "group delivers: the same messages in the same order at every member. Both directions use " +
+      "one JSON object per line.",
+      'The program writes {"multicast":"TEXT"}, and reads ' +
+      '{"event":"deliver","sender":"a","seq":1,"text":"TEXT"}. Its own messages are delivered ' +
+      "like all others. The group continues while a majority of its members can reach each " +
+      "other.",
+    ],
+    options: [
+      "--manager",
+      "--group",
+      "--name",
+      "--members",
+      "--order",
+      ["--format", "The format on stdin and stdout: json or msgpack"],
+      ["--listen", "The UDP address to listen on"],
+      ["--secret-file", "The group's secret, from mpcomm secret"],
+    ],
+  },
   async run(options, terminal) {
     // On Windows, node:net treats the path as a named pipe.
     const isFile = options.socket !== undefined && !NAMED_PIPE.test(options.socket);

@@ -28,6 +28,28 @@ export const command: Command<SimulateMemberOptions> = {
     "simulate member --peers 5 --partitions 2 --rejecting 100% --seed 7 --timeline":
       "show how five members behave behind rejecting firewalls",
   },
+  shortHelp: {
+    description: [
+      "Runs the protocol of 'mpcomm member' in virtual time, injects the faults that operators " +
+      "encounter, and checks every run. Each seed determines its own group, load and faults, " +
+      "unless you give options for them; add --swarm to combine both. Exit code 3: a promised " +
+      "property was violated.",
+    ],
+    options: [
+      ["--runs", "Number of runs, or 'forever' (default: 1)"],
+      ["--seed", "Seed of the first run (default: a new one)"],
+      ["--bug", "Plant a bug; '--bug list' describes them"],
+      "--shrink",
+      ["--save", "Save the first run that fails, for --replay"],
+      ["--report", "Write an HTML report of the first run that fails, or else of the last run"],
+      "--timeline",
+      "--peers",
+      "--discovery",
+      "--loss",
+      "--partitions",
+      "--crashes",
+    ],
+  },
   check: checkDelays,
   async run(options, terminal) {
     return await runSimulateCommand(command, MEMBER_BUGS, options, terminal, async (options) => {

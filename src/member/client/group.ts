@@ -33,7 +33,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 
-/** The options of {@linkcode joinGroup}. See `mpcomm member --help` for details. */
+/** The options of {@linkcode joinGroup}. See `mpcomm member --help-all` for details. */
 export type GroupOptions<State> = MemberOptions & (StateOptions<State> | NoStateOptions);
 
 interface MemberOptions {

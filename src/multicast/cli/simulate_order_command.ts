@@ -22,13 +22,36 @@ export const command: Command<SimulateOrderOptions> = {
   examples: {
     "simulate order --swarm --runs 1000": "a thousand runs with random groups, loads and networks",
     "simulate order --order none --swarm --runs 100": "what goes wrong without an order",
-    "simulate order --bug no-tie-break --shrink": "see a bug being caught",
+    "simulate order --bug no-tie-break --shrink --report run.html": "a report of a bug",
     "simulate order --peers 5 --messages 200 --loss 20% --partitions 3 --seed 7":
       "one group on a terrible network",
+    "simulate order --bug no-tie-break --shrink": "see a bug being caught",
     "simulate order --peers 5 --messages 200 --crash 2@1s --restart 2@2s": "a crash and a restart",
     "simulate order --topology aws-2020 --peers 9 --pauses 5 --history logs":
       "around the world, keeping the logs",
-    "simulate order --bug no-tie-break --shrink --report run.html": "a report of a bug",
+  },
+  shortHelp: {
+    exampleCount: 4,
+    description: [
+      "Runs the multicast protocols in virtual time, injects faults, and checks every run. Each " +
+      "seed determines its own group, load and faults, unless you give options for them; add " +
+      "--swarm to combine both. Exit code 3: a promised property was violated.",
+    ],
+    options: [
+      ["--runs", "Number of runs, or 'forever' (default: 1)"],
+      ["--seed", "Seed of the first run (default: a new one)"],
+      ["--bug", "Plant a bug; '--bug list' describes them"],
+      "--shrink",
+      ["--save", "Save the first run that fails, for --replay"],
+      ["--report", "Write an HTML report of the first run that fails, or else of the last run"],
+      "--order",
+      "--peers",
+      "--messages",
+      "--loss",
+      "--partitions",
+      ["--crash", "Crashes at given times, such as 2@3s"],
+      ["--topology", "Delays between regions: aws-2020, lan or a file"],
+    ],
   },
   check(options) {
     const { bug, order: requestedOrder } = options;

@@ -17,6 +17,22 @@ export const command: Command<SimulatePathOptions> = {
     "simulate path --rate 100Mbit --delay 40ms --beside tcp": "and what does it do to TCP?",
     "simulate path --swarm --runs 50": "many paths",
   },
+  shortHelp: {
+    options: [
+      ["--runs", "Number of runs, or 'forever' (default: 1)"],
+      ["--seed", "Seed of the first run (default: a new one)"],
+      ["--bug", "Plant a bug; '--bug list' describes them"],
+      "--shrink",
+      ["--save", "Save the first run that fails, for --replay"],
+      "--rate",
+      "--delay",
+      "--loss",
+      "--queue",
+      "--beside",
+      "--peers",
+      "--seconds",
+    ],
+  },
   async run(options, terminal) {
     return await runSimulateCommand(command, PATH_BUGS, options, terminal, async (options) => {
       const { planPathCampaign } = await import("./path_campaign.ts");

@@ -32,6 +32,28 @@ export const command: Command<SimulatePersistentOptions> = {
     "simulate persistent --swarm --coordinators 3 --servers 3 --runs 100":
       "three coordinators on three servers, under all faults",
   },
+  shortHelp: {
+    description: [
+      "Runs coordinators and participants in virtual time, injects faults, and checks every run " +
+      "against the td rule. Each seed determines its own members, load and faults, unless you " +
+      "give options for them; add --swarm to combine both. Exit code 3: a promised property was " +
+      "violated.",
+    ],
+    options: [
+      ["--runs", "Number of runs, or 'forever' (default: 1)"],
+      ["--seed", "Seed of the first run (default: a new one)"],
+      ["--bug", "Plant a bug; '--bug list' describes them"],
+      "--shrink",
+      ["--save", "Save the first run that fails, for --replay"],
+      ["--report", "Write an HTML report of the first run that fails, or else of the last run"],
+      "--participants",
+      "--td",
+      "--messages",
+      "--participant-crashes",
+      ["--coordinator-crashes", "How often the coordinator crashes"],
+      "--coordinators",
+    ],
+  },
   check: checkDelays,
   async run(options, terminal) {
     return await runSimulateCommand(

@@ -32,6 +32,7 @@ const NON_RUN_OPTIONS: ReadonlySet<string> = new Set([
   "quiet",
   "noColor",
   "help",
+  "helpAll",
 ]);
 
 /**

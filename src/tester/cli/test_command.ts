@@ -42,6 +42,25 @@ export const command: Command<TestOptions> = {
       "look for a failing run, and shrink it",
     "test --grade class.txt --runs 5 --report pages": "grade all the programs in a class",
   },
+  shortHelp: {
+    description: [
+      "Starts copies of a program in any language, acts as their network and their clients, and " +
+      "checks their answers. Nodes read and print one JSON object per line. Programs written " +
+      "for Maelstrom run unchanged.",
+      "Exit code 3: the program is wrong. Exit code 1: the result is inconclusive.",
+    ],
+    options: [
+      "WORKLOAD",
+      "--nodes",
+      ["--time", "How long clients send requests (default: 5s)"],
+      ["--order", "With multicast: reliable, fifo, causal or total (the default)"],
+      ["--faults", "Random faults: cut, stop, crash, restart"],
+      "--runs",
+      "--trace",
+      ["--report", "Write an HTML report with all messages"],
+      ["--grade", "Test all programs listed in a file"],
+    ],
+  },
   check({ workload, command, grade, trace, runs = 1 }, args) {
     const strayArgument = findStrayArgument(command, args);
     if (strayArgument !== undefined) {

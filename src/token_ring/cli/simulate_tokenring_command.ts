@@ -27,6 +27,29 @@ export const command: Command<SimulateTokenringOptions> = {
     "simulate tokenring --nodes 5 --holder-crashes 20 --fault-period 60s --seed 7":
       "a ring in which the node with the token keeps crashing",
   },
+  shortHelp: {
+    description: [
+      "Runs a token ring in virtual time, injects faults, and checks that no two nodes ever " +
+      "hold the lock at the same time. Each seed determines its own ring, load and faults, " +
+      "unless you give options for them; add --swarm to combine both. Exit code 3: a promised " +
+      "property was violated.",
+    ],
+    options: [
+      ["--runs", "Number of runs, or 'forever' (default: 1)"],
+      ["--seed", "Seed of the first run (default: a new one)"],
+      ["--bug", "Plant a bug; '--bug list' describes them"],
+      "--shrink",
+      ["--save", "Save the first run that fails, for --replay"],
+      ["--report", "Write an HTML report of the first run that fails, or else of the last run"],
+      "--nodes",
+      "--lease",
+      "--loss",
+      "--partitions",
+      "--crashes",
+      "--holder-crashes",
+      "--pauses",
+    ],
+  },
   check: checkDelays,
   async run(options, terminal) {
     return await runSimulateCommand(command, RING_BUGS, options, terminal, async (options) => {

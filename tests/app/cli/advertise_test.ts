@@ -22,7 +22,7 @@ ioTest(
     const serving: string[] = [];
     for (const name of Object.keys(COMMANDS)) {
       const words = name.split(" ");
-      const { stdout: help } = await runHere([...words, "--help"]);
+      const { stdout: help } = await runHere([...words, "--help-all"]);
       if (!/^ {2}--(?:metrics|listen|advertise) /m.test(help) || CLIENTS.has(name)) continue;
       serving.push(name);
       for (const option of ["--listen", "--advertise"]) {

@@ -21,7 +21,7 @@ export async function assertCommandLine(line: string): Promise<void> {
   const name = [`${first} ${second}`, `${first}`].find((name) => Object.hasOwn(COMMANDS, name));
   assert.ok(name !== undefined, line);
   const rest = words.slice(name.split(" ").length);
-  if (rest.join(" ") === "--help") return;
+  if (["--help", "--help-all"].includes(rest.join(" "))) return;
   parseOptions((await COMMANDS[name]!.load()).command, rest);
 }
 

@@ -30,7 +30,7 @@ const SUGGESTIONS: readonly (readonly [words: readonly string[], texts: readonly
     "man",
     "completion",
   ]],
-  [["--"], ["--help", "--version"]],
+  [["--"], ["--help", "--help-all", "--version"]],
   [["co"], ["compare", "coordinator", "completion"]],
   [["lab", "--pe"], ["--peers"]],
   [["lab", "--order", ""], ["none", "fifo", "causal", "lamport", "sequencer"]],

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { stripVTControlCharacters } from "node:util";
 import config from "../../../deno.json" with { type: "json" };
 import { COMMANDS } from "../../../main.ts";
-import { formatCommandHelp } from "../../../src/app/cli/command_help.ts";
+import { formatCommandHelp, formatShortHelp } from "../../../src/app/cli/command_help.ts";
 import { formatProgramHelp } from "../../../src/app/cli/program_help.ts";
 import { relatedTopics } from "../../../src/app/cli/topics.ts";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
@@ -12,7 +12,7 @@ import { ioTest } from "../../permissions.ts";
 import released from "../../released/commands.json" with { type: "json" };
 
 const PLAIN = { width: 80, colors: false };
-const COMMON = ["--json", "--quiet", "--no-color", "-h, --help"];
+const COMMON = ["--json", "--quiet", "--no-color", "-h, --help", "--help-all"];
 
 /** What all campaigns have beside the options on record. */
 const CAMPAIGN = [
@@ -372,8 +372,8 @@ function expectedOf(name: string): ReadonlySet<string> {
 }
 
 for (const [name, entry] of Object.entries(COMMANDS)) {
-  ioTest(`the help of ${name} lists its options and no others, and its examples`, async () => {
-    const { code, stdout, stderr } = await runHere([...name.split(" "), "--help"]);
+  ioTest(`the full help of ${name} lists exactly its options, and its examples`, async () => {
+    const { code, stdout, stderr } = await runHere([...name.split(" "), "--help-all"]);
     assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
     const listed = [
       ...stdout.matchAll(
@@ -393,7 +393,8 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
   ioTest(`the help of ${name} keeps to the width and ends no line in blanks`, async () => {
     const { command } = await entry.load();
     for (const width of [60, 80, 100]) {
-      const page = formatCommandHelp(name, COMMANDS, command, { width, colors: false });
+      const page = [formatShortHelp, formatCommandHelp]
+        .map((format) => format(name, COMMANDS, command, { width, colors: false })).join("\n");
       // Examples are to be copied, so they aren't broken.
       const lines = page.split("\n").filter((line) => !line.startsWith("  mpcomm "));
       for (const line of lines) {
@@ -420,9 +421,8 @@ ioTest("the program's help lists every command and nothing else", async () => {
   for (const ending of endings) {
     assert.deepEqual([ending.code, ending.stdout, ending.stderr], [0, stdout, ""]);
   }
-  const commands = /Commands:\n((?: {2}.*\n)+)/.exec(formatProgramHelp(COMMANDS, PLAIN))?.[1] ?? "";
-  const names = commands.trimEnd().split("\n").map((line) => line.trim().split(/ {2,}/)[0]);
-  assert.deepEqual(names, Object.keys(COMMANDS));
+  const names = [...stdout.matchAll(/^ {2}(\S.*?) {2}/gm)].map(([, name]) => name);
+  assert.deepEqual(names.toSorted(), Object.keys(COMMANDS).toSorted());
 });
 
 ioTest("in JSON the page is one line, and nothing else is on stdout", async () => {
@@ -437,7 +437,7 @@ ioTest("in JSON the page is one line, and nothing else is on stdout", async () =
 ioTest("help wins over what is wrong beside it", async () => {
   const { code, stdout } = await runHere(["lab", "--peers", "x", "-h"]);
   assert.equal(code, 0);
-  assert.match(stdout, /^Usage: mpcomm lab /);
+  assert.match(stdout, /^Usage: mpcomm lab /m);
 });
 
 ioTest("the help has styles only where they are wanted", async () => {

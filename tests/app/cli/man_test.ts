@@ -91,7 +91,7 @@ ioTest("the page has every option of every command", async () => {
     const part = text.slice(start, end);
     for (const option of extractOptionNames((await load()).command.parser.usage)) {
       if (!option.startsWith("--")) continue;
-      const place = ["--json", "--quiet", "--no-color", "--help"].includes(option) ? text : part;
+      const place = /^--(json|quiet|no-color|help|help-all)$/.test(option) ? text : part;
       assert.match(
         place,
         new RegExp(`^\\.TP\\n(?:-\\w, )?${option}(?: |$)`, "m"),

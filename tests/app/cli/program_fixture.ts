@@ -29,6 +29,7 @@ const ENDS: Readonly<Record<string, Command["run"]>> = {
 
 export const TABLE: CommandTable = Object.fromEntries(
   Object.entries(ENDS).map(([name, run]) => [name, {
+    purpose: "experiments" as const,
     brief: name,
     load: () => Promise.resolve({ command: { ...command, run } }),
   }]),

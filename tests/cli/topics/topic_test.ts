@@ -15,7 +15,7 @@ import { refuses, runHere } from "../run_here.ts";
 const NAMES = Object.keys(TOPICS);
 const PLAIN = { width: 80, colors: false };
 /** Options that every command has. */
-const OF_ALL = new Set(["--help", "--json", "--quiet", "--no-color"]);
+const OF_ALL = new Set(["--help", "--help-all", "--json", "--quiet", "--no-color"]);
 /** Two screens. */
 const LINES_MAX = 90;
 
@@ -175,7 +175,7 @@ Deno.test("the example file in the topic topology is valid", async () => {
 
 ioTest("the topic security names the addresses that are taken by default", async () => {
   const page = await pageOf("security");
-  const [, address] = /default: (127\S+),/.exec(await printed(["manager", "--help"]))!;
+  const [, address] = /default: (127\S+),/.exec(await printed(["manager", "--help-all"]))!;
   assert.match(page, new RegExp(`^ {2}manager +TCP, ${address} `, "m"));
 });
 

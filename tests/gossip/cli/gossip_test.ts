@@ -289,7 +289,7 @@ ioTest("bad files are refused with the line", async () => {
 
 ioTest("the bounds in the help are the ones enforced", async () => {
   await using network = Gossips.of("a", "b");
-  const { stdout } = await runHere(["gossip", "--help"]);
+  const { stdout } = await runHere(["gossip", "--help-all"]);
   const help = stdout.replace(/\s+/g, " ");
   const cases: [option: string, beyond: string[]][] = [
     ["--generate", ["9ms", "1441m"]],

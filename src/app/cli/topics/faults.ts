@@ -86,7 +86,7 @@ export const blocks = [
   ),
   paragraph(
     "Faults are off by default, unless --swarm chooses them; in gossip they require --swarm. " +
-      "Each simulation's --help explains its options.",
+      "Each simulation's --help-all explains its options.",
   ),
   heading("What happens in a run, and how it is checked"),
   paragraph(
