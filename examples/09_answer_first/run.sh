@@ -1,7 +1,7 @@
 #!/bin/sh
 # Keeping each sender's messages in order is not enough. The direct way from Lima to Oslo is slow,
 # and the way through Rome is fast. So with fifo, an answer from Rome may reach Oslo before the
-# message it answers (look at the line "fifo: causal was violated"). With causal, it never does.
+# message it answers (look at the line "fifo: causal order was violated"). With causal, it never does.
 cd "$(mktemp -d)" || exit
 trap 'rm -r "$PWD"' EXIT
 cat >network.txt <<'END'

@@ -19,7 +19,7 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
   // Every simulator
   "liveness": "liveness",
   "pace": "bounded latency",
-  "defect": "absence of internal errors",
+  "defect": "internal consistency",
   "costs": "baseline cost",
 
   // Ordered multicast
@@ -53,7 +53,7 @@ export const PROPERTY_TITLES: ReadonlyMap<string, string> = new Map(Object.entri
 
   // Persistent multicast
   "durable": "durability",
-  "once": "no duplication",
+  "once": "at-most-once delivery",
   "order": "log order",
   "forbidden": "delivery only to eligible members",
   "promised": "guaranteed delivery",

@@ -1,6 +1,7 @@
 /** A table that compares runs, with a column for each order. */
 
 import { formatInteger } from "../base/plural.ts";
+import { propertyTitle } from "../base/property_title.ts";
 import { formatTable } from "../base/table.ts";
 import { describeBottleneck, formatPathCells, PATH_COLUMNS } from "./path_text.ts";
 import {
@@ -50,7 +51,7 @@ export function formatRuns(
       : []),
     row("duplicated", (run) => highlightCount(run.duplicated, styles)),
     ...properties.map((property) =>
-      row(property, (run) => {
+      row(propertyTitle(property), (run) => {
         const outcome = run.properties[property];
         if (outcome === undefined) return "-";
         const isRequired = (run.demanded ?? promisedProperties(run)).includes(property);

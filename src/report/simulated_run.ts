@@ -4,6 +4,7 @@
  */
 
 import type { Millis } from "../base/process.ts";
+import { propertyTitle } from "../base/property_title.ts";
 import type { FaultSpan } from "../history/network_trace.ts";
 import type { ViolationLocation } from "../history/violation_location.ts";
 
@@ -140,7 +141,9 @@ function roundLocation(location: ViolationLocation): ViolationLocation {
 export function describeViolations({ properties }: ReportedRun): string[] {
   const violationTexts = properties.flatMap(({ property, sentence, isPromised }) =>
     sentence === null ? [] : [
-      `${property} ${isPromised ? "was violated" : "does not hold (not promised)"}: ${sentence}.`,
+      `${propertyTitle(property)} ${
+        isPromised ? "was violated" : "does not hold (not promised)"
+      }: ${sentence}.`,
     ]
   );
   return violationTexts.length === 0 ? ["No violations."] : violationTexts;

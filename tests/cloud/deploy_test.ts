@@ -39,7 +39,7 @@ ioTest(
     const again = await deploy(...words, "--seed", "7");
     assert.match(again.stderr, /showing its output|the run has ended in the meantime/);
     assert.match(again.stdout, /3 processes, 25 messages each, seed 7/);
-    assert.match(again.stdout, /^total +\w+ +\* holds$/m);
+    assert.match(again.stdout, /^total order +\w+ +\* holds$/m);
     await assertJudged(`${laptop.folder}/results`, again.stdout);
     assert.match(
       (await deploy("logs", "host2")).stdout,
@@ -83,5 +83,5 @@ async function assertJudged(folder: string, printed: string): Promise<void> {
   );
   const judged = await runHere(["compare", "--logs", `${results}/logs`, "--no-color"]);
   assert.equal(judged.code, 0, judged.stderr);
-  assert.match(judged.stdout, /^total +.*\* holds$/m);
+  assert.match(judged.stdout, /^total order +.*\* holds$/m);
 }

@@ -1,6 +1,7 @@
 /** The campaign plan of `simulate member`. */
 
 import { plural } from "../../base/plural.ts";
+import { propertyTitle } from "../../base/property_title.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { GroupNetwork } from "../../multicast/host/group_network.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
@@ -137,7 +138,9 @@ async function writeArtifacts(selected: SelectedRun<MemberRun>, terminal: Termin
     createPart: ({ verdict: { violations } }) => ({
       summary: [
         describeOutcome(tally, run, isShrunk),
-        ...violations.map(({ property, witness }) => `${property} was violated: ${witness}.`),
+        ...violations.map(({ property, witness }) =>
+          `${propertyTitle(property)} was violated: ${witness}.`
+        ),
         ...buildTimeline(nonMessageEvents).map(({ time, text }) => `${time}: ${text}.`),
       ],
     }),

@@ -3,6 +3,7 @@
 import { findBottleneck, type RunPath } from "../../base/path_state.ts";
 import { plural } from "../../base/plural.ts";
 import { ORDERS } from "../../base/process.ts";
+import { propertyTitle } from "../../base/property_title.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { escapeControls, nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -183,14 +184,16 @@ export function explainVerdicts(
         : demanded === undefined
         ? "although promised"
         : requirementLabel;
-      terminal.print(`${title}: ${property} was violated (${qualifier}): ${witness.sentence}.`);
+      const violation = `${propertyTitle(property)} was violated (${qualifier})`;
+      terminal.print(`${title}: ${violation}: ${witness.sentence}.`);
       explainMessageIdOnce(witness.sentence, terminal);
     } else if (outcome === "inconclusive" && isPromised && reason !== null) {
       inconclusiveByReason.set(reason, [...inconclusiveByReason.get(reason) ?? [], property]);
     }
   }
   for (const [reason, properties] of inconclusiveByReason) {
-    terminal.print(`${title}: ${nameList(properties)} can't be checked: ${reason}.`);
+    const subject = nameList(properties.map(propertyTitle));
+    terminal.print(`${title}: ${subject} can't be checked: ${reason}.`);
     explainMessageIdOnce(reason, terminal);
   }
 }

@@ -2,6 +2,7 @@
 
 import { assert } from "../../base/assert.ts";
 import { formatInteger } from "../../base/plural.ts";
+import { propertyTitle } from "../../base/property_title.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD_DESCRIPTION } from "../../cli/version.ts";
@@ -265,7 +266,7 @@ function summarizeCampaign(
   );
   const { hasCheckOption, requiredProperties } = plan;
   const propertyLabel = hasCheckOption
-    ? `checked property (${requiredProperties.join(", ")})`
+    ? `checked property (${requiredProperties.map(propertyTitle).join(", ")})`
     : "promised property";
   return [
     describeOutcome(tally, run, isShrunk, propertyLabel),
@@ -283,7 +284,9 @@ function buildRunFacts({ run: { options, result }, plan, tally }: RunToSave): Ru
     ["Messages per process", String(options.messages)],
     ["Order", options.order],
     ...listBugFacts(plan.bug),
-    ...(plan.hasCheckOption ? [["Checked", plan.requiredProperties.join(", ")]] as const : []),
+    ...(plan.hasCheckOption
+      ? [["Checked", plan.requiredProperties.map(propertyTitle).join(", ")]] as const
+      : []),
     ["Options", commandLine(findMinimalArgs(plan.commandLine, options))],
     ...(topology === null ? [] : [["Topology", topology.name]] as const),
     ["Seed", String(options.seed)],

@@ -1,6 +1,7 @@
 /** Summarizes the findings of a comparison in a few sentences. */
 
 import { formatInteger } from "../../base/plural.ts";
+import { propertyTitle } from "../../base/property_title.ts";
 import {
   formatRunTitle,
   permanentlyLost,
@@ -51,7 +52,8 @@ function describeViolations(run: RunSummary): string[] {
   if (violated.length === 0) return [];
   const kind = run.demanded === undefined ? "promised" : "checked";
   const subject = violated.length === 1 ? `a ${kind} property was` : `${kind} properties were`;
-  return [`With ${formatRunTitle(run)}, ${subject} violated: ${formatList(violated)}.`];
+  const titles = formatList(violated.map(propertyTitle));
+  return [`With ${formatRunTitle(run)}, ${subject} violated: ${titles}.`];
 }
 
 /**

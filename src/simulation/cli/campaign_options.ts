@@ -1,5 +1,6 @@
 /** The parts that all `simulate` commands share: campaign options, `--bug list` and `--replay`. */
 
+import { propertyTitle } from "../../base/property_title.ts";
 import { formatTable } from "../../base/table.ts";
 import type { Command } from "../../cli/command.ts";
 import { maybe, type OutputOptions, toggle } from "../../cli/options.ts";
@@ -123,7 +124,7 @@ function listBugs(bugs: readonly BugDescription[], terminal: Terminal): number {
   const rows = bugs.map(({ name, order, caughtBy }) => [
     name,
     ...(hasOrders ? [order ?? ""] : []),
-    caughtBy,
+    propertyTitle(caughtBy),
   ]);
   terminal.result(formatTable(header, rows, { styleHeader: terminal.bold }));
   for (const { name, explanation } of bugs) {

@@ -3,6 +3,7 @@
  */
 
 import { formatInteger } from "../../base/plural.ts";
+import { propertyTitle } from "../../base/property_title.ts";
 import { formatTable } from "../../base/table.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
@@ -67,7 +68,9 @@ export class CampaignPrinter<Run extends FinishedRun> {
       faults,
       traceHash,
     });
-    const outcome = violations.length === 0 ? "no violation" : violations.join(", ");
+    const outcome = violations.length === 0
+      ? "no violation"
+      : violations.map(propertyTitle).join(", ");
     this.#terminal.result(
       `seed ${seed}: ${traceHash}, ${formatInteger(events)} events, ${outcome}`,
     );
@@ -100,11 +103,12 @@ export class CampaignPrinter<Run extends FinishedRun> {
       traceHash,
     });
     const outcome = isPromised ? terminal.red("was violated") : "does not hold (not promised)";
-    terminal.result(`seed ${seed}: ${property} ${outcome}: ${witness}.`);
+    const title = propertyTitle(property);
+    terminal.result(`seed ${seed}: ${title} ${outcome}: ${witness}.`);
     this.#plan.explain?.(witness, terminal);
     if (isPromised) terminal.result(`  ${terminal.dim(replayCommand)}`);
     if (isPromised && count === MAX_PRINTED_VIOLATIONS) {
-      terminal.print(`More violations of ${property} are counted, but not shown.`);
+      terminal.print(`More violations of ${title} are counted, but not shown.`);
     }
   }
 
@@ -193,7 +197,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
       value === 0 ? "0" : this.#terminal.red(formatInteger(value));
     const countRows: [string, number][] = [
       ...[...tally.optionalViolationCounts].map(([property, runs]): [string, number] => [
-        `runs without ${property} (not promised)`,
+        `runs without ${propertyTitle(property)} (not promised)`,
         runs,
       ]),
       ...this.#plan.listCountRows(tally.faults),
@@ -204,7 +208,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
       ["violations", formatViolationCount(tally.violations)],
       ...[...tally.violationCounts].map((
         [property, runs],
-      ) => [`  ${property}`, formatViolationCount(runs)]),
+      ) => [`  ${propertyTitle(property)}`, formatViolationCount(runs)]),
       ...(tally.runs > 1 ? [["runs per minute", formatInteger(tally.runsPerMinute)]] : []),
       ["events", formatInteger(tally.events)],
       ["virtual time", `${formatInteger(Math.round(tally.virtualSeconds))} s`],

@@ -1,5 +1,6 @@
 /** Replays a saved run, checks it again, and reports whether it still matches the recording. */
 
+import { propertyTitle } from "../../base/property_title.ts";
 import type { Command } from "../../cli/command.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
@@ -172,7 +173,7 @@ async function reportDivergence<Run extends FinishedRun>(
   });
   const savedOutcome = violatedProperties.length === 0
     ? "violated nothing"
-    : `violated ${nameList(violatedProperties)}`;
+    : `violated ${nameList(violatedProperties.map(propertyTitle))}`;
   terminal.result(
     isSame
       ? `This is exactly the run that was saved by mpcomm ${version}.`

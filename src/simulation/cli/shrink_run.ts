@@ -3,6 +3,7 @@
  * prints it.
  */
 
+import { propertyTitle } from "../../base/property_title.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { SelectedRun } from "./campaign_plan.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
@@ -76,10 +77,8 @@ export async function shrinkRun<Run extends FinishedRun>(
     runsTried: triedCount,
   });
   terminal.result(
-    `The smallest of ${triedCount} runs tried: ${
-      commandLine.describe(run.options)
-    }: ${property} was ` +
-      `violated: ${witness}.`,
+    `The smallest of ${triedCount} runs tried: ${commandLine.describe(run.options)}: ` +
+      `${propertyTitle(property)} was violated: ${witness}.`,
   );
   terminal.result(`  ${terminal.dim(replay)}`);
   return smallest;

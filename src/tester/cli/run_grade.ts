@@ -8,6 +8,7 @@
 import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { plural } from "../../base/plural.ts";
+import { propertyTitle } from "../../base/property_title.ts";
 import { formatTable } from "../../base/table.ts";
 import { EXIT_FAILURE, inputError } from "../../cli/exit_codes.ts";
 import { escapeControls } from "../../cli/quote.ts";
@@ -249,7 +250,7 @@ function formatGrades(
     const { verdict = "right", property, sentence, stderr = [] } = grades.get(submission) ?? {};
     if (verdict === "right") return [];
     const prefix = verdict === "wrong" && property && property !== "protocol"
-      ? `${property} was violated: `
+      ? `${propertyTitle(property)} was violated: `
       : "";
     const stderrNote = property === "protocol" && stderr.length > 0
       ? ` Last line of its stderr: ${stderr.at(-1)}`

@@ -1,6 +1,7 @@
 /** Runs `mpcomm test` for one program: tries seeds until one fails, then shrinks that run. */
 
 import { plural } from "../../base/plural.ts";
+import { propertyTitle } from "../../base/property_title.ts";
 import { sum } from "../../base/sum.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED, inputError } from "../../cli/exit_codes.ts";
 import { escapeControls, nameList } from "../../cli/quote.ts";
@@ -236,7 +237,7 @@ function describeVerdict(
   const inconclusiveNote = inconclusive === 0
     ? ""
     : `; ${inconclusive} more ${inconclusive === 1 ? "was" : "were"} inconclusive`;
-  return [`${nameList(satisfied)} held in ${runsText}${inconclusiveNote}.`];
+  return [`${nameList(satisfied.map(propertyTitle))} held in ${runsText}${inconclusiveNote}.`];
 }
 
 function describeHowToRepeat(test: TestSpec): string {

@@ -6,6 +6,7 @@
 
 import { briefJson, truncate } from "../../base/json_text.ts";
 import { plural } from "../../base/plural.ts";
+import { propertyTitle } from "../../base/property_title.ts";
 import { formatTable } from "../../base/table.ts";
 import { escapeControls } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -103,7 +104,7 @@ export function printTables(run: CheckedRun, terminal: Terminal): void {
   const style = { styleHeader: terminal.bold, maxWidth: terminal.tableWidth };
   const [header, rows] = requestTable(summary);
   const verdicts = run.findings.map(({ property, outcome, isPromised, sentence }) => [
-    property,
+    propertyTitle(property),
     !isPromised
       ? terminal.dim(`${outcome} (not claimed)`)
       : outcome === "inconclusive"
@@ -125,10 +126,12 @@ export function styleVerdict(verdict: Verdict, terminal: Terminal, word: string 
   return terminal[verdict === "right" ? "green" : verdict === "wrong" ? "red" : "bold"](word);
 }
 
-/** Formats a finding as a full sentence: "fifo was violated: ...". */
+/** Formats a finding as a full sentence: "FIFO order was violated: ...". */
 function describeFinding({ property, outcome, sentence }: Finding): string {
   const needsNoPrefix = outcome === "inconclusive" || property === "protocol";
-  return withFullStop(needsNoPrefix ? sentence! : `${property} was violated: ${sentence}`);
+  return withFullStop(
+    needsNoPrefix ? sentence! : `${propertyTitle(property)} was violated: ${sentence}`,
+  );
 }
 
 /** Returns the lines that explain a failure and give advice. */

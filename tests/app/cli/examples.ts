@@ -58,7 +58,10 @@ export const VARIES: Varying = [
   [/(?<=\bfence )\d+/g, "#"],
   [/(?<=^ada is refused: .* after )\d+/, "#"],
   // When a program under test failed, and with which numbers.
-  [/(?<=^ben, echo: echo was violated: )n\d was asked to echo "Please echo [1-9]\d*", .*/, "..."],
+  [
+    /(?<=^ben, echo: echo correctness was violated: )n\d was asked to echo "Please echo [1-9]\d*", .*/,
+    "...",
+  ],
   [/(?<=^Grading 6 tests, )\d+/, "#"],
   [/(?<=^ben, .* was violated: )n\d showed .*(?=, unless one is counted twice)/, "..."],
   // Requests to a replica that was killed, and to one that was cut off on a busy machine.

@@ -1,6 +1,7 @@
 /** `mpcomm simulate ...` in tests, and what all its campaigns have to do alike. */
 
 import assert from "node:assert/strict";
+import { propertyTitle } from "../../../src/base/property_title.ts";
 import { SEED_VERSION } from "../../../src/cli/version.ts";
 import type { BugDescription } from "../../../src/simulation/cli/campaign_plan.ts";
 import { assertRefused, type Ending, type PrintedEvent, runToEnd } from "../../cli/processes.ts";
@@ -130,7 +131,7 @@ export class SimulateCommand {
     const { stdout } = await this.runForPeople("--bug list");
     for (const { name, explanation, caughtBy } of expected) {
       assert.match(explanation, /^[^.]{40,}$/);
-      assert.match(stdout, new RegExp(`^${name} +(\\w+ +)?${caughtBy}$`, "m"));
+      assert.match(stdout, new RegExp(`^${name} +(\\w+ +)?${propertyTitle(caughtBy)}$`, "m"));
       assert.ok(stdout.includes(`${name}: ${explanation}.`));
     }
   }

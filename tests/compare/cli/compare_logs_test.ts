@@ -35,11 +35,14 @@ ioTest("deliveries alone are enough for the properties that --check names", asyn
   assert.equal(wrong.code, 3);
   assert.match(
     wrong.stderr,
-    /^lamport: total was violated \(checked\): process P1 delivered P1:1 before P2:1, but process P2 /m,
+    /^lamport: total order was violated \(checked\): process P1 delivered P1:1 before P2:1, but process P2 /m,
   );
   const fifo = await judge({ "a.csv": DISAGREEING }, "--check", "fifo");
   assert.equal(fifo.code, 0);
-  assert.match(fifo.stderr, /^fifo +\* holds\n(.*\n)*total +violated\n(.*\n)*\* checked;/m);
+  assert.match(
+    fifo.stderr,
+    /^FIFO order +\* holds\n(.*\n)*total order +violated\n(.*\n)*\* checked;/m,
+  );
   const views = await judge({ "a.csv": AGREEING }, "--check", "views");
   assert.equal(views.code, 0);
   assert.equal(runsOf(views)[0]!.properties.views, "holds");
@@ -85,7 +88,7 @@ ioTest("the same problem in many lines and files is reported in a few lines", as
   assert.match(stderr, /warning: 110 more problems\n/);
   assert.match(
     stderr,
-    /^lamport: agreement and total can't be checked: process 1's log is damaged/m,
+    /^lamport: agreement and total order can't be checked: process 1's log is damaged/m,
   );
   // Whatever the names of the files.
   for (const name of ["1.log", "peer.log"]) {

@@ -294,7 +294,10 @@ ioTest(
         /^process 2 delivered [0-2]:\d+ before [0-2]:\d+, which process |, but process 2 delivered \S+ first$/,
       );
       assert.ok(lamport.witness!.processes.includes(2));
-      assert.match(swapped.stderr, /lamport: total was violated \(although promised\): process/);
+      assert.match(
+        swapped.stderr,
+        /lamport: total order was violated \(although promised\): process/,
+      );
       assert.equal(swapped.code, 3);
 
       await Deno.writeTextFile(`${dir}/lamport/0.jsonl`, '{"event":"deliver","proc\n\u0000\n', {

@@ -43,7 +43,10 @@ ioTest("without logs all orders are checked, and uncheckable properties are name
     if (!run.promised.includes("total")) continue;
     assert.equal(run.properties.total, "holds");
     assert.equal(run.roundsOutOfOrder, 0);
-    assert.match(stderr, new RegExp(`${run.order}: causal can't be checked: no logs were kept\\.`));
+    assert.match(
+      stderr,
+      new RegExp(`${run.order}: causal order can't be checked: no logs were kept\\.`),
+    );
   }
   assert.equal(code, 0, "what can't be checked is no failure");
 });
@@ -62,8 +65,8 @@ ioTest("without logs the table is the same, with dashes for unknown values", asy
   ]);
   assert.match(stdout, /^rounds +60$/m);
   assert.match(stdout, /^rounds out of order +0$/m);
-  assert.match(stdout, /^total +\* holds$/m);
-  assert.match(stdout, /^causal +\* inconclusive$/m);
+  assert.match(stdout, /^total order +\* holds$/m);
+  assert.match(stdout, /^causal order +\* inconclusive$/m);
   assert.match(stdout, /^latency p50 +-$/m);
   assert.match(stdout, /; a dash means unknown without logs$/m);
   assert.match(stdout, /all 3 processes delivered the same 60 messages in the same order/);

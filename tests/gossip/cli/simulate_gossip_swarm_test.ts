@@ -27,7 +27,7 @@ testCampaign(SWARM, {
   ],
   printed: [
     "no-anti-entropy",
-    /^seed \d+: everywhere was violated: at the end, rumor \d+ .* a residue of [\d.]+ %\.$/m,
+    /^seed \d+: eventual delivery was violated: at the end, rumor \d+ .* a residue of [\d.]+ %\.$/m,
     /^rumors started +[\d,]+$/m,
   ],
   uneventful: "--plain --seed 1 --nodes 3",

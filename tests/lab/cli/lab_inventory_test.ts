@@ -52,7 +52,7 @@ test(
         ending.stdout,
         /^Starting 3 processes on 3 hosts, in us-east-1 and eu-central-1\.$/m,
       );
-      assert.match(ending.stdout, /^total +\S+ +\* holds$/m);
+      assert.match(ending.stdout, /^total order +\S+ +\* holds$/m);
       assert.ok(ending.stdout.endsWith(`\nReport: ${report}\n`), ending.stdout);
       assert.doesNotMatch(ending.stdout, /Welcome/);
       assert.equal(ending.code, 0);
@@ -71,7 +71,7 @@ test(
       const where = provenance.facts.find(([name]) => name === "Where it ran")?.[1];
       assert.equal(where, "on the 3 hosts of an inventory, started through ssh");
       const judged = await runHere(["compare", "--logs", out]);
-      assert.match(judged.stdout, /^total +\S+ +\* holds$/m);
+      assert.match(judged.stdout, /^total order +\S+ +\* holds$/m);
       assert.equal(judged.code, 0);
     });
 

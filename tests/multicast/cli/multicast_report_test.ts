@@ -115,7 +115,7 @@ Deno.test("the report of an interrupted run says so, and doesn't summarize it as
   // That a promise was broken is true all the same.
   const broken = runOf(["m1+1 d0:1+2 r1:1+3 d1:1+3", "m1+1 d1:1+2 r0:1+3 d0:1+3"]);
   assert.deepEqual((await reportOn(broken, [INTERRUPTED_PROBLEM]))[1], [
-    "With lamport, a promised property was violated: total.",
+    "With lamport, a promised property was violated: total order.",
     cutShort,
     "0:1 is message 1 of process 0.",
   ]);

@@ -111,7 +111,7 @@ ioTest(
 ioTest("people get a table, the witness as a sentence, and the command to repeat it", async () => {
   const { code, stdout, stderr } = await ORDER.runForPeople("--bug sort-at-end --seed 1");
   assert.equal(stderr, "");
-  assert.match(stdout, /^seed \d+: total was violated: process \d .*\.$/m);
+  assert.match(stdout, /^seed \d+: total order was violated: process \d .*\.$/m);
   assert.match(stdout, /^ {2}mpcomm simulate order --seed \d+ --order lamport --bug sort-at-end/m);
   assert.match(stdout, /^runs +\d+$/m);
   assert.match(stdout, /^times real time +[\d,]+$/m);

@@ -59,9 +59,9 @@ duplicated                        0         0
 integrity                   * holds   * holds
 validity                      holds     holds
 agreement              inconclusive     holds
-fifo                          holds     holds
-causal                        holds     holds
-total                      violated   * holds
+FIFO order                    holds     holds
+causal order                  holds     holds
+total order                violated   * holds
 latency p50                 40.0 ms   80.0 ms
 latency p99                 60.0 ms  120.3 ms
 own delivery p50           0.163 ms  0.163 ms
@@ -255,7 +255,7 @@ Deno.test("a violation comes first, and disorder isn't explained by the order th
       },
     });
   assert.deepEqual(summarizeRuns([violatingRun("lamport", "total")]), [
-    "With lamport, a promised property was violated: total.",
+    "With lamport, a promised property was violated: total order.",
     "With lamport, the 3 processes disagreed in 2 of 16,667 rounds.",
   ]);
   assert.deepEqual(summarizeRuns([violatingRun("fifo", "fifo", "causal")]), [
@@ -263,9 +263,12 @@ Deno.test("a violation comes first, and disorder isn't explained by the order th
     "With fifo, the 3 processes disagreed in 2 of 16,667 rounds.",
   ]);
   const views = run("lamport", { properties: { ...run("lamport").properties, views: "violated" } });
-  assert.equal(summarizeRuns([views])[0], "With lamport, a promised property was violated: views.");
+  assert.equal(
+    summarizeRuns([views])[0],
+    "With lamport, a promised property was violated: virtual synchrony.",
+  );
   const [first, second] = summarizeRuns([{ ...DISORDER, demanded: ["total"] }]);
-  assert.equal(first, "With none, a checked property was violated: total.");
+  assert.equal(first, "With none, a checked property was violated: total order.");
   assert.match(second!, /in its own order\.$/, "which is what it promises");
   assert.deepEqual(
     summarizeRuns([{ ...violatingRun("none", "total"), demanded: ["fifo"] }]).length,
@@ -358,5 +361,5 @@ Deno.test("if the membership changed, the longest stall is shown", () => {
   assert.doesNotMatch(formatRuns([run("lamport")], PLAIN), /stall|views/);
   const properties = { ...run("lamport").properties, views: "holds" as const };
   const table = formatRuns([run("lamport", { views, properties })], PLAIN);
-  assert.match(table, /^views +\* holds$/m, "and they are promised");
+  assert.match(table, /^virtual synchrony +\* holds$/m, "and they are promised");
 });

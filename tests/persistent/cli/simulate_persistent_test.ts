@@ -16,7 +16,7 @@ testCampaign(new SimulateCommand("simulate", "persistent"), {
   ],
   printed: [
     "retry-stored-twice",
-    /^seed \d+: once was violated: message \d+ of . is also stored as message \d+\.$/m,
+    /^seed \d+: at-most-once delivery was violated: message \d+ of . is also stored as message \d+\.$/m,
     /^coordinator crashes +\d+$/m,
   ],
   uneventful: "--seed 1 --participants 2",

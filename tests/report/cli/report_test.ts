@@ -244,7 +244,7 @@ ioTest(
       );
       assert.equal(provenance.command, `mpcomm report ${folder}`);
       assert.deepEqual(summary, [
-        "With lamport, a promised property was violated: total.",
+        "With lamport, a promised property was violated: total order.",
         "lamport: what p1 did is only partly known: its log has lines that can't be read, and messages " +
         "that may have been in them don't count as lost or out of order.",
         "0:1 is message 1 of process 0.",

@@ -88,8 +88,8 @@ ioTest(
       );
       assert.equal(ending.code, 3);
       const { provenance, summary, runs } = await readReport(file);
-      assert.match(summary[0]!, /violated a checked property \(total\)\. /);
-      assert.equal(summary[1], "With none, a checked property was violated: total.");
+      assert.match(summary[0]!, /violated a checked property \(total order\)\. /);
+      assert.equal(summary[1], "With none, a checked property was violated: total order.");
       assert.equal(new Map(provenance.facts).get("Checked"), "total");
       const { summary: event, verdicts, log } = runs[0]!;
       assert.deepEqual(event.demanded, ["total"]);

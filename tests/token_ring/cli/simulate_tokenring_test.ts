@@ -16,7 +16,7 @@ testCampaign(new SimulateCommand("simulate", "tokenring"), {
   ],
   printed: [
     "fence-restarts",
-    /^seed \d+: fencing was violated: node \d got the lock with fencing number [\d,]+ at [\d.]+ s, after/m,
+    /^seed \d+: fencing number monotonicity was violated: node \d got the lock with fencing number [\d,]+ at [\d.]+ s, after/m,
     /^grants of the lock +[\d,]+$/m,
   ],
   uneventful: "--seed 1 --nodes 2",
