@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import page from "../../docs/gossip.md" with { type: "text" };
+import protocol from "../../docs/PROTOCOL.md" with { type: "text" };
 import { GOSSIP_COMMANDS } from "../../src/gossip/cli/gossip_session.ts";
 import { summarize } from "../../src/gossip/cli/gossip_summary.ts";
 import {
@@ -14,17 +15,16 @@ import { RumorPacker } from "../../src/gossip/protocol/rumor_packer.ts";
 import { MAX_RUNS } from "../../src/gossip/protocol/seen_rumors.ts";
 
 /** What stands first in the rows of a section's tables. */
-function rowsOf(section: string): string[] {
-  const text = page.split(/^## /m).find((part) => part.startsWith(section))!;
+function rowsOf(markdown: string, section: string): string[] {
+  const text = markdown.split(/^#+ /m).find((part) => part.startsWith(section))!;
   return [...text.matchAll(/^\| `([^`]+)`/gm)].map(([, word]) => word!);
 }
 
 Deno.test("docs/gossip.md: the commands are those of the program", () => {
-  const { usages } = GOSSIP_COMMANDS;
-  assert.deepEqual(rowsOf("Commands").slice(0, usages.length), usages);
+  assert.deepEqual(rowsOf(page, "Commands"), GOSSIP_COMMANDS.usages);
 });
 
-Deno.test("docs/gossip.md: the measures are those of the program", () => {
+Deno.test("docs/PROTOCOL.md: the measures of gossip are those of the program", () => {
   const nothing = {
     ...{
       seenCount: 0,
@@ -48,7 +48,8 @@ Deno.test("docs/gossip.md: the measures are those of the program", () => {
     ...{ datagrams: 0, frames: 0, bytes: 0, unsent: 0, malformed: 0 },
     refused: {},
   };
-  assert.deepEqual(rowsOf("Measures").sort(), Object.keys(summarize(nothing)).sort());
+  const fields = rowsOf(protocol, "Measures of a gossip node");
+  assert.deepEqual(fields.sort(), Object.keys(summarize(nothing)).sort());
 });
 
 Deno.test("docs/gossip.md: the limits are those of the program", () => {
@@ -73,5 +74,5 @@ Deno.test("docs/gossip.md: the limits are those of the program", () => {
 });
 
 function numberIn(pattern: RegExp): number {
-  return Number(pattern.exec(page)?.[1]?.replaceAll(",", ""));
+  return Number(pattern.exec(page.replaceAll(/\s+/g, " "))?.[1]?.replaceAll(",", ""));
 }

@@ -226,14 +226,15 @@ Deno.test("a user who leaves before the chat starts gets no start notice", () =>
   assert.equal(streams.err, "Leaving the chat; lines still to be delivered: 2\n");
 });
 
-ioTest("docs/chat.md has all events, with their fields", async () => {
+ioTest("docs/PROTOCOL.md has all events of a chat, with their fields", async () => {
   const streams = printed({ json: true });
   using output = new ChatOutput(new Terminal({ command: "m", json: true, streams }), "alice");
   output.printMembers([]);
   output.reportGenerating(1);
   output.reportUndelivered(1);
-  const page = await Deno.readTextFile(new URL("../../../docs/chat.md", import.meta.url));
-  const rows = page.split("\n").filter((line) => line.startsWith("| `"));
+  const page = await Deno.readTextFile(new URL("../../../docs/PROTOCOL.md", import.meta.url));
+  const section = page.split(/^#+ /m).find((part) => part.startsWith("Events of a chat\n"))!;
+  const rows = section.split("\n").filter((line) => line.startsWith("| `"));
   for (const { event, ...fields } of streams.events) {
     const row = rows.find((line) => line.split("|")[1]!.includes(`\`${event}\``));
     for (const field of Object.keys(fields)) {
