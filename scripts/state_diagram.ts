@@ -1,5 +1,5 @@
 /**
- * The picture of the participant's state machine in docs/persistent.md, made from the program's
+ * The picture of the participant's state machine in docs/PROTOCOL.md, made from the program's
  * table. A test compares them; after a change of the table,
  *
  * ```sh
@@ -18,7 +18,7 @@ import {
 } from "../src/persistent/protocol/participant_states.ts";
 
 /** The page with the picture. */
-export const PAGE = new URL("../docs/persistent.md", import.meta.url);
+export const PAGE = new URL("../docs/PROTOCOL.md", import.meta.url);
 
 const BLOCK = /```mermaid\nstateDiagram-v2\n[^`]*```/;
 

@@ -1,10 +1,10 @@
 #cloud-config
-# A fresh VM with Debian 12, Ubuntu 22.04 or later becomes a machine that runs one of mpcomm's services.
+# Sets up a new VM with Debian 12, Ubuntu 22.04 or later to run one of mpcomm's services.
 #
-# Before use, edit the first three files: what is run and from where it comes, the machines, and who may
-# reach the ports. Each VM then needs the group's secret: see mpcomm-setup below. The units further down
-# are those of systemd/; `deno run --allow-read --allow-write scripts/cloud_init.ts` puts them here again
-# after a change. Clouds take 16 KiB of this at most.
+# First edit the first three files: the service and its executable, the machines, and the firewall.
+# Each VM then needs the group's secret: see mpcomm-setup below. The units are copies of those in
+# systemd/; `deno run --allow-read --allow-write scripts/cloud_init.ts` updates them. Clouds accept
+# at most 16 KiB.
 
 package_update: true
 packages: [ca-certificates, curl, netbase, nftables]
@@ -12,21 +12,20 @@ packages: [ca-certificates, curl, netbase, nftables]
 write_files:
   - path: /etc/mpcomm/setup.env
     content: |
-      # The one service, and its name in machines.txt behind the @ where it has one: mpcomm-coordinator,
-      # mpcomm-gossip@a, mpcomm-tokenring@a. On each VM its own.
+      # This VM's service: mpcomm-coordinator, mpcomm-gossip@NAME or mpcomm-tokenring@NAME, with its
+      # name in machines.txt.
       SERVICE=mpcomm-tokenring@a
-      # Where you have put the executable for this platform, such as https://.../mpcomm-linux-x86_64, and
-      # what SHA256SUMS says of it. Where an image has the right one as /usr/local/bin/mpcomm already,
-      # nothing is fetched.
+      # The URL of the executable for this platform, and its checksum from SHA256SUMS. Nothing is
+      # downloaded if /usr/local/bin/mpcomm already matches.
       URL=
       SHA256=
-      # Firewall to set up: "nftables", or "none" where something else does that.
+      # Firewall to set up: "nftables", or "none" if there is another one.
       FIREWALL=nftables
 
   - path: /etc/mpcomm/machines.txt
     content: |
-      # NAME HOST:PORT, the same on all VMs. A VM has to have its address itself. Behind NAT: names that
-      # stand for the private address at home. With a coordinator this file counts for nothing.
+      # NAME HOST:PORT, the same on all VMs. Each VM binds its own address, so behind NAT use names
+      # that resolve to the private address there. A coordinator ignores this file.
       a 10.0.0.11:7400
       b 10.0.0.12:7400
       c 10.0.0.13:7400
@@ -66,7 +65,7 @@ write_files:
     permissions: "0755"
     content: |
       #!/bin/sh
-      # Makes of this machine what /etc/mpcomm says. Run once by cloud-init, and by hand after a change.
+      # Applies the settings in /etc/mpcomm. cloud-init runs it once; run it again after a change.
       # `mpcomm-setup secret` first reads the group's secret from stdin: any process can read user data.
       set -eu
       . /etc/mpcomm/setup.env
@@ -89,7 +88,7 @@ write_files:
         mv -f "$executable.new" "$executable"
       fi
 
-      # A gossip node begins with all others of the file, unless somebody else wrote with whom.
+      # A gossip node's contacts are all other machines, unless you wrote its settings yourself.
       service=${SERVICE%.service}
       case $service in
       mpcomm-gossip@*)
@@ -115,7 +114,7 @@ write_files:
         mv -f "$key.new" "$key"
       fi
       systemctl daemon-reload
-      # What was the service before ends, and with it the FIFO of a gossip node.
+      # Stop the previous service, and remove its FIFO if it was a gossip node.
       for link in /etc/systemd/system/*.wants/mpcomm-*.service; do
         other=${link##*/}
         other=${other%.service}
@@ -135,16 +134,15 @@ write_files:
 
   - path: /etc/systemd/system/mpcomm-coordinator.service
     content: |
-      # The coordinator of a persistent multicast, as a service. Messages and members are in
-      # /var/lib/mpcomm/coordinator.db, so a restart goes on where it was. Settings are in
-      # /etc/mpcomm/coordinator.env, all of them optional: MPCOMM_LISTEN (0.0.0.0:5000 for other machines),
-      # MPCOMM_TD in seconds, MPCOMM_STORE for nats://HOST,HOST,HOST, MPCOMM_OPTIONS for further options.
+      # The coordinator of a persistent multicast. Its store is /var/lib/mpcomm/coordinator.db. Optional
+      # settings in /etc/mpcomm/coordinator.env: MPCOMM_LISTEN (0.0.0.0:5000 for other machines),
+      # MPCOMM_TD in seconds, MPCOMM_STORE (such as nats://HOST,HOST,HOST) and MPCOMM_OPTIONS.
 
       [Unit]
       Description=mpcomm coordinator of a persistent multicast
       Wants=network-online.target
       After=network-online.target
-      # Again and again: a full disk, a port that is taken or a rival of its name may be gone any time.
+      # Retry indefinitely: a full disk, or a port or name in use, may be fixed at any time.
       StartLimitIntervalSec=0
 
       [Service]
@@ -155,10 +153,10 @@ write_files:
       ExecStart=/usr/local/bin/mpcomm coordinator --listen ${MPCOMM_LISTEN} --td ${MPCOMM_TD} --store ${MPCOMM_STORE} $MPCOMM_OPTIONS
 
       User=mpcomm
-      # Only who has this secret can take part; if a setting makes it empty, all can.
+      # Only processes with this secret can take part. An empty value opens the group.
       Environment=MPCOMM_SECRET_FILE=/etc/mpcomm/group.key
-      # A fixed user, as mpcomm.sysusers.conf makes it: what it keeps has the same owner after any restart
-      # and on a restored disk, and `mpcomm tokenring lock` can be run as that user, with the same state.
+      # The user is static (mpcomm.sysusers.conf), so files keep their owner across restarts and restores,
+      # and `mpcomm tokenring lock` can run as that user with the same state.
       StateDirectory=mpcomm
       StateDirectoryMode=0750
       Environment=XDG_STATE_HOME=%S
@@ -167,7 +165,7 @@ write_files:
       Environment=XDG_CACHE_HOME=%C
       WorkingDirectory=%S/mpcomm
 
-      # SIGTERM asks for a goodbye, after which mpcomm ends with 128 + 15. A second one would cut it short.
+      # On SIGTERM, mpcomm stops gracefully with code 143. A second signal would cut that short.
       KillMode=mixed
       TimeoutStopSec=20s
       SuccessExitStatus=143
@@ -176,7 +174,7 @@ write_files:
       RestartPreventExitStatus=2
       RestartSec=5s
 
-      # Hardening: what it keeps and its cache are all that it may write to.
+      # Hardening: only the state and cache directories are writable.
       ProtectSystem=strict
       ProtectHome=yes
       PrivateTmp=yes
@@ -198,7 +196,7 @@ write_files:
       RestrictRealtime=yes
       RestrictSUIDSGID=yes
       UMask=0077
-      # Netlink is how addresses of this machine are looked up.
+      # Netlink is needed to list this machine's addresses.
       RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
       SystemCallArchitectures=native
       SystemCallFilter=@system-service
@@ -212,17 +210,17 @@ write_files:
 
   - path: /etc/systemd/system/mpcomm-tokenring@.service
     content: |
-      # A node of a token ring, as a service: `systemctl enable --now mpcomm-tokenring@NAME`, where NAME is this
-      # machine's in /etc/mpcomm/machines.txt. Its votes are in /var/lib/mpcomm/tokenring, by which a restart
-      # can't vote twice. --start makes the token if there has never been one, on the first node. Settings are
-      # in /etc/mpcomm/tokenring.env, all of them optional: MPCOMM_MACHINES, another file, and
-      # MPCOMM_OPTIONS, such as --lease 3s (the same at all nodes).
+      # A token ring node: `systemctl enable --now mpcomm-tokenring@NAME`, where NAME is this machine's
+      # name in /etc/mpcomm/machines.txt. It stores its votes in /var/lib/mpcomm/tokenring, so that it
+      # can't vote twice after a restart. With --start, the first node creates the token if there has
+      # never been one. Optional settings in /etc/mpcomm/tokenring.env: MPCOMM_MACHINES (another file) and
+      # MPCOMM_OPTIONS, such as --lease 3s (the same on all nodes).
 
       [Unit]
       Description=mpcomm token ring, node %i
       Wants=network-online.target
       After=network-online.target
-      # Again and again: a full disk, a port that is taken or a rival of its name may be gone any time.
+      # Retry indefinitely: a full disk, or a port or name in use, may be fixed at any time.
       StartLimitIntervalSec=0
 
       [Service]
@@ -233,10 +231,10 @@ write_files:
       ExecStart=/usr/local/bin/mpcomm tokenring --machines ${MPCOMM_MACHINES} --name %i --start --quiet $MPCOMM_OPTIONS
 
       User=mpcomm
-      # Only who has this secret can take part; if a setting makes it empty, all can.
+      # Only processes with this secret can take part. An empty value opens the group.
       Environment=MPCOMM_SECRET_FILE=/etc/mpcomm/group.key
-      # A fixed user, as mpcomm.sysusers.conf makes it: what it keeps has the same owner after any restart
-      # and on a restored disk, and `mpcomm tokenring lock` can be run as that user, with the same state.
+      # The user is static (mpcomm.sysusers.conf), so files keep their owner across restarts and restores,
+      # and `mpcomm tokenring lock` can run as that user with the same state.
       StateDirectory=mpcomm
       StateDirectoryMode=0750
       Environment=XDG_STATE_HOME=%S
@@ -245,7 +243,7 @@ write_files:
       Environment=XDG_CACHE_HOME=%C
       WorkingDirectory=%S/mpcomm
 
-      # SIGTERM asks for a goodbye, after which mpcomm ends with 128 + 15. A second one would cut it short.
+      # On SIGTERM, mpcomm stops gracefully with code 143. A second signal would cut that short.
       KillMode=mixed
       TimeoutStopSec=20s
       SuccessExitStatus=143
@@ -254,7 +252,7 @@ write_files:
       RestartPreventExitStatus=2
       RestartSec=5s
 
-      # Hardening: what it keeps and its cache are all that it may write to.
+      # Hardening: only the state and cache directories are writable.
       ProtectSystem=strict
       ProtectHome=yes
       PrivateTmp=yes
@@ -276,7 +274,7 @@ write_files:
       RestrictRealtime=yes
       RestrictSUIDSGID=yes
       UMask=0077
-      # Netlink is how addresses of this machine are looked up.
+      # Netlink is needed to list this machine's addresses.
       RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
       SystemCallArchitectures=native
       SystemCallFilter=@system-service
@@ -290,12 +288,11 @@ write_files:
 
   - path: /etc/systemd/system/mpcomm-gossip@.service
     content: |
-      # A node of a gossip network, as a service: `systemctl enable --now mpcomm-gossip@NAME`, where NAME is this
-      # machine's in /etc/mpcomm/machines.txt. What it hears is in its journal. Commands go to its standard
-      # input, a FIFO that mpcomm-gossip@.socket makes: echo 'say hello' > /run/mpcomm/gossip-NAME
-      # Settings are in /etc/mpcomm/gossip-NAME.env: MPCOMM_PEERS=b,c has to be there, because a node that was
-      # started again and names nobody is found by nobody. MPCOMM_MACHINES is another file, MPCOMM_OPTIONS are
-      # further options. A process forgets its rumors when it ends, and gets them again from the others.
+      # A gossip node: `systemctl enable --now mpcomm-gossip@NAME`, where NAME is this machine's name in
+      # /etc/mpcomm/machines.txt. Rumors appear in its journal; after a restart it gets them again from
+      # the others. It reads commands from the FIFO of mpcomm-gossip@.socket. Settings in
+      # /etc/mpcomm/gossip-NAME.env: MPCOMM_PEERS (such as b,c; required, because no node finds a
+      # restarted one that has no contacts), MPCOMM_MACHINES (another file) and MPCOMM_OPTIONS.
 
       [Unit]
       Description=mpcomm gossip, node %i
@@ -303,7 +300,7 @@ write_files:
       After=network-online.target
       Requires=mpcomm-gossip@%i.socket
       After=mpcomm-gossip@%i.socket
-      # Again and again: a full disk, a port that is taken or a rival of its name may be gone any time.
+      # Retry indefinitely: a full disk, or a port or name in use, may be fixed at any time.
       StartLimitIntervalSec=0
 
       [Service]
@@ -313,15 +310,15 @@ write_files:
       ExecStart=/usr/local/bin/mpcomm gossip --machines ${MPCOMM_MACHINES} --name %i --peers ${MPCOMM_PEERS} $MPCOMM_OPTIONS
       Sockets=mpcomm-gossip@%i.socket
       StandardInput=socket
-      # Otherwise what it says would go where its input comes from.
+      # Otherwise the output would go to the FIFO.
       StandardOutput=journal
       StandardError=journal
 
       User=mpcomm
-      # Only who has this secret can take part; if a setting makes it empty, all can.
+      # Only processes with this secret can take part. An empty value opens the group.
       Environment=MPCOMM_SECRET_FILE=/etc/mpcomm/group.key
-      # A fixed user, as mpcomm.sysusers.conf makes it: what it keeps has the same owner after any restart
-      # and on a restored disk, and `mpcomm tokenring lock` can be run as that user, with the same state.
+      # The user is static (mpcomm.sysusers.conf), so files keep their owner across restarts and restores,
+      # and `mpcomm tokenring lock` can run as that user with the same state.
       StateDirectory=mpcomm
       StateDirectoryMode=0750
       Environment=XDG_STATE_HOME=%S
@@ -330,7 +327,7 @@ write_files:
       Environment=XDG_CACHE_HOME=%C
       WorkingDirectory=%S/mpcomm
 
-      # SIGTERM asks for a goodbye, after which mpcomm ends with 128 + 15. A second one would cut it short.
+      # On SIGTERM, mpcomm stops gracefully with code 143. A second signal would cut that short.
       KillMode=mixed
       TimeoutStopSec=20s
       SuccessExitStatus=143
@@ -339,7 +336,7 @@ write_files:
       RestartPreventExitStatus=2
       RestartSec=5s
 
-      # Hardening: what it keeps and its cache are all that it may write to.
+      # Hardening: only the state and cache directories are writable.
       ProtectSystem=strict
       ProtectHome=yes
       PrivateTmp=yes
@@ -361,7 +358,7 @@ write_files:
       RestrictRealtime=yes
       RestrictSUIDSGID=yes
       UMask=0077
-      # Netlink is how addresses of this machine are looked up.
+      # Netlink is needed to list this machine's addresses.
       RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
       SystemCallArchitectures=native
       SystemCallFilter=@system-service
@@ -375,8 +372,8 @@ write_files:
 
   - path: /etc/systemd/system/mpcomm-gossip@.socket
     content: |
-      # Where commands for a node of a gossip network are written, one a line. The FIFO stays while the node
-      # is started again, and what was written meanwhile waits in it.
+      # The FIFO from which a gossip node reads commands, one per line. While the node restarts, commands
+      # wait in it.
 
       [Unit]
       Description=Commands for mpcomm gossip, node %i

@@ -1,5 +1,5 @@
-# What Prometheus needs to watch mpcomm: where the programs serve their metrics, as in
-# mpcomm chat --metrics 127.0.0.1:9464
+# A configuration to start with. As targets, list the addresses that you gave to --metrics.
+# Prometheus only shows the alerts; add an Alertmanager to send them to people.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -98,7 +98,8 @@ ioTest(
 
     // With services, a cloud-config for each host, by its own name and the addresses of all.
     assert.equal(folder.cloudConfigs().size, 0);
-    const settings = pageBlock("terraform").replace("tokenring", "gossip");
+    const example = await Deno.readTextFile(join(FOLDER, "service.example.tfvars"));
+    const settings = example.replace('"tokenring"', '"gossip"');
     await Deno.writeTextFile(join(folder.path, "service.tfvars"), settings);
     await folder.apply("-var-file", "service.tfvars");
     const configs = folder.cloudConfigs();
@@ -131,7 +132,7 @@ ioTest(
 ioTest(
   "the page's commands change no file that git keeps, and use options that there are",
   async () => {
-    const commands = pageBlock("console");
+    const commands = readmeCommands();
     const [, written] = /terraform output -raw inventory > (\S+)$/m.exec(commands)!;
     const ignored = await Deno.readTextFile(join(FOLDER, ".gitignore"));
     assert.ok(ignored.split("\n").includes(written!), `${written} is ignored by git`);
@@ -241,10 +242,10 @@ function needed(hosts: readonly InventoryHost[], manager: number, peer: number):
   return open.toSorted();
 }
 
-/** The first block of such lines of the page. */
-function pageBlock(language: string): string {
+/** The block of commands in the example's README. */
+function readmeCommands(): string {
   const page = Deno.readTextFileSync(join(FOLDER, "README.md"));
-  return new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, "ms").exec(page)![1]!;
+  return /^```console\n(.*?)^```/ms.exec(page)![1]!;
 }
 
 /** What a test looks at in a cloud-config. */

@@ -12,6 +12,7 @@ import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../permissions.ts";
 import { SystemdMachine, whyNoSystemd } from "./systemd_machine.ts";
 
 const FOLDER = fileURLToPath(new URL("../../examples/cloud/systemd/", import.meta.url));
+const DEPLOYMENT_PAGE = new URL("../../docs/deployment.md", import.meta.url);
 const EXECUTABLE = "/usr/local/bin/mpcomm";
 
 /** The files of units by their names. */
@@ -72,9 +73,9 @@ ioTest("all services are hardened, started again and stopped in the same way", (
   const limits = SERVICES.map(([, text]) => text.match(/^StartLimit.*$/gm));
   for (const text of common) assert.equal(text, common[0]);
   for (const limit of limits) assert.deepEqual(limit, ["StartLimitIntervalSec=0"]);
-  const page = Deno.readTextFileSync(join(FOLDER, "README.md")).replaceAll(/\s+/g, " ");
+  const page = Deno.readTextFileSync(DEPLOYMENT_PAGE).replaceAll(/\s+/g, " ");
   const [, seconds] = /^RestartSec=(\d+)s$/m.exec(common[0]!)!;
-  assert.equal(/After any other failure .* every (\d+) seconds/.exec(page)?.[1], seconds);
+  assert.equal(/After any other failure it restarts every (\d+) seconds/.exec(page)?.[1], seconds);
 });
 
 ioTest(
@@ -269,13 +270,15 @@ function machineFiles(): Record<string, string> {
   return files;
 }
 
-/** The commands of the page beside the units, in its blocks and its text. */
+/** The commands in the blocks of the units' README, and in the text of docs/deployment.md. */
 function pageCommands(): readonly string[] {
   const page = Deno.readTextFileSync(join(FOLDER, "README.md"));
   const blocks = page.matchAll(/^ *```console\n(.*?)^ *```/gms).map(([, block]) => block!)
     .toArray();
   const text = blocks.join("").replaceAll(/ *\\\n */g, " ");
-  const inText = page.replaceAll(/\s+/g, " ").matchAll(/`((?:echo|systemctl) [^`]+)`/g);
+  const inText = Deno.readTextFileSync(DEPLOYMENT_PAGE).replaceAll(/\s+/g, " ").matchAll(
+    /`((?:echo|systemctl) [^`]+)`/g,
+  );
   return [
     ...text.trim().split("\n").map((line) => line.trim()),
     ...inText.map(([, each]) => each!),

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import protocolPage from "../../docs/PROTOCOL.md" with { type: "text" };
 import page from "../../docs/persistent.md" with { type: "text" };
 import { commandTable, readPage, stateDiagram } from "../../scripts/state_diagram.ts";
 import { PARTICIPANT_COMMANDS } from "../../src/participant/cli/participant_session.ts";
@@ -10,15 +11,15 @@ import {
 } from "../../src/persistent/protocol/participant_states.ts";
 import { formatMessageLine } from "../participant/host/message_line.ts";
 
-Deno.test("docs/persistent.md: picture and table of the states are those of the program", () => {
+Deno.test("docs/PROTOCOL.md: picture and table of the states are those of the program", () => {
   const hint = "run: deno run --allow-read --allow-write scripts/state_diagram.ts";
-  const { diagram, table } = readPage(page);
+  const { diagram, table } = readPage(protocolPage);
   assert.equal(diagram, stateDiagram(), hint);
   assert.deepEqual(table, commandTable(), hint);
 });
 
-Deno.test("docs/persistent.md: every state is in the picture, and those that wait can be left", () => {
-  const { diagram } = readPage(page);
+Deno.test("docs/PROTOCOL.md: every state is in the picture, and those that wait can be left", () => {
+  const { diagram } = readPage(protocolPage);
   for (const state of PARTICIPANT_STATES) {
     assert.match(diagram, new RegExp(`--> ${state}:`), state);
     assert.match(diagram, new RegExp(`^ +${state} --> `, "m"), state);
@@ -26,8 +27,8 @@ Deno.test("docs/persistent.md: every state is in the picture, and those that wai
   }
 });
 
-Deno.test("docs/persistent.md: the example of a log is what the program writes", () => {
-  const [, example] = /^```text\n(# store [^`]*)```/m.exec(page) ?? [];
+Deno.test("docs/PROTOCOL.md: the example of a log is what the program writes", () => {
+  const [, example] = /^```text\n(# store [^`]*)```/m.exec(protocolPage) ?? [];
   assert.ok(example !== undefined);
   const texts: Readonly<Record<number, string>> = {
     13: "hello",

@@ -36,11 +36,11 @@ ioTest("deploy.sh takes what the pages tell it", { ignore }, async () => {
 
 for (
   const [path, from, to] of [
-    ["docs/inventory.md", "--order none,lamport", "--ordr none"],
-    ["docs/inventory.md", "--interval 50-200ms", "--interval soon"],
-    ["docs/inventory.md", "manager,compare,peer", "boss,compare,peer"],
-    ["README.md", "lab --inventory hosts", "lab --inventori hosts"],
-    ["README.md", "eu-central-1    peer", "eu-central-1    boss"],
+    ["docs/deployment.md", "--order none,lamport", "--ordr none"],
+    ["docs/deployment.md", "--interval 50-200ms", "--interval soon"],
+    ["docs/deployment.md", "manager,compare,peer", "boss,compare,peer"],
+    ["docs/deployment.md", "lab --inventory hosts", "lab --inventori hosts"],
+    ["docs/deployment.md", "eu-central-1    peer", "eu-central-1    boss"],
     ["examples/cloud/systemd/README.md", "--name a lock", "--nam a lock"],
   ] as const
 ) {
@@ -62,7 +62,8 @@ for (
     ["docs/teaching.md", "-i hosts.txt all", "-i host.txt all"],
     ["docs/teaching.md", "all --order none,lamport", "all --order none,lambert"],
     ["docs/teaching.md", "eu-central-1    peer", "eu-central-1    boss"],
-    ["examples/cloud/README.md", "`./deploy.sh up`", "`./deploy.sh pu`"],
+    ["docs/deployment.md", "-i hosts.txt up", "-i hosts.txt pu"],
+    ["examples/cloud/README.md", "./deploy.sh check", "./deploy.sh chekc"],
     [
       "examples/cloud/terraform/README.md",
       "--accept-new-host-keys all",

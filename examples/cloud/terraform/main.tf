@@ -1,11 +1,15 @@
-# A host in each of three regions. The first one is the manager, and where comparisons are started.
+# A host in each of three regions. The first one also runs the manager and the comparison server.
+# group/ computes the firewall rules and the inventory, and host/ creates a machine.
+#
+# To add a region, add a provider in versions.tf, and a role, an address and a module here.
 locals {
   roles = {
     us-east-1      = ["manager", "compare", "peer"]
     eu-central-1   = ["peer"]
     ap-northeast-1 = ["peer"]
   }
-  # Elastic addresses are there before the instances: so the hosts' rules can name one another.
+  # Security groups can't refer to each other across regions, so the rules use elastic addresses,
+  # which are allocated before the instances.
   addresses = {
     us-east-1      = module.us_east_1.address
     eu-central-1   = module.eu_central_1.address

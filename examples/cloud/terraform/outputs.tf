@@ -1,4 +1,5 @@
 # terraform output -raw inventory > hosts.txt
+# The hosts accept ssh up to a minute after `apply` has finished; deploy's --wait covers that gap.
 output "inventory" {
   description = "The inventory for deploy.sh and `mpcomm lab --inventory`."
   value       = module.group.inventory

@@ -28,14 +28,14 @@ ioTest("metrics follow Prometheus's naming rules and have a description", () => 
 
 ioTest("docs/operation.md has a table of all metrics", async () => {
   const page = await Deno.readTextFile(new URL("../../../docs/operation.md", import.meta.url));
-  const rows = [
-    ...page.matchAll(/^\| `((?:mpcomm|process)_\w+)(?:\{(\w+)\})?` +\| (\w+) +\| (.*?) +\|$/gm),
-  ]
-    .map(([, name, label = null, type, help]) => [name, { type, help, label }]);
-  const expected = Object.entries(METRICS).map((
-    [name, { type, help, label }],
-  ) => [name, { type, help, label }]);
-  assert.deepEqual(Object.fromEntries(rows), Object.fromEntries(expected));
+  const rows = [...page.matchAll(/^\|[^|]+\| `((?:mpcomm|process)_\w*)` +\|(.*)\|$/gm)];
+  const listed = rows.flatMap(([, prefix, cell]) =>
+    Array.from(cell!.matchAll(/`([^`]+)`/g), ([, name]) => `${prefix}${name}`)
+  );
+  const expected = Object.entries(METRICS).map(([name, { label }]) =>
+    label === null ? name : `${name}{${label}}`
+  );
+  assert.deepEqual(listed.toSorted(), expected.toSorted());
 });
 
 /** Asserts that a program shows these values now. */
@@ -49,7 +49,10 @@ async function assertShows(
   for (const [name, value] of Object.entries(expected)) {
     assert.equal(values.get(name), `${name} ${value}`, text);
   }
-  for (const name of metricsIn(text)) assert.ok(Object.hasOwn(METRICS, name), name);
+  for (const name of metricsIn(text)) {
+    assert.ok(Object.hasOwn(METRICS, name), name);
+    assert.ok(text.includes(`# HELP ${name} ${METRICS[name]!.help}\n`), name);
+  }
 }
 
 ioTest("a manager, peers and a comparison server show their runs", async () => {
