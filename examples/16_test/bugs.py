@@ -236,5 +236,13 @@ class KeepsItsOwnLists(Database):
         self.reply(request, txn=done)
 
 
+def is_bug(value):
+    return isinstance(value, type) and value.__module__ == __name__
+
+
 if __name__ == "__main__":
-    globals()[sys.argv[1]]().run()
+    bugs = {it.__name__: it for it in globals().values() if is_bug(it)}
+    name = " ".join(sys.argv[1:])
+    if name not in bugs:
+        sys.exit(f"Usage: bugs.py BUG\nThe bugs are {', '.join(bugs)}.")
+    bugs[name]().run()

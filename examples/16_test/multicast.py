@@ -1,5 +1,6 @@
-"""For `mpcomm test multicast`. The argument is the order: reliable, fifo, causal, total, or uniform,
-which is causal and uniform. All but total go on when a minority crashes."""
+"""For `mpcomm test multicast`. The argument is the order: reliable, fifo, causal, uniform (causal
+with uniform agreement), or total, which is the default here as it is in `mpcomm test`. All but total
+continue when a minority crashes."""
 
 import sys
 
@@ -100,5 +101,10 @@ class Total(Reliable):
         )
 
 
+ORDERS = {"reliable": Reliable, "fifo": Fifo, "causal": Causal, "uniform": Uniform, "total": Total}
+
 if __name__ == "__main__":
-    globals()[sys.argv[1].capitalize()]().run()
+    order = " ".join(sys.argv[1:]).lower() or "total"
+    if order not in ORDERS:
+        sys.exit(f"Usage: multicast.py [{'|'.join(ORDERS)}]")
+    ORDERS[order]().run()

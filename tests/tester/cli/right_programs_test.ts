@@ -23,6 +23,7 @@ const RIGHT: Readonly<Record<string, string>> = {
   "multicast --order causal --faults cut,stop,crash": "multicast.py causal",
   "multicast --order causal --uniform --faults cut,stop,crash": "multicast.py uniform",
   "multicast --order causal,total --uniform --faults cut,stop": "multicast.py total",
+  "multicast --faults cut,stop": "multicast.py",
   [`kafka --uniform ${ALL}`]: "kafka.py",
   [`lin-kv ${ALL}`]: "lin_kv.py",
   [`txn-rw-register ${ALL}`]: "txn.py",
@@ -52,5 +53,15 @@ for (const [options, program] of Object.entries(RIGHT)) {
       assert.deepEqual([code, verdict.verdict, verdict.runs], [0, "right", runs], stderr);
       if (runs > 1) assert.ok(verdict.inconclusiveRuns < runs / 2, stderr);
     }
+  });
+}
+
+for (const line of ["multicast.py lamport", "multicast.py fifo total", "bugs.py", "bugs.py Node"]) {
+  pythonTest(`${line} prints its usage`, async () => {
+    const [file, ...rest] = line.split(" ");
+    const [python, ...args] = [...PYTHON, `${PROGRAMS}/${file}`, ...rest];
+    const { code, stderr } = await new Deno.Command(python!, { args }).output();
+    assert.equal(code, 1);
+    assert.ok(new TextDecoder().decode(stderr).startsWith(`Usage: ${file} `));
   });
 }
