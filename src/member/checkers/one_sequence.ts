@@ -112,7 +112,11 @@ export class OneSequenceChecker implements Checker {
       `${stateHolder.sequence.length} messages`;
   }
 
-  /** Returns whether the bootstrapping process had no way to discover the given running process. */
+  /**
+   * Returns whether the bootstrapping process had no way to discover the given running process: its
+   * name isn't in the members file or was taken over by a new process, or the manager lost its
+   * state and hasn't heard from it since.
+   */
   #isUndiscoverable(
     { number, name, startedAt }: ObservedProcess,
     { process, listedAt }: BootstrapAnnounced,
