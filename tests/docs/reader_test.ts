@@ -116,7 +116,7 @@ const ERRORS: readonly (readonly [page: string, from: RegExp, to: string])[] = [
   ["README.md", /--peers 2 --messages 1/, "--peers 9 --messages 1"],
   ["docs/lesson/handout.md", /of 30 rounds/, "of 99 rounds"],
   ["docs/lesson/handout.md", /disagreed in 30/, "disagreed in 0"],
-  ["docs/lesson/handout.md", /(?<=^total +violated +violated +)violated/m, "holds"],
+  ["docs/lesson/handout.md", /(?<=^total order +violated +violated +)violated/m, "holds"],
   ["docs/lesson/handout.md", /the same 60 messages/, "the same 6 messages"],
   ["docs/lesson/handout.md", /smallest of \d+/, "smallest of 9999"],
   ["docs/lesson/handout.md", /delivered \d:\d before/, "delivered 9:9 before"],
