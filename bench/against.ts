@@ -39,6 +39,16 @@ Prints the ratio of the working tree's speed to that of a git revision (default:
   --runs N         runs of each build (default: ${MIN_RUNS}, the fewest that give a verdict)
   --json           print one JSON object for each figure
 
+A ratio above 1 means that the working tree is better, for times too. The verdicts:
+
+  LOSS, gain     The medians differ by 5 % or more, and a one-sided Mann-Whitney U test gives
+                 p <= 0.02. With four runs, the ranges must not overlap.
+  possible loss  The ratio is 0.85 or less, but the runs vary too much. Repeat with more runs.
+  within noise   Any other difference.
+
+Each build draws its own swarm, so "swarm" also changes when the swarm does; "simulator" has a
+fixed workload.
+
 Exit code 1 if a build or a measurement failed. A loss is marked, and doesn't change the exit code.`;
 
 interface Options {

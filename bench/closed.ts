@@ -1,8 +1,11 @@
 /**
- * What it costs to close a group: the same measurements with and without a secret, in one run, taking
- * turns; beside them corosync with `crypto_cipher: aes256` and `crypto_hash: sha256`, and without.
+ * Measures what encryption costs: open and closed groups take turns, with mpcomm and with corosync
+ * (`crypto_cipher: aes256`, `crypto_hash: sha256`). Needs root.
  *
- * `deno run -A bench/closed.ts [--runs 5] [--only corosync,mpcomm]`
+ * `deno run -A bench/closed.ts [--runs 3] [--only corosync,mpcomm]`
+ *
+ * Ordered multicast runs as in `side_by_side.ts`, with an MTU of 1500. Loopback would be unfair,
+ * because closed groups use larger datagrams there than open ones.
  */
 
 import { parseArgs } from "node:util";
@@ -11,126 +14,112 @@ import { Authenticator } from "../src/net/authenticator.ts";
 import { newSecret, readSecretFile } from "../src/net/secret_file.ts";
 import { selfCommand } from "../src/os/self_command.ts";
 import { RequestStream } from "../src/participant/host/request_stream.ts";
-import { corosync } from "./peers/corosync.ts";
 import { installed } from "./peers/installed.ts";
-import { type Contender, type Measurement, median, type Result } from "./peers/measurement.ts";
+import { enterNamespaces } from "./peers/machines/machines.ts";
+import { median } from "./peers/measurement.ts";
 import { MEASUREMENTS } from "./peers/measurements.ts";
-import { mpcomm } from "./peers/mpcomm.ts";
-import { complain, table, write } from "./peers/output.ts";
+import { corosync, mpcomm } from "./peers/ordered/contenders.ts";
+import { type Contender, measure } from "./peers/ordered/course.ts";
+import { advantage, type Better, complain, medianAndRange, table, write } from "./peers/output.ts";
 import { linesOf } from "./peers/persistent/lines.ts";
 import { freePort } from "./peers/persistent/measurement.ts";
 
-/** A line of the table, and how closed and open groups compare in it. */
-interface Line {
-  readonly what: string;
-  readonly mark: string;
-  readonly compare: (closed: number, open: number) => string;
-  /** Measures one after the other: a closed group, and an open one. */
-  readonly measure: (isClosed: boolean) => Promise<number>;
+/** Something to run with and without encryption. */
+interface Experiment {
+  readonly name: string;
+  readonly rows: readonly { readonly what: string; readonly better: Better }[];
+  /** Returns a value for each row. */
+  readonly measure: (isClosed: boolean) => Promise<number[]>;
 }
 
-const { values: { runs, only } } = parseArgs({
+const { values: options } = parseArgs({
   options: {
-    runs: { type: "string", default: "5" },
+    runs: { type: "string", default: "3" },
     only: { type: "string", default: "corosync,mpcomm" },
   },
 });
+const runs = Number(options.runs);
+const systems = options.only.split(",");
+const isKnown = systems.every((name) => name === "corosync" || name === "mpcomm");
+if (!(Number.isInteger(runs) && runs > 0 && isKnown)) {
+  complain("usage: closed.ts [--runs N] [--only corosync,mpcomm]");
+  Deno.exit(2);
+}
 
-const share = (closed: number, open: number) => `${(100 * closed / open).toFixed(0)} %`;
-const difference = (closed: number, open: number) => `${(closed - open).toFixed(0)} µs more`;
-
+await enterNamespaces();
 const folder = await Deno.makeTempDir({ prefix: "closed_" });
 const secretFile = `${folder}/group.key`;
-await Deno.writeTextFile(secretFile, newSecret(null), { mode: 0o600 });
+const keyFile = `${folder}/authkey`;
 try {
-  const systems = await installed(only.split(","));
-  const lines = [
-    ...(systems.includes("mpcomm") ? ownLines() : []),
-    ...(systems.includes("corosync") ? await corosyncLines() : []),
-  ];
-  const results = lines.map(() => ({ closed: [] as number[], open: [] as number[] }));
-  for (let run = 1; run <= Number(runs); run++) {
-    for (const [i, line] of lines.entries()) {
-      complain(`run ${run} of ${runs}: ${line.what}`);
+  await Deno.writeTextFile(secretFile, newSecret(null), { mode: 0o600 });
+  await Deno.writeFile(keyFile, crypto.getRandomValues(new Uint8Array(256)));
+  await compare(experimentsOf(await installed(systems)));
+} finally {
+  await Deno.remove(folder, { recursive: true });
+}
+Deno.exit(0);
+
+async function compare(experiments: readonly Experiment[]): Promise<void> {
+  const results = experiments.map(() => ({ closed: [] as number[][], open: [] as number[][] }));
+  for (let run = 1; run <= runs; run++) {
+    for (const [i, experiment] of experiments.entries()) {
       // The variant that runs first finds the machine's caches cold.
-      for (const isClosed of run % 2 === 0 ? [true, false] : [false, true]) {
-        results[i]![isClosed ? "closed" : "open"].push(await line.measure(isClosed));
+      for (
+        const kind of run % 2 === 0 ? ["closed", "open"] as const : ["open", "closed"] as const
+      ) {
+        complain(`run ${run} of ${runs}: ${experiment.name}, ${kind}`);
+        results[i]![kind].push(await experiment.measure(kind === "closed"));
       }
     }
   }
   table(
-    ["", "mark", "open", "closed", "closed beside open"],
-    lines.map(({ what, mark, compare }, i) => {
-      const { closed, open } = results[i]!;
-      return [what, mark, range(open), range(closed), compare(median(closed), median(open))];
-    }),
+    ["", "open", "closed", "ratio"],
+    experiments.flatMap(({ name, rows }, i) =>
+      rows.map(({ what, better }, row) => {
+        const open = results[i]!.open.map((values) => values[row]!);
+        const closed = results[i]!.closed.map((values) => values[row]!);
+        const ratio = advantage(median(closed), median(open), better);
+        return [`${name}, ${what}`, medianAndRange(open), medianAndRange(closed), ratio];
+      })
+    ),
   );
-  write(
-    `\nA sealed handshake, both sides together: ${handshakeMs().toFixed(2)} ms of CPU (under 2)`,
-  );
-} finally {
-  await Deno.remove(folder, { recursive: true });
+  write("\nA ratio below 1 means that the closed group is slower, for times too.");
+  write(`A handshake takes ${handshakeMs().toFixed(2)} ms of CPU, both sides together.`);
 }
 
-function ownLines(): Line[] {
-  const open = mpcomm({ warmUp: 2 })[0]!;
-  const closed = mpcomm({ warmUp: 2, secretFile })[0]!;
-  const of = (measurement: Measurement, value: (result: Result) => number) => (isClosed: boolean) =>
-    measured(isClosed ? closed : open, measurement, value);
-  const rate = ({ perSecond }: Result) => perSecond;
+function experimentsOf(systems: readonly string[]): Experiment[] {
+  const persistent: Experiment = {
+    name: "persistent multicast",
+    rows: [{ what: "acknowledgements/s", better: "higher" }],
+    measure: async (isClosed) => [await acknowledgements(isClosed)],
+  };
+  const ours = [ordered(mpcomm("lamport"), mpcomm("lamport", secretFile)), persistent];
   return [
-    {
-      what: "messages a second, 1000 B",
-      mark: "at least 85 %",
-      compare: share,
-      measure: of({ ...MEASUREMENTS.large, messages: 60_000 }, rate),
-    },
-    {
-      what: "messages a second, 64 B",
-      mark: "at least 90 %",
-      compare: share,
-      measure: of(MEASUREMENTS.small, rate),
-    },
-    {
-      what: "one after the other: own delivery p50, µs",
-      mark: "at most 25 µs more",
-      compare: difference,
-      measure: of(MEASUREMENTS.one, ({ p50Us }) => p50Us),
-    },
-    {
-      what: "persistent acknowledgements a second",
-      mark: "at least 90 %",
-      compare: share,
-      measure: acknowledgements,
-    },
+    ...(systems.includes("mpcomm") ? ours : []),
+    ...(systems.includes("corosync") ? [ordered(corosync(), corosync({ keyFile }))] : []),
   ];
 }
 
-async function corosyncLines(): Promise<Line[]> {
-  // On few processors, this is the fastest way.
-  const fastest = (contenders: readonly Contender[]) => contenders.at(-1)!;
-  const open = fastest(await corosync(folder));
-  const closed = fastest(await corosync(folder, true));
-  return [MEASUREMENTS.large, MEASUREMENTS.small].map((measurement) => ({
-    what: `corosync: messages a second, ${measurement.payloadBytes} B`,
-    mark: "",
-    compare: share,
-    measure: (isClosed) =>
-      measured(isClosed ? closed : open, measurement, ({ perSecond }) => perSecond),
-  }));
+function ordered(open: Contender, closed: Contender): Experiment {
+  const measurements = [MEASUREMENTS.small, MEASUREMENTS.large, MEASUREMENTS.one];
+  return {
+    name: open.system,
+    rows: measurements.map(({ name, of }) =>
+      of === "rate"
+        ? { what: `${name}: messages/s`, better: "higher" }
+        : { what: `${name}: p50, µs`, better: "lower" }
+    ),
+    async measure(isClosed) {
+      const outcomes = await measure(isClosed ? closed : open, measurements);
+      return outcomes.map((outcome, i) => {
+        if (typeof outcome !== "object") throw new Error(`${measurements[i]!.name}: ${outcome}`);
+        return measurements[i]!.of === "rate" ? outcome.perSecond : outcome.p50Us;
+      });
+    },
+  };
 }
 
-async function measured(
-  contender: Contender,
-  measurement: Measurement,
-  value: (result: Result) => number,
-): Promise<number> {
-  const [outcome] = await contender.measure([measurement]);
-  if (typeof outcome !== "object") throw new Error(`${measurement.name}: ${outcome}`);
-  return value(outcome);
-}
-
-/** So many messages of 100 B, sent at once over one connection, to a coordinator with three participants. */
+/** The rate of pipelined 100-byte messages to a coordinator with three participants, on loopback. */
 async function acknowledgements(isClosed: boolean): Promise<number> {
   const work = await Deno.makeTempDir({ dir: folder });
   const port = freePort();
@@ -189,10 +178,4 @@ function handshakeMs(): number {
   const since = performance.now();
   for (let i = 0; i < 500; i++) shake();
   return (performance.now() - since) / 500;
-}
-
-function range(values: readonly number[]): string {
-  const [mid, min, max] = [median(values), Math.min(...values), Math.max(...values)]
-    .map((value) => Math.round(value).toLocaleString("en-US"));
-  return `${mid} (${min}-${max})`;
 }

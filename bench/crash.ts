@@ -1,8 +1,18 @@
 /**
- * What a group's survivors notice of a crash: mpcomm beside corosync and JGroups, on one machine in
- * one run, the systems taking turns.
+ * Measures how long the survivors of a crash go without a delivery, with mpcomm, corosync and
+ * JGroups, all with their default timeouts. Needs root.
  *
- * `deno run -A bench/crash.ts [--runs 3]`, or with `--busy`: who is thought dead on a busy machine?
+ * `deno run -A bench/crash.ts [--runs 3] [--only corosync,jgroups,mpcomm] [--interval 2]`
+ *
+ * Five members on separate emulated machines each multicast every 2 ms (`--interval 0`: as fast as
+ * flow control allows) for eight seconds, and one fails after three. The first member is the
+ * sequencer, where there is one. The table also reports if the survivors' logs differ, if a message
+ * was lost or duplicated, and if a live member was excluded. Each run's details go to stderr; if
+ * `beforeMs`, the longest pause before the fault, is close to the result, the fault was invisible
+ * in the noise.
+ *
+ * With `--busy`, no member fails. A busy loop runs on each core for `--seconds 600`, and the result
+ * is the number of live members that were excluded.
  */
 
 import { parseArgs } from "node:util";
@@ -11,14 +21,8 @@ import { mpcomm } from "./peers/crash/mpcomm.ts";
 import { corosync, jgroups } from "./peers/crash/others.ts";
 import { play } from "./peers/crash/play.ts";
 import { installed } from "./peers/installed.ts";
-import {
-  FOLDER,
-  inNamespaces,
-  INSTALL as MACHINES,
-  missingForMachines,
-} from "./peers/machines/machines.ts";
-import { median } from "./peers/measurement.ts";
-import { complain, write } from "./peers/output.ts";
+import { enterNamespaces, FOLDER } from "./peers/machines/machines.ts";
+import { complain, medianAndRange, write } from "./peers/output.ts";
 
 /** The members, each on a machine of its own. */
 const GROUP = { members: 5, payloadBytes: 1000 };
@@ -53,10 +57,10 @@ else {
   const seconds = Number(values.seconds);
   const name = `all processors busy for ${seconds} s`;
   const calm = { ...GROUP, seconds, intervalMs: Number(interval ?? 10) };
-  const full = { ...GROUP, seconds: SECONDS, intervalMs: Number(interval ?? 0) };
+  const short = { ...GROUP, seconds: SECONDS, intervalMs: Number(interval ?? 2) };
   const courses: readonly Course[] = busy
     ? [{ ...calm, name, fault: "busy", delayMs: 0 }]
-    : CRASHES.map((crash) => ({ ...full, ...crash }));
+    : CRASHES.map((crash) => ({ ...short, ...crash }));
   await main(courses, Number(values.runs ?? (busy ? 1 : 3)), values.only.split(","));
 }
 
@@ -71,13 +75,7 @@ async function main(
     complain(USAGE);
     Deno.exit(2);
   }
-  const absent = await missingForMachines();
-  if (absent.length > 0) {
-    complain(`There can't be machines, for want of ${absent.join(", ")}: ${MACHINES}`);
-    Deno.exit(1);
-  }
-  const code = await inNamespaces();
-  if (code !== undefined) Deno.exit(code);
+  await enterNamespaces();
   const contenders = await contendersOf(systems);
   const cells = new Map<Contender, Map<Course, (Outcome | undefined)[]>>(
     contenders.map((contender) => [contender, new Map()]),
@@ -135,19 +133,14 @@ function cellOf({ fault }: Course, outcomes: readonly (Outcome | undefined)[] = 
   const whole = outcomes.filter((outcome) => outcome !== undefined);
   const failures = outcomes.length - whole.length;
   const gaps = whole.map(({ gapMs }) => gapMs);
-  const [middle, min, max] = [median(gaps), Math.min(...gaps), Math.max(...gaps)].map(inMs);
   const excluded = whole.reduce((sum, { falselyLeft }) => sum + falselyLeft, 0);
   const broken = whole.filter(({ misplaced }) => misplaced > 0).length;
   const unequal = whole.filter(({ isSame }) => !isSame).length;
   return [
-    ...(whole.length > 0 ? [`${middle} ms (${min}-${max})`] : []),
-    ...(fault === "busy" || excluded > 0 ? [`${excluded} excluded falsely`] : []),
-    ...(broken > 0 ? [`messages lost or doubled in ${broken} runs`] : []),
+    ...(whole.length > 0 ? [`${medianAndRange(gaps)} ms`] : []),
+    ...(fault === "busy" || excluded > 0 ? [`${excluded} live members excluded`] : []),
+    ...(broken > 0 ? [`messages lost or duplicated in ${broken} runs`] : []),
     ...(unequal > 0 ? [`different logs in ${unequal} runs`] : []),
-    ...(failures > 0 ? [`failed ${failures} times`] : []),
+    ...(failures > 0 ? [`failed runs: ${failures}`] : []),
   ].join(", ");
-}
-
-function inMs(ms: number): string {
-  return Math.round(ms).toLocaleString("en-US");
 }

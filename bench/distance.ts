@@ -1,17 +1,23 @@
 /**
- * How fast a group is over long distances, beside the marks that are set for it, and beside other
- * systems over the same paths.
+ * Measures ordered multicast among three members over long distances.
  *
- * `deno run -A bench/distance.ts [--runs 1] [--only CASE,...]`
+ * `deno run -A bench/distance.ts [--runs 1] [--only NAME,...]`
+ *
+ * The systems (`tcp`, `mpcomm`, `corosync`, `jgroups`) run on emulated machines that are as far
+ * apart as the first three regions of `aws-2020`, with an MTU of 1500. All start cold and multicast
+ * for 12 s as fast as flow control allows. The emulated network's own CPU time limits plain TCP.
+ *
+ * The cases in `peers/distance/cases.ts` measure mpcomm alone. Those that run `mpcomm lab` also work
+ * without root. For each run of mpcomm, its paths and what limited them go to stderr.
  */
 
 import { parseArgs } from "node:util";
 import { type Case, CASES } from "./peers/distance/cases.ts";
 import { type Contender, CONTENDERS, rateOf } from "./peers/distance/systems.ts";
 import { installed } from "./peers/installed.ts";
-import { inNamespaces, INSTALL, missingForMachines } from "./peers/machines/machines.ts";
+import { enterNamespaces, whyNoMachines } from "./peers/machines/machines.ts";
 import { median } from "./peers/measurement.ts";
-import { complain, table, write } from "./peers/output.ts";
+import { advantage, complain, medianAndRange, RATIO_LEGEND, table, write } from "./peers/output.ts";
 
 /** Sizes of messages with which the systems are compared. */
 const SIZES = [1000, 64];
@@ -20,7 +26,7 @@ const SYSTEMS = [...new Set(CONTENDERS.map(({ system }) => system))];
 const NAMES = [...CASES.map(({ name }) => name), ...SYSTEMS];
 
 const USAGE = `usage: distance.ts [--runs N] [--only CASE,...]
-cases beside their marks: ${CASES.map(({ name }) => name).join(", ")}
+cases of mpcomm alone: ${CASES.map(({ name }) => name).join(", ")}
 systems over the same paths: ${SYSTEMS.join(", ")}`;
 
 const { values } = parseArgs({
@@ -38,19 +44,13 @@ async function main(runs: number, names: readonly string[]): Promise<void> {
     complain(USAGE);
     Deno.exit(2);
   }
-  const absent = await missingForMachines();
-  const hasMachines = absent.length === 0;
-  // With the namespaces everything ends that was started in them.
-  const code = hasMachines ? await inNamespaces() : undefined;
-  if (code !== undefined) Deno.exit(code);
-  if (!hasMachines) {
-    complain(`Only labs are measured: for want of ${absent.join(", ")} there can't be machines.`);
-    complain(INSTALL);
-  }
+  const obstacle = await whyNoMachines();
+  const hasMachines = obstacle === null;
+  if (hasMachines) await enterNamespaces();
+  else complain(`Only the cases with mpcomm lab will run. ${obstacle}`);
   const there = await installed(["corosync", "jgroups"]);
-  const cases = CASES.filter(({ name, needs }) =>
-    names.includes(name) && (needs === undefined || hasMachines) &&
-    (needs !== "corosync" || there.includes("corosync"))
+  const cases = CASES.filter(({ name, needsMachines }) =>
+    names.includes(name) && (hasMachines || !needsMachines)
   );
   const contenders = CONTENDERS.filter(({ system }) =>
     names.includes(system) && hasMachines && ["tcp", "mpcomm", ...there].includes(system)
@@ -94,42 +94,35 @@ async function attempt(
 
 function printCases(results: ReadonlyMap<Case, readonly (readonly number[])[]>): void {
   const rows = [...results].flatMap(([{ lines }, runs]) =>
-    lines.map(({ what, mark, digits }, i) => [
+    lines.map(({ what, digits }, i) => [
       what,
-      mark,
       range(runs.map((values) => values[i]), digits),
     ])
   );
-  table(["3 processes, all send", "mark", "measured"], rows);
+  table(["3 members, all send", "mpcomm"], rows);
 }
 
 function printSystems(results: ReadonlyMap<Contender, readonly (readonly number[])[]>): void {
-  const tcp = [...results].find(([{ system }]) => system === "tcp")?.[1];
-  const rows = [...results].map(([{ title, promise }, runs]) => {
+  const ours = [...results].find(([{ system }]) => system === "mpcomm")?.[1] ?? [];
+  const rows = [...results].map(([{ title }, runs]) => {
     const cells = SIZES.flatMap((_, i) => {
       const rates = runs.map((values) => values[i]);
-      const ratio = middle(rates) / middle(tcp?.map((values) => values[i]) ?? []);
-      return [range(rates, 0), Number.isNaN(ratio) ? "-" : ratio.toFixed(2)];
+      const ratio = advantage(middle(ours.map((values) => values[i])), middle(rates), "higher");
+      return [range(rates, 0), ratio];
     });
-    return [title, promise, ...cells];
+    return [title, ...cells];
   });
-  const sizes = SIZES.flatMap((bytes) => [`${bytes} B`, "/ TCP"]);
-  table(["the regions of `aws-2020`, messages a second", "promises", ...sizes], rows);
+  table(["`aws-2020`, messages/s", ...SIZES.flatMap((bytes) => [`${bytes} B`, "ratio"])], rows);
+  write(`\n${RATIO_LEGEND}`);
 }
 
 /** The median and, of several values, the range; and how often there was none. */
 function range(values: readonly (number | undefined)[], digits: number): string {
   const found = measured(values);
-  const [mid, min, max] = [middle(values), Math.min(...found), Math.max(...found)].map((value) =>
-    value.toLocaleString("en-US", {
-      minimumFractionDigits: digits,
-      maximumFractionDigits: digits,
-    })
-  );
   const failures = values.length - found.length;
   return [
-    ...(found.length > 0 ? [found.length === 1 ? mid : `${mid} (${min}-${max})`] : []),
-    ...(failures > 0 ? [`failed ${failures} times`] : []),
+    ...(found.length > 0 ? [medianAndRange(found, digits)] : []),
+    ...(failures > 0 ? [`failed runs: ${failures}`] : []),
   ].join(", ");
 }
 

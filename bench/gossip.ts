@@ -1,9 +1,14 @@
 /**
- * mpcomm's gossip beside serf: networks of processes on one machine, the same measurements in one run,
- * the systems taking turns, as medians and ratios.
+ * Compares mpcomm's gossip with serf, each with a network of processes on loopback. The systems take
+ * turns, after the same pause for warming up.
  *
  * `deno run -A bench/gossip.ts [--runs 3] [--words 40] [--kills 3] [--nodes 20,50] [--only mpcomm,serf]
  * [--plain]`
+ *
+ * A random node starts each rumor (a word), and one clock measures when all nodes have it. Messages
+ * and bytes are each node's own counts. The driver talks to serf's agents over persistent
+ * connections; an agent reports membership changes about a second late. `--plain` measures only
+ * the default settings: mpcomm's, and serf's profile `lan`, both with fanout 3 every 200 ms.
  */
 
 import { parseArgs } from "node:util";
@@ -12,7 +17,7 @@ import type { Contender, Result, Sizes } from "./peers/gossip/measurement.ts";
 import { mpcomm } from "./peers/gossip/mpcomm.ts";
 import { INSTALL as SERF, serf } from "./peers/gossip/serf.ts";
 import { median, missing } from "./peers/measurement.ts";
-import { complain, table, write } from "./peers/output.ts";
+import { advantage, complain, RATIO_LEGEND, table, write } from "./peers/output.ts";
 
 const SYSTEMS = ["mpcomm", "serf"] as const;
 
@@ -46,46 +51,46 @@ const killsOf = (results: readonly Result[]) => results.flatMap(({ killMs }) => 
 
 const ROWS: readonly Row[] = [
   ...[0.5, 0.9, 1].map((part): Row => ({
-    what: `a word has reached all: ${part === 1 ? "worst" : `p${100 * part}`}, ms`,
+    what: `a rumor reaches all: ${part === 1 ? "worst" : `p${100 * part}`}, ms`,
     value: (r) => quantile(wordsOf(r), part),
     ...{ digits: 0, isRatio: true, hasRange: part < 1 },
   })),
-  { what: "words", value: (r) => wordsOf(r).length, digits: 0 },
-  { what: "that missed somebody for 30 s", value: (r) => unseen(wordsOf(r)), digits: 0 },
-  { what: "told to a user again", value: sumOf((r) => r.repeated), digits: 0 },
+  { what: "rumors", value: (r) => wordsOf(r).length, digits: 0 },
+  { what: "rumors that a node lacked after 30 s", value: (r) => unseen(wordsOf(r)), digits: 0 },
+  { what: "rumors shown twice", value: sumOf((r) => r.repeated), digits: 0 },
   {
-    what: "each node passes a word on: times",
+    what: "sends of a rumor per node",
     value: middleOf((r) => r.traffic.toldPerWord),
     ...{ digits: 2, hasRange: true },
   },
   {
-    what: "a word that it knows comes to it: times",
+    what: "duplicates of a rumor per node",
     value: middleOf((r) => r.traffic.duplicatesPerWord),
     ...{ digits: 2, hasRange: true },
   },
   {
-    what: "words that came by anti-entropy alone, %",
+    what: "deliveries by anti-entropy, %",
     value: middleOf((r) => 100 * r.traffic.suppliedShare),
     ...{ digits: 2, hasRange: true },
   },
   {
-    what: "each node sends, of all kinds: messages a second",
+    what: "messages/s per node",
     value: middleOf((r) => r.traffic.messagesPerSecond),
     ...{ digits: 1, isRatio: true, hasRange: true },
   },
   {
-    what: "each node sends, of all kinds: bytes a second",
+    what: "bytes/s per node",
     value: middleOf((r) => r.traffic.bytesPerSecond),
     ...{ digits: 0, isRatio: true, hasRange: true },
   },
   ...[0.5, 1].map((part): Row => ({
-    what: `kill -9 is seen by all: ${part === 1 ? "worst" : "p50"}, ms`,
+    what: `all detect a kill -9: ${part === 1 ? "worst" : "p50"}, ms`,
     value: (r) => quantile(killsOf(r), part),
     ...{ digits: 0, isRatio: true, hasRange: part < 1 },
   })),
   { what: "kills", value: (r) => killsOf(r).length, digits: 0 },
-  { what: "that somebody missed for 60 s", value: (r) => unseen(killsOf(r)), digits: 0 },
-  { what: "nodes called gone that were not", value: sumOf((r) => r.falseAlarms), digits: 0 },
+  { what: "kills that a node missed for 60 s", value: (r) => unseen(killsOf(r)), digits: 0 },
+  { what: "live nodes reported as dead", value: sumOf((r) => r.falseAlarms), digits: 0 },
 ];
 
 const { values } = parseArgs({
@@ -95,7 +100,7 @@ const { values } = parseArgs({
     kills: { type: "string", default: "3" },
     nodes: { type: "string", default: "20,50" },
     only: { type: "string", default: SYSTEMS.join() },
-    // Of mpcomm only the first settings.
+    // Only each system's default settings.
     plain: { type: "boolean", default: false },
   },
 });
@@ -143,8 +148,8 @@ async function contenders(): Promise<Contender[]> {
   if (systems.includes("mpcomm")) found.push(...values.plain ? OURS.slice(0, 1) : OURS);
   if (systems.includes("serf")) {
     const [absent] = await missing(["serf"], []);
-    if (absent === undefined) found.push(serf("lan"), serf("local"));
-    else complain(`serf is left out: ${SERF}`);
+    if (absent === undefined) found.push(serf("lan"), ...values.plain ? [] : [serf("local")]);
+    else complain(`Skipping serf: ${SERF}`);
   }
   return found;
 }
@@ -159,12 +164,12 @@ function print(size: number, scores: readonly Score[]): void {
   const others = scores.filter(([{ system }]) => system !== "mpcomm");
   if (ours.length === 0 || others.length === 0) return;
   const pairs = ours.flatMap((our) => others.map((other) => [our, other] as const));
-  write("\nmpcomm divided by serf:\n");
+  write(`\n${RATIO_LEGEND}\n`);
   table(
-    ["", ...pairs.map(([[our], [other]]) => `${our.setup} / ${other.setup}`)],
+    ["", ...pairs.map(([[our], [other]]) => `${our.setup} against ${other.setup}`)],
     ROWS.filter(({ isRatio }) => isRatio).map(({ what, value }) => [
       what.replace(/, ms$/, ""),
-      ...pairs.map(([[, our], [, other]]) => ratio(value(our), value(other))),
+      ...pairs.map(([[, our], [, other]]) => advantage(value(our), value(other), "lower")),
     ]),
   );
 }
@@ -181,11 +186,6 @@ function cell(results: readonly Result[], { value, digits, hasRange }: Row): str
   const [middle, min, max] = [all, Math.min(...single), Math.max(...single)]
     .map((number) => written(number, digits));
   return hasRange && results.length > 1 ? `${middle} (${min}-${max})` : middle!;
-}
-
-function ratio(our: number, other: number): string {
-  const quotient = our / other;
-  return Number.isFinite(quotient) ? quotient.toPrecision(2) : "-";
 }
 
 function written(number: number, digits: number): string {

@@ -2,8 +2,7 @@
  * How long it takes to judge a million deliveries: every property and every measure.
  *
  * The clean runs are what a judge sees most; the disordered one makes every checker look for its
- * witness and the measures sort. Run with `deno bench bench/judge_bench.ts`. Wanted: about two
- * seconds each.
+ * witness and the measures sort. Run with `deno bench bench/judge_bench.ts`.
  */
 
 import { Journal } from "../src/history/journal.ts";

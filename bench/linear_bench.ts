@@ -3,8 +3,7 @@
  * and a million on many.
  *
  * Each client waits for its answer before it asks again. "Unanswered" means one operation in twenty, half
- * of which happened all the same. Run with `deno bench bench/linear_bench.ts`. Wanted: 10,000
- * operations in less than two seconds, whatever the verdict.
+ * of which happened all the same. Run with `deno bench bench/linear_bench.ts`.
  */
 
 import { Random } from "../src/base/random.ts";

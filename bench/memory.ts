@@ -6,8 +6,10 @@
  * {@linkcode POLL_MS} ms, and it never falls: only what a process takes in the last moment before
  * its end can be missed.
  *
- * `deno run -A bench/memory.ts [OPTION OF LAB...]`; without options, one lab for each order, with
- * and without logs.
+ * `deno run -A bench/memory.ts [--short | OPTION OF LAB...]`
+ *
+ * Without options, it runs a lab for each order and size, with and without logs, in about 20
+ * minutes. `--short` runs only `lamport` with a million messages of 64 B in total.
  */
 
 import { ORDERS } from "../src/base/process.ts";
@@ -22,6 +24,8 @@ const LOOPBACK = "--topology lan --link delay=0ms,jitter=0ms";
 /** A million messages in all, and a million from each of three processes. */
 const MESSAGES = { plain: 333_334, hard: 1_000_000 };
 
+const LOG_MODES = ["none", "full"] as const;
+
 /** What a process of a lab is, and the most memory that it had. */
 interface Peak {
   readonly role: string;
@@ -33,22 +37,30 @@ const ROLES = ["peer", "compare", "manager", "lab"] as const;
 
 write("| lab | exit code | s | " + ROLES.map((role) => `${role} MiB`).join(" | ") + " |");
 write("| --- | --- | --- |" + " --- |".repeat(ROLES.length));
-if (Deno.args.length > 0) await report(Deno.args);
+if (Deno.args.join() === "--short") {
+  for (const log of LOG_MODES) {
+    await report(labOptions(log, "lamport", MESSAGES.plain, 64).split(" "));
+  }
+} else if (Deno.args.length > 0) await report(Deno.args);
 else for (const options of cases()) await report(options.split(" "));
 
 function* cases(): Generator<string> {
-  for (const log of ["none", "full"]) {
+  for (const log of LOG_MODES) {
     for (const messages of Object.values(MESSAGES)) {
       for (const payload of [64, 1000]) {
         for (const order of ORDERS) {
-          yield `--log ${log} --order ${order} --messages ${messages} --payload ${payload} ` +
-            `--peers 3 --interval 0ms --timeout 30m ${LOOPBACK}`;
+          yield labOptions(log, order, messages, payload);
         }
       }
     }
   }
-  yield `--log none --order lamport --messages ${MESSAGES.plain} --payload 64 --peers 3 ` +
+  yield `--log-mode none --order lamport --messages ${MESSAGES.plain} --payload 64 --peers 3 ` +
     "--interval 0ms --timeout 30m --topology lan";
+}
+
+function labOptions(log: string, order: string, messages: number, payloadBytes: number): string {
+  return `--log-mode ${log} --order ${order} --messages ${messages} --payload ${payloadBytes} ` +
+    `--peers 3 --interval 0ms --timeout 30m ${LOOPBACK}`;
 }
 
 /** Runs one lab and prints its line. */

@@ -108,7 +108,7 @@ async function main(): Promise<number> {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm-bench-" });
   const browser = await chromium.launch({ executablePath, args: [...CHROMIUM_ARGS] });
   write(
-    "| report | KB | drawn in ms | a frame while moved, p50 / p95 | while zoomed, all in view |",
+    "| report | KB | time to draw, ms | frame while dragging, p50 / p95 | while zooming the whole run |",
   );
   write("| --- | --- | --- | --- | --- |");
   for (const [i, { name, args }] of CASES.entries()) {

@@ -1,15 +1,28 @@
 /**
- * mpcomm's persistent multicast beside Redis Streams, Mosquitto and NATS JetStream: the same
- * measurements on one machine in one run, the systems taking turns, as medians and ratios.
+ * Compares mpcomm's persistent multicast with Redis Streams, Mosquitto and NATS JetStream. The
+ * systems take turns, after the same warm-up.
  *
  * `deno run -A bench/persistent.ts [--runs 3] [--only mpcomm,redis,mosquitto,nats] [--folder DIR]`
  *
- * With `--replicated`, it is three coordinators on three NATS servers beside JetStream itself on three.
+ * With `--replicated`, it compares three coordinators on three NATS servers with JetStream itself on
+ * three. NATS acknowledges from disk only from version 2.10 on; the table says what each system did.
+ *
+ * The drivers in `peers/persistent` speak each system's own protocol over plain sockets. Each
+ * subscriber is a process that checks that every message arrives once, in order and intact. The
+ * stores are in `--folder`, and its disk affects every figure.
  */
 
 import { parseArgs } from "node:util";
 import { median, missing } from "./peers/measurement.ts";
-import { complain, table, write } from "./peers/output.ts";
+import {
+  advantage,
+  type Better,
+  complain,
+  medianAndRange,
+  RATIO_LEGEND,
+  table,
+  write,
+} from "./peers/output.ts";
 import { Course } from "./peers/persistent/course.ts";
 import { compile } from "./peers/persistent/executable.ts";
 import {
@@ -23,13 +36,13 @@ import { mpcomm } from "./peers/persistent/mpcomm.ts";
 import { INSTALL as NATS, nats } from "./peers/persistent/nats.ts";
 import { INSTALL as REDIS, redis } from "./peers/persistent/redis.ts";
 
-const SIZES: Sizes = { pipelined: 100_000, oneByOne: 5000, connections: 3000, backlog: 10_000 };
+const SIZES: Sizes = { pipelined: 50_000, oneByOne: 2000, connections: 1000, backlog: 10_000 };
 
 /** What is sent before the clock runs, so that all code is compiled. */
 const WARM_UP: Sizes = { pipelined: 20_000, oneByOne: 500, connections: 200, backlog: 0 };
 
 /** Fewer where each message waits for three servers. */
-const REPLICATED_SIZES: Sizes = { ...SIZES, pipelined: 30_000, oneByOne: 1000, connections: 500 };
+const REPLICATED_SIZES: Sizes = { ...SIZES, pipelined: 20_000, oneByOne: 1000, connections: 300 };
 const REPLICATED_WARM_UP: Sizes = {
   ...WARM_UP,
   pipelined: 10_000,
@@ -44,15 +57,20 @@ type Score = readonly [Contender, readonly Result[]];
 interface Row {
   readonly what: string;
   readonly value: (result: Result) => number;
+  readonly better: Better;
 }
 
 const ROWS: readonly Row[] = [
-  { what: "pipelined, acknowledgements a second", value: (r) => r.acknowledgedPerSecond },
-  { what: "delivered a second, all subscribers", value: (r) => r.deliveredPerSecond },
-  { what: "one at a time, kept connection, p50 in µs", value: (r) => r.p50Us },
-  { what: "one at a time, kept connection, p99 in µs", value: (r) => r.p99Us },
-  { what: "one at a time, a connection each, a second", value: (r) => r.connectionsPerSecond },
-  { what: "backlog of 10,000 to one that reconnects, ms", value: (r) => r.backlogMs },
+  {
+    what: "pipelined: acknowledgements/s",
+    value: (r) => r.acknowledgedPerSecond,
+    better: "higher",
+  },
+  { what: "pipelined: deliveries/s", value: (r) => r.deliveredPerSecond, better: "higher" },
+  { what: "one at a time: p50, µs", value: (r) => r.p50Us, better: "lower" },
+  { what: "one at a time: p99, µs", value: (r) => r.p99Us, better: "lower" },
+  { what: "a connection each: messages/s", value: (r) => r.connectionsPerSecond, better: "higher" },
+  { what: "backlog of 10,000 after a reconnect: ms", value: (r) => r.backlogMs, better: "lower" },
 ];
 
 const SYSTEMS = ["mpcomm", "redis", "mosquitto", "nats"] as const;
@@ -116,7 +134,7 @@ async function contenders(systems: readonly string[]): Promise<Contender[]> {
     if (!systems.includes(system) || replicated && system !== "nats") continue;
     const [absent] = await missing([program], []);
     if (absent === undefined) found.push(make());
-    else complain(`${system} is left out, for want of ${absent}: ${install}`);
+    else complain(`Skipping ${system} (no ${absent}): ${install}`);
   }
   return found;
 }
@@ -139,18 +157,18 @@ function print(scores: readonly Score[]): void {
       ...scores.map(([{ system, setup }]) => `${system}: ${setup}`),
     ],
     [
-      ["acknowledged means", ...scores.map(([{ acknowledged }]) => acknowledged)],
+      ["an acknowledged message is", ...scores.map(([{ acknowledged }]) => acknowledged)],
       ...ROWS.map(({ what, value }) => [what, ...scores.map((score) => range(score, value))]),
     ],
   );
   for (const our of ours) {
     if (others.length === 0) return;
-    write(`\nmpcomm, ${our[0].setup}, divided by the others:\n`);
+    write(`\nmpcomm: ${our[0].setup}. ${RATIO_LEGEND}\n`);
     table(
       ["", ...others.map(([{ system }]) => system)],
-      ROWS.map(({ what, value }) => [
+      ROWS.map(({ what, value, better }) => [
         what,
-        ...others.map((other) => (middle(our, value) / middle(other, value)).toPrecision(2)),
+        ...others.map((other) => advantage(middle(our, value), middle(other, value), better)),
       ]),
     );
   }
@@ -162,8 +180,5 @@ function middle([, results]: Score, value: Row["value"]): number {
 
 function range([, results]: Score, value: Row["value"]): string {
   if (results.length === 0) return "failed";
-  const values = results.map(value);
-  const [mid, min, max] = [median(values), Math.min(...values), Math.max(...values)]
-    .map((value) => Math.round(value).toLocaleString("en-US"));
-  return `${mid} (${min}-${max})`;
+  return medianAndRange(results.map(value));
 }

@@ -142,13 +142,15 @@ async function measureMemory({ pid, port, folder, running }: Scene): Promise<voi
   await sender.status;
   await group.untilCaughtUp();
   const perSecond = Math.round(STORED * 1000 / (now() - begin));
-  const show = ({ peak, own }: typeof idle) => `${peak.toFixed(1)} MiB (${own.toFixed(0)} its own)`;
+  const show = ({ peak, own }: typeof idle) => `${peak.toFixed(1)} MiB (${own.toFixed(0)} private)`;
   const { kept } = await client.status();
   const fileMiB = Deno.statSync(`${folder}/messages.db`).size / 2 ** 20;
   write(
     `${kept} messages of 100 bytes, ${perSecond} a second from msend --stdin, take ` +
-      `${fileMiB.toFixed(0)} MiB on disk. The coordinator had ${show(memoryOf(pid))} at most, ` +
-      `the participant ${show(memoryOf(online.pid))}, and ${show(idle)} before.`,
+      `${fileMiB.toFixed(0)} MiB on disk. The coordinator had ${
+        show(memoryOf(pid))
+      } at its peak, ` +
+      `and the participant ${show(memoryOf(online.pid))}, up from ${show(idle)} when idle.`,
   );
 }
 

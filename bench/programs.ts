@@ -6,9 +6,10 @@
  */
 
 import { parseArgs } from "node:util";
-import { median, type Result } from "./peers/measurement.ts";
-import { mpcomm } from "./peers/mpcomm.ts";
-import { complain, table } from "./peers/output.ts";
+import type { Result } from "./peers/measurement.ts";
+import { MEASUREMENTS } from "./peers/measurements.ts";
+import { measureLab } from "./peers/mpcomm.ts";
+import { complain, medianAndRange, table } from "./peers/output.ts";
 import { measurePrograms, MEMBERS, type Report } from "./peers/programs/mpcomm.ts";
 
 const { values } = parseArgs({
@@ -23,32 +24,20 @@ const bare: Result[] = [];
 for (let run = 1; run <= Number(values.runs); run++) {
   complain(`run ${run} of ${values.runs}`);
   reports.push(await measurePrograms(messages));
-  bare.push(await measureLab());
+  bare.push(await measureWithoutProgram());
 }
 
-const of = (pick: (report: Report) => number) => range(reports.map(pick));
-table(["", "mark", "through a program", "in the members themselves"], [
-  [
-    "own delivery, p50, µs",
-    "under 250",
-    of(({ p50 }) => p50),
-    range(bare.map((each) => each.p50Us)),
-  ],
-  ["own delivery, p99, µs", "", of(({ p99 }) => p99), range(bare.map((each) => each.p99Us))],
-  ["messages of 100 bytes a second", "over 100,000", of(({ perSecond }) => perSecond), ""],
+const throughProgram = (figure: keyof Report) =>
+  medianAndRange(reports.map((each) => each[figure]));
+const withoutProgram = (figure: keyof Result) => medianAndRange(bare.map((each) => each[figure]));
+table(["", "through a program", "without a program"], [
+  ["latency p50, µs", throughProgram("p50"), withoutProgram("p50Us")],
+  ["latency p99, µs", throughProgram("p99"), withoutProgram("p99Us")],
+  ["100 B, messages/s", throughProgram("perSecond"), "-"],
 ]);
 
-async function measureLab(): Promise<Result> {
-  const [outcome] = await mpcomm({ warmUp: 2 })[0]!.measure([{
-    ...{ name: "one after the other", of: "latency", members: MEMBERS.length, senders: 1 },
-    ...{ messages, payloadBytes: 20, outstanding: 1, lossRate: 0 },
-  }]);
-  if (typeof outcome !== "object") throw new Error("the lab failed");
-  return outcome;
-}
-
-function range(values: readonly number[]): string {
-  const [low, middle, high] = [Math.min(...values), median(values), Math.max(...values)]
-    .map((value) => Math.round(value).toLocaleString("en"));
-  return `${middle} (${low} to ${high})`;
+/** With the same payload and the same warm-up as the program. */
+function measureWithoutProgram(): Promise<Result> {
+  const load = { members: MEMBERS.length, messages, payloadBytes: 20 };
+  return measureLab({ ...MEASUREMENTS.one, ...load }, { warmUp: 2 });
 }

@@ -1,169 +1,135 @@
 /**
- * mpcomm beside corosync and JGroups: the same measurements on one machine in one run, the systems
- * taking turns, as medians and ratios.
+ * Compares mpcomm's ordered multicast with corosync's and JGroups'. The systems take turns on the
+ * same network, after the same warm-up: see `peers/ordered/course.ts`. Needs root.
  *
  * `deno run -A bench/side_by_side.ts [--runs 3] [--only corosync,jgroups,mpcomm]`
  *
- * A system can be set up in several ways. The first table takes for each line the way that was best
- * in it, of every system alike; the second one shows them all.
+ * Throughput is the number of messages that the slowest member delivers per second, from its first
+ * delivery to its last. Latency is the time from a multicast to its delivery at the sender, which
+ * then sends its next message. Every run checks that no message is lost, duplicated or out of
+ * order: the other systems' members compare a hash, and mpcomm uses its checkers. Each run's
+ * figures go to stderr, with the mean size of the Ethernet frames that the first member sent.
  */
 
 import { parseArgs } from "node:util";
-import { corosync } from "./peers/corosync.ts";
 import { installed } from "./peers/installed.ts";
-import { jgroups } from "./peers/jgroups.ts";
-import { type Contender, type Measurement, median, type Result } from "./peers/measurement.ts";
+import { enterNamespaces } from "./peers/machines/machines.ts";
+import { type Measurement, median, type Outcome, type Result } from "./peers/measurement.ts";
 import { MEASUREMENTS as BY_NAME } from "./peers/measurements.ts";
-import { mpcomm } from "./peers/mpcomm.ts";
-import { complain, table, write } from "./peers/output.ts";
+import { corosync, jgroups, mpcomm } from "./peers/ordered/contenders.ts";
+import { type Contender, measure } from "./peers/ordered/course.ts";
+import {
+  advantage,
+  type Better,
+  complain,
+  medianAndRange,
+  RATIO_LEGEND,
+  table,
+  write,
+} from "./peers/output.ts";
 
 const MEASUREMENTS: readonly Measurement[] = Object.values(BY_NAME);
 
-/** What is printed of a measurement. */
+/** A row of the table. */
 interface Row {
   readonly measurement: Measurement;
-  readonly what: string;
-  readonly value: (result: Result) => number;
-  readonly isBetter: (a: number, b: number) => boolean;
+  readonly unit: string;
+  readonly figure: keyof Result;
+  readonly better: Better;
 }
 
-const RATE = { value: (r: Result) => r.perSecond, isBetter: (a: number, b: number) => a > b };
-const P50 = { value: (r: Result) => r.p50Us, isBetter: (a: number, b: number) => a < b };
-const P99 = { value: (r: Result) => r.p99Us, isBetter: (a: number, b: number) => a < b };
-
 const ROWS: readonly Row[] = MEASUREMENTS.flatMap((measurement): Row[] => {
-  if (measurement.of === "rate") return [{ measurement, what: "messages a second", ...RATE }];
+  if (measurement.of === "rate") {
+    return [{ measurement, unit: "messages/s", figure: "perSecond", better: "higher" }];
+  }
   return [
-    { measurement, what: "own delivery p50, µs", ...P50 },
-    { measurement, what: "own delivery p99, µs", ...P99 },
+    { measurement, unit: "p50, µs", figure: "p50Us", better: "lower" },
+    { measurement, unit: "p99, µs", figure: "p99Us", better: "lower" },
   ];
 });
 
-/** What a contender came to in all runs. */
+/** A contender's outcomes: for each run, one per measurement. */
 interface Score {
   readonly contender: Contender;
-  readonly results: Map<Measurement, Result[]>;
-  readonly failures: Map<Measurement, number>;
+  readonly runs: (readonly Outcome[])[];
 }
 
-const USAGE = "usage: side_by_side.ts [--runs N] [--only corosync,jgroups,mpcomm]";
+const SYSTEMS = ["corosync", "jgroups", "mpcomm"];
+const USAGE = `usage: side_by_side.ts [--runs N] [--only ${SYSTEMS.join()}]`;
 
-const { values: { runs: runsText, only, help } } = parseArgs({
+const { values: options } = parseArgs({
   options: {
     runs: { type: "string", default: "3" },
-    only: { type: "string", default: "corosync,jgroups,mpcomm" },
+    only: { type: "string", default: SYSTEMS.join() },
     help: { type: "boolean", default: false },
   },
 });
-if (help) write(USAGE);
-else await main(Number(runsText), only.split(","));
+if (options.help) write(USAGE);
+else await main(Number(options.runs), options.only.split(","));
 
 async function main(runs: number, systems: readonly string[]): Promise<void> {
-  const unknown = systems.find((name) => !["corosync", "jgroups", "mpcomm"].includes(name));
-  if (!(Number.isInteger(runs) && runs > 0) || unknown !== undefined) {
+  if (!(Number.isInteger(runs) && runs > 0) || systems.some((name) => !SYSTEMS.includes(name))) {
     complain(USAGE);
     Deno.exit(2);
   }
-  const folder = await Deno.makeTempDir({ prefix: "side_by_side_" });
-  // The children end with their input, which ends with this process.
-  const leave = () => {
-    Deno.removeSync(folder, { recursive: true });
-    Deno.exit(130);
-  };
-  for (const signal of ["SIGINT", "SIGTERM"] as const) Deno.addSignalListener(signal, leave);
-  try {
-    const scores = (await contenders(systems, folder)).map((contender): Score => ({
-      contender,
-      results: new Map(MEASUREMENTS.map((measurement) => [measurement, []])),
-      failures: new Map(),
-    }));
-    if (scores.length === 0) Deno.exit(1);
-    for (let run = 1; run <= runs; run++) {
-      for (const score of scores) await measure(score, `run ${run} of ${runs}`);
+  await enterNamespaces();
+  const scores = (await contenders(systems)).map((contender): Score => ({ contender, runs: [] }));
+  if (scores.length === 0) Deno.exit(1);
+  for (let run = 1; run <= runs; run++) {
+    for (const score of scores) {
+      complain(`run ${run} of ${runs}: ${titleOf(score)}`);
+      score.runs.push(await measure(score.contender, MEASUREMENTS));
     }
-    print(scores);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
   }
+  print(scores);
+  Deno.exit(0);
 }
 
-async function contenders(systems: readonly string[], folder: string): Promise<Contender[]> {
-  const there = await installed(systems);
+async function contenders(systems: readonly string[]): Promise<Contender[]> {
+  const present = await installed(systems);
   return [
-    ...(there.includes("corosync") ? await corosync(folder) : []),
-    ...(there.includes("jgroups") ? await jgroups(folder) : []),
-    ...(there.includes("mpcomm") ? mpcomm() : []),
+    ...(present.includes("mpcomm") ? [mpcomm("lamport"), mpcomm("sequencer")] : []),
+    ...(present.includes("corosync") ? [corosync()] : []),
+    ...(present.includes("jgroups") ? [jgroups()] : []),
   ];
 }
 
-async function measure({ contender, results, failures }: Score, run: string): Promise<void> {
-  complain(`${run}: ${contender.system}, ${contender.setup}`);
-  for (const [i, result] of (await contender.measure(MEASUREMENTS)).entries()) {
-    const measurement = MEASUREMENTS[i]!;
-    if (result === "failed") failures.set(measurement, (failures.get(measurement) ?? 0) + 1);
-    else if (result !== "skipped") results.get(measurement)!.push(result);
-  }
-}
-
 function print(scores: readonly Score[]): void {
-  const systems = [...new Set(scores.map(({ contender }) => contender.system))];
-  const others = systems.includes("mpcomm") ? systems.filter((name) => name !== "mpcomm") : [];
+  const lamport = scores.find(({ contender }) => contender.setup === "lamport");
+  const others = scores.filter(({ contender }) => contender.system !== "mpcomm");
+  const compared = lamport === undefined ? [] : others;
   table(
-    ["", ...systems, ...others.map((name) => `mpcomm / ${name}`)],
-    ROWS.map((row) => {
-      const bests = new Map(systems.map((name) => [name, best(row, scores, name)]));
-      const ours = bests.get("mpcomm");
-      return [
-        title(row),
-        ...systems.map((name) => {
-          const score = bests.get(name);
-          return score === undefined ? "-" : `${range(row, score)}, ${score.contender.setup}`;
-        }),
-        ...others.map((name) => ratio(row, ours, bests.get(name))),
-      ];
-    }),
+    ["", ...scores.map(titleOf), ...compared.map(({ contender }) => `ratio, ${contender.system}`)],
+    ROWS.map((row) => [
+      `${row.measurement.name}: ${row.unit}`,
+      ...scores.map((score) => cell(row, score)),
+      ...compared.map((other) =>
+        advantage(median(valuesOf(row, lamport!)), median(valuesOf(row, other)), row.better)
+      ),
+    ]),
   );
-  write("\nEvery way of setting up, median (min-max):\n");
-  table(
-    ["", ...scores.map(({ contender }) => `${contender.system}: ${contender.setup}`)],
-    ROWS.map((row) => [title(row), ...scores.map((score) => range(row, score))]),
-  );
+  if (compared.length > 0) write(`\nThe ratios are those of lamport. ${RATIO_LEGEND}`);
 }
 
-function title({ measurement, what }: Row): string {
-  return `${measurement.name}: ${what}`;
+function titleOf({ contender }: Score): string {
+  return `${contender.system}, ${contender.setup}`;
 }
 
-/** The score of a system that is best in a row, if there is any. */
-function best(row: Row, scores: readonly Score[], system: string): Score | undefined {
-  return scores
-    .filter(({ contender }) => contender.system === system)
-    .filter((score) => valuesOf(row, score).length > 0)
-    .reduce<Score | undefined>(
-      (a, b) => a === undefined || row.isBetter(middle(row, b), middle(row, a)) ? b : a,
-      undefined,
-    );
+function outcomesOf({ measurement }: Row, { runs }: Score): Outcome[] {
+  return runs.map((outcomes) => outcomes[MEASUREMENTS.indexOf(measurement)]!);
 }
 
-function ratio(row: Row, ours: Score | undefined, theirs: Score | undefined): string {
-  if (ours === undefined || theirs === undefined) return "-";
-  return (middle(row, ours) / middle(row, theirs)).toPrecision(2);
+function valuesOf(row: Row, score: Score): number[] {
+  return outcomesOf(row, score)
+    .filter((outcome) => typeof outcome === "object")
+    .map((result) => result[row.figure]);
 }
 
-function valuesOf({ measurement, value }: Row, { results }: Score): number[] {
-  return results.get(measurement)!.map(value);
-}
-
-function middle(row: Row, score: Score): number {
-  return median(valuesOf(row, score));
-}
-
-function range(row: Row, score: Score): string {
+function cell(row: Row, score: Score): string {
   const values = valuesOf(row, score);
-  const failures = score.failures.get(row.measurement) ?? 0;
-  const failed = failures === 0 ? "" : `failed ${failures} times`;
-  if (values.length === 0) return failed || "-";
-  const [mid, min, max] = [middle(row, score), Math.min(...values), Math.max(...values)]
-    .map((value) => Math.round(value).toLocaleString("en-US"));
-  return `${mid} (${min}-${max})${failed && `, ${failed}`}`;
+  const failures = outcomesOf(row, score).filter((outcome) => outcome === "failed").length;
+  return [
+    ...(values.length > 0 ? [medianAndRange(values)] : []),
+    ...(failures > 0 ? [`failed runs: ${failures}`] : []),
+  ].join(", ") || "-";
 }

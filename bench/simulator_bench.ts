@@ -1,7 +1,6 @@
 /**
  * How fast the simulator is, the checkers' work apart: events a second, and how much faster than
- * real time. Run with `deno bench bench/simulator_bench.ts`. Wanted: at least 300,000 events a
- * second, and six processes at 60 multicasts a second each at more than 200 times real time.
+ * real time. Run with `deno bench bench/simulator_bench.ts`.
  *
  * The figures of each case are in its name, taken from its best of some runs.
  */

@@ -3,17 +3,23 @@
  * clients, to three replicas on one machine in one run. The systems take turns; medians, with ranges.
  *
  * `deno run -A bench/store.ts [--runs 3] [--seconds 5] [--only mpcomm,etcd] [--folder DIR]`
+ *
+ * Each client has a persistent connection to one replica, and puts values of 10 bytes one at a
+ * time; etcd is used through its HTTP gateway. Both systems first get a warm-up of puts that lasts
+ * as long as a measurement. The store on mpcomm keeps everything in memory. etcd syncs its data in
+ * `--folder`; with /dev/shm, it waits for no disk either.
  */
 
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { Stores } from "../tests/member/cli/stores.ts";
 import { median, missing, runTool } from "./peers/measurement.ts";
-import { complain, table, write } from "./peers/output.ts";
+import { advantage, complain, medianAndRange, RATIO_LEGEND, table, write } from "./peers/output.ts";
 import { Cluster } from "./peers/tokenring/etcd.ts";
 
 const REPLICAS = 3;
 const CLIENTS = 64;
+const RATE = "requests/s";
 
 /** What the load generator prints. */
 interface Load {
@@ -62,7 +68,7 @@ const ROWS: readonly {
     what: `${CLIENTS} clients put`,
     clients: CLIENTS,
     of: "put",
-    values: { "a second": ({ perSecond }) => perSecond },
+    values: { [RATE]: ({ perSecond }) => perSecond },
   },
   ...(["put", "get"] as const).map((of) => ({
     what: `one client, ${of}`,
@@ -97,6 +103,7 @@ try {
     for (const [system, loads] of results) {
       complain(`run ${run} of ${options.runs}: ${system}`);
       await using service = await SYSTEMS[system]!(await Deno.makeTempDir({ dir: folder }));
+      await measure(generator, service, ROWS[0]!); // The warm-up.
       for (const [i, row] of ROWS.entries()) loads[i]!.push(await measure(generator, service, row));
     }
   }
@@ -108,7 +115,7 @@ try {
 /** Those of the systems that are there. */
 async function present(systems: readonly string[]): Promise<string[]> {
   if (!systems.includes("etcd") || (await missing(["etcd"], [])).length === 0) return [...systems];
-  complain("etcd is left out: apt-get install --no-install-recommends etcd-server");
+  complain("Skipping etcd: apt-get install --no-install-recommends etcd-server");
   return systems.filter((system) => system !== "etcd");
 }
 
@@ -136,19 +143,17 @@ function print(results: ReadonlyMap<string, readonly (readonly Load[])[]>): void
   const rows = ROWS.flatMap(({ what, values }, i) =>
     Object.entries(values).map(([unit, valueOf]) => {
       const all = systems.map((system) => results.get(system)![i]!.map(valueOf));
-      const [ours, theirs] = all.map(median);
-      const ratio = theirs === undefined ? [] : [(ours! / theirs).toPrecision(2)];
-      return [`${what}: ${unit}`, ...all.map(range), ...ratio];
+      const [ours, theirs] = ["mpcomm", "etcd"].map((name) =>
+        median(all[systems.indexOf(name)] ?? [])
+      );
+      const ratio = advantage(ours!, theirs!, unit === RATE ? "higher" : "lower");
+      return [`${what}: ${unit}`, ...all.map(range), ratio];
     })
   );
-  write(`${REPLICAS} replicas on one machine`);
-  table(["", ...systems, ...(systems.length > 1 ? [systems.join(" / ")] : [])], rows);
+  table([`${REPLICAS} replicas`, ...systems, "ratio"], rows);
+  write(`\n${RATIO_LEGEND}`);
 }
 
 function range(values: readonly number[]): string {
-  const digits = median(values) < 100 ? 2 : 0;
-  const options = { minimumFractionDigits: digits, maximumFractionDigits: digits };
-  const [middle, min, max] = [median(values), Math.min(...values), Math.max(...values)]
-    .map((value) => value.toLocaleString("en-US", options));
-  return `${middle} (${min}-${max})`;
+  return medianAndRange(values, median(values) < 100 ? 2 : 0);
 }

@@ -1,5 +1,7 @@
 /**
- * What `mpcomm test` takes, beside its marks and beside the least that the same work can take.
+ * Measures `mpcomm test` with programs in Python: the time to the first verdict, the throughput of
+ * its network, the accuracy of its delays, and the time to check linearizability. A run counts only
+ * if the program passes the test.
  *
  * `deno run -A bench/tester.ts [RUNS] [EXECUTABLE]`, by default 3 of `dist/mpcomm`. Needs Python 3.
  */
@@ -16,11 +18,11 @@ const [runs = "3", executable = pathOf("../dist/mpcomm")] = Deno.args;
 const ECHO = pathOf("../examples/16_test/echo.py");
 const DELAY_MS = 100;
 
-/** What was measured, by what it is and its mark. */
+/** What was measured, by description. */
 const results = new Map<string, number[]>();
 
-function note(what: string, mark: string, value: number): void {
-  results.getOrInsertComputed(`${what} | ${mark}`, () => []).push(value);
+function note(what: string, value: number): void {
+  results.getOrInsertComputed(what, () => []).push(value);
 }
 
 async function timed(command: string, args: string[]): Promise<[stdout: string, ms: number]> {
@@ -39,14 +41,14 @@ async function test(options: string, ...program: string[]): Promise<TestRunStats
 }
 
 async function firstVerdict(): Promise<void> {
-  note("the first verdict: `echo`, ms", "under 1,000", (await test("echo", ECHO)).ms);
+  note("the first verdict: `echo`, ms", (await test("echo", ECHO)).ms);
   const [, ms] = await timed("python3", [ECHO]);
-  note("of that, clients ask for 300 ms, and Python starts in, ms", "", ms);
+  note("of that, Python's start-up, ms", ms);
 }
 
 async function throughput(): Promise<void> {
   const { messages } = await test("echo --nodes 5 --time 5s", pathOf("peers/tester/bounce.py"));
-  note("messages a second between 5 nodes", "over 50,000", messages / 5);
+  note("messages/s between 5 nodes", messages / 5);
 }
 
 async function delays(): Promise<void> {
@@ -59,10 +61,10 @@ async function delays(): Promise<void> {
         Deno.readTextFileSync(`${folder}/${name}`).split("\n").filter(Boolean)
       );
     const whole = percentiles(Float64Array.from(times, (time) => Number(time) - DELAY_MS))!;
-    note("25 nodes, `broadcast`: messages in 20 s", "", messages);
-    note("handed over later than the link says, p99, ms", "under 5", lateMs!.p99);
-    note("the same from program to program, p50, ms", "", whole.p50);
-    note("the same from program to program, p99, ms", "", whole.p99);
+    note("25 nodes, `broadcast`: messages in 20 s", messages);
+    note("delay beyond the link's, p99, ms", lateMs!.p99);
+    note("the same from program to program, p50, ms", whole.p50);
+    note("the same from program to program, p99, ms", whole.p99);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -71,16 +73,16 @@ async function delays(): Promise<void> {
 async function linearizability(): Promise<void> {
   const options = "lin-kv --clients 50 --link delay=1ms --rate 2100 --time 5s";
   const { ms, requests } = await test(options, pathOf("peers/tester/one_copy.py"));
-  note("`lin-kv`: operations", "", requests.reduce((sum, { asked }) => sum + asked, 0));
-  note("all but asking them: start, verdict and end, ms", "under 2,000", ms - 5000);
+  note("`lin-kv`: operations", requests.reduce((sum, { asked }) => sum + asked, 0));
+  note("time besides the requests: start, verdict and exit, ms", ms - 5000);
 }
 
 await test("echo", ECHO); // The first start unpacks the executable.
 for (let run = 0; run < Number(runs); run++) {
   for (const measure of [firstVerdict, throughput, delays, linearizability]) await measure();
 }
-write("| what | mark | median | lowest | highest |");
-write("| --- | --- | --- | --- | --- |");
+write("| what | median | lowest | highest |");
+write("| --- | --- | --- | --- |");
 for (const [what, values] of results) {
   const cells = [median(values), Math.min(...values), Math.max(...values)]
     .map((value) => value.toLocaleString("en-US", { maximumFractionDigits: value < 10 ? 1 : 0 }));

@@ -1,20 +1,35 @@
 /**
- * mpcomm's token ring beside etcd's locks, and beside a ring that does nothing but pass a number on:
- * the same measurements on one machine in one run, the systems taking turns, as medians and ratios.
+ * Compares mpcomm's lock with etcd's, and its token ring with a ring that only passes a number on.
+ * The systems take turns, after the same warm-up.
  *
  * `deno run -A bench/tokenring.ts [--runs 3] [--only mpcomm,etcd,plain] [--folder DIR] [--short]`
+ *
+ * One process drives all five clients, and checks that no two hold the lock at once and that
+ * mpcomm's fencing numbers grow. It writes `lock` and `unlock` to the stdin of mpcomm's nodes, and
+ * uses etcd's HTTP gateway over persistent connections. etcd's killed holder and its command are
+ * `etcdctl lock`. etcd keeps its data in `--folder`; with /dev/shm, it waits for no disk.
  */
 
 import { parseArgs } from "node:util";
+import { launcherOf } from "./peers/launcher.ts";
 import { median, missing } from "./peers/measurement.ts";
-import { complain, table, write } from "./peers/output.ts";
+import {
+  advantage,
+  type Better,
+  complain,
+  medianAndRange,
+  RATIO_LEGEND,
+  table,
+  write,
+} from "./peers/output.ts";
+import { compile, EXECUTABLE } from "./peers/persistent/executable.ts";
 import { run } from "./peers/tokenring/course.ts";
 import { etcd, INSTALL as ETCD } from "./peers/tokenring/etcd.ts";
 import { CLIENTS, type Contender, type Result, type Sizes } from "./peers/tokenring/measurement.ts";
 import { mpcomm } from "./peers/tokenring/mpcomm.ts";
 import { plainRing } from "./peers/tokenring/plain_ring.ts";
 
-const SIZES: Sizes = { cycles: 300, contentionMs: 4000, hopsMs: 4000, kills: 4, commands: 10 };
+const SIZES: Sizes = { cycles: 200, contentionMs: 2000, hopsMs: 2000, kills: 1, commands: 10 };
 
 /** To see that everything works. */
 const SHORT: Sizes = { cycles: 40, contentionMs: 1000, hopsMs: 1000, kills: 1, commands: 2 };
@@ -27,21 +42,26 @@ interface Row {
   readonly what: string;
   readonly value: (result: Result) => number;
   readonly digits: number;
+  readonly better: Better;
 }
 
 const ROWS: readonly Row[] = [
-  { what: "hops a second, nobody holding", value: (r) => r.hopsPerSecond, digits: 0 },
-  { what: "grant to a waiter, nobody holding: p50, ms", value: (r) => r.grantP50Ms, digits: 2 },
-  { what: "grant to a waiter, nobody holding: p99, ms", value: (r) => r.grantP99Ms, digits: 2 },
-  {
-    what: `lock sections a second, ${CLIENTS} waiters`,
-    value: (r) => r.sectionsPerSecond,
-    digits: 0,
-  },
-  { what: "next grant after kill -9 of the holder, ms", value: (r) => r.takeoverMs, digits: 0 },
-  { what: "the same with a short lease, ms", value: (r) => r.shortTakeoverMs, digits: 0 },
-  { what: "lock -- true, the whole process, ms", value: (r) => r.commandMs, digits: 0 },
+  rate("hops/s while the lock is free", (r) => r.hopsPerSecond),
+  time("grant of a free lock: p50, ms", (r) => r.grantP50Ms, 2),
+  time("grant of a free lock: p99, ms", (r) => r.grantP99Ms, 2),
+  rate(`grants/s with ${CLIENTS} clients waiting`, (r) => r.sectionsPerSecond),
+  time("next grant after kill -9, default lease, ms", (r) => r.takeoverMs),
+  time("next grant after kill -9, lease of 2 s, ms", (r) => r.equalTakeoverMs),
+  time("lock -- true, the whole process, ms", (r) => r.commandMs),
 ];
+
+function rate(what: string, value: Row["value"]): Row {
+  return { what, value, digits: 0, better: "higher" };
+}
+
+function time(what: string, value: Row["value"], digits = 0): Row {
+  return { what, value, digits, better: "lower" };
+}
 
 const SYSTEMS = ["mpcomm", "etcd", "plain"] as const;
 
@@ -87,11 +107,15 @@ async function main(runs: number, systems: readonly string[], sizes: Sizes): Pro
 /** The systems that are there; says of the others how to get them. */
 async function contenders(systems: readonly string[]): Promise<Contender[]> {
   const found: Contender[] = [];
-  if (systems.includes("mpcomm")) found.push(mpcomm());
+  if (systems.includes("mpcomm")) {
+    // etcdctl is an executable too, and starting from source takes longer.
+    await compile();
+    found.push(mpcomm(launcherOf(EXECUTABLE)));
+  }
   if (systems.includes("etcd")) {
     const [absent] = await missing(["etcd", "etcdctl"], []);
     if (absent === undefined) found.push(etcd(1), etcd(3));
-    else complain(`etcd is left out, for want of ${absent}: ${ETCD}`);
+    else complain(`Skipping etcd (no ${absent}): ${ETCD}`);
   }
   if (systems.includes("plain")) found.push(plainRing());
   return found;
@@ -105,15 +129,12 @@ function print(scores: readonly Score[]): void {
     ROWS.map((row) => [row.what, ...scores.map((score) => range(score, row))]),
   );
   if (ours === undefined || others.length === 0) return;
-  write("\nmpcomm divided by the others:\n");
+  write(`\n${RATIO_LEGEND}\n`);
   table(
     ["", ...others.map(([{ system, setup }]) => `${system}: ${setup}`)],
-    ROWS.map(({ what, value }) => [
+    ROWS.map(({ what, value, better }) => [
       what,
-      ...others.map((other) => {
-        const ratio = middle(ours, value) / middle(other, value);
-        return Number.isNaN(ratio) ? "-" : ratio.toPrecision(2);
-      }),
+      ...others.map((other) => advantage(middle(ours, value), middle(other, value), better)),
     ]),
   );
 }
@@ -126,8 +147,5 @@ function range([, results]: Score, { value, digits }: Row): string {
   if (results.length === 0) return "failed";
   const values = results.map(value);
   if (values.some(Number.isNaN)) return "-";
-  const options = { minimumFractionDigits: digits, maximumFractionDigits: digits };
-  const [mid, min, max] = [median(values), Math.min(...values), Math.max(...values)]
-    .map((value) => value.toLocaleString("en-US", options));
-  return `${mid} (${min}-${max})`;
+  return medianAndRange(values, digits);
 }

@@ -11,7 +11,7 @@ import { mpcomm as gossip } from "../peers/gossip/mpcomm.ts";
 import { launcherOf } from "../peers/launcher.ts";
 import { type Measurement, type Result, runTool } from "../peers/measurement.ts";
 import { MEASUREMENTS } from "../peers/measurements.ts";
-import { mpcomm as lab } from "../peers/mpcomm.ts";
+import { measureLab } from "../peers/mpcomm.ts";
 import { complain, write } from "../peers/output.ts";
 import { Course } from "../peers/persistent/course.ts";
 import { mpcomm as persistent } from "../peers/persistent/mpcomm.ts";
@@ -54,14 +54,16 @@ export const EXPERIMENTS: readonly Experiment[] = [
     name: "order-1000",
     command: "lab",
     figures: [rate("order-1000", "ordered multicast, 1000 B", "messages/s")],
-    measure: async (executable) => [(await runLab(executable, MEASUREMENTS.large)).perSecond],
+    async measure(executable) {
+      return [(await runLab(executable, { ...MEASUREMENTS.large, messages: 20_000 })).perSecond];
+    },
   },
   {
     name: "order-64",
     command: "lab",
     figures: [rate("order-64", "ordered multicast, 64 B", "messages/s")],
     async measure(executable) {
-      return [(await runLab(executable, { ...MEASUREMENTS.small, messages: 60_000 })).perSecond];
+      return [(await runLab(executable, MEASUREMENTS.small)).perSecond];
     },
   },
   {
@@ -72,7 +74,7 @@ export const EXPERIMENTS: readonly Experiment[] = [
       time("order-p99", "ordered multicast, latency p99", "µs"),
     ],
     async measure(executable) {
-      const { p50Us, p99Us } = await runLab(executable, MEASUREMENTS.one);
+      const { p50Us, p99Us } = await runLab(executable, { ...MEASUREMENTS.one, messages: 2000 });
       return [p50Us, p99Us];
     },
   },
@@ -164,11 +166,8 @@ export const EXPERIMENTS: readonly Experiment[] = [
 ];
 
 /** Runs a lab with Lamport's order. */
-async function runLab(executable: string, measurement: Measurement): Promise<Result> {
-  const lamport = lab({ launch: launcherOf(executable) }).find(({ setup }) => setup === "lamport")!;
-  const [outcome] = await lamport.measure([measurement]);
-  if (typeof outcome !== "object") throw new Error("the lab failed");
-  return outcome;
+function runLab(executable: string, measurement: Measurement): Promise<Result> {
+  return measureLab(measurement, { launch: launcherOf(executable) });
 }
 
 /** Times the whole command, because versions differ in what their own figures include. */

@@ -31,20 +31,11 @@ export interface Result {
   readonly p99Us: number;
 }
 
-/** A system in one of the ways in which it can be set up. */
-export interface Contender {
-  readonly system: string;
-  /** How it is set up, in a few words. */
-  readonly setup: string;
-  /** Measures each in turn. */
-  measure(measurements: readonly Measurement[]): Promise<readonly Outcome[]>;
-}
-
 /** `failed`: the reason is on stderr; `skipped`: it makes no sense with this setup. */
 export type Outcome = Result | "failed" | "skipped";
 
 /** What cpg_bench and SequencerBench print. */
-interface MemberReport {
+export interface MemberResult {
   readonly node: number;
   readonly delivered: number;
   readonly perSecond: number;
@@ -53,13 +44,11 @@ interface MemberReport {
 }
 
 /**
- * The members' reports as one result; `failed` if one is missing.
+ * Combines the members' reports into one result.
  *
  * @throws {Error} if two members delivered in different orders, or not everything.
  */
-export function combine(lines: readonly string[], measurement: Measurement): Outcome {
-  if (lines.length !== measurement.members) return "failed";
-  const reports = lines.map((line) => JSON.parse(line) as MemberReport);
+export function combine(reports: readonly MemberResult[], measurement: Measurement): Result {
   if (new Set(reports.map(({ order }) => order)).size !== 1) {
     throw new Error(`${measurement.name}: the members delivered in different orders`);
   }

@@ -10,21 +10,20 @@ const MANY = {
   outstanding: 0,
   lossRate: 0,
 } as const;
-const ONE_BY_ONE = { ...MANY, of: "latency", senders: 1, messages: 2000, outstanding: 1 } as const;
+const ONE_BY_ONE = { ...MANY, of: "latency", senders: 1, messages: 8000, outstanding: 1 } as const;
 
-/** As fast as flow control allows, and one after the other. */
+/** Throughput as high as flow control allows, and the latency of one message at a time. */
 export const MEASUREMENTS = {
-  small: { ...MANY, name: "3 members, all send 64 B", messages: 100_000 },
-  large: { ...MANY, name: "3 members, all send 1000 B", messages: 20_000, payloadBytes: 1000 },
-  six: { ...MANY, name: "6 members, all send 64 B", messages: 20_000, senders: 6, members: 6 },
-  one: { ...ONE_BY_ONE, name: "one after the other, 1 of 3 sends" },
-  all: { ...ONE_BY_ONE, name: "one after the other, 3 of 3 send", senders: 3, messages: 1000 },
-  lossyOne: { ...ONE_BY_ONE, name: "with 1 % loss, 1 of 3 sends", messages: 300, lossRate: 0.01 },
-  lossyAll: {
+  small: { ...MANY, name: "3 members, 64 B", messages: 60_000 },
+  large: { ...MANY, name: "3 members, 1000 B", messages: 15_000, payloadBytes: 1000 },
+  six: { ...MANY, name: "6 members, 64 B", messages: 10_000, senders: 6, members: 6 },
+  one: { ...ONE_BY_ONE, name: "1 of 3 sends" },
+  all: { ...ONE_BY_ONE, name: "3 of 3 send", senders: 3, messages: 3000 },
+  lossy: {
     ...ONE_BY_ONE,
-    name: "with 1 % loss, 3 of 3 send",
+    name: "3 of 3 send, 1 % loss",
     senders: 3,
-    messages: 100,
+    messages: 200,
     lossRate: 0.01,
   },
 } as const satisfies Readonly<Record<string, Measurement>>;

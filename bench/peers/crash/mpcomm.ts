@@ -11,18 +11,13 @@ import { type Contender, type Course, MIN_GAP_MS } from "./measurement.ts";
 /** What each member would multicast without an interval: more than it can in that time. */
 const FULL_RATE_MESSAGES = 200_000;
 
-/** Both total orders, and one of them between the continents. */
+/** Both total orders. */
 export function mpcomm(): Contender[] {
-  const setups = [
-    { setup: "lamport", order: "lamport", links: [] },
-    { setup: "sequencer", order: "sequencer", links: [] },
-    { setup: "lamport, aws-2020", order: "lamport", links: ["--topology", "aws-2020"] },
-  ];
-  return setups.map(({ setup, order, links }) => ({
+  return ["lamport", "sequencer"].map((order) => ({
     system: "mpcomm",
-    setup,
-    faults: ["kill", "unplug", ...links.length === 0 ? ["busy"] as const : []],
-    start: (machines, folder, course) => start(machines, folder, course, order, links),
+    setup: order,
+    faults: ["kill", "unplug", "busy"],
+    start: (machines, folder, course) => start(machines, folder, course, order),
   }));
 }
 
@@ -31,12 +26,9 @@ async function start(
   folder: string,
   { members, payloadBytes, seconds, intervalMs }: Course,
   order: string,
-  links: readonly string[],
 ): Promise<Group> {
-  const { peers, compare } = await startPeers(machines, members, (node) => [
-    ...["--log", `${folder}/${node}.jsonl`],
-    ...links,
-  ]);
+  const logOptions = (node: number) => ["--log", `${folder}/${node}.jsonl`];
+  const { peers, compare } = await startPeers(machines, members, logOptions);
   const messages = intervalMs === 0 ? FULL_RATE_MESSAGES : Math.ceil(seconds * 1000 / intervalMs);
   const comparison = compare(...[
     ...["--order", order, "--messages", String(messages), "--payload", String(payloadBytes)],

@@ -1,4 +1,4 @@
-/** The other systems, as they ship. */
+/** The other systems, with their default settings. */
 
 import { startCorosync } from "../machines/corosync.ts";
 import { startJgroups } from "../machines/jgroups.ts";
@@ -8,7 +8,7 @@ import type { Contender } from "./measurement.ts";
 export function corosync(): Contender[] {
   return (["daemon", "client"] as const).map((target) => ({
     system: "corosync",
-    setup: target === "daemon" ? "as it ships" : "only its client is killed",
+    setup: target === "daemon" ? "defaults" : "only its client is killed",
     faults: target === "daemon" ? ["kill", "unplug", "busy"] : ["kill"],
     start: (machines, folder, course) => startCorosync(machines, folder, course, { target }),
   }));

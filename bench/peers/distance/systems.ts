@@ -17,8 +17,6 @@ import { judged, MEMBERS } from "./lab.ts";
 export interface Contender {
   readonly system: "tcp" | "mpcomm" | "corosync" | "jgroups";
   readonly title: string;
-  /** What it promises beside each sender's order. */
-  readonly promise: string;
   /** Messages a second at the slowest member, if all multicast as fast as they may. */
   readonly rate: (machines: Machines, folder: string, load: Load) => Promise<number>;
 }
@@ -40,29 +38,25 @@ export async function rateOf({ rate }: Contender, payloadBytes: number): Promise
 
 /** All of them. */
 export const CONTENDERS: readonly Contender[] = [
-  { system: "tcp", title: "plain TCP", promise: "no common order", rate: tcpRate },
+  { system: "tcp", title: "plain TCP, no total order", rate: tcpRate },
   {
     system: "mpcomm",
     title: "mpcomm, lamport",
-    promise: "a common order of what everybody has",
     rate: mpcommRate,
   },
   {
     system: "corosync",
-    title: "corosync, as it ships",
-    promise: "a common order",
+    title: "corosync, defaults",
     rate: async (...group) => slowest(await startCorosync(...group)),
   },
   {
     system: "corosync",
     title: "corosync, largest windows",
-    promise: "a common order",
     rate: async (...group) => slowest(await startCorosync(...group, { totem: LARGEST_WINDOWS })),
   },
   {
     system: "jgroups",
     title: "JGroups, sequencer.xml",
-    promise: "a common order",
     rate: async (...group) => slowest(await startJgroups(...group)),
   },
 ];

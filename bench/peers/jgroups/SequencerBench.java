@@ -1,4 +1,6 @@
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -7,7 +9,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jgroups.Address;
@@ -31,12 +35,17 @@ import org.jgroups.View;
  * code 1, with a reason on stderr: a message was lost, doubled or damaged, or nothing came for
  * IDLE_SECONDS.
  *
+ * <p>A line "SENDERS MESSAGES BYTES OUTSTANDING" on its input prepares another run in the same,
+ * warmed-up virtual machine. It answers "ready", and starts at the next line.
+ *
  * <p>With SECONDS, members may crash: the run and the line are those of cpg_bench with SECONDS.
  */
 public final class SequencerBench extends ReceiverAdapter {
   /** Longer than any repair that is worth waiting for. */
   private static final int IDLE_SECONDS = 30;
   private static final int ANNOUNCE_MS = 200;
+
+  private static final BlockingQueue<String> INPUT = new LinkedBlockingQueue<>();
 
   private final int self;
   private final int members;
@@ -96,24 +105,29 @@ public final class SequencerBench extends ReceiverAdapter {
     // The library prints where it is bound; only the result belongs on standard output.
     PrintStream out = System.out;
     System.setOut(new PrintStream(OutputStream.nullOutputStream()));
-    Thread parent = new Thread(SequencerBench::endWithInput);
-    parent.start();
+    new Thread(SequencerBench::readInput).start();
     SequencerBench bench = new SequencerBench(args);
     JChannel channel = new JChannel(args[0]);
     channel.setReceiver(bench);
     channel.connect("bench");
     out.println("connected");
-    bench.run(channel);
-    out.println(bench.report());
-    parent.join();
+    bench.await(bench.whole, "the others did not join");
+    bench.announce(channel);
+    for (;;) {
+      bench.run(channel);
+      out.println(bench.report());
+      System.arraycopy(INPUT.take().split(" "), 0, args, 3, 4);
+      bench = new SequencerBench(args);
+      channel.setReceiver(bench);
+      out.println("ready");
+      INPUT.take();
+    }
   }
 
-  /** Exits together with the parent process. Leaving in good order takes seconds. */
-  private static void endWithInput() {
-    try {
-      while (System.in.read() != -1) {
-        // Nothing is expected but the end.
-      }
+  /** Exits at the end of the input, because leaving the cluster properly takes seconds. */
+  private static void readInput() {
+    try (BufferedReader reader = new BufferedReader(new InputStreamReader(System.in))) {
+      for (String line; (line = reader.readLine()) != null;) INPUT.add(line);
     } catch (IOException error) {
       // There is no input any more, which is the end too.
     }
@@ -121,13 +135,13 @@ public final class SequencerBench extends ReceiverAdapter {
   }
 
   private void run(JChannel channel) throws Exception {
-    await(whole, "the others did not join");
-    announce(channel);
     if (runSeconds > 0) {
       multicastForSomeTime(channel);
       done.await();
       return;
     }
+    // Bundling raises the throughput, but holds a lone message back for 30 ms.
+    channel.getProtocolStack().getTransport().setEnableBundling(permits == null);
     if (isSender()) {
       for (int seq = 1; seq <= messages; seq++) {
         if (permits != null) permits.acquire();
@@ -209,9 +223,6 @@ public final class SequencerBench extends ReceiverAdapter {
     byte[] buffer = message.getRawBuffer();
     int offset = message.getOffset();
     boolean isLast = runSeconds > 0 && message.getLength() == bytes + 1;
-    if (message.getLength() != bytes && !isLast) {
-      fail("a message of a wrong size: " + message.getLength());
-    }
     int sender = readInt(buffer, offset);
     int seq = readInt(buffer, offset + 4);
     if (seq == 0) {
@@ -219,6 +230,9 @@ public final class SequencerBench extends ReceiverAdapter {
       isReady[sender] = true;
       numbers.put(message.getSrc(), sender);
       return;
+    }
+    if (message.getLength() != bytes && !isLast) {
+      fail("a message of a wrong size: " + message.getLength());
     }
     // A member that was presumed dead and returns has moved on in the meantime.
     if (seq != nextSeq[sender] + 1 && !wasLeft[sender]) {

@@ -3,31 +3,22 @@
  */
 
 import { fileURLToPath } from "node:url";
-import { JAR } from "../jgroups.ts";
 import { runTool } from "../measurement.ts";
 import { linesOf } from "../persistent/lines.ts";
 import type { Group, Load, MemberReport } from "./group.ts";
 import { addressOf, type Machines } from "./machines.ts";
 
+/** The library. */
+export const JAR = "/usr/share/java/jgroups.jar";
+
 /** Starts a group; resolves when all members have connected. */
 export async function startJgroups(
   machines: Machines,
   folder: string,
-  load: Load,
+  { members: count, payloadBytes, seconds, intervalMs }: Load,
 ): Promise<Group> {
-  const source = fileURLToPath(new URL("../jgroups/SequencerBench.java", import.meta.url));
-  await runTool("javac", ["-nowarn", "-cp", JAR, "-d", folder, source]);
-  // Else it warns of each receive buffer that the system makes smaller.
-  await Deno.writeTextFile(`${folder}/logging.properties`, ".level=SEVERE\n");
-  const members: Member[] = [];
-  const join = async () => {
-    const member = new Member(machines, folder, members.length + 1, load);
-    members.push(member);
-    await member.line();
-  };
-  // Two that start at once would found a cluster each.
-  await join();
-  await Promise.all(Array.from({ length: load.members - 1 }, join));
+  const load = [count, 0, payloadBytes, 0, seconds, intervalMs];
+  const members = await startMembers(machines, folder, count, load);
   return {
     kill: (member) => members[member - 1]!.process.kill("SIGKILL"),
     reports: (victim) =>
@@ -38,20 +29,55 @@ export async function startJgroups(
   };
 }
 
-class Member {
-  readonly process: Deno.ChildProcess;
-  readonly #lines: AsyncGenerator<string>;
-
-  constructor(machines: Machines, folder: string, node: number, load: Load) {
-    const { members, payloadBytes, seconds, intervalMs } = load;
-    const sizes = [node, members, members, 0, payloadBytes, 0, seconds, intervalMs];
-    this.process = machines.spawn(node, "java", [
+/**
+ * Starts the members; resolves when all have connected.
+ *
+ * @param load The arguments of SequencerBench from SENDERS on.
+ */
+export async function startMembers(
+  machines: Machines,
+  folder: string,
+  count: number,
+  load: readonly number[],
+): Promise<Member[]> {
+  const source = fileURLToPath(new URL("../jgroups/SequencerBench.java", import.meta.url));
+  await runTool("javac", ["-nowarn", "-cp", JAR, "-d", folder, source]);
+  // Else it warns of each receive buffer that the system makes smaller.
+  await Deno.writeTextFile(`${folder}/logging.properties`, ".level=SEVERE\n");
+  const members: Member[] = [];
+  const join = async () => {
+    const node = members.length + 1;
+    const member = new Member(machines.spawn(node, "java", [
       ...["-Xms256m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true"],
       `-Djgroups.bind_addr=${addressOf(node)}`,
       `-Djava.util.logging.config.file=${folder}/logging.properties`,
-      ...["-cp", `${folder}:${JAR}`, "SequencerBench", "sequencer.xml", ...sizes.map(String)],
-    ]);
-    this.#lines = linesOf(this.process.stdout);
+      ...["-cp", `${folder}:${JAR}`, "SequencerBench", "sequencer.xml"],
+      ...[node, count, ...load].map(String),
+    ]));
+    members.push(member);
+    await member.line();
+  };
+  // Two that start at once would found a cluster each.
+  await join();
+  await Promise.all(Array.from({ length: count - 1 }, join));
+  return members;
+}
+
+/** A running SequencerBench. */
+export class Member {
+  readonly process: Deno.ChildProcess;
+  readonly #lines: AsyncGenerator<string>;
+  readonly #input: WritableStreamDefaultWriter<Uint8Array>;
+
+  constructor(process: Deno.ChildProcess) {
+    this.process = process;
+    this.#lines = linesOf(process.stdout);
+    this.#input = process.stdin.getWriter();
+  }
+
+  /** Writes a line to its input. */
+  tell(line: string): Promise<void> {
+    return this.#input.write(new TextEncoder().encode(`${line}\n`));
   }
 
   /** The next line that it prints. */

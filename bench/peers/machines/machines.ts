@@ -2,21 +2,24 @@
  * Machines for an experiment: processes with a network, a /run and a /dev/shm of their own, wires
  * between them that are long, narrow or bad, and a plug to pull.
  *
- * The kernel takes it all away with the process that has made it: see {@linkcode inNamespaces}.
+ * The kernel takes it all away with the process that has made it: see {@linkcode enterNamespaces}.
  */
 
 import { fileURLToPath } from "node:url";
 import type { LinkSpec } from "../../../src/net/emulation/link_spec.ts";
 import { missing, runTool } from "../measurement.ts";
+import { complain } from "../output.ts";
 import { linesOf } from "../persistent/lines.ts";
 
-/** What must be there, and how to get it. */
-export const INSTALL = "apt-get install gcc libc6-dev iproute2 util-linux; run as root";
-
-/** What is missing for machines. */
-export async function missingForMachines(): Promise<string[]> {
-  const absent = await missing(["gcc", "ip", "nsenter", "unshare"], ["/dev/net/tun"]);
-  return Deno.uid() === 0 ? absent : [...absent, "the rights of root"];
+/** Returns why this machine can't have namespaces, or null if it can. */
+export async function whyNoMachines(): Promise<string | null> {
+  const absent = await missing(["gcc", "ip", "nft", "nsenter", "unshare"], ["/dev/net/tun"]);
+  if (absent.length > 0) {
+    return `Missing ${
+      absent.join(", ")
+    }: apt-get install gcc libc6-dev iproute2 nftables util-linux`;
+  }
+  return Deno.uid() === 0 ? null : "Network namespaces need root";
 }
 
 /** Says that a process is the one inside. */
@@ -26,16 +29,20 @@ const INSIDE = "MPCOMM_BENCH_INSIDE";
 export const FOLDER = "/media";
 
 /**
- * Runs this program again in namespaces that end with it, unless it is the one that runs there.
- *
- * @returns its exit code, or undefined inside.
+ * Runs this program again in namespaces that end with it, and exits with its exit code. Returns
+ * only in the copy that runs inside, which has to end with `Deno.exit`.
  */
-export async function inNamespaces(): Promise<number | undefined> {
+export async function enterNamespaces(): Promise<void> {
   if (Deno.env.get(INSIDE) !== undefined) {
     void endWithInput();
     await runTool("mount", ["-t", "tmpfs", "tmpfs", FOLDER]);
     await runTool("ip", ["link", "set", "lo", "up"]);
-    return undefined;
+    return;
+  }
+  const obstacle = await whyNoMachines();
+  if (obstacle !== null) {
+    complain(obstacle);
+    Deno.exit(1);
   }
   // Inside there is no way to fetch what mpcomm is made with.
   const mpcomm = fileURLToPath(new URL("../../../main.ts", import.meta.url));
@@ -46,7 +53,7 @@ export async function inNamespaces(): Promise<number | undefined> {
     env: { [INSIDE]: "1" },
     stdin: "piped",
   }).spawn().status;
-  return code;
+  Deno.exit(code);
 }
 
 /** The input ends with the process outside, however that ends. */
@@ -76,7 +83,9 @@ export interface Passed {
 /** Folders that belong to a machine; what is in them is nobody else's. */
 const OWN_FOLDERS = ["/run", "/dev/shm", "/var/lib/corosync", "/var/log/corosync"];
 
+/** Without a sysfs of its own, a machine's programs would read the MTU of the host's eth0. */
 const BOOT = `
+  mount -t sysfs sysfs /sys
   for folder in ${OWN_FOLDERS.join(" ")}; do
     if [ -d "$folder" ]; then mount -t tmpfs tmpfs "$folder"; fi
   done
@@ -111,13 +120,7 @@ export class Machines implements AsyncDisposable {
   ): Promise<Machines> {
     const wires = `${folder}/wires`;
     await runTool("gcc", ["-O2", "-o", wires, fileURLToPath(new URL("wires.c", import.meta.url))]);
-    const machines = Array.from({ length: count }, () =>
-      new Deno.Command("unshare", {
-        args: ["--mount", "--net", "sh", "-c", BOOT],
-        stdin: "piped",
-        stdout: "piped",
-      }).spawn());
-    await Promise.all(machines.map(firstOutput));
+    const machines = await boot(count);
     const numbers = machines.map((_, i) => i + 1);
     const links = numbers.flatMap((from) => numbers.map((to) => wireOf(from, to)));
     const bottlenecks = [...new Set(links.flatMap(({ bottleneck }) => bottleneck ?? []))];
@@ -135,7 +138,37 @@ export class Machines implements AsyncDisposable {
     }).spawn();
     await firstOutput(network);
     const all = new Machines(machines, network, bottlenecks);
-    for (let machine = 1; machine <= count; machine++) {
+    await all.#configureInterfaces();
+    return all;
+  }
+
+  /** Starts machines on a bridge of the kernel, which adds no delay and has an MTU of 1500. */
+  static async startOnBridge(count: number): Promise<Machines> {
+    const [bridge, ...machines] = await boot(count + 1);
+    const commands = [
+      "link add name bridge0 up type bridge mcast_snooping 0",
+      // Without gso_max_segs, a batch of datagrams would cross the bridge as one large packet.
+      ...machines.map(({ pid }, i) =>
+        `link add name wire${i} master bridge0 up type veth ` +
+        `peer name eth0 gso_max_segs 1 netns ${pid}`
+      ),
+    ];
+    for (const command of commands) {
+      await runTool("nsenter", [
+        "--target",
+        `${bridge!.pid}`,
+        "--net",
+        "ip",
+        ...command.split(" "),
+      ]);
+    }
+    const all = new Machines(machines, bridge!, []);
+    await all.#configureInterfaces();
+    return all;
+  }
+
+  async #configureInterfaces(): Promise<void> {
+    for (let machine = 1; machine <= this.#machines.length; machine++) {
       // The queue is as long as a network card's and that of the system before it.
       const commands = [
         "link set lo up",
@@ -147,10 +180,9 @@ export class Machines implements AsyncDisposable {
         "route add default dev eth0",
       ];
       for (const command of commands) {
-        if (!await all.run(machine, "ip", command.split(" "))) throw new Error(`ip ${command}`);
+        if (!await this.run(machine, "ip", command.split(" "))) throw new Error(`ip ${command}`);
       }
     }
-    return all;
   }
 
   /**
@@ -177,6 +209,30 @@ export class Machines implements AsyncDisposable {
     return { tcpBytes: bytes[at]!, otherBytes: bytes[at + 1]! };
   }
 
+  /** What a machine has sent so far, with Ethernet headers. */
+  async sent(machine: number): Promise<{ readonly bytes: number; readonly frames: number }> {
+    const text = await Deno.readTextFile(`/proc/${this.#machines[machine - 1]!.pid}/net/dev`);
+    const counters = /eth0: *(.*)/.exec(text)![1]!.split(/ +/).map(Number);
+    return { bytes: counters[8]!, frames: counters[9]! };
+  }
+
+  /** From now on, every machine drops this share of the UDP datagrams that reach it. */
+  async dropIncoming(lossRate: number): Promise<void> {
+    const rules = lossRate === 0 ? "" : `
+      table ip loss {
+        chain input {
+          type filter hook input priority 0
+          iifname eth0 ip protocol udp numgen random mod 10000 < ${
+      Math.round(lossRate * 10_000)
+    } drop
+        }
+      }`;
+    for (let machine = 1; machine <= this.#machines.length; machine++) {
+      const script = `echo 'flush ruleset; ${rules}' | nft -f -`;
+      if (!await this.run(machine, "sh", ["-c", script])) throw new Error("nft failed");
+    }
+  }
+
   /** From now on a machine hears nobody, and nobody hears it. */
   async unplug(machine: number): Promise<void> {
     await this.run(machine, "ip", ["link", "set", "eth0", "down"]);
@@ -199,6 +255,18 @@ export class Machines implements AsyncDisposable {
       stdout: "piped",
     });
   }
+}
+
+/** Starts processes that each hold a network namespace and a mount namespace. */
+async function boot(count: number): Promise<Deno.ChildProcess[]> {
+  const machines = Array.from({ length: count }, () =>
+    new Deno.Command("unshare", {
+      args: ["--mount", "--net", "sh", "-c", BOOT],
+      stdin: "piped",
+      stdout: "piped",
+    }).spawn());
+  await Promise.all(machines.map(firstOutput));
+  return machines;
 }
 
 /** A machine's address. */

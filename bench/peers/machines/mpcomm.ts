@@ -14,16 +14,17 @@ export interface Peers {
   compare(...words: string[]): Program;
 }
 
-/** Starts a peer on each of the first machines, with some options of its own. */
+/** Starts a peer on each of the first machines, with some options of its own. All commands get `commonOptions`. */
 export async function startPeers(
   machines: Machines,
   members: number,
   optionsOf: (node: number) => readonly string[] = () => [],
+  commonOptions: readonly string[] = [],
 ): Promise<Peers> {
   const server = members + 1;
   const manager = `${addressOf(server)}:5678`;
   const spawn = (machine: number, ...words: string[]) => {
-    const { command, args } = selfCommand(words);
+    const { command, args } = selfCommand([...words, ...commonOptions]);
     return new Program(machines.spawn(machine, command, args));
   };
   await spawn(server, "manager", "--listen", manager, "--json", "--quiet").until("listening");

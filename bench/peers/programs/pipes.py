@@ -25,7 +25,7 @@ def one_by_one(count):
     times = []
     for _ in range(count):
         begin = time.perf_counter_ns()
-        write(b'{"multicast":"hello"}\n')
+        write(b'{"multicast":"twenty bytes of text"}\n')
         os.read(from_member, 65536)
         times.append((time.perf_counter_ns() - begin) / 1000)
     return sorted(times)
@@ -53,7 +53,7 @@ while line.count(b'"') == 0 or len(json.loads(line).get("members", [])) < member
     line = b""
     while not line.endswith(b"\n"):
         line += os.read(from_member, 1)
-one_by_one(messages // 5)  # Until the code is warm.
+one_by_one(2 * messages)  # The warm-up.
 times = one_by_one(messages)
 at_once(messages * 10)
 print(json.dumps({

@@ -3,7 +3,7 @@
 import type { Millis } from "../../../src/base/process.ts";
 import { median } from "../measurement.ts";
 import { type Client, type Contender, pause, type Result, type Service } from "./measurement.ts";
-import type { Sizes } from "./measurement.ts";
+import type { LeaseKind, Sizes } from "./measurement.ts";
 
 /** Between two grants to a client on an idle ring, at most; it is drawn, so that no rhythm counts. */
 const IDLE_PAUSE_MS: Millis = 40;
@@ -14,13 +14,13 @@ export async function run(contender: Contender, folder: string, sizes: Sizes): P
   const dir = (name: string) => Deno.makeTempDir({ dir: folder, prefix: name });
   const hopsPerSecond = await countHops?.(await dir("hops"), sizes.hopsMs) ?? NaN;
   const measured = start === null ? NOTHING : await measure(await start(await dir("lock")), sizes);
-  const kills = async (lease: "default" | "short") =>
+  const kills = async (lease: LeaseKind) =>
     kill === null ? NaN : median(await kill(await dir(lease), lease, sizes.kills));
   return {
     ...measured,
     hopsPerSecond,
     takeoverMs: await kills("default"),
-    shortTakeoverMs: await kills("short"),
+    equalTakeoverMs: await kills("equal"),
   };
 }
 

@@ -18,7 +18,7 @@ import {
 export const INSTALL = "apt-get install etcd-server etcd-client";
 
 /** In seconds: what `etcdctl lock` takes by default, and the shortest that etcd grants. */
-const TTL_SECONDS: Readonly<Record<LeaseKind, number>> = { default: 10, short: 2 };
+const TTL_SECONDS: Readonly<Record<LeaseKind, number>> = { default: 10, equal: 2 };
 
 /** etcd of one member, or of several that agree on each write. */
 export function etcd(members: number): Contender {

@@ -35,11 +35,11 @@ export interface Result {
   /** Grants a second, all clients asking again as soon as they have let go. */
   readonly sectionsPerSecond: number;
   /**
-   * From kill -9 of the holder to the next grant, in milliseconds: as the system comes, and with a
-   * short lease.
+   * From kill -9 of the holder to the next grant, in milliseconds: with the default lease, and
+   * with a lease of 2 s.
    */
   readonly takeoverMs: number;
-  readonly shortTakeoverMs: number;
+  readonly equalTakeoverMs: number;
   /** A command under the lock, from the start of its process to its end, in milliseconds. */
   readonly commandMs: number;
 }
@@ -58,8 +58,8 @@ export interface Service extends AsyncDisposable {
   readonly runCommand: () => Promise<void>;
 }
 
-/** A lease, as the system comes or as short as makes sense. */
-export type LeaseKind = "default" | "short";
+/** The system's default lease, or one of 2 s, which is the shortest that etcd allows. */
+export type LeaseKind = "default" | "equal";
 
 /** A system in one of the ways in which it can be set up. */
 export interface Contender {

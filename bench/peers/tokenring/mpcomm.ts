@@ -21,7 +21,7 @@ const NAMES = ["a", "b", "c", "d", "e"].slice(0, CLIENTS);
 
 const LEASE: Readonly<Record<LeaseKind, readonly string[]>> = {
   default: [],
-  short: ["--lease", "500ms"],
+  equal: ["--lease", "2s"],
 };
 
 /** How many holders are killed of one ring: the others must be a majority. */
