@@ -24,7 +24,7 @@ export const COMMANDS: CommandTable = {
   },
   "manager list": {
     purpose: "operations",
-    brief: "List the processes registered with a manager",
+    brief: "List a manager's registered processes",
     load: () => import("./src/manager/cli/manager_list_command.ts"),
   },
   "peer": {
@@ -59,7 +59,7 @@ export const COMMANDS: CommandTable = {
   },
   "member status": {
     purpose: "operations",
-    brief: "Show a group's view, and which members block it",
+    brief: "Show a group's view and who blocks it",
     load: () => import("./src/member/cli/member_status_command.ts"),
   },
   "member remove": {
@@ -74,7 +74,7 @@ export const COMMANDS: CommandTable = {
   },
   "coordinator status": {
     purpose: "operations",
-    brief: "List a coordinator's members and their backlogs",
+    brief: "List participants and their backlogs",
     load: () => import("./src/coordinator/cli/coordinator_status_command.ts"),
   },
   "coordinator remove": {
@@ -84,22 +84,22 @@ export const COMMANDS: CommandTable = {
   },
   "coordinator backup": {
     purpose: "operations",
-    brief: "Back up a coordinator's store while it runs",
+    brief: "Back up a running coordinator's store",
     load: () => import("./src/coordinator/cli/coordinator_backup_command.ts"),
   },
   "coordinator restore": {
     purpose: "operations",
-    brief: "Restore a coordinator's store from a backup",
+    brief: "Restore a store from a backup",
     load: () => import("./src/coordinator/cli/coordinator_restore_command.ts"),
   },
   "coordinator check": {
     purpose: "operations",
-    brief: "Check a coordinator's store, or repair it",
+    brief: "Check or repair a coordinator's store",
     load: () => import("./src/coordinator/cli/coordinator_check_command.ts"),
   },
   "coordinator migrate": {
     purpose: "operations",
-    brief: "Copy a coordinator's store to NATS, or back",
+    brief: "Copy a store to NATS, or back",
     load: () => import("./src/coordinator/cli/coordinator_migrate_command.ts"),
   },
   "participant": {
@@ -134,7 +134,7 @@ export const COMMANDS: CommandTable = {
   },
   "simulate path": {
     purpose: "simulations",
-    brief: "Simulate a group's congestion control on a network path",
+    brief: "Simulate congestion on a network path",
     load: () => import("./src/multicast/cli/simulate_path_command.ts"),
   },
   "simulate member": {

@@ -5,6 +5,6 @@
 # commands yourself.
 cd "$(mktemp -d)" || exit
 trap 'rm -r "$PWD"' EXIT
-mpcomm simulate order --order causal --bug dependencies-ignored --peers 3 --messages 1 --delay-mean 50ms --seed 1 --shrink --history logs --quiet
+mpcomm simulate order --order causal --bug dependencies-ignored --peers 3 --messages 1 --delay-mean 50ms --seed 1 --shrink --out logs --quiet
 mpcomm report logs --out report.html --shiviz shiviz.log
 head -n 6 shiviz.log

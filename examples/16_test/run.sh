@@ -5,4 +5,4 @@
 #
 # The programs beside this script are right ones for all workloads, and bugs.py has wrong ones. They
 # need Python 3.9 or newer.
-mpcomm test --grade class.txt --nodes 3 --time 1s --seed 1
+mpcomm test --grade class.txt --peers 3 --time 1s --seed 1

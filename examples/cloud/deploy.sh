@@ -12,7 +12,7 @@ this machine out of a release:
                 beside this file, if you have written one)
   -e DIR        --executables (default: ../../dist/release beside this file if
                 that is there, else this folder)
-  -o DIR        --results
+  -o DIR        --out
   -F FILE       --ssh-config
   -q            --quiet
 
@@ -31,7 +31,7 @@ for word; do
   case $before in
     -i | --inventory) inventory=$word ;;
     -e | --executables) executables=$word ;;
-    -o) set -- "$@" --results "$word" ;;
+    -o) set -- "$@" --out "$word" ;;
     -F) set -- "$@" --ssh-config "$word" ;;
     *)
       case $word in

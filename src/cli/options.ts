@@ -5,7 +5,7 @@ import { text } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import type { Parser, ParserContext } from "@optique/core/parser";
 import { argument, option } from "@optique/core/primitives";
-import type { OptionName } from "@optique/core/usage";
+import type { OptionName, Usage, UsageTerm } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import { quote } from "./quote.ts";
 
@@ -19,8 +19,9 @@ export interface RenamedOption {
 export type DeclaredName = OptionName | RenamedOption;
 
 /**
- * Names an option that had other names in earlier releases. The old names are still accepted as
- * aliases, but the help, the man page and completions show only `name`.
+ * Names an option that had other names in earlier releases, in this command or in another one. The
+ * old names are still accepted as aliases, but the help, the man page and completions show only
+ * `name`.
  */
 export function renamed(name: OptionName, ...aliases: OptionName[]): RenamedOption {
   return { name, aliases };
@@ -114,6 +115,16 @@ function valueOption<T>(
   );
 }
 
+/** The renamed options, by their term in a parser's usage, which combinators pass on unchanged. */
+const RENAMED_TERMS = new WeakMap<UsageTerm, RenamedOption>();
+
+/** Returns the renamed options in a parser's usage. */
+export function findRenamedOptions(usage: Usage): RenamedOption[] {
+  return usage.flatMap((term) =>
+    RENAMED_TERMS.get(term) ?? ("terms" in term ? findRenamedOptions(term.terms.flat()) : [])
+  );
+}
+
 /**
  * Creates an option's parser and makes it accept the aliases. Optique's own aliases can't be hidden
  * from the help, so an alias is replaced with the standard name just before parsing.
@@ -125,6 +136,7 @@ function withAliases<T, State>(
   if (typeof declaredName === "string") return create(declaredName);
   const { name, aliases } = declaredName;
   const parser = create(name);
+  for (const term of parser.usage) RENAMED_TERMS.set(term, declaredName);
   const parse = parser.parse.bind(parser);
   return Object.assign(parser, {
     leadingNames: new Set([name, ...aliases]),

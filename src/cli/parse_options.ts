@@ -6,7 +6,7 @@ import { findSimilar } from "@optique/core/suggestion";
 import { extractOptionNames } from "@optique/core/usage";
 import type { Command } from "./command.ts";
 import { UsageError } from "./exit_codes.ts";
-import type { OutputOptions } from "./options.ts";
+import { findRenamedOptions, type OutputOptions } from "./options.ts";
 import { oneLine, quote } from "./quote.ts";
 
 /**
@@ -23,10 +23,27 @@ export function parseOptions<Options extends OutputOptions>(
   const result = parse(command.parser, args);
   if (!result.success) {
     const knownNames = [...documentedNames(command), ...subcommands];
-    throw new UsageError(formatParseError(result.error, knownNames, command.foreignOptions ?? {}));
+    const message = formatParseError(result.error, knownNames, command.foreignOptions ?? {});
+    throw new UsageError(useTypedNames(message, command, args));
   }
   command.check?.(result.value, args);
   return result.value;
+}
+
+/** Rewrites an error message so that it calls renamed options by the names that the user typed. */
+export function useTypedNames(
+  message: string,
+  { parser }: Pick<Command, "parser">,
+  args: readonly string[],
+): string {
+  const typedNames = args.map(optionName);
+  const renamedOptions = findRenamedOptions(parser.usage);
+  // Only whole words outside quotes are replaced: the user's own text stays as it is.
+  return message.replace(/"(?:[^"\\]|\\.)*"|(?<!\S)--[a-z-]+/g, (word) => {
+    if (typedNames.includes(word)) return word;
+    const aliases = renamedOptions.find(({ name }) => name === word)?.aliases;
+    return aliases?.find((alias) => typedNames.includes(alias)) ?? word;
+  });
 }
 
 /** Returns a hint such as ` (did you mean "lab"?)` if `word` resembles a known one, or else "". */

@@ -28,6 +28,13 @@ Deno.test("a renamed option is accepted under both names", () => {
   assert.throws(() => parse("--timeout=1s", "--patience=2s"), /--timeout cannot be used multiple/);
 });
 
+Deno.test("an error calls an option by the name that the user typed", () => {
+  assert.throws(() => parse("--chatty=--verbose"), {
+    message: '--chatty takes no value, got "--verbose"',
+  });
+  assert.throws(() => parse("--verbose=x"), /--verbose takes no value/);
+});
+
 Deno.test("an alias is left alone where it is another option's value", () => {
   assert.equal(parse("--label", "--patience").label, "--patience");
 });

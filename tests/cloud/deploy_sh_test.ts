@@ -29,7 +29,7 @@ ioTest("deploy.sh hands its words on to the program of a release", { ignore }, a
     [[`--inventory=${inventory}`], `deploy|--inventory|${inventory}|--executables|${release}|`],
     [
       ["--inventory", inventory, "-o", "-q", "-F", "c", "-q", "--wait=5", "run", "--seed", "7"],
-      `deploy|--inventory|${inventory}|--executables|${release}|--results|-q|--ssh-config|c|--quiet|` +
+      `deploy|--inventory|${inventory}|--executables|${release}|--out|-q|--ssh-config|c|--quiet|` +
       "--wait=5|run|--seed|7|",
     ],
   ] as const;

@@ -3,9 +3,10 @@
  * returns the exit code.
  */
 
-import type { CommandEntry, CommandTable } from "../../cli/command.ts";
+import type { Command, CommandEntry, CommandTable } from "../../cli/command.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_USAGE, UsageError } from "../../cli/exit_codes.ts";
 import { printHelp } from "../../cli/help_page.ts";
+import type { OutputOptions } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { TITLE_VARIABLE } from "../../cli/terminal/standard_input.ts";
@@ -177,8 +178,24 @@ async function runCommand(
     );
     return EXIT_SUCCESS;
   }
-  const { parseOptions } = await import("../../cli/parse_options.ts");
-  const options = parseOptions(command, args, subcommandNames(table, name));
+  const { parseOptions, useTypedNames } = await import("../../cli/parse_options.ts");
+  try {
+    const options = parseOptions(command, args, subcommandNames(table, name));
+    return await runWithOptions(table, command, options, terminalOptions);
+  } catch (error) {
+    if (error instanceof UsageError) {
+      error.message = useTypedNames(error.message, command, argsBeforeSeparator(args));
+    }
+    throw error;
+  }
+}
+
+async function runWithOptions(
+  table: CommandTable,
+  command: Command,
+  options: OutputOptions,
+  terminalOptions: TerminalOptions,
+): Promise<number> {
   const { json, quiet, noColor } = options;
   const color = terminalOptions.color === true && !noColor;
   const { takesStdout: isStdoutTaken } = command;

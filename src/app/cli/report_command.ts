@@ -4,7 +4,7 @@ import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import { argument } from "@optique/core/primitives";
 import type { Command } from "../../cli/command.ts";
-import { maybe, outputOptions } from "../../cli/options.ts";
+import { maybe, outputOptions, renamed } from "../../cli/options.ts";
 import { order } from "../../cli/values/order.ts";
 import { directory, file } from "../../cli/values/path.ts";
 import type { ReportOptions } from "./run_report.ts";
@@ -17,7 +17,11 @@ const parser = merge(
     }),
   }),
   object("Options", {
-    out: maybe("--out", file(), "Where to write the page (default: report.html in DIR)"),
+    out: maybe(
+      renamed("--out", "--report"),
+      file(),
+      "Where to write the page (default: report.html in DIR)",
+    ),
     shiviz: maybe("--shiviz", file(), "Where to write the file for ShiViz"),
     order: maybe(
       "--order",

@@ -90,7 +90,20 @@ export function formatBounds({ minMs, maxMs }: DurationRange): string {
   return `${formatDuration(minMs)} to ${formatDuration(maxMs)}`;
 }
 
-/** Like {@linkcode duration}, but also accepts the keyword `off`, which yields null. */
+/** Like {@linkcode duration}, but a number without a unit means seconds. */
+export function durationOrSeconds(bounds: DurationRange): ValueParser<"sync", Millis> {
+  return valueParser({
+    metavar: "DURATION",
+    example: formatDuration(bounds.minMs),
+    parse: (text) => parseBoundedDuration(/^\d+(\.\d+)?$/.test(text) ? `${text}s` : text, bounds),
+    format: formatDuration,
+  });
+}
+
+/**
+ * Like {@linkcode duration}, but also accepts `off` and `none`, which yield null. Null is formatted
+ * as `offKeyword`.
+ */
 export function durationOrOff(
   bounds: DurationRange,
   offKeyword = OFF,
@@ -98,7 +111,7 @@ export function durationOrOff(
   return valueParser({
     metavar: "DURATION",
     example: formatDuration(bounds.minMs),
-    parse: (text) => text === offKeyword ? null : parseBoundedDuration(text, bounds),
+    parse: (text) => text === OFF || text === "none" ? null : parseBoundedDuration(text, bounds),
     format: (ms) => ms === null ? offKeyword : formatDuration(ms),
     complete: () => [offKeyword],
   });

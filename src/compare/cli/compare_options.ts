@@ -4,7 +4,7 @@ import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import type { InferValue } from "@optique/core/parser";
 import { ORDERS } from "../../base/process.ts";
-import { defaulted, maybe, outputOptions, required } from "../../cli/options.ts";
+import { defaulted, maybe, outputOptions, renamed, required } from "../../cli/options.ts";
 import { secretOption } from "../../cli/secret_option.ts";
 import { serviceOptionFields } from "../../cli/service.ts";
 import { connectAddress } from "../../cli/values/address.ts";
@@ -23,7 +23,7 @@ const runOptions = object("Start a run", {
     "The group manager where the processes are registered",
   ),
   peers: maybe(
-    "--peers",
+    renamed("--peers", "--nodes"),
     wholeNumber("N", { min: 1, max: 200 }),
     "Wait for N processes to register (default: run those that are registered; if there are " +
       "none, start 5 s after the last one registers)",

@@ -3,7 +3,7 @@
 import { type Address, formatAddress } from "../../base/address.ts";
 import { MAX_GROUP_SIZE } from "../../base/process.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { defaulted, maybe, toggle } from "../../cli/options.ts";
+import { defaulted, maybe, renamed, toggle } from "../../cli/options.ts";
 import { listenAddress } from "../../cli/values/address.ts";
 import { word } from "../../cli/values/keywords.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
@@ -32,10 +32,10 @@ export function checkSenders(senderCount: number | undefined, peerCount: number 
   }
 }
 
-/** @throws {UsageError} if `--out` is combined with `--log none`. */
+/** @throws {UsageError} if `--out` is combined with `--log-mode none`. */
 export function checkLogOptions(log: typeof LOG_MODES[number], out: string | undefined): void {
   if (log === "none" && out !== undefined) {
-    throw new UsageError("--out: with --log none, there are no logs to keep");
+    throw new UsageError("--out: with --log-mode none, there are no logs to keep");
   }
 }
 
@@ -86,8 +86,8 @@ export function experimentOptions() {
       "Abort an order's run after this time, and check what has been collected",
     ),
     log: defaulted(
-      "--log",
-      word({ metavar: "LOG", noun: "kind of log", keywords: LOG_MODES }),
+      renamed("--log-mode", "--log"),
+      word({ metavar: "MODE", noun: "kind of log", keywords: LOG_MODES }),
       "full",
       "What processes log: 'full', or 'none' for runs that don't fit in memory; such runs are " +
         "checked by counts and fingerprints, as far as possible",

@@ -53,7 +53,7 @@ export function experimentArgs(
     "--senders": experiment.senders,
     "--warm-up": experiment.warmUp > 0 ? experiment.warmUp : undefined,
     "--seed": experiment.seed,
-    "--log": log === "full" ? undefined : log,
+    "--log-mode": log === "full" ? undefined : log,
     ...(faults === undefined ? {} : formatFaultOptions(faults)),
   });
 }

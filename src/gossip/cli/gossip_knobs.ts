@@ -1,13 +1,11 @@
 /** The options of `simulate gossip`. */
 
 import { merge, object, or } from "@optique/core/constructs";
-import { text } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import { type InferValue, parse } from "@optique/core/parser";
-import { flag } from "@optique/core/primitives";
 import { assert } from "../../base/assert.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { defaulted, maybe, outputOptions, required, toggle } from "../../cli/options.ts";
+import { defaulted, maybe, outputOptions, renamed, required, toggle } from "../../cli/options.ts";
 import { word } from "../../cli/values/keywords.ts";
 import { numberRange, wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
@@ -42,7 +40,7 @@ const reportOption = maybe(
 
 const epidemicOptions = object("Epidemic", {
   nodes: defaulted(
-    "--nodes",
+    renamed("--peers", "--nodes"),
     wholeNumber("N", { min: 2, max: 1_000_000 }),
     1000,
     "Number of nodes; the rumor starts at one of them",
@@ -61,7 +59,7 @@ const epidemicOptions = object("Epidemic", {
     1,
     "How many nodes a node contacts in each cycle",
   ),
-  trials: defaulted("--trials", trialCountParser, 1000, "Trials for each k"),
+  trials: defaulted("--trials", trialCountParser, 1000, "How many epidemics to average for each k"),
   seed: seedOption,
   report: reportOption,
 });
@@ -84,16 +82,11 @@ const comparisonOptions = object("Comparison", {
 const { swarm: _, ...swarmCampaignOptions } = campaignOptions(GOSSIP_BUGS);
 
 const swarmOptions = merge(
-  object("Swarm", {
-    swarm: flag("--swarm", {
-      description: [
-        text(
-          "Simulate whole networks with faults; each seed determines its own network, load " +
-            "and faults",
-        ),
-      ],
-      errors: { missing: [text("--swarm is missing")] },
-    }),
+  object("Campaign", {
+    swarm: toggle(
+      ["--swarm"],
+      "Simulate whole networks with faults; each seed determines its own network, load and faults",
+    ),
     plain: toggle(
       ["--plain"],
       "Take no settings from the seed: omitted options use the defaults shown, which inject no " +
@@ -101,7 +94,7 @@ const swarmOptions = merge(
     ),
     ...swarmCampaignOptions,
   }),
-  object("Network (with --swarm)", {
+  object("Network (in a campaign)", {
     ...knobOptions(GOSSIP_NETWORK_KNOBS),
     feedback: toggle(
       ["--feedback"],
@@ -112,8 +105,8 @@ const swarmOptions = merge(
       "Lose interest in a rumor after sending it, even if it was new to the receivers",
     ),
   }),
-  object("Load (with --swarm)", knobOptions(GOSSIP_LOAD_KNOBS)),
-  object("Faults (with --swarm)", knobOptions({ ...GOSSIP_FAULT_KNOBS, ...GOSSIP_PHASE_KNOBS })),
+  object("Load (in a campaign)", knobOptions(GOSSIP_LOAD_KNOBS)),
+  object("Faults (in a campaign)", knobOptions({ ...GOSSIP_FAULT_KNOBS, ...GOSSIP_PHASE_KNOBS })),
 );
 
 /** Parses the options of a saved run. */
@@ -143,8 +136,17 @@ export const GOSSIP_KNOBS = new KnobSet<GossipSimulationOptions>(
   GOSSIP_PHASE_KNOBS,
 );
 
+/**
+ * Returns the options of a campaign with `--swarm` and `--plain` spelled out. As in the other
+ * simulations, a seed chooses no settings if the user gives some and omits `--swarm`.
+ */
+export function withExplicitMode<Options extends GossipSwarmOptions>(options: Options): Options {
+  const hasSettings = GOSSIP_KNOBS.isAnySet(options) || options.feedback || options.blind;
+  return { ...options, swarm: true, plain: options.plain || (!options.swarm && hasSettings) };
+}
+
 /** The knobs that determine the size of a run, with the smallest value that shrinking tries. */
-export const GOSSIP_SHRINK_MINIMUMS = { "--nodes": 2, "--fault-period": 100, "--load": 0 };
+export const GOSSIP_SHRINK_MINIMUMS = { "--peers": 2, "--fault-period": 100, "--load": 0 };
 
 /** Returns the run in which every knob has its default. */
 export function defaultGossipRun(seed: number): GossipSimulationOptions {

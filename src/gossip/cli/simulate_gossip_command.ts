@@ -3,7 +3,10 @@
 import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
+import {
+  campaignHelpParagraphs,
+  runSimulateCommand,
+} from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import {
@@ -11,6 +14,7 @@ import {
   parser,
   type SimulateGossipOptions,
   swarmParser,
+  withExplicitMode,
 } from "./gossip_knobs.ts";
 import { checkReaction } from "./mongering_options.ts";
 
@@ -18,8 +22,8 @@ export const command: Command<SimulateGossipOptions> = {
   usage: [
     "simulate gossip [OPTIONS]",
     "simulate gossip --against demers [OPTIONS]",
-    "simulate gossip --swarm [OPTIONS]",
-    "simulate gossip --swarm --bug list",
+    "simulate gossip --runs K [OPTIONS]",
+    "simulate gossip --bug list",
   ],
   description: [
     "Spreads one rumor among many nodes, which run the same rumor mongering code as real nodes, " +
@@ -29,13 +33,11 @@ export const command: Command<SimulateGossipOptions> = {
     "With --against demers, it does this for the tables of Demers et al., Epidemic Algorithms " +
     "for Replicated Database Maintenance, 1987, and prints the paper's results next to the " +
     "simulated ones.",
-    "With --swarm, it runs complete nodes in virtual time, each with its own clock, and with " +
-    "faults drawn from a seed: lost, duplicated and late datagrams, partitions, crashes, " +
-    "restarts and pauses. After everything has healed, every node must get every rumor " +
-    "exactly once, and after that, rumors must no longer be sent. Options for the network, " +
-    "the load and the faults override what the seed determines. Each violation is printed " +
-    "with the command that replays its run. Exit code 3: a promised property was violated.",
-    "The same seed gives the same run on every machine.",
+    "With --runs, or any other option that only a campaign has, it runs complete nodes in " +
+    "virtual time, each with its own clock, and with faults drawn from a seed: lost, duplicated " +
+    "and late datagrams, partitions, crashes, restarts and pauses. After everything has healed, " +
+    "every node must get every rumor exactly once, and then stop sending it.",
+    ...campaignHelpParagraphs("network"),
   ],
   parser,
   examples: {
@@ -43,28 +45,28 @@ export const command: Command<SimulateGossipOptions> = {
     "simulate gossip --mode pull --k 1..3 --trials 5000 --seed 7":
       "the same with nodes that ask for rumors",
     "simulate gossip --against demers": "the paper's tables next to simulated ones",
-    "simulate gossip --swarm --runs 1000": "a thousand networks, loads and faults",
-    "simulate gossip --swarm --bug no-anti-entropy": "see a bug being caught",
-    "simulate gossip --nodes 100000 --mode push-pull --k 2 --trials 1":
+    "simulate gossip --runs 1000": "a thousand networks, loads and faults",
+    "simulate gossip --bug no-anti-entropy": "see a bug being caught",
+    "simulate gossip --peers 100000 --mode push-pull --k 2 --trials 1":
       "one rumor in a very large network",
-    "simulate gossip --swarm --plain --nodes 20 --loss 20% --partitions 3 --seed 7":
+    "simulate gossip --peers 20 --loss 20% --partitions 3 --seed 7":
       "one network with three partitions",
   },
   shortHelp: {
     exampleCount: 5,
     description: [
       "Spreads one rumor among many nodes, and prints how many it missed, the traffic and the " +
-      "delay. With --swarm, it runs complete nodes under injected faults instead, and checks " +
-      "that every node gets every rumor.",
+      "delay. With --runs, --bug or a fault such as --loss, it runs complete nodes under injected " +
+      "faults instead, and checks that every node gets every rumor.",
     ],
     options: [
-      "--nodes",
+      "--peers",
       ["--mode", "push, pull or push-pull"],
       ["--k", "How long nodes keep spreading the rumor"],
       "--trials",
       "--against",
-      ["--swarm", "Simulate whole networks with faults"],
-      ["--runs", "Number of runs with faults"],
+      ["--runs", "Number of runs with faults, or 'forever'"],
+      "--loss",
       ["--bug", "Plant a bug; '--bug list' describes them"],
       ["--seed", "Seed for all random numbers"],
       ["--report", "Write an HTML report with charts"],
@@ -92,7 +94,7 @@ export const command: Command<SimulateGossipOptions> = {
       return await runSimulateCommand(
         swarmCommand,
         GOSSIP_BUGS,
-        options,
+        withExplicitMode(options),
         terminal,
         async (options) => {
           const { planGossipCampaign } = await import("./gossip_campaign.ts");

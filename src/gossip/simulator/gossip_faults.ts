@@ -46,8 +46,18 @@ export const GOSSIP_FAULT_KNOBS = {
     "Share of partitions, cuts and splits that reject connections instead of dropping them",
   ),
   crashes: { ...PROCESS_KNOBS.crashes, help: "How often a node crashes" },
-  outages: fault("--outages", FAULT_COUNT, 0, "How often several nodes crash together"),
-  outageShare: fault("--outage-share", SHARE, 0.3, "Share of nodes that crash in an outage"),
+  outages: fault(
+    ["--mass-crashes", "--outages"],
+    FAULT_COUNT,
+    0,
+    "How often several nodes crash together",
+  ),
+  outageShare: fault(
+    ["--mass-crash-share", "--outage-share"],
+    SHARE,
+    0.3,
+    "Share of nodes that go down in such a crash",
+  ),
   leaves: MACHINE_KNOBS.leaves,
   downMaxMs: {
     ...MACHINE_KNOBS.downMaxMs,

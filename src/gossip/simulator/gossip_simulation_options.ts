@@ -47,7 +47,7 @@ export const MAX_K = 1000;
 /** The protocol's settings and limits. */
 const NODE_KNOBS = {
   stop: setting(
-    "--stop",
+    ["--stop-rule", "--stop"],
     oneOf({ metavar: "RULE", noun: "rule", keywords: ["counter", "coin"] }),
     "counter",
     "When a node stops spreading a rumor: after k consecutive counted contacts (counter), or " +
@@ -156,7 +156,7 @@ const NODE_KNOBS = {
 
 /** The network and the settings of its nodes. */
 export const GOSSIP_NETWORK_KNOBS = {
-  nodes: setting("--nodes", count(2, 200), 6, "Number of nodes"),
+  nodes: setting(["--peers", "--nodes"], count(2, 200), 6, "Number of nodes"),
   hasFounder: setting(
     "--founder",
     SWITCH,

@@ -36,7 +36,7 @@ export const command: Command<DeployOptions> = {
     ],
     options: [
       "--inventory",
-      "--results",
+      "--out",
       "--messages",
       "--order",
       "--wait",

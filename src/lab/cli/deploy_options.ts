@@ -5,7 +5,14 @@ import { text } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
-import { defaulted, maybeArgument, outputOptions, required, toggle } from "../../cli/options.ts";
+import {
+  defaulted,
+  maybeArgument,
+  outputOptions,
+  renamed,
+  required,
+  toggle,
+} from "../../cli/options.ts";
 import { word } from "../../cli/values/keywords.ts";
 import { orderList } from "../../cli/values/order.ts";
 import { directory, file } from "../../cli/values/path.ts";
@@ -44,7 +51,7 @@ export const deployOptions = merge(
   }),
   object("Options", {
     results: defaulted(
-      "--results",
+      renamed("--out", "--results"),
       directory(),
       "results",
       "Where to put the results, with a folder for each run",

@@ -33,11 +33,11 @@ export const command: Command<LabOptions> = {
       "as fast as possible",
     "lab --messages 1000 --interval 0ms --outstanding 1 --senders 1 --topology lan --warm-up 10":
       "one message at a time, to measure latency",
-    "lab --peers 3 --messages 1000000 --interval 0ms --topology lan --log none":
+    "lab --peers 3 --messages 1000000 --interval 0ms --topology lan --log-mode none":
       "millions of messages in little memory",
     "lab --peers 5 --cut 0,1/2,3,4@2s-8s": "partition the group, then heal it",
     "lab --out logs --json": "keep the logs, and print JSON",
-    "lab --inventory hosts.txt --check": "check that cloud hosts can reach each other",
+    "lab --inventory hosts.txt --check-hosts": "check that cloud hosts can reach each other",
   },
   shortHelp: {
     exampleCount: 6,
@@ -100,7 +100,7 @@ function checkLocalOptions(
     "--executables": executables !== undefined,
     "--ssh-config": sshConfig !== undefined,
     "--accept-new-host-keys": acceptNewHostKeys,
-    "--check": check,
+    "--check-hosts": check,
     "--wait": waitMs !== undefined,
   };
   for (const [option, isGiven] of Object.entries(givenOptions)) {

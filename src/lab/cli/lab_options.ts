@@ -3,7 +3,7 @@
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
 import { ORDERS } from "../../base/process.ts";
-import { maybe, outputOptions, toggle } from "../../cli/options.ts";
+import { maybe, outputOptions, renamed, toggle } from "../../cli/options.ts";
 import { secretOption } from "../../cli/secret_option.ts";
 import { linkOption } from "../../cli/values/link.ts";
 import { seconds, wholeNumber } from "../../cli/values/numbers.ts";
@@ -60,7 +60,7 @@ export function hostOptions() {
     ),
     waitMs: maybe(
       "--wait",
-      seconds(),
+      { ...seconds(), metavar: "DURATION" },
       "Keep trying to reach hosts for this long, for example while they are starting",
     ),
   };
@@ -69,9 +69,9 @@ export function hostOptions() {
 export const labOptions = merge(
   object("Options", {
     peers: maybe(
-      "--peers",
+      renamed("--peers", "--nodes"),
       wholeNumber("N", { min: 1, max: 100 }),
-      `Processes (default: ${DEFAULT_PEERS})`,
+      `Number of processes (default: ${DEFAULT_PEERS})`,
     ),
     messages: maybe(
       "--messages",
@@ -102,7 +102,7 @@ export const labOptions = merge(
     ),
     ...hostOptions(),
     check: toggle(
-      ["--check"],
+      renamed("--check-hosts", "--check"),
       "Only check that the hosts are ready and can reach each other, and list the ports to open",
     ),
   }),

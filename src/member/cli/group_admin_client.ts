@@ -97,7 +97,7 @@ async function readTargetsFromFile(
   try {
     return await loadMembers(path, DEFAULT_MAX_MEMBERS, (text) => terminal.warn(text));
   } catch (error) {
-    throw inputError(error, "--members");
+    throw inputError(error, "--machines");
   }
 }
 

@@ -33,7 +33,7 @@ const managerGroupOptions = object("A group at a manager", {
 
 const fileGroupOptions = object("A group from a file", {
   members: required(
-    "--members",
+    renamed("--machines", "--members"),
     file(),
     "A file with the names and UDP addresses of all members, including you",
   ),
@@ -43,7 +43,7 @@ const fileGroupOptions = object("A group from a file", {
 
 const parser = merge(
   or(managerGroupOptions, fileGroupOptions, {
-    errors: { noMatch: [text("--manager or --members is missing")] },
+    errors: { noMatch: [text("--manager or --machines is missing")] },
   }),
   object("Options", {
     order: defaulted(
@@ -112,7 +112,7 @@ const parser = merge(
 export const command: Command<MemberOptions> = {
   usage: [
     "member --group NAME --manager HOST:PORT",
-    "member --members FILE --name NAME",
+    "member --machines FILE --name NAME",
   ],
   description: [
     "Joins a group on behalf of another program, written in any language. The program starts " +
@@ -150,7 +150,7 @@ export const command: Command<MemberOptions> = {
   examples: {
     "member --manager 127.0.0.1:5678 --group counter":
       "join or start the group counter, with JSON on stdin and stdout",
-    "member --members members.txt --name a --format msgpack":
+    "member --machines machines.txt --name a --format msgpack":
       "with the members from a file, and binary messages",
   },
   shortHelp: {
@@ -167,7 +167,7 @@ export const command: Command<MemberOptions> = {
       "--manager",
       "--group",
       "--name",
-      "--members",
+      "--machines",
       "--order",
       ["--format", "The format on stdin and stdout: json or msgpack"],
       ["--listen", "The UDP address to listen on"],

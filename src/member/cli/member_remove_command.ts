@@ -41,7 +41,7 @@ export const command: Command<MemberRemoveOptions> = {
   parser,
   examples: {
     "member remove b c --manager 127.0.0.1:5678 --group counter": "b and c have lost power",
-    "member remove b --members members.txt --yes": "without confirmation, for scripts",
+    "member remove b --machines machines.txt --yes": "without confirmation, for scripts",
   },
   check({ names }) {
     if (names.length === 0) throw new UsageError("NAME is missing");

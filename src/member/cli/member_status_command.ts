@@ -15,7 +15,7 @@ const parser = merge(
 );
 
 export const command: Command<MemberStatusOptions> = {
-  usage: ["member status --group NAME --manager HOST:PORT", "member status --members FILE"],
+  usage: ["member status --group NAME --manager HOST:PORT", "member status --machines FILE"],
   description: [
     "Asks every process of a group for its state, its view, its position in the sequence of " +
     "messages, and the members that it is waiting for. Connects to each member's port number " +
@@ -26,7 +26,7 @@ export const command: Command<MemberStatusOptions> = {
   parser,
   examples: {
     "member status --manager 127.0.0.1:5678 --group counter": "a table",
-    "member status --members members.txt --json": "one JSON object",
+    "member status --machines machines.txt --json": "one JSON object",
   },
   async run(options, terminal) {
     return await (await import("./run_member_status.ts")).runMemberStatus(options, terminal);

@@ -3,7 +3,7 @@
 import { object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import type { InferValue } from "@optique/core/parser";
-import { defaulted, maybe, required } from "../../cli/options.ts";
+import { defaulted, maybe, renamed, required } from "../../cli/options.ts";
 import { connectAddress } from "../../cli/values/address.ts";
 import { name } from "../../cli/values/keywords.ts";
 import { file } from "../../cli/values/path.ts";
@@ -16,10 +16,14 @@ export const groupSelectionOptions = or(
     group: required("--group", name(), "The group's name"),
   }),
   object("A group from a file", {
-    members: required("--members", file(), "A file with the names and addresses of all members"),
+    members: required(
+      renamed("--machines", "--members"),
+      file(),
+      "A file with the names and addresses of all members",
+    ),
     group: maybe("--group", name(), "The group's name (default: the name that the members report)"),
   }),
-  { errors: { noMatch: [text("--manager or --members is missing")] } },
+  { errors: { noMatch: [text("--manager or --machines is missing")] } },
 );
 
 export type GroupOptions = InferValue<typeof groupSelectionOptions>;

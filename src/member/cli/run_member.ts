@@ -133,7 +133,7 @@ async function loadGroupSource(
   if (!("members" in options)) return createManagerSource(options);
   const { members, advertise } = options;
   return await loadStaticSource(
-    "--members",
+    "--machines",
     members,
     name,
     (text) => terminal.warn(text),

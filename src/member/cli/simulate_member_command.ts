@@ -25,7 +25,7 @@ export const command: Command<SimulateMemberOptions> = {
   examples: {
     "simulate member --swarm --runs 1000": "a thousand runs with random groups, loads and faults",
     "simulate member --bug refusal-is-proof": "see a bug being caught",
-    "simulate member --peers 5 --partitions 2 --rejecting 100% --seed 7 --timeline":
+    "simulate member --peers 5 --partitions 2 --rejects 100% --seed 7 --timeline":
       "show how five members behave behind rejecting firewalls",
   },
   shortHelp: {

@@ -36,7 +36,7 @@ import type { MemberParts } from "./member_parts.ts";
 
 /** The deployment and its load. */
 export const MEMBER_LOAD_KNOBS = {
-  members: setting("--peers", count(1, 16), 3, "Initial number of members"),
+  members: setting(["--peers", "--nodes"], count(1, 16), 3, "Initial number of members"),
   membersPerMachine: setting(
     "--per-machine",
     count(1, 16),
@@ -96,13 +96,13 @@ export const MEMBER_LOAD_KNOBS = {
     "Time between a program's messages: a range such as 5-20ms to draw from, or a fixed time",
   ),
   logBytes: setting(
-    "--log",
+    ["--log-bytes", "--log"],
     bytes(1, 1024 * MIB_BYTES),
     16 * MIB_BYTES,
     "A program is asked for a snapshot once its log is this long",
   ),
   stateBytes: setting(
-    "--state",
+    ["--state-bytes", "--state"],
     bytes(0, 16 * MIB_BYTES),
     0,
     "Base size of a snapshot; each message adds four bytes",
@@ -121,7 +121,7 @@ export const MEMBER_FAULT_KNOBS = {
   partitionModes: PARTITION_KNOBS.partitionModes,
   partitionMaxMs: { ...PARTITION_KNOBS.partitionMaxMs, default: 5000 },
   rejectRate: fault(
-    "--rejecting",
+    ["--rejects", "--rejecting"],
     SHARE,
     0,
     "Share of firewalls that close and refuse connections, instead of dropping packets",

@@ -100,7 +100,7 @@ export function checkFaults(run: PlannedRun, peerCount: number | undefined): voi
   }
   if (log === "none") {
     throw new UsageError(
-      `${optionName}: with --log none, nothing would be known about crashed processes`,
+      `${optionName}: with --log-mode none, nothing would be known about crashed processes`,
     );
   }
   if (messages === undefined && interval.maxMs === 0) {

@@ -237,8 +237,8 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     if (!shrink) return "Repeat it with --shrink to look for a smaller run that still fails.";
     if (history !== undefined) return `Check its logs with: mpcomm compare --logs ${history}`;
     return report === undefined
-      ? "Repeat it with --report FILE.html for a report, or --history DIR to keep its logs."
-      : "Repeat it with --history DIR to keep its logs.";
+      ? "Repeat it with --report FILE.html for a report, or --out DIR to keep its logs."
+      : "Repeat it with --out DIR to keep its logs.";
   }
 
   get #checkArgs(): string[] {

@@ -6,7 +6,7 @@ import type { InferValue } from "@optique/core/parser";
 import type { PlannedFault } from "../../base/fault_plan.ts";
 import { type Order, ORDERS } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
-import { maybe, outputOptions } from "../../cli/options.ts";
+import { maybe, outputOptions, renamed } from "../../cli/options.ts";
 import { checkPlan } from "../../cli/values/fault_plan.ts";
 import { keywordList } from "../../cli/values/keywords.ts";
 import { order } from "../../cli/values/order.ts";
@@ -50,7 +50,7 @@ const campaignParser = object("Campaign", {
   save,
   replay,
   history: maybe(
-    "--history",
+    renamed("--out", "--history"),
     directory(),
     "Keep a run's logs as DIR/ORDER/PROCESS.jsonl, for compare --logs: the first run that " +
       "fails (with --shrink, the smaller one), or the last run if none fails",
@@ -58,7 +58,7 @@ const campaignParser = object("Campaign", {
   report: maybe(
     "--report",
     file(),
-    "Write an HTML report of the run that --history keeps, including the network's faults",
+    "Write an HTML report of the run that --out keeps, including the network's faults",
   ),
 });
 

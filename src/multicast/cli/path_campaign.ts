@@ -1,13 +1,15 @@
 /** The campaign plan of `simulate path`. */
 
+import { propertyTitle } from "../../base/property_title.ts";
 import { formatTable } from "../../base/table.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatBitRate } from "../../cli/values/bit_rate.ts";
-import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
+import type { CampaignPlan, SelectedRun } from "../../simulation/cli/campaign_plan.ts";
 import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
+import { describeOutcome, reportCampaign } from "../../simulation/cli/simulation_report.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
 import {
   defaultDurationMs,
@@ -55,8 +57,7 @@ export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<Pat
       shrinkMinimums: PATH_SHRINK_MINIMUMS,
       shrinkBudgetEvents: 10_000_000,
       otherOptions: (run) => ({ order: run.order }),
-      describe: ({ bytesPerSecond, delayMs }) =>
-        `${formatBitRate(bytesPerSecond)}, ${2 * delayMs} ms round trip`,
+      describe: describePath,
       plan: (overrides) =>
         planPathCampaign({ ...options, ...ALL_PATH_KNOBS.unsetAll(), swarm: false, ...overrides }),
     },
@@ -78,10 +79,7 @@ export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<Pat
       violations: checkPath(run, measures),
       optionalViolations: [],
     }),
-    writeArtifacts({ run: { result } }, terminal) {
-      if (options.seconds) printSeconds(result.seconds, terminal);
-      return Promise.resolve();
-    },
+    writeArtifacts,
     coveragePoints: [],
     zeroCounts: zeroPathCounts(),
     listCountRows,
@@ -89,20 +87,50 @@ export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<Pat
     suggestedFaultOptions: "--swarm",
     ...(options.seconds
       ? {}
-      : { hintIfFailed: "Repeat it with --seconds to see it second by second." }),
+      : { hintIfFailed: "Repeat it with --timeline to see it second by second." }),
   };
 }
 
 serveRuns(planPathCampaign);
 
-/** Prints the utilization and the queueing delay of each second. */
-function printSeconds(seconds: readonly PathSecond[], terminal: Terminal): void {
+function describePath({ bytesPerSecond, delayMs }: PathOptions): string {
+  return `${formatBitRate(bytesPerSecond)}, ${2 * delayMs} ms round trip`;
+}
+
+/** Prints the run's timeline and writes its report, if the user asked for them. */
+async function writeArtifacts(selected: SelectedRun<PathRun>, terminal: Terminal): Promise<void> {
+  const { run, campaign: { options, tally }, isShrunk } = selected;
+  const seconds = run.result.seconds.map(inPercent);
+  if (options.seconds) printSeconds(seconds, terminal);
+  await reportCampaign(selected, {
+    title: ({ options }) => `A path of ${describePath(options)}, seed ${options.seed}`,
+    createPart: ({ verdict: { violations } }) => ({
+      summary: [
+        describeOutcome(tally, run, isShrunk),
+        ...violations.map(({ property, witness }) =>
+          `${propertyTitle(property)} was violated: ${witness}.`
+        ),
+        ...seconds.map(({ used, usedByOther, queueMs }, second) =>
+          `Second ${second}: the group used ${used}% of the bandwidth, cross traffic used ` +
+          `${usedByOther}%, and the queueing delay was ${queueMs} ms.`
+        ),
+      ],
+    }),
+  }, terminal);
+}
+
+/** Converts a second's shares to percentages, and rounds its values to one decimal. */
+function inPercent({ used, usedByOther, queueMs }: PathSecond): PathSecond {
   const roundToTenth = (value: number) => Math.round(10 * value) / 10;
-  const rows = seconds.map(({ used, usedByOther, queueMs }) => ({
+  return {
     used: roundToTenth(100 * used),
     usedByOther: roundToTenth(100 * usedByOther),
     queueMs: roundToTenth(queueMs),
-  }));
+  };
+}
+
+/** Prints the utilization, in percent, and the queueing delay of each second. */
+function printSeconds(rows: readonly PathSecond[], terminal: Terminal): void {
   terminal.event({ event: "seconds", seconds: rows });
   const cells = rows.map((row, second) => [second, ...Object.values(row)].map(String));
   const header = ["second", "group, %", "cross traffic, %", "queue, ms"];

@@ -3,8 +3,9 @@
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
 import type { Order } from "../../base/process.ts";
-import { maybe, outputOptions, toggle } from "../../cli/options.ts";
+import { maybe, outputOptions, renamed, toggle } from "../../cli/options.ts";
 import { order } from "../../cli/values/order.ts";
+import { file } from "../../cli/values/path.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
 import { knobOptions, KnobSet } from "../../simulation/cli/knobs.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
@@ -15,13 +16,16 @@ import {
   type PathOptions,
 } from "../simulator/path_options.ts";
 
-const { report: _, ...otherCampaignOptions } = campaignOptions(PATH_BUGS);
-
 export const parser = merge(
   object("Campaign", {
-    ...otherCampaignOptions,
+    ...campaignOptions(PATH_BUGS),
+    report: maybe(
+      "--report",
+      file(),
+      "Write an HTML report of the run that --save keeps, with its verdict and its timeline",
+    ),
     seconds: toggle(
-      ["--seconds"],
+      renamed("--timeline", "--seconds"),
       "Show the run that --save keeps second by second: each flow's share of the rate, and the " +
         "queueing delay",
     ),

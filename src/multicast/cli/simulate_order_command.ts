@@ -27,7 +27,7 @@ export const command: Command<SimulateOrderOptions> = {
       "one group on a terrible network",
     "simulate order --bug no-tie-break --shrink": "see a bug being caught",
     "simulate order --peers 5 --messages 200 --crash 2@1s --restart 2@2s": "a crash and a restart",
-    "simulate order --topology aws-2020 --peers 9 --pauses 5 --history logs":
+    "simulate order --topology aws-2020 --peers 9 --pauses 5 --out logs":
       "around the world, keeping the logs",
   },
   shortHelp: {
@@ -78,7 +78,7 @@ export const command: Command<SimulateOrderOptions> = {
         const plan = await OrderPlan.from(options, topology, (text) => terminal.warn(text));
         if (options.history !== undefined) {
           const { prepareLogFolder } = await import("./protect_logs.ts");
-          await prepareLogFolder(options.history, [plan.order], terminal, "--history");
+          await prepareLogFolder(options.history, [plan.order], terminal, "--out");
         }
         return plan;
       },

@@ -13,8 +13,8 @@ export const command: Command<SimulatePathOptions> = {
   ],
   parser,
   examples: {
-    "simulate path --rate 100Mbit --delay 40ms": "does it fill this path?",
-    "simulate path --rate 100Mbit --delay 40ms --beside tcp": "and what does it do to TCP?",
+    "simulate path --bandwidth 100Mbit --delay 40ms": "does it fill this path?",
+    "simulate path --bandwidth 100Mbit --delay 40ms --beside tcp": "and what does it do to TCP?",
     "simulate path --swarm --runs 50": "many paths",
   },
   shortHelp: {
@@ -24,13 +24,14 @@ export const command: Command<SimulatePathOptions> = {
       ["--bug", "Plant a bug; '--bug list' describes them"],
       "--shrink",
       ["--save", "Save the first run that fails, for --replay"],
-      "--rate",
+      ["--report", "Write an HTML report of that run, or else of the last one"],
+      "--bandwidth",
       "--delay",
       "--loss",
       "--queue",
       "--beside",
       "--peers",
-      "--seconds",
+      "--timeline",
     ],
   },
   async run(options, terminal) {

@@ -55,7 +55,7 @@ import type { MakeGroup } from "./simulated_process.ts";
 export const LIVENESS_MS: Millis = 60_000;
 
 const LOAD_KNOBS = {
-  processes: setting("--peers", count(1, 100), 3, "Number of processes"),
+  processes: setting(["--peers", "--nodes"], count(1, 100), 3, "Number of processes"),
   messages: setting(
     "--messages",
     count(0, 1_000_000, "M"),
@@ -108,7 +108,7 @@ const LIMIT_KNOBS = {
       "limit)",
   ),
   dedupWindow: optional(
-    ["--dedup-window", "--remembered"],
+    ["--dedup-messages", "--dedup-window", "--remembered"],
     powerOfTwo(8, 65_536),
     "With --order none: how many messages from each sender are remembered to detect duplicates, " +
       "a power of two (default: the protocol's own limit)",
@@ -120,7 +120,7 @@ export const ORDER_LOAD_KNOBS = { ...LOAD_KNOBS, ...LIMIT_KNOBS };
 
 const CAPACITY_KNOBS = {
   bytesPerSecond: optional(
-    "--rate",
+    ["--bandwidth", "--rate"],
     BIT_RATE,
     "Bandwidth of each link, in each direction (default: unlimited)",
   ),
@@ -182,7 +182,12 @@ const MEMBERSHIP_KNOBS = {
     0,
     "Number of crashed processes that are restarted, as new processes",
   ),
-  restartMaxMs: setting("--restart-max", DURATION, 2000, "Longest time until a restart"),
+  restartMaxMs: setting(
+    ["--down-max", "--restart-max"],
+    DURATION,
+    2000,
+    "Longest time until a restart",
+  ),
   moveRate: setting("--moves", SHARE, 0, "Share of restarts at a new address"),
   /** Processes are assigned to hosts round-robin. */
   hosts: setting(

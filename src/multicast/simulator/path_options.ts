@@ -17,6 +17,7 @@ import {
   bytes,
   count,
   duration,
+  durationOrSeconds,
   HOUR_MS,
   MEMORY_SIZE,
   MTU,
@@ -42,7 +43,12 @@ export type MakeProcess = (options: GroupOptions, outbox: GroupOutbox) => GroupP
 
 /** The knobs for the path and its cross traffic. */
 export const PATH_KNOBS = {
-  bytesPerSecond: setting("--rate", BIT_RATE, 2_500_000, "Bandwidth in each direction"),
+  bytesPerSecond: setting(
+    ["--bandwidth", "--rate"],
+    BIT_RATE,
+    2_500_000,
+    "Bandwidth in each direction",
+  ),
   delayMs: setting("--delay", duration(0, 2000), 20, "One-way delay"),
   jitterMs: setting(
     "--jitter",
@@ -70,7 +76,7 @@ export const PATH_KNOBS = {
       "group (another group)",
   ),
   cutMs: setting(
-    "--cut",
+    ["--outage", "--cut"],
     duration(0, 600_000),
     0,
     "How long the path is cut after --time; the run then continues for ten seconds",
@@ -85,7 +91,12 @@ export const PATH_KNOBS = {
 
 /** The knobs for the group, whose processes multicast as fast as flow control allows. */
 export const PATH_LOAD_KNOBS = {
-  processes: setting("--peers", count(2, 100), 2, "Number of processes; each pair has such a path"),
+  processes: setting(
+    ["--peers", "--nodes"],
+    count(2, 100),
+    2,
+    "Number of processes; each pair has such a path",
+  ),
   payloadBytes: { ...PAYLOAD_KNOB, default: 1000 },
   maxDatagramBytes: setting(
     "--datagram",
@@ -102,7 +113,7 @@ export const PATH_LOAD_KNOBS = {
   ),
   durationMs: setting(
     "--time",
-    duration(10_000, HOUR_MS),
+    durationOrSeconds(10_000, HOUR_MS),
     defaultDurationMs("nothing"),
     "How long the processes multicast; the first quarter isn't measured (default: 20s, or 100s " +
       "with --beside tcp)",

@@ -32,7 +32,7 @@ export const PERSISTENT_KNOBS = new KnobSet<PersistentSimulationOptions>(
 );
 
 /** The knobs that determine the size of a run, with the smallest value that shrinking tries. */
-export const PERSISTENT_SHRINK_MINIMUMS = { "--participants": 1, "--messages": 1, "--payload": 0 };
+export const PERSISTENT_SHRINK_MINIMUMS = { "--peers": 1, "--messages": 1, "--payload": 0 };
 
 /** Returns the simulation options in which every knob has its default value. */
 export function defaultPersistentRun(seed: number): PersistentSimulationOptions {

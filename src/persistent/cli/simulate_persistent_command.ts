@@ -46,7 +46,7 @@ export const command: Command<SimulatePersistentOptions> = {
       "--shrink",
       ["--save", "Save the first run that fails, for --replay"],
       ["--report", "Write an HTML report of the first run that fails, or else of the last run"],
-      "--participants",
+      "--peers",
       "--td",
       "--messages",
       "--participant-crashes",

@@ -12,6 +12,7 @@ import {
   DEADLINE,
   DURATION,
   duration,
+  durationOrSeconds,
   fault,
   FAULT_COUNT,
   faultDefaults,
@@ -81,10 +82,15 @@ export const PERSISTENT_LIVENESS_MS = 60_000;
 const MAX_SIMULATED_PAYLOAD_BYTES = 1_000_000;
 
 const LOAD_KNOBS = {
-  participants: setting("--participants", count(1, 100), 3, "Number of participants"),
+  participants: setting(
+    ["--peers", "--participants", "--nodes"],
+    count(1, 100),
+    3,
+    "Number of participants",
+  ),
   tdMs: setting(
     "--td",
-    DURATION,
+    durationOrSeconds(0, HOUR_MS),
     500,
     "The persistence threshold; disconnected participants often reconnect after about this time",
   ),
@@ -193,7 +199,7 @@ export const PERSISTENT_FAULT_KNOBS = {
   ),
   /** Messages sent while a link is cut arrive after the link has healed. */
   cuts: fault(
-    "--cuts",
+    ["--link-cuts", "--cuts"],
     FAULT_COUNT,
     0,
     "How often the link between the coordinator and a participant is cut, in one direction or both",
@@ -231,7 +237,12 @@ export const PERSISTENT_FAULT_KNOBS = {
     0,
     "Share of requests that are delayed, and arrive after their sender has abandoned them",
   ),
-  lateMaxMs: fault("--late-max", DURATION, 20_000, "Longest delay of a late request"),
+  lateMaxMs: fault(
+    ["--late-request-max", "--late-max"],
+    DURATION,
+    20_000,
+    "Longest delay of a late request",
+  ),
   restores: fault(
     "--restores",
     FAULT_COUNT,

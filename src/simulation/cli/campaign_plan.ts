@@ -129,10 +129,7 @@ export interface CampaignOptions {
   readonly history?: string | undefined;
   /** The file for an HTML report. */
   readonly report?: string | undefined;
-  /**
-   * Whether to print the run's timeline (`--timeline`, or `--seconds` for a network path). The
-   * field is named after the `--seconds` option.
-   */
+  /** Whether to print the run's timeline (`--timeline`). */
   readonly seconds?: boolean;
 }
 

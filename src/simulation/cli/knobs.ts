@@ -16,6 +16,7 @@ import {
   byteSize,
   duration,
   durationOrOff,
+  durationOrSeconds,
   interval,
   percentage,
 } from "../../cli/values/quantities.ts";
@@ -52,8 +53,7 @@ export function knobOptions<Table extends KnobTable>(table: Table): KnobOptions<
     const help = helpStatesDefault
       ? knob.help
       : `${knob.help} (default: ${parser.format(knob.default)})`;
-    const name = knob.formerFlag === undefined ? knob.flag : renamed(knob.flag, knob.formerFlag);
-    return [knob.flag, maybe(name, parser, help)];
+    return [knob.flag, maybe(renamed(knob.flag, ...knob.aliases), parser, help)];
   });
   return Object.fromEntries(options);
 }
@@ -73,6 +73,8 @@ function createUntypedParser(syntax: ValueSyntax): ValueParser<"sync", unknown> 
       return byteSize(syntax);
     case "duration":
       return syntax.off === undefined ? duration(syntax) : durationOrOff(syntax, syntax.off);
+    case "seconds":
+      return durationOrSeconds(syntax);
     case "choice":
       return word({ ...syntax, metavar: syntax.metavar as NonEmptyString });
     case "choices":

@@ -34,6 +34,7 @@ export type ValueSyntax =
     readonly maxMs: Millis;
     readonly off?: string;
   }
+  | { readonly type: "seconds"; readonly minMs: Millis; readonly maxMs: Millis }
   | ({ readonly type: "choice" | "choices" } & Choices<string>)
   | { readonly type: "share" | "switch" | "bit-rate" | "interval" }
   | { readonly type: "planned-moments" | "planned-pauses" | "planned-cuts" };
@@ -70,6 +71,11 @@ export function bytes(min: number, max: number): ValueKind<number> {
 
 export function duration(minMs: Millis, maxMs: Millis): ValueKind<Millis> {
   return { type: "duration", minMs, maxMs };
+}
+
+/** A duration for which a number without a unit means seconds. */
+export function durationOrSeconds(minMs: Millis, maxMs: Millis): ValueKind<Millis> {
+  return { type: "seconds", minMs, maxMs };
 }
 
 /** A duration, or null if the user gives the keyword passed as `off`. */
@@ -110,8 +116,8 @@ export const PLANNED_CUTS: ValueKind<FaultPlan["cuts"]> = { type: "planned-cuts"
 
 export type Flag = `--${string}`;
 
-/** A knob's flag, or a pair of its flag and a former flag that is still accepted. */
-type FlagNames<F extends Flag> = F | readonly [flag: F, former: Flag];
+/** A knob's flag, or its flag followed by aliases, such as former flags, that the help omits. */
+type FlagNames<F extends Flag> = F | readonly [flag: F, ...aliases: Flag[]];
 
 /**
  * Where a run stores a knob's value.
@@ -126,7 +132,7 @@ export type KnobScope = "fault" | "setting" | "optional" | "range";
 export interface Knob<T = unknown, F extends Flag = Flag, S extends KnobScope = KnobScope> {
   readonly scope: S;
   readonly flag: F;
-  readonly formerFlag: Flag | undefined;
+  readonly aliases: readonly Flag[];
   readonly kind: ValueKind<T>;
   /** Undefined for optional knobs. */
   readonly default: T | undefined;
@@ -180,9 +186,10 @@ export function range<F extends Flag>(
 
 function splitNames<F extends Flag>(
   names: FlagNames<F>,
-): { flag: F; formerFlag: Flag | undefined } {
-  if (typeof names === "string") return { flag: names, formerFlag: undefined };
-  return { flag: names[0], formerFlag: names[1] };
+): { flag: F; aliases: Flag[] } {
+  if (typeof names === "string") return { flag: names, aliases: [] };
+  const [flag, ...aliases] = names;
+  return { flag, aliases };
 }
 
 /** The type of a knob's value. */

@@ -51,7 +51,7 @@ export const command: Command<TestOptions> = {
     ],
     options: [
       "WORKLOAD",
-      "--nodes",
+      "--peers",
       ["--time", "How long clients send requests (default: 5s)"],
       ["--order", "With multicast: reliable, fifo, causal or total (the default)"],
       ["--faults", "Random faults: cut, stop, crash, restart"],

@@ -12,14 +12,20 @@ import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
-import { maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
+import { maybe, maybeArgument, outputOptions, renamed, toggle } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
 import { intervalFaults, plannedPartitions, pointFaults } from "../../cli/values/fault_plan.ts";
 import { keywordList, word } from "../../cli/values/keywords.ts";
 import { link, linkOption } from "../../cli/values/link.ts";
 import { parseSeconds, wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
-import { byteSize, duration, percentage } from "../../cli/values/quantities.ts";
+import {
+  byteSize,
+  duration,
+  formatRate,
+  parseRate,
+  percentage,
+} from "../../cli/values/quantities.ts";
 import { topology } from "../../cli/values/topology.ts";
 import { anyText, valueParser } from "../../cli/values/value_parser.ts";
 import { faultListOption } from "../../multicast/cli/fault_options.ts";
@@ -38,6 +44,7 @@ import { FAULT_KINDS } from "./draw_faults.ts";
 
 const HOUR_MS = 3_600_000;
 const MAX_RATE = 100_000;
+const MAX_RUNS = 1_000_000;
 
 export const DEFAULTS = {
   nodes: 5,
@@ -58,7 +65,7 @@ export const ECHO_DEFAULTS = { nodes: 1, timeMs: 300, availability: 1 } as const
 
 /** The name and the value parser of each option, by field. */
 const OPTION_PARSERS = {
-  nodes: ["--nodes", wholeNumber("N", { min: 1, max: MAX_NODES })],
+  nodes: ["--peers", wholeNumber("N", { min: 1, max: MAX_NODES })],
   clients: ["--clients", wholeNumber("N", { min: 1, max: MAX_CLIENTS })],
   rate: ["--rate", requestRateParser()],
   timeMs: ["--time", loadDurationParser()],
@@ -89,7 +96,10 @@ const OPTION_PARSERS = {
     ),
   ],
   seed: ["--seed", wholeNumber("SEED", { min: 0, max: 0xffff_ffff })],
-  runs: ["--runs", wholeNumber("K", { min: 1, max: 1_000_000 })],
+  runs: [
+    "--runs",
+    withSynonym(wholeNumber("K", { min: 1, max: MAX_RUNS }), /^forever$/, `${MAX_RUNS}`),
+  ],
   memoryBytes: ["--max-memory", byteSize({ min: 2 ** 20, max: 2 ** 40 })],
   maxTimeMs: ["--max-time", duration({ minMs: 100, maxMs: 24 * HOUR_MS })],
 } as const;
@@ -103,8 +113,9 @@ function declareOption<T>(
 
 /** The options, grouped as in the help. */
 export const loadOptions = object("Requests", {
-  nodes: declareOption(
-    OPTION_PARSERS.nodes,
+  nodes: maybe(
+    renamed(OPTION_PARSERS.nodes[0], "--nodes"),
+    OPTION_PARSERS.nodes[1],
     "How many copies of the program to run (default: 5; for echo, 1)",
   ),
   clients: declareOption(
@@ -114,7 +125,7 @@ export const loadOptions = object("Requests", {
   ),
   rate: declareOption(
     OPTION_PARSERS.rate,
-    "Requests per second, across all clients (default: 100)",
+    "Rate of requests, across all clients, such as 10/s or 30/min (default: 100/s)",
   ),
   timeMs: declareOption(
     OPTION_PARSERS.timeMs,
@@ -188,7 +199,7 @@ export const runOptions = object("Runs", {
   ),
   runs: declareOption(
     OPTION_PARSERS.runs,
-    "Try up to K seeds, and shrink the first run that fails (default: one run)",
+    "Try up to K seeds ('forever': a million), and shrink the first run that fails (default: 1)",
   ),
   memoryBytes: declareOption(
     OPTION_PARSERS.memoryBytes,
@@ -248,7 +259,7 @@ export const FOREIGN_OPTIONS: Readonly<Record<string, string>> = {
   "-w": `the workload comes first, ${EXAMPLE}`,
   "--workload": `the workload comes first, ${EXAMPLE}`,
   "--bin": `the program comes last, after --, ${EXAMPLE}`,
-  "--node-count": "write --nodes",
+  "--node-count": "write --peers",
   "--time-limit": "write --time",
   "--concurrency": "write --clients with the total number of clients",
   "--latency": "write --link delay=100ms",
@@ -318,17 +329,18 @@ function withSynonym<T>(
   return { ...parser, parse: (text: string) => parser.parse(text.replace(synonym, canonical)) };
 }
 
-/** Parses `100`, as in Maelstrom, or `100/s`. */
+/** Parses `100`, as in Maelstrom, `100/s`, or a rate per minute or per hour. */
 function requestRateParser(): ValueParser<"sync", number> {
   return valueParser({
     metavar: "RATE",
     example: "1",
     parse(text) {
+      if (/\/(?:min|h)$/.test(text)) return parseRate(text);
       const rate = Number(/^(\d{1,6}(?:\.\d{1,3})?)(?:\/s)?$/.exec(text)?.[1]);
       if (rate <= MAX_RATE) return rate;
       throw new RangeError(`expected a number from 0 to ${MAX_RATE}, got ${quote(text)}`);
     },
-    format: String,
+    format: (rate) => rate === Number(rate.toFixed(3)) ? String(rate) : formatRate(rate),
   });
 }
 

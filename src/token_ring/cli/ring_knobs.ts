@@ -31,7 +31,7 @@ export const RING_KNOBS = new KnobSet<RingSimulationOptions>(
 
 /** The knobs that determine the size of a run, with the smallest value that shrinking tries. */
 export const RING_SHRINK_MINIMUMS = {
-  "--nodes": 2,
+  "--peers": 2,
   "--users": 1,
   "--fault-period": 100,
   "--load": 0,

@@ -24,7 +24,7 @@ export const command: Command<SimulateTokenringOptions> = {
   examples: {
     "simulate tokenring --swarm --runs 1000": "a thousand runs with varied rings, loads and faults",
     "simulate tokenring --bug start-twice": "see a bug being caught",
-    "simulate tokenring --nodes 5 --holder-crashes 20 --fault-period 60s --seed 7":
+    "simulate tokenring --peers 5 --holder-crashes 20 --fault-period 60s --seed 7":
       "a ring in which the node with the token keeps crashing",
   },
   shortHelp: {
@@ -41,7 +41,7 @@ export const command: Command<SimulateTokenringOptions> = {
       "--shrink",
       ["--save", "Save the first run that fails, for --replay"],
       ["--report", "Write an HTML report of the first run that fails, or else of the last run"],
-      "--nodes",
+      "--peers",
       "--lease",
       "--loss",
       "--partitions",

@@ -78,7 +78,7 @@ export const RING_FAULT_KNOBS = {
     "Share of machines whose firewalls reject datagrams during a cut, as a closed port does",
   ),
   moves: fault(
-    "--moves",
+    ["--address-changes", "--moves"],
     FAULT_COUNT,
     0,
     "How often a node is restarted at a new address, which the others have to look up",

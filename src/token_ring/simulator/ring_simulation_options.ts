@@ -51,7 +51,7 @@ const LEASE_MS: Millis = 1500;
 
 /** The knobs for the ring and the users of its lock. */
 export const RING_LOAD_KNOBS = {
-  nodes: setting("--nodes", count(1, 64), 3, "Number of nodes"),
+  nodes: setting(["--peers", "--nodes"], count(1, 64), 3, "Number of nodes"),
   leaseMs: setting("--lease", duration(500, 60_000), LEASE_MS, "How long a lease lasts"),
   idleHoldMs: setting(
     "--pace",

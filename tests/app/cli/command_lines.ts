@@ -14,7 +14,7 @@ export async function assertCommandLine(line: string): Promise<void> {
   assert.equal(program, "mpcomm", line);
   const [first, second, ...others] = words;
   if (first === "help" && second !== undefined) {
-    const topicOrCommand = [second, ...others].join(" ");
+    const topicOrCommand = [second, ...others].filter((word) => word !== "--help-all").join(" ");
     assert.ok(findTopic(second) ?? COMMANDS[topicOrCommand], line);
     return;
   }

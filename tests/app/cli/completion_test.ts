@@ -118,7 +118,7 @@ ioTest("arguments that don't come from the completion script are rejected", asyn
 /** Command lines, and the completions of their last words. */
 const LINES: readonly (readonly [line: string, ...words: readonly string[]])[] = [
   ["mpcomm la", "lab"],
-  ["mpcomm lab --he", "--help"],
+  ["mpcomm lab --help-", "--help-all"],
   ["mpcomm lab --order la", "lamport"],
   ["mpcomm simulate order --part", "--partition-max", "--partition-mode", "--partitions"],
   ["mpcomm help secu", "security"],

@@ -107,7 +107,7 @@ ioTest(
       }
       assert.equal(
         report.provenance.command,
-        "mpcomm simulate gossip --nodes 100 --mode push --blind --stop counter --k 1..3 --fanout 1 " +
+        "mpcomm simulate gossip --peers 100 --mode push --blind --stop-rule counter --k 1..3 --fanout 1 " +
           `--trials 20 --seed 3 --report ${file}`,
       );
     }),

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { GOSSIP_BUGS } from "../../../src/gossip/simulator/gossip_bugs.ts";
 import { only, SimulateCommand, testCampaign } from "../../app/cli/simulations.ts";
-import { assertRefused } from "../../cli/processes.ts";
-import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 const SWARM = new SimulateCommand("simulate", "gossip", "--swarm");
@@ -21,7 +19,7 @@ testCampaign(SWARM, {
   caught: "forgets-seen",
   replayed: [
     "never-stops",
-    "--plain --blind --nodes 4 --mode push --stop coin --k 2 --fanout 2 --interval 150ms " +
+    "--plain --blind --peers 4 --mode push --stop-rule coin --k 2 --fanout 2 --interval 150ms " +
     "--anti-entropy 700ms --probe-interval 400ms --keep-rumors 1000 --say-mean 1.5s --bursts 20% " +
     "--large 10% --loss 15% --residual-loss 2% --partitions 1 --crashes 2 --drift 0.5% --load 1s",
   ],
@@ -54,7 +52,13 @@ ioTest("without anti-entropy some nodes miss rumors, which is not a violation", 
   assert.ok(Number(residue) > 0.05);
 });
 
-ioTest("the knobs of a swarm need --swarm", async () => {
-  const ending = await runHere(["simulate", "gossip", "--loss", "5%"]);
-  assertRefused(ending, 2, "mpcomm simulate gossip: --swarm is missing");
+ioTest("a campaign's options select a campaign without --swarm", async () => {
+  const hashOf = async (line: string) => {
+    const ending = await new SimulateCommand("simulate", "gossip").run(`--seed 1 ${line}`);
+    assert.equal(ending.code, 0, ending.stderr);
+    return only(ending, "simulation").traceHash;
+  };
+  assert.equal(await hashOf("--runs 2"), await hashOf("--swarm --runs 2"));
+  assert.equal(await hashOf("--loss 5%"), await hashOf("--swarm --plain --loss 5%"));
+  assert.notEqual(await hashOf("--loss 5%"), await hashOf("--swarm --loss 5%"));
 });

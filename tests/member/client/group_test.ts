@@ -216,7 +216,7 @@ ioTest("invalid options are reported in one line", async () => {
     { manager, group: "a b", fromNowOn },
     /^mpcomm member: --group: expected a name.*$/,
   );
-  await refuses({ fromNowOn }, "mpcomm member: --manager or --members is missing");
+  await refuses({ fromNowOn }, "mpcomm member: --manager or --machines is missing");
   await refuses({ executable: "/not/there", fromNowOn }, /^Can't start mpcomm: .*\/not\/there.*$/);
   // @ts-expect-error: A state can't be forgotten.
   const forgetful: GroupOptions<unknown> = { manager };

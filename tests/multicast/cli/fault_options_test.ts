@@ -42,7 +42,7 @@ ioTest("a plan that can't be played is refused before anything starts", async ()
     "--crash 2@3s --order lamport,none": /--crash: --order none doesn't support membership changes/,
     "--restart 2@3s": /--restart: process 2 is alive at 3s/,
     "--stop 2@3s-5s --crash 2@4s": /--crash: process 2 is paused at 4s: crash it before/,
-    "--stop 2@3s-5s --log none": /--stop: with --log none, nothing would be known/,
+    "--stop 2@3s-5s --log-mode none": /--stop: with --log-mode none, nothing would be known/,
     "--cut 0/1@3s-5s --interval 0ms": /--cut: with --interval 0ms, --messages is required/,
     "--crash 2@3m": /--timeout: the run would stop after 2m, .*: allow more than 182s/,
     "--failure-timeout 1ms": /--failure-timeout: .*50ms/,
@@ -55,6 +55,6 @@ ioTest("a plan that can't be played is refused before anything starts", async ()
 ioTest("--patience is accepted as the old name of --failure-timeout", async () => {
   const manager = ["--manager", "127.0.0.1:1"];
   for (const command of [["lab"], ["compare", ...manager], ["member", ...manager, "--group=g"]]) {
-    assertRefused(await runHere([...command, "--patience", "1ms"]), 2, /--failure-timeout: .*50ms/);
+    assertRefused(await runHere([...command, "--patience", "1ms"]), 2, /--patience: .*50ms/);
   }
 });

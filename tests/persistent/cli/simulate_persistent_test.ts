@@ -11,7 +11,7 @@ testCampaign(new SimulateCommand("simulate", "persistent"), {
   caught: "ack-before-commit",
   replayed: [
     "td-as-count",
-    "--participants 2 --td 250ms --messages 20 --interval 1-9ms --grid 1ms --disconnects 30% " +
+    "--peers 2 --td 250ms --messages 20 --interval 1-9ms --grid 1ms --disconnects 30% " +
     "--delay-min 2ms --breaks 2.5%",
   ],
   printed: [

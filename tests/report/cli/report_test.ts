@@ -175,7 +175,7 @@ ioTest(
       const { code } = await group.compare("--messages", "10", "--log", "none", "--report", file);
       assert.equal(code, 0);
       const { provenance, summary, runs } = await readReport(file);
-      assert.match(provenance.command!, / --log none /);
+      assert.match(provenance.command!, / --log-mode none /);
       const [{ log, matrix, latency, verdicts }] = runs as [MulticastRunReport];
       assert.deepEqual([log, matrix, latency], [null, null, null]);
       assert.equal(verdicts.find(({ property }) => property === "total")?.outcome, "holds");

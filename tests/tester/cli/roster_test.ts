@@ -40,9 +40,9 @@ for (const [form, text] of Object.entries(FORMS)) {
 Deno.test("a line adds to the command line's options, which apply where they are relevant", async () => {
   const text = "ada echo,multicast ./a\nben multicast --order fifo --nodes 2 -- ./b -- x";
   assert.deepEqual(await read(text, "--order", "causal", "--nodes", "3"), [
-    ["ada", "echo", "--nodes", "3", "--", "./a"],
-    ["ada", "multicast", "--nodes", "3", "--order", "causal", "--", "./a"],
-    ["ben", "multicast", "--nodes", "2", "--order", "fifo", "--", "./b", "--", "x"],
+    ["ada", "echo", "--peers", "3", "--", "./a"],
+    ["ada", "multicast", "--peers", "3", "--order", "causal", "--", "./a"],
+    ["ben", "multicast", "--peers", "2", "--order", "fifo", "--", "./b", "--", "x"],
   ]);
 });
 

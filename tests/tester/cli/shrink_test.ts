@@ -48,7 +48,7 @@ Deno.test("shrinking keeps only what is needed to fail", async () => {
   );
   assert.match(
     args!,
-    /^--nodes 2 (--rate \d+ )?--time \d+ms --link duplicate=1% --cut 0\/1@\S+ --seed 1$/,
+    /^--peers 2 (--rate \d+ )?--time \d+ms --link duplicate=1% --cut 0\/1@\S+ --seed 1$/,
   );
   assert.ok(requests(testOf(`g-set ${args!.replace(" --seed 1", "")}`)) < 8);
 });
@@ -58,7 +58,7 @@ Deno.test("a smaller run that fails in another way doesn't count", async () => {
     "g-set",
     (test) => resolveTestSize(test).nodes >= 3 ? "validity" : "integrity",
   );
-  assert.match(args!, /^--nodes 3 /);
+  assert.match(args!, /^--peers 3 /);
 });
 
 Deno.test("a run that only fails for lack of time to settle doesn't count", async () => {
@@ -76,7 +76,7 @@ Deno.test("a seed's faults can be written as options, include each kind, and lea
     const nodes = 1 + seed % 7;
     const time = ["20ms", "2s", "5m"][seed % 3];
     const test = testOf(
-      `g-set --nodes ${nodes} --time ${time} --faults cut,stop,crash,restart`,
+      `g-set --peers ${nodes} --time ${time} --faults cut,stop,crash,restart`,
       seed,
     );
     checkTest(test);

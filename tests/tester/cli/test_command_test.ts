@@ -127,9 +127,9 @@ pythonTest(
   async () => {
     const command = [...PYTHON, `${PROGRAMS}/bugs.py`, "CountsAlone"];
     const options =
-      `unique-ids --nodes 3 --time 1s --faults cut --link loss=1% --runs 5 ${LONG_TIMEOUT}`;
+      `unique-ids --peers 3 --time 1s --faults cut --link loss=1% --runs 5 ${LONG_TIMEOUT}`;
     const { verdict: { smallest } } = await test(`${options} --seed 1`, ...command);
-    assert.match(smallest.command, /^mpcomm test unique-ids --nodes 2 (--rate \d+ )?--time \d+ms /);
+    assert.match(smallest.command, /^mpcomm test unique-ids --peers 2 (--rate \d+ )?--time \d+ms /);
     assert.doesNotMatch(smallest.command, /--cut|--link|--faults|--runs/);
     const again = await runToEnd(shellSplit(smallest.command).slice(1));
     assert.match(again.stdout, /^Wrong: uniqueness was violated/m);
@@ -333,7 +333,7 @@ const WRONG_USAGE: Readonly<Record<string, RegExp>> = {
   "echo": /COMMAND is missing/,
   "brodcast -- cat": /did you mean broadcast/,
   "echo -- no-such-program": /Command not found: no-such-program/,
-  "echo --node-count 3 -- cat": /unknown option "--node-count": write --nodes/,
+  "echo --node-count 3 -- cat": /unknown option "--node-count": write --peers/,
   "broadcast --topology tree4 -- cat": /use --neighbours tree4/,
   "broadcast --topology nowhere -- cat": /--topology: No topology "nowhere"/,
   "echo --order fifo -- cat": /--order: applies only to multicast, not to echo/,

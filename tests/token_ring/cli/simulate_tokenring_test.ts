@@ -11,7 +11,7 @@ testCampaign(new SimulateCommand("simulate", "tokenring"), {
   caught: "no-lease",
   replayed: [
     "fence-restarts",
-    "--nodes 2 --lease 800ms --pace 50ms --starters 2 --users 2 --interval 1-9ms --hold-max 20ms " +
+    "--peers 2 --lease 800ms --pace 50ms --starters 2 --users 2 --interval 1-9ms --hold-max 20ms " +
     "--duplicate 40% --holder-crashes 3 --drift 0.5% --load 500ms",
   ],
   printed: [

@@ -46,17 +46,17 @@ export const blocks = [
   items(
     [
       "links",
-      "all: --delay-min, --delay-mean. order, tokenring and gossip: --loss, --duplicate, --reorder, " +
+      "all but path: --delay-min, --delay-mean. order, tokenring and gossip: --loss, --duplicate, --reorder, " +
       "--clogs, --clog-max",
     ],
-    ["slow links", "order and path: --rate, --queue, --mtu. path: --beside"],
+    ["slow links", "order and path: --bandwidth, --queue, --mtu. path: --beside"],
     [
       "partitions",
       "order, tokenring and gossip: --partitions, --partition-max, --partition-mode, which is " +
       "symmetric, one-way or isolate. tokenring and gossip: --link-cuts. tokenring: --holder-cuts, " +
-      "--outage, --one-way, --rejects. persistent: --cuts, --cut-max",
+      "--outage, --one-way, --rejects. persistent: --link-cuts, --cut-max",
     ],
-    ["pauses", "all: --pauses, --pause-max"],
+    ["pauses", "all but path: --pauses, --pause-max"],
     [
       "targeted faults",
       "order: --aim. tokenring: --targeted-faults and --quorum-restarts, which hit voters and " +
@@ -65,8 +65,8 @@ export const blocks = [
     [
       "crashes",
       "order: --crashes, --restarts, --silent-crashes. persistent: --coordinator-crashes, --participant-crashes, " +
-      "--down-max. tokenring and gossip: --crashes, --down-max, --moves. tokenring: " +
-      "--holder-crashes, --list-changes. gossip: --outages, --gone",
+      "--down-max. tokenring and gossip: --crashes, --down-max. tokenring: --holder-crashes, " +
+      "--list-changes, --address-changes. gossip: --moves, --mass-crashes, --gone",
     ],
     ["slow processes", "order: --slow, --slow-delay, --buffer"],
     [
@@ -85,8 +85,7 @@ export const blocks = [
     ],
   ),
   paragraph(
-    "Faults are off by default, unless --swarm chooses them; in gossip they require --swarm. " +
-      "Each simulation's --help-all explains its options.",
+    "Each simulation's --help-all lists all of its faults, and explains them.",
   ),
   heading("What happens in a run, and how it is checked"),
   paragraph(
@@ -98,7 +97,7 @@ export const blocks = [
     [
       "--swarm",
       "Each seed chooses the group, load and faults that you don't set. This is the default " +
-      "if you set none, except for gossip.",
+      "if you set none.",
     ],
     ["--bug NAME", "Plants a bug, to show that the checks catch it; see --bug list."],
     ["--report FILE", "Draws the first failed run, or else the last run."],

@@ -1,5 +1,5 @@
 /**
- * Checks whether an experiment can run on the hosts of an inventory: in full for `--check`, and
+ * Checks whether an experiment can run on the hosts of an inventory: in full for `--check-hosts`, and
  * quickly before each run.
  */
 

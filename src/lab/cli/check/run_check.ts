@@ -1,4 +1,4 @@
-/** Runs `mpcomm lab --check`. */
+/** Runs `mpcomm lab --check-hosts`. */
 
 import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
 import { catchSignals } from "../../../cli/signals.ts";

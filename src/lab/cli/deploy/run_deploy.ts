@@ -25,7 +25,7 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
   );
   checkSenders(options.senders, inventory.peers.length);
   if (["all", "run", "fetch", "stop"].includes(verb)) {
-    await makeOutputFolder(results, "--results", terminal);
+    await makeOutputFolder(results, "--out", terminal);
   }
   const findExecutables = async () => await Executables.find(options.executables);
   const executables = ["all", "up", "check"].includes(verb) ? await findExecutables() : null;
