@@ -35,7 +35,7 @@ ioTest("every file in src is in a layer and follows the rules", async () => {
 
 ioTest("the architecture pages name only files and folders that exist", async () => {
   const paths = [...await Array.fromAsync(filesBelow(ROOT, new Set([".git", "node_modules"])))];
-  const pages = paths.filter((path) => /^(?:ARCHITECTURE\.md$|docs\/internals\/)/.test(path));
+  const pages = paths.filter((path) => /^(?:ARCHITECTURE|docs\/design)\.md$/.test(path));
   const text = pages.map((page) => Deno.readTextFileSync(new URL(page, ROOT))).join("\n");
   const named = [
     ...text.matchAll(/`([\w/.]+\.(?:ts|md|json)|(?:src|tests|scripts|docs)\/[\w/]+)`/g),

@@ -25,9 +25,9 @@ ioTest("What can't work on Windows is refused there in one line", async () => {
   }
 });
 
-ioTest("The README lists what is refused on Windows", async () => {
-  const readme = await Deno.readTextFile(new URL("../../README.md", import.meta.url));
-  const [section] = /^#+ Windows\n[^#]*/m.exec(readme)!;
+ioTest("docs/install.md lists what is refused on Windows", async () => {
+  const page = await Deno.readTextFile(new URL("../../docs/install.md", import.meta.url));
+  const [section] = /^#+ Windows\n[^#]*/m.exec(page)!;
   const rows = Array.from(section.matchAll(/^\| `(.+)` +\| (.+?) +\|$/gm), (row) => row.slice(1));
   assert.deepEqual(rows, Object.entries(UNSUPPORTED_ON_WINDOWS));
 });

@@ -26,6 +26,7 @@ export const NOT_RUN: readonly Exception[] = [
     reason: "its section begins without a manager: tests/chat/cli/chat_test.ts has a witness",
   },
   { start: "npx -y deno@2.9.6 task test", reason: "it runs this very test" },
+  { start: "npx -y deno@2.9.6 task compile", reason: "it builds the executable under test" },
   { start: "npx -y deno@2.9.6 task release", reason: "tests/scripts/release_test.ts makes it" },
   { start: "deno install -g", reason: "tests/scripts/deno_install_test.ts types it" },
   { start: "deno task bench:against", reason: "it is a benchmark, and takes minutes" },

@@ -46,10 +46,8 @@ const NOT_PROMISED: Readonly<Record<string, readonly string[]>> = {
   lamport: ["while a member is silent: the others wait until it returns or is excluded"],
 };
 
-ioTest("the tables of orders promise what is judged, and what the help says", async () => {
-  const [readme, page] = [await textOf("README.md"), await textOf("docs/orders.md")];
-  const rows = tableOf(readme, "order");
-  assert.deepEqual(tableOf(page, "order").map((row) => row.slice(0, 3)), rows);
+ioTest("the table of orders promises what is judged, and what the help says", async () => {
+  const rows = tableOf(await textOf("docs/orders.md"), "order");
   const names = rows.map(([order]) => order!.replaceAll("`", ""));
   assert.deepEqual(names.toSorted(), ORDERS.toSorted());
   const lists = blocks.flatMap((block) => block.type === "items" ? [new Map(block.items)] : []);
@@ -74,8 +72,8 @@ ioTest("the tables of orders promise what is judged, and what the help says", as
   }
 });
 
-ioTest("the README's files are those of a release, by what uname says", async () => {
-  const rows = tableOf(await textOf("README.md"), "machine (`uname -sm`)");
+ioTest("the files in docs/install.md are those of a release, by what uname says", async () => {
+  const rows = tableOf(await textOf("docs/install.md"), "machine (`uname -sm`)");
   const listed = rows.map(([machine, file]) => [machine!.replace(/ \(.*\)$/, ""), file]);
   assert.deepEqual(listed, [
     ...PLATFORMS.map(({ name, system }) => [system, `\`mpcomm-${name}\``]),
@@ -83,9 +81,9 @@ ioTest("the README's files are those of a release, by what uname says", async ()
   ]);
 });
 
-ioTest("the README says which Deno a release has", async () => {
+ioTest("docs/install.md says which Deno a release has", async () => {
   const [, here, elsewhere] = /Deno is inside:\s+(\S+) on Linux x86_64, (\S+) elsewhere/
-    .exec(await textOf("README.md"))!;
+    .exec(await textOf("docs/install.md"))!;
   for (const { name, runtime } of PLATFORMS) {
     assert.equal(runtime.version, name === "linux-x86_64" ? here : elsewhere, name);
   }

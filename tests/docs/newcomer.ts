@@ -8,8 +8,11 @@ import { Machines } from "../cli/network_namespaces.ts";
 import { makeFolder } from "./desk.ts";
 import type { Place } from "./session.ts";
 
-/** What of the README somebody reads who begins. */
-export const NEWCOMERS_SECTIONS: readonly string[] = ["Install", "First steps"];
+/** The sections that a new user reads, in order: the page, and the heading. */
+export const NEWCOMERS_SECTIONS: ReadonlyMap<string, string> = new Map([
+  ["docs/install.md", "The single file"],
+  ["README.md", "First steps"],
+]);
 
 const HOME = "newcomer";
 

@@ -1,4 +1,4 @@
-/** The way of somebody who has the README, two downloaded files, and nothing else. */
+/** A new user, who has the two files of a release and nothing else. */
 
 import assert from "node:assert/strict";
 import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
@@ -9,15 +9,19 @@ import { makeNewcomersMachine, NEWCOMERS_SECTIONS } from "./newcomer.ts";
 import { readPage } from "./page.ts";
 import { Reader } from "./reader.ts";
 
-const README = new URL("../../README.md", import.meta.url);
+async function textOf(path: string): Promise<string> {
+  return await Deno.readTextFile(new URL(`../../${path}`, import.meta.url));
+}
 
-ioTest("a newcomer with nothing but the README gets to the first steps, as printed", {
+ioTest("a new user installs the single file, and takes the README's first steps", {
   ignore: await whyNoNamespaces() !== null || IS_FROM_SOURCE,
 }, async () => {
-  const page = await Deno.readTextFile(README);
-  const sections = readPage(page).filter(({ heading }) => NEWCOMERS_SECTIONS.includes(heading));
-  assert.deepEqual(sections.map(({ heading }) => heading), NEWCOMERS_SECTIONS);
   await using owned = new AsyncDisposableStack();
-  const reader = owned.use(new Reader(await makeNewcomersMachine(owned, page), NOT_RUN));
-  for (const section of sections) await reader.read(section);
+  const machine = await makeNewcomersMachine(owned, await textOf("docs/install.md"));
+  const reader = owned.use(new Reader(machine, NOT_RUN));
+  for (const [path, heading] of NEWCOMERS_SECTIONS) {
+    const section = readPage(await textOf(path)).find((section) => section.heading === heading);
+    assert.ok(section !== undefined, `${path} has no section "${heading}"`);
+    await reader.read(section);
+  }
 });

@@ -46,7 +46,7 @@ export async function readPages(): Promise<ReadonlyMap<string, readonly Section[
 /** Whether a section of a page has lines that can be typed, and that nobody else types. */
 export function isTyped(path: string, section: Section): boolean {
   if (Object.hasOwn(PAGES_NOT_RUN, path)) return false;
-  if (path === "README.md" && NEWCOMERS_SECTIONS.includes(section.heading)) return false;
+  if (NEWCOMERS_SECTIONS.get(path) === section.heading) return false;
   return commandLines([section]).some(({ command }) =>
     !NOT_RUN.some(({ start }) => command.startsWith(start))
   );

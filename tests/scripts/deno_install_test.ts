@@ -1,4 +1,4 @@
-/** The README's `deno install` line. It asks the npm registry for packages. */
+/** The `deno install` line of docs/install.md. It asks the npm registry for packages. */
 
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
@@ -10,7 +10,7 @@ import { TemporaryFolder } from "../temporary_folder.ts";
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 function readLine(): string {
-  const lines = Deno.readTextFileSync(`${ROOT}README.md`).match(/^deno install -g .*$/gm);
+  const lines = Deno.readTextFileSync(`${ROOT}docs/install.md`).match(/^deno install -g .*$/gm);
   assert.equal(lines?.length, 1);
   return lines[0];
 }
