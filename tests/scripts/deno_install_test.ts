@@ -35,7 +35,7 @@ async function installAndUse(line: string, use: string) {
   return await type(use, `${folder}`);
 }
 
-ioTest("the README's line installs a command that works in any folder", async () => {
+ioTest("the line in docs/install.md installs a command that works in any folder", async () => {
   const lock = "mpcomm tokenring --machines m --name a --state s lock -- echo ran";
   const result = await installAndUse(readLine(), `echo a 127.0.0.1:${freePort()} >m && ${lock}`);
   assert.deepEqual(result, { code: 0, stdout: "ran\n", stderr: "" });
