@@ -49,16 +49,5 @@ export const ILLUSTRATIONS: readonly Exception[] = [
   { start: "comparison server   ", reason: "docs/PROTOCOL.md: who says what to whom in a run" },
   { start: "coordinator      ", reason: "docs/PROTOCOL.md: the same of a delivery" },
   { start: "hash = chain = SHA-256", reason: "docs/PROTOCOL.md: how a sealed connection begins" },
-  { start: "asked = time.monotonic()", reason: "docs/judge.md: a client in Python" },
-  { start: "# store 66d8c408", reason: "docs/persistent.md: what a log looks like" },
-  { start: "topology.txt:3: The link", reason: "docs/topologies.md: errors in several files" },
-  { start: "mpcomm lab: --inventory: ", reason: "docs/inventory.md: an error in a file" },
-  { start: "ubuntu@203.0.113.10: ready", reason: "docs/inventory.md: what a check says of hosts" },
-  {
-    start: "a 127.0.0.1:7400",
-    reason: "examples/cloud/systemd/README.md: a file that units read",
-  },
-  { start: '{"time":', reason: "docs/operation.md: what a log collector gets" },
-  { start: "mpcomm lab: tokyo: ", reason: "docs/inventory.md: what may go wrong on hosts" },
-  { start: "the machines file has changed", reason: "docs/tokenring.md: a warning, abridged" },
+  { start: "# store 66d8c408", reason: "docs/PROTOCOL.md: what a log looks like" },
 ];

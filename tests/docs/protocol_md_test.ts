@@ -151,7 +151,11 @@ Deno.test("docs/PROTOCOL.md: no example goes unchecked", () => {
   ];
   assert.deepEqual([...examples.keys()].sort(), checked.sort());
   assert.equal(counts.announced, checked.length);
-  assert.equal(counts.blocks, checked.length + 3, "all blocks but drawings and the handshake");
+  assert.equal(
+    counts.blocks,
+    checked.length + 5,
+    "all blocks but the log, drawings and the handshake",
+  );
 });
 
 Deno.test("docs/PROTOCOL.md: the limits are those of the program", () => {

@@ -26,11 +26,12 @@ const SKIPPED = new Set([".git", "dist", "node_modules"]);
 
 /** The shares, and which of all `PAGE#HEADING` belong to each. */
 export const SHARES: Readonly<Record<string, RegExp>> = {
-  lesson: /^docs\/(?:lesson\/handout|teaching)\.md#(?!Option: |Exercise: )/,
+  lesson: /^docs\/(?:lesson\/handout|teaching)\.md#(?!Option: )/,
   options: /^docs\/(?:lesson\/options\.md#|teaching\.md#Option: )/,
-  tester: /^docs\/(?:test\.md#|teaching\.md#Exercise: )/,
-  multicast: /^(?:README|docs\/(?:chat|machines|orders|topologies))\.md#/,
-  protocols: /^docs\/(?:backup|gossip|judge|operation|persistent|programs|simulate|tokenring)\.md#/,
+  tester: /^docs\/(?:test|lesson\/exercise)\.md#/,
+  multicast: /^(?:README|docs\/(?:chat|deployment|logs|orders|topologies))\.md#/,
+  protocols:
+    /^docs\/(?:backup|failures|gossip|judge|operation|persistent|programs|simulate|tokenring)\.md#/,
 };
 
 /** Reads all pages of the project; the keys are their paths. */
