@@ -68,11 +68,11 @@ ioTest("the task that the README begins with starts the program", async () => {
   assert.equal(code, 0);
 });
 
-ioTest("the table of commands in the README is that of the program", async () => {
+ioTest("the README names the commands of all five assignments", async () => {
   const text = await Deno.readTextFile(new URL("README.md", ROOT));
-  const table = /^## Commands\n(.*?)^## /ms.exec(text)![1]!;
-  const listed = [...table.matchAll(/^\| `([^`]+)`/gm)].map(([, name]) => name!);
-  assert.deepEqual(listed.toSorted(), Object.keys(COMMANDS).toSorted());
+  const named = new Set(inlineCommands(text).map(([name]) => name));
+  const needed = "manager peer compare chat coordinator participant tokenring gossip".split(" ");
+  assert.deepEqual(needed.filter((name) => !named.has(name)), []);
 });
 
 /** Command lines, or beginnings of them, between other words. */

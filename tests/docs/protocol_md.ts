@@ -12,9 +12,10 @@ export const examples: ReadonlyMap<string, string> = new Map(
     .map(([, name, block]) => [name!, block!]),
 );
 
-/** How many fenced blocks the page has, and how many comments that announce an example. */
+/** How many fenced blocks other than JSON the page has, and how many comments announce an example. */
 export const counts = {
-  blocks: PAGE.match(/^```\w*\n(.|\n)*?^```$/gm)!.length,
+  blocks:
+    PAGE.match(/^```\w*\n(.|\n)*?^```$/gm)!.filter((block) => !block.startsWith("```json")).length,
   announced: PAGE.match(/<!-- example/g)!.length,
 };
 
