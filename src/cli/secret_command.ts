@@ -34,7 +34,7 @@ export const command: Command<SecretCommandOptions> = {
   parser,
   examples: {
     "secret": "a new secret; add > group.key to save it",
-    "secret --passphrase": "the same secret wherever the same passphrase is typed",
+    "secret --passphrase": "derive the secret from a passphrase",
   },
   async run({ passphrase }, terminal) {
     const { makeStdoutPrivate, newSecret } = await import("../net/secret_file.ts");

@@ -33,7 +33,7 @@ export const command: Command<HelpOptions> = {
     "help order": "what each order guarantees",
     "help coordinator": "the same as mpcomm coordinator --help",
     "help coordinator --help-all": "its full reference",
-    "help td --json": "a page in JSON",
+    "help td --json": "a topic, as JSON",
   },
   /** `help COMMAND` never gets here: `runProgram` rewrites it to `COMMAND --help`. */
   async run({ topic }, terminal, table) {

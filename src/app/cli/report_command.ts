@@ -20,7 +20,7 @@ const parser = merge(
     out: maybe(
       renamed("--out", "--report"),
       file(),
-      "Where to write the page (default: report.html in DIR)",
+      "Where to write the report (default: report.html in DIR)",
     ),
     shiviz: maybe("--shiviz", file(), "Where to write the file for ShiViz"),
     order: maybe(

@@ -7,21 +7,20 @@ import { type OutputOptions, outputOptions } from "../../cli/options.ts";
 const parser = outputOptions;
 
 export const command: Command<OutputOptions> = {
-  usage: [
-    "simulate order [OPTIONS]",
-    "simulate path [OPTIONS]",
-    "simulate member [OPTIONS]",
-    "simulate persistent [OPTIONS]",
-    "simulate tokenring [OPTIONS]",
-    "simulate gossip [OPTIONS]",
-  ],
+  usage: ["simulate PROTOCOL [OPTIONS]", "simulate PROTOCOL --help"],
   description: [
     "Runs the protocols in a simulator, with virtual time and injected faults. A seed determines " +
     "everything, so every run can be repeated exactly.",
+    "Every simulation takes --runs, --seed, --peers, --bug, --shrink, --save, --replay and " +
+    "--report.",
   ],
   parser,
   examples: {
-    "simulate --help": "list the simulations",
+    "simulate order --runs 100": "a hundred groups, each with its own load and faults",
+    "simulate tokenring --bug list": "the bugs that can be planted",
+    "simulate tokenring --bug start-twice --shrink --report run.html":
+      "catch one, shrink the run, and write a report",
+    "simulate gossip": "how far a rumor spreads among a thousand nodes",
   },
   run(_options) {
     throw new UsageError(

@@ -21,7 +21,7 @@ export const command: Command<LabOptions> = {
   ],
   parser: labOptions,
   examples: {
-    "lab": "compare no ordering with each order",
+    "lab": "compare unordered multicast with each order",
     "lab --order none,lamport --report report.html": "write an HTML report",
     "lab --interval 50-200ms --live": "watch it happen, in a browser",
     "lab --peers 5 --messages 200 --order lamport --loss 20%": "total order on a terrible network",

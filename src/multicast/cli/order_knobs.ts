@@ -38,7 +38,7 @@ const { bug, shrink, save, replay, report: _, ...otherCampaignOptions } = campai
 );
 
 const campaignParser = object("Campaign", {
-  order: maybe("--order", order(), `The order: ${ORDERS.join(", ")} (default: lamport)`),
+  order: maybe("--order", order(), `The delivery order: ${ORDERS.join(", ")} (default: lamport)`),
   ...otherCampaignOptions,
   check: maybe(
     "--check",

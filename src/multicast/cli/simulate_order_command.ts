@@ -22,7 +22,8 @@ export const command: Command<SimulateOrderOptions> = {
   examples: {
     "simulate order --swarm --runs 1000": "a thousand runs with random groups, loads and networks",
     "simulate order --order none --swarm --runs 100": "what goes wrong without an order",
-    "simulate order --bug no-tie-break --shrink --report run.html": "a report of a bug",
+    "simulate order --bug no-tie-break --shrink --report run.html":
+      "catch a planted bug, and write a report",
     "simulate order --peers 5 --messages 200 --loss 20% --partitions 3 --seed 7":
       "one group on a terrible network",
     "simulate order --bug no-tie-break --shrink": "see a bug being caught",

@@ -13,9 +13,10 @@ export const command: Command<SimulatePathOptions> = {
   ],
   parser,
   examples: {
-    "simulate path --bandwidth 100Mbit --delay 40ms": "does it fill this path?",
-    "simulate path --bandwidth 100Mbit --delay 40ms --beside tcp": "and what does it do to TCP?",
-    "simulate path --swarm --runs 50": "many paths",
+    "simulate path --bandwidth 100Mbit --delay 40ms": "how much of this path the group uses",
+    "simulate path --bandwidth 100Mbit --delay 40ms --beside tcp":
+      "how it shares the path with a TCP connection",
+    "simulate path --swarm --runs 50": "fifty random paths",
   },
   shortHelp: {
     options: [

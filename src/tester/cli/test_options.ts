@@ -151,12 +151,12 @@ export const claimOptions = object("What the program claims", {
   ),
   isolation: declareOption(
     OPTION_PARSERS.isolation,
-    `With transactions: ${ISOLATION_LEVELS.join(", ")} (default: the last)`,
+    `With transactions: ${ISOLATION_LEVELS.join(", ")} (default: ${DEFAULTS.isolation})`,
   ),
   availability: declareOption(
     OPTION_PARSERS.availability,
-    "The share of requests to running nodes that must succeed (default: a tenth, or the run is " +
-      "inconclusive; for echo, 100%)",
+    "The share of requests to running nodes that must succeed (default: 100% for echo; " +
+      "otherwise, a run with less than 10% is inconclusive)",
   ),
   timeoutMs: declareOption(
     OPTION_PARSERS.timeoutMs,
@@ -237,7 +237,7 @@ export const testParser = merge(
     report: maybe(
       "--report",
       file(),
-      "Write a page with a diagram of all messages and stderr; with --grade, a folder of pages",
+      "Write an HTML report with all messages and stderr; with --grade, a folder of reports",
     ),
     grade: maybe(
       "--grade",

@@ -14,8 +14,10 @@ export async function assertCommandLine(line: string): Promise<void> {
   assert.equal(program, "mpcomm", line);
   const [first, second, ...others] = words;
   if (first === "help" && second !== undefined) {
-    const topicOrCommand = [second, ...others].filter((word) => word !== "--help-all").join(" ");
-    assert.ok(findTopic(second) ?? COMMANDS[topicOrCommand], line);
+    const topicOrCommand = [second, ...others].filter((word) => !word.startsWith("-")).join(" ");
+    assert.ok(findTopic(topicOrCommand) ?? COMMANDS[topicOrCommand], line);
+    const options = others.filter((word) => word.startsWith("-"));
+    parseOptions((await COMMANDS["help"]!.load()).command, options);
     return;
   }
   const name = [`${first} ${second}`, `${first}`].find((name) => Object.hasOwn(COMMANDS, name));

@@ -5,11 +5,11 @@ import { COMMANDS } from "../../../main.ts";
 import { formatCommandHelp, formatShortHelp } from "../../../src/app/cli/command_help.ts";
 import { formatProgramHelp } from "../../../src/app/cli/program_help.ts";
 import { relatedTopics } from "../../../src/app/cli/topics.ts";
-import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 import released from "../../released/commands.json" with { type: "json" };
+import { assertCommandLine } from "./command_lines.ts";
 
 const PLAIN = { width: 80, colors: false };
 const COMMON = ["--json", "--quiet", "--no-color", "-h, --help", "--help-all"];
@@ -418,7 +418,7 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
     assert.ok(examples.length > 0);
     for (const args of examples) {
       assert.ok(args === name || args.startsWith(`${name} `), args);
-      parseOptions(command, args.slice(name.length).split(" ").filter((word) => word !== ""));
+      await assertCommandLine(`mpcomm ${args}`);
     }
   });
 }

@@ -140,13 +140,14 @@ ioTest("the topic td gives the unit that the coordinator uses", async () => {
 });
 
 ioTest("the faults of a simulation are knobs of that simulation", async () => {
-  const simulations = ["order", "persistent", "tokenring", "gossip"];
+  const simulations = ["order", "member", "persistent", "tokenring", "gossip"];
   const { blocks } = await TOPICS["faults"]!.load();
   const parts = blocks.flatMap((block) => block.type === "items" ? block.items : [])
     .flatMap(([, text]) => [...text.matchAll(/([a-z, ]+): ((?:--[a-z-]+(?:, )?)+)/g)]);
   let checked = 0;
   for (const [, who = "", knobs = ""] of parts) {
-    for (const simulation of who === "all" ? simulations : who.trim().split(/, | and /)) {
+    const names = who === "all but path" ? simulations : who.trim().split(/, | and /);
+    for (const simulation of names) {
       const options = await allOptions([`simulate ${simulation}`]);
       for (const knob of knobs.match(/--[a-z-]+/g) ?? []) {
         assert.ok(options.has(knob), `${simulation}: ${knob}`);
