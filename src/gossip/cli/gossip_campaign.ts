@@ -86,7 +86,7 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
     writeArtifacts: (keptRuns, terminal) => reportCampaign(keptRuns, GOSSIP_REPORTER, terminal),
     coveragePoints: Object.values(GOSSIP_COVERAGE_POINTS),
     zeroCounts: zeroGossipFaultCounts(),
-    listCountRows: faultCountRows,
+    listCountRows,
     extraJsonFields: ({ faults, optionalViolationCounts }) => ({
       residue: computeResidue(faults),
       notPromised: Object.fromEntries(optionalViolationCounts),
@@ -99,16 +99,17 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
 
 serveRuns(planGossipCampaign);
 
-function faultCountRows(counts: GossipFaultCounts): [string, number][] {
+/** Returns the counts as table rows. An indented row is a part of the row above it. */
+export function listCountRows(counts: GossipFaultCounts): [name: string, count: number][] {
   const residue = computeResidue(counts);
   return [
     ["rumors started", counts.said],
-    ["  received by others", counts.heard],
-    ["    by anti-entropy", counts.supplied],
-    ["  times sent", counts.told],
+    ["rumor transmissions", counts.told],
+    ["deliveries at other nodes", counts.heard],
+    ["  by anti-entropy", counts.supplied],
     ...(residue === null
       ? []
-      : [["residue of mongering, percent", Math.round(1e4 * residue) / 100] as [string, number]]),
+      : [["residue of rumor mongering (%)", Math.round(1e4 * residue) / 100] as [string, number]]),
     ...listDatagramRows(counts),
     ["messages sent over TCP", counts.overTcp],
     ["  lost", counts.overTcpLost],

@@ -81,14 +81,15 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
 
 serveRuns(planMemberCampaign);
 
-function listCountRows(counts: MemberCounts): [name: string, count: number][] {
+/** Returns the counts as table rows. An indented row is a part of the row above it. */
+export function listCountRows(counts: MemberCounts): [name: string, count: number][] {
   return [
     ["messages delivered", counts.delivered],
     ["views installed", counts.views],
     ["  after a state transfer", counts.transfers],
-    ["  with empty state", counts.bootstraps],
-    ["  with empty state, after a total loss", counts.rebootstraps],
-    ["  with a minority's warning", counts.minorities],
+    ["bootstraps with empty state", counts.bootstraps],
+    ["  after a total loss", counts.rebootstraps],
+    ["warnings that a minority continues", counts.minorities],
     ["snapshots", counts.snapshots],
     ["datagrams lost", counts.lost],
     ["datagrams duplicated", counts.duplicated],
@@ -98,14 +99,14 @@ function listCountRows(counts: MemberCounts): [name: string, count: number][] {
     ["partitions", counts.partitions],
     ["  by a rejecting firewall", counts.rejecting],
     ["one-way faults", counts.oneWay],
-    ["proxies that died", counts.proxyFailures],
-    ["addresses that changed", counts.addressChanges],
+    ["proxy failures", counts.proxyFailures],
+    ["address changes", counts.addressChanges],
     ["pauses", counts.paused],
     ["programs that fell behind", counts.slowReads],
     ["crashes", counts.crashed],
     ["  of a whole machine", counts.silentCrashes],
     ["suspicions from closed connections", counts.suspicions],
-    ["proofs from the local kernel", counts.proofs],
+    ["exits confirmed by the local kernel", counts.proofs],
     ["members that left", counts.left],
     ["leaves that reported an error", counts.failedLeaves],
     ["leaves during a state transfer", counts.leftMidTransfer],

@@ -208,16 +208,16 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
       ...listDatagramRows(faults),
       ["datagrams too large for a link", faults.swallowed],
       ["processes crashed", faults.crashed],
-      ["  paused", faults.paused],
-      ["  joined or restarted", faults.started],
-      ["  restarted at a new address", faults.moved],
-      ["  excluded while alive", faults.excluded],
+      ["processes paused", faults.paused],
+      ["processes started late or restarted", faults.started],
+      ["restarts at a new address", faults.moved],
+      ["live processes excluded", faults.excluded],
       ["partitions", faults.partitions],
       ["one-way faults that never healed", faults.oneWay],
       ["connections refused by firewalls", faults.refused],
       ["view changes", faults.views],
-      ["  phases interrupted", faults.interrupted],
-      ["  messages from earlier ballots", faults.stale],
+      ["view change phases interrupted", faults.interrupted],
+      ["messages from earlier ballots", faults.stale],
     ];
   }
 

@@ -144,15 +144,15 @@ function listCountRows(counts: PathCounts): [string, number][] {
   const mean = (sum: number, runCount = counts.paths) =>
     Math.round(10 * sum / Math.max(1, runCount)) / 10;
   return [
-    ["percent of the rate that the group used", mean(counts.used)],
-    ["percent that the cross traffic used", mean(counts.usedByOther)],
-    ["percent of its time that the second process was busy", mean(counts.busy)],
-    ["percent dropped by its full buffer", mean(counts.dropped)],
-    ["percent received more than once", mean(counts.repeated)],
-    ["ms until the rate was reached", mean(counts.reachedMs)],
-    ["ms in the queue, median", mean(counts.queueMedianMs)],
-    ["ms in the queue, p99", mean(counts.queueP99Ms)],
-    ["ms from the cut to full speed", mean(counts.recoveredMs, counts.cuts)],
+    ["bandwidth used by the group (%)", mean(counts.used)],
+    ["bandwidth used by cross traffic (%)", mean(counts.usedByOther)],
+    ["receiver busy (% of the time)", mean(counts.busy)],
+    ["datagrams dropped by the receiver (%)", mean(counts.dropped)],
+    ["datagrams received more than once (%)", mean(counts.repeated)],
+    ["time to full speed (ms)", mean(counts.reachedMs)],
+    ["queueing delay p50 (ms)", mean(counts.queueMedianMs)],
+    ["queueing delay p99 (ms)", mean(counts.queueP99Ms)],
+    ["recovery time after the cut (ms)", mean(counts.recoveredMs, counts.cuts)],
     ...listDatagramRows(counts),
     ["datagrams too large for a link", counts.swallowed],
   ];

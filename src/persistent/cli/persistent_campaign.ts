@@ -17,6 +17,7 @@ import {
 } from "../simulator/persistent_simulation.ts";
 import {
   noPersistentFaultCounts,
+  type PersistentFaultCounts,
   type PersistentSimulationOptions,
 } from "../simulator/persistent_simulation_options.ts";
 import { drawPersistentRun } from "../simulator/persistent_swarm.ts";
@@ -100,46 +101,7 @@ export function planPersistentCampaign(
     writeArtifacts: (keptRuns, terminal) => reportCampaign(keptRuns, PERSISTENT_REPORTER, terminal),
     costDescriptions: COST_DESCRIPTIONS,
     zeroCounts: noPersistentFaultCounts(),
-    listCountRows: (faults) => [
-      ["connections broken", faults.broken],
-      ["  with neither side being told", faults.halfOpen],
-      ["partitions between coordinator and participant", faults.cuts],
-      ["firewalls", faults.firewalls],
-      ["  that rejected connections", faults.rejectingFirewalls],
-      ["  that blocked one direction", faults.oneWayFirewalls],
-      ["address changes", faults.addressChanges],
-      ["requests duplicated", faults.repeated],
-      ["requests that arrived late", faults.lateRequests],
-      ["restores of the store", faults.restores],
-      ["  recorded at the next start", faults.recordedRestores],
-      ["deletions of messages", faults.deletions],
-      ["coordinator crashes", faults.coordinatorCrashes],
-      ["  with the clock changed meanwhile", faults.clockSteps],
-      ["coordinator sleeps", faults.coordinatorSleeps],
-      ["participant crashes", faults.participantCrashes],
-      ["participant pauses", faults.paused],
-      ["failed commits", faults.failedCommits],
-      ["participant disk failures", faults.diskFailures],
-      ["duplicate processes with the same ID", faults.twins],
-      ["reconnections after exactly td", faults.returnsAtTd],
-      ["leader changes", faults.takeOvers],
-      ["  while the old leader was still active", faults.deposed],
-      ["coordinators isolated", faults.isolations],
-      ["server crashes", faults.serverCrashes],
-      ["servers paused or isolated", faults.serverCuts],
-      ["power cuts of all servers", faults.powerCuts],
-      ["elections among servers", faults.elections],
-      ["failed calls to servers", faults.failedCalls],
-      ["  appends that were stored later", faults.lateAppends],
-      ["appends refused because of a competing append that failed", faults.vainRefusals],
-      ["reads from a lagging server", faults.staleReads],
-      ["failed pings to a live coordinator", faults.missedPings],
-      ["purges and deletions of the stream", faults.purges],
-      ["trims and damaged entries", faults.trims],
-      ["losses of the bucket", faults.bucketLosses],
-      ["restores from snapshots", faults.snapshotRestores],
-      ["size limits of the stream", faults.sizeLimits],
-    ],
+    listCountRows,
     hadNoFaults: ({ returnsAtTd: _, ...faults }) =>
       Object.values(faults).every((count) => count === 0),
     suggestedFaultOptions: "--swarm or --breaks 5%",
@@ -147,6 +109,50 @@ export function planPersistentCampaign(
 }
 
 serveRuns(planPersistentCampaign);
+
+/** Returns the counts as table rows. An indented row is a part of the row above it. */
+export function listCountRows(counts: PersistentFaultCounts): [name: string, count: number][] {
+  return [
+    ["connections broken", counts.broken],
+    ["  with neither side being told", counts.halfOpen],
+    ["partitions between coordinator and participant", counts.cuts],
+    ["firewalls", counts.firewalls],
+    ["  that rejected connections", counts.rejectingFirewalls],
+    ["  that blocked one direction", counts.oneWayFirewalls],
+    ["address changes", counts.addressChanges],
+    ["requests duplicated", counts.repeated],
+    ["requests that arrived late", counts.lateRequests],
+    ["restores of the store", counts.restores],
+    ["  recorded at the next start", counts.recordedRestores],
+    ["deletions of messages", counts.deletions],
+    ["coordinator crashes", counts.coordinatorCrashes],
+    ["  followed by a clock step", counts.clockSteps],
+    ["suspensions of the coordinator's machine", counts.coordinatorSleeps],
+    ["participant crashes", counts.participantCrashes],
+    ["participant pauses", counts.paused],
+    ["failed commits", counts.failedCommits],
+    ["participant disk failures", counts.diskFailures],
+    ["duplicate processes with the same ID", counts.twins],
+    ["reconnections after exactly td", counts.returnsAtTd],
+    ["leader changes", counts.takeOvers],
+    ["  while the old leader was still active", counts.deposed],
+    ["coordinators isolated", counts.isolations],
+    ["server crashes", counts.serverCrashes],
+    ["servers paused or isolated", counts.serverCuts],
+    ["power cuts of all servers", counts.powerCuts],
+    ["elections among servers", counts.elections],
+    ["failed calls to servers", counts.failedCalls],
+    ["  appends that took effect anyway", counts.lateAppends],
+    ["appends refused by a conflict with a failed append", counts.vainRefusals],
+    ["reads from a lagging server", counts.staleReads],
+    ["failed pings to a live coordinator", counts.missedPings],
+    ["purges and deletions of the stream", counts.purges],
+    ["trims and damaged entries", counts.trims],
+    ["losses of the bucket", counts.bucketLosses],
+    ["restores from snapshots", counts.snapshotRestores],
+    ["size limits of the stream", counts.sizeLimits],
+  ];
+}
 
 /**
  * Returns whether the store is on replicated servers; undefined if neither the options nor the

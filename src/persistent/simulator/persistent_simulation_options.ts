@@ -368,7 +368,7 @@ export const NO_PERSISTENT_FAULTS: PersistentFaults = Object.freeze({
 
 /** The number of faults that occurred in a run. The names are part of the `--json` output. */
 export interface PersistentFaultCounts extends ReplicationFaultCounts {
-  /** Connections that broke. */
+  /** Connections that broke for any reason, including crashes and firewalls. */
   broken: number;
   /** Broken connections that neither side noticed. */
   halfOpen: number;

@@ -226,10 +226,12 @@ export class SimulatedConnection<ToCaller, ToCallee> {
   #break(isSilent: boolean): void {
     this.#isBroken = true;
     this.#route.onBreak?.(isSilent);
-    if (isSilent) {
-      this.#net.counts.halfOpen++;
-      return;
+    // A planned break may come after both sides have closed the connection.
+    if (!this.#caller.isClosed || !this.#callee.isClosed) {
+      this.#net.counts.broken++;
+      if (isSilent) this.#net.counts.halfOpen++;
     }
+    if (isSilent) return;
     for (const side of [this.#caller, this.#callee]) {
       this.#net.time.after(this.#net.drawDetectionDelayMs(), () => this.#notifyClosed(side));
     }
@@ -238,10 +240,7 @@ export class SimulatedConnection<ToCaller, ToCallee> {
   #send<In>(from: Side<unknown>, to: Side<In>, message: In): void {
     if (from.isClosed) return;
     const breaksAfterMs = this.#net.drawBreakDelayMs();
-    if (breaksAfterMs !== null) {
-      this.#net.counts.broken++;
-      this.#net.time.after(breaksAfterMs, () => this.break());
-    }
+    if (breaksAfterMs !== null) this.#net.time.after(breaksAfterMs, () => this.break());
     this.#transmit(to, () => to.end.receive(message));
   }
 

@@ -151,7 +151,6 @@ export class SimulatedRequests {
     this.#currentAttempt = attempt;
     if (lateRate > 0 && time.nowMs < this.#faultsEndAt && this.#random.chance(lateRate)) {
       this.#deliverLate(attempt);
-      this.#world.counts.broken++;
       channel.connection.break();
       // The user may abort, as with Ctrl-C.
       if (this.#random.chance(0.5)) pending.deadline = time.nowMs;

@@ -213,7 +213,9 @@ export class CampaignPrinter<Run extends FinishedRun> {
       ["events", formatInteger(tally.events)],
       ["virtual time", `${formatInteger(Math.round(tally.virtualSeconds))} s`],
       ["times real time", formatInteger(tally.timesRealTime)],
-      ...removeZeroRows(countRows).map(([name, occurrences]) => [name, formatInteger(occurrences)]),
+      ...countRows.filter(([, count]) => count > 0).map((
+        [name, count],
+      ) => [name, formatInteger(count)]),
       ["trace hash", tally.traceHash],
     ];
   }
@@ -274,27 +276,13 @@ function hintAfterFailure({ shrink, report, save }: CampaignOptions): string {
     : `After a fix, repeat the smaller run with --replay ${save}.`;
 }
 
-/** Removes the rows whose count is zero, unless an indented row below them has a nonzero count. */
-function removeZeroRows(rows: readonly [name: string, count: number][]): [string, number][] {
-  const isSubRow = ([name]: readonly [string, number]) => name.startsWith(" ");
-  return rows.filter(([name, count], i) => {
-    if (count > 0) return true;
-    if (isSubRow([name, count])) return false;
-    const followingRows = rows.slice(i + 1);
-    const end = followingRows.findIndex((row) => !isSubRow(row));
-    return followingRows.slice(0, end < 0 ? followingRows.length : end).some(([, subCount]) =>
-      subCount > 0
-    );
-  });
-}
-
 /** Returns table rows for the faults that affected datagrams. */
 export function listDatagramRows(counts: FaultCounts): [name: string, count: number][] {
   return [
     ["datagrams lost", counts.lost],
     ["datagrams duplicated", counts.duplicated],
     ["datagrams reordered", counts.reordered],
-    ["datagrams that an attacker tried to use", counts.forged],
+    ["datagrams forged by an attacker", counts.forged],
     ["datagrams cut off by partitions", counts.cut],
     ["datagrams delayed by blocked links", counts.clogged],
     ["datagrams lost to full buffers", counts.overflowed],

@@ -162,7 +162,8 @@ export class Network {
   }
 
   #drop(packet: Packet, outcome: "lost" | "cut", now: Millis): void {
-    this.traffic[outcome]++;
+    // Count each message once, so that the dropped messages are a part of those that were sent.
+    if (!packet.isDuplicate) this.traffic[outcome]++;
     this.#sink(packet, outcome, now);
   }
 

@@ -12,7 +12,7 @@ import { RING_COVERAGE_POINTS } from "../protocol/coverage.ts";
 import { ringReport } from "../report/ring_report.ts";
 import { RING_BUGS } from "../simulator/ring_bugs.ts";
 import { RING_COSTS } from "../simulator/ring_costs.ts";
-import { zeroRingFaultCounts } from "../simulator/ring_faults.ts";
+import { type RingFaultCounts, zeroRingFaultCounts } from "../simulator/ring_faults.ts";
 import { RingSimulation, type RingSimulationResult } from "../simulator/ring_simulation.ts";
 import type { RingSimulationOptions } from "../simulator/ring_simulation_options.ts";
 import { RECOVERY_LEASES } from "../simulator/ring_simulation_options.ts";
@@ -64,29 +64,7 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
     check: (_, result) => ({ violations: findRingViolations(result), optionalViolations: [] }),
     writeArtifacts: (keptRuns, terminal) => reportCampaign(keptRuns, RING_REPORTER, terminal),
     zeroCounts: zeroRingFaultCounts(),
-    listCountRows: (counts) => [
-      ["grants of the lock", counts.grants],
-      ["  ended by a lost lease", counts.leasesLost],
-      ["  received after the lease", counts.late],
-      ["requests withdrawn", counts.withdrawn],
-      ["token hops", counts.hops],
-      ["epochs with a token", counts.epochs],
-      ...listDatagramRows(counts),
-      ["partitions", counts.partitions],
-      ["  long-lived, of a minority", counts.lastingFaults],
-      ["datagrams rejected", counts.rejected],
-      ["nodes restarted at a new address", counts.moved],
-      ["changes of the machines file", counts.listChanges],
-      ["crashes", counts.crashed],
-      ["  while holding the lock", counts.crashedHolding],
-      ["pauses", counts.paused],
-      ["  while holding it, beyond the lease", counts.pausedHolding],
-      ["crashes and pauses mid-turn", counts.struckInTurn],
-      ["targeted faults", counts.ambushed],
-      ["machines that slept", counts.slept],
-      ["nodes that left", counts.left],
-      ["nodes restarted within a lease", counts.quarantined],
-    ],
+    listCountRows,
     hadNoFaults: (counts) =>
       Object.entries(counts).every(([kind, count]) =>
         count === 0 || NON_FAULT_COUNTS.includes(kind)
@@ -96,6 +74,33 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
 }
 
 serveRuns(planRingCampaign);
+
+/** Returns the counts as table rows. An indented row is a part of the row above it. */
+export function listCountRows(counts: RingFaultCounts): [name: string, count: number][] {
+  return [
+    ["grants of the lock", counts.grants],
+    ["  ended by an expired lease", counts.leasesLost],
+    ["grants that arrived after their lease", counts.late],
+    ["requests withdrawn", counts.withdrawn],
+    ["token hops", counts.hops],
+    ["epochs with a token", counts.epochs],
+    ...listDatagramRows(counts),
+    ["partitions", counts.partitions],
+    ["  long-lived, isolating a minority", counts.lastingFaults],
+    ["datagrams rejected", counts.rejected],
+    ["nodes restarted at a new address", counts.moved],
+    ["changes of the machines file", counts.listChanges],
+    ["crashes", counts.crashed],
+    ["  while holding the lock", counts.crashedHolding],
+    ["pauses", counts.paused],
+    ["  of the holder, longer than its lease", counts.pausedHolding],
+    ["crashes and pauses between two outputs", counts.struckInTurn],
+    ["targeted faults", counts.ambushed],
+    ["machines suspended", counts.slept],
+    ["nodes that left", counts.left],
+    ["nodes restarted within a lease", counts.quarantined],
+  ];
+}
 
 /** Returns the violations of a run: those in its history, and those that the simulator detected. */
 export function findRingViolations(result: RingSimulationResult): readonly FoundViolation[] {

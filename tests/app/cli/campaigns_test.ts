@@ -67,7 +67,7 @@ ioTest("everything still happens to persistent multicast", async () => {
 
 ioTest("everything still happens to token rings", async () => {
   await check(planRingCampaign(parseOptions(tokenring, SWARM)), 250, [
-    "grants of the lock: received after the lease",
+    "grants that arrived after their lease",
     "datagrams lost to full buffers",
     "a token was replaced while the lock was still in use",
   ]);

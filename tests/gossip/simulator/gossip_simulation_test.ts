@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { checkGossipRun } from "../../../src/gossip/cli/gossip_campaign.ts";
+import { checkGossipRun, listCountRows } from "../../../src/gossip/cli/gossip_campaign.ts";
 import { defaultGossipRun, withDerivedDeadlines } from "../../../src/gossip/cli/gossip_knobs.ts";
 import { rumorKey } from "../../../src/gossip/history/gossip_history.ts";
 import { GOSSIP_BUGS } from "../../../src/gossip/simulator/gossip_bugs.ts";
@@ -28,6 +28,7 @@ const GOSSIP = new SimulatorTests({
   name: "gossip",
   draw: drawGossipRun,
   begin: (options) => new GossipSimulation(options),
+  countRows: ({ faults }) => listCountRows(faults),
   violations: (options, result) => checkGossipRun(options, result).violations,
 });
 

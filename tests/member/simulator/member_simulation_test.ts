@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { findMemberViolations } from "../../../src/member/cli/member_campaign.ts";
+import { findMemberViolations, listCountRows } from "../../../src/member/cli/member_campaign.ts";
 import { MEMBER_BUGS } from "../../../src/member/simulator/member_bugs.ts";
 import { defaultMemberRun } from "../../../src/member/simulator/member_options.ts";
 import { MemberSimulation } from "../../../src/member/simulator/member_simulation.ts";
@@ -17,6 +17,7 @@ const MEMBER = new SimulatorTests({
   name: "member",
   draw: drawMemberRun,
   begin: (options) => new MemberSimulation(options, GroupNetwork),
+  countRows: ({ faults }) => listCountRows(faults),
   violations: (_, result) => findMemberViolations(result),
 });
 

@@ -16,8 +16,8 @@ ioTest("a path is measured, for programs and for people", async () => {
   const { seconds } = only(ending, "seconds");
   assert.equal((seconds as unknown[]).length, 21);
   const { stdout } = await PATH.runForPeople(line);
-  assert.match(stdout, /^percent of the rate that the group used +[\d.]+$/m);
-  assert.match(stdout, /^percent that the cross traffic used +[\d.]+$/m);
+  assert.match(stdout, /^bandwidth used by the group \(%\) +[\d.]+$/m);
+  assert.match(stdout, /^bandwidth used by cross traffic \(%\) +[\d.]+$/m);
   assert.match(stdout, /^second +group, % +cross traffic, % +queue, ms$/m);
   assert.match(stdout, /^ +20( +[\d.]+){3}$/m);
 });

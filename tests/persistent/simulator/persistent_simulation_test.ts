@@ -4,7 +4,10 @@
  */
 
 import assert from "node:assert/strict";
-import { findPersistentViolations } from "../../../src/persistent/cli/persistent_campaign.ts";
+import {
+  findPersistentViolations,
+  listCountRows,
+} from "../../../src/persistent/cli/persistent_campaign.ts";
 import { defaultPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
 import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
 import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
@@ -27,6 +30,7 @@ const PERSISTENT = new SimulatorTests({
   name: "persistent",
   draw: drawPersistentRun,
   begin: (options) => new PersistentSimulation(options),
+  countRows: ({ faults }) => listCountRows(faults),
   violations: (_, result) => findPersistentViolations(result),
 });
 

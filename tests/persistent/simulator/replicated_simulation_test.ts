@@ -4,7 +4,10 @@
  */
 
 import assert from "node:assert/strict";
-import { findPersistentViolations } from "../../../src/persistent/cli/persistent_campaign.ts";
+import {
+  findPersistentViolations,
+  listCountRows,
+} from "../../../src/persistent/cli/persistent_campaign.ts";
 import { defaultPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../../../src/persistent/protocol/coverage.ts";
 import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
@@ -28,6 +31,7 @@ const REPLICATED = new SimulatorTests({
     servers: 3,
   }),
   begin: (options) => new PersistentSimulation(options),
+  countRows: ({ faults }) => listCountRows(faults),
   violations: (_, result) => findPersistentViolations(result),
 });
 

@@ -7,9 +7,9 @@ import { ioTest } from "../../permissions.ts";
 
 const ORDER = new SimulateCommand("simulate", "order");
 
-ioTest("what never happened isn't listed, but the whole of what did is", async () => {
+ioTest("what never happened isn't listed", async () => {
   const { stdout } = await ORDER.runForPeople("--peers 2 --messages 5 --pauses 3 --seed 1");
-  assert.match(stdout, /^processes crashed +0\n {2}paused +3$/m);
+  assert.match(stdout, /^processes paused +3$/m);
   assert.doesNotMatch(stdout, /^partitions/m);
   assert.doesNotMatch(stdout, /^datagrams lost/m);
 });

@@ -17,6 +17,17 @@ export function finish<Result>(simulation: Simulation<Result>): Result {
   return simulation.result();
 }
 
+type CountRow = readonly [name: string, count: number];
+
+/** Asserts that no indented row exceeds the row that it is a part of. */
+function assertPartsFit(rows: readonly CountRow[], replay = "this run"): void {
+  let [wholeName, whole] = rows[0]!;
+  for (const [name, count] of rows) {
+    if (!name.startsWith(" ")) [wholeName, whole] = [name, count];
+    assert.ok(count <= whole, `${replay}: ${whole} ${wholeName}, but ${count} ${name.trim()}`);
+  }
+}
+
 /** A simulator and its checkers. */
 interface Simulator<Options, Result> {
   /** The subcommand of `mpcomm simulate`. */
@@ -24,6 +35,8 @@ interface Simulator<Options, Result> {
   /** Draws the swarm options of a seed. */
   draw(seed: number): Options;
   begin(options: Options): Simulation<Result>;
+  /** The rows of the run's summary. */
+  countRows(result: Result): readonly CountRow[];
   violations(
     options: Options,
     result: Result,
@@ -61,10 +74,11 @@ export class SimulatorTests<Options, Result extends { traceHash: string; history
     this.#simulator = simulator;
   }
 
-  /** Simulates a run, and asserts that it has no violations. */
+  /** Simulates a run, and asserts that it has no violations and that its counts add up. */
   runClean(options: Options, replay?: string): Result {
     const result = finish(this.#simulator.begin(options));
     assert.deepEqual(this.#simulator.violations(options, result), [], replay);
+    assertPartsFit(this.#simulator.countRows(result), replay);
     return result;
   }
 

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
-import { findRingViolations } from "../../../src/token_ring/cli/ring_campaign.ts";
+import { findRingViolations, listCountRows } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { defaultRingRun } from "../../../src/token_ring/cli/ring_knobs.ts";
 import type { LockEnded, LockGranted } from "../../../src/token_ring/history/ring_history.ts";
 import { RING_BUGS } from "../../../src/token_ring/simulator/ring_bugs.ts";
@@ -28,6 +28,7 @@ const RING = new SimulatorTests({
   name: "tokenring",
   draw: drawRingRun,
   begin: (options) => new RingSimulation(options),
+  countRows: ({ faults }) => listCountRows(faults),
   violations: (_, result) => findRingViolations(result),
 });
 

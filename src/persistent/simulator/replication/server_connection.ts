@@ -71,10 +71,15 @@ export class ServerConnection {
     const settle = (outcome: unknown) => {
       if (isSettled) return;
       isSettled = true;
+      // A failure counts even if the caller crashes before it sees the failure.
+      const hasFailed = outcome instanceof StreamFailure;
+      if (hasFailed) counts.failedCalls++;
       this.#client.whenRunning(() => {
         // A process that was paused may see its timeout before the reply.
-        if (time.nowMs > timeoutAt && random.chance(0.5)) outcome = TIMEOUT_FAILURE;
-        if (outcome instanceof StreamFailure) counts.failedCalls++;
+        if (time.nowMs > timeoutAt && random.chance(0.5)) {
+          if (!hasFailed) counts.failedCalls++;
+          outcome = TIMEOUT_FAILURE;
+        }
         onOutcome(outcome);
       });
     };
