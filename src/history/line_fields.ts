@@ -26,6 +26,8 @@ const PLAUSIBLE_COLUMN_NAME = /^(\p{L}[\p{L}\p{N} _.-]*)?$/u;
 const LOGGER_PREFIX = /^[^{}"]+(?=\{)/;
 /** The boundary between two objects. */
 const OBJECT_BOUNDARY = /\}[\s,]*\{/;
+/** An empty row of a spreadsheet. */
+const EMPTY_ROW = /^[\s,;"]*$/;
 const COMMENTED_OUT = /^\s*(?:#|\/\/)\s*\{/;
 
 /**
@@ -84,6 +86,7 @@ export class LineParser {
    */
   read(line: string): JsonObject | null {
     if (this.#isFirstLine) {
+      if (EMPTY_ROW.test(line)) return null;
       if (/^sep=.$/.test(line)) return null; // Excel's separator directive.
       this.#isFirstLine = false;
       if (this.#readHeader(line)) return null;

@@ -1,6 +1,6 @@
 /**
  * Parses the log of one or more processes, written by mpcomm or by any other program: JSON lines as
- * in `json_lines.ts`, or a table.
+ * in `json_lines.ts`, a table, or a Python list as in `pair_list.ts`.
  *
  * An event belongs to the process that it names. The fallbacks are the first process named in the
  * file, and then the process that the file is named after. An event without a kind is a delivery.
@@ -16,10 +16,12 @@
  */
 
 import { MAX_LOGGED_PROCESSES, type Millis, type ProcessId } from "../base/process.ts";
-import { EVENT_KINDS, Journal, MULTICAST } from "./journal.ts";
+import { DELIVER, EVENT_KINDS, Journal, MULTICAST } from "./journal.ts";
 import { MAX_PROBLEMS, type Problem, readLines } from "./json_lines.ts";
 import { isIntegerIn, isTime, type JsonObject } from "./json_values.ts";
 import { LineParser, parseTruncatedRecord } from "./line_fields.ts";
+import { detectPairLayout, type PairList, parsePairList } from "./pair_list.ts";
+import { peek } from "./peek.ts";
 import {
   MAX_NUMERIC_KEY,
   type ProcessNumbering,
@@ -27,6 +29,8 @@ import {
 } from "./process_numbering.ts";
 import { readView } from "./view_lines.ts";
 
+/** How much of a log is used to detect its format. */
+const HEAD_BYTES = 65_536;
 /** The largest sequence number and size that a journal's columns can hold. */
 const MAX_SEQ = 2 ** 32 - 1;
 const MAX_SIZE_BYTES = 2 ** 31 - 1;
@@ -123,18 +127,15 @@ export async function parseLog(
 ): Promise<ParsedLog> {
   const parser = new LogParser(numbering, owner);
   const problems: Problem[] = [];
-  let lineNumber = 0;
   let unreadableCount = 0;
-  for await (const { lines } of readLines(bytes)) {
-    for (const text of lines) {
-      lineNumber++;
-      if (text !== null && text.trim() === "") continue;
-      const reason = parser.read(text);
-      if (reason === null) continue;
-      unreadableCount++;
-      if (problems.length < MAX_PROBLEMS) problems.push({ file, line: lineNumber, reason });
-    }
-  }
+  const report: ReportProblem = (line, reason) => {
+    unreadableCount++;
+    if (problems.length < MAX_PROBLEMS) problems.push({ file, line, reason });
+  };
+  const { head, chunks } = await peek(bytes, HEAD_BYTES);
+  const pairLayout = detectPairLayout(new TextDecoder().decode(head));
+  if (pairLayout === null) await parseLines(chunks, parser, report);
+  else parser.readPairs(await parsePairList(chunks, pairLayout), report);
   const { ignoredKindCounts, isAnonymous, isMixed } = parser;
   return {
     parts: parser.parts(),
@@ -144,6 +145,24 @@ export async function parseLog(
     isMixed,
     ignoredKindCounts,
   };
+}
+
+type ReportProblem = (line: number, reason: string) => void;
+
+async function parseLines(
+  bytes: AsyncIterable<Uint8Array>,
+  parser: LogParser,
+  report: ReportProblem,
+): Promise<void> {
+  let lineNumber = 0;
+  for await (const { lines } of readLines(bytes)) {
+    for (const text of lines) {
+      lineNumber++;
+      if (text !== null && text.trim() === "") continue;
+      const reason = parser.read(text);
+      if (reason !== null) report(lineNumber, reason);
+    }
+  }
 }
 
 class LogParser {
@@ -201,6 +220,22 @@ class LogParser {
       part.hasUnreadableLines ||= !part.hasTruncatedEvent;
     }
     return reason;
+  }
+
+  /** Reads a list of pairs as the deliveries of the process that the file is named after. */
+  readPairs({ pairs, error }: PairList, report: ReportProblem): void {
+    const part = this.#parts.at(-1)!;
+    const reportGap: ReportProblem = (line, reason) => {
+      part.hasUnreadableLines = true;
+      report(line, reason);
+    };
+    for (const { sender, seq, line } of pairs) {
+      const reason = this.#appendEvent(DELIVER, { sender, seq });
+      if (reason !== null) reportGap(line, reason);
+    }
+    if (error !== null) reportGap(error.line, error.reason);
+    // An empty list still shows that the process took part.
+    else if (pairs.length === 0) this.#getJournal(this.#resolveProcess(null));
   }
 
   #parseLine(line: string): string | null {

@@ -6,6 +6,8 @@
  * marks.
  */
 
+import { peek } from "../history/peek.ts";
+
 type Encoding = "utf-8" | "utf-16le" | "utf-16be";
 
 /**
@@ -97,28 +99,15 @@ function detectEncoding(head: Uint8Array, detection: Utf16Detection): Encoding |
 
 /** Decompresses gzip data, including concatenated members. Other data passes through. */
 async function* gunzipIfNeeded(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const chunks = source[Symbol.asyncIterator]();
-  const firstChunks: Uint8Array[] = [];
-  let length = 0;
-  while (length < GZIP_MAGIC.length) {
-    const { done, value } = await chunks.next();
-    if (done) break;
-    firstChunks.push(value);
-    length += value.length;
-  }
-  const head = concatChunks(firstChunks);
-  async function* allChunks() {
-    yield head;
-    yield* { [Symbol.asyncIterator]: () => chunks };
-  }
-  if (!startsWith(head, GZIP_MAGIC)) return yield* allChunks();
+  const { head, chunks } = await peek(source, GZIP_MAGIC.length);
+  if (!startsWith(head, GZIP_MAGIC)) return yield* chunks;
   // `DecompressionStream` fails on concatenated gzip members.
   const [{ createGunzip }, { pipeline, Readable }] = await Promise.all([
     import("node:zlib"),
     import("node:stream"),
   ]);
   const gunzip = createGunzip();
-  pipeline(Readable.from(allChunks()), gunzip, () => {}); // Errors surface when `gunzip` is read.
+  pipeline(Readable.from(chunks), gunzip, () => {}); // Errors surface when `gunzip` is read.
   yield* gunzip;
 }
 

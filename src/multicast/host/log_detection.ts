@@ -20,7 +20,11 @@ export async function looksLikeLog(file: string, name: string): Promise<boolean>
   if (isJsonWithEvents(await new Blob(chunks).text())) return true;
   const log = await parseLog(ReadableStream.from(chunks), file, new ProcessNumbering(), "?")
     .catch(fallbackUnlessTransient(null));
-  return log !== null && log.parts.length > 0;
+  // Any JSON file may hold an empty list.
+  return log !== null &&
+    log.parts.some(({ marker, journals }) =>
+      marker !== null || journals.some(({ length, views }) => length + views.length > 0)
+    );
 }
 
 async function readHead(file: string): Promise<Uint8Array<ArrayBuffer>[]> {
