@@ -69,7 +69,7 @@ const REFUSED: Readonly<Record<string, string>> = {
     'f:2: expected no other key besides "peers", found "\\"nodes\\": {\\"b\\": \\"h:2\\"}"',
   "a localhost:1\nb 127.0.0.1:1":
     "f:2: 127.0.0.1:1 is the same as localhost:1, the address of a on line 1",
-  "Our machines\na h:1": 'f:1: "machines" has no port: expected HOST:PORT',
+  "ada alpha\na h:1": 'f:1: "alpha" has no port: expected HOST:PORT',
   "a h:1\nname address\nb h:2": 'f:2: "address" has no port: expected HOST:PORT',
   "name: a, host: h\nb h:1": 'f:1: expected HOST:PORT, got "a, host: h"',
   "a 10.0.0.1 5000\nname;address\nb;h:1": 'f:2: "address" has no port: expected HOST:PORT',

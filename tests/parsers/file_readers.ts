@@ -192,6 +192,10 @@ export const FILE_READERS: readonly FileReader[] = [
     samples: [
       ["lines", "bén\nbén.log\n127.0.0.1 5000\n"],
       ["lines", "coordinator=h1:5000,h2:5000\nid=ada\nlog=ada.log\n"],
+      [
+        "lines",
+        "participant.id=ada\nparticipant.log=a.log\ncoordinator.ip=h1\ncoordinator.port=5\n",
+      ],
       ["table", "id,ada\ncoordinator,h1:5000\nlog,ada.log\n"],
       ["json", '{"id":"ada","log":"ada #1.log","coordinator":["h1:5000","h2:5000"]}\n'],
     ],
@@ -261,6 +265,7 @@ export const FILE_READERS: readonly FileReader[] = [
       ["json lines", EVENTS],
       ["json lines", marked("a") + marked("b")],
       ["table", "process,sender,seq\na,a,1\na,b,1\nb,a,1\nb,b,1\n"],
+      ["lines", "[(0, 0),\n(0, 1),\n(0, 2)]\n"],
       ["table", "sender,seq,process\n0,1,0\n0,2,0\n0,1,1\n0,2,1\n"],
     ],
     read: judgeLog,

@@ -21,12 +21,12 @@
  * ```
  *
  * A schema only declares the fields (`file_schema.ts`). `rows.ts` splits lines, `comments.ts`
- * separates comments from data, `table.ts` parses lists, `settings.ts` parses settings, and
- * `json.ts` parses both from JSON.
+ * separates comments from data, `title.ts` recognizes titles, `table.ts` parses lists,
+ * `settings.ts` parses settings, and `json.ts` parses both from JSON.
  */
 
 import type { Warn } from "./comments.ts";
-import type { Entry, FileSchema, RawEntry } from "./file_schema.ts";
+import type { Entry, FileSchema, RawEntry, RawField } from "./file_schema.ts";
 import { parseSettings } from "./settings.ts";
 import { parseTable } from "./table.ts";
 
@@ -87,19 +87,49 @@ export async function readSettings<Field extends string>(
   const rawEntry = json === null
     ? parseSettings(text, fileName, schema, warn)
     : (await import("./json.ts")).parseJsonEntry(json, fileName);
-  const aliasByField = new Map<Field | undefined, string>();
-  for (const { name, value, line } of rawEntry.fields) {
+  const fields: RawField[] = [];
+  const settingByField = new Map<Field | undefined, RawField>();
+  for (const setting of prefixWithSections(rawEntry.fields, schema)) {
+    const { name, value, line } = setting;
+    const unused = schema.findUnused(name);
+    if (unused?.warning !== undefined) warn(`${fileName}:${line}: ${name} ${unused.warning}`);
+    if (unused !== undefined) continue;
     if (value === "") throw new SyntaxError(`${fileName}:${line}: ${name} has no value`);
     const field = schema.findField(name);
-    const earlierAlias = aliasByField.get(field);
-    if (field !== undefined && earlierAlias !== undefined && earlierAlias !== name) {
+    const earlier = settingByField.get(field);
+    if (field !== undefined && earlier !== undefined && earlier.name !== name) {
+      // A shared file may give a value once for each program.
+      if (earlier.value === value) continue;
       throw new SyntaxError(
-        `${fileName}:${line}: ${name} means the same as ${earlierAlias}: write only one`,
+        `${fileName}:${line}: ${name} means the same as ${earlier.name}: write only one`,
       );
     }
-    aliasByField.set(field, name);
+    settingByField.set(field, setting);
+    fields.push(setting);
   }
-  return schema.entry(rawEntry, fileName);
+  return schema.entry({ ...rawEntry, fields }, fileName);
+}
+
+/**
+ * Turns `port` below `[coordinator]` into `coordinator.port`, if the file has sections for several
+ * programs. In a file for one program, section titles are only decoration.
+ */
+function prefixWithSections<Field extends string>(
+  fields: readonly RawField[],
+  schema: FileSchema<Field>,
+): readonly RawField[] {
+  const prefixesOf = ({ sections = [] }: RawField) =>
+    sections.filter((section) => schema.programOf(section) >= 0);
+  const outermostPrefixes = fields.flatMap((field) => prefixesOf(field).slice(0, 1));
+  if (new Set(outermostPrefixes.map((prefix) => schema.programOf(prefix))).size < 2) return fields;
+  return fields.map((field) => {
+    const prefixes = prefixesOf(field);
+    // `serverPort` below `[coordinator]` already has its prefix.
+    const firstWord = /^(?:[A-Z]?[a-z]+|[A-Z]+)/.exec(field.name)?.[0] ?? "";
+    const hasPrefix = schema.programOf(firstWord) === schema.programOf(prefixes.at(-1) ?? "");
+    const name = [...(hasPrefix ? prefixes.slice(0, -1) : prefixes), field.name].join(".");
+    return { ...field, name };
+  });
 }
 
 /** Matches leading whitespace and comments. */

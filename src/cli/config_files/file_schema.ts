@@ -44,10 +44,23 @@ export interface FileSchemaOptions<Field extends string> {
    * misspelled optional field would go unnoticed.
    */
   readonly allowsUnknownFields?: boolean;
+  /** Settings that a file may have, but that this program doesn't use. */
+  readonly unusedSettings?: readonly UnusedSettings[];
+  /**
+   * For each program that can share the file, the titles of its sections. If the file has sections
+   * for several programs, each title is a prefix of the names in its section.
+   */
+  readonly programSections?: readonly (readonly string[])[];
   /** Accepted names for the whole list, in lower case. */
   readonly lists?: readonly string[];
   /** The syntax of a line, for error messages. */
   readonly expected: string;
+}
+
+export interface UnusedSettings {
+  readonly names: readonly string[];
+  /** The warning to print after the name; absent if the settings belong to another program. */
+  readonly warning?: string;
 }
 
 /** A field as parsed, before it is matched with the schema. */
@@ -56,6 +69,8 @@ export interface RawField {
   readonly value: string;
   /** One-based. */
   readonly line: number;
+  /** The titles of the enclosing sections or the keys of the enclosing objects, outermost first. */
+  readonly sections?: readonly string[];
 }
 
 /** An entry as parsed, before it is matched with the schema. */
@@ -106,6 +121,9 @@ export class FileSchema<Field extends string> {
   readonly #fieldNamesText: string;
   readonly #allowsUnknownFields: boolean;
   readonly #listNames: ReadonlySet<string>;
+  readonly #programSections: readonly (readonly string[])[];
+  /** Keyed by normalized name. */
+  readonly #unusedSettings = new Map<string, UnusedSettings>();
   /** The field and the alias's precedence (lower wins), keyed by normalized name or alias. */
   readonly #fieldsByAlias = new Map<string, { readonly field: Field; readonly rank: number }>();
 
@@ -119,6 +137,10 @@ export class FileSchema<Field extends string> {
     this.#fieldNamesText = Object.keys(fields).join(", ");
     this.#allowsUnknownFields = allowsUnknownFields;
     this.#listNames = new Set(lists);
+    this.#programSections = options.programSections ?? [];
+    for (const settings of options.unusedSettings ?? []) {
+      for (const name of settings.names) this.#unusedSettings.set(normalizeName(name), settings);
+    }
     for (const field of Object.keys(fields) as Field[]) {
       [field, ...fields[field]].forEach((alias, rank) => {
         this.#fieldsByAlias.set(normalizeName(alias), { field, rank });
@@ -129,6 +151,22 @@ export class FileSchema<Field extends string> {
   /** Returns the field with this name or alias, if any. */
   findField(alias: string): Field | undefined {
     return this.#fieldsByAlias.get(normalizeName(alias))?.field;
+  }
+
+  /** Returns the unused settings that include this name, unless the name is a field's. */
+  findUnused(name: string): UnusedSettings | undefined {
+    if (this.findField(name) !== undefined) return undefined;
+    return this.#unusedSettings.get(normalizeName(name));
+  }
+
+  /** Whether this is the name of a field or of an unused setting. */
+  isKnownName(name: string): boolean {
+    return this.findField(name) !== undefined || this.findUnused(name) !== undefined;
+  }
+
+  /** Returns the index of the program that a section belongs to, or -1. */
+  programOf(section: string): number {
+    return this.#programSections.findIndex((titles) => titles.includes(normalizeName(section)));
   }
 
   /** Whether this name or alias refers to a free-text field. */
@@ -184,6 +222,11 @@ export class FileSchema<Field extends string> {
       lineOf: (field) => matchedFields.get(field)?.line ?? line,
     };
   }
+}
+
+/** Returns each name with each prefix. As in all names, any punctuation may separate the two. */
+export function withPrefixes(prefixes: readonly string[], names: readonly string[]): string[] {
+  return prefixes.flatMap((prefix) => names.map((name) => `${prefix} ${name}`));
 }
 
 function normalizeName(alias: string): string {

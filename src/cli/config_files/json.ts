@@ -120,13 +120,14 @@ class JsonFile {
   }
 
   /** Returns an object's fields, flattening nested objects. */
-  fields(node: ObjectNode, depth = 1): readonly RawField[] {
-    if (depth > MAX_DEPTH) throw this.error(node, "expected a value");
+  fields(node: ObjectNode, sections: readonly string[] = []): readonly RawField[] {
+    if (sections.length >= MAX_DEPTH) throw this.error(node, "expected a value");
     return node.members.flatMap(({ name, value }) =>
-      value.type === "Object" ? this.fields(value, depth + 1) : [{
+      value.type === "Object" ? this.fields(value, [...sections, scalarText(name) ?? ""]) : [{
         name: scalarText(name) ?? "",
         value: this.valueText(value),
         line: name.loc.start.line,
+        sections,
       }]
     );
   }

@@ -48,6 +48,9 @@ const SEPARATOR_PATTERNS: Readonly<Record<Separator, RegExp>> = {
   " ": new RegExp(`${QUOTED_VALUE}|(\\s+)`, "gu"),
 };
 
+/** Matches an empty line, or an empty row of a spreadsheet. */
+export const EMPTY_ROW = /^[\s,;"]*$/;
+
 /** Splits text at LF, CRLF or CR. */
 export function splitLines(text: string): readonly string[] {
   return text.replace(/^\uFEFF/, "").split(/\r\n|\n|\r/);
@@ -56,7 +59,7 @@ export function splitLines(text: string): readonly string[] {
 /** Returns the non-empty lines. */
 export function parseRows(text: string): readonly Row[] {
   return splitLines(text).map((rawLine, i) => parseRow(rawLine, i + 1)).filter(({ text }) =>
-    text !== ""
+    !EMPTY_ROW.test(text)
   );
 }
 

@@ -7,12 +7,21 @@ import {
   type Warn,
 } from "./comments.ts";
 import type { FileSchema, RawEntry, RawField } from "./file_schema.ts";
-import { findHashes, nonEmptyCells, parseRow, type Row, splitLines, unquote } from "./rows.ts";
+import {
+  EMPTY_ROW,
+  findHashes,
+  nonEmptyCells,
+  parseRow,
+  type Row,
+  splitLines,
+  unquote,
+} from "./rows.ts";
 import { NAMED_LINE, parseHeaderlessRow, parseNamedField } from "./table.ts";
 
 /** Matches the comments of INI and properties files that don't start with `#`. */
 const INI_COMMENT = /^(?:;|!|\/\/)\s/;
-const INI_SECTION = /^\[[^\]]*\]$/;
+const INI_SECTION = /^\[([^\]]*)\]$/;
+const YAML_SECTION = /^([\w-]+):$/;
 
 /**
  * Parses settings into one entry. The entry's `line` is the number of the line after the last
@@ -28,7 +37,7 @@ export function parseSettings<Field extends string>(
 ): RawEntry {
   const allRows = splitLines(text).map((raw, i) => parseRow(raw, i + 1));
   const rows = separateWithSpaces(
-    allRows.filter(({ text }) => text !== "" && !INI_COMMENT.test(text)),
+    allRows.filter(({ text }) => !EMPTY_ROW.test(text) && !INI_COMMENT.test(text)),
   );
   const line = (rows.at(-1)?.line ?? 0) + 1;
   const namedFields = parseNamedSettings(rows, schema);
@@ -60,14 +69,36 @@ function parseNamedSettings<Field extends string>(
   allRows: readonly Row[],
   schema: FileSchema<Field>,
 ): readonly RawField[] | null {
-  const rows = allRows.filter(({ text }) => !INI_SECTION.test(text));
+  const rows = assignSections(allRows);
   const settings = rows.map((row) => parseSetting(row, schema));
   // A bare value can look like a named setting, for example the ID `member:1`.
   const isNamed = !settings.includes(null) || rows.every(({ text }) => /=|:(?:\s|$)/.test(text));
   if (rows.length === 0 || !isNamed) return null;
-  return rows.map(({ text, line }, i) =>
-    settings[i] ?? { name: /^[^\s=:]*/.exec(text)![0], value: text, line }
-  );
+  return rows.map(({ text, line, sections }, i) => ({
+    ...settings[i] ?? { name: /^[^\s=:]*/.exec(text)![0], value: text, line },
+    sections,
+  }));
+}
+
+interface RowInSections extends Row {
+  readonly sections: readonly string[];
+}
+
+/** Removes the titles of INI and YAML sections, and adds them to the rows that they apply to. */
+function assignSections(rows: readonly Row[]): readonly RowInSections[] {
+  const indentOf = (row: Row | undefined) => row?.untrimmed.search(/\S/) ?? 0;
+  let openSections: readonly { readonly title: string; readonly indent: number }[] = [];
+  return rows.flatMap((row, i) => {
+    const indent = indentOf(row);
+    const iniTitle = INI_SECTION.exec(row.text)?.[1];
+    const yamlTitle = indentOf(rows[i + 1]) > indent ? YAML_SECTION.exec(row.text)?.[1] : undefined;
+    openSections = openSections.filter((section) => section.indent < indent);
+    if (iniTitle !== undefined) openSections = [{ title: iniTitle, indent: -1 }];
+    else if (yamlTitle !== undefined) {
+      openSections = [...openSections, { title: yamlTitle, indent }];
+    } else return [{ ...row, sections: openSections.map(({ title }) => title) }];
+    return [];
+  });
 }
 
 /** Parses bare values, either one per line or all on one line. */

@@ -20,6 +20,7 @@ import {
   trim,
   unquote,
 } from "./rows.ts";
+import { isProse, isTitle, mentionsList } from "./title.ts";
 
 /** The maximum number of lines that may precede the header. */
 const MAX_LINES_ABOVE_HEADER = 5;
@@ -52,7 +53,8 @@ export function* parseTable<Field extends string>(
   schema: FileSchema<Field>,
   { isValid, warn }: TableCallbacks,
 ): Generator<RawEntry> {
-  const lines = splitLines(text).map((rawLine, i) => limitLineLength(rawLine, i + 1, fileName));
+  const allLines = splitLines(text).map((rawLine, i) => limitLineLength(rawLine, i + 1, fileName));
+  const lines = blankTitles(allLines, fileName, schema, { isValid, warn });
   const header = findHeader(lines, schema);
   const toEntry = (row: Row): RawEntry => ({
     ...row,
@@ -91,6 +93,49 @@ export function* parseTable<Field extends string>(
   if (header !== null) return yield* rows.map(toEntry);
   const hasHeading = rows[0] !== undefined && schema.isListName(rows[0].text);
   yield* parseBlocks(hasHeading ? rows.slice(1) : rows, schema);
+}
+
+/** The number of rows that a possible title is compared with. */
+const MAX_ROWS_COMPARED = 50;
+
+/**
+ * Returns the lines with empty ones in place of the titles at the top. Each title causes a warning,
+ * because it might be a badly mistyped entry. Titles above a delimited header are left to
+ * `findHeader`, since the header shows where the entries start.
+ */
+function blankTitles<Field extends string>(
+  allLines: readonly string[],
+  fileName: string,
+  schema: FileSchema<Field>,
+  { isValid, warn }: TableCallbacks,
+): readonly string[] {
+  // Any words can be a name and a command.
+  if (schema.isLastColumnVerbatim) return allLines;
+  const isEntry = (row: Row) => isValid({ ...row, fields: parseHeaderlessRow(row, schema) });
+  const lines = [...allLines];
+  const rows = lines.values().map((rawLine, i) => parseRow(rawLine, i + 1))
+    .filter(({ text }) => isRowText(text)).take(MAX_ROWS_COMPARED).toArray();
+  for (const [i, row] of rows.slice(0, MAX_LINES_ABOVE_HEADER).entries()) {
+    const { text, line } = row;
+    if (!isProse(text) || findHeader(lines, schema) !== null) break;
+    const entries = rows.slice(i + 1).filter((other) =>
+      !isProse(other.text) || isEntry(other) || /\d{4}/.test(other.text)
+    )
+      .map((entry) => entry.text);
+    if (!isTitle(text, entries, schema)) break;
+    const location = `${fileName}:${line}: ${quote(text)}`;
+    // "Lab machines 2026" is also a valid name, host and port.
+    if (isEntry(row)) {
+      if (entries.some(isProse)) break;
+      if (!mentionsList(text, schema)) {
+        warn(`${location} is treated as an entry: if it is a title, put # before it`);
+        break;
+      }
+    }
+    warn(`${location} is treated as a title: put # before it, or correct it if it is an entry`);
+    lines[line - 1] = "";
+  }
+  return lines;
 }
 
 /** Matches text with a letter or digit, which excludes table borders such as `|---|---|`. */
@@ -198,7 +243,7 @@ export function parseNamedField<Field extends string>(
   pattern: RegExp,
 ): RawField | null {
   const [, name, value] = pattern.exec(text) ?? [];
-  if (name === undefined || value === undefined || !schema.findField(name)) return null;
+  if (name === undefined || value === undefined || !schema.isKnownName(name)) return null;
   return { name: trim(name), value: unquote(trim(value)), line };
 }
 

@@ -1,6 +1,6 @@
 /** The word list for `--generate`. */
 
-import { splitLines, trim, unquote } from "../../cli/config_files/rows.ts";
+import { EMPTY_ROW, splitLines, trim, unquote } from "../../cli/config_files/rows.ts";
 import { readTextFile } from "../../os/files.ts";
 
 const MAX_FILE_BYTES = 8 * 1024 * 1024;
@@ -62,7 +62,7 @@ export function parseWords(text: string, path: string): readonly string[] {
       `${path}:${tooLongIndex + 1}: a word can have at most ${MAX_WORD_LENGTH} characters`,
     );
   }
-  const words = withoutQuotes(withoutEmptyColumns(lines.filter((line) => line !== "")));
+  const words = withoutQuotes(withoutEmptyColumns(lines.filter((line) => !EMPTY_ROW.test(line))));
   if (words.length === 0) throw new Error(`${path}: the file has no words`);
   return words;
 }

@@ -13,14 +13,15 @@
  * coordinator = 127.0.0.1:5000
  * ```
  *
- * See cli/config_files/config_file.ts for the other accepted syntaxes.
+ * A name may have its program's prefix, as in `participant.log`, so that both programs can share
+ * one file. See cli/config_files/config_file.ts for the other accepted syntaxes.
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { readSettings, type Warn } from "../../cli/config_files/config_file.ts";
-import { type Entry, FileSchema } from "../../cli/config_files/file_schema.ts";
+import { type Entry, FileSchema, withPrefixes } from "../../cli/config_files/file_schema.ts";
 import { checkValidUtf8, quote } from "../../cli/quote.ts";
 import {
   parseAddress,
@@ -35,76 +36,103 @@ import { isMemberId, MAX_ID_LENGTH } from "../protocol/messages.ts";
 
 const MAX_FILE_BYTES = 64 * 1024;
 
-/** Synonyms for the coordinator's host or address. */
-const HOST_SYNONYMS = ["ip", "IP address", "server", "server ip", "server host", "host name"];
-const COORDINATOR_SYNONYMS = ["ip", "ip address", "host", "host name"].map((word) =>
-  `coordinator ${word}`
-);
+/** The prefixes of each program's settings, as in `coordinator.port` or `CLIENT_ID`. */
+const COORDINATOR_PREFIXES = ["coordinator", "server"];
+const PARTICIPANT_PREFIXES = ["participant", "client", "member"];
+const PROGRAM_SECTIONS = [COORDINATOR_PREFIXES, PARTICIPANT_PREFIXES];
+
+const HOST_NAMES = ["host", "host name", "address", "ip", "ip address"];
+const BIND_NAMES = ["listen", "listen address", "bind", "bind address"];
+const PORT_NAMES = ["port", "port number", "listen port", "tcp port"];
+const TD_NAMES = [
+  "td",
+  "persistence threshold",
+  "persistence time threshold",
+  "persistence time",
+  "persistence",
+  "threshold",
+  "time threshold",
+  "persistence td",
+  "td seconds",
+  "td in seconds",
+];
+const ID_NAMES = ["id", "process id", "pid", "uid", "name"];
+const LOG_NAMES = [
+  "log",
+  "log file",
+  "log file name",
+  "log name",
+  "log path",
+  "message log",
+  "message log file",
+  "file",
+  "file name",
+  "messages",
+];
+
+/** The names of the coordinator's address and port that mean the same in both programs' files. */
+const COORDINATOR_HOST_NAMES = [
+  ...COORDINATOR_PREFIXES,
+  ...withPrefixes(COORDINATOR_PREFIXES, HOST_NAMES),
+];
+const COORDINATOR_PORT_NAMES = withPrefixes(COORDINATOR_PREFIXES, PORT_NAMES);
+const COORDINATOR_LIST_NAMES = [...COORDINATOR_HOST_NAMES, "coordinators", "coordinator host port"];
+
+/** Returns the names both without a prefix and with each of these. */
+function withOptionalPrefixes(prefixes: readonly string[], names: readonly string[]): string[] {
+  return [...names, ...withPrefixes(prefixes, names)];
+}
+
+/**
+ * Without a prefix, `host` and `port` are the coordinator's. With the participant's prefix, they are
+ * the participant's own.
+ */
+const OWN_ADDRESS_NAMES = withPrefixes(PARTICIPANT_PREFIXES, [...HOST_NAMES, ...PORT_NAMES]);
 
 const COORDINATOR_SCHEMA = new FileSchema({
   fields: {
-    port: ["coordinator port", "server port", "listen port", "tcp port"],
-    td: [
-      "persistence threshold",
-      "persistence time threshold",
-      "persistence",
-      "threshold",
-      "time threshold",
-      "persistence td",
-      "td seconds",
-      "td in seconds",
-    ],
+    port: [...PORT_NAMES, ...COORDINATOR_PORT_NAMES],
+    td: withOptionalPrefixes(COORDINATOR_PREFIXES, TD_NAMES),
     listen: [
-      "host",
-      "address",
-      "listen address",
-      "bind",
-      "bind address",
-      "coordinator",
-      "coordinator address",
-      ...HOST_SYNONYMS,
-      ...COORDINATOR_SYNONYMS,
+      ...HOST_NAMES,
+      ...COORDINATOR_HOST_NAMES,
+      ...withOptionalPrefixes(COORDINATOR_PREFIXES, BIND_NAMES),
     ],
   },
+  unusedSettings: [{
+    names: [
+      ...OWN_ADDRESS_NAMES,
+      ...withPrefixes(PARTICIPANT_PREFIXES, [
+        ...ID_NAMES,
+        ...LOG_NAMES,
+        ...COORDINATOR_LIST_NAMES,
+        ...COORDINATOR_PORT_NAMES,
+      ]),
+    ],
+  }],
+  programSections: PROGRAM_SECTIONS,
   columns: ["port", "td"],
   expected: "the port and td",
 });
 
 const PARTICIPANT_SCHEMA = new FileSchema({
   fields: {
-    id: [
-      "participant id",
-      "participant",
-      "member id",
-      "member",
-      "process id",
-      "pid",
-      "uid",
-      "name",
-    ],
-    log: [
-      "log file",
-      "log file name",
-      "log name",
-      "log path",
-      "message log",
-      "message log file",
-      "file",
-      "file name",
-      "messages",
-    ],
+    id: [...withOptionalPrefixes(PARTICIPANT_PREFIXES, ID_NAMES), "participant", "member"],
+    log: withOptionalPrefixes(PARTICIPANT_PREFIXES, LOG_NAMES),
     coordinator: [
-      "coordinators",
-      "coordinator address",
-      "coordinator host port",
-      "host",
-      "address",
-      "server address",
-      ...HOST_SYNONYMS,
-      ...COORDINATOR_SYNONYMS,
+      ...HOST_NAMES,
+      ...withOptionalPrefixes(PARTICIPANT_PREFIXES, COORDINATOR_LIST_NAMES),
     ],
-    port: ["coordinator port", "server port"],
+    port: withOptionalPrefixes(PARTICIPANT_PREFIXES, COORDINATOR_PORT_NAMES),
   },
+  unusedSettings: [
+    { names: withPrefixes(COORDINATOR_PREFIXES, [...TD_NAMES, ...BIND_NAMES]) },
+    {
+      names: OWN_ADDRESS_NAMES,
+      warning: 'is ignored: a participant gets its own port from the command "register PORT"',
+    },
+  ],
+  programSections: PROGRAM_SECTIONS,
   columns: ["id", "log", "coordinator", "port"],
   freeTextFields: ["id", "log"],
   expected: "ID, log and coordinator",
@@ -189,8 +217,14 @@ export async function parseParticipantConfig(
   };
 }
 
+/** @throws {SyntaxError} if the host already has another port. */
 function withPort(host: string, port: string | undefined): string {
-  return port === undefined ? host : `${host} ${port}`;
+  if (port === undefined) return host;
+  const hostPort = /(?:^[^:]*:|\]:|,[^:]*:|\s)(\d+)$/.exec(host)?.[1];
+  // Among bare values, the line after an address may be a second coordinator's address.
+  if (hostPort === undefined || !/^\d+$/.test(port)) return `${host} ${port}`;
+  if (hostPort === port) return host;
+  throw new SyntaxError(`${quote(host)} conflicts with the port ${quote(port)}: write only one`);
 }
 
 /** Reads a setting. If the setting is missing, the error message calls it `label`. */

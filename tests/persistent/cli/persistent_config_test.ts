@@ -99,7 +99,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   "id=7\nid=8\nlog=a": ":2: id is given twice",
   "id=7\nname=8\nlog=a": ":2: name means the same as id: write only one",
   "id=7\nlog=a\ncoordinator=h": ':3: "h" has no port: expected HOST:PORT',
-  "id=7\nlog=a\ncoordinator=h:1\nport=2": ':3: expected HOST:PORT, got "h:1 2"',
+  "id=7\nlog=a\ncoordinator=h:1\nport=2": ':3: "h:1" conflicts with the port "2"',
   '{"id": 7,\n"log": "C:\\new\\7.log", "coordinator": "h:1"}':
     ":2: in JSON, write each backslash twice",
   "a b\na.log\nh 1":
