@@ -12,7 +12,11 @@ import {
 } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { liveArgs } from "../../compare/cli/experiment_options.ts";
-import { type Experiment, experimentArgs } from "../../compare/cli/format_experiment.ts";
+import {
+  type Experiment,
+  experimentArgs,
+  withFormerNames,
+} from "../../compare/cli/format_experiment.ts";
 import {
   formatLabProvenance,
   type LabProvenance,
@@ -87,9 +91,7 @@ export function compareArgs(
     "compare",
     "--manager",
     managerAddress,
-    // A remote host may run an older executable, which only accepts `--patience`, the old name of
-    // `--failure-timeout`.
-    ...experimentArgs(options).map((arg) => arg === "--failure-timeout" ? "--patience" : arg),
+    ...withFormerNames(experimentArgs(options)),
     ...(out === undefined ? [] : ["--out", out]),
     ...(report === undefined ? [] : ["--report", report]),
     ...liveArgs(options),

@@ -18,8 +18,8 @@ export const command: Command<MemberStatusOptions> = {
   usage: ["member status --group NAME --manager HOST:PORT", "member status --machines FILE"],
   description: [
     "Asks every process of a group for its state, its view, its position in the sequence of " +
-    "messages, and the members that it is waiting for. Connects to each member's port number " +
-    "over TCP. With --json, prints a single 'status' event.",
+    "messages, and the members that it is waiting for. It connects to each member's port " +
+    "over TCP. With --json, it prints a single 'status' event.",
     "The exit code is 0 if the group is running, 1 if it is blocked or no member responds, and 3 " +
     "if two groups of this name are running.",
   ],

@@ -238,6 +238,7 @@ const OPTION_NAMES: Readonly<
 > = {
   manager: "--manager",
   group: "--group",
+  // Older executables don't accept --machines.
   members: "--members",
   name: "--name",
   order: "--order",

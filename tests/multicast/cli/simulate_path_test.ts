@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { PATH_BUGS } from "../../../src/multicast/simulator/path_bugs.ts";
 import { only, SimulateCommand, testRefusals } from "../../app/cli/simulations.ts";
-import { inFolder } from "../../cli/reports.ts";
+import { inFolder, readReport } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
 
 const PATH = new SimulateCommand("simulate", "path");
@@ -37,6 +37,16 @@ ioTest(
       assert.equal(only(stated, "simulation").traceHash, first.traceHash);
     }),
 );
+
+ioTest("a report has the violation, and a line for each second", () =>
+  inFolder(async (folder) => {
+    const file = `${folder}/path.html`;
+    const ending = await PATH.run(`--bug few-at-a-time --seed 1 --time 10s --report ${file}`);
+    assert.equal(ending.code, 3);
+    const { summary } = await readReport(file);
+    assert.ok(summary[1]!.includes(String(ending.events.find(({ witness }) => witness)!.witness)));
+    assert.equal(summary.filter((line) => line.startsWith("Second ")).length, 10);
+  }));
 
 ioTest("--bug list explains each bug", () => PATH.listsBugs(PATH_BUGS));
 

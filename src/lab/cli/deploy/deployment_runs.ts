@@ -4,7 +4,7 @@ import { formatAddress } from "../../../base/address.ts";
 import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
 import { TerminalSanitizer } from "../../../cli/quote.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import { experimentArgs } from "../../../compare/cli/format_experiment.ts";
+import { experimentArgs, withFormerNames } from "../../../compare/cli/format_experiment.ts";
 import { commandLine } from "../../../os/shell_quote.ts";
 import { startProgram } from "../../../os/subprocess.ts";
 import { readTail } from "../../host/child_output.ts";
@@ -146,7 +146,7 @@ export class DeploymentRuns {
       "--report",
       "report.html",
       ...(this.#options.log === "none" ? [] : ["--out", "logs"]),
-      ...experimentArgs(experiment),
+      ...withFormerNames(experimentArgs(experiment)),
       ...(this.#options.json ? ["--json"] : []),
     ];
   }
