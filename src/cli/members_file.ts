@@ -134,7 +134,8 @@ interface RawMember {
 function parseRawMember(entry: MemberEntry): RawMember {
   const address = entry.find("address");
   const host = entry.find("host");
-  const port = entry.find("port");
+  // pandas writes 7001.0 if the column has an empty cell.
+  const port = entry.find("port")?.replace(/^(\d+)\.0$/, "$1");
   const addressText = address ?? host ?? entry.get("address");
   const name = entry.find("name") ?? (address && host) ?? entry.get("name");
   const { line } = entry;

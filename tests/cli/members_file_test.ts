@@ -11,6 +11,7 @@ Deno.test("members are read from lines with comments, blank lines and any line b
     const text of [
       "alice 127.0.0.1:7001\nbob [::1]:7002\n",
       "alice 127.0.0.1:7001\r\nbob [::1]:7002",
+      "peer.name,peer.ip,peer.port\ralice,127.0.0.1,7001.0\rbob,::1,7002.0\r,,\r",
       "\uFEFF# who\r\n\r\n  alice\t127.0.0.1:7001  # here\r\n#\n \t\nbob   [0:0::1]:7002 \r\n\r\n",
     ]
   ) {

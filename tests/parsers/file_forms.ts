@@ -70,6 +70,7 @@ const STAGES: readonly (readonly Change[])[] = [
   [
     { name: "trailing commas", apply: (text) => eachLine(text, (line) => `${line},`) },
     { name: "a comma at the end", apply: (text) => text.replace(/\n$/, ",\n") },
+    { name: "empty rows", syntaxes: ["table", "lines"], apply: (text) => `${text},,,\n,,,\n` },
     {
       name: "empty columns and rows",
       syntaxes: ["table"],

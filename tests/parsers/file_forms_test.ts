@@ -15,7 +15,14 @@ import { FILE_READERS, REFUSALS } from "./file_readers.ts";
 const COMBINATIONS = effort(40);
 
 /** Every reader must accept these: refusing everything would satisfy the property, too. */
-const ACCEPTED = ["CRLF", "a byte order mark", "no final newline"];
+const ACCEPTED = [
+  "CRLF",
+  "CR",
+  "a byte order mark",
+  "no final newline",
+  "empty rows",
+  "empty columns and rows",
+];
 
 for (const { what, samples, read } of FILE_READERS) {
   Deno.test(`${what} in another form means the same, or is refused`, async () => {

@@ -214,7 +214,7 @@ export const FILE_READERS: readonly FileReader[] = [
   {
     what: "a secret",
     sources: ["net/secret_file.ts"],
-    samples: [["lines", `# ours\n${formatSecret(new Uint8Array(32).fill(251))}\n`]],
+    samples: [["lines", `# ours\n${formatSecret(new Uint8Array(32).fill(251))}\n`, "empty rows"]],
     read(bytes) {
       const secret = parseSecret(textOf(bytes));
       return typeof secret === "string" ? refuse(secret) : secret;
@@ -322,7 +322,7 @@ export const FILE_READERS: readonly FileReader[] = [
     what: "a participant's log",
     sources: ["participant/host/log_reader.ts"],
     // A last line without its newline is an incomplete write.
-    samples: [["lines", PARTICIPANT_LOG, ...AT_LINE_END, "no final newline"]],
+    samples: [["lines", PARTICIPANT_LOG, ...AT_LINE_END, "no final newline", "empty rows"]],
     read(bytes) {
       const entries: LogEntry[] = [];
       const lines = new LogParser("f");
@@ -334,7 +334,7 @@ export const FILE_READERS: readonly FileReader[] = [
   {
     what: "the end of a participant's log",
     sources: [],
-    samples: [["lines", PARTICIPANT_LOG, "no final newline"]],
+    samples: [["lines", PARTICIPANT_LOG, "no final newline", "empty rows"]],
     async read(bytes) {
       const { id, state, length } = await readLogTail(fileOf(bytes), bytes.length);
       if (id !== "ada") refuse("the log of another participant");
@@ -350,6 +350,7 @@ export const FILE_READERS: readonly FileReader[] = [
       "lines",
       "join\nmsend café\nquit\n",
       ...AT_LINE_END,
+      "empty rows",
       "no newlines",
       "mixed line ends",
       "quoted lines",

@@ -20,6 +20,7 @@ import { NAMED_LINE, parseHeaderlessRow, parseNamedField } from "./table.ts";
 
 /** Matches the comments of INI and properties files that don't start with `#`. */
 const INI_COMMENT = /^(?:;|!|\/\/)\s/;
+const YAML_DOCUMENT_MARKER = /^(?:---|\.\.\.)$/;
 const INI_SECTION = /^\[([^\]]*)\]$/;
 const YAML_SECTION = /^([\w-]+):$/;
 
@@ -37,7 +38,9 @@ export function parseSettings<Field extends string>(
 ): RawEntry {
   const allRows = splitLines(text).map((raw, i) => parseRow(raw, i + 1));
   const rows = separateWithSpaces(
-    allRows.filter(({ text }) => !EMPTY_ROW.test(text) && !INI_COMMENT.test(text)),
+    allRows.filter(({ text }) =>
+      ![EMPTY_ROW, INI_COMMENT, YAML_DOCUMENT_MARKER].some((pattern) => pattern.test(text))
+    ),
   );
   const line = (rows.at(-1)?.line ?? 0) + 1;
   const namedFields = parseNamedSettings(rows, schema);

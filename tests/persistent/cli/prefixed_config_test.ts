@@ -23,7 +23,7 @@ const SHARED_FILES: Readonly<Record<string, string>> = {
     "participant.log,7.log\rparticipant.coordinator,lab1\r,\r,\r",
   "INI": "[coordinator]\nport=5000\ntd=90\n[participant]\nid=7\nlog=7.log\ncoordinator=lab1\n",
   "YAML":
-    "coordinator:\n  port: 5000\n  td: 90\nparticipant:\n  id: 7\n  log: 7.log\n  server:\n    ip: lab1\n",
+    "---\ncoordinator:\n  port: 5000\n  td: 90\nparticipant:\n  id: 7\n  log: 7.log\n  server:\n    ip: lab1\n",
   "JSON": JSON.stringify({
     coordinator: { port: 5000, threshold: 90 },
     participant: { id: 7, logFile: "7.log", coordinator: { host: "lab1" } },
