@@ -24,7 +24,7 @@ const ACCEPTED = [
   "empty columns and rows",
 ];
 
-for (const { what, samples, read } of FILE_READERS) {
+for (const { what, samples, read, mayRefuse: refusable = [] } of FILE_READERS) {
   Deno.test(`${what} in another form means the same, or is refused`, async () => {
     const seed = firstSeed();
     const random = new Random(seed);
@@ -38,7 +38,9 @@ for (const { what, samples, read } of FILE_READERS) {
           actual = await read(bytes);
         } catch (error) {
           const isRefusal = REFUSALS.some((one) => (error as Error).constructor === one);
-          const mayRefuse = changes.some((change) => !ACCEPTED.includes(change));
+          const mayRefuse = changes.some((change) =>
+            !ACCEPTED.includes(change) || refusable.includes(change)
+          );
           assert.ok(isRefusal && mayRefuse, `${context}: ${error}`);
           continue;
         }

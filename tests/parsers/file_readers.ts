@@ -49,6 +49,8 @@ export interface FileReader {
   readonly sources: readonly string[];
   /** Each with the changes of form that alter what it says. */
   readonly samples: readonly (readonly [syntax: Syntax, text: string, ...except: string[]])[];
+  /** Changes that other readers must accept, but that this one may refuse. */
+  readonly mayRefuse?: readonly string[];
   /** Returns what the file says, or throws one of {@linkcode REFUSALS}. */
   readonly read: (bytes: Uint8Array) => unknown;
 }
@@ -118,6 +120,9 @@ const PARTICIPANT_LOG = `# store s1 after 4 for ada
 1\t2026-11-21T12:34:04.482Z\tada\thello
 2\t2026-11-21T12:34:05.482Z\tben\tagain
 `;
+
+/** A participant appends to its log, so the log must stay as the participant wrote it. */
+const NOT_IN_APPENDED_LOGS = ["CR", "empty rows"];
 
 /** A line ends in a text, which has whatever is added there. */
 const AT_LINE_END = ["trailing commas", "a comma at the end", "trailing blanks"];
@@ -322,7 +327,8 @@ export const FILE_READERS: readonly FileReader[] = [
     what: "a participant's log",
     sources: ["participant/host/log_reader.ts"],
     // A last line without its newline is an incomplete write.
-    samples: [["lines", PARTICIPANT_LOG, ...AT_LINE_END, "no final newline", "empty rows"]],
+    samples: [["lines", PARTICIPANT_LOG, ...AT_LINE_END, "no final newline"]],
+    mayRefuse: NOT_IN_APPENDED_LOGS,
     read(bytes) {
       const entries: LogEntry[] = [];
       const lines = new LogParser("f");
@@ -334,7 +340,8 @@ export const FILE_READERS: readonly FileReader[] = [
   {
     what: "the end of a participant's log",
     sources: [],
-    samples: [["lines", PARTICIPANT_LOG, "no final newline", "empty rows"]],
+    samples: [["lines", PARTICIPANT_LOG, "no final newline"]],
+    mayRefuse: NOT_IN_APPENDED_LOGS,
     async read(bytes) {
       const { id, state, length } = await readLogTail(fileOf(bytes), bytes.length);
       if (id !== "ada") refuse("the log of another participant");

@@ -24,6 +24,18 @@ async function judge(
 const AGREEING = "process,sender,seq\nP1,P1,1\nP1,P2,1\nP2,P1,1\nP2,P2,1\n";
 const DISAGREEING = "process,sender,seq\nP1,P1,1\nP1,P2,1\nP2,P2,1\nP2,P1,1\n";
 
+ioTest("the classroom peers' logs are checked in the folder that they ran in", async () => {
+  const log = "[(0, 0), (1, 0), (0, 1), (1, 1)]";
+  const check = async (otherLog: string) => {
+    const files = { "logfile0.log": log, "logfile1.log": otherLog, "machines.txt": "a lab1:1\n" };
+    return (await judge(files, "--check", "agreement,fifo,total")).code;
+  };
+  assert.equal(await check(log), 0);
+  assert.equal(await check("[(1, 0), (0, 0), (0, 1), (1, 1)]"), 3);
+  assert.equal(await check(log.slice(0, -1)), 1);
+  assert.equal(await check("[]"), 1);
+});
+
 ioTest("deliveries alone are enough for the properties that --check names", async () => {
   const right = await judge({ "a.csv": AGREEING }, "--check", "total,fifo,agreement");
   assert.equal(right.code, 0);

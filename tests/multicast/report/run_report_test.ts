@@ -259,7 +259,7 @@ Deno.test("a violation comes first, and disorder isn't explained by the order th
     "With lamport, the 3 processes disagreed in 2 of 16,667 rounds.",
   ]);
   assert.deepEqual(summarizeRuns([violatingRun("fifo", "fifo", "causal")]), [
-    "With fifo, promised properties were violated: fifo and causal.",
+    "With fifo, promised properties were violated: FIFO order and causal order.",
     "With fifo, the 3 processes disagreed in 2 of 16,667 rounds.",
   ]);
   const views = run("lamport", { properties: { ...run("lamport").properties, views: "violated" } });
