@@ -90,7 +90,7 @@ ioTest(
       const { provenance, summary, runs } = await readReport(file);
       assert.match(summary[0]!, /violated a checked property \(total order\)\. /);
       assert.equal(summary[1], "With none, a checked property was violated: total order.");
-      assert.equal(new Map(provenance.facts).get("Checked"), "total");
+      assert.equal(new Map(provenance.facts).get("Checked"), "total order");
       const { summary: event, verdicts, log } = runs[0]!;
       assert.deepEqual(event.demanded, ["total"]);
       assert.equal(event.witness!.property, "total");
