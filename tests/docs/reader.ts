@@ -10,16 +10,16 @@ import { type Place, type Session, ShellSession } from "./session.ts";
 /** What goes on until it is stopped. */
 const SERVING = [
   /^mpcomm manager(?! list)/,
-  /^mpcomm peer /,
-  /^mpcomm chat /,
+  /^mpcomm peer\b/,
+  /^mpcomm chat\b/,
   /^mpcomm coordinator(?! status)/,
   /^mpcomm participant (?!.*(?: msend --stdin|; quit'))/,
-  /^mpcomm tokenring (?!.* (?:lock|status)\b)/,
-  /^mpcomm gossip /,
+  /^mpcomm tokenring\b(?!.* (?:start|lock|unlock|status)\b)/,
+  /^mpcomm gossip\b/,
 ];
 
 /** What asks for names, and does so on a terminal alone. */
-const ASKING = /^mpcomm (?:tokenring|gossip) (?!.*--name)/;
+const ASKING = /^mpcomm (?:tokenring|gossip|chat)(?:$| --(?!.*--name))/;
 
 /** A complaint that is more than a warning, of a program or of the shell. */
 const COMPLAINT = /^(?:mpcomm[\w ]*: (?!warning: )|sh: ).*/m;
@@ -212,7 +212,7 @@ export function assertShape(
 function agrees(printed: string, expected: string): boolean {
   if (printed === expected) return true;
   const [is, should] = [printed.split(" "), expected.split(" ")];
-  return /^(?:fifo|causal) /.test(expected) && is.length === should.length &&
+  return /^(?:fifo|causal) /i.test(expected) && is.length === should.length &&
     is.every((word, i) =>
       word === should[i] ||
       (word === "violated" && should[i] === "holds" && should[i - 1] !== "*")

@@ -1,37 +1,30 @@
 /** `mpcomm chat`: a totally ordered chat between people. */
 
-import { merge, object, or } from "@optique/core/constructs";
-import { text } from "@optique/core/message";
+import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
-import { maybe, outputOptions, required, toggle } from "../../cli/options.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { givenName, machinesOption, nameArgument, nameOption } from "../../cli/node_options.ts";
+import { maybe, outputOptions, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
 import { connectAddress, listenAddress } from "../../cli/values/address.ts";
-import { name } from "../../cli/values/keywords.ts";
+import { generateRate } from "../../cli/values/generate_rate.ts";
 import { linkOption } from "../../cli/values/link.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
-import { file } from "../../cli/values/path.ts";
-import { rate } from "../../cli/values/quantities.ts";
 import type { ChatOptions } from "./run_chat.ts";
 
-const fileGroupOptions = object("A group from a file", {
-  peers: required(
-    "--peers",
-    file(),
-    "A file with the names and UDP addresses of all members, including you",
-  ),
-});
-
-const managerGroupOptions = object("A group at a manager", {
-  manager: required("--manager", connectAddress(), "The group manager to register with"),
-});
-
 const parser = merge(
-  or(fileGroupOptions, managerGroupOptions, {
-    errors: { noMatch: [text("--peers or --manager is missing")] },
+  object("Arguments", {
+    nameArgument: nameArgument("Your name, unique in the group (default: ask in a terminal)"),
   }),
   object("Options", {
-    name: required("--name", name(), "Your name, unique in the group"),
+    machines: machinesOption("--peers"),
+    manager: maybe(
+      "--manager",
+      connectAddress(),
+      "Find the other members at this group manager, instead of in a file",
+    ),
+    name: nameOption(),
     listen: maybe(
       "--listen",
       listenAddress(),
@@ -47,9 +40,9 @@ const parser = merge(
     ),
     generate: maybe(
       "--generate",
-      rate(),
-      "Send lines of random words at random times, at this average rate: 2/s, 0.5/s, 30/min or " +
-        "off (default: off; /start turns it on later)",
+      generateRate(),
+      "Send lines of random words at random times, at an average rate (2/s, 30/min) or with a " +
+        "mean interval such as 30s (default: off; /start turns it on later)",
     ),
     seed: maybe(
       "--seed",
@@ -70,13 +63,13 @@ const parser = merge(
 
 export const command: Command<ChatOptions> = {
   usage: [
-    "chat --peers FILE --name NAME [OPTIONS]",
-    "chat --manager HOST:PORT --name NAME [OPTIONS]",
+    "chat [NAME] [OPTIONS]",
+    "chat NAME --manager HOST:PORT [OPTIONS]",
   ],
   description: [
     "A chat in which everyone sees every line in the same order, using the lamport protocol. " +
     "Your own lines appear when they are delivered, in their place among the others.",
-    "With --peers, the members come from a file that is the same for everyone: lines of NAME " +
+    "By default, the members come from a file that is the same for everyone: lines of NAME " +
     'HOST:PORT (# starts a comment), or a JSON object {"NAME": "HOST:PORT"}. They can start in ' +
     "any order; the chat starts when everyone has arrived, and until then it lists who is " +
     "missing. With --manager, the members register with a group manager: the first one starts " +
@@ -97,11 +90,29 @@ export const command: Command<ChatOptions> = {
   ],
   parser,
   examples: {
-    "chat --peers peers.json --name alice": "with the members from a file",
-    "chat --manager 127.0.0.1:5678 --name bob":
-      "with the members registered at this machine's manager",
-    "chat --peers peers.json --name carol --generate 2/s --link delay=40ms,loss=5% --json":
-      "generate lines, on a bad network",
+    "chat ada": "as ada, with the members in machines.txt or peers.json",
+    "chat ben --generate 2/s": "also send two random lines per second",
+    "chat cem --manager 127.0.0.1:5678": "without a file: members meet at a manager",
+    "chat cem --machines team.txt --generate 30s --link delay=40ms,loss=5% --json":
+      "with another file, on a bad network",
+  },
+  shortHelp: {
+    exampleCount: 3,
+    description: [
+      "Everyone sees every line in the same order, including their own. The machines file has a " +
+      "line of NAME HOST:PORT for each member, and the chat starts when all of them are running.",
+      "Each line that you type is sent to everyone, except for the commands /start and /stop " +
+      "(generating lines), /who, /help and /quit.",
+    ],
+    options: ["NAME", "--machines", "--manager", "--generate", "--link"],
+  },
+  check(options) {
+    const name = givenName(options);
+    if (options.manager === undefined) return;
+    if (options.machines !== undefined) {
+      throw new UsageError("--machines and --manager cannot be used together");
+    }
+    if (name === undefined) throw new UsageError("NAME is missing: chat NAME --manager HOST:PORT");
   },
   async run(options, terminal) {
     return await (await import("./run_chat.ts")).runChat(options, terminal);

@@ -63,7 +63,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
         if (event.names.length > 0) {
           const otherNames = nameList(event.names);
           this.notice(`You are cut off from ${otherNames}; your lines are kept, and sent later`);
-        } else if (this.#hasAnnouncedJoin) this.notice("Lines appear again");
+        } else if (this.#hasAnnouncedJoin) this.notice("The chat has resumed");
         return;
       case "outside":
         this.event({ event: "outside" });

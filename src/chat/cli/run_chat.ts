@@ -2,6 +2,8 @@
 
 import type { Address } from "../../base/address.ts";
 import { Random } from "../../base/random.ts";
+import { chooseLocalNode, findMachinesFile } from "../../cli/local_node.ts";
+import { givenName, type NodeNameOptions } from "../../cli/node_options.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import { ChatGenerator } from "../../cli/random_lines.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
@@ -13,7 +15,8 @@ import { describeMalformed, hintIfAlone } from "../../cli/warnings.ts";
 import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
 import {
   createManagerSource,
-  loadStaticSource,
+  createStaticSource,
+  loadGroupMembers,
   warnAboutAddress,
 } from "../../multicast/cli/group_source.ts";
 import type { GroupSource } from "../../multicast/host/named_group_host.ts";
@@ -23,8 +26,9 @@ import { type ChatEvent, ChatHost } from "../host/chat_host.ts";
 import { ChatOutput } from "./chat_output.ts";
 import { ChatSession } from "./chat_session.ts";
 
-interface CommonOptions extends SecretOptions, ServiceOptions, OutputOptions {
-  readonly name: string;
+export interface ChatOptions extends NodeNameOptions, SecretOptions, ServiceOptions, OutputOptions {
+  readonly machines: string | undefined;
+  readonly manager: Address | undefined;
   readonly listen: Address | undefined;
   readonly advertise: Address | undefined;
   readonly generate: number | undefined;
@@ -33,9 +37,11 @@ interface CommonOptions extends SecretOptions, ServiceOptions, OutputOptions {
   readonly link: Partial<LinkSpec> | undefined;
 }
 
-export type ChatOptions =
-  & CommonOptions
-  & ({ readonly peers: string } | { readonly manager: Address });
+/** The user's name, and the group to join. */
+interface Membership {
+  readonly name: string;
+  readonly group: GroupSource;
+}
 
 /** The user gets a notice if leaving takes longer than this. */
 const SLOW_LEAVE_NOTICE_MS = 1500;
@@ -44,21 +50,20 @@ const SLOW_LEAVE_NOTICE_MS = 1500;
 export async function runChat(options: ChatOptions, terminal: Terminal): Promise<number> {
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
-  const warn = (text: string) => terminal.warn(text);
-  const groupSource = "peers" in options
-    ? await loadStaticSource("--peers", options.peers, options.name, warn, options.advertise)
-    : createManagerSource(options);
+  const membership = await chooseMembership(options, terminal, prompt);
+  if (membership === null) return signals.exitCode(0);
+  const { name, group: groupSource } = membership;
   const authenticator = await createAuthenticator(options, terminal);
-  const { name, listen, witness } = options;
+  const { listen, witness } = options;
   using output = new ChatOutput(terminal, name);
-  const random = createRandom(options);
+  const random = createRandom(name, options.seed);
   const session = new ChatSession({
     output,
     isWitness: witness,
     generatePerSecond: witness ? 0 : options.generate ?? 0,
     createGenerator: (sendLine) => new ChatGenerator(random, sendLine),
   });
-  const host = await openHost(options, groupSource, authenticator, (event) => {
+  const host = await openHost(options, membership, authenticator, (event) => {
     session.handleEvent(event);
     if (event.type !== "listening") return;
     warnAboutAddress(
@@ -102,13 +107,31 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
   return signals.exitCode(undeliveredCount > 0 ? 1 : 0);
 }
 
+/** Returns null if the input ends or a signal arrives while the user is asked for a name. */
+async function chooseMembership(
+  options: ChatOptions,
+  terminal: Terminal,
+  prompt: Prompt,
+): Promise<Membership | null> {
+  const { machines, manager, advertise } = options;
+  const name = givenName(options);
+  // The command's check has ensured that a name comes with --manager.
+  if (manager !== undefined) {
+    return { name: name!, group: createManagerSource({ manager, advertise }) };
+  }
+  const path = await findMachinesFile(machines, terminal, "--machines FILE or --manager HOST:PORT");
+  const members = await loadGroupMembers("--machines", path, (text) => terminal.warn(text));
+  const self = await chooseLocalNode(name, members, terminal, prompt);
+  return self === null ? null : { name: self.name, group: createStaticSource(members, advertise) };
+}
+
 /**
  * Opens the chat host. Events are buffered until the host is open, so that a failed start prints
  * only its error.
  */
 async function openHost(
-  { name, listen, link }: ChatOptions,
-  group: GroupSource,
+  { listen, link }: ChatOptions,
+  { name, group }: Membership,
   authenticator: Authenticator,
   onEvent: (event: ChatEvent) => void,
 ): Promise<ChatHost> {
@@ -129,8 +152,9 @@ async function openHost(
 
 /** Creates the PRNG for generated lines. Mixing in the name lets a whole group share one seed. */
 function createRandom(
-  { name, seed = crypto.getRandomValues(new Uint32Array(1))[0]! }: ChatOptions,
-) {
+  name: string,
+  seed = crypto.getRandomValues(new Uint32Array(1))[0]!,
+): Random {
   return new Random([seed, ...Array.from(name, (character) => character.codePointAt(0)!)]);
 }
 

@@ -197,14 +197,3 @@ export function formatRate(perSecond: number): string {
   const unit = perSecond >= 1 ? "s" : perSecond * 60 >= 1 ? "min" : "h";
   return `${Number((perSecond * UNIT_SECONDS[unit]!).toFixed(6))}/${unit}`;
 }
-
-/** A value parser that yields a rate per second, or 0 for `off`. */
-export function rate(): ValueParser<"sync", number> {
-  return valueParser({
-    metavar: "RATE",
-    example: "1/s",
-    parse: parseRate,
-    format: formatRate,
-    complete: () => [OFF],
-  });
-}

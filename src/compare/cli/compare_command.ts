@@ -5,15 +5,16 @@ import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { formatOrderList } from "../../cli/values/order.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
-import { type CompareOptions, compareOptions } from "./compare_options.ts";
+import { type CompareOptions, compareOptions, withRunDefaults } from "./compare_options.ts";
 import { checkLiveOptions, checkLogOptions, checkSenders } from "./experiment_options.ts";
 
 export const command: Command<CompareOptions> = {
-  usage: ["compare --manager HOST:PORT [OPTIONS]", "compare --logs DIR [OPTIONS]"],
+  usage: ["compare [OPTIONS]", "compare --logs DIR [OPTIONS]"],
   description: [
     "Runs the registered processes, collects their logs, and reports which properties held and " +
     "in how many rounds the processes disagreed. Without --messages, it asks how many messages " +
-    "to send, runs, and asks again; 0 exits. Each round has its own logs and report: " +
+    "to send, runs, and asks again; 0 stops the peers and exits. An answer may name the orders " +
+    "for its round, as in '50 none,lamport'. Each round has its own logs and report: " +
     "DIR/round-2, report-2.html...",
     "With --logs, it checks existing logs: a folder's *.jsonl files as one run, or each " +
     "subfolder as a separate run, whose order is the subfolder's name. The logs of a folder may " +
@@ -23,15 +24,34 @@ export const command: Command<CompareOptions> = {
   ],
   parser: compareOptions,
   examples: {
-    "compare --manager 127.0.0.1:5678": "ask for the number of messages",
-    "compare --manager 127.0.0.1:5678 --peers 6 --messages 50 --order none,lamport":
-      "wait for six processes, run both orders",
-    "compare --manager 127.0.0.1:5678 --messages 100 --seed 7 --out logs --json": "keep the logs",
+    "compare": "with this machine's manager and peers; asks for the number of messages",
+    "compare --messages 300 --order none,lamport --report report.html":
+      "see disorder, then order, and write an HTML report",
+    "compare --manager 10.0.0.5:5678 --peers 6 --out logs":
+      "wait for six processes at another manager, and keep the logs",
     "compare --logs logs": "check them again",
     "compare --logs logs --check total,fifo": "logs that have only deliveries",
-    "compare --manager 127.0.0.1:5678 --messages 50 --report report.html": "write an HTML report",
-    "compare --manager 127.0.0.1:5678 --messages 500 --crash 2@3s": "kill a process during the run",
-    "compare --manager 127.0.0.1:5678 --messages 50 --live": "watch it happen, in a browser",
+    "compare --messages 100 --seed 7 --json": "with a fixed seed, and JSON output",
+    "compare --messages 500 --crash 2@3s": "kill a process during the run",
+    "compare --messages 50 --live": "watch it happen, in a browser",
+  },
+  shortHelp: {
+    exampleCount: 4,
+    description: [
+      "Makes the registered peers multicast, collects their logs, and reports which properties " +
+      "held and in how many rounds the peers disagreed. At the prompt, type a number of " +
+      "messages, optionally with orders ('50 none,lamport'); 0 stops the peers and exits.",
+    ],
+    options: [
+      "--manager",
+      ["--peers", "Wait for N processes to register"],
+      "--messages",
+      "--order",
+      ["--out", "Keep the logs in this folder"],
+      "--report",
+      ["--live", "Serve a page that shows the run as it happens"],
+      ["--logs", "Check existing logs instead of starting a run"],
+    ],
   },
   /**
    * Rejects inconsistent options, such as several orders for one set of logs, more senders than
@@ -58,6 +78,6 @@ export const command: Command<CompareOptions> = {
     if ("logs" in options) {
       return await (await import("./run_compare_logs.ts")).runCompareLogs(options, terminal);
     }
-    return await (await import("./run_compare.ts")).runCompare(options, terminal);
+    return await (await import("./run_compare.ts")).runCompare(withRunDefaults(options), terminal);
   },
 };

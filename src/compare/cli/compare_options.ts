@@ -1,10 +1,12 @@
 /** The options of `mpcomm compare`. */
 
 import { merge, object, or } from "@optique/core/constructs";
-import { text } from "@optique/core/message";
-import type { InferValue } from "@optique/core/parser";
-import { ORDERS } from "../../base/process.ts";
-import { defaulted, maybe, outputOptions, renamed, required } from "../../cli/options.ts";
+import { withDefault } from "@optique/core/modifiers";
+import { type InferValue, parse } from "@optique/core/parser";
+import type { Address } from "../../base/address.ts";
+import { assert } from "../../base/assert.ts";
+import { type Order, ORDERS } from "../../base/process.ts";
+import { maybe, outputOptions, renamed, required } from "../../cli/options.ts";
 import { secretOption } from "../../cli/secret_option.ts";
 import { serviceOptionFields } from "../../cli/service.ts";
 import { connectAddress } from "../../cli/values/address.ts";
@@ -12,15 +14,17 @@ import { keywordList, names } from "../../cli/values/keywords.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
 import { orderList } from "../../cli/values/order.ts";
 import { directory, file } from "../../cli/values/path.ts";
+import { LOCAL_MANAGER } from "../../manager/cli/local_manager.ts";
 import { faultOptions } from "../../multicast/cli/fault_options.ts";
 import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
 import { experimentOptions, liveOptions, messageCount } from "./experiment_options.ts";
 
 const runOptions = object("Start a run", {
-  manager: required(
+  manager: maybe(
     "--manager",
     connectAddress(),
-    "The group manager where the processes are registered",
+    "The group manager where the processes are registered (default: wait for the one at " +
+      "127.0.0.1:5678)",
   ),
   peers: maybe(
     renamed("--peers", "--nodes"),
@@ -34,11 +38,10 @@ const runOptions = object("Start a run", {
     "Wait for these processes, number them in this order, and ignore all others",
   ),
   messages: maybe("--messages", messageCount(), "Messages from each process (default: ask)"),
-  order: defaulted(
+  order: maybe(
     "--order",
     orderList(),
-    ["lamport"],
-    `Orders to run one after the other: ${ORDERS.join(", ")}`,
+    `Orders to run one after the other: ${ORDERS.join(", ")} (default: lamport)`,
   ),
   ...experimentOptions(),
   ...faultOptions(),
@@ -63,8 +66,15 @@ const logsOptions = object("Check logs", {
   report: maybe("--report", file(), "Write an HTML report with diagrams of the run"),
 });
 
+/** Returns the options of a bare `mpcomm compare`, for which `or` would choose neither form. */
+function defaultRunOptions(): InferValue<typeof runOptions> {
+  const result = parse(runOptions, []);
+  assert(result.success, "a run has no required option");
+  return result.value;
+}
+
 export const compareOptions = merge(
-  or(runOptions, logsOptions, { errors: { noMatch: [text("--manager or --logs is missing")] } }),
+  withDefault(or(runOptions, logsOptions), defaultRunOptions),
   outputOptions,
 );
 
@@ -74,5 +84,24 @@ export type CompareOptions = InferValue<typeof compareOptions>;
 /** The options of `mpcomm compare --logs`. */
 export type CompareLogsOptions = Extract<CompareOptions, { readonly logs: string }>;
 
-/** The options of `mpcomm compare --manager`. */
-export type CompareRunOptions = Exclude<CompareOptions, CompareLogsOptions>;
+type ParsedRunOptions = Exclude<CompareOptions, CompareLogsOptions>;
+
+/** The options of a run, with the defaults filled in. */
+export interface CompareRunOptions extends ParsedRunOptions {
+  readonly manager: Address;
+  readonly order: readonly Order[];
+  /** Whether `--manager` was omitted. The manager may then be started after this command. */
+  readonly isDefaultManager: boolean;
+  /** Whether `--order` was omitted. */
+  readonly isDefaultOrder: boolean;
+}
+
+export function withRunDefaults(options: ParsedRunOptions): CompareRunOptions {
+  return {
+    ...options,
+    manager: options.manager ?? LOCAL_MANAGER,
+    order: options.order ?? ["lamport"],
+    isDefaultManager: options.manager === undefined,
+    isDefaultOrder: options.order === undefined,
+  };
+}

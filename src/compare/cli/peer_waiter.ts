@@ -4,7 +4,14 @@ import { formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { listMembers, type Member } from "../../manager/host/manager_client.ts";
+import { WAITING_FOR_MANAGER } from "../../manager/cli/local_manager.ts";
+import {
+  fetchMemberList,
+  listMembers,
+  ManagerUnavailableError,
+  type Member,
+  type MemberList,
+} from "../../manager/host/manager_client.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { pause } from "../../os/pause.ts";
 import type { CompareRunOptions } from "./compare_options.ts";
@@ -60,21 +67,24 @@ export class PeerWaiter {
     // If members are already registered at the first poll, don't wait for more.
     let settledAt = 0;
     for (let isFirstPoll = true;; isFirstPoll = false) {
-      const registered = await this.#listRegistered();
-      if (registered === null) return null;
+      const list = await this.#fetchList(deadline);
+      if (list === null) return null;
+      const registered = list.members;
       const members = this.#filterEligible(registered);
       this.#onMembers(members);
       const now = performance.now();
       if (!isFirstPoll && members.length !== eligibleCount) settledAt = now + SETTLE_MS;
       eligibleCount = members.length;
-      const isSettled = expectedCount !== undefined ||
-        now >= Math.min(settledAt, deadline);
+      // Peers that were started before their manager need a few seconds to find it.
+      const mayBeIncomplete = this.#options.isDefaultManager && !list.isComplete;
+      const isSettled = expectedCount !== undefined || now >= deadline ||
+        now >= settledAt && !mayBeIncomplete;
       if (eligibleCount >= (expectedCount ?? 1) && isSettled) {
         this.#terminal.progress("");
         this.#reportExcluded(registered.filter((member) => !members.includes(member)));
         return members;
       }
-      if (isFirstPoll) this.#terminal.print(describeWait(expectedCount));
+      if (isFirstPoll) this.#printWait(eligibleCount);
       this.#terminal.progress(
         `${eligibleCount}${expectedCount === undefined ? "" : ` of ${expectedCount}`} registered`,
       );
@@ -87,10 +97,16 @@ export class PeerWaiter {
     }
   }
 
+  /** Lists the eligible members. There are none if the default manager isn't running. */
   async listEligible(): Promise<readonly Member[]> {
-    return this.#filterEligible(
-      await listMembers(this.#options.manager, { authenticator: this.#authenticator }),
-    );
+    try {
+      return this.#filterEligible(
+        await listMembers(this.#options.manager, { authenticator: this.#authenticator }),
+      );
+    } catch (error) {
+      if (this.#isDefaultManagerDown(error)) return [];
+      throw error;
+    }
   }
 
   #filterEligible(registered: readonly Member[]): readonly Member[] {
@@ -98,16 +114,36 @@ export class PeerWaiter {
     return registered.filter(({ name }) => names?.includes(name) ?? true);
   }
 
-  /** Lists the registered members, or returns null if a signal arrives first. */
-  async #listRegistered(): Promise<readonly Member[] | null> {
-    try {
-      return await listMembers(this.#options.manager, {
-        signal: this.#stop,
-        authenticator: this.#authenticator,
-      });
-    } catch (error) {
-      if (this.#stop.aborted) return null;
-      throw error;
+  /**
+   * Fetches the manager's list, or returns null if a signal arrives first. Waits for the default
+   * manager until the deadline.
+   */
+  async #fetchList(deadline: Millis): Promise<MemberList | null> {
+    for (let isFirstAttempt = true; !this.#stop.aborted; isFirstAttempt = false) {
+      try {
+        return await fetchMemberList(this.#options.manager, {
+          signal: this.#stop,
+          authenticator: this.#authenticator,
+        });
+      } catch (error) {
+        if (this.#stop.aborted) break;
+        if (!this.#isDefaultManagerDown(error) || performance.now() >= deadline) throw error;
+        if (isFirstAttempt) this.#terminal.notice(WAITING_FOR_MANAGER);
+        await pause(POLL_INTERVAL_MS, this.#stop);
+      }
+    }
+    return null;
+  }
+
+  #isDefaultManagerDown(error: unknown): boolean {
+    return this.#options.isDefaultManager && error instanceof ManagerUnavailableError;
+  }
+
+  #printWait(eligibleCount: number): void {
+    const { expectedCount } = this;
+    this.#terminal.print(describeWait(expectedCount));
+    if (this.#options.isDefaultManager && eligibleCount < (expectedCount ?? 1)) {
+      this.#terminal.print("Run 'mpcomm peer' in a separate terminal for each process");
     }
   }
 

@@ -1,10 +1,11 @@
 /**
- * Runs `mpcomm compare --manager`: starts a run on the processes, checks their logs and prints the
+ * Runs `mpcomm compare`: starts a run on the processes, checks their logs and prints the
  * results. Without `--messages`, it repeatedly prompts for a number of messages and runs an
  * experiment.
  */
 
 import { EMPTY_FAULT_PLAN } from "../../base/fault_plan.ts";
+import { plural } from "../../base/plural.ts";
 import type { Order } from "../../base/process.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED, UsageError } from "../../cli/exit_codes.ts";
 import { isRelayed } from "../../cli/lab_relay.ts";
@@ -13,12 +14,16 @@ import { serve } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { parseWholeNumber } from "../../cli/values/numbers.ts";
 import { describeMalformed, warnAboutLoopbackMembers } from "../../cli/warnings.ts";
 import { listMembers } from "../../manager/host/manager_client.ts";
 import { checkDigests } from "../../multicast/checkers/check_digests.ts";
 import { checkRun, firstViolatedVerdict, promised } from "../../multicast/checkers/check_run.ts";
-import { checkPlanFits, firstFaultOption, pickPlan } from "../../multicast/cli/fault_options.ts";
+import {
+  checkFaults,
+  checkPlanFits,
+  firstFaultOption,
+  pickPlan,
+} from "../../multicast/cli/fault_options.ts";
 import { INTERRUPTED_PROBLEM } from "../../multicast/cli/multicast_report.ts";
 import { prepareLogFolder } from "../../multicast/cli/protect_logs.ts";
 import {
@@ -37,7 +42,14 @@ import { type ComparedRun, Comparison, type RunProgress } from "../host/comparis
 import { findOutdated } from "../host/group_run.ts";
 import { COMPARE_METRICS, type CompareStats } from "./compare_metrics.ts";
 import type { CompareRunOptions } from "./compare_options.ts";
-import { MESSAGE_COUNT_RANGE } from "./experiment_options.ts";
+import {
+  describeAnswers,
+  disorderHint,
+  type ExperimentRequest,
+  isTotalOrder,
+  parseAnswer,
+  QUESTION,
+} from "./compare_prompt.ts";
 import { sendStartSignal } from "./lab_messages.ts";
 import type { LivePage } from "./live_page.ts";
 import { PeerWaiter } from "./peer_waiter.ts";
@@ -63,7 +75,9 @@ export async function runCompare(options: CompareRunOptions, terminal: Terminal)
   serve(terminal, authenticator, COMPARE_METRICS, () => server.stats);
   try {
     if (options.messages === undefined) return signals.exitCode(await server.runInteractively());
-    const exitCode = signals.exitCode(await server.runOnce(options.messages, { isLast: true }));
+    const request = { messages: options.messages, orders: options.order };
+    const exitCode = signals.exitCode(await server.runOnce(request, { isLast: true }));
+    server.printDisorderHint("shell");
     // After the run has ended, a signal only closes the page and doesn't affect the exit code.
     await live?.keepServing(signals.stop);
     return exitCode;
@@ -105,6 +119,10 @@ class ComparisonServer {
    * experiment without results doesn't use up a number.
    */
   #experimentCount = 0;
+  /** Whether any run has used an order that lets the processes disagree. */
+  #hasAllowedDisorder = false;
+  /** The number of processes in the latest run. */
+  #groupSize = 0;
 
   constructor(
     options: CompareRunOptions,
@@ -144,37 +162,65 @@ class ComparisonServer {
    */
   async runInteractively(): Promise<number> {
     let exitCode = 0;
+    this.#terminal.print(describeAnswers(this.#options.order));
     while (!this.#stop.aborted) {
-      const answer = await this.#terminal.ask("Messages per peer (0 to quit):", this.#stop);
+      const answer = await this.#terminal.ask(QUESTION, this.#stop);
       if (answer === null) break;
-      let messages: number;
+      let request: ExperimentRequest;
       try {
-        messages = parseWholeNumber(answer.trim(), MESSAGE_COUNT_RANGE);
+        request = await this.#readAnswer(answer);
       } catch (error) {
         this.#terminal.error((error as Error).message);
         continue;
       }
-      if (messages === 0) {
+      if (request.messages === 0) {
         await this.#quitAll();
         break;
       }
       try {
-        exitCode = Math.max(exitCode, await this.runOnce(messages, { isLast: false }));
+        exitCode = Math.max(exitCode, await this.runOnce(request, { isLast: false }));
+        this.printDisorderHint("prompt");
       } catch (error) { // The manager may be reachable again for the next experiment.
         this.#terminal.error((error as Error).message);
         this.#live?.publishFailure((error as Error).message);
         exitCode = Math.max(exitCode, EXIT_FAILURE);
       }
     }
+    this.printDisorderHint("shell");
     return exitCode;
+  }
+
+  /** Parses an answer, and checks its orders as if they had been given with `--order`. */
+  async #readAnswer(answer: string): Promise<ExperimentRequest> {
+    const { order: defaultOrders, out } = this.#options;
+    const request = parseAnswer(answer, defaultOrders);
+    const { messages, orders } = request;
+    if (messages === 0 || orders === defaultOrders) return request;
+    checkFaults({ ...this.#options, messages, order: orders }, undefined);
+    if (out !== undefined && this.#experimentCount === 0) {
+      await prepareLogFolder(out, orders, this.#terminal);
+    }
+    return request;
+  }
+
+  /** Says what to type to see disorder, if the user has only seen the default order prevent it. */
+  printDisorderHint(typedAt: "prompt" | "shell"): void {
+    if (!this.#options.isDefaultOrder || this.#stop.aborted) return;
+    if (this.#experimentCount === 0 || this.#hasAllowedDisorder) return;
+    const hint = disorderHint(this.#options, this.#groupSize, typedAt);
+    if (hint !== null) this.#terminal.print(hint);
   }
 
   /**
    * Waits for the processes and runs each order. `isLast` means that no further experiment follows.
    */
-  async runOnce(messages: number, { isLast }: { readonly isLast: boolean }): Promise<number> {
+  async runOnce(
+    request: ExperimentRequest,
+    { isLast }: { readonly isLast: boolean },
+  ): Promise<number> {
+    const { messages, orders } = request;
     this.#live?.startExperiment({
-      orders: this.#options.order,
+      orders,
       expectedProcesses: this.#peerWaiter.expectedCount ?? null,
       messagesPerPeer: messages,
       senders: this.#options.senders ?? null,
@@ -202,12 +248,12 @@ class ComparisonServer {
     await this.#checkFaultPlan(comparison);
     this.#printExperimentSize(comparison.size, messages, seed);
     await warnAboutLoopbackMembers(comparison.members, this.#options.manager, this.#terminal);
-    const savedRuns = this.#createSavedRuns(comparison, messages, seed, paths);
+    const savedRuns = this.#createSavedRuns(comparison, request, seed, paths);
     const summaries: RunSummary[] = [];
     let exitCode = 0;
     let interruptionNotice: string | null = null;
     try {
-      for (const order of this.#options.order) {
+      for (const order of orders) {
         await this.#warmUp(comparison, order, messages, seed);
         if (this.#stop.aborted) {
           interruptionNotice ??= `Interrupted before the run with ${order}`;
@@ -231,6 +277,8 @@ class ComparisonServer {
           exitCode = EXIT_FAILURE;
         }
         summaries.push(event);
+        this.#groupSize = comparison.size;
+        this.#hasAllowedDisorder ||= comparison.size > 1 && !isTotalOrder(order);
         const problems = comparedRun.problems.map(describeProblem);
         this.#live?.publishVerdict(event, [
           ...isCutShort ? [INTERRUPTED_PROBLEM] : [],
@@ -287,7 +335,7 @@ class ComparisonServer {
 
   #createSavedRuns(
     comparison: Comparison,
-    messages: number,
+    { messages, orders }: ExperimentRequest,
     seed: number,
     paths: OutputPaths,
   ): SavedRuns {
@@ -296,6 +344,7 @@ class ComparisonServer {
       experiment: {
         ...this.#options,
         peers: comparison.size,
+        order: orders,
         messages,
         seed,
         faults: this.#options,
@@ -472,7 +521,7 @@ class ComparisonServer {
       this.#authenticator,
     );
     await comparison.quit();
-    this.#terminal.print(`Stopped ${members.length} processes`);
+    this.#terminal.print(`Stopped ${plural(members.length, "process", "processes")}`);
   }
 }
 

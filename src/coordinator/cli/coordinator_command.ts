@@ -90,12 +90,28 @@ export const command: Command<CoordinatorOptions> = {
   ],
   parser,
   examples: {
-    "coordinator --listen 127.0.0.1:5000 --td 60": "for processes on this machine",
-    "coordinator c.conf --store group.db --fresh": "from a file, with an empty group",
+    "coordinator c.conf": "with the port and td from a file",
+    "coordinator c.conf --fresh": "the same, starting with an empty group",
+    "coordinator --listen 127.0.0.1:5000 --td 60": "without a file, for this machine only",
     "coordinator --listen 0.0.0.0:5000 --td 2 --store :memory: --json":
       "for a test, with other machines",
     "coordinator c.conf --store nats://10.0.0.1,10.0.0.2,10.0.0.3 --acknowledge disk":
       "one of several replicas",
+  },
+  shortHelp: {
+    exampleCount: 3,
+    description: [
+      "The coordinator orders all messages, delivers them to online participants, and keeps them " +
+      "for offline ones for td seconds. CONFIG has two lines: the port and td. Members and " +
+      "messages are stored on disk, and survive a restart.",
+    ],
+    options: [
+      "CONFIG",
+      "--listen",
+      "--td",
+      ["--store", "A file, nats://HOST:PORT or :memory:"],
+      "--fresh",
+    ],
   },
   check({ config, listen, td }) {
     if (config !== undefined) return;

@@ -2,10 +2,11 @@
 
 import { resolve } from "node:path";
 import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
+import { plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
-import { quote } from "../../cli/quote.ts";
+import { nameList, quote } from "../../cli/quote.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import { serve, type ServiceOptions } from "../../cli/service.ts";
 import { catchSignals, ignoreSigxfsz } from "../../cli/signals.ts";
@@ -182,6 +183,13 @@ function printStartup(
     `Coordinator at ${address}, td ${formatSeconds(tdMs)} s, store ${storeName}${contents}; ` +
       "Ctrl-C stops it",
   );
+  if (status !== null && status.members.length > 0) {
+    const ids = status.members.map(({ id }) => id);
+    terminal.print(
+      `Continuing with ${plural(ids.length, "stored member")} (${nameList(ids)}); to start with ` +
+        "an empty group, restart with --fresh",
+    );
+  }
   if (store === IN_MEMORY) {
     terminal.warn(
       "nothing is stored on disk: members and messages are lost when this process ends",

@@ -2,11 +2,12 @@
 
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
+import { givenName } from "../../cli/node_options.ts";
 import { type GossipOptions, parser } from "./gossip_command_options.ts";
 import { checkReaction } from "./mongering_options.ts";
 
 export const command: Command<GossipOptions> = {
-  usage: ["gossip --machines FILE [OPTIONS]"],
+  usage: ["gossip [NAME] [OPTIONS]"],
   description: [
     "Spreads rumors from node to node until all nodes have them. A node that receives a rumor " +
     "sends it to a few others, chosen at random, until too many of them already know it. Nodes " +
@@ -21,19 +22,30 @@ export const command: Command<GossipOptions> = {
     "notify the other nodes and exit. When a script's input on stdin ends, the node keeps " +
     "running until it is stopped.",
     "Each new rumor is printed once, with the node that created it and the number of hops that " +
-    "it took to get here.",
+    "it took to get here. A rumor's TEXT is everything after 'say' and one space.",
     "With --json, stdout has the events listening, rumor, peer, ok, error and, at the end, " +
     "summary.",
   ],
   parser,
   examples: {
-    "gossip --machines m.txt": "asks for the names; then type 'say hello'",
-    "gossip --machines m.txt --name a --peers b,c --generate 30s":
-      "spread a word about every 30 seconds",
-    "gossip --machines m.txt --name b --peers a --mode push-pull --blind --k 2 --json":
+    "gossip ada": "as ada of machines.txt or peers.json; type 'add ben', then 'say hello'",
+    "gossip ben --add ada,cem --generate 30s": "spread a word about every 30 seconds",
+    "gossip ben --machines m.txt --add ada --mode push-pull --blind --k 2 --json":
       "use another variant of rumor mongering, and print JSON for a program to read",
   },
-  check({ feedback, blind, words, generate }) {
+  shortHelp: {
+    exampleCount: 2,
+    description: [
+      "A node passes each new rumor to a few others, chosen at random, until too many of them " +
+      "already know it. Anti-entropy reaches the nodes that were missed. The machines file has a " +
+      "line of NAME HOST:PORT for each node.",
+      "Commands: add NAME (connect to a node), say TEXT, list, status, help, quit.",
+    ],
+    options: ["NAME", "--machines", "--add", "--generate", "--words", "--k", "--anti-entropy"],
+  },
+  check(options) {
+    const { feedback, blind, words, generate } = options;
+    givenName(options);
     checkReaction({ feedback, blind });
     if (words !== undefined && generate === undefined) {
       throw new UsageError("--words: only works with --generate");

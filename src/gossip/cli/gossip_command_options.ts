@@ -2,33 +2,33 @@
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
-import { defaulted, maybe, outputOptions, required } from "../../cli/options.ts";
+import { machinesOption, nameArgument, nameOption } from "../../cli/node_options.ts";
+import { defaulted, maybe, outputOptions, renamed } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
 import { listenAddress } from "../../cli/values/address.ts";
-import { name, names } from "../../cli/values/keywords.ts";
+import { generateRate } from "../../cli/values/generate_rate.ts";
+import { names } from "../../cli/values/keywords.ts";
 import { linkOption } from "../../cli/values/link.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
 import { duration, durationOrOff, formatBounds } from "../../cli/values/quantities.ts";
 import { MAX_K, mongeringOptions } from "./mongering_options.ts";
 
-const GENERATE_BOUNDS = { minMs: 10, maxMs: 86_400_000 };
 const K_BOUNDS = { min: 1, max: MAX_K };
 const FANOUT_BOUNDS = { min: 1, max: 100 };
 const INTERVAL_BOUNDS = { minMs: 10, maxMs: 60_000 };
 const ANTI_ENTROPY_BOUNDS = { minMs: 100, maxMs: 3_600_000 };
 
 export const parser = merge(
+  object("Arguments", {
+    nameArgument: nameArgument("The node's name in the file (default: ask in a terminal)"),
+  }),
   object("Options", {
-    machines: required(
-      "--machines",
-      file(),
-      "A file with the names and addresses of nodes, including this one",
-    ),
-    name: maybe("--name", name(), "The node's name in the file (default: ask in a terminal)"),
+    machines: machinesOption(),
+    name: nameOption(),
     peers: maybe(
-      "--peers",
+      renamed("--add", "--peers"),
       names(),
       "Start by adding these nodes (default: ask in a terminal, otherwise none)",
     ),
@@ -47,9 +47,9 @@ export const parser = merge(
     ),
     generate: maybe(
       "--generate",
-      duration(GENERATE_BOUNDS),
-      `Spread a word at random intervals with this mean, from ${formatBounds(GENERATE_BOUNDS)} ` +
-        "(default: generate no rumors)",
+      generateRate(),
+      "Spread random words at random times, at an average rate (2/s, 30/min) or with a mean " +
+        "interval such as 30s, from 1ms to 1440m (default: off)",
     ),
     words: maybe(
       "--words",

@@ -5,8 +5,9 @@
 
 import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { chooseLocalNode, findMachine } from "../../cli/local_node.ts";
 import { type GroupMember, loadMembers } from "../../cli/members_file.ts";
-import { nameList, quote } from "../../cli/quote.ts";
+import { givenName } from "../../cli/node_options.ts";
 import type { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { parseWholeNumber } from "../../cli/values/numbers.ts";
@@ -17,7 +18,6 @@ import type { GossipOptions } from "./gossip_command_options.ts";
 /** A machines file, and the name of the local node in that file. */
 export interface GossipMachines {
   readonly machines: readonly GroupMember[];
-  readonly path: string;
   readonly self: string;
 }
 
@@ -48,14 +48,13 @@ export async function loadGossipMachines(
  */
 export function assertCanAdd(
   name: string,
-  { machines, path, self }: GossipMachines,
+  { machines, self }: GossipMachines,
   addedNames: readonly string[],
 ): void {
   if (name === self) throw new UsageError(`${name} is this node`);
-  const names = machines.map((machine) => machine.name);
-  if (!names.includes(name)) {
-    throw new UsageError(`there is no ${quote(name)} in ${path}, only ${nameList(names)}`);
-  }
+  const otherMachines = machines.filter((machine) => machine.name !== self);
+  if (otherMachines.length === 0) throw new UsageError("the machines file lists no other node");
+  findMachine(name, otherMachines);
   if (addedNames.includes(name)) throw new UsageError(`${name} has already been added`);
   const ipVersion = (node: string) =>
     isIP(machines.find((machine) => machine.name === node)?.address.host ?? "");
@@ -76,27 +75,16 @@ export function assertCanAdd(
  */
 export async function chooseSelfAndPeers(
   machines: readonly GroupMember[],
-  { machines: path, name, peers }: GossipOptions,
+  options: GossipOptions,
   terminal: Terminal,
   prompt: Prompt,
 ): Promise<SelfAndPeers | null> {
-  const names = machines.map((machine) => machine.name);
-  const findMachine = (name: string): GroupMember => {
-    const match = machines.find((machine) => machine.name === name);
-    if (match !== undefined) return match;
-    const description = name === "" ? "node without a name" : name;
-    throw new UsageError(`there is no ${description} in ${path}, only ${nameList(names)}`);
-  };
-  if (name === undefined && !terminal.interactive) {
-    throw new UsageError(`--name is missing (in ${path}: ${nameList(names)})`);
-  }
-  const self = name === undefined
-    ? await prompt.ask("Your name?", findMachine)
-    : withOptionName("--name", () => findMachine(name));
+  const { peers } = options;
+  const self = await chooseLocalNode(givenName(options), machines, terminal, prompt);
   if (self === null) return null;
-  const file = { machines, path, self: self.name };
+  const file = { machines, self: self.name };
   if (peers !== undefined) {
-    withOptionName("--peers", () => peers.forEach((peer) => assertCanAdd(peer, file, [])));
+    withOptionName("--add", () => peers.forEach((peer) => assertCanAdd(peer, file, [])));
     return { self, peers };
   }
   if (!terminal.interactive || machines.length === 1) return { self, peers: [] };
@@ -105,14 +93,13 @@ export async function chooseSelfAndPeers(
 }
 
 async function askForPeers(prompt: Prompt, file: GossipMachines): Promise<string[] | null> {
-  const maxPeers = file.machines.length - 1;
-  const count = await prompt.ask(
-    "How many nodes to add? [0]",
-    (answer) => answer === "" ? 0 : parseWholeNumber(answer, { min: 0, max: maxPeers }),
+  const answer = await prompt.ask(
+    "How many nodes to add (or their names, or all)? [0]",
+    (text) => parsePeersAnswer(text, file),
   );
-  if (count === null) return null;
+  if (typeof answer !== "number") return answer;
   const peers: string[] = [];
-  while (peers.length < count) {
+  while (peers.length < answer) {
     const peer = await prompt.ask(`Name of node ${peers.length + 1}?`, (name) => {
       assertCanAdd(name, file, peers);
       return name;
@@ -121,6 +108,17 @@ async function askForPeers(prompt: Prompt, file: GossipMachines): Promise<string
     peers.push(peer);
   }
   return peers;
+}
+
+/** Returns the number of nodes to ask for, or the nodes themselves. */
+function parsePeersAnswer(answer: string, file: GossipMachines): number | string[] {
+  const otherNames = file.machines.map(({ name }) => name).filter((name) => name !== file.self);
+  if (answer === "") return 0;
+  if (/^\d+$/.test(answer)) return parseWholeNumber(answer, { min: 0, max: otherNames.length });
+  const isAll = answer === "all" && !otherNames.includes(answer);
+  const names = isAll ? otherNames : answer.split(/[\s,]+/).filter((name) => name !== "");
+  names.forEach((name, i) => assertCanAdd(name, file, names.slice(0, i)));
+  return names;
 }
 
 /** Prefixes a usage error with the option's name. */

@@ -31,8 +31,8 @@ export class GossipOutput extends SessionOutput {
     const formattedAddress = formatAddress(address);
     this.event({ event: "listening", address: formattedAddress, name: this.self });
     const hint = initialPeers.length === 0
-      ? "add another node, or wait until one adds this one"
-      : `looking for ${nameList(initialPeers)}`;
+      ? "type 'add NAME' to connect to another node, then 'say TEXT'"
+      : `looking for ${nameList(initialPeers)}; type 'say TEXT' to spread a rumor`;
     this.notice(`${this.self} at ${formattedAddress}: ${hint}`);
   }
 
@@ -86,11 +86,11 @@ export class GossipOutput extends SessionOutput {
     }
     const refusalsText = describeRefusals(refused);
     if (refusalsText !== null) this.#printLine(`Messages ${refusalsText}`);
-    this.#printLine(`Kept: ${storedCount}, of which ${hot} are still spreading`);
+    this.#printLine(`Rumors stored: ${storedCount} (${hot} still spreading)`);
     for (const line of describeSummary(summarize(report))) this.#printLine(line);
     const unsentNote = unsent === 0 ? "" : `, ${unsent} couldn't be sent`;
     const malformedNote = malformed === 0 ? "" : `; malformed messages received: ${malformed}`;
-    this.#printLine(`Messages: ${messagesSent}, ${bytes} bytes${unsentNote}${malformedNote}`);
+    this.#printLine(`Messages sent: ${messagesSent} (${bytes} bytes)${unsentNote}${malformedNote}`);
   }
 
   /** Prints the final summary. */

@@ -17,7 +17,7 @@ export type SessionNode = Pick<GossipHost, "join" | "say" | "rumors" | "report">
 export const GOSSIP_COMMANDS: SessionCommands<GossipSession> = new SessionCommands({
   add: {
     argumentSyntax: "NAME",
-    description: "connect to this node from the file",
+    description: "connect to a node from the machines file",
     run: (session, rest) => session.add(rest),
   },
   say: {
@@ -26,11 +26,11 @@ export const GOSSIP_COMMANDS: SessionCommands<GossipSession> = new SessionComman
     run: (session, rest) => session.say(rest.slice(1)),
   },
   list: {
-    description: "show the rumors that are kept, oldest first",
+    description: "show the stored rumors, oldest first",
     run: (session) => session.list(),
   },
   status: {
-    description: "show which nodes are up, and what spreading costs",
+    description: "show which nodes are up, and traffic statistics",
     run: (session) => session.status(),
   },
   help: { description: "show the commands", run: ({ output }) => output.help(GOSSIP_COMMANDS) },

@@ -1,5 +1,6 @@
 /** The measures for comparing gossip settings, from one node's point of view. */
 
+import { plural } from "../../base/plural.ts";
 import { sum } from "../../base/sum.ts";
 import type { GossipNodeReport } from "../host/gossip_host.ts";
 
@@ -86,25 +87,25 @@ export function describeSummary(summary: GossipSummary): string[] {
   const { followed, residue, missing, lastMs, lastHops } = summary;
   if (rumors === 0) return ["No rumors"];
   const lines = [
-    `Rumors: ${rumors}, sent ${sent} times (${traffic} per rumor); ${duplicates} duplicates ` +
-    `received, ${supplied} arrived by anti-entropy; ${messagesPerRumor} messages per rumor in ` +
-    "total",
+    `Rumors: ${rumors}, sent ${plural(sent, "time")} (${traffic} per rumor); ` +
+    `${plural(duplicates, "duplicate")} received, ${supplied} arrived by anti-entropy; ` +
+    `${messagesPerRumor} messages per rumor in total`,
   ];
   if (hops !== null) lines.push(`Hops to this node: ${hops.mean} on average, ${hops.max} at most`);
   if (residue === null || missing === null) return lines;
-  const subject = followed === 1
-    ? "The latest rumor started here"
-    : `The latest ${followed} rumors started here`;
-  const residueText =
-    `rumor mongering missed ${formatPercent(residue)} of the other nodes, and ${
-      formatPercent(missing)
-    } ` +
-    "haven't sent a receipt";
-  const lastNodeText = lastMs === null || lastHops === null
-    ? ""
-    : `; the last node received it after ${lastMs.mean} ms (hops ${lastHops.mean}) on average, ` +
-      `${lastMs.max} ms (hops ${lastHops.max}) at most`;
-  return [...lines, `${subject}: ${residueText}${lastNodeText}`];
+  const subject = followed === 1 ? "Your last rumor" : `Your last ${followed} rumors`;
+  const reach = residue === 0 ? "all nodes" : `${formatPercent(1 - residue)} of the other nodes`;
+  const missingNote = missing === 0 ? "" : `; ${formatPercent(missing)} haven't confirmed receipt`;
+  lines.push(`${subject} reached ${reach} directly (without anti-entropy)${missingNote}`);
+  if (lastMs === null || lastHops === null) return lines;
+  const worstCase = `${lastMs.max} ms and ${plural(lastHops.max, "hop")}`;
+  lines.push(
+    followed === 1
+      ? `Reaching the last node took ${worstCase}`
+      : `Reaching the last node took ${lastMs.mean} ms and ${lastHops.mean} ` +
+        `${lastHops.mean === 1 ? "hop" : "hops"} on average, ${worstCase} at most`,
+  );
+  return lines;
 }
 
 function formatPercent(fraction: number): string {

@@ -4,6 +4,7 @@ import type { Millis } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError } from "../../cli/exit_codes.ts";
+import { findMachinesFile } from "../../cli/local_node.ts";
 import type { GroupMember } from "../../cli/members_file.ts";
 import { ChatGenerator } from "../../cli/random_lines.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
@@ -32,7 +33,7 @@ import { loadWords } from "./word_list.ts";
 export async function runGossip(options: GossipOptions, terminal: Terminal): Promise<number> {
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
-  const { machines: path } = options;
+  const path = await findMachinesFile(options.machines, terminal);
   const machines = await loadGossipMachines(path, (text) => terminal.warn(text));
   const words = await loadWords(options.words).catch((error) => {
     throw inputError(error, "--words");
@@ -49,7 +50,7 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     authenticator,
     (event) => session?.handleEvent(event),
   );
-  session = new GossipSession({ machines, path, self }, node, output);
+  session = new GossipSession({ machines, self }, node, output);
   const generator = createGenerator(words, (word) => void node.say(word));
   const { peers } = selfAndPeers;
   using _hint = hintIfAlone(
@@ -72,7 +73,8 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     output.printListening(node.address, selfAndPeers.peers);
     serve(terminal, authenticator, GOSSIP_METRICS, () => node.report);
     session.addInitialPeers(selfAndPeers.peers);
-    if (options.generate !== undefined) generator.start(1000 / options.generate);
+    const { generate: perSecond = 0 } = options;
+    if (perSecond > 0) generator.start(perSecond);
     await prompt.open({ output, feed: (line) => session.feed(line) });
     await Promise.race([signals.untilStopped(), session.quit, node.failed]);
     generator.stop();
@@ -91,7 +93,7 @@ function printSummary(node: GossipHost, output: GossipOutput, terminal: Terminal
   output.printSummary(node.report);
   const { malformed, unconfirmedCount } = node.report;
   if (unconfirmedCount > 0) {
-    terminal.warn(`No other node has confirmed ${unconfirmedCount} of the rumors started here`);
+    terminal.warn(`No other node has confirmed ${unconfirmedCount} of your rumors`);
   }
   if (malformed > 0) terminal.warn(describeMalformed(malformed));
 }

@@ -51,9 +51,17 @@ export const command: Command<ManagerOptions> = {
   ],
   parser,
   examples: {
-    "manager": "for processes on this machine",
+    "manager": "for this machine; then run 'mpcomm peer' and 'mpcomm compare'",
     "manager --listen 0.0.0.0:5678": "for processes on other machines too",
     "manager --listen [::1]:0 --json": "any port, printed as JSON",
+  },
+  shortHelp: {
+    exampleCount: 2,
+    description: [
+      "The group manager is a TCP registry where peers register and look up the other peers. A " +
+      "peer that dies is removed from the list shortly afterwards.",
+    ],
+    options: ["--listen", "--advertise", "--secret-file"],
   },
   async run(options, terminal) {
     return await (await import("./run_manager.ts")).runManager(options, terminal);

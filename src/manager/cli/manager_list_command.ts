@@ -5,6 +5,7 @@ import type { Command } from "../../cli/command.ts";
 import { defaulted, outputOptions } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { connectAddress } from "../../cli/values/address.ts";
+import { LOCAL_MANAGER } from "./local_manager.ts";
 import type { ManagerListOptions } from "./run_manager.ts";
 
 const parser = merge(
@@ -12,7 +13,7 @@ const parser = merge(
     manager: defaulted(
       "--manager",
       connectAddress(),
-      { host: "127.0.0.1", port: 5678 },
+      LOCAL_MANAGER,
       "The group manager to ask",
     ),
   }),

@@ -22,6 +22,7 @@ import {
   ManagerServer,
 } from "../host/manager_server.ts";
 import { defaultStatePath, ManagerStateFile, StateFileError } from "../host/manager_state_file.ts";
+import { LOCAL_MANAGER } from "./local_manager.ts";
 import { MANAGER_METRICS } from "./manager_metrics.ts";
 
 export interface ManagerOptions extends SecretOptions, ServiceOptions, OutputOptions {
@@ -35,14 +36,12 @@ export interface ManagerListOptions extends SecretOptions, OutputOptions {
   readonly manager: Address;
 }
 
-const DEFAULT_PORT = 5678;
-
 /** Runs the manager until a signal stops it, and returns the exit code. */
 export async function runManager(options: ManagerOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
   const authenticator = await createAuthenticator(options, terminal);
-  const defaultHost = authenticator.cipher === null ? "127.0.0.1" : "0.0.0.0";
-  const listenAddress = options.listen ?? { host: defaultHost, port: DEFAULT_PORT };
+  const defaultHost = authenticator.cipher === null ? LOCAL_MANAGER.host : "0.0.0.0";
+  const listenAddress = options.listen ?? { host: defaultHost, port: LOCAL_MANAGER.port };
   const manager = await startManager(listenAddress, {
     authenticator,
     store: await openStateFile(listenAddress, options, terminal),
@@ -68,6 +67,11 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
     }
     printReachability(manager.address, terminal, options.advertise);
     warnIfExposed(manager.address.host, authenticator, terminal);
+    if (options.listen === undefined) {
+      terminal.print(
+        "Next, in other terminals: 'mpcomm peer' for each process, then 'mpcomm compare'",
+      );
+    }
     serve(terminal, authenticator, MANAGER_METRICS, () => manager.stats);
     await Promise.race([signals.untilStopped(), waitForEndOfLabInput()]);
   } finally {

@@ -44,7 +44,7 @@ export interface RequestOptions {
 }
 
 /** The manager is unreachable or doesn't reply. Retrying may help. */
-class ManagerUnavailableError extends Error {}
+export class ManagerUnavailableError extends Error {}
 
 /**
  * Sends one request to a manager, and returns the reply.

@@ -5,9 +5,9 @@
 
 import type { Address } from "../../base/address.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
-import { inputError, UsageError } from "../../cli/exit_codes.ts";
-import { DEFAULT_MAX_MEMBERS, loadMembers } from "../../cli/members_file.ts";
-import { nameList } from "../../cli/quote.ts";
+import { inputError } from "../../cli/exit_codes.ts";
+import { findMachine } from "../../cli/local_node.ts";
+import { DEFAULT_MAX_MEMBERS, type GroupMember, loadMembers } from "../../cli/members_file.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { warnIfBoundToLoopback, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
@@ -33,13 +33,27 @@ export async function loadStaticSource(
   warn: Warn,
   advertise?: Address,
 ): Promise<GroupSource> {
-  const members = await loadMembers(path, DEFAULT_MAX_MEMBERS, warn).catch((error) => {
+  const members = await loadGroupMembers(option, path, warn);
+  findMachine(name, members);
+  return createStaticSource(members, advertise);
+}
+
+/** @throws {UsageError} naming `option`, if the file can't be read or is invalid. */
+export async function loadGroupMembers(
+  option: string,
+  path: string,
+  warn: Warn,
+): Promise<readonly GroupMember[]> {
+  return await loadMembers(path, DEFAULT_MAX_MEMBERS, warn).catch((error) => {
     throw inputError(error, option);
   });
-  const names = members.map((member) => member.name);
-  if (!names.includes(name)) {
-    throw new UsageError(`--name: there is no ${name} in ${path}, only ${nameList(names)}`);
-  }
+}
+
+/** Returns the source of a group with these members. */
+export function createStaticSource(
+  members: readonly GroupMember[],
+  advertise: Address | undefined,
+): GroupSource {
   return { kind: "static", members, ...(advertise === undefined ? {} : { advertise }) };
 }
 

@@ -19,8 +19,8 @@ export const command: Command<InferValue<typeof parser>> = {
     "Prints the messages in a participant's log, oldest first, as NUMBER TIME SENDER: TEXT. " +
     "Older files created by participant --rotate are printed first. The participant may be " +
     "running.",
-    "With --json, stdout has the events store, message and deregistered. A message that isn't " +
-    "valid UTF-8 has its exact bytes in the field base64.",
+    "With --json, stdout has the events store, message, deregistered, restored and deleted. A " +
+    "message that isn't valid UTF-8 has its exact bytes in the field base64.",
   ],
   parser,
   examples: {

@@ -120,19 +120,20 @@ export const command: Command<ParticipantOptions> = {
     "online arrive immediately. When it reconnects, it gets the messages that it missed, as far " +
     "back as the coordinator's td allows. Each message is written to the log once, in the same " +
     "order for all members.",
-    "Always start with join: the first time, the participant becomes a member; after that, it " +
-    "continues where its log ends. If the coordinator can't be reached yet, join waits.",
+    "register PORT makes the participant a member, and reconnect PORT brings an offline member " +
+    "back, continuing where its log ends. join does whichever is needed. If the coordinator " +
+    "can't be reached yet, these commands wait.",
     "The coordinator delivers messages to the participant's port. If it can't reach that port " +
     "(behind NAT or a firewall), 'join' uses an outbound connection instead; 'register' and " +
     "'reconnect' only warn.",
     "CONFIG has three lines: the ID, the log file, and the coordinator's HOST PORT (or several, " +
     "separated by commas). --id, --log and --coordinator override it.",
-    "Commands, one per line: join [port], disconnect, deregister, msend [message], status, help, " +
-    "quit. 'join' runs register [port] or reconnect [port], which are also commands. Each " +
-    "command prints one reply: 'ok' or an error. Without a port, any free one is used. The " +
-    "message is everything after 'msend' and one space.",
+    "Commands, one per line: register [PORT], deregister, disconnect, reconnect [PORT], msend " +
+    "[MESSAGE], join [PORT], status, help, quit. Each command prints one reply: 'ok' or an " +
+    "error. Without a port, any free one is used. The message is everything after 'msend' and " +
+    "one space.",
     "While a member is offline, msend puts the message into a queue on disk, next to the log. " +
-    "After join, the queue is sent first, in order, and each message exactly once.",
+    "On reconnecting, the queue is sent first, in order, and each message exactly once.",
     "quit, Ctrl-C, and Ctrl-D in a terminal disconnect and exit. At the end of a script on " +
     "stdin, the process exits only if the participant isn't online; otherwise it keeps logging " +
     "messages until it is stopped.",
@@ -141,14 +142,32 @@ export const command: Command<ParticipantOptions> = {
     "without the line break (LF or CR LF).",
     "Without a terminal, stdout has lines of NUMBER SENDER: TEXT, and the answers. With " +
     "--json, stdout has the events ready, listening, outbound, connected, unconnected, " +
-    "unanswered, message, sent, ok, error, changed and warning.",
+    "unanswered, message, sent, ok, error, changed, restored, deleted and warning.",
   ],
   parser,
   examples: {
-    "participant --id a --log a.log --coordinator 127.0.0.1:5000": "type join, then msend hello",
-    "participant a.conf --exec join": "the same with a config file, joining immediately",
-    "participant a.conf --no-listen --exec join": "the same without opening a port",
+    "participant a.conf": "type 'register 6001', then 'msend hello'",
+    "participant --id a --log a.log --coordinator 127.0.0.1:5000": "the same without a config file",
+    "participant a.conf --exec join": "register or reconnect immediately",
     "participant a.conf msend --stdin": "meanwhile, multicast the lines of stdin",
+    "participant a.conf --no-listen --exec join": "join without opening a port",
+  },
+  shortHelp: {
+    exampleCount: 4,
+    description: [
+      "A participant logs each multicast message once. When it reconnects, it gets the messages " +
+      "that it missed, as far back as the coordinator's td allows. CONFIG has three lines: the " +
+      "ID, the log file, and the coordinator's HOST PORT.",
+      "Commands: register PORT, deregister, disconnect, reconnect PORT, msend MESSAGE, join " +
+      "(register or reconnect, on any port), status, help, quit.",
+    ],
+    options: [
+      "CONFIG",
+      "--id",
+      "--log",
+      "--coordinator",
+      ["--exec", "Run these commands first, separated by semicolons"],
+    ],
   },
   check(options) {
     const { config, action, stdin } = options;

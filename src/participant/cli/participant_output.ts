@@ -60,15 +60,17 @@ export class ParticipantOutput extends SessionOutput {
     this.#logPath = logPath;
     if (lockError !== null) return this.terminal.error(`--log: ${lockError}`);
     const summary = state === "offline"
-      ? `${this.self} has ${describeLogged(lastSeq)} in ${logPath}; join continues there`
-      : "this log doesn't belong to a member yet; type join to start";
+      ? `${this.self} has ${
+        describeLogged(lastSeq)
+      } in ${logPath}; type \`reconnect PORT\` or \`join\``
+      : "Not registered: type `register PORT` or `join`";
     this.terminal.notice(escapeControls(summary));
     this.printQueueReminder(queued);
   }
 
-  /** Prints how many messages are queued until the next `join`, if any. */
+  /** Prints how many messages are queued until the member reconnects, if any. */
   printQueueReminder(queued: number): void {
-    if (queued > 0) this.notice(`${formatQueuedCount(queued)} will be sent after join`);
+    if (queued > 0) this.notice(`${formatQueuedCount(queued)} will be sent when you reconnect`);
   }
 
   report(event: ParticipantEvent): void {
@@ -235,6 +237,6 @@ function describeStatus(id: string, status: ParticipantStatus): string {
   const { lastSeq, tdMs, members } = coordinator;
   const onlineCount = members.filter((member) => displayState(member) === "online").length;
   const backlog = members.find((member) => member.id === id)?.backlog ?? 0;
-  return `${localStatus}; the coordinator has messages up to ${lastSeq}, of which ${backlog} are still to ` +
-    `come, td ${tdMs / 1000} s, ${onlineCount} of ${members.length} members online`;
+  return `${localStatus}; the coordinator has ${describeLogged(lastSeq)}, backlog ${backlog}, ` +
+    `td ${tdMs / 1000} s, ${onlineCount} of ${members.length} members online`;
 }

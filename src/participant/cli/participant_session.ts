@@ -40,30 +40,30 @@ export type SessionHost = Pick<
 >;
 
 export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new SessionCommands({
-  join: {
-    argumentSyntax: "[port]",
-    description: "become a member, or come back",
-    run: (session, argumentText) => session.goOnline("join", argumentText),
-  },
   register: {
-    argumentSyntax: "[port]",
-    description: "start a new membership",
+    argumentSyntax: "[PORT]",
+    description: "join the group, and receive messages on this port",
     run: (session, argumentText) => session.goOnline("register", argumentText),
   },
-  deregister: { description: "end the membership", run: (session) => session.deregister() },
+  deregister: { description: "leave the group for good", run: (session) => session.deregister() },
   disconnect: {
-    description: "go offline; messages are kept as long as td allows",
+    description: "go offline; the coordinator keeps your messages for td seconds",
     run: (session) => session.disconnect(),
   },
   reconnect: {
-    argumentSyntax: "[port]",
-    description: "come back, and get what was missed",
+    argumentSyntax: "[PORT]",
+    description: "go online again, and receive the missed messages",
     run: (session, argumentText) => session.goOnline("reconnect", argumentText),
   },
   msend: {
-    argumentSyntax: "[message]",
+    argumentSyntax: "[MESSAGE]",
     description: "multicast a message; while offline, queue it",
     run: (session, argumentText) => session.msend(argumentText),
+  },
+  join: {
+    argumentSyntax: "[PORT]",
+    description: "register the first time, and reconnect after that",
+    run: (session, argumentText) => session.goOnline("join", argumentText),
   },
   status: {
     description: "show the participant's and the coordinator's state",
@@ -172,7 +172,7 @@ export class ParticipantSession {
   }
 
   async disconnect(): Promise<void> {
-    const summary = "disconnected; the coordinator keeps messages for you, as long as td allows";
+    const summary = "disconnected; `reconnect PORT` gets the messages of the last td seconds";
     this.#respond(
       "disconnect",
       await this.#retryAfterRestore(() => this.#host.disconnect()),
@@ -201,8 +201,8 @@ export class ParticipantSession {
       return this.#respond("msend", outcome, (seq) => `message ${seq} is stored`);
     }
     const { waiting: queuedCount } = outcome;
-    const summary = "queued; it will be sent after " +
-      `join${queuedCount === 1 ? "" : `, as the last of ${queuedCount}`}`;
+    const summary = "queued; it will be sent when you reconnect" +
+      (queuedCount === 1 ? "" : `, as the last of ${queuedCount}`);
     this.output.ok("msend", summary, { queued: true, waiting: queuedCount });
   }
 

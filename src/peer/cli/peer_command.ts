@@ -2,7 +2,7 @@
 
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
-import { maybe, outputOptions, required } from "../../cli/options.ts";
+import { maybe, outputOptions } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
 import { connectAddress, listenAddress } from "../../cli/values/address.ts";
@@ -15,7 +15,11 @@ import type { PeerOptions } from "./run_peer.ts";
 
 const parser = merge(
   object("Options", {
-    manager: required("--manager", connectAddress(), "The group manager to register with"),
+    manager: maybe(
+      "--manager",
+      connectAddress(),
+      "The group manager to register with (default: wait for the one at 127.0.0.1:5678)",
+    ),
     listen: maybe(
       "--listen",
       listenAddress(),
@@ -62,7 +66,7 @@ const parser = merge(
 );
 
 export const command: Command<PeerOptions> = {
-  usage: ["peer --manager HOST:PORT [OPTIONS]"],
+  usage: ["peer [OPTIONS]"],
   description: [
     "Runs one process of the group. It registers with the manager and waits for a comparison " +
     "server's start signal. Then it multicasts its messages over UDP, sends its log to the " +
@@ -73,11 +77,19 @@ export const command: Command<PeerOptions> = {
   ],
   parser,
   examples: {
-    "peer --manager 127.0.0.1:5678": "join the group of this machine's manager",
+    "peer": "with this machine's manager; run one per terminal",
+    "peer --manager 10.0.0.5:5678": "with a manager on another machine",
+    "peer --name ada --link delay=40ms,jitter=5ms,loss=1%": "with a name, on a bad network",
     "peer --manager 10.0.0.5:5678 --listen 0.0.0.0:7001 --advertise 203.0.113.7:7001":
       "a VM behind NAT: open UDP and TCP port 7001",
-    "peer --manager 127.0.0.1:5678 --name a --link delay=40ms,jitter=5ms,loss=1%":
-      "with a bad network",
+  },
+  shortHelp: {
+    exampleCount: 3,
+    description: [
+      "A peer registers with the manager and waits for 'mpcomm compare' to start a run. Then it " +
+      "multicasts its messages over UDP, sends its log to compare, and waits for the next run.",
+    ],
+    options: ["--manager", "--name", "--listen", "--link", "--log"],
   },
   async run(options, terminal) {
     return await (await import("./run_peer.ts")).runPeer(options, terminal);

@@ -11,11 +11,15 @@ import { waitForEndOfLabInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { loadTopology } from "../../cli/topology_file.ts";
 import { warnAboutMalformed, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
+import { LOCAL_MANAGER, WAITING_FOR_MANAGER } from "../../manager/cli/local_manager.ts";
 import {
   defaultListenAddress,
+  listMembers,
   Registration,
   type RegistrationState,
+  retryWhileUnavailable,
 } from "../../manager/host/manager_client.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { checkRegion, type Topology } from "../../net/emulation/topology.ts";
 import { JournalFile } from "../host/journal_file.ts";
@@ -23,7 +27,7 @@ import { type PeerEvent, PeerHost } from "../host/peer_host.ts";
 import { PEER_METRICS } from "./peer_metrics.ts";
 
 export interface PeerOptions extends SecretOptions, ServiceOptions, OutputOptions {
-  readonly manager: Address;
+  readonly manager: Address | undefined;
   readonly listen: Address | undefined;
   readonly controlPort: number | undefined;
   readonly advertise: Address | undefined;
@@ -40,9 +44,17 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
   const topology = await readTopology(options, terminal);
   const authenticator = await createAuthenticator(options, terminal);
   const log = await openLog(options, terminal);
+  if (options.manager === undefined) {
+    await waitForLocalManager(authenticator, terminal, signals.stop);
+    if (signals.stop.aborted) {
+      await log?.close();
+      return signals.exitCode(0);
+    }
+  }
+  const { manager = LOCAL_MANAGER } = options;
   const replaced = Promise.withResolvers<void>();
   let exitCode = 0;
-  const listen = options.listen ?? await defaultListenAddress(options.manager, { authenticator });
+  const listen = options.listen ?? await defaultListenAddress(manager, { authenticator });
   const peer = await PeerHost.open({
     listen,
     controlPort: options.controlPort ?? listen.port,
@@ -60,7 +72,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     const control = { host: udp.host, port: peer.control.port };
     const name = options.name ?? defaultName(peer.udp.port);
     const registration = await Registration.open(
-      options.manager,
+      manager,
       { name, udp, control, region: options.region ?? null, lasting: true },
       {
         authenticator,
@@ -83,8 +95,11 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
         `${name} receives at ${formatAddress(peer.udp)} (UDP) and waits for a comparison server ` +
           `at ${formatAddress(peer.control)} (TCP)`,
       );
+      if (options.manager === undefined) {
+        terminal.print("Next, in other terminals: more peers, then 'mpcomm compare'");
+      }
       warnIfExposed(peer.udp.host, authenticator, terminal);
-      if (options.listen !== undefined) warnIfUnreachable(udp.host, options.manager, terminal);
+      if (options.listen !== undefined) warnIfUnreachable(udp.host, manager, terminal);
       serve(terminal, authenticator, PEER_METRICS, () => peer.stats);
       const exitOnReplacement = replaced.promise.then(() => peer.untilIdle()).then(() =>
         exitCode = 1
@@ -104,6 +119,22 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
   }
   warnAboutMalformed(peer.malformedConnections, terminal);
   return log?.hasFailed ? 1 : signals.exitCode(exitCode);
+}
+
+/** Waits until the manager on this machine replies, or `stop` is aborted. */
+async function waitForLocalManager(
+  authenticator: Authenticator,
+  terminal: Terminal,
+  stop: AbortSignal,
+): Promise<void> {
+  try {
+    await retryWhileUnavailable(
+      () => listMembers(LOCAL_MANAGER, { authenticator, signal: stop }),
+      { signal: stop, onWarning: () => terminal.notice(WAITING_FOR_MANAGER) },
+    );
+  } catch (error) {
+    if (!stop.aborted) throw error;
+  }
 }
 
 async function readTopology(options: PeerOptions, terminal: Terminal): Promise<Topology | null> {

@@ -131,7 +131,8 @@ export class MembershipRules {
     const count = this.pendingCount(member, now);
     if (count === 0) return null;
     const countPhrase = count === 1 ? "1 message is" : `${count} messages are`;
-    const reason = `${countPhrase} waiting for ${member.id}: join to get them, or deregister first`;
+    const reason =
+      `${countPhrase} waiting for ${member.id}: reconnect or join to get them, or deregister first`;
     return { reason, standing: "offline" };
   }
 

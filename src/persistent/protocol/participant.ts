@@ -194,9 +194,9 @@ export class Participant {
     const effect = COMMAND_TABLE[this.#state][command];
     if ("refused" in effect && this.#state === "unregistered" && this.#logState.store === null) {
       // The coordinator may have a member with this ID that uses another log.
-      return "This log doesn't belong to a member yet: join first";
+      return "Not registered: type `register PORT` or `join`";
     }
-    if ("queues" in effect) return `${this.#id} is offline: join first`;
+    if ("queues" in effect) return `${this.#id} is offline: type \`reconnect PORT\` or \`join\``;
     return "refused" in effect ? `${this.#id} is ${effect.refused}` : null;
   }
 

@@ -47,7 +47,7 @@ export class MessageQueue {
       ? `${MAX_QUEUE_BYTES / 2 ** 20} MiB`
       : null;
     return exceededLimit &&
-      `The queue holds at most ${exceededLimit}: join to send the queued messages`;
+      `The queue holds at most ${exceededLimit}: reconnect to send the queued messages`;
   }
 
   add(message: QueuedMessage): void {

@@ -48,8 +48,8 @@ export type CommandRow = Readonly<
 const refuse = (reason: string) => ({ refused: reason });
 const waitIn = (state: ParticipantState) => ({ pendingState: state });
 
-const NOT_REGISTERED = refuse("not registered: join first");
-const DEREGISTERED = refuse("deregistered: join first");
+const NOT_REGISTERED = refuse("not registered: type `register PORT` or `join`");
+const DEREGISTERED = refuse("deregistered: type `register PORT` or `join`");
 /** `join` tries to reconnect first, and registers if the coordinator doesn't know the member. */
 const JOIN_EFFECT = waitIn("reconnecting");
 const BUSY_ROW: CommandRow = forAllCommands(

@@ -3,8 +3,8 @@
 import { type Address, formatAddress } from "../../base/address.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { findMachine } from "../../cli/local_node.ts";
 import { DEFAULT_MAX_MEMBERS, loadMembers } from "../../cli/members_file.ts";
-import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { isIP, resolveAll } from "../../net/resolve.ts";
 import { MAX_RING_NODES, type RingMachine, toMachineLines } from "../host/ring_machines.ts";
@@ -29,23 +29,10 @@ export async function loadMachines(path: string, warn: Warn): Promise<readonly R
 /**
  * Returns the index of a name in the file.
  *
- * @param option The option that gave the name.
  * @throws {UsageError} if the name is missing or isn't in the file.
  */
-export function findNodeIndex(
-  name: string | undefined,
-  machines: readonly RingMachine[],
-  option: "--name" | "--next",
-  path: string,
-): number {
-  const index = machines.findIndex((machine) => machine.name === name);
-  if (index >= 0) return index;
-  const names = nameList(machines.map((machine) => machine.name));
-  throw new UsageError(
-    name === undefined
-      ? `${option} is missing (in ${path}: ${names})`
-      : `${option}: there is no ${name} in ${path}, only ${names}`,
-  );
+export function findNodeIndex(name: string | undefined, machines: readonly RingMachine[]): number {
+  return machines.indexOf(findMachine(name, machines));
 }
 
 /**
@@ -54,13 +41,17 @@ export function findNodeIndex(
  * @throws {UsageError} if the `--next` node isn't in the file, or is this node.
  */
 export function resolveNext(
-  { next, path, self }: { readonly next: string | undefined; path: string; self: number },
+  { next, self }: { readonly next: string | undefined; readonly self: number },
   machines: readonly RingMachine[],
 ): number | null {
   if (next === undefined) return null;
-  const index = findNodeIndex(next, machines, "--next", path);
-  if (index === self) throw new UsageError(`--next: ${next} is the node itself`);
-  return index;
+  if (next === machines[self]!.name) throw new UsageError(`--next: ${next} is the node itself`);
+  if (machines.length === 1) throw new UsageError("--next: the machines file lists no other node");
+  try {
+    return machines.indexOf(findMachine(next, machines.toSpliced(self, 1)));
+  } catch (error) {
+    throw inputError(error, "--next");
+  }
 }
 
 /**

@@ -1,7 +1,6 @@
 /** Runs `mpcomm tokenring`: an interactive node, or the `status` query to a running node. */
 
-import { UsageError } from "../../cli/exit_codes.ts";
-import { nameList } from "../../cli/quote.ts";
+import { chooseLocalNode, findMachine } from "../../cli/local_node.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
@@ -127,29 +126,21 @@ async function openNode(
  */
 async function choosePosition(
   machines: readonly RingMachine[],
-  { name, next, machines: path }: TokenringOptions,
+  { name, next }: TokenringOptions,
   terminal: Terminal,
   prompt: Prompt,
 ): Promise<RingPosition | null> {
-  if (name !== undefined || !terminal.interactive) {
-    const self = findNodeIndex(name, machines, "--name", path);
-    return { self, next: resolveNext({ next, path, self }, machines) };
-  }
-  const names = machines.map((machine) => machine.name);
-  const parseChoice = (answer: string, choices: readonly string[]) => {
-    if (choices.includes(answer)) return names.indexOf(answer);
-    throw new UsageError(`one of ${nameList(choices)}`);
-  };
-  const self = await prompt.ask("Your name?", (answer) => parseChoice(answer, names));
-  if (self === null) return null;
-  if (next !== undefined || machines.length === 1) {
-    return { self, next: resolveNext({ next, path, self }, machines) };
+  const ownMachine = await chooseLocalNode(name, machines, terminal, prompt);
+  if (ownMachine === null) return null;
+  const self = machines.indexOf(ownMachine);
+  if (name !== undefined || next !== undefined || machines.length === 1) {
+    return { self, next: resolveNext({ next, self }, machines) };
   }
   const defaultNext = (self + 1) % machines.length;
-  const otherNames = names.toSpliced(self, 1);
+  const otherMachines = machines.toSpliced(self, 1);
   const chosenNext = await prompt.ask(
-    `Pass the token to whom? [${names[defaultNext]}]`,
-    (answer) => answer === "" ? defaultNext : parseChoice(answer, otherNames),
+    `Next node in the ring? [${machines[defaultNext]!.name}]`,
+    (answer) => answer === "" ? defaultNext : machines.indexOf(findMachine(answer, otherMachines)),
   );
   return chosenNext === null
     ? null
@@ -164,7 +155,7 @@ export async function runTokenringStatus(
   const { machines: path, name, lease } = options;
   const authenticator = await createAuthenticator(options, terminal);
   const machines = await loadMachines(path, (text) => terminal.warn(text));
-  const self = findNodeIndex(name, machines, "--name", path);
+  const self = findNodeIndex(name, machines);
   const listen = await resolveListenAddress(options, machines[self]!, terminal);
   const client = await RingClient.connect(
     await localNodeAddress({ machines, self, leaseMs: lease, authenticator, listen }),

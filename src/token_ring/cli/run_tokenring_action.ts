@@ -24,7 +24,7 @@ export async function runTokenringAction(
 ): Promise<number> {
   const { machines: path, name, lease, timeout } = options;
   const machines = await loadMachines(path, (text) => terminal.warn(text));
-  const self = findNodeIndex(name, machines, "--name", path);
+  const self = findNodeIndex(name, machines);
   const nodeAddress = await localNodeAddress({
     machines,
     self,

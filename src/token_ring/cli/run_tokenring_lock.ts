@@ -63,11 +63,11 @@ async function loadNodeOptions(
 ): Promise<TokenRingHostOptions> {
   const { machines: path, name, next, lease, pace, state } = options;
   const machines = await loadMachines(path, (text) => terminal.warn(text));
-  const self = findNodeIndex(name, machines, "--name", path);
+  const self = findNodeIndex(name, machines);
   return {
     machines,
     self,
-    next: resolveNext({ next, path, self }, machines),
+    next: resolveNext({ next, self }, machines),
     leaseMs: lease,
     idleHoldMs: pace,
     stateFile: state,

@@ -2,16 +2,18 @@
 
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
+import { findMachinesFile } from "../../cli/local_node.ts";
 import { quote } from "../../cli/quote.ts";
 import { findStrayArgument } from "../../cli/user_command.ts";
 import { refuseOnWindows } from "../../cli/windows.ts";
-import { parser, type TokenringOptions } from "./tokenring_options.ts";
+import { checkNameComesFirst, interpretArguments } from "./tokenring_arguments.ts";
+import { type ParsedTokenringOptions, parser } from "./tokenring_options.ts";
 
-export const command: Command<TokenringOptions> = {
+export const command: Command<ParsedTokenringOptions> = {
   usage: [
-    "tokenring --machines FILE [OPTIONS]",
-    "tokenring [OPTIONS] lock -- COMMAND [ARG...]",
-    "tokenring [OPTIONS] start|lock|unlock|status",
+    "tokenring [NAME] [OPTIONS]",
+    "tokenring NAME [OPTIONS] lock -- COMMAND...",
+    "tokenring NAME start|lock|unlock|status",
   ],
   description: [
     "Passes a token around a ring of machines. Only the node that holds the token can have the " +
@@ -42,15 +44,30 @@ export const command: Command<TokenringOptions> = {
   ],
   parser,
   examples: {
-    "tokenring --machines m.txt": "prompts for the names; type 'start', then 'lock'",
-    "tokenring --machines m.txt --name a --start --json":
+    "tokenring ada": "as ada of machines.txt or peers.json; type 'start', then 'lock'",
+    "tokenring ada status": "ask the running node, from another terminal",
+    "tokenring ada lock --timeout 10s -- make deploy": "only one of the machines deploys at a time",
+    "tokenring ada unlock": "make the running node release the lock",
+    "tokenring ada --machines m.txt --start --json":
       "a node for a program, or to run in the background",
-    "tokenring --machines m.txt --name a lock --timeout 10s -- make deploy":
-      "only one of the machines deploys at a time",
-    "tokenring --machines m.txt --name a unlock": "makes the running node release the lock",
+  },
+  shortHelp: {
+    exampleCount: 3,
+    description: [
+      "Only the node that holds the token can have the lock, even through crashes and " +
+      "partitions. The machines file has a line of NAME HOST:PORT for each node, and a majority " +
+      "of them must be running.",
+      "Commands: start (create the token; once, at any node), lock, unlock, status, help, quit.",
+    ],
+    options: ["NAME", "ACTION", "--machines", "--next", "--start", "--pace", "--try", "--timeout"],
   },
   check(options, args) {
-    const { action, command, start, json, metrics } = options;
+    const { start, json, metrics } = options;
+    const { name, action, command } = interpretArguments(options);
+    checkNameComesFirst({ name, action, command }, args);
+    if (action === undefined && args.includes("--") && args.at(-1) !== "--") {
+      throw new UsageError("the action is missing: tokenring NAME lock -- COMMAND");
+    }
     // An empty variable in a script must not turn `lock -- COMMAND` into a bare `lock`, which holds
     // the lock until an explicit `unlock`.
     const isCommandMissing = command.length === 0 ? args.includes("--") : command[0] === "";
@@ -89,7 +106,12 @@ export const command: Command<TokenringOptions> = {
       }
     }
   },
-  async run(options, terminal) {
+  async run(parsedOptions, terminal) {
+    const options = {
+      ...parsedOptions,
+      ...interpretArguments(parsedOptions),
+      machines: await findMachinesFile(parsedOptions.machines, terminal),
+    };
     const { action } = options;
     if (options.command.length > 0) {
       refuseOnWindows("tokenring lock -- COMMAND");

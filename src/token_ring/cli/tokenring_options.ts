@@ -3,47 +3,61 @@
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import { multiple } from "@optique/core/modifiers";
+import type { NonEmptyString } from "@optique/core/nonempty";
 import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
-import {
-  defaulted,
-  maybe,
-  maybeArgument,
-  outputOptions,
-  required,
-  toggle,
-} from "../../cli/options.ts";
+import { machinesOption } from "../../cli/node_options.ts";
+import { defaulted, maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
 import { listenAddress } from "../../cli/values/address.ts";
-import { name, names, word } from "../../cli/values/keywords.ts";
+import { name, names } from "../../cli/values/keywords.ts";
 import { file } from "../../cli/values/path.ts";
 import { duration } from "../../cli/values/quantities.ts";
-import { anyText } from "../../cli/values/value_parser.ts";
-import { RING_COMMANDS } from "../host/ring_lock.ts";
+import { anyText, valueParser } from "../../cli/values/value_parser.ts";
 import { MAX_LEASE_MS } from "../host/vote_file_format.ts";
+import { ACTIONS, type RawArguments, type TokenringArguments } from "./tokenring_arguments.ts";
+
+/** A word that may be an action. `interpretArguments` decides what it is, and validates it. */
+function possibleAction(metavar: NonEmptyString) {
+  return valueParser({
+    metavar,
+    example: "",
+    parse: String,
+    format: String,
+    complete: () => ACTIONS,
+  });
+}
 
 export const parser = merge(
   object("Arguments", {
-    action: maybeArgument(
-      word({ metavar: "ACTION", noun: "action", keywords: [...RING_COMMANDS, "status"] }),
-      "A command for the node that runs on this machine; lock -- COMMAND runs a program under the " +
-        "lock",
+    firstWord: maybeArgument(
+      possibleAction("NAME"),
+      "The node's name in the file (default: ask in a terminal)",
     ),
-    command: multiple(
+    secondWord: maybeArgument(
+      possibleAction("ACTION"),
+      "start, lock, unlock or status, sent to the node that runs on this machine; lock -- " +
+        "COMMAND runs a program under the lock",
+    ),
+    otherWords: multiple(
       argument(anyText("COMMAND"), {
         description: [text("With lock: the command and its arguments")],
       }),
     ),
   }),
   object("Options", {
-    machines: required("--machines", file(), "A file with the names and addresses of all nodes"),
-    name: maybe("--name", name(), "The node's name in the file (default: ask in a terminal)"),
+    machines: machinesOption(),
+    name: maybe(
+      "--name",
+      name(),
+      "The same as the argument NAME; needed if that is also an action",
+    ),
     next: maybe(
       "--next",
       name(),
-      "The node to pass the token to (default: ask in a terminal, otherwise the next one in " +
-        "the file)",
+      "The node to pass the token to (default: the next one in the file; without a name, ask " +
+        "in a terminal)",
     ),
     listen: maybe(
       "--listen",
@@ -97,4 +111,11 @@ export const parser = merge(
   outputOptions,
 );
 
-export type TokenringOptions = InferValue<typeof parser>;
+/** The options as they are parsed. */
+export type ParsedTokenringOptions = InferValue<typeof parser>;
+
+/** The options, with the arguments interpreted and the machines file found. */
+export type TokenringOptions =
+  & Omit<ParsedTokenringOptions, keyof RawArguments>
+  & TokenringArguments
+  & { readonly machines: string };

@@ -333,11 +333,14 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
 /** Released options that the help now shows under another name. The released name is still accepted. */
 const RENAMED: Readonly<Record<string, string>> = {
   "--store FILE": "--store STORE", // It may be a URL too.
+  "--peers FILE": "--machines FILE",
+  "--peers NAME,...": "--add NAME,...",
   "--ambushes N": "--targeted-faults N",
   "--calm-loss PERCENT": "--residual-loss PERCENT",
   "--cuts N": "--link-cuts N",
   "--drills N": "--detection-tests N",
   "--echoes PERCENT": "--late-duplicates PERCENT",
+  "--generate DURATION": "--generate RATE", // It may be a rate or an interval.
   "--give-up DURATION": "--member-timeout DURATION",
   "--give-ups PERCENT": "--timed-requests PERCENT",
   "--history DIR": "--out DIR",

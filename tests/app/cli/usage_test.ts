@@ -55,7 +55,6 @@ const WRONG: Readonly<Record<string, string>> = {
   "lab --loss=1% --link=loss=2%": "mpcomm lab: --loss: --link already sets a loss",
   "lab --out --json": 'mpcomm lab: --out: "--json" looks like an option: write ./--json for a file',
 
-  "peer": "mpcomm peer: --manager is missing",
   "peer --manager": "mpcomm peer: --manager requires HOST:PORT",
   "peer --manager localhost": 'mpcomm peer: --manager: "localhost" has no port: expected HOST:PORT',
   "peer --manager localhost:0":
@@ -67,8 +66,7 @@ const WRONG: Readonly<Record<string, string>> = {
   "peer --manager a:1 --name --json":
     'mpcomm peer: --name: expected a name of 1 to 64 letters, digits, ".", "-", "_" and ":", got "--json"',
 
-  "compare": "mpcomm compare: --manager or --logs is missing",
-  "compare --messages 3": "mpcomm compare: --manager is missing",
+  "compare --check total": "mpcomm compare: --logs is missing",
   "compare --manager a:1 --logs d": "mpcomm compare: --manager and --logs cannot be used together",
   "compare --logs=d --json --peers=3": "mpcomm compare: --logs and --peers cannot be used together",
   "compare --logs d --order none,lamport":

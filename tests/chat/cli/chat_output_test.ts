@@ -42,7 +42,7 @@ const NOTICES = [
   "Earlier, dave: bye",
   "carol has joined",
   "You are cut off from bob; your lines are kept, and sent later",
-  "Lines appear again",
+  "The chat has resumed",
   "carol has left",
   "bob has exited unexpectedly",
   "bob is back",

@@ -280,7 +280,7 @@ ioTest("a seed generates the same lines again, and each name others", async () =
 });
 
 ioTest("bad files are refused with the line", async () => {
-  await assertBadMachines("chat", "--peers");
+  await assertBadMachines("chat", "--machines");
 });
 
 ioTest("invalid options are reported in one line", async () => {
@@ -289,11 +289,12 @@ ioTest("invalid options are reported in one line", async () => {
   const refused = async (code: number, line: string | RegExp, ...args: string[]) => {
     assertRefused(await runHere(["chat", ...args]), code, line);
   };
-  await refused(2, "mpcomm chat: --peers or --manager is missing", "--name", "a");
-  await refused(2, "mpcomm chat: --name is missing", "--peers", file);
+  await refused(2, /no machines\.txt or peers\.json .* or --manager HOST:PORT/, "--name", "a");
+  await refused(2, "mpcomm chat: NAME is missing: choose alice or bob", "--peers", file);
+  await refused(2, /NAME is missing/, "--manager", "127.0.0.1:1");
   await refused(
     2,
-    `mpcomm chat: --name: there is no carol in ${file}, only alice and bob`,
+    'mpcomm chat: No machine "carol": choose alice or bob',
     "--peers",
     file,
     "--name",

@@ -33,7 +33,7 @@ ioTest(
       'mpcomm compare: expected a whole number from 0 to 10000000, got "abc"\n',
     );
     assert.deepEqual(stdout.match(/^rounds +\d+$/mg)?.map((row) => Number(row.slice(6))), [9, 6]);
-    assert.match(stdout, /\nStopped 3 processes\n$/);
+    assert.match(stdout, /\nStopped 3 processes\nTo see the disorder.*\n$/);
     assert.equal(code, 0);
     for (const peer of group.peers) assert.equal((await peer.end()).code, 0);
     assert.deepEqual(group.manager.members(), [], "who is ended is off the list");

@@ -121,6 +121,7 @@ ioTest(
         await using coordinator = startHere(words(...store));
         const { lastSeq, members } = await (await clientOf(coordinator)).status();
         assert.deepEqual([lastSeq, members.length], [5, 1]);
+        await coordinator.complaint(/^Continuing with 1 stored member \(\w+\); .* --fresh$/m);
         const complaint = /^mpcomm coordinator: --store: .*another process is using this store\n$/;
         assertRefused(await runToEnd(words(...store)), 1, complaint);
         assertRefused(await runHere(words(...store, "--fresh")), 1, complaint);
@@ -129,6 +130,7 @@ ioTest(
       await using coordinator = startHere(words(...store, "--fresh"));
       const { lastSeq, members } = await (await clientOf(coordinator)).status();
       assert.deepEqual([lastSeq, members.length], [0, 0]);
+      assert.doesNotMatch(coordinator.stderr, /--fresh/);
     }),
 );
 

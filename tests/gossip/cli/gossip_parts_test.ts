@@ -70,7 +70,7 @@ function sessionOf(peers: GossipNodeReport["peers"] = []) {
     report: { ...REPORT, peers },
   };
   const output = new GossipOutput(new Terminal({ command: "x", json: true, streams }), "a");
-  const session = new GossipSession({ machines: MACHINES, path: "m.txt", self: "a" }, node, output);
+  const session = new GossipSession({ machines: MACHINES, self: "a" }, node, output);
   return { session, did, streams };
 }
 
@@ -197,7 +197,7 @@ Deno.test("a session answers each command once", () => {
   assert.deepEqual(streams.events.slice(0, 7), [
     { event: "error", command: "add", reason: "b has already been added" },
     { event: "error", command: "add", reason: "a is this node" },
-    { event: "error", command: "add", reason: 'there is no "z" in m.txt, only a, b and c' },
+    { event: "error", command: "add", reason: 'No machine "z": choose b or c' },
     { event: "ok", command: "add", name: "c" },
     { event: "ok", command: "say", id: "a/ff/1" },
     { event: "error", command: "say", reason: "too long" },
@@ -211,7 +211,7 @@ Deno.test("a node with an address of another IP version can't be added", () => {
     name: "abcd"[i]!,
     address: { host, port: 7000 + i },
   }));
-  const add = (name: string) => assertCanAdd(name, { machines, path: "m", self: "a" }, []);
+  const add = (name: string) => assertCanAdd(name, { machines, self: "a" }, []);
   assert.throws(() => add("b"), {
     message: "b has an IPv4 address, and a an IPv6 address: they can't reach each other",
   });
@@ -281,8 +281,9 @@ Deno.test("the measures follow from what a node counts", () => {
     "Rumors: 4, sent 10 times (2.5 per rumor); 5 duplicates received, 1 arrived by " +
     "anti-entropy; 7.75 messages per rumor in total",
     "Hops to this node: 2.25 on average, 4 at most",
-    "The latest 3 rumors started here: rumor mongering missed 28 % of the other nodes, and 24 % haven't " +
-    "sent a receipt; the last node received it after 175 ms (hops 4) on average, 250 ms (hops 5) at most",
+    "Your last 3 rumors reached 72 % of the other nodes directly (without anti-entropy); 24 % " +
+    "haven't confirmed receipt",
+    "Reaching the last node took 175 ms and 4 hops on average, 250 ms and 5 hops at most",
   ]);
 });
 

@@ -25,17 +25,18 @@ ioTest("on a terminal a node asks for its name, the number of peers, and each pe
     screen += `${question} ${typed}\n`;
     if (complaint !== undefined) screen += `mpcomm gossip: ${complaint}\n`;
   };
-  await answer("Your name?", "z", `there is no z in ${network.file}, only a, b and c`);
-  await answer("Your name?", "a");
-  const count = "How many nodes to add? [0]";
+  await answer("Your name (a, b or c)?", "z", 'No machine "z": choose a, b or c');
+  await answer("Your name (a, b or c)?", "a");
+  const count = "How many nodes to add (or their names, or all)? [0]";
   await answer(count, "3", 'expected a whole number from 0 to 2, got "3"');
+  await answer(count, "b, z", 'No machine "z": choose b or c');
   await answer(count, "2");
   await answer("Name of node 1?", "a", "a is this node");
   await answer("Name of node 1?", "b");
   await answer("Name of node 2?", "b", "b has already been added");
-  await answer("Name of node 2?", "d", `there is no "d" in ${network.file}, only a, b and c`);
+  await answer("Name of node 2?", "d", 'No machine "d": choose b or c');
   await answer("Name of node 2?", "c");
-  screen += "a at PORT: looking for b and c\nb is up\n";
+  screen += "a at PORT: looking for b and c; type 'say TEXT' to spread a rumor\nb is up\n";
   await person.sees(a, `${screen}a>`);
 
   await a.type("say hel");

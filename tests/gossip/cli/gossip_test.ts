@@ -34,7 +34,7 @@ ioTest(
     await Promise.all([b, c].map((node) => node.event("listening")));
     assert.equal((await ask(a, "add a")).reason, "a is this node");
     const unknown = await ask(a, "add z");
-    assert.equal(unknown.reason, `there is no "z" in ${network.file}, only a, b and c`);
+    assert.equal(unknown.reason, 'No machine "z": choose b or c');
     assert.deepEqual(await ask(a, "add b"), { event: "ok", command: "add", name: "b" });
     await a.event("peer", (event) => event.name === "b" && event.state === "up");
     await b.event("peer", (event) => event.name === "a" && event.state === "up");
@@ -200,7 +200,7 @@ ioTest("--generate takes words from a file", async () => {
 ioTest("in text output a rumor is one line, with its origin and hops", async () => {
   await using network = Gossips.of("a", "b");
   await using a = startHere(network.words("a"));
-  await a.complaint(/^a at 127\.0\.0\.1:\d+: add another node, or wait until one adds this one\n/);
+  await a.complaint(/^a at 127\.0\.0\.1:\d+: type 'add NAME' to connect to another node, .*\n/);
   const b = network.start("b", "--peers", "a");
   await a.complaint(/^b is up\n/m);
   await ask(b, "say caf\u00e9 \u001b[31mred");
@@ -210,7 +210,7 @@ ioTest("in text output a rumor is one line, with its origin and hops", async () 
   const line = "a: me too (hops 0)\n";
   await a.output(new RegExp(`${RegExp.escape(line)}b: .*\\n${RegExp.escape(line)}`));
   await a.output(
-    /^Up: a and b\nKept: 2, of which \d are still spreading\nRumors: 2, sent \d+ times/m,
+    /^Up: a and b\nRumors stored: 2 \(\d still spreading\)\nRumors: 2, sent \d+ times/m,
   );
   await a.output(/^say TEXT {2}spread a rumor to all nodes\n/m);
   for (
@@ -292,7 +292,7 @@ ioTest("the bounds in the help are the ones enforced", async () => {
   const { stdout } = await runHere(["gossip", "--help-all"]);
   const help = stdout.replace(/\s+/g, " ");
   const cases: [option: string, beyond: string[]][] = [
-    ["--generate", ["9ms", "1441m"]],
+    ["--generate", ["999us", "1441m"]],
     ["--k", ["0", "1001"]],
     ["--fanout", ["0", "101"]],
     ["--interval", ["9ms", "61s"]],
@@ -312,11 +312,11 @@ ioTest("conflicting options are refused in one line", async () => {
   await using network = Gossips.of("a", "b");
   const { file } = network;
   const cases: [words: string[], complaint: RegExp][] = [
-    [["--machines", file], /--name is missing \(in .*: a and b\)/],
-    [["--name", "a"], /--machines is missing/],
-    [["--machines", file, "--name", "z"], /--name: there is no z in .*, only a and b/],
-    [network.words("a", "--peers", "z").slice(1), /--peers: there is no "z" in .*, only a and b/],
-    [network.words("a", "--peers", "a").slice(1), /--peers: a is this node/],
+    [["--machines", file], /NAME is missing: choose a or b/],
+    [["--name", "a"], /no machines\.txt or peers\.json/],
+    [["--machines", file, "--name", "z"], /No machine "z": choose a or b/],
+    [network.words("a", "--add", "z").slice(1), /--add: No machine "z": choose b/],
+    [network.words("a", "--add", "a").slice(1), /--add: a is this node/],
     [network.words("a", "--peers", "b,b").slice(1), /--peers.*b is given twice/],
     [network.words("a", "--peers", "b,").slice(1), /--peers.*expected a name/],
     [

@@ -51,7 +51,7 @@ ioTest("register is refused while messages are waiting, with their number", asyn
   await runCommands(mia!, "msend 1", "msend 2", "msend 3");
   const { event, reason } = await ask(noa!, "register");
   assert.equal(event, "error");
-  assert.match(String(reason), /^3 messages are waiting for noa: join to get them/);
+  assert.match(String(reason), /^3 messages are waiting for noa: reconnect or join to get them/);
   await runCommands(noa!, "deregister", "register");
   assert.deepEqual(group.texts("noa"), []);
 });

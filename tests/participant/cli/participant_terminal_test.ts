@@ -13,7 +13,7 @@ ioTest("on a terminal, responses appear below the commands, and messages above t
 }, async () => {
   await using group = await PersistentGroup.start();
   await using a = RunningProcess.start(group.words("a", "--no-color"), ON_TERMINAL);
-  let screen = "this log doesn't belong to a member yet; type join to start\n";
+  let screen = "Not registered: type `register PORT` or `join`\n";
   await person.sees(a, `${screen}a>`);
   await a.type("register\r");
   screen += "a> register\nok: registered, listening at PORT; you will get the messages after 0\n";

@@ -78,7 +78,7 @@ ioTest("a command in the wrong state is refused with the reason, and nothing is 
     assert.match(String(answer.reason), reason);
   };
   for (const line of ["msend early", "disconnect", "reconnect", "deregister"]) {
-    await refuses(line, /^This log doesn't belong to a member yet: join first$/);
+    await refuses(line, /^Not registered: type `register PORT` or `join`$/);
   }
   await runCommands(a, "register");
   await refuses("register", /^a is already registered: deregister first$/);
@@ -87,7 +87,7 @@ ioTest("a command in the wrong state is refused with the reason, and nothing is 
   await refuses("disconnect", /^a is already offline$/);
   await runCommands(a, "deregister");
   for (const line of ["msend gone", "disconnect", "reconnect", "deregister"]) {
-    await refuses(line, /^a is deregistered: join first$/);
+    await refuses(line, /^a is deregistered: type `register PORT` or `join`$/);
   }
   await refuses("register 70000", /whole number from 0 to 65535/);
   await refuses("register 1 2", /at most one argument, a port/);
@@ -282,8 +282,8 @@ ioTest("without --json, stdout has messages and responses, and stderr has errors
   ]);
   assert.equal(
     stderr,
-    "this log doesn't belong to a member yet; type join to start\n" +
-      "mpcomm participant: msend: This log doesn't belong to a member yet: join first\n",
+    "Not registered: type `register PORT` or `join`\n" +
+      "mpcomm participant: msend: Not registered: type `register PORT` or `join`\n",
   );
 });
 
@@ -327,7 +327,7 @@ ioTest("a config file is equivalent to the options, and its errors are reported"
     const { code, stderr } = await runHere(["participant", path, "--exec", "status; quit"]);
     assert.deepEqual([code, stderr], [
       0,
-      "this log doesn't belong to a member yet; type join to start\n",
+      "Not registered: type `register PORT` or `join`\n",
     ]);
   }
   const wrong: readonly (readonly [content: string, complaint: string])[] = [
@@ -360,7 +360,7 @@ ioTest("a coordinator addressed by this machine's name counts as local", async (
   const { code, stderr } = await runHere(["participant", ...words, "--exec", "join; quit"]);
   assert.deepEqual([code, stderr], [
     0,
-    "this log doesn't belong to a member yet; type join to start\n",
+    "Not registered: type `register PORT` or `join`\n",
   ]);
 });
 

@@ -114,7 +114,7 @@ ioTest(
     await b!.complaint(/another process has taken over b/);
     const { event, reason } = await ask(b!, "msend from the old place");
     assert.equal(event, "error");
-    assert.match(String(reason), /b is offline: join first/);
+    assert.match(String(reason), /b is offline: type `reconnect PORT`/);
     await runCommands(other, "msend from the new place");
     await got(other, "from the new place");
     await group.caughtUp("a", "b");

@@ -368,13 +368,16 @@ Deno.test("a status from before the last command is ignored", () => {
 });
 
 Deno.test("with a new log, the error doesn't claim that the coordinator has no such member", () => {
-  const reason = "This log doesn't belong to a member yet: join first";
+  const reason = "Not registered: type `register PORT` or `join`";
   for (const command of ["reconnect", "deregister", "disconnect", "msend"] as const) {
     assert.equal(new Participant("A", EMPTY).refusalReason(command), reason);
   }
   const forgotten = new Participant("A", MEMBER);
   forgotten.applyStatus("unknown", forgotten.stateVersion);
-  assert.equal(forgotten.refusalReason("reconnect"), "A is not registered: join first");
+  assert.equal(
+    forgotten.refusalReason("reconnect"),
+    "A is not registered: type `register PORT` or `join`",
+  );
 });
 
 Deno.test("after a move, the coordinator may have either address, but no third one", () => {

@@ -215,11 +215,11 @@ ioTest("bad machines files are refused with the line", async () => {
 ioTest("conflicting options are refused in one line", async () => {
   await using ring = Ring.of("a", "b");
   const cases: [words: string[], complaint: RegExp][] = [
-    [["--machines", ring.file], /--name is missing \(in .*: a and b\)/],
-    [["--name", "a"], /--machines is missing/],
+    [["--machines", ring.file], /NAME is missing: choose a or b/],
+    [["--name", "a"], /no machines\.txt or peers\.json/],
     ...[[], ["lock", "--", "true"], ["status"]].map((action): [string[], RegExp] => [
       ["--machines", ring.file, "--name", "n", ...action],
-      /^mpcomm tokenring: --name: there is no n in/,
+      /^mpcomm tokenring: No machine "n": choose a or b/,
     ]),
     [ring.words("a", "lock", "").slice(1), /COMMAND is missing: lock -- COMMAND/],
     [ring.words("a", "lock", "--").slice(1), /COMMAND is missing: lock -- COMMAND/],
@@ -233,12 +233,12 @@ ioTest("conflicting options are refused in one line", async () => {
     [ring.words("a", "status", "x").slice(1), /status takes no arguments/],
     [ring.words("a", "unlock", "x").slice(1), /unlock takes no arguments/],
     [ring.words("a", "lok").slice(1), /did you mean lock/],
-    [ring.words("a", "--next", "z").slice(1), /--next: there is no z in .*, only a and b/],
+    [ring.words("a", "--next", "z").slice(1), /--next: No machine "z": choose b/],
     [ring.words("a", "--next", "a").slice(1), /--next: a is the node itself/],
     [ring.words("a", "--pace", "1h").slice(1), /--pace/],
     ...[["lock", "--", "true"], ["lock"], ["status"]].map((action): [string[], RegExp] => [
       ["--machines", ring.file, ...action],
-      /--name is missing \(in .*: a and b\)/,
+      /NAME is missing: choose a or b/,
     ]),
   ];
   for (const [words, complaint] of cases) {
