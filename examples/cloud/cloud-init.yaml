@@ -307,7 +307,7 @@ write_files:
       Type=notify
       Environment=MPCOMM_MACHINES=/etc/mpcomm/machines.txt MPCOMM_PEERS= MPCOMM_OPTIONS=
       EnvironmentFile=-/etc/mpcomm/gossip-%i.env
-      ExecStart=/usr/local/bin/mpcomm gossip --machines ${MPCOMM_MACHINES} --name %i --peers ${MPCOMM_PEERS} $MPCOMM_OPTIONS
+      ExecStart=/usr/local/bin/mpcomm gossip --machines ${MPCOMM_MACHINES} --name %i --add ${MPCOMM_PEERS} $MPCOMM_OPTIONS
       Sockets=mpcomm-gossip@%i.socket
       StandardInput=socket
       # Otherwise the output would go to the FIFO.
