@@ -3,6 +3,7 @@
 import { briefJson } from "../../base/json_text.ts";
 import { formatInteger } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
+import { propertyTitle } from "../../base/property_title.ts";
 import type { FaultSpan } from "../../history/network_trace.ts";
 import { chooseExcerptStart } from "../../report/checked_properties.ts";
 import { describeLinks } from "../../report/model/lanes/fault_bars.ts";
@@ -95,7 +96,7 @@ export function buildDiagram(
     ...faultDrafts(record, faults, nodeNames),
   ];
   if (reason?.witness) {
-    const text = `${reason.property} was violated: ${reason.sentence}`;
+    const text = `${propertyTitle(reason.property)} was violated: ${reason.sentence}`;
     const at = reason.mayResolve ? record.endedAt : reason.witness.at;
     drafts.push({ at, kind: "violation", lane: -1, text, isWitness: true, rank: Infinity });
   }

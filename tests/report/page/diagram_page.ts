@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import type { Order } from "../../../src/base/process.ts";
+import { propertyTitle } from "../../../src/base/property_title.ts";
 import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
 import {
   buildMulticastReport,
@@ -148,7 +149,9 @@ browserTest(
     ]);
     assert.match(await status(page), new RegExp(`^Events [\\d,]+ to [\\d,]+ of ${TOTAL} shown\\.`));
     const { property, sentence } = first.verdict;
-    const opening = `The diagram opens where ${property} was violated (not promised): ${sentence}.`;
+    const opening = `The diagram opens where ${
+      propertyTitle(property)
+    } was violated (not promised): ${sentence}.`;
     assert.ok((await details(page)).startsWith(opening));
 
     const before = await pixels(page);

@@ -1,6 +1,7 @@
 /** Marks violations in the lanes of the processes involved. Doesn't use the DOM. */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";
+import { propertyTitle } from "../../../base/property_title.ts";
 import type { ReportedRun } from "../../simulated_run.ts";
 import { formatTimestamp } from "../formats.ts";
 import type { LaneMark, LaneRule } from "./lane_items.ts";
@@ -65,7 +66,7 @@ export function buildViolationMarks(
       symbol: "times",
       isFilled: false,
       color: isPromised ? "var(--bad)" : "var(--muted)",
-      tooltip: `${property}: ${sentence}\n${formatTimestamp(at)}`,
+      tooltip: `${propertyTitle(property)}: ${sentence}\n${formatTimestamp(at)}`,
     }))
   );
 }
@@ -74,7 +75,7 @@ export function buildViolationMarks(
 export function buildViolationRules(violations: readonly LocatedViolation[]): LaneRule[] {
   return violations.map(({ property, isPromised, at }) => ({
     at,
-    label: `✗ ${property}`,
+    label: `✗ ${propertyTitle(property)}`,
     isViolation: isPromised,
   }));
 }

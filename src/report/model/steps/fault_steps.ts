@@ -1,5 +1,6 @@
 /** Converts faults and violations to steps. Doesn't use the DOM. */
 
+import { propertyTitle } from "../../../base/property_title.ts";
 import type { FaultSpan, TracedFault } from "../../../history/network_trace.ts";
 import type { SimulatedRunReport } from "../../simulated_run.ts";
 import { describeLinks } from "../lanes/fault_bars.ts";
@@ -110,6 +111,6 @@ export function describeViolationStep(
   const verdict = isPromised ? "was violated" : "does not hold (not promised)";
   return {
     kind: isPromised ? "violation" : "fault",
-    text: `✗ ${property} ${verdict}: ${description}`,
+    text: `✗ ${propertyTitle(property)} ${verdict}: ${description}`,
   };
 }

@@ -4,6 +4,7 @@
  */
 
 import { formatInteger } from "../../../base/plural.ts";
+import { propertyTitle } from "../../../base/property_title.ts";
 import { sumBy } from "../../../base/sum.ts";
 import { isPropertyRequired } from "../../checked_properties.ts";
 import { DELIVER, MULTICAST } from "../../event_columns.ts";
@@ -27,7 +28,9 @@ export function describeSelection(scene: Scene, cones: CausalCones | null): stri
   if (cones === null) return [...describeInitialViolation(scene), CLICK_HINT].join(" ");
   const violationTexts = new Set(
     scene.violations.filter(({ event }) => event === cones.event)
-      .map(({ verdict: { property, sentence } }) => ` Violates ${property}: ${sentence}.`),
+      .map(({ verdict: { property, sentence } }) =>
+        ` Violates ${propertyTitle(property)}: ${sentence}.`
+      ),
   );
   return `${describeEvent(scene, cones.event)}. ${describeCones(scene, cones)}.${
     [...violationTexts].join("")
@@ -57,7 +60,11 @@ function describeInitialViolation({ initialViolation }: Scene): string[] {
     : isPromised
     ? "promised"
     : "checked";
-  return [`The diagram opens where ${property} was violated (${status}): ${sentence ?? ""}.`];
+  return [
+    `The diagram opens where ${propertyTitle(property)} was violated (${status}): ${
+      sentence ?? ""
+    }.`,
+  ];
 }
 
 /**

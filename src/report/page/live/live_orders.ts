@@ -1,5 +1,6 @@
 /** The orders of a running experiment, with their progress and verdicts. */
 
+import { propertyTitle } from "../../../base/property_title.ts";
 import { sum } from "../../../base/sum.ts";
 import type { LiveProgress, LiveRunStart, LiveVerdict } from "../../live_message.ts";
 import { formatCount } from "../../model/formats.ts";
@@ -108,7 +109,7 @@ function promiseMarks(run: RunSummary): HTMLElement[] {
   );
   if (failingProperties.length === 0) return [createOutcomeMark("holds", true)];
   return failingProperties.map((property) =>
-    h("div", {}, `${property} `, createOutcomeMark(properties[property]!, true))
+    h("div", {}, `${propertyTitle(property)} `, createOutcomeMark(properties[property]!, true))
   );
 }
 
@@ -117,5 +118,11 @@ function unpromisedViolations({ properties, promised }: RunSummary): HTMLElement
     !promised.includes(property) && properties[property] === "violated"
   );
   if (violated.length === 0) return [];
-  return [h("div", { class: "muted" }, `violated, but not promised: ${violated.join(", ")}`)];
+  return [
+    h(
+      "div",
+      { class: "muted" },
+      `violated, but not promised: ${violated.map(propertyTitle).join(", ")}`,
+    ),
+  ];
 }

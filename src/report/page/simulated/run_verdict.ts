@@ -4,6 +4,7 @@
  */
 
 import { plural } from "../../../base/plural.ts";
+import { propertyTitle } from "../../../base/property_title.ts";
 import { capitalize, formatCount } from "../../model/formats.ts";
 import type { Excerpt, PropertyVerdict, ReportedRun } from "../../simulated_run.ts";
 import { h } from "../elements.ts";
@@ -82,7 +83,7 @@ function propertyRow(
   return h(
     "tr",
     { "data-property": property },
-    h("th", { scope: "row" }, property),
+    h("th", { scope: "row" }, propertyTitle(property)),
     h(
       "td",
       {},

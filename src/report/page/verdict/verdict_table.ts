@@ -1,5 +1,6 @@
 /** The section with the verdicts, with a column for each run. */
 
+import { propertyTitle } from "../../../base/property_title.ts";
 import { describePropertyStatus, isPropertyRequired } from "../../checked_properties.ts";
 import { NONE } from "../../model/event_index.ts";
 import { formatAverage, formatCount, formatMs } from "../../model/formats.ts";
@@ -100,7 +101,7 @@ function propertyRows(runReports: readonly MulticastRunReport[]): HTMLElement[] 
   return [...new Set([...REPORTED_PROPERTIES, ...checkedProperties])].map((property) =>
     row(
       "th",
-      h("span", { title: DESCRIPTIONS[property] ?? property }, property),
+      h("span", { title: DESCRIPTIONS[property] ?? property }, propertyTitle(property)),
       runReports.map(({ verdicts }) =>
         h("td", {}, verdictCell(verdicts.find((verdict) => verdict.property === property)))
       ),
@@ -269,7 +270,7 @@ function createFindingItem(
   return h(
     "li",
     { "data-property": property },
-    h("strong", {}, property),
+    h("strong", {}, propertyTitle(property)),
     " ",
     createOutcomeMark(outcome, isPropertyRequired(verdict)),
     h("span", { class: "muted" }, ` (${describePropertyStatus(verdict)}): `),

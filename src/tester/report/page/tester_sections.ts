@@ -1,6 +1,7 @@
 /** The sections of a test run's report: the verdict, the messages, and latency and cost. */
 
 import * as Plot from "@observablehq/plot";
+import { propertyTitle } from "../../../base/property_title.ts";
 import { sumBy } from "../../../base/sum.ts";
 import {
   capitalize,
@@ -108,7 +109,7 @@ function verdictSection(testRun: TestRunReport, { report }: PageContext): HTMLEl
     h(
       "tr",
       { "data-property": property },
-      h("th", { scope: "row" }, property),
+      h("th", { scope: "row" }, propertyTitle(property)),
       h(
         "td",
         {},

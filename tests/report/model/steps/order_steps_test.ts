@@ -76,7 +76,7 @@ Deno.test("the steps of a run include the fates of messages, and faults", () => 
     "30 p2 resumed",
     "30 the network healed",
     "30 p2 received 0:1, and delivered it",
-    "30 ✗ total was violated: so it was",
+    "30 ✗ total order was violated: so it was",
     "30 p2 delivered 1:1, held back for 18.0 ms",
     "30 ✗ liveness was violated: so it was",
     "31 p2 received 0:1 again, and ignored it",
