@@ -1,7 +1,13 @@
 /** The live page's model of a run in progress. */
 
 import { Journal } from "../history/journal.ts";
-import { DELIVER, type EventColumns, MULTICAST, RECEIVE } from "./event_columns.ts";
+import {
+  DELIVER,
+  type DeliveredRounds,
+  type EventColumns,
+  MULTICAST,
+  RECEIVE,
+} from "./event_columns.ts";
 import { LinearOrder } from "./linear_order.ts";
 import type {
   LiveEvents,
@@ -11,6 +17,7 @@ import type {
   LiveRunStart,
   LiveView,
 } from "./live_message.ts";
+import { DeliveryMatrix } from "./model/delivery_matrix.ts";
 import type { MulticastRunReport, ReportedProcess, ReportedView } from "./report_data.ts";
 import { reconstructViews } from "./reported_views.ts";
 import { REPORTED_PROPERTIES, type ReportedProperty } from "./run_event.ts";
@@ -156,6 +163,21 @@ export class LiveRun {
       report: this.#buildReport(events.kind.length, reconstructViews(run, linearOrder)),
       events,
     };
+  }
+
+  /** Returns the deliveries so far. There are at most `order.maxEvents` of them. */
+  matrix(): DeliveryMatrix {
+    const rounds = this.#journals.map((journal): DeliveredRounds => {
+      const { kind, sender, seq } = journal.columns();
+      const isDelivery = (_: number, event: number) => kind[event] === DELIVER;
+      return { sender: sender.filter(isDelivery), seq: seq.filter(isDelivery) };
+    });
+    const count = Math.max(0, ...rounds.map(({ seq }) => seq.length));
+    return new DeliveryMatrix(
+      rounds,
+      { first: 0, count, total: count, isGrowing: true },
+      rounds.map(() => ({ hasLog: true })),
+    );
   }
 
   /** Builds a report that has no verdicts yet. */

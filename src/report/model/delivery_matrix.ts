@@ -14,6 +14,11 @@ export interface MessageId {
   readonly seq: number;
 }
 
+/** The rounds that a matrix contains. */
+export interface MatrixExtent extends Pick<PackedMatrix, "first" | "total" | "count"> {
+  readonly isGrowing?: boolean;
+}
+
 /** The delivered messages, by process and column. */
 export class DeliveryMatrix {
   readonly #rounds: readonly DeliveredRounds[];
@@ -30,10 +35,12 @@ export class DeliveryMatrix {
   readonly first: number;
   /** The number of rounds in the run. */
   readonly total: number;
+  /** Whether the run is in progress, so that a missing delivery may still come. */
+  readonly isGrowing: boolean;
 
   constructor(
     rounds: readonly DeliveredRounds[],
-    { first, total, count }: Pick<PackedMatrix, "first" | "total" | "count">,
+    { first, total, count, isGrowing = false }: MatrixExtent,
     processes: readonly Pick<ReportedProcess, "hasLog" | "logName">[],
     views: readonly ReportedView[] = [],
   ) {
@@ -53,6 +60,7 @@ export class DeliveryMatrix {
     this.columns = count;
     this.first = first;
     this.total = total;
+    this.isGrowing = isGrowing;
     this.#isOutOfOrder = this.#findDifferences();
   }
 
@@ -110,6 +118,11 @@ export class DeliveryMatrix {
     return this.#isOutOfOrder[column] === 1;
   }
 
+  /** Returns the first column that is out of order, or -1. */
+  findOutOfOrder(): number {
+    return this.#isOutOfOrder.indexOf(1);
+  }
+
   /** Counts the out-of-order columns from `from` up to but excluding `to`. */
   countOutOfOrder(from = 0, to = this.columns): number {
     let count = 0;
@@ -130,14 +143,18 @@ export class DeliveryMatrix {
     const isOutOfOrder = new Uint8Array(this.columns);
     const loggedProcesses = [...this.#rounds.keys()].filter((process) => this.hasLog(process));
     // Use a process that stayed until the end as the reference, because its log is the longest.
+    const lengthOf = (process: number) => this.#rounds[process]!.sender.length;
     const [referenceProcess, ...otherProcesses] = loggedProcesses.sort((a, b) =>
-      Number(this.#hasLeft[a]) - Number(this.#hasLeft[b])
+      this.isGrowing
+        ? lengthOf(b) - lengthOf(a)
+        : Number(this.#hasLeft[a]) - Number(this.#hasLeft[b])
     );
     if (referenceProcess === undefined) return isOutOfOrder;
     const reference = this.#rounds[referenceProcess]!;
     for (const process of otherProcesses) {
       const { sender, seq } = this.#rounds[process]!;
-      const end = this.#hasLeft[process] ? Math.min(sender.length, this.columns) : this.columns;
+      const mayEndEarly = this.isGrowing || this.#hasLeft[process];
+      const end = mayEndEarly ? Math.min(sender.length, this.columns) : this.columns;
       // Beyond its end, a typed array returns undefined, which stands for no delivery.
       for (let column = 0; column < end; column++) {
         if (sender[column] !== reference.sender[column] || seq[column] !== reference.seq[column]) {

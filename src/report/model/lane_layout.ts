@@ -15,6 +15,8 @@ export interface LaneLayout {
 
 /** The space above the first lane for the axis, in pixels. */
 const AXIS_PX = 48;
+/** The additional space above the first lane if events are labelled with timestamps. */
+const TIMESTAMP_ROW_PX = 14;
 /** The height of one row in the fault area above the lanes. */
 export const FAULT_ROW_PX = 17;
 /** The target height of all lanes together, and limits for the distance between them. */
@@ -33,18 +35,19 @@ const FOOTER_PX = 44;
 export function layOutLanes(
   processCount: number,
   shownProcesses: readonly number[],
-  { faultRows, hasBars, height = TARGET_HEIGHT_PX }: {
+  { faultRows, hasBars, hasTimestamps = false, height = TARGET_HEIGHT_PX }: {
     readonly faultRows: number;
     readonly hasBars: boolean;
+    readonly hasTimestamps?: boolean;
     readonly height?: number | undefined;
   },
 ): LaneLayout {
   const idealGap = height / Math.max(1, shownProcesses.length);
   const gap = Math.round(Math.min(MAX_GAP_PX, Math.max(MIN_GAP_PX, idealGap)));
-  const top = AXIS_PX + faultRows * FAULT_ROW_PX;
+  const top = AXIS_PX + faultRows * FAULT_ROW_PX + (hasTimestamps ? TIMESTAMP_ROW_PX : 0);
   const yByProcess = new Float64Array(processCount).fill(NaN);
   shownProcesses.forEach((process, i) => yByProcess[process] = top + i * gap + 0.5);
-  const barSpace = Math.max(6, gap * 0.64);
+  const barSpace = Math.max(6, gap * (hasTimestamps ? 0.5 : 0.64));
   const footer = hasBars ? Math.max(FOOTER_PX, Math.ceil(barSpace)) : FOOTER_PX;
   return {
     shownProcesses,

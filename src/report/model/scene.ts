@@ -1,7 +1,7 @@
 /** The data from which a diagram is drawn, independent of the viewport. */
 
 import { hasMembershipChange, isPropertyRequired } from "../checked_properties.ts";
-import type { EventColumns } from "../event_columns.ts";
+import { type EventColumns, MULTICAST } from "../event_columns.ts";
 import type { MulticastRunReport } from "../report_data.ts";
 import { type Axis, type AxisKind, buildOrderAxis, buildTimeAxis, clocksAgree } from "./axis.ts";
 import { EventIndex, NONE } from "./event_index.ts";
@@ -20,6 +20,8 @@ import {
 export interface Scene extends EventContext {
   readonly report: MulticastRunReport;
   readonly axes: Readonly<Record<AxisKind, Axis | null>>;
+  /** Whether the messages are ordered by Lamport timestamps, and the logs contain those. */
+  readonly hasTimestamps: boolean;
   /** The events that are shown, in order. */
   readonly shownEvents: Int32Array;
   /**
@@ -64,6 +66,8 @@ export function createScene(report: MulticastRunReport, events: EventColumns): S
     names,
     sharesClock,
     extent,
+    hasTimestamps: report.summary.order === "lamport" &&
+      events.time.some((time, event) => events.kind[event] === MULTICAST && !Number.isNaN(time)),
     unloggedCauses: UNLOGGED_CAUSES.get(report.summary.order) ?? null,
     axes: { order: buildOrderAxis(index, isVisible, stallGaps(group)), time: timeAxis },
     shownEvents: Int32Array.from(events.kind, (_, event) => event).filter(isVisible),

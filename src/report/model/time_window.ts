@@ -3,6 +3,7 @@
 import { type Axis, type AxisKind, upperBound } from "./axis.ts";
 import { NONE } from "./event_index.ts";
 import type { Scene } from "./scene.ts";
+import { timestampColumnPx } from "./timestamps.ts";
 import {
   clampViewport,
   panViewport,
@@ -247,12 +248,27 @@ export class TimeWindow {
     const count = Math.min(INITIAL_EVENTS, fittingEventCount);
     const rank = upperBound(shownEvents, event) - 1;
     const first = Math.max(0, Math.min(rank - (count >> 1), shownCount - count));
-    const window = this.#viewportBetween(
-      shownEvents[first]!,
-      shownEvents[Math.min(shownCount, first + count) - 1]!,
+    const events = shownEvents.subarray(first, first + count);
+    const window = this.#fitTimestamps(
+      this.#viewportBetween(events[0]!, events.at(-1)!),
+      events,
+      event,
     );
     if (event === NONE) return window;
     return this.#clamp(revealPosition(window, this.axis.positions[event]!));
+  }
+
+  /**
+   * Narrows a window until the timestamps of its events fit side by side. The window keeps its
+   * start if `event` is {@linkcode NONE}, and is otherwise centred on that event.
+   */
+  #fitTimestamps(window: Viewport, events: Int32Array, event: number): Viewport {
+    const { hasTimestamps, index } = this.#scene;
+    if (!hasTimestamps || this.#axisKind !== "order") return window;
+    const span = this.#getWidthPx() / timestampColumnPx(index, events);
+    if (window.end - window.start <= span) return window;
+    const start = event === NONE ? window.start : this.axis.positions[event]! - span / 2;
+    return this.#clamp({ start, end: start + span });
   }
 
   /** Returns a window from one event to another. */

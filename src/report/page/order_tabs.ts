@@ -1,4 +1,4 @@
-/** Tabs that choose the run shown in the diagram and the matrix. */
+/** Tabs that choose the run shown in the space-time diagram. */
 
 import { h } from "./elements.ts";
 import { nameRuns } from "./labels.ts";
@@ -43,7 +43,7 @@ function createOrderTabs({ report, selection }: PageContext): HTMLElement | null
     "div",
     {
       role: "tablist",
-      "aria-label": "Order shown in the diagram and the matrix",
+      "aria-label": "Order shown in the diagram",
       onkeydown: handleKey,
     },
     ...tabs,

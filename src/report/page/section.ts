@@ -43,7 +43,11 @@ export interface SelectionState {
 /** Holds the selection, and notifies listeners when it changes. */
 export class Selection {
   readonly #listeners: ((selected: SelectionState) => void)[] = [];
-  #selected: SelectionState = { runIndex: 0, event: null, reveal: false };
+  #selected: SelectionState;
+
+  constructor(runIndex: number) {
+    this.#selected = { runIndex, event: null, reveal: false };
+  }
 
   get current(): SelectionState {
     return this.#selected;

@@ -24,8 +24,8 @@ export function epidemicElements({ nodes, tables, summary }: EpidemicReport): Ch
     summary === null ? null : h("p", { class: "prose" }, h("strong", {}, summary)),
     ...tables.flatMap((table) => [
       h("h3", {}, tables.length > 1 ? table.title : `Results: ${table.title}`),
-      h("div", { class: "scroll table-box" }, resultsTable(table)),
       h("div", { class: "side-by-side" }, ...epidemicCharts(table)),
+      h("div", { class: "scroll table-box" }, resultsTable(table)),
     ]),
   ];
 }

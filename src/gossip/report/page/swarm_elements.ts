@@ -8,6 +8,8 @@ import {
   formatSpan,
   formatTimestamp,
 } from "../../../report/model/formats.ts";
+import { chooseInitialViolation } from "../../../report/model/lanes/violation_marks.ts";
+import { type TimeSpan, windowBefore } from "../../../report/model/lanes/window_bounds.ts";
 import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
 import type { Child } from "../../../report/page/elements.ts";
 import { h } from "../../../report/page/elements.ts";
@@ -24,7 +26,11 @@ import {
   violationLegend,
 } from "../../../report/page/simulated/legend.ts";
 import { createProcessLegend } from "../../../report/page/simulated/process_shapes.ts";
-import { createOmittedNote, createRunVerdict } from "../../../report/page/simulated/run_verdict.ts";
+import {
+  createOmittedNote,
+  createRunHeadline,
+  createRunVerdict,
+} from "../../../report/page/simulated/run_verdict.ts";
 import { createFaultTable, createTimeline } from "../../../report/page/simulated/timeline.ts";
 import type { GossipSwarmReport, RumorSpread } from "../gossip_swarm_report.ts";
 import { MAX_LANES, swarmLanes, swarmViolations } from "../model/swarm_lanes.ts";
@@ -47,19 +53,20 @@ export function swarmElements(swarm: GossipSwarmReport, summary: readonly string
   const details = h("output", { class: "chosen" });
   const reachChart = spreadChart(swarm, selector);
   const durationsChart = speedChart(swarm);
-  const timeline = timelineChart(swarm, selector, [reachChart, durationsChart]);
+  const violations = swarmViolations(swarm);
+  const violation = chooseInitialViolation(violations);
+  const window = violation && windowBefore(violation.at, swarmSteps(swarm, null));
+  const timeline = timelineChart(swarm, window, selector, [reachChart, durationsChart]);
+  if (violation !== null) timeline.show(violation.at);
   return [
-    ...createRunVerdict(
-      swarm.run,
-      summary,
-      createViolationLinks(swarmViolations(swarm), selector, timeline),
-    ),
+    ...createRunHeadline(swarm.run, summary, violation),
+    timeline.element,
     nodes.length > MAX_LANES ? createOmittedNote(nodes.length - MAX_LANES, "nodes") : null,
     createOmittedNote(rumorsOmitted, "rumors"),
-    rumors.length === 0 ? null : h("p", {}, selector.element, " ", details),
+    rumors.length === 0 ? null : h("p", {}, details),
     rumors.length === 0 ? null : reachChart.element,
     rumors.length === 0 ? null : durationsChart.element,
-    timeline.element,
+    createRunVerdict(swarm.run, createViolationLinks(violations, selector, timeline)),
   ];
 }
 
@@ -220,6 +227,7 @@ function spreadDurations(rumor: RumorSpread, nodes: readonly string[]): Duration
 
 function timelineChart(
   swarm: GossipSwarmReport,
+  initialWindow: TimeSpan | null,
   selector: Dropdown,
   linkedCharts: readonly Chart[],
 ) {
@@ -227,7 +235,8 @@ function timelineChart(
   return createTimeline({
     title: "Uptime and faults",
     durationMs,
-    initialWindow: null,
+    initialWindow,
+    selector: swarm.rumors.length === 0 ? null : selector.element,
     items: () => swarmLanes(swarm, selector.value),
     steps: () => swarmSteps(swarm, selector.value),
     names: nodes,

@@ -5,6 +5,8 @@
 
 import { plural } from "../../../base/plural.ts";
 import { formatCount, formatSpan, formatTimestamp } from "../../../report/model/formats.ts";
+import { chooseInitialViolation } from "../../../report/model/lanes/violation_marks.ts";
+import { type TimeSpan, windowBefore } from "../../../report/model/lanes/window_bounds.ts";
 import { type Chart, dataTable } from "../../../report/page/chart.ts";
 import { h, sectionElement } from "../../../report/page/elements.ts";
 import type { Section } from "../../../report/page/section.ts";
@@ -20,7 +22,11 @@ import {
   violationLegend,
 } from "../../../report/page/simulated/legend.ts";
 import { createProcessLegend } from "../../../report/page/simulated/process_shapes.ts";
-import { createOmittedNote, createRunVerdict } from "../../../report/page/simulated/run_verdict.ts";
+import {
+  createOmittedNote,
+  createRunHeadline,
+  createRunVerdict,
+} from "../../../report/page/simulated/run_verdict.ts";
 import { createFaultTable, createTimeline } from "../../../report/page/simulated/timeline.ts";
 import {
   COORDINATOR_LANE_NAME,
@@ -52,20 +58,20 @@ export const persistentSection: Section = ({ report }) => {
   );
   const details = h("div", { class: "scroll chosen", "aria-live": "polite" });
   const delaysChart = delayChart(persistent);
-  const lanes = lanesChart(persistent, messageDropdown, [delaysChart]);
+  const violations = persistentViolations(persistent);
+  const violation = chooseInitialViolation(violations);
+  const window = violation && windowBefore(violation.at, persistentSteps(persistent, null));
+  const lanes = lanesChart(persistent, window, messageDropdown, [delaysChart]);
+  if (violation !== null) lanes.show(violation.at);
   return sectionElement(
     "persistent",
     "Persistent multicast",
-    ...createRunVerdict(
-      persistent.run,
-      summary,
-      createViolationLinks(persistentViolations(persistent), messageDropdown, lanes),
-    ),
-    h("p", { class: "prose" }, summarizeDeliveries(persistent)),
-    createOmittedNote(persistent.messagesOmitted, "messages"),
-    messages.length === 0 ? null : h("p", {}, messageDropdown.element),
-    details,
+    ...createRunHeadline(persistent.run, summary, violation),
     lanes.element,
+    createOmittedNote(persistent.messagesOmitted, "messages"),
+    details,
+    createRunVerdict(persistent.run, createViolationLinks(violations, messageDropdown, lanes)),
+    h("p", { class: "prose" }, summarizeDeliveries(persistent)),
     messages.length === 0 ? null : delaysChart.element,
   );
 };
@@ -120,6 +126,7 @@ function describeCatchUp({ to, missesUntil }: MemberPeriod): string {
 
 function lanesChart(
   report: PersistentReport,
+  initialWindow: TimeSpan | null,
   messageDropdown: Dropdown,
   linkedCharts: readonly Chart[],
 ) {
@@ -127,7 +134,8 @@ function lanesChart(
   return createTimeline({
     title: "Online periods and deliveries",
     durationMs,
-    initialWindow: null,
+    initialWindow,
+    selector: report.messages.length === 0 ? null : messageDropdown.element,
     items: () =>
       persistentLanes(report, messageDropdown.value, (message) => messageDropdown.select(message)),
     steps: () => persistentSteps(report, messageDropdown.value),

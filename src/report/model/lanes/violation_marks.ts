@@ -53,6 +53,19 @@ export function locateViolations(
   });
 }
 
+/**
+ * Returns the violation at which a timeline opens: that of a promised property nearest to a time,
+ * by default the earliest. Returns null if there is none.
+ */
+export function chooseInitialViolation(
+  violations: readonly LocatedViolation[],
+  nearAt: Millis = 0,
+): LocatedViolation | null {
+  const distance = ({ at }: LocatedViolation) => Math.abs(at - nearAt);
+  return violations.filter(({ isPromised }) => isPromised)
+    .sort((a, b) => distance(a) - distance(b))[0] ?? null;
+}
+
 /** Returns a cross at the top of the lane of each process involved. */
 export function buildViolationMarks(
   violations: readonly LocatedViolation[],

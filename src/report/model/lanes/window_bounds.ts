@@ -11,6 +11,25 @@ const MIN_SPAN_MS = 1;
 /** The fraction of the window's width by which one step moves it. */
 const STEP_FRACTION = 0.5;
 
+/** How many steps before a violation the initial window shows. */
+const STEPS_BEFORE_VIOLATION = 40;
+
+/**
+ * Returns a window with the steps that led to the violation at `at`, and a third as much time after
+ * it. Returns null if no earlier step gives a scale.
+ *
+ * @param steps In time order.
+ */
+export function windowBefore(
+  at: number,
+  steps: readonly { readonly at: number }[],
+): TimeSpan | null {
+  const first = steps.filter((step) => step.at < at).slice(-STEPS_BEFORE_VIOLATION)[0];
+  if (first === undefined) return null;
+  const leadMs = 1.05 * (at - first.at);
+  return { from: at - leadMs, to: at + leadMs / 3 };
+}
+
 /** Moves and zooms a window within a run. */
 export class WindowBounds {
   readonly durationMs: number;

@@ -1,9 +1,13 @@
 /** The section with the space-time diagram of the selected run. */
 
+import { findFailures } from "../../model/featured_runs.ts";
 import { h, sectionElement } from "../elements.ts";
 import { nameRuns } from "../labels.ts";
 import type { LoadedRun, PageContext, Section } from "../section.ts";
 import { SpaceTimeDiagram } from "./space_time_diagram.ts";
+
+/** The height of all lanes in a diagram that shares the first screen with a violation's banner. */
+const COMPACT_LANES_PX = 300;
 
 /** Creates the section; null if no run has events. */
 export const diagramSection: Section = ({ runs, selection }: PageContext) => {
@@ -11,7 +15,12 @@ export const diagramSection: Section = ({ runs, selection }: PageContext) => {
   const names = nameRuns(runs.map(({ report }) => report));
   const title = h("h3", { class: "diagram-title" });
   const emptyNote = h("p");
-  const diagram = new SpaceTimeDiagram((event) => selection.select({ event }));
+  const diagram = new SpaceTimeDiagram(
+    (event) => selection.select({ event }),
+    runs.some(({ report }) => findFailures(report).length > 0)
+      ? { getLanesHeight: () => COMPACT_LANES_PX }
+      : {},
+  );
   const section = sectionElement(
     "diagram",
     "Space-time diagram",

@@ -23,6 +23,9 @@ import { KEY_HELP } from "./keyboard.ts";
 const CLICK_HINT =
   "Click an event to see what could have caused it, and what it could have caused.";
 
+export const TIMESTAMP_NOTE =
+  "Bold numbers are the messages' Lamport timestamps. Each process must deliver (◆) in that order.";
+
 /** Describes the selected event or, if there is none, the violation at which the diagram opened. */
 export function describeSelection(scene: Scene, cones: CausalCones | null): string {
   if (cones === null) return [...describeInitialViolation(scene), CLICK_HINT].join(" ");

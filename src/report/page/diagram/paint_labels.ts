@@ -1,12 +1,18 @@
-/** Paints the names of messages above their events, where there is room. */
+/** Paints the names and Lamport timestamps of messages above their events, where there is room. */
 
 import { DELIVER, MULTICAST } from "../../event_columns.ts";
 import { findLabelPosition, type PixelRange } from "../../model/lane_layout.ts";
+import { timestampOf } from "../../model/timestamps.ts";
 import { FONT_SIZE_PX, isDimmed, type RenderFrame, xScale } from "./frame.ts";
 import { isDense, type VisibleEvents } from "./paint_marks.ts";
 import type { Palette } from "./palette.ts";
 
-const LABEL_OFFSET_PX = 13;
+/** The distance of the first line of labels from the lane, and that between lines. */
+const LABEL_OFFSET_PX = 15;
+const LINE_HEIGHT_PX = 13;
+/** The minimum distances between lanes for one line of labels, and for two. */
+const ONE_LINE_GAP_PX = 28;
+const TWO_LINE_GAP_PX = 64;
 const MIN_LABEL_GAP_PX = 5;
 /**
  * How far the label of a violating event may be shifted, so that all of a violation's labels are
@@ -14,10 +20,11 @@ const MIN_LABEL_GAP_PX = 5;
  */
 const MAX_SHIFT_PX = 20;
 
-/** A message's name, with its position. */
+/** A message's name or timestamp, with its position. */
 export interface Label {
   readonly event: number;
-  readonly name: string;
+  readonly text: string;
+  readonly isTimestamp: boolean;
   /** The label's centre. */
   readonly x: number;
   /** Whether the label was shifted to avoid others. */
@@ -36,8 +43,9 @@ export function placeLabels(
   visible: VisibleEvents,
 ): Label[] {
   const { scene, cones, layout: { gap } } = frame;
-  if (gap < 28) return [];
-  const { kind } = scene.index.columns;
+  if (gap < ONE_LINE_GAP_PX) return [];
+  const { index } = scene;
+  const { kind } = index.columns;
   const isFocused = (e: number) => e === cones?.event || e === frame.hoveredEvent;
   const isUndimmed = (e: number) => !isDimmed(frame, e);
   const visibleEvents = visible.events;
@@ -48,35 +56,52 @@ export function placeLabels(
     ...visibleEvents.filter((e) => kind[e] === MULTICAST && isUndimmed(e)),
     ...visibleEvents.filter((e) => kind[e] === DELIVER && isUndimmed(e)),
   ];
-  const occupiedByProcess = new Map<number, PixelRange[]>();
-  return [...new Set(candidates)].flatMap((e) => {
-    const maxShift = violatingEvents.has(e) ? MAX_SHIFT_PX : 0;
-    return placeLabel(
-      context,
-      frame,
-      { event: e, isFocused: isFocused(e), maxShift },
-      occupiedByProcess,
-    ) ?? [];
-  });
+  const placeLine = (events: readonly number[], isTimestamp: boolean) => {
+    const occupiedByProcess = new Map<number, PixelRange[]>();
+    return events.flatMap((event) => {
+      const text = isTimestamp
+        ? timestampOf(index, event)?.toString()
+        : index.nameOf(index.messageOf[event]!);
+      if (text === undefined) return [];
+      const maxShift = violatingEvents.has(event) ? MAX_SHIFT_PX : 0;
+      const label = { event, text, isTimestamp, isFocused: isFocused(event) };
+      return placeLabel(context, frame, label, maxShift, occupiedByProcess) ?? [];
+    });
+  };
+  const events = [...new Set(candidates)];
+  if (!scene.hasTimestamps) return placeLine(events, false);
+  // The names move up to make room for the timestamps. Between close lanes, they would cover bars.
+  const namedEvents = gap >= TWO_LINE_GAP_PX
+    ? events
+    : events.filter((e) => isFocused(e) || violatingEvents.has(e));
+  return [...placeLine(events, true), ...placeLine(namedEvents, false)];
+}
+
+/** Returns how far the line with the names of messages is above its lane. */
+export function nameOffset({ scene }: RenderFrame): number {
+  return LABEL_OFFSET_PX + (scene.hasTimestamps ? LINE_HEIGHT_PX : 0);
 }
 
 export function paintLabels(
   context: CanvasRenderingContext2D,
-  { scene: { index }, palette, layout: { yByProcess } }: RenderFrame,
+  frame: RenderFrame,
   labels: readonly Label[],
 ): void {
+  const { scene: { index }, palette, layout: { yByProcess } } = frame;
   context.textAlign = "center";
   context.textBaseline = "middle";
   context.lineJoin = "round";
   context.lineWidth = 3;
   context.strokeStyle = palette.bg;
-  for (const { event, name, x, isFocused } of labels) {
+  for (const label of labels) {
+    const { event, text, x, isTimestamp, isFocused } = label;
     const isMuted = index.columns.kind[event] !== MULTICAST && !isFocused;
-    const y = yByProcess[index.columns.process[event]!]! - LABEL_OFFSET_PX;
-    context.font = labelFont(palette, isFocused);
-    context.fillStyle = isMuted ? palette.muted : palette.fg;
-    context.strokeText(name, x, y);
-    context.fillText(name, x, y);
+    const offset = isTimestamp ? LABEL_OFFSET_PX : nameOffset(frame);
+    const y = yByProcess[index.columns.process[event]!]! - offset;
+    context.font = labelFont(palette, label);
+    context.fillStyle = isMuted && !isTimestamp ? palette.muted : palette.fg;
+    context.strokeText(text, x, y);
+    context.fillText(text, x, y);
   }
 }
 
@@ -84,14 +109,15 @@ export function paintLabels(
 function placeLabel(
   context: CanvasRenderingContext2D,
   frame: RenderFrame,
-  { event, isFocused, maxShift }: { event: number; isFocused: boolean; maxShift: number },
+  label: Omit<Label, "x" | "isShifted">,
+  maxShift: number,
   occupiedByProcess: Map<number, PixelRange[]>,
 ): Label | null {
   const { scene: { index }, axis, palette, width } = frame;
+  const { event, text } = label;
   const process = index.columns.process[event]!;
-  const name = index.nameOf(index.messageOf[event]!);
-  context.font = labelFont(palette, isFocused);
-  const halfWidth = context.measureText(name).width / 2;
+  context.font = labelFont(palette, label);
+  const halfWidth = context.measureText(text).width / 2;
   const eventX = xScale(frame)(axis.positions[event]!);
   const preferredX = Math.min(Math.max(eventX, halfWidth + 2), width - halfWidth - 2);
   const occupied = occupiedByProcess.get(process) ??
@@ -103,9 +129,12 @@ function placeLabel(
   if (x === null) return null;
   occupied.push([x - halfWidth, x + halfWidth]);
   occupiedByProcess.set(process, occupied);
-  return { event, name, x, isShifted: x !== preferredX, isFocused };
+  return { ...label, x, isShifted: x !== preferredX };
 }
 
-function labelFont({ fontFamily }: Palette, isFocused: boolean): string {
-  return `${isFocused ? "600 " : ""}${FONT_SIZE_PX}px ${fontFamily}`;
+function labelFont(
+  { fontFamily }: Palette,
+  { isFocused, isTimestamp }: Pick<Label, "isFocused" | "isTimestamp">,
+): string {
+  return `${isFocused || isTimestamp ? "600 " : ""}${FONT_SIZE_PX}px ${fontFamily}`;
 }

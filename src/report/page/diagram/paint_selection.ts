@@ -8,6 +8,7 @@ import { FUTURE, PAST } from "../../model/causal_cones.ts";
 import { drawCross } from "./flight_markers.ts";
 import { type RenderFrame, xScale } from "./frame.ts";
 import { barGeometry } from "./paint_hold_backs.ts";
+import { nameOffset } from "./paint_labels.ts";
 import { isOnScreen } from "./paint_marks.ts";
 
 const BAND_HEIGHT_PX = 13;
@@ -86,7 +87,7 @@ function paintViolation(
   context.beginPath();
   context.lineWidth = 2.5;
   context.strokeStyle = palette.bad;
-  drawCross(context, point.x, point.y - 24);
+  drawCross(context, point.x, point.y - nameOffset(frame) - 12);
   context.stroke();
 }
 

@@ -23,7 +23,11 @@ class ExcerptNote {
   readonly #text = h("span");
 
   constructor(showEverything: () => void) {
-    const button = h("button", { type: "button", onclick: showEverything }, "Show everything");
+    const button = h(
+      "button",
+      { type: "button", class: "link", onclick: showEverything },
+      "Show everything",
+    );
     this.element = h("p", { class: "diagram-excerpt", hidden: true }, this.#text, " ", button);
   }
 
@@ -66,21 +70,26 @@ export interface FilteredRun {
   readonly holdBackLanes: readonly HoldBackLane[];
 }
 
+export interface DiagramOptions {
+  /** Whether the run is in progress. Such a run is never reduced to an excerpt. */
+  readonly isLive?: boolean;
+  /** Returns the target height of all lanes in pixels, instead of the default. */
+  readonly getLanesHeight?: () => number;
+}
+
 export class RunFilter {
   readonly #form: FilterForm;
   readonly #note: ExcerptNote;
   readonly #onChange: () => void;
-  readonly #getLanesHeight: (() => number) | undefined;
+  readonly #options: DiagramOptions;
 
   /**
    * @param onChange Called when the filter changes.
    * @param showAll Called when the user asks to see the whole run instead of the excerpt.
-   * @param getLanesHeight Returns the target height of all lanes in pixels. Given only for a run in
-   * progress, which is never reduced to an excerpt.
    */
-  constructor(onChange: () => void, showAll: () => void, getLanesHeight?: () => number) {
+  constructor(onChange: () => void, showAll: () => void, options: DiagramOptions) {
     this.#onChange = onChange;
-    this.#getLanesHeight = getLanesHeight;
+    this.#options = options;
     this.#form = new FilterForm(() => {
       this.#note.hide();
       onChange();
@@ -134,7 +143,8 @@ export class RunFilter {
       layout: layOutLanes(index.processes, shownProcesses, {
         faultRows: countFaultRows(faults) + (scene.group === null ? 0 : 1),
         hasBars: shownProcesses.length > 0 && holdBackLanes[shownProcesses.at(-1)!]!.rows > 0,
-        height: this.#getLanesHeight?.(),
+        hasTimestamps: scene.hasTimestamps,
+        height: this.#options.getLanesHeight?.(),
       }),
       isShown,
       holdBackLanes,
@@ -175,7 +185,7 @@ export class RunFilter {
 
   #showExcerpt(scene: Scene, event: number): void {
     // An excerpt from the start of the run might miss all view changes.
-    const showsWholeRun = this.#getLanesHeight !== undefined ||
+    const showsWholeRun = this.#options.isLive === true ||
       (scene.opensAtViewChange && event === NONE);
     const excerpt = showsWholeRun ? null : chooseExcerpt(scene, event);
     this.#note.hide();

@@ -22,7 +22,12 @@ import { h } from "../elements.ts";
 import type { LoadedRun } from "../section.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { onThemeChange } from "../theme.ts";
-import { createFaultList, describeSelection, formatDiagramLabel } from "./diagram_text.ts";
+import {
+  createFaultList,
+  describeSelection,
+  formatDiagramLabel,
+  TIMESTAMP_NOTE,
+} from "./diagram_text.ts";
 import { isEventShown, type RenderFrame } from "./frame.ts";
 import { CONTROLS_HINT, type KeyCommand, keyToCommand } from "./keyboard.ts";
 import { createDiagramLegend } from "./legend.ts";
@@ -30,7 +35,7 @@ import { Overview } from "./overview.ts";
 import { layOutBars } from "./paint_hold_backs.ts";
 import { firstOffscreenEvent } from "./paint_marks.ts";
 import { readPalette } from "./palette.ts";
-import { type FilteredRun, RunFilter } from "./run_filter.ts";
+import { type DiagramOptions, type FilteredRun, RunFilter } from "./run_filter.ts";
 import { Stage } from "./stage.ts";
 import { formatStatus } from "./status_text.ts";
 import { Toolbar } from "./toolbar.ts";
@@ -105,6 +110,7 @@ export class SpaceTimeDiagram {
   readonly #filter: RunFilter;
   readonly #status = h("p", { class: "diagram-status muted" });
   readonly #details = h("p", { class: "diagram-details", role: "status", "aria-live": "polite" });
+  readonly #timestampNote = h("p", { class: "diagram-timestamps", hidden: true }, TIMESTAMP_NOTE);
   readonly #footer = h("div");
   /** Null for a run in progress. */
   readonly #stepper: Stepper<OrderStep> | null;
@@ -121,12 +127,8 @@ export class SpaceTimeDiagram {
   #hoveredEvent = NONE;
   #isOverviewStale = true;
 
-  /**
-   * @param onSelect Called when the user selects an event or clears the selection.
-   * @param getLanesHeight Returns the target height of all lanes in pixels. Given only for a run in
-   * progress, which is never reduced to an excerpt.
-   */
-  constructor(onSelect: (event: number | null) => void, getLanesHeight?: () => number) {
+  /** @param onSelect Called when the user selects an event or clears the selection. */
+  constructor(onSelect: (event: number | null) => void, options: DiagramOptions = {}) {
     this.#onSelect = onSelect;
     this.#stage = new Stage({
       pan: (fraction) => this.#moveWindow((window) => window.pan(fraction)),
@@ -152,9 +154,9 @@ export class SpaceTimeDiagram {
     this.#filter = new RunFilter(
       () => this.#applyFilter(),
       () => this.#showAll(),
-      getLanesHeight,
+      options,
     );
-    this.#stepper = getLanesHeight !== undefined ? null : new Stepper({
+    this.#stepper = options.isLive ? null : new Stepper({
       names: null,
       onStep: (step, isUserAction) => this.#markStep(step, isUserAction),
     });
@@ -162,8 +164,8 @@ export class SpaceTimeDiagram {
     this.element = h(
       "div",
       { class: "diagram" },
-      h("div", { class: "diagram-head" }, this.#toolbar.element, form),
-      note,
+      h("div", { class: "diagram-head" }, this.#toolbar.element, form, note),
+      this.#timestampNote,
       this.#stage.element,
       this.#overview.element,
       this.#stepper?.element ?? null,
@@ -277,6 +279,7 @@ export class SpaceTimeDiagram {
     if (this.#shownRun === null) return;
     const { scene, window, holdBackLanes } = this.#shownRun;
     this.#toolbar.show(window.axis.kind, scene);
+    this.#timestampNote.hidden = !scene.hasTimestamps;
     const goTo = (ms: number) =>
       this.#moveWindow((window) => window.centre(window.axis.positionAt(ms)));
     this.#footer.replaceChildren(

@@ -4,6 +4,7 @@ import { propertyTitle } from "../../../base/property_title.ts";
 import { sum } from "../../../base/sum.ts";
 import type { LiveProgress, LiveRunStart, LiveVerdict } from "../../live_message.ts";
 import { formatCount } from "../../model/formats.ts";
+import { findPromisedOrder } from "../../model/order_promise.ts";
 import { promisedProperties, REPORTED_PROPERTIES, type RunSummary } from "../../run_event.ts";
 import { h } from "../elements.ts";
 import { createOutcomeMark } from "../verdict/outcome_mark.ts";
@@ -28,7 +29,7 @@ export class LiveOrdersTable {
   #currentIndex = -1;
 
   constructor() {
-    const columnNames = ["order", "progress", "out of order", "promises"];
+    const columnNames = ["order", "progress", "out of order", "promised"];
     this.#head = h(
       "thead",
       {},
@@ -99,15 +100,21 @@ function createRow(order: string): OrderRow {
 }
 
 /**
- * Returns a single mark if all promised properties hold, otherwise a mark for each promised
- * property that is violated or inconclusive.
+ * Names the promised order if all promised properties hold, because a bare "holds" beside rounds
+ * that are out of order would mislead. Otherwise returns a mark for each promised property that is
+ * violated or inconclusive.
  */
 function promiseMarks(run: RunSummary): HTMLElement[] {
   const { properties } = run;
   const failingProperties = promisedProperties(run).filter((property) =>
     properties[property] !== "holds"
   );
-  if (failingProperties.length === 0) return [createOutcomeMark("holds", true)];
+  if (failingProperties.length === 0) {
+    const order = findPromisedOrder(run);
+    return order === null
+      ? [h("span", { class: "muted" }, "no order promised")]
+      : [h("span", { class: "outcome holds promised" }, `✓ ${propertyTitle(order)}`)];
+  }
   return failingProperties.map((property) =>
     h("div", {}, `${propertyTitle(property)} `, createOutcomeMark(properties[property]!, true))
   );

@@ -1,5 +1,6 @@
 /**
- * The live view of an experiment: the processes, the progress of each order, and the newest events.
+ * The live view of an experiment: the delivery matrices, the progress of each order, the processes,
+ * and the newest events.
  */
 
 import { plural } from "../../../base/plural.ts";
@@ -11,12 +12,12 @@ import type { MulticastRunReport } from "../../report_data.ts";
 import { SpaceTimeDiagram } from "../diagram/space_time_diagram.ts";
 import { h, sectionElement } from "../elements.ts";
 import { createThemeButton } from "../theme.ts";
+import { LiveMatrices } from "./live_matrices.ts";
 import { LiveOrdersTable } from "./live_orders.ts";
 import { LiveProcessesTable } from "./live_processes.ts";
 
-/** The approximate height of the toolbar, the axis and the overview, in pixels. */
-const CONTROLS_HEIGHT_PX = 180;
-const MIN_LANES_HEIGHT_PX = 250;
+/** The height of all lanes together, in pixels. */
+const LANES_HEIGHT_PX = 400;
 
 /** A diagram that follows the newest events, unless the user has scrolled away from them. */
 class LiveDiagram {
@@ -43,15 +44,10 @@ class LiveDiagram {
   #createDiagram(report: MulticastRunReport, events: EventColumns): SpaceTimeDiagram {
     const diagram = new SpaceTimeDiagram(() => {
       // Nothing else on this page follows the selection.
-    }, () => Math.max(MIN_LANES_HEIGHT_PX, innerHeight - CONTROLS_HEIGHT_PX - this.#top));
+    }, { isLive: true, getLanesHeight: () => LANES_HEIGHT_PX });
     this.element.replaceChildren(diagram.element);
     diagram.show({ report, events: firstEvent(events), rounds: null });
     return diagram;
-  }
-
-  /** The distance from the top of the page. */
-  get #top(): number {
-    return this.element.getBoundingClientRect().top + scrollY;
   }
 }
 
@@ -85,8 +81,10 @@ export class LiveView {
   readonly #status = h("p", { role: "status", class: "live-status" }, "Connecting ...");
   readonly #connectionProblem = h("p", { role: "alert", class: "failure", hidden: true });
   readonly #note = h("p", { class: "muted" });
+  readonly #clocksNote = h("p", { class: "muted", hidden: true }, CLOCKS_NOTE);
   readonly #orders = new LiveOrdersTable();
   readonly #processes = new LiveProcessesTable();
+  readonly #matrices = new LiveMatrices();
   readonly #diagram = new LiveDiagram();
   #refreshTimer = setTimeout(() => this.#tick(), REFRESH_MS);
   #expectedProcesses: number | null = null;
@@ -111,13 +109,14 @@ export class LiveView {
         "main",
         {},
         this.#connectionProblem,
+        sectionElement("deliveries", "Delivery matrix", this.#note, this.#matrices.element),
         h(
           "div",
           { class: "live-tables" },
           sectionElement("orders", "Orders", this.#orders.element),
           sectionElement("processes", "Processes", this.#processes.element),
         ),
-        sectionElement("now", "Live events", this.#note, this.#diagram.element),
+        sectionElement("now", "Live events", this.#clocksNote, this.#diagram.element),
       ),
     );
   }
@@ -149,13 +148,15 @@ export class LiveView {
         this.#displayed = { length: 0, isFinal: false };
         this.#orders.startRun(message);
         this.#processes.startRun(this.#run);
+        this.#matrices.startRun(this.#run);
         this.#diagram.clear();
-        this.#note.textContent = describeLimitations(this.#run);
+        this.#note.textContent = describeEventLimit(this.#run);
+        this.#clocksNote.hidden = true;
         return this.#showStatus(`Running ${message.order}`);
       case "joined":
         if (this.#run === null) return;
         this.#run.join(message);
-        this.#note.textContent = describeLimitations(this.#run);
+        this.#clocksNote.hidden = this.#run.clockCount < 2;
         return;
       case "returned":
         this.#run?.addRestarted(message);
@@ -171,6 +172,7 @@ export class LiveView {
         return this.#run?.add(message);
       case "verdict":
         this.#refresh(true);
+        this.#matrices.refresh(message.run);
         this.#orders.showVerdict(message);
         return this.#showStatus(`${message.run.order} finished`);
     }
@@ -221,14 +223,10 @@ export class LiveView {
     this.#processes.refresh();
     const { length } = run;
     if (length === this.#displayed.length && (this.#displayed.isFinal || !isFinal)) return;
+    if (length !== this.#displayed.length) this.#matrices.refresh();
     this.#displayed = { length, isFinal };
     this.#diagram.show(run.snapshot(isFinal));
   }
-}
-
-/** Returns notes on the limitations of the live view. */
-function describeLimitations(run: LiveRun): string {
-  return [describeEventLimit(run), ...(run.clockCount > 1 ? [CLOCKS_NOTE] : [])].join(" ").trim();
 }
 
 /** Explains distortions caused by different clocks. */
@@ -240,7 +238,7 @@ const CLOCKS_NOTE =
 function describeEventLimit({ order, maxEventsPerProcess }: LiveRun): string {
   const { maxEvents, processes, messages } = order;
   if (maxEvents === 0) {
-    return "This run keeps no logs, so its events aren't shown and received messages aren't counted.";
+    return "This run keeps no logs, so its deliveries and events aren't shown, and received messages aren't counted.";
   }
   // Each process multicasts or receives each message once, and delivers it once.
   if (2 * messages * processes.length <= maxEvents) return "";

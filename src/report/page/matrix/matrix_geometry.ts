@@ -10,16 +10,17 @@ export const MARKS_HEIGHT_PX = 12;
 /** The space below the cells for the round numbers. */
 const AXIS_HEIGHT_PX = 22;
 
-/** The target height of all rows together, and limits for one row. */
-const TARGET_HEIGHT_PX = 480;
+/** The target height of all rows together, at which two matrices fit on a projector's screen. */
+const TARGET_HEIGHT_PX = 170;
+/** Rows stay high enough for text until the matrix has this height. */
+const MAX_HEIGHT_PX = 480;
 const MIN_ROW_HEIGHT_PX = 2;
-export const MAX_ROW_HEIGHT_PX = 22;
+const MAX_ROW_HEIGHT_PX = 24;
+/** The minimum height of a row that contains text. */
+export const TEXT_ROW_HEIGHT_PX = 14;
 
-/**
- * The maximum width of a column, before and after zooming. A message's name fits in both widths.
- */
-const MAX_UNZOOMED_COLUMN_PX = 44;
-const MAX_ZOOMED_COLUMN_PX = 64;
+/** The columns of a short run are stretched up to this width. */
+const MAX_STRETCHED_COLUMN_PX = 44;
 
 /** The inputs of the geometry. */
 export interface MatrixDimensions {
@@ -29,8 +30,8 @@ export interface MatrixDimensions {
   readonly gutter: number;
   /** The visible width. */
   readonly width: number;
-  /** The zoom factor, relative to the column width at which the whole matrix fits; at least 1. */
-  readonly zoom: number;
+  /** Columns are at least this wide; with 0, the whole matrix fits the visible width. */
+  readonly minColumnWidth: number;
   /** The horizontal scroll position. */
   readonly scrollLeft: number;
 }
@@ -42,15 +43,8 @@ export class MatrixGeometry {
 
   constructor(dimensions: MatrixDimensions) {
     this.dimensions = dimensions;
-    this.rowHeight = Math.min(
-      MAX_ROW_HEIGHT_PX,
-      Math.max(MIN_ROW_HEIGHT_PX, Math.floor(TARGET_HEIGHT_PX / dimensions.processes)),
-    );
-    const unzoomedWidth = unzoomedColumnWidth(dimensions);
-    this.columnWidth = Math.max(
-      unzoomedWidth,
-      Math.min(MAX_ZOOMED_COLUMN_PX, unzoomedWidth * dimensions.zoom),
-    );
+    this.rowHeight = chooseRowHeight(dimensions.processes);
+    this.columnWidth = Math.max(fittingColumnWidth(dimensions), dimensions.minColumnWidth);
   }
 
   get height(): number {
@@ -66,9 +60,9 @@ export class MatrixGeometry {
     return this.dimensions.gutter + this.columnWidth * this.dimensions.columns;
   }
 
-  /** Whether columns have reached their maximum width. */
-  get isWidest(): boolean {
-    return this.columnWidth >= MAX_ZOOMED_COLUMN_PX;
+  /** Whether all columns are visible. */
+  get showsAll(): boolean {
+    return this.columnWidth <= fittingColumnWidth(this.dimensions);
   }
 
   /** The visible columns, from `from` up to but excluding `to`. */
@@ -110,30 +104,14 @@ export class MatrixGeometry {
   }
 }
 
-/** The height of the dash in a cell, in pixels. */
-const DASH_HEIGHT_PX = 1.57;
-
-/**
- * Returns how many dashes would fill a cell from top to bottom; 1 if there is no room for dashes.
- */
-export function countDashSlots(rowHeight: number): number {
-  const slots = Math.floor(rowHeight / DASH_HEIGHT_PX);
-  return slots < 4 ? 1 : slots;
+function chooseRowHeight(processes: number): number {
+  const target = Math.min(MAX_ROW_HEIGHT_PX, Math.floor(TARGET_HEIGHT_PX / processes));
+  const limit = Math.max(MIN_ROW_HEIGHT_PX, Math.floor(MAX_HEIGHT_PX / processes));
+  return Math.min(limit, Math.max(TEXT_ROW_HEIGHT_PX, target));
 }
 
-/**
- * Returns the slot of a sender's dash, counted from the top. The first and last slots stay free.
- * Returns null if there are no dashes.
- */
-export function dashSlot(sender: number, senders: number, slots: number): number | null {
-  const available = slots - 2;
-  if (available < 2) return null;
-  return 1 +
-    (senders <= available ? Math.floor((sender + 0.5) * available / senders) : sender % available);
-}
-
-function unzoomedColumnWidth({ width, gutter, columns }: MatrixDimensions): number {
-  return Math.min(MAX_UNZOOMED_COLUMN_PX, Math.max(1, width - gutter) / Math.max(1, columns));
+function fittingColumnWidth({ width, gutter, columns }: MatrixDimensions): number {
+  return Math.min(MAX_STRETCHED_COLUMN_PX, Math.max(1, width - gutter) / Math.max(1, columns));
 }
 
 /** Returns the smallest of 1, 2 and 5 times a power of ten that is at least `minStep`. */

@@ -4,10 +4,9 @@ import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { processCanvasColor, themeColor } from "../theme.ts";
 import {
   type Cell,
-  countDashSlots,
-  dashSlot,
   MARKS_HEIGHT_PX,
   type MatrixGeometry,
+  TEXT_ROW_HEIGHT_PX,
   tickStep,
 } from "./matrix_geometry.ts";
 
@@ -15,46 +14,31 @@ import {
 const RECOVERED_ALPHA = 120;
 
 /**
- * The cells of a matrix as an image that is stretched to size. Drawing it is as fast for a hundred
- * thousand cells as for ten. Each cell is a column of `dashSlots` pixels.
- *
- * Cells too narrow for a name have a dash whose vertical position identifies the sender, so that
- * rows can be compared in greyscale prints and by colour-blind readers.
+ * Returns the cells of a matrix as an image with a pixel for each cell, to be stretched to size.
+ * Drawing it is as fast for a hundred thousand cells as for ten.
  */
-class SenderImage {
-  readonly canvas = document.createElement("canvas");
-  /** The number of vertical slots in a cell; 1 if cells have no dash. */
-  readonly dashSlots: number;
-
-  constructor(matrix: DeliveryMatrix, dashSlots: number) {
-    this.dashSlots = dashSlots;
-    const { processes, columns } = matrix;
-    this.canvas.width = Math.max(1, columns);
-    this.canvas.height = Math.max(1, processes * dashSlots);
-    const colors = Array.from({ length: 8 }, (_, i) => toPixel(processCanvasColor(i)));
-    const translucentColors = Array.from(
-      { length: 8 },
-      (_, i) => toPixel(processCanvasColor(i), RECOVERED_ALPHA),
-    );
-    const dashColor = toPixel(themeColor("--bg"));
-    const dashes = Array.from({ length: processes }, (_, i) => dashSlot(i, processes, dashSlots));
-    const pixels = new Uint32Array(this.canvas.width * this.canvas.height);
-    for (let process = 0; process < processes; process++) {
-      for (let column = 0; column < columns; column++) {
-        const sender = matrix.senderAt(process, column);
-        if (sender < 0) continue;
-        const top = process * dashSlots * columns + column;
-        const color =
-          (matrix.isRestored(process, column) ? translucentColors : colors)[sender % 8]!;
-        for (let slot = 0; slot < dashSlots; slot++) pixels[top + slot * columns] = color;
-        const dash = dashes[sender] ?? null;
-        if (dash !== null) pixels[top + dash * columns] = dashColor;
-      }
+function createSenderImage(matrix: DeliveryMatrix): HTMLCanvasElement {
+  const { processes, columns } = matrix;
+  const canvas = document.createElement("canvas");
+  canvas.width = Math.max(1, columns);
+  canvas.height = Math.max(1, processes);
+  const colors = Array.from({ length: 8 }, (_, i) => toPixel(processCanvasColor(i)));
+  const translucentColors = Array.from(
+    { length: 8 },
+    (_, i) => toPixel(processCanvasColor(i), RECOVERED_ALPHA),
+  );
+  const pixels = new Uint32Array(canvas.width * canvas.height);
+  for (let process = 0; process < processes; process++) {
+    for (let column = 0; column < columns; column++) {
+      const sender = matrix.senderAt(process, column);
+      if (sender < 0) continue;
+      const palette = matrix.isRestored(process, column) ? translucentColors : colors;
+      pixels[process * columns + column] = palette[sender % 8]!;
     }
-    const { width, height } = this.canvas;
-    const image = new ImageData(new Uint8ClampedArray(pixels.buffer), width, height);
-    this.canvas.getContext("2d")!.putImageData(image, 0, 0);
   }
+  const image = new ImageData(new Uint8ClampedArray(pixels.buffer), canvas.width, canvas.height);
+  canvas.getContext("2d")!.putImageData(image, 0, 0);
+  return canvas;
 }
 
 /** Converts `#rrggbb` to a pixel of an `ImageData`. */
@@ -75,12 +59,15 @@ function parseRgb(color: string): [red: number, green: number, blue: number] {
 }
 
 const FONT = "12px system-ui, sans-serif";
-/** The minimum cell sizes for drawing grid lines, and for labelling every row. */
+/** The minimum cell sizes for drawing grid lines. */
 const MIN_GRID_WIDTH_PX = 6;
 const MIN_GRID_HEIGHT_PX = 5;
-const NAME_HEIGHT_PX = 14;
 /** The padding around the name of a message. */
 const NAME_GAP_PX = 4;
+/** The limits of a column's initial width, and the padding around a name at that width. */
+const MIN_READABLE_COLUMN_PX = 36;
+const MAX_READABLE_COLUMN_PX = 140;
+const READABLE_GAP_PX = 10;
 const TICK_DISTANCE_PX = 64;
 
 /** The highlighted cells. */
@@ -99,7 +86,7 @@ export interface Highlights {
 export class MatrixPainter {
   readonly #matrix: DeliveryMatrix;
   readonly #names: readonly string[];
-  #image: SenderImage | null = null;
+  #image: HTMLCanvasElement | null = null;
   #longestName: string | null = null;
 
   constructor(matrix: DeliveryMatrix, names: readonly string[]) {
@@ -117,6 +104,14 @@ export class MatrixPainter {
     context.font = FONT;
     const widest = Math.max(...this.#names.map((name) => context.measureText(name).width));
     return Math.ceil(Math.min(130, Math.max(44, widest + 12)));
+  }
+
+  /** Returns a column width at which the names of the messages are easy to read. */
+  measureReadableColumn(context: CanvasRenderingContext2D): number {
+    context.font = FONT;
+    this.#longestName ??= this.#matrix.longestName();
+    const width = Math.ceil(context.measureText(this.#longestName).width) + READABLE_GAP_PX;
+    return Math.min(MAX_READABLE_COLUMN_PX, Math.max(MIN_READABLE_COLUMN_PX, width));
   }
 
   paint(context: CanvasRenderingContext2D, geometry: MatrixGeometry, highlights: Highlights): void {
@@ -143,17 +138,13 @@ export class MatrixPainter {
     const x = geometry.left(from);
     const width = (to - from) * geometry.columnWidth;
     if (width <= 0) return;
-    // Cells without a delivery stay hatched.
-    context.fillStyle = createHatchPattern(context);
+    // Cells without a delivery stay hatched, or blank if the delivery may still come.
+    context.fillStyle = this.#matrix.isGrowing
+      ? themeColor("--panel")
+      : createHatchPattern(context);
     context.fillRect(x, geometry.top(0), width, geometry.rowsHeight);
     context.imageSmoothingEnabled = false;
-    const dashSlots = this.#fitsMessageNames(context, geometry)
-      ? 1
-      : countDashSlots(geometry.rowHeight);
-    if (this.#image?.dashSlots !== dashSlots) {
-      this.#image = new SenderImage(this.#matrix, dashSlots);
-    }
-    const { canvas } = this.#image;
+    const canvas = this.#image ??= createSenderImage(this.#matrix);
     context.drawImage(
       canvas,
       from,
@@ -167,11 +158,23 @@ export class MatrixPainter {
     );
   }
 
-  /** Whether cells are large enough for the names of all messages. */
-  #fitsMessageNames(context: CanvasRenderingContext2D, geometry: MatrixGeometry): boolean {
-    this.#longestName ??= this.#matrix.longestName();
-    return geometry.rowHeight >= NAME_HEIGHT_PX &&
-      context.measureText(this.#longestName).width <= geometry.columnWidth - NAME_GAP_PX;
+  /**
+   * Returns what fits in all cells: the message's name, or only its sender's name, so that colour
+   * isn't the only cue. Returns null if neither fits.
+   */
+  #chooseCellText(
+    context: CanvasRenderingContext2D,
+    { rowHeight, columnWidth }: MatrixGeometry,
+  ): ((messageName: string) => string) | null {
+    if (rowHeight < TEXT_ROW_HEIGHT_PX) return null;
+    const longestName = this.#longestName ??= this.#matrix.longestName();
+    const candidates = [
+      (name: string) => name,
+      (name: string) => name.slice(0, name.lastIndexOf(":")),
+    ];
+    return candidates.find((textOf) =>
+      context.measureText(textOf(longestName)).width <= columnWidth - NAME_GAP_PX
+    ) ?? null;
   }
 
   #paintGrid(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
@@ -192,18 +195,19 @@ export class MatrixPainter {
 
   /** Paints the names of messages if cells are large enough. */
   #paintMessageNames(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
-    if (!this.#fitsMessageNames(context, geometry)) return;
+    const textOf = this.#chooseCellText(context, geometry);
+    if (textOf === null) return;
     const { columnWidth, rowHeight } = geometry;
     const { from, to } = geometry.visibleColumns;
     const textColors = Array.from({ length: 8 }, (_, i) => contrastColor(processCanvasColor(i)));
     context.textAlign = "center";
     for (let process = 0; process < this.#matrix.processes; process++) {
       for (let column = from; column < to; column++) {
-        const text = this.#matrix.nameAt(process, column);
-        if (text === null) continue;
+        const name = this.#matrix.nameAt(process, column);
+        if (name === null) continue;
         context.fillStyle = textColors[this.#matrix.senderAt(process, column) % 8]!;
         const x = geometry.left(column) + columnWidth / 2;
-        context.fillText(text, x, geometry.top(process) + rowHeight / 2);
+        context.fillText(textOf(name), x, geometry.top(process) + rowHeight / 2 + 1);
       }
     }
   }
@@ -266,6 +270,7 @@ export class MatrixPainter {
       const round = first + column + 1;
       if (round % step !== 0 && !(round === 1 && step > 1)) continue;
       const x = geometry.left(column) + geometry.columnWidth / 2;
+      if (x < gutter || x > width) continue;
       context.fillRect(x - 0.5, y, 1, 4);
       const halfWidth = context.measureText(String(round)).width / 2;
       const middle = Math.min(width - halfWidth, Math.max(x, gutter + halfWidth - 1));
@@ -274,7 +279,7 @@ export class MatrixPainter {
   }
 
   #paintProcessNames(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
-    const rowStride = Math.ceil(NAME_HEIGHT_PX / geometry.rowHeight);
+    const rowStride = Math.ceil(TEXT_ROW_HEIGHT_PX / geometry.rowHeight);
     const { gutter } = geometry.dimensions;
     context.textAlign = "left";
     for (let process = 0; process < this.#matrix.processes; process += rowStride) {

@@ -1,15 +1,25 @@
 /** The matrix of one run with its heading, linked to the run's events. */
 
+import { isPropertyRequired } from "../../checked_properties.ts";
 import { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { type EventIndex, NONE } from "../../model/event_index.ts";
 import { processLabels } from "../../model/formats.ts";
-import { findViolationEvents, violationsAt } from "../../model/violation_events.ts";
+import {
+  findInitialViolation,
+  findViolationEvents,
+  violationsAt,
+} from "../../model/violation_events.ts";
 import type { ReportedVerdict } from "../../report_data.ts";
 import { h } from "../elements.ts";
 import { getEventIndex } from "../page_data.ts";
 import type { LoadedRun } from "../section.ts";
 import type { Cell } from "./matrix_geometry.ts";
-import { describeCell, describeMatrix, describeMissingRounds } from "./matrix_legend.ts";
+import {
+  describeCell,
+  describeMatrix,
+  describeMissingRounds,
+  describeVisibleRounds,
+} from "./matrix_legend.ts";
 import { type MatrixListener, MatrixView } from "./matrix_view.ts";
 
 export function hasMatrix({ rounds, report: { matrix } }: LoadedRun): boolean {
@@ -20,9 +30,10 @@ export class MatrixPanel {
   readonly element: HTMLElement;
   readonly view: MatrixView;
   readonly runIndex: number;
-  readonly #runName: string;
+  readonly runName: string;
   readonly #processNames: readonly string[];
   readonly #matrix: DeliveryMatrix;
+  readonly #hasDisorder: boolean;
   readonly #eventIndex: EventIndex | null;
   readonly #verdicts: readonly ReportedVerdict[];
 
@@ -34,12 +45,13 @@ export class MatrixPanel {
     const { rounds, report: { matrix, processes, verdicts, views } } = run;
     if (rounds === null || matrix === null) throw new RangeError("No logs of this run were kept");
     this.runIndex = runIndex;
-    this.#runName = name;
+    this.runName = name;
     this.#processNames = processLabels(processes);
     this.#matrix = new DeliveryMatrix(rounds, matrix, processes, views);
+    this.#hasDisorder = (run.report.summary.roundsOutOfOrder ?? this.#matrix.countOutOfOrder()) > 0;
     this.#eventIndex = getEventIndex(run);
     this.#verdicts = verdicts;
-    const summary = describeMatrix(this.#matrix);
+    const summary = describeMatrix(this.#matrix, run.report.summary);
     const omittedNote = describeMissingRounds(this.#matrix);
     this.view = new MatrixView(this.#matrix, this.#processNames, `${name}: ${summary}`, listener);
     this.element = h(
@@ -51,8 +63,33 @@ export class MatrixPanel {
     );
   }
 
+  /** Whether the rows differ; null if there is only one row. */
+  get isDisordered(): boolean | null {
+    return this.#matrix.processes < 2 ? null : this.#hasDisorder;
+  }
+
+  describeVisibleRounds(): string {
+    return describeVisibleRounds(this.#matrix, this.view.geometry.visibleColumns);
+  }
+
+  /** Returns the cells of the first violation of a required property. */
+  firstViolationCells(): Cell[] {
+    if (this.#eventIndex === null) return [];
+    const violation = findInitialViolation(
+      this.#eventIndex,
+      this.#verdicts.filter(isPropertyRequired),
+    );
+    return violation === null ? [] : this.violationCells(violation.event);
+  }
+
+  /** Scrolls to the first violation, or else to the first round that is out of order. */
+  scrollToDisorder(): void {
+    const column = this.firstViolationCells()[0]?.column ?? this.#matrix.findOutOfOrder();
+    if (column >= 0) this.view.scrollToColumn(column);
+  }
+
   describe(cell: Cell): string {
-    return `${this.#runName}, ${describeCell(this.#matrix, this.#processNames, cell)}`;
+    return `${this.runName}, ${describeCell(this.#matrix, this.#processNames, cell)}`;
   }
 
   /** Returns the delivery event of a cell, or {@linkcode NONE} if the report omits it. */

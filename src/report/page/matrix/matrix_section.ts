@@ -4,9 +4,10 @@
  */
 
 import { NONE } from "../../model/event_index.ts";
+import { chooseComparisonRun } from "../../model/featured_runs.ts";
 import { h, sectionElement } from "../elements.ts";
 import { nameRuns } from "../labels.ts";
-import type { LoadedRun, PageContext, SelectionState } from "../section.ts";
+import type { PageContext, SelectionState } from "../section.ts";
 import { onThemeChange } from "../theme.ts";
 import type { Cell } from "./matrix_geometry.ts";
 import { MatrixLegend } from "./matrix_legend.ts";
@@ -15,13 +16,15 @@ import { hasMatrix, MatrixPanel } from "./matrix_panel.ts";
 /** The zoom factor of the buttons. */
 const ZOOM_STEP = 2;
 
-const INTRODUCTION =
-  "One row per process, one column per round (a position in the delivery logs). " +
-  "Colour and dash stand for the sender. Where all processes agree, the column has a single colour.";
+/** The buttons widen the columns up to this width. */
+const MAX_COLUMN_PX = 64;
+
+/** With more processes, two matrices don't fit on a screen one above the other. */
+const MAX_STACKED_PROCESSES = 12;
 
 const HINT =
-  "Point at a cell or use the arrow keys to see what was delivered. Click or press Enter to find it " +
-  "in the diagram.";
+  "A round is a position in the delivery logs, and 2:5 is the fifth message of process 2. " +
+  "Click a cell, or use the arrow keys and Enter, to find it in the space-time diagram.";
 
 const TOO_MANY_ROUNDS = "There are more rounds than pixels; widen the columns to see each one.";
 
@@ -34,24 +37,22 @@ class MatrixSection {
   readonly element: HTMLElement;
   readonly #context: PageContext;
   readonly #runNames: readonly string[];
-  readonly #container = h("div");
+  readonly #introduction = h("p", { class: "lead" });
+  readonly #container = h("div", { class: "matrices" });
+  readonly #visibleRounds = h("span", { class: "muted matrix-range" });
   /** Shown if columns are narrower than a pixel. */
   readonly #tooManyRoundsNote = h("span", { class: "muted", hidden: true }, TOO_MANY_ROUNDS);
-  readonly #status = h("p", { class: "matrix-status", role: "status" });
+  readonly #status = h("p", { class: "matrix-status muted legend", role: "status" });
+  readonly #runSelect: HTMLSelectElement;
   readonly #compareSelect: HTMLSelectElement;
-  readonly #narrowButton = this.#createZoomButton(
-    "−",
-    "Narrower columns",
-    () => this.#zoom / ZOOM_STEP,
-  );
-  readonly #widenButton = this.#createZoomButton(
-    "+",
-    "Wider columns",
-    () => this.#zoom * ZOOM_STEP,
-  );
+  readonly #earlierButton = createButton("◀", "Earlier rounds", () => this.#turnPage(-1));
+  readonly #laterButton = createButton("▶", "Later rounds", () => this.#turnPage(1));
+  readonly #narrowButton = createButton("−", "Narrower columns", () => this.#zoomBy(1 / ZOOM_STEP));
+  readonly #widenButton = createButton("+", "Wider columns", () => this.#zoomBy(ZOOM_STEP));
+  readonly #wholeRunButton = createButton("Whole run", "Whole run", () => this.#zoomTo(0));
   readonly #legend = new MatrixLegend();
-  /** The zoom factor, relative to the column width at which the whole matrix fits. */
-  #zoom = 1;
+  /** The minimum column width that the user chose; null for the width at which cells are readable. */
+  #minColumnWidth: number | null = null;
   /** The indices of the selected run and of the run that it is compared with. */
   #runPair: readonly [number, number | null];
   #panels: readonly MatrixPanel[] = [];
@@ -62,16 +63,17 @@ class MatrixSection {
     this.#context = context;
     this.#runNames = nameRuns(context.report.runs);
     const { runIndex } = context.selection.current;
-    this.#runPair = [runIndex, chooseComparisonRun(context.runs, runIndex)];
+    this.#runPair = [runIndex, chooseComparisonRun(context.report.runs, runIndex)];
+    this.#runSelect = this.#createRunSelect();
     this.#compareSelect = this.#createCompareSelect();
     this.element = sectionElement(
       "matrix",
       "Delivery matrix",
-      h("p", { class: "muted legend" }, INTRODUCTION),
+      this.#introduction,
       this.#createControls(),
       this.#container,
-      this.#status,
       this.#legend.element,
+      this.#status,
     );
     this.#show();
     context.selection.onChange((selected) => this.#followSelection(selected));
@@ -79,20 +81,29 @@ class MatrixSection {
   }
 
   #createControls(): HTMLElement {
-    const wholeRunButton = this.#createZoomButton("Whole run", "Whole run", () => 1);
-    const canChoose = this.#compareSelect.options.length > 2;
+    const canChoose = this.#runSelect.options.length > 2;
+    const runChoice = h("span", {}, "Compare ", this.#runSelect, " with ", this.#compareSelect);
     return h(
       "div",
       { class: "controls" },
-      canChoose ? h("label", {}, "Compare with: ", this.#compareSelect) : null,
-      h("span", { class: "group" }, this.#narrowButton, this.#widenButton, wholeRunButton),
+      h("span", { class: "group" }, this.#earlierButton, this.#laterButton),
+      h("span", { class: "group" }, this.#narrowButton, this.#widenButton, this.#wholeRunButton),
+      this.#visibleRounds,
       this.#tooManyRoundsNote,
+      canChoose ? runChoice : null,
     );
   }
 
-  #createZoomButton(text: string, label: string, getZoom: () => number): HTMLButtonElement {
-    const applyZoom = () => this.#zoomTo(getZoom());
-    return h("button", { type: "button", "aria-label": label, onclick: applyZoom }, text);
+  #createRunSelect(): HTMLSelectElement {
+    const applyChoice = () => {
+      this.#runPair = [Number(this.#runSelect.value), this.#runPair[1]];
+      this.#show();
+    };
+    return h(
+      "select",
+      { "aria-label": "First run", onchange: applyChoice },
+      ...this.#createRunOptions(),
+    );
   }
 
   #createCompareSelect(): HTMLSelectElement {
@@ -101,14 +112,17 @@ class MatrixSection {
       this.#runPair = [this.#runPair[0], value === "" ? null : Number(value)];
       this.#show();
     };
-    const options = this.#runNames.flatMap((name, runIndex) =>
-      hasMatrix(this.#context.runs[runIndex]!) ? [h("option", { value: runIndex }, name)] : []
-    );
     return h(
       "select",
-      { onchange: applyComparisonChoice },
+      { "aria-label": "Compare with", onchange: applyComparisonChoice },
       h("option", { value: "" }, "nothing"),
-      ...options,
+      ...this.#createRunOptions(),
+    );
+  }
+
+  #createRunOptions(): HTMLElement[] {
+    return this.#runNames.flatMap((name, runIndex) =>
+      hasMatrix(this.#context.runs[runIndex]!) ? [h("option", { value: runIndex }, name)] : []
     );
   }
 
@@ -128,6 +142,8 @@ class MatrixSection {
       ),
       ...this.#panels.map(({ element }) => element),
     );
+    this.#introduction.textContent = introduce(this.#panels, runs.length > 1);
+    this.#runSelect.value = String(selectedRun);
     this.#compareSelect.value = String(runIndices[1] ?? "");
     const reports = runIndices.map((runIndex) => runs[runIndex]!.report);
     const installations = reports.flatMap(({ views = [] }) =>
@@ -137,7 +153,12 @@ class MatrixSection {
       reports.map(({ processes }) => processes),
       installations.some(({ restored }) => restored > 0),
     );
-    this.#zoomTo(this.#zoom);
+    this.#container.classList.toggle(
+      "large",
+      this.#panels.length > 1 && reports[0]!.processes.length > MAX_STACKED_PROCESSES,
+    );
+    for (const { view } of this.#panels) view.zoomTo(this.#minColumnWidth ?? this.#readableWidth);
+    this.#panels[0]?.scrollToDisorder();
     this.#outlineSelection(this.#context.selection.current);
   }
 
@@ -153,7 +174,7 @@ class MatrixSection {
         scroll: (left) => {
           for (const sibling of this.#panels) if (sibling !== panel) sibling.view.scrollTo(left);
         },
-        resize: () => this.#updateZoomButtons(),
+        paint: () => this.#updateControls(),
       },
     );
     return panel;
@@ -172,7 +193,7 @@ class MatrixSection {
     } else {
       this.#runPair = [
         selected.runIndex,
-        chooseComparisonRun(this.#context.runs, selected.runIndex),
+        chooseComparisonRun(this.#context.report.runs, selected.runIndex),
       ];
       this.#show();
     }
@@ -184,32 +205,72 @@ class MatrixSection {
     for (const panel of this.#panels) {
       const isInPanel = event !== null && panel.runIndex === runIndex;
       const cell = isInPanel ? panel.cellOf(event) : null;
-      panel.view.select(cell, isInPanel ? panel.violationCells(event) : []);
+      panel.view.select(
+        cell,
+        isInPanel ? panel.violationCells(event) : panel.firstViolationCells(),
+      );
       if (cell !== null) this.#idleStatus = panel.describe(cell);
     }
     this.#status.textContent = this.#idleStatus;
   }
 
-  #zoomTo(zoom: number): void {
-    this.#zoom = Math.max(1, zoom);
-    for (const { view } of this.#panels) view.zoomTo(this.#zoom);
-    this.#updateZoomButtons();
+  get #readableWidth(): number {
+    return Math.max(0, ...this.#panels.map(({ view }) => view.readableColumnWidth));
   }
 
-  /** Disables zoom buttons that have no effect. */
-  #updateZoomButtons(): void {
-    this.#narrowButton.disabled = this.#zoom <= 1;
-    this.#tooManyRoundsNote.hidden = this.#panels.every(({ view }) =>
-      view.geometry.columnWidth >= 1
-    );
-    this.#widenButton.disabled = this.#panels.every(({ view }) => view.geometry.isWidest);
+  get #maxColumnWidth(): number {
+    return Math.max(MAX_COLUMN_PX, this.#readableWidth);
+  }
+
+  #turnPage(direction: -1 | 1): void {
+    this.#longestPanel?.view.turnPage(direction);
+  }
+
+  /** The panel with the most rounds, whose position the controls show. */
+  get #longestPanel(): MatrixPanel | undefined {
+    const columnsOf = ({ view }: MatrixPanel) => view.geometry.dimensions.columns;
+    return this.#panels.toSorted((a, b) => columnsOf(b) - columnsOf(a))[0];
+  }
+
+  #zoomBy(factor: number): void {
+    const columnWidth = this.#longestPanel?.view.geometry.columnWidth ?? 0;
+    this.#zoomTo(Math.min(this.#maxColumnWidth, columnWidth * factor));
+  }
+
+  #zoomTo(minColumnWidth: number): void {
+    this.#minColumnWidth = minColumnWidth;
+    for (const { view } of this.#panels) view.zoomTo(minColumnWidth);
+    this.#updateControls();
+  }
+
+  /** Says which rounds are visible, and disables the buttons that have no effect. */
+  #updateControls(): void {
+    const panel = this.#longestPanel;
+    if (panel === undefined) return;
+    const { columnWidth, showsAll, fullWidth, dimensions: { scrollLeft, width } } =
+      panel.view.geometry;
+    this.#visibleRounds.textContent = panel.describeVisibleRounds();
+    this.#earlierButton.disabled = scrollLeft <= 0;
+    this.#laterButton.disabled = scrollLeft + width >= fullWidth - 1;
+    this.#narrowButton.disabled = showsAll;
+    this.#wholeRunButton.disabled = showsAll;
+    this.#widenButton.disabled = columnWidth >= this.#maxColumnWidth;
+    this.#tooManyRoundsNote.hidden = columnWidth >= 1;
   }
 }
 
-/** Chooses the run to compare with, preferring one that differs in whether total order holds. */
-function chooseComparisonRun(runs: readonly LoadedRun[], runIndex: number): number | null {
-  const hasTotalOrder = runs.map(({ report }) => report.summary.properties.total === "holds");
-  const candidates = runs.map((_, i) => i).filter((i) => i !== runIndex && hasMatrix(runs[i]!));
-  return candidates.find((i) => hasTotalOrder[i] !== hasTotalOrder[runIndex]) ?? candidates[0] ??
-    null;
+function createButton(text: string, label: string, onclick: () => void): HTMLButtonElement {
+  return h("button", { type: "button", "aria-label": label, title: label, onclick }, text);
+}
+
+/** Returns one sentence that says how to read the matrices, and what they show. */
+function introduce(panels: readonly MatrixPanel[], hasSeveralRuns: boolean): string {
+  const findings = panels.filter(({ isDisordered }) => isDisordered !== null)
+    .map(({ runName, isDisordered }, i) =>
+      `${hasSeveralRuns ? `with ${runName} ` : ""}${i === 0 ? "the rows" : "they"} ${
+        isDisordered ? "differ" : "agree"
+      }`
+    );
+  return "Each row shows the order in which one process delivered the messages" +
+    (findings.length === 0 ? "." : `: ${findings.join(", and ")}.`);
 }

@@ -13,20 +13,26 @@ export interface MatrixListener {
   /** The user clicked a cell or pressed Enter on it. */
   activate(cell: Cell): void;
   scroll(left: number): void;
-  resize(): void;
+  /** Other columns may have become visible. */
+  paint(): void;
 }
 
 export class MatrixView {
   /** The scrolling box. */
   readonly element: HTMLElement;
-  readonly #matrix: DeliveryMatrix;
-  readonly #painter: MatrixPainter;
+  readonly #names: readonly string[];
   readonly #listener: MatrixListener;
   readonly #canvas: HTMLCanvasElement;
   readonly #context: CanvasRenderingContext2D;
   readonly #track: HTMLElement;
   readonly #gutter: number;
-  #zoom = 1;
+  #matrix: DeliveryMatrix;
+  #painter: MatrixPainter;
+  #minColumnWidth = 0;
+  /** The column to scroll to once the box has a width. */
+  #pendingColumn: number | null = null;
+  /** The position that `scrollTo` set. It isn't reported, so that aligned matrices don't fight. */
+  #alignedLeft: number | null = null;
   #cursor: Cell | null = null;
   #selected: Cell | null = null;
   #violationCells: readonly Cell[] = [];
@@ -39,6 +45,7 @@ export class MatrixView {
     listener: MatrixListener,
   ) {
     this.#matrix = matrix;
+    this.#names = names;
     this.#painter = new MatrixPainter(matrix, names);
     this.#listener = listener;
     this.#canvas = h("canvas", {
@@ -62,7 +69,7 @@ export class MatrixView {
       this.#track,
     );
     new ResizeObserver(() => {
-      listener.resize();
+      if (this.#pendingColumn !== null) this.scrollToColumn(this.#pendingColumn);
       this.#scheduleDraw();
     }).observe(this.element);
   }
@@ -74,33 +81,66 @@ export class MatrixView {
       columns: this.#matrix.columns,
       gutter: this.#gutter,
       width: this.element.clientWidth,
-      zoom: this.#zoom,
+      minColumnWidth: this.#minColumnWidth,
       scrollLeft: this.element.scrollLeft,
     });
   }
 
-  /** Zooms relative to the column width at which the whole matrix fits. The middle stays fixed. */
-  zoomTo(zoom: number): void {
+  /** A column width at which the names of the messages are easy to read. */
+  get readableColumnWidth(): number {
+    return this.#painter.measureReadableColumn(this.#context);
+  }
+
+  /**
+   * Shows a later state of a run in progress. A view of the newest rounds follows them, and any
+   * other view stays where it is.
+   */
+  grow(matrix: DeliveryMatrix, label: string): void {
+    const isFollowing = this.#pendingColumn !== null ||
+      this.geometry.visibleColumns.to >= this.#matrix.columns;
+    this.#matrix = matrix;
+    this.#painter = new MatrixPainter(matrix, this.#names);
+    this.#canvas.setAttribute("aria-label", label);
+    this.#minColumnWidth = this.readableColumnWidth;
+    this.#updateTrack();
+    if (isFollowing) this.scrollToColumn(matrix.columns - 1);
+    this.#scheduleDraw();
+  }
+
+  /**
+   * Sets the minimum width of the columns; 0 shows the whole matrix. The middle stays fixed, unless
+   * the first round is visible.
+   */
+  zoomTo(minColumnWidth: number): void {
     const { dimensions: { scrollLeft, width, gutter }, columnWidth } = this.geometry;
     const halfWidth = (width - gutter) / 2;
     const middle = (scrollLeft + halfWidth) / columnWidth;
-    this.#zoom = zoom;
-    const { columnWidth: newColumnWidth, fullWidth } = this.geometry;
-    this.#track.style.width = `${fullWidth}px`;
-    this.element.scrollLeft = middle * newColumnWidth - halfWidth;
+    this.#minColumnWidth = minColumnWidth;
+    this.#updateTrack();
+    if (scrollLeft > 0) this.element.scrollLeft = middle * this.geometry.columnWidth - halfWidth;
     this.#scheduleDraw();
   }
 
   /** Scrolls horizontally, to stay aligned with another matrix. */
   scrollTo(left: number): void {
+    const previousLeft = this.element.scrollLeft;
     this.element.scrollLeft = left;
+    if (this.element.scrollLeft !== previousLeft) this.#alignedLeft = this.element.scrollLeft;
+  }
+
+  /** Scrolls by the visible width, to earlier (-1) or later (1) rounds. */
+  turnPage(direction: -1 | 1): void {
+    const { columnWidth, dimensions: { width, gutter, scrollLeft } } = this.geometry;
+    const pageColumns = Math.max(1, Math.floor((width - gutter) / columnWidth));
+    const column = Math.round(scrollLeft / columnWidth) + direction * pageColumns;
+    this.element.scrollLeft = column * columnWidth;
   }
 
   /** Outlines a cell and the other cells of its violation, and scrolls to the cell. */
   select(cell: Cell | null, violation: readonly Cell[]): void {
     this.#selected = cell;
     this.#violationCells = violation;
-    if (cell !== null) this.#scrollToColumn(cell.column);
+    if (cell !== null) this.scrollToColumn(cell.column);
     this.#scheduleDraw();
   }
 
@@ -110,12 +150,22 @@ export class MatrixView {
     this.#scheduleDraw();
   }
 
-  #scrollToColumn(column: number): void {
+  /** Scrolls until a column is visible. */
+  scrollToColumn(column: number): void {
+    this.#pendingColumn = this.element.clientWidth === 0 ? column : null;
+    if (this.#pendingColumn !== null) return;
+    this.#updateTrack();
     this.element.scrollLeft = this.geometry.scrollLeftFor(column);
   }
 
+  #updateTrack(): void {
+    this.#track.style.width = `${Math.floor(this.geometry.fullWidth)}px`;
+  }
+
   #onScroll(): void {
-    this.#listener.scroll(this.element.scrollLeft);
+    const { scrollLeft } = this.element;
+    if (scrollLeft !== this.#alignedLeft) this.#listener.scroll(scrollLeft);
+    this.#alignedLeft = null;
     this.#scheduleDraw();
   }
 
@@ -147,7 +197,7 @@ export class MatrixView {
       const to = this.#cellForKey(from, event.key);
       if (to === null) return;
       this.#setCursor(to);
-      this.#scrollToColumn(to.column);
+      this.scrollToColumn(to.column);
     }
     event.preventDefault();
   }
@@ -188,14 +238,14 @@ export class MatrixView {
 
   #drawNow(): void {
     const geometry = this.geometry;
-    const { height, fullWidth, dimensions: { width } } = geometry;
+    const { height, dimensions: { width } } = geometry;
     if (width === 0) return;
     const pixelRatio = devicePixelRatio;
     this.#canvas.width = Math.round(width * pixelRatio);
     this.#canvas.height = Math.round(height * pixelRatio);
     this.#canvas.style.width = `${width}px`;
     this.#canvas.style.height = `${height}px`;
-    this.#track.style.width = `${Math.max(width, fullWidth)}px`;
+    this.#updateTrack();
     this.#context.setTransform(pixelRatio, 0, 0, pixelRatio, 0, 0);
     this.#painter.paint(this.#context, geometry, {
       cursor: this.#cursor,
@@ -203,6 +253,7 @@ export class MatrixView {
       selected: this.#selected,
       violation: this.#violationCells,
     });
+    this.#listener.paint();
   }
 
   /**

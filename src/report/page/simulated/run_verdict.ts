@@ -6,32 +6,52 @@
 import { plural } from "../../../base/plural.ts";
 import { propertyTitle } from "../../../base/property_title.ts";
 import { capitalize, formatCount } from "../../model/formats.ts";
+import type { LocatedViolation } from "../../model/lanes/violation_marks.ts";
 import type { Excerpt, PropertyVerdict, ReportedRun } from "../../simulated_run.ts";
 import { h } from "../elements.ts";
 import { createOutcomeMark } from "../verdict/outcome_mark.ts";
+import { createViolationBanner, describeViolation } from "../verdict/violation_banner.ts";
 
 /** For each property, a function that shows its violation. */
 export type ViolationLinks = ReadonlyMap<string, () => void>;
 
-/** Creates the elements that precede the charts. */
-export function createRunVerdict(
-  run: ReportedRun,
+/**
+ * Creates the elements that precede the timeline.
+ *
+ * @param shownViolation The violation at which the timeline opens, if any.
+ */
+export function createRunHeadline(
+  { properties }: ReportedRun,
   summary: readonly string[],
-  links: ViolationLinks = new Map(),
+  shownViolation: LocatedViolation | null,
 ): HTMLElement[] {
+  const failures = properties.filter(({ sentence, isPromised }) => sentence !== null && isPromised);
+  const failure = shownViolation ?? failures[0];
+  const paragraphs = summary.map((paragraph) => h("p", { class: "prose" }, paragraph));
+  if (failure === undefined) return paragraphs;
+  const banner = createViolationBanner({
+    ...describeViolation(failure.property, failure.sentence),
+    otherCount: failures.length - 1,
+  });
+  return [banner, ...paragraphs];
+}
+
+/** Creates the table of properties and the event counts, which follow the timeline. */
+export function createRunVerdict(run: ReportedRun, links: ViolationLinks): HTMLElement {
   const violated = run.properties.filter(({ sentence }) => sentence !== null);
-  return [
-    ...summary.map((paragraph) => h("p", { class: "prose" }, paragraph)),
-    h("p", { class: "prose" }, h("strong", {}, describeViolationCount(violated))),
+  return h(
+    "div",
+    { id: "verdict" },
+    h("h3", {}, describeViolationCount(violated)),
     h("div", { class: "scroll" }, propertyTable(run.properties, links)),
     countList(run.counts),
-  ];
+  );
 }
 
 function describeViolationCount(violated: readonly PropertyVerdict[]): string {
   const promisedCount = violated.filter(({ isPromised }) => isPromised).length;
   const unpromisedCount = violated.length - promisedCount;
-  if (violated.length === 0) return "No violations.";
+  if (violated.length === 0) return "No violations";
   const parts = [
     ...(promisedCount === 0 ? [] : [plural(promisedCount, "violation")]),
     ...(unpromisedCount === 0 ? [] : [
@@ -42,7 +62,7 @@ function describeViolationCount(violated: readonly PropertyVerdict[]): string {
       ),
     ]),
   ];
-  return `${parts.join(", and ")}:`;
+  return parts.join(", and ");
 }
 
 function propertyTable(

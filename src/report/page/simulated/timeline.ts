@@ -21,6 +21,8 @@ export interface TimelineOptions extends Omit<ChartOptions, "draw"> {
   readonly durationMs: number;
   /** The initial time window; null for the whole run. */
   readonly initialWindow: TimeSpan | null;
+  /** A control that selects a message, shown beside the buttons. */
+  readonly selector?: HTMLElement | null;
   /** Returns the steps, which may also depend on the selection. */
   readonly steps: () => readonly Step[];
   /**
@@ -38,14 +40,15 @@ export interface Timeline extends Chart {
 }
 
 /** The target height of all lanes together, and limits for one lane. */
-const TARGET_HEIGHT_PX = 560;
-const MIN_LANE_PX = 20;
+const TARGET_HEIGHT_PX = 320;
+const MIN_LANE_PX = 24;
 const MAX_LANE_PX = 46;
 
 const ZOOM_FACTOR = 0.5;
 
 export function createTimeline(
-  { items, durationMs, initialWindow, steps, names, linkedCharts, ...options }: TimelineOptions,
+  { items, durationMs, initialWindow, selector = null, steps, names, linkedCharts, ...options }:
+    TimelineOptions,
 ): Timeline {
   const bounds = new WindowBounds(durationMs);
   const lanes = items().lanes;
@@ -82,7 +85,7 @@ export function createTimeline(
     showAll: () => setWindow(bounds.fullRange),
   };
   const plot = chart.element.querySelector<HTMLElement>(".plot")!;
-  plot.before(createFaultPatterns(), createWindowBar(actions, windowLabel));
+  plot.before(createFaultPatterns(), createWindowBar(actions, selector, windowLabel));
   listenToKeys(plot, actions);
   listenToPointer(plot, {
     drag: (deltaPx) =>
@@ -160,11 +163,16 @@ interface WindowActions {
 }
 
 /** Creates the bar with the buttons and a label for the current window. */
-function createWindowBar(actions: WindowActions, label: HTMLElement): HTMLElement {
+function createWindowBar(
+  actions: WindowActions,
+  selector: HTMLElement | null,
+  label: HTMLElement,
+): HTMLElement {
   return h(
     "div",
     { class: "window", role: "group", "aria-label": "Time window" },
     ...createButtons(actions),
+    selector,
     label,
     h("span", { class: "hint muted" }, "(drag to move, or use the arrow keys, + and −)"),
   );

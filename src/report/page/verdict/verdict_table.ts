@@ -4,6 +4,7 @@ import { propertyTitle } from "../../../base/property_title.ts";
 import { describePropertyStatus, isPropertyRequired } from "../../checked_properties.ts";
 import { NONE } from "../../model/event_index.ts";
 import { formatAverage, formatCount, formatMs } from "../../model/formats.ts";
+import { findPromisedOrder } from "../../model/order_promise.ts";
 import { findVerdictEvent } from "../../model/violation_events.ts";
 import type { MulticastRunReport, ReportedVerdict } from "../../report_data.ts";
 import {
@@ -80,7 +81,7 @@ function countRows(runs: readonly RunSummary[]): HTMLElement[] {
     metricRow(
       "rounds out of order",
       runs,
-      (run) => highlightCount(run.roundsOutOfOrder, isDisorderTolerated(run)),
+      disorderCell,
     ),
     metricRow("lost", runs, (run) => highlightCount(permanentlyLost(run), mayBePending(run))),
     ...(runs.some(({ undelivered }) => undelivered !== undefined)
@@ -88,6 +89,15 @@ function countRows(runs: readonly RunSummary[]): HTMLElement[] {
       : []),
     metricRow("duplicated", runs, ({ duplicated }) => highlightCount(duplicated)),
   ];
+}
+
+/** Shows the rounds that are out of order, and says so if the run didn't promise otherwise. */
+function disorderCell(run: RunSummary): Child {
+  const { roundsOutOfOrder } = run;
+  if (!roundsOutOfOrder || findPromisedOrder(run) === "total") {
+    return highlightCount(roundsOutOfOrder, isDisorderTolerated(run));
+  }
+  return h("span", {}, formatCount(roundsOutOfOrder), h("span", { class: "promise" }, " allowed"));
 }
 
 /**
@@ -117,7 +127,7 @@ function verdictCell(verdict: ReportedVerdict | undefined): Child {
   if (verdict === undefined) return formatCount(null);
   const isRequired = isPropertyRequired(verdict);
   const mark = createOutcomeMark(verdict.outcome, isRequired);
-  if (isRequired || verdict.isPromised) {
+  if (isRequired || verdict.isPromised || verdict.outcome === "violated") {
     mark.append(h("span", { class: "promise" }, ` ${describePropertyStatus(verdict)}`));
   }
   return mark;

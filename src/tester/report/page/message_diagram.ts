@@ -83,7 +83,7 @@ class MessageDiagram {
     let isFirstLayout = true;
     new ResizeObserver(() => {
       this.#draw();
-      if (isFirstLayout) this.#goToNextWitness();
+      if (isFirstLayout) this.#goToViolation();
       isFirstLayout = false;
     }).observe(this.#scrollBox);
   }
@@ -129,6 +129,20 @@ class MessageDiagram {
     this.#rows = filterRows(this.#report, filter);
     this.#draw();
     this.#centreOnRow(this.#rows.findLastIndex((index) => index <= anchor));
+  }
+
+  /** Goes to the violation itself, or to the end of a failed run whose violation has no time. */
+  #goToViolation(): void {
+    const { events, findings, reason } = this.#report;
+    const index = events.findIndex(({ kind }) => kind === "violation");
+    if (index >= 0) {
+      this.#select(index);
+      this.#centreOnRow(index);
+    } else if (
+      findings.some(({ property, outcome }) => property === reason && outcome === "violated")
+    ) {
+      this.#centreOnRow(events.length - 1);
+    }
   }
 
   #goToNextWitness(): void {

@@ -1,4 +1,4 @@
-/** The sections of a test run's report: the verdict, the messages, and latency and cost. */
+/** The sections of a test run's report: the verdict, the messages, the properties, and latency and cost. */
 
 import * as Plot from "@observablehq/plot";
 import { propertyTitle } from "../../../base/property_title.ts";
@@ -17,6 +17,7 @@ import type { PageContext, Section } from "../../../report/page/section.ts";
 import { ICONS } from "../../../report/page/simulated/icons.ts";
 import { createLegend } from "../../../report/page/simulated/legend.ts";
 import { createOutcomeMark } from "../../../report/page/verdict/outcome_mark.ts";
+import { createViolationBanner } from "../../../report/page/verdict/violation_banner.ts";
 import { requestTable } from "../run_summary.ts";
 import type { TestRunReport } from "../test_run_report.ts";
 import { createMessageDiagram } from "./message_diagram.ts";
@@ -96,7 +97,12 @@ function powersOfTen(min: number, max: number): number[] {
   return Array.from({ length: last - first + 1 }, (_, i) => 10 ** (first + i));
 }
 
-export const TESTER_SECTIONS: readonly Section[] = [verdictSection, messageSection, costSection]
+export const TESTER_SECTIONS: readonly Section[] = [
+  verdictSection,
+  messageSection,
+  propertySection,
+  costSection,
+]
   .map((create) => (context) => {
     const testRun = context.report.testRun as TestRunReport | undefined;
     return testRun === undefined ? null : create(testRun, context);
@@ -104,7 +110,26 @@ export const TESTER_SECTIONS: readonly Section[] = [verdictSection, messageSecti
 
 function verdictSection(testRun: TestRunReport, { report }: PageContext): HTMLElement {
   const { findings, reason, stderrExcerpt } = testRun;
-  const advice = findings.find(({ property }) => property === reason)?.advice ?? null;
+  const finding = findings.find(({ property }) => property === reason);
+  const advice = finding?.advice ?? null;
+  const createSentence = (sentence: string, i: number) =>
+    i === 0 && finding?.outcome === "violated"
+      ? createViolationBanner({ headline: sentence, detail: null })
+      : h("p", { class: "prose" }, h("strong", {}, sentence));
+  return sectionElement(
+    "verdict",
+    "Verdict",
+    ...report.summary.map(createSentence),
+    advice === null
+      ? null
+      : h("p", { class: "prose" }, advice.endsWith("?") ? advice : `${advice}.`),
+    stderrExcerpt.length === 0
+      ? null
+      : h("pre", { class: "tester-text" }, stderrExcerpt.join("\n")),
+  );
+}
+
+function propertySection({ findings, reason }: TestRunReport): HTMLElement {
   const rows = findings.map(({ property, description, isPromised, outcome, sentence }) =>
     h(
       "tr",
@@ -128,15 +153,8 @@ function verdictSection(testRun: TestRunReport, { report }: PageContext): HTMLEl
   );
   const header = ["property", "verdict", "meaning"].map((name) => h("th", { scope: "col" }, name));
   return sectionElement(
-    "verdict",
-    "Verdict",
-    ...report.summary.map((sentence) => h("p", { class: "prose" }, h("strong", {}, sentence))),
-    advice === null
-      ? null
-      : h("p", { class: "prose" }, advice.endsWith("?") ? advice : `${advice}.`),
-    stderrExcerpt.length === 0
-      ? null
-      : h("pre", { class: "tester-text" }, stderrExcerpt.join("\n")),
+    "properties",
+    "Properties",
     h(
       "div",
       { class: "scroll" },

@@ -16,6 +16,10 @@ import {
   type LaneItems,
   type LaneMark,
 } from "../../../report/model/lanes/lane_items.ts";
+import {
+  buildViolationRules,
+  locateViolations,
+} from "../../../report/model/lanes/violation_marks.ts";
 import type { LockRequestRecord, RingReport, TokenVisit } from "../ring_report.ts";
 
 /** Positions in a lane, from 0 (top) to 1. */
@@ -27,6 +31,7 @@ const TOKEN_BAND = { top: 0.64, bottom: 0.96 } as const;
 export function ringLanes(ring: RingReport): LaneItems {
   const { nodes, faults, durationMs, visits, requests, healedAt, settledAt, focusAt } = ring;
   const links = layOutLinkFaults(faults, nodes, durationMs);
+  const violations = locateViolations(ring.run, []);
   const laneOfNode = (node: number) => node + links.lanes.length;
   return {
     lanes: [...links.lanes, ...nodes],
@@ -42,7 +47,10 @@ export function ringLanes(ring: RingReport): LaneItems {
     lines: [],
     rules: [
       ...buildPhaseRules(healedAt, settledAt),
-      ...(focusAt === null ? [] : [{ at: focusAt, label: "✗ violation", isViolation: true }]),
+      ...buildViolationRules(violations),
+      ...(focusAt === null || violations.length > 0
+        ? []
+        : [{ at: focusAt, label: "✗ violation", isViolation: true }]),
     ],
   };
 }

@@ -4,6 +4,7 @@
  */
 
 import { plural } from "../../../base/plural.ts";
+import { chooseInitialViolation } from "../../../report/model/lanes/violation_marks.ts";
 import type { TimeSpan } from "../../../report/model/lanes/window_bounds.ts";
 import type { Chart } from "../../../report/page/chart.ts";
 import { sectionElement } from "../../../report/page/elements.ts";
@@ -16,6 +17,7 @@ import {
 } from "../../../report/page/simulated/legend.ts";
 import {
   createExcerptNotes,
+  createRunHeadline,
   createRunVerdict,
 } from "../../../report/page/simulated/run_verdict.ts";
 import { createFaultTable, createTimeline } from "../../../report/page/simulated/timeline.ts";
@@ -34,24 +36,29 @@ export const ringSection: Section = ({ report }) => {
   const ring = report.ring as RingReport | null;
   if (ring === null) return null;
   const linkedCharts = [fencesChart(ring), waitsChart(ring)];
-  const timeline = createRingTimeline(ring, linkedCharts);
+  const violations = ringViolations(ring);
+  const violation = chooseInitialViolation(violations, ring.focusAt ?? 0);
+  const timeline = createRingTimeline(ring, violation?.at ?? ring.focusAt, linkedCharts);
+  if (violation !== null) timeline.show(violation.at);
   return sectionElement(
     "ring",
     "Token ring",
-    ...createRunVerdict(
-      ring.run,
-      summary,
-      createViolationLinks(ringViolations(ring), null, timeline),
-    ),
+    ...createRunHeadline(ring.run, summary, violation),
+    timeline.element,
     ...createExcerptNotes([
       [ring.visits, "visits of the token"],
       [ring.requests, "requests for the lock"],
     ]),
-    ...[timeline, ...linkedCharts].map(({ element }) => element),
+    createRunVerdict(ring.run, createViolationLinks(violations, null, timeline)),
+    ...linkedCharts.map(({ element }) => element),
   );
 };
 
-function createRingTimeline(ring: RingReport, linkedCharts: readonly Chart[]) {
+function createRingTimeline(
+  ring: RingReport,
+  focusAt: number | null,
+  linkedCharts: readonly Chart[],
+) {
   const { durationMs, visits, requests } = ring;
   const items = ringLanes(ring);
   return createTimeline({
@@ -64,7 +71,7 @@ function createRingTimeline(ring: RingReport, linkedCharts: readonly Chart[]) {
     description: `${plural(ring.nodes.length, "node")}, one lane each: ` +
       `${plural(visits.items.length, "visit")} of the token and ` +
       `${plural(requests.items.length, "request")} for the lock`,
-    initialWindow: initialWindow(ring),
+    initialWindow: initialWindow(ring, focusAt),
     legend: createLegend([
       { icon: ICONS.use, text: "holds the lock, with its fencing number" },
       { icon: ICONS.wait, text: "waits for the lock" },
@@ -78,11 +85,12 @@ function createRingTimeline(ring: RingReport, linkedCharts: readonly Chart[]) {
 }
 
 /**
- * Returns a time window around the first violation, or else around the first grant. Returns null to
+ * Returns a time window around the violation at `focusAt`, or else around the first grant. Returns null to
  * show the whole of a short run.
  */
 function initialWindow(
-  { focusAt, visits, requests, durationMs }: RingReport,
+  { visits, requests, durationMs }: RingReport,
+  focusAt: number | null,
 ): TimeSpan | null {
   const itemCount = visits.items.length + requests.items.length;
   const firstAt = Math.min(visits.items[0]?.from ?? 0, requests.items[0]?.requestedAt ?? 0);
