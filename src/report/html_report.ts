@@ -1,6 +1,7 @@
 /** The pages that mpcomm writes and serves: reports, and the live view of an experiment. */
 
 import { createHash } from "node:crypto";
+import { propertyTitle } from "../base/property_title.ts";
 import { HTML_PREFIX } from "./html_prefix.ts";
 import { PAGE_SCRIPT, PAGE_STYLE } from "./page.generated.ts";
 import type { ReportData } from "./report_data.ts";
@@ -26,7 +27,7 @@ export function renderReportHtml(data: ReportData): string {
 
 /** Renders the text that is shown when JavaScript is disabled. */
 function renderNoscript(
-  { title, summary, runs, ring, gossip, persistent }: ReportData,
+  { title, summary, runs, ring, gossip, persistent, listedRun }: ReportData,
 ): string {
   const simulations = [ring, gossip?.swarm ?? null, persistent].filter((simulation) =>
     simulation !== null
@@ -36,6 +37,10 @@ function renderNoscript(
     title,
     ...summary,
     ...violations,
+    ...(listedRun?.violations ?? []).map(({ property, sentence }) =>
+      `${propertyTitle(property)} was violated: ${sentence}.`
+    ),
+    ...(listedRun?.events ?? []).map(([time, text]) => `${time}: ${text}.`),
     "The diagrams need JavaScript, which is disabled.",
   ];
   const table = runs.length === 0 ? "" : formatRuns(runs.map(({ summary }) => summary), NO_STYLES);

@@ -27,8 +27,16 @@ export interface ReportData {
     | { readonly epidemic: object | null; readonly swarm: SimulatedRunReport | null }
     | null;
   readonly persistent: SimulatedRunReport | null;
+  /** A simulated run without charts; only present in a report of `mpcomm simulate member`. */
+  readonly listedRun?: ListedRun;
   /** The test run of a user's program; only present in a report of `mpcomm test`. */
   readonly testRun?: object;
+}
+
+/** A run as a list of events. The texts have no full stop. */
+export interface ListedRun {
+  readonly violations: readonly { readonly property: string; readonly sentence: string }[];
+  readonly events: readonly (readonly [time: string, text: string])[];
 }
 
 /** How a report was made. */

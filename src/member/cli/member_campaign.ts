@@ -1,14 +1,13 @@
 /** The campaign plan of `simulate member`. */
 
 import { plural } from "../../base/plural.ts";
-import { propertyTitle } from "../../base/property_title.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { GroupNetwork } from "../../multicast/host/group_network.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan, SelectedRun } from "../../simulation/cli/campaign_plan.ts";
 import { findSimulatorViolations, type FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
-import { describeOutcome, reportCampaign } from "../../simulation/cli/simulation_report.ts";
+import { reportCampaign } from "../../simulation/cli/simulation_report.ts";
 import { checkMembers } from "../checkers/check_members.ts";
 import { buildTimeline } from "../checkers/timeline.ts";
 import { MEMBER_BUGS } from "../simulator/member_bugs.ts";
@@ -126,7 +125,7 @@ export function findMemberViolations(result: MemberSimulationResult): FoundViola
 }
 
 async function writeArtifacts(selected: SelectedRun<MemberRun>, terminal: Terminal): Promise<void> {
-  const { run, campaign: { options, tally }, isShrunk } = selected;
+  const { run, campaign: { options } } = selected;
   const { history } = run.result;
   for (const { time, at, text } of options.seconds ? buildTimeline(history) : []) {
     terminal.event({ event: "timeline", atMs: at, text });
@@ -137,13 +136,10 @@ async function writeArtifacts(selected: SelectedRun<MemberRun>, terminal: Termin
     title: ({ options: { members, seed } }) =>
       `A group of ${plural(members, "member")}, seed ${seed}`,
     createPart: ({ verdict: { violations } }) => ({
-      summary: [
-        describeOutcome(tally, run, isShrunk),
-        ...violations.map(({ property, witness }) =>
-          `${propertyTitle(property)} was violated: ${witness}.`
-        ),
-        ...buildTimeline(nonMessageEvents).map(({ time, text }) => `${time}: ${text}.`),
-      ],
+      listedRun: {
+        violations: violations.map(({ property, witness }) => ({ property, sentence: witness })),
+        events: buildTimeline(nonMessageEvents).map(({ time, text }) => [time, text]),
+      },
     }),
   }, terminal);
 }

@@ -7,6 +7,7 @@ import { type Axis, type AxisKind, buildOrderAxis, buildTimeAxis, clocksAgree } 
 import { EventIndex, NONE } from "./event_index.ts";
 import type { EventContext, RunExtent } from "./event_text.ts";
 import { buildFaultBands, type FaultBand } from "./fault_bands.ts";
+import { findFailures } from "./featured_runs.ts";
 import { buildFlightLines, type FlightLine } from "./flight_lines.ts";
 import { processLabels, senderNames } from "./formats.ts";
 import { GroupHistory, STALL_COLUMNS } from "./group_history.ts";
@@ -74,7 +75,9 @@ export function createScene(report: MulticastRunReport, events: EventColumns): S
     opensAtViewChange,
     initialViolation: findInitialViolation(
       index,
-      opensAtViewChange ? verdicts.filter(isPropertyRequired) : verdicts,
+      opensAtViewChange || findFailures(report).length > 0
+        ? verdicts.filter(isPropertyRequired)
+        : verdicts,
     ),
     violations: findViolationEvents(index, verdicts),
     flights,

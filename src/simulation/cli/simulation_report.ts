@@ -13,7 +13,9 @@ import { formatReplayCommand } from "./replay_command.ts";
 import { findMinimalArgs } from "./run_command_line.ts";
 
 /** The simulator-specific part of a report. */
-export type ReportPart = Partial<Pick<ReportData, "ring" | "gossip" | "persistent" | "summary">>;
+export type ReportPart = Partial<
+  Pick<ReportData, "ring" | "gossip" | "persistent" | "listedRun" | "summary">
+>;
 
 /** Converts a run to the contents of its report. */
 export interface RunReporter<Run> {

@@ -31,6 +31,16 @@ Deno.test("a round is out of order if the last process alone differs, in sender 
   assert.equal(matrixOf([same, same, "1:1 0:1 0:2 1:2"]).countOutOfOrder(), 2);
 });
 
+Deno.test("in a run in progress, a process that lags behind isn't out of order", () => {
+  const logs = ["0:1", "0:1 1:1 0:2 1:2", "0:1 1:1 1:2"];
+  const matrix = new DeliveryMatrix(
+    logs.map(rounds),
+    { first: 0, total: 4, count: 4, isGrowing: true },
+    logs.map(() => ({ hasLog: true })),
+  );
+  assert.deepEqual(outOfOrder(matrix), [2]);
+});
+
 Deno.test("a log that has ended differs from one that delivers a message", () => {
   const matrix = matrixOf(["0:1 1:1 0:2 1:2", "0:1 1:1"]);
   assert.deepEqual(outOfOrder(matrix), [2, 3]);

@@ -146,6 +146,12 @@ Deno.test("labels of random bars stay inside them and never overlap", () => {
   ));
 });
 
+Deno.test("a rule's label that has room on neither side starts at the plot's left edge", () => {
+  const rule = { at: 100, label: "x".repeat(28), isViolation: true };
+  const [label] = placeRuleLabels([rule], { from: 0, to: 280 }, 1);
+  assert.deepEqual(label, { rule, row: 0, isLeft: true, shiftPx: 100 });
+});
+
 Deno.test("rule labels stay inside the plot and never overlap", () => {
   const rules = [
     { at: 50, label: "all heals" },

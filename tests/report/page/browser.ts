@@ -12,7 +12,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Locator, Page } from "playwright-core";
 import { CHROMIUM_ARGS, findChromium } from "../../../scripts/chromium.ts";
 import { renderReportHtml } from "../../../src/report/html_report.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
@@ -30,6 +30,23 @@ export async function hasPainted(page: Page): Promise<void> {
   await page.evaluate(
     "new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))",
   );
+}
+
+/** The screens that every page must suit. */
+export const PROJECTOR = { width: 1280, height: 720 } as const;
+export const PHONE = { width: 390, height: 844 } as const;
+
+/** Asserts that the page isn't scrolled or too wide, and that all of the elements are on screen. */
+export async function assertOnFirstScreen(page: Page, ...elements: Locator[]): Promise<void> {
+  await hasPainted(page);
+  const { width, height } = page.viewportSize()!;
+  assert.equal(await page.evaluate("scrollY"), 0);
+  assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width);
+  for (const element of elements) {
+    const box = (await element.boundingBox())!;
+    const isInside = box.x >= 0 && box.x + box.width <= width && box.y + box.height <= height;
+    assert.ok(isInside, `${element} is at ${JSON.stringify(box)} on ${width} x ${height}`);
+  }
 }
 
 /**

@@ -183,7 +183,7 @@ browserTest(
       witness,
       new RegExp(`^p${process} delivered ${message} \\(round ${position + 1},`),
     );
-    assert.ok(witness.endsWith(`Violates total: ${total.sentence}.`));
+    assert.ok(witness.endsWith(`Violates total order: ${total.sentence}.`));
     const { y } = (await plot(page).boundingBox())!;
     assert.ok(y > 0 && y < 800, "the diagram is on the screen");
   },
@@ -196,7 +196,7 @@ browserTest(
     const present = page.locator(".steps [aria-current=step]");
     const before = await pixels(page);
     for (let i = 0; i < 7; i++) await page.getByRole("button", { name: "Next ▶" }).click();
-    assert.match(await present.innerText(), /✗ [a-z]+ does not hold \(not promised\): /);
+    assert.match(await present.innerText(), /✗ \w+ order does not hold \(not promised\): /);
     assert.notEqual(await pixels(page), before);
 
     const tip = await pointAtEvent(page, 2);

@@ -1,8 +1,11 @@
 /** Tests of the live page, in a browser. */
 
 import assert from "node:assert/strict";
+import { DELIVER } from "../../../src/report/event_columns.ts";
+import type { LiveEvents } from "../../../src/report/live_message.ts";
+import type { RunSummary } from "../../../src/report/run_event.ts";
 import { RunningProcess } from "../../cli/processes.ts";
-import { browserTest } from "./browser.ts";
+import { assertOnFirstScreen, browserTest, PHONE, PROJECTOR } from "./browser.ts";
 import { finishedRun, LivePage } from "./live_feed.ts";
 
 /** The texts that the live page showed, in order and without repeats. */
@@ -69,7 +72,7 @@ browserTest(
     assert.ok(processes.some((text) => /registered/.test(text)));
     assert.ok(processes.some((text) => /p0us-east-1.*p1us-west-2.*p2sa-east-1/.test(text)));
     assert.ok(orders.some((text) => /none.* of 360 delivered.*lamportwaiting/.test(text)));
-    assert.ok(orders.some((text) => /nonefinished\d+ of 120.*✓ holds.*lamport/.test(text)));
+    assert.ok(orders.some((text) => /nonefinished\d+ of 120no order promised.*lamport/.test(text)));
     for (const order of ["none", "lamport"]) {
       const labels = diagrams.filter((label) =>
         label.includes(`run with ${order}: 3 lanes (p0, p1`)
@@ -117,6 +120,69 @@ browserTest("the live diagram grows as events arrive", async (browser) => {
     live.publish({ type: "events", process: 0, ...event });
     await page.locator(`#live-diagram [aria-label*="(ada (0), ben (1)), ${seq} multicast"]`)
       .waitFor();
+  }
+});
+
+/** The message that reports deliveries, such as "0:1", of one process. */
+function deliveries(process: number, messages: readonly string[]): LiveEvents {
+  const ids = messages.map((message) => message.split(":").map(Number));
+  return {
+    type: "events",
+    process,
+    kind: ids.map(() => DELIVER),
+    sender: ids.map(([sender]) => sender!),
+    seq: ids.map(([, seq]) => seq!),
+    time: ids.map(() => null),
+    at: ids.map(() => 10),
+  };
+}
+
+browserTest("the live matrix grows, and disorder is never shown as a success", async (browser) => {
+  await using live = await LivePage.open();
+  const page = await browser.open(live.url, PROJECTOR);
+  const processes = ["ada", "ben"].map((name) => ({ name, region: null }));
+  const run = { type: "order", processes, messages: 100, maxEvents: 1000 } as const;
+  const matrix = (label: string) => page.locator(`#live-matrices canvas[aria-label="${label}"]`);
+  const orders = ["none", "fifo", "lamport"];
+  live.publish(
+    { type: "begin", orders, expectedProcesses: 2, messagesPerPeer: 50, senders: null },
+    { ...run, order: "none" },
+    deliveries(0, ["0:1", "1:1"]),
+  );
+  await matrix("none: all 2 rounds in order so far").waitFor();
+  live.publish(deliveries(1, ["1:1", "0:1", "1:2"]));
+  await matrix("none: 2 of 3 rounds out of order so far").waitFor();
+
+  live.publish({ type: "verdict", run: finishedRun("none", 2, 100), problems: [] });
+  const none = matrix("none: 99 of 100 rounds out of order (no order promised)");
+  await none.waitFor();
+  const [noneRow, fifoRow] = await page.locator(".live-orders tbody").all();
+  assert.match(await noneRow!.innerText(), /99 of 100\s+no order promised/);
+  assert.equal(await noneRow!.locator(".holds").count(), 0);
+
+  const fifo = finishedRun("fifo", 2, 100);
+  const fifoVerdict: RunSummary = {
+    ...fifo,
+    promised: [...fifo.promised, "fifo"],
+    properties: { ...fifo.properties, fifo: "holds" },
+  };
+  const messages = Array.from({ length: 60 }, (_, i) => `0:${i + 1}`);
+  live.publish(
+    { ...run, order: "fifo" },
+    { type: "verdict", run: fifoVerdict, problems: [] },
+    { ...run, order: "lamport" },
+    deliveries(0, messages),
+  );
+  const lamport = matrix("lamport: all 60 rounds in order so far");
+  await lamport.waitFor();
+  assert.match(await fifoRow!.innerText(), /✓ FIFO order\s+violated, but not promised: causal/);
+  for (const screen of [PROJECTOR, PHONE]) {
+    await page.setViewportSize(screen);
+    await assertOnFirstScreen(page, none, lamport);
+    const { width } = (await lamport.boundingBox())!;
+    await lamport.hover({ position: { x: width - 10, y: 20 } });
+    await page.getByText("lamport, round 60, in order: ada delivered 0:60").waitFor();
+    await page.mouse.move(0, 0);
   }
 });
 
@@ -217,7 +283,7 @@ browserTest("a default lab fits on a projector's screen", async (browser) => {
   for (const order of orders) {
     live.publish(
       { type: "order", order, processes, messages: 600, maxEvents: 20_000 },
-      { type: "events", process: 0, kind: [0], sender: [0], seq: [1], time: [null], at: [10] },
+      deliveries(0, ["0:1"]),
     );
     if (order !== "sequencer") {
       live.publish({ type: "verdict", run: finishedRun(order, 12, 600), problems: [] });
@@ -227,7 +293,7 @@ browserTest("a default lab fits on a projector's screen", async (browser) => {
     await page.setViewportSize({ width, height });
     await page.reload();
     await page.locator("[aria-label*='run with sequencer: 12 lanes']").waitFor();
-    for (const last of [".live-orders tbody", ".live-processes tr", ".diagram-names li"]) {
+    for (const last of [".live-orders tbody", ".live-processes tr", ".matrix canvas"]) {
       const { y, height: own } = (await page.locator(last).last().boundingBox())!;
       assert.ok(y + Math.max(own, 18) <= height, `${last} ends at ${y + own} of ${height}`);
     }
@@ -260,7 +326,7 @@ browserTest("the live page fits every width, and mentions its limitations", asyn
   const cells = await page.locator(".live-processes tbody tr:last-child > *").allInnerTexts();
   assert.deepEqual(cells.slice(1), ["eu-west-1", "9,009", "–", "98,009"]);
   assert.match(await page.locator(".live-orders").innerText(), /980,045 of 1,000,000 delivered/);
-  const note = await page.locator("#now").innerText();
+  const note = await page.locator("main").innerText();
   assert.match(note, /This run keeps no logs.*received messages aren't counted/);
   assert.match(note, /on several machines.*Where the clocks disagree/);
 

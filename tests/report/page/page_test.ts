@@ -8,13 +8,15 @@
 import assert from "node:assert/strict";
 import type { Locator, Page } from "playwright-core";
 import type { RunPath } from "../../../src/base/path_state.ts";
+import { propertyTitle } from "../../../src/base/property_title.ts";
 import { unpackMatrix } from "../../../src/report/packed_log.ts";
 import { MatrixGeometry } from "../../../src/report/page/matrix/matrix_geometry.ts";
 import type { ReportData, ReportedVerdict } from "../../../src/report/report_data.ts";
 import { REPORTED_PROPERTIES, type RunSummary } from "../../../src/report/run_event.ts";
-import { browserTest, hasPainted } from "./browser.ts";
+import { assertOnFirstScreen, browserTest, hasPainted, PHONE } from "./browser.ts";
 import "./coinciding_events.ts";
 import "./diagram_page.ts";
+import "./first_screen_page.ts";
 import "./group_page.ts";
 import "./live_page.ts";
 import "./simulated_page.ts";
@@ -56,7 +58,9 @@ function checkedReport(): ReportData {
 
 /** The cells of a row of the verdict's table. */
 async function row(page: Page, name: string): Promise<string[]> {
-  const cells = page.locator("#verdict tr", { has: page.getByRole("rowheader", { name }) })
+  const cells = page.locator("#verdict tr", {
+    has: page.getByRole("rowheader", { name, exact: true }),
+  })
     .locator("td");
   return (await cells.allInnerTexts()).map((text) => text.trim());
 }
@@ -106,18 +110,22 @@ browserTest(
     );
     assert.deepEqual(
       await row(page, "rounds out of order"),
-      report.runs.map(({ summary }) => String(summary.roundsOutOfOrder)),
+      report.runs.map(({ summary }) =>
+        `${summary.roundsOutOfOrder}${summary.order === "lamport" ? "" : " allowed"}`
+      ),
     );
     const signs = { holds: "✓ holds", violated: "✗ violated", inconclusive: "? inconclusive" };
     for (const property of REPORTED_PROPERTIES) {
       assert.deepEqual(
-        await row(page, property),
+        await row(page, propertyTitle(property)),
         report.runs.map(({ summary }) =>
           signs[summary.properties[property]] +
           (summary.promised.includes(property)
             ? " promised"
             : summary.order === "none" && property === "total"
             ? " checked"
+            : summary.properties[property] === "violated"
+            ? " not promised"
             : "")
         ),
       );
@@ -160,10 +168,13 @@ browserTest("an order can be selected, and its matrix read, with the keyboard", 
   const status = page.locator("#matrix [role=status]");
   const first = matrices.nth(0);
   const second = matrices.nth(1);
-  assert.match((await first.getAttribute("aria-label"))!, /^none: \d+ of 100 rounds out of order$/);
+  assert.match(
+    (await first.getAttribute("aria-label"))!,
+    /^none: \d+ of 100 rounds out of order \(no order promised\)$/,
+  );
   assert.equal(await second.getAttribute("aria-label"), "lamport: all 100 rounds in order");
   assert.equal(
-    await page.locator("#matrix .keys li").first().innerText(),
+    await page.locator("#matrix .keys li").nth(1).innerText(),
     "p0",
     "colours are named",
   );
@@ -196,6 +207,7 @@ browserTest(
   "a matrix cell has its sender's colour, and a click selects it",
   async (browser) => {
     const page = await browser.openReport(report);
+    await page.locator("#matrix").getByLabel("Whole run").click();
     const canvas = page.locator("#matrix canvas").first();
     const { width } = (await canvas.boundingBox())!;
     const geometry = new MatrixGeometry({
@@ -203,7 +215,7 @@ browserTest(
       columns: 100,
       gutter: 44,
       width,
-      zoom: 1,
+      minColumnWidth: 0,
       scrollLeft: 0,
     });
     await hasPainted(page);
@@ -220,7 +232,7 @@ browserTest(
         process,
         column,
         x: Math.floor(geometry.left(column + 0.5)),
-        y: Math.floor(geometry.top(process) + geometry.rowHeight / 2),
+        y: geometry.top(process) + 3, // Above the cell's text.
         sender: rounds[process]!.sender[column]!,
         seq: rounds[process]!.seq[column]!,
       }));
@@ -427,8 +439,17 @@ browserTest(
   },
 );
 
-browserTest("a report without charts shows its findings", async (browser) => {
-  const summary = ["one-sequence was violated.", "0.027 s: a starts."];
-  const page = await browser.openReport({ ...report, runs: [], summary });
-  assert.deepEqual(await page.locator("#verdict p").allInnerTexts(), summary);
+browserTest("a report without charts shows its violation above its events", async (browser) => {
+  const summary = ["The run with seed 1 violated a promised property."];
+  const listedRun = {
+    violations: [{ property: "one-sequence", sentence: "a and b differ" }],
+    events: [["0.027 s", `a starts at ${"a".repeat(80)}.example`]],
+  } as const;
+  const page = await browser.openReport({ ...report, runs: [], summary, listedRun }, PHONE);
+  assert.deepEqual(
+    await page.locator("#verdict p").allInnerTexts(),
+    ["✗ Split-brain prevention was violated: a and b differ.", ...summary],
+  );
+  assert.match(await page.locator("#events tbody").innerText(), /^0\.027 s\s+a starts at /);
+  await assertOnFirstScreen(page, page.locator(".violation-banner"), page.locator("#events td"));
 });

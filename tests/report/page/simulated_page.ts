@@ -30,7 +30,7 @@ import { RING_BUGS } from "../../../src/token_ring/simulator/ring_bugs.ts";
 import { RingSimulation } from "../../../src/token_ring/simulator/ring_simulation.ts";
 import { drawRingRun } from "../../../src/token_ring/simulator/ring_swarm.ts";
 import { finish } from "../../simulation/simulator/simulator_tests.ts";
-import { browserTest } from "./browser.ts";
+import { assertOnFirstScreen, browserTest, PHONE, PROJECTOR } from "./browser.ts";
 
 const CAMPAIGN = { seed: 1, runs: 3, failedRuns: 1, counts: [["token hops", 1234]] } as const;
 
@@ -189,17 +189,17 @@ browserTest("three kinds of runs are shown on one page", async (browser) => {
   const page = await browser.openReport(report);
   await page.locator("#persistent .plot svg").first().waitFor();
 
-  // The verdict comes first, with the description of each violation.
+  // The verdict has the description of each violation.
   const ring = page.locator("#ring");
-  assert.match(await ring.innerText(), /\d violations:/);
+  assert.match(await ring.innerText(), /\d violations\n/);
   const fencing = ring.locator("tr[data-property=fencing]");
   assert.match(await fencing.innerText(), /✗ violated[^]*fencing number [\d,]+ at [\d.]+ s/);
   assert.match(await ring.locator("tr[data-property=served]").innerText(), /✓ holds/);
   assert.match(await ring.innerText(), /token hops\s*1,234/);
-  assert.match(await page.locator("#persistent").innerText(), /No violations\./);
+  assert.match(await page.locator("#persistent").innerText(), /No violations\n/);
 
   // A timeline opens at the violation, and can be panned and zoomed with buttons and keys.
-  assert.match(await ring.locator(".plot").first().innerText(), /✗ violation/);
+  assert.match(await ring.locator(".plot").first().innerText(), /✗ fencing number monotonicity/);
   const opened = await windowOf(page, "#ring");
   assert.deepEqual(await overlapping(page, "#ring"), []);
   assert.match(opened, /^[\d.]+ s to [\d.]+ s of [\d.]+ s$/);
@@ -298,7 +298,7 @@ browserTest(
     });
     const persistent = page.locator("#persistent");
     const marks = persistent.locator("figure").first();
-    assert.match(await marks.innerText(), /✗ forbidden/);
+    assert.match(await marks.innerText(), /✗ delivery only to eligible members/);
     const forbidden = persistent.getByRole("button", { name: /got message .* shouldn't get/ })
       .first();
     const [, message] = /got message (\d+),/.exec(await forbidden.innerText())!;
@@ -311,12 +311,36 @@ browserTest(
     const sentence = gossip.getByRole("button", { name: /^Node \d+ heard rumor .* again/ });
     const [, rumor, node] = / rumor (\d+) of node (\d+) /.exec(await sentence.innerText())!;
     await sentence.click();
+    const timeline = gossip.locator("figure", { hasText: "Uptime and faults" });
     const selected = await gossip.locator("select option:checked").first().innerText();
     assert.ok(selected.startsWith(`n${node}'s rumor ${rumor}`), selected);
-    assert.match(await gossip.locator("figure").last().innerText(), /✗ once/);
-    assert.ok(await isOnScreen(page, "#gossip figure:last-of-type .plot"));
+    assert.match(await timeline.innerText(), /✗ at-most-once delivery/);
+    assert.ok(await isOnScreen(page, "#gossip .window ~ .plot"));
   },
 );
+
+browserTest("the first screen of each kind of run shows its violation", async (browser) => {
+  const { title, provenance, ring } = report;
+  const persistent = firstOf(
+    (seed) => persistentPart(seed, "seconds-instead-of-milliseconds"),
+    (part) => violates(part.persistent!, "forbidden"),
+  );
+  const gossip = firstOf(
+    (seed) => gossipPart(seed, "forgets-seen"),
+    (part) => violates(part.swarm, "once"),
+  );
+  const summary = ["The run with seed 1 violated a promised property."];
+  for (const part of [{ ring }, persistent, { gossip }]) {
+    for (const screen of [PROJECTOR, PHONE]) {
+      const data = createReportData({ title, provenance, summary, ...part });
+      const page = await browser.openReport(data, screen);
+      const banner = page.locator(".violation-banner");
+      const [, property] = /✗ (.+?) was violated: /.exec(await banner.innerText())!;
+      const label = page.locator(".plot").first().getByText(`✗ ${property}`);
+      await assertOnFirstScreen(page, banner, label);
+    }
+  }
+});
 
 browserTest("a run is stepped through by buttons, keys and a slider", async (browser) => {
   const page = await browser.openReport(report);
@@ -326,7 +350,7 @@ browserTest("a run is stepped through by buttons, keys and a slider", async (bro
   const place = async () => Number(await slider.inputValue());
   const present = () => steps.locator("[aria-current=step]").innerText();
   const opened = await place();
-  assert.equal(await ring.locator(".present").count(), 0, "nobody has stepped yet");
+  assert.match(await present(), /was violated: /, "it opens at the violation");
 
   await steps.getByRole("button", { name: "Next" }).click();
   assert.equal(await place(), opened + 1);
@@ -334,7 +358,7 @@ browserTest("a run is stepped through by buttons, keys and a slider", async (bro
   await ring.locator(".plot").first().press(",");
   assert.equal(await place(), opened);
   await steps.getByRole("button", { name: "Violation" }).click();
-  const [, violation] = /(✗ [a-z-]+ was violated: .+)$/.exec(await present())!;
+  const [, violation] = /(✗ [a-z -]+ was violated: .+)$/.exec(await present())!;
   assert.ok((await steps.getByRole("status").innerText()).endsWith(violation!));
 
   await slider.press("Home");
@@ -345,7 +369,7 @@ browserTest("a run is stepped through by buttons, keys and a slider", async (bro
 
   // The description of a violation also moves the stepper there.
   await ring.locator("tr[data-property=fencing]").getByRole("button").click();
-  assert.match(await present(), /✗ fencing was violated/);
+  assert.match(await present(), /✗ fencing number monotonicity was violated/);
 });
 
 browserTest("a member that delivered a message twice is listed twice", async (browser) => {

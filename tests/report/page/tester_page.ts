@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { REPORT_FORMAT } from "../../../src/report/report_data.ts";
 import { forgetfulReport, STDERR_LINE } from "../../tester/report/forgetful_report.ts";
-import { browserTest } from "./browser.ts";
+import { assertOnFirstScreen, browserTest, PHONE, PROJECTOR } from "./browser.ts";
 
 const report = {
   format: REPORT_FORMAT,
@@ -20,10 +20,15 @@ const report = {
 browserTest(
   "a test run's page opens at the violation, with stderr beside it as text",
   async (browser) => {
-    const page = await browser.openReport(report);
+    const page = await browser.openReport(report, PHONE);
+    const chosen = page.locator(".tester-row.chosen");
+    await assertOnFirstScreen(page, page.locator(".violation-banner"), chosen);
+    await browser.openReport(report, PROJECTOR);
+    await assertOnFirstScreen(page, page.locator(".violation-banner"), chosen);
+    assert.match(await chosen.innerText(), /✗ validity was violated: /);
     assert.match(await page.locator('[data-property="validity"]').innerText(), /violated/);
     assert.match(await page.locator("#verdict").innerText(), /were cut off from each other/);
-    const chosen = page.locator(".tester-row.chosen");
+    await page.getByRole("button", { name: /Next step/ }).click();
     assert.match(await chosen.innerText(), /✗ c\d asks n\d \{"type":"broadcast"/);
     const view = await page.locator(".tester-view").boundingBox();
     const row = await chosen.boundingBox();
@@ -44,7 +49,7 @@ browserTest(
   async (browser) => {
     const page = await browser.openReport(report, { width: 400 });
     const detail = page.locator("#messages .tester-text");
-    for (let i = 0; i < 3; i++) await page.getByRole("button", { name: /Next step/ }).click();
+    for (let i = 0; i < 4; i++) await page.getByRole("button", { name: /Next step/ }).click();
     assert.match(await detail.innerText(), /n0 answers c0\n.*"messages":\[/);
     await page.getByLabel("Containing").fill('"message":1');
     await page.getByLabel("requests and answers").uncheck();

@@ -11,7 +11,7 @@ import { withOrderTabs } from "../../../report/page/order_tabs.ts";
 import { isLive, loadRuns, pageRoot } from "../../../report/page/page_data.ts";
 import { provenanceSection } from "../../../report/page/provenance_section.ts";
 import { type PageContext, type Section, Selection } from "../../../report/page/section.ts";
-import { summarySection } from "../../../report/page/summary_section.ts";
+import { eventListSection, summarySection } from "../../../report/page/summary_section.ts";
 import { createThemeButton } from "../../../report/page/theme.ts";
 import { verdictSection } from "../../../report/page/verdict/verdict_table.ts";
 import { multicastViolationBanner } from "../../../report/page/verdict/violation_banner.ts";
@@ -28,6 +28,7 @@ function listSections({ runs }: ReportData): Section[] {
   const hasFailed = runs.some((run) => findFailures(run).length > 0);
   return [
     summarySection,
+    eventListSection,
     ...TESTER_SECTIONS,
     ringSection,
     gossipSection,

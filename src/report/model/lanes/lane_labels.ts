@@ -82,6 +82,8 @@ export interface RuleLabel {
   readonly row: number;
   /** Whether the label is left of its line, because there is no room on the right. */
   readonly isLeft: boolean;
+  /** How far the label moves to the right, because it has room on neither side. */
+  readonly shiftPx: number;
 }
 
 /** Lays out the labels of the rules in the window, stacking those that would overlap. */
@@ -93,11 +95,13 @@ export function placeRuleLabels(
   const placed = rules.filter(({ at }) => at >= from && at <= to).map((rule) => {
     const width = (labelWidth(rule.label) + GAP_PX) * msPerPixel;
     const isLeft = rule.at + width > to;
-    const left = isLeft ? rule.at - width : rule.at;
-    return { rule, isLeft, from: left, to: left + width };
+    const preferredLeft = isLeft ? rule.at - width : rule.at;
+    const left = Math.max(from, preferredLeft);
+    const shiftPx = (left - preferredLeft) / msPerPixel;
+    return { rule, isLeft, shiftPx, from: left, to: left + width };
   }).sort((a, b) => a.from - b.from);
   const rows = assignRows(placed, rules.length);
-  return placed.map(({ rule, isLeft }, i) => ({ rule, isLeft, row: rows[i]! }));
+  return placed.map(({ rule, isLeft, shiftPx }, i) => ({ rule, isLeft, shiftPx, row: rows[i]! }));
 }
 
 function labelWidth(label: string): number {

@@ -4,10 +4,12 @@ import { findFailures } from "../../model/featured_runs.ts";
 import { h, sectionElement } from "../elements.ts";
 import { nameRuns } from "../labels.ts";
 import type { LoadedRun, PageContext, Section } from "../section.ts";
+import { TWO_LINE_GAP_PX } from "./paint_labels.ts";
 import { SpaceTimeDiagram } from "./space_time_diagram.ts";
 
-/** The height of all lanes in a diagram that shares the first screen with a violation's banner. */
-const COMPACT_LANES_PX = 300;
+/** The limits for the height of all lanes, if they share the first screen with a violation's banner. */
+const MIN_COMPACT_LANES_PX = 300;
+const MAX_COMPACT_LANES_PX = 384;
 
 /** Creates the section; null if no run has events. */
 export const diagramSection: Section = ({ runs, selection }: PageContext) => {
@@ -15,10 +17,11 @@ export const diagramSection: Section = ({ runs, selection }: PageContext) => {
   const names = nameRuns(runs.map(({ report }) => report));
   const title = h("h3", { class: "diagram-title" });
   const emptyNote = h("p");
+  const hasFailed = runs.some(({ report }) => findFailures(report).length > 0);
   const diagram = new SpaceTimeDiagram(
     (event) => selection.select({ event }),
-    runs.some(({ report }) => findFailures(report).length > 0)
-      ? { getLanesHeight: () => COMPACT_LANES_PX }
+    hasFailed
+      ? { getLanesHeight: () => compactLanesHeight(runs[selection.current.runIndex]!) }
       : {},
   );
   const section = sectionElement(
@@ -50,6 +53,11 @@ export const diagramSection: Section = ({ runs, selection }: PageContext) => {
   update();
   return section;
 };
+
+function compactLanesHeight({ report: { processes } }: LoadedRun): number {
+  const height = processes.length * TWO_LINE_GAP_PX;
+  return Math.min(MAX_COMPACT_LANES_PX, Math.max(MIN_COMPACT_LANES_PX, height));
+}
 
 function hasEvents({ events }: LoadedRun): boolean {
   return events !== null && events.kind.length > 0;

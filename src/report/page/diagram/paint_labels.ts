@@ -12,7 +12,7 @@ const LABEL_OFFSET_PX = 15;
 const LINE_HEIGHT_PX = 13;
 /** The minimum distances between lanes for one line of labels, and for two. */
 const ONE_LINE_GAP_PX = 28;
-const TWO_LINE_GAP_PX = 64;
+export const TWO_LINE_GAP_PX = 64;
 const MIN_LABEL_GAP_PX = 5;
 /**
  * How far the label of a violating event may be shifted, so that all of a violation's labels are

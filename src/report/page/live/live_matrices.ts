@@ -45,6 +45,11 @@ class GrowingMatrix {
     view.grow(matrix, `${this.#run.order.order}: ${summary}`);
   }
 
+  /** Scrolls back to the first round that is out of order, if there is one. */
+  scrollToDisorder(): void {
+    if (this.isDisordered) this.#shown!.view.scrollToColumn(this.#shown!.matrix.findOutOfOrder());
+  }
+
   recolor(): void {
     this.#shown?.view.recolor();
   }
@@ -97,10 +102,12 @@ export class LiveMatrices {
   }
 
   startRun(run: LiveRun): void {
-    if (!this.#earlier?.isDisordered) {
+    if (this.#earlier?.isDisordered) this.#current?.element.remove();
+    else {
       this.#earlier?.element.remove();
       this.#earlier = this.#current;
-    } else this.#current?.element.remove();
+      this.#earlier?.scrollToDisorder();
+    }
     this.#current = new GrowingMatrix(run, (text) => this.#cellText.textContent = text ?? "");
     this.#container.append(this.#current.element);
   }

@@ -22,6 +22,9 @@ export const TEXT_ROW_HEIGHT_PX = 14;
 /** The columns of a short run are stretched up to this width. */
 const MAX_STRETCHED_COLUMN_PX = 44;
 
+/** Keeps a division that should give a whole number from being rounded down. */
+const ROUNDING_TOLERANCE = 1e-6;
+
 /** The inputs of the geometry. */
 export interface MatrixDimensions {
   readonly processes: number;
@@ -44,7 +47,7 @@ export class MatrixGeometry {
   constructor(dimensions: MatrixDimensions) {
     this.dimensions = dimensions;
     this.rowHeight = chooseRowHeight(dimensions.processes);
-    this.columnWidth = Math.max(fittingColumnWidth(dimensions), dimensions.minColumnWidth);
+    this.columnWidth = chooseColumnWidth(dimensions);
   }
 
   get height(): number {
@@ -68,8 +71,11 @@ export class MatrixGeometry {
   /** The visible columns, from `from` up to but excluding `to`. */
   get visibleColumns(): { readonly from: number; readonly to: number } {
     const { columns, scrollLeft, width, gutter } = this.dimensions;
-    const from = Math.max(0, Math.floor(scrollLeft / this.columnWidth));
-    const to = Math.min(columns, Math.ceil((scrollLeft + width - gutter) / this.columnWidth));
+    // Browsers round the scroll position, so ignore a sliver of up to a pixel at either edge.
+    const sliver = this.columnWidth > 2 ? 1 : 0;
+    const from = Math.max(0, Math.floor((scrollLeft + sliver) / this.columnWidth));
+    const end = (scrollLeft + width - gutter - sliver) / this.columnWidth;
+    const to = Math.min(columns, Math.ceil(end));
     return { from, to };
   }
 
@@ -108,6 +114,15 @@ function chooseRowHeight(processes: number): number {
   const target = Math.min(MAX_ROW_HEIGHT_PX, Math.floor(TARGET_HEIGHT_PX / processes));
   const limit = Math.max(MIN_ROW_HEIGHT_PX, Math.floor(MAX_HEIGHT_PX / processes));
   return Math.min(limit, Math.max(TEXT_ROW_HEIGHT_PX, target));
+}
+
+/** Stretches the columns so that a whole number of them fills the visible width. */
+function chooseColumnWidth(dimensions: MatrixDimensions): number {
+  const { width, gutter, minColumnWidth } = dimensions;
+  const fittingWidth = fittingColumnWidth(dimensions);
+  if (minColumnWidth <= fittingWidth) return fittingWidth;
+  const visibleCount = Math.floor((width - gutter) / minColumnWidth + ROUNDING_TOLERANCE);
+  return visibleCount < 1 ? minColumnWidth : (width - gutter) / visibleCount;
 }
 
 function fittingColumnWidth({ width, gutter, columns }: MatrixDimensions): number {

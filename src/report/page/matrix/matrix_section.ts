@@ -142,7 +142,7 @@ class MatrixSection {
       ),
       ...this.#panels.map(({ element }) => element),
     );
-    this.#introduction.textContent = introduce(this.#panels, runs.length > 1);
+    this.#introduction.replaceChildren(...introduce(this.#panels, runs.length > 1));
     this.#runSelect.value = String(selectedRun);
     this.#compareSelect.value = String(runIndices[1] ?? "");
     const reports = runIndices.map((runIndex) => runs[runIndex]!.report);
@@ -264,13 +264,12 @@ function createButton(text: string, label: string, onclick: () => void): HTMLBut
 }
 
 /** Returns one sentence that says how to read the matrices, and what they show. */
-function introduce(panels: readonly MatrixPanel[], hasSeveralRuns: boolean): string {
+function introduce(panels: readonly MatrixPanel[], hasSeveralRuns: boolean): (Node | string)[] {
   const findings = panels.filter(({ isDisordered }) => isDisordered !== null)
-    .map(({ runName, isDisordered }, i) =>
-      `${hasSeveralRuns ? `with ${runName} ` : ""}${i === 0 ? "the rows" : "they"} ${
-        isDisordered ? "differ" : "agree"
-      }`
-    );
-  return "Each row shows the order in which one process delivered the messages" +
-    (findings.length === 0 ? "." : `: ${findings.join(", and ")}.`);
+    .flatMap(({ runName, isDisordered }, i) => [
+      i === 0 ? ": " : ", and ",
+      ...(hasSeveralRuns ? ["with ", h("code", {}, runName), " "] : []),
+      `${i === 0 ? "the rows" : "they"} ${isDisordered ? "differ" : "agree"}`,
+    ]);
+  return ["Each row shows the order in which one process delivered the messages", ...findings, "."];
 }

@@ -33,6 +33,8 @@ export class MatrixView {
   #pendingColumn: number | null = null;
   /** The position that `scrollTo` set. It isn't reported, so that aligned matrices don't fight. */
   #alignedLeft: number | null = null;
+  /** Whether the view stays at the newest rounds of a run in progress. */
+  #isFollowing: boolean;
   #cursor: Cell | null = null;
   #selected: Cell | null = null;
   #violationCells: readonly Cell[] = [];
@@ -46,6 +48,7 @@ export class MatrixView {
   ) {
     this.#matrix = matrix;
     this.#names = names;
+    this.#isFollowing = matrix.isGrowing;
     this.#painter = new MatrixPainter(matrix, names);
     this.#listener = listener;
     this.#canvas = h("canvas", {
@@ -69,7 +72,8 @@ export class MatrixView {
       this.#track,
     );
     new ResizeObserver(() => {
-      if (this.#pendingColumn !== null) this.scrollToColumn(this.#pendingColumn);
+      const column = this.#isFollowing ? this.#matrix.columns - 1 : this.#pendingColumn;
+      if (column !== null) this.scrollToColumn(column);
       this.#scheduleDraw();
     }).observe(this.element);
   }
@@ -96,14 +100,12 @@ export class MatrixView {
    * other view stays where it is.
    */
   grow(matrix: DeliveryMatrix, label: string): void {
-    const isFollowing = this.#pendingColumn !== null ||
-      this.geometry.visibleColumns.to >= this.#matrix.columns;
     this.#matrix = matrix;
     this.#painter = new MatrixPainter(matrix, this.#names);
     this.#canvas.setAttribute("aria-label", label);
     this.#minColumnWidth = this.readableColumnWidth;
     this.#updateTrack();
-    if (isFollowing) this.scrollToColumn(matrix.columns - 1);
+    if (this.#isFollowing) this.scrollToColumn(matrix.columns - 1);
     this.#scheduleDraw();
   }
 
@@ -131,7 +133,7 @@ export class MatrixView {
   /** Scrolls by the visible width, to earlier (-1) or later (1) rounds. */
   turnPage(direction: -1 | 1): void {
     const { columnWidth, dimensions: { width, gutter, scrollLeft } } = this.geometry;
-    const pageColumns = Math.max(1, Math.floor((width - gutter) / columnWidth));
+    const pageColumns = Math.max(1, Math.round((width - gutter) / columnWidth));
     const column = Math.round(scrollLeft / columnWidth) + direction * pageColumns;
     this.element.scrollLeft = column * columnWidth;
   }
@@ -152,6 +154,7 @@ export class MatrixView {
 
   /** Scrolls until a column is visible. */
   scrollToColumn(column: number): void {
+    this.#isFollowing = this.#matrix.isGrowing && column === this.#matrix.columns - 1;
     this.#pendingColumn = this.element.clientWidth === 0 ? column : null;
     if (this.#pendingColumn !== null) return;
     this.#updateTrack();
@@ -166,6 +169,8 @@ export class MatrixView {
     const { scrollLeft } = this.element;
     if (scrollLeft !== this.#alignedLeft) this.#listener.scroll(scrollLeft);
     this.#alignedLeft = null;
+    this.#isFollowing = this.#matrix.isGrowing &&
+      this.geometry.visibleColumns.to >= this.#matrix.columns;
     this.#scheduleDraw();
   }
 

@@ -155,14 +155,14 @@ function ruleMarks(
       stroke: ({ rule }) => color(rule),
       strokeDasharray: "4 3",
     }),
-    ...labels.map(({ rule, row, isLeft }) =>
+    ...labels.map(({ rule, row, isLeft, shiftPx }) =>
       Plot.text([rule], {
         x: "at",
         text: "label",
         frameAnchor: "top",
         lineAnchor: "bottom",
         fill: color,
-        dx: isLeft ? -3 : 3,
+        dx: shiftPx + (isLeft ? -3 : 3),
         dy: -5 - LABEL_LINE_PX * row,
         textAnchor: isLeft ? "end" : "start",
       })

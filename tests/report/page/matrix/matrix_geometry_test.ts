@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
 import {
-  countDashSlots,
-  dashSlot,
   type MatrixDimensions,
   MatrixGeometry,
   tickStep,
@@ -13,7 +11,7 @@ function geometry(shape: Partial<MatrixDimensions> = {}): MatrixGeometry {
     columns: 300,
     gutter: 50,
     width: 1250,
-    zoom: 1,
+    minColumnWidth: 0,
     scrollLeft: 0,
     ...shape,
   });
@@ -24,14 +22,14 @@ Deno.test("a whole run fits the box, and zooming shows only some columns", () =>
   assert.equal(whole.columnWidth, 4);
   assert.equal(whole.fullWidth, 1250);
   assert.deepEqual(whole.visibleColumns, { from: 0, to: 300 });
-  const zoomed = geometry({ zoom: 4, scrollLeft: 1608 });
+  const zoomed = geometry({ minColumnWidth: 16, scrollLeft: 1608 });
   assert.equal(zoomed.fullWidth, 50 + 300 * 16);
   assert.deepEqual(zoomed.visibleColumns, { from: 100, to: 176 });
   assert.equal(zoomed.left(100), 42, "half of it lies under the names");
 });
 
 Deno.test("a point maps to the cell that contains it", () => {
-  const zoomed = geometry({ zoom: 4, scrollLeft: 1608 });
+  const zoomed = geometry({ minColumnWidth: 16, scrollLeft: 1608 });
   for (const cell of [{ process: 0, column: 101 }, { process: 5, column: 150 }]) {
     const x = zoomed.left(cell.column);
     const y = zoomed.top(cell.process);
@@ -47,13 +45,11 @@ Deno.test("a point maps to the cell that contains it", () => {
 Deno.test("short runs have wide columns, and thousands of rounds still fit", () => {
   assert.equal(geometry({ columns: 3 }).columnWidth, 44);
   assert.equal(geometry({ columns: 5000 }).columnWidth, 0.24);
-  assert.equal(geometry({ zoom: 1000 }).columnWidth, 64);
-  assert.ok(geometry({ zoom: 1000 }).isWidest);
   assert.ok(geometry({ processes: 200 }).rowsHeight <= 500);
 });
 
 Deno.test("a column is scrolled to the middle unless it is visible", () => {
-  const zoomed = geometry({ zoom: 4, scrollLeft: 1600 });
+  const zoomed = geometry({ minColumnWidth: 16, scrollLeft: 1600 });
   assert.equal(zoomed.scrollLeftFor(100), 1600);
   assert.equal(zoomed.scrollLeftFor(0), 0);
   assert.equal(zoomed.scrollLeftFor(250), 250 * 16 - (1200 - 16) / 2);
@@ -64,19 +60,9 @@ Deno.test("numbers on the axis are 1, 2 or 5 times a power of ten apart", () => 
   assert.deepEqual(steps, [1, 1, 2, 5, 10, 20, 100, 500]);
 });
 
-Deno.test("up to twelve senders have dashes at different heights, away from the edges", () => {
-  for (const senders of [1, 3, 6, 12]) {
-    const { rowHeight } = geometry({ processes: senders });
-    const steps = countDashSlots(rowHeight);
-    const dashes = Array.from(
-      { length: senders },
-      (_, sender) => dashSlot(sender, senders, steps)!,
-    );
-    assert.equal(new Set(dashes).size, senders);
-    assert.ok(dashes.every((dash) => dash > 0 && dash < steps - 1));
-  }
-  const { rowHeight } = geometry({ processes: 30 });
-  const dashes = [0, 1, 2, 3].map((sender) => dashSlot(sender, 30, countDashSlots(rowHeight)));
-  assert.equal(new Set(dashes).size, 4, "neighbours differ in larger groups");
-  assert.equal(dashSlot(0, 200, countDashSlots(geometry({ processes: 200 }).rowHeight)), null);
+Deno.test("columns are stretched so that none is cut off at the edge", () => {
+  const readable = geometry({ minColumnWidth: 38 });
+  assert.equal(readable.columnWidth, 1200 / 31);
+  assert.deepEqual(readable.visibleColumns, { from: 0, to: 31 });
+  assert.equal(readable.showsAll, false);
 });

@@ -1,0 +1,130 @@
+/** Browser tests of what a report of ordered multicast shows without scrolling or clicking. */
+
+import assert from "node:assert/strict";
+import type { Page } from "playwright-core";
+import { DELIVER, type DeliveredRounds, MULTICAST } from "../../../src/report/event_columns.ts";
+import { unpackLog, unpackMatrix } from "../../../src/report/packed_log.ts";
+import { assertOnFirstScreen, browserTest, hasPainted, PHONE, PROJECTOR } from "./browser.ts";
+import { simulatedReport } from "./simulated_report.ts";
+
+/** The interesting pair is neither first nor in order. */
+const report = await simulatedReport({
+  orders: ["sequencer", "fifo", "lamport", "none"],
+  processes: 6,
+  messages: 12,
+});
+const [, fifo, lamport, none] = report.runs;
+
+/** Keeps the texts of each canvas's last frame in its `texts` property. */
+const RECORD_TEXTS = `{
+  const { fillText, clearRect } = CanvasRenderingContext2D.prototype;
+  CanvasRenderingContext2D.prototype.clearRect = function (...args) {
+    this.canvas.texts = [];
+    clearRect.apply(this, args);
+  };
+  CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {
+    this.canvas.texts?.push({ text, x, y });
+    fillText.call(this, text, x, y);
+  };
+}`;
+
+interface PaintedText {
+  readonly text: string;
+  readonly x: number;
+  readonly y: number;
+}
+
+/** Returns the texts on the first canvas that matches, which is repainted by changing the theme. */
+async function paintedTexts(page: Page, selector: string): Promise<PaintedText[]> {
+  await page.evaluate(RECORD_TEXTS);
+  await page.locator("button.theme").dispatchEvent("click");
+  await hasPainted(page);
+  return await page.evaluate(`document.querySelector("${selector}").texts`);
+}
+
+browserTest("the first screen shows readable matrices of none and lamport", async (browser) => {
+  const [{ sender, seq }] = await unpackMatrix(none!.matrix!, 6) as [DeliveredRounds];
+  for (const screen of [PROJECTOR, PHONE]) {
+    const page = await browser.openReport(report, screen);
+    const matrices = await page.locator("#matrix canvas").all();
+    await assertOnFirstScreen(page, page.locator("#matrix .lead"), ...matrices);
+    assert.deepEqual(await page.locator("#matrix h3").allInnerTexts(), [
+      `none ${none!.summary.roundsOutOfOrder} of 72 rounds out of order (no order promised)`,
+      "lamport all 72 rounds in order",
+    ]);
+    assert.match(
+      await page.locator("#matrix .lead").innerText(),
+      /^[^.]+: with none the rows differ, and with lamport they agree\.$/,
+    );
+    assert.equal(await page.locator(".violation-banner").count(), 0);
+
+    const range = page.locator(".matrix-range");
+    const count = Number(/^Showing rounds 1 to (\d+) of 72$/.exec(await range.innerText())![1]);
+    const names = (await paintedTexts(page, "#matrix canvas")).map(({ text }) => text);
+    assert.deepEqual(
+      names.slice(0, count),
+      Array.from({ length: count }, (_, round) => `${sender[round]}:${seq[round]}`),
+    );
+    await page.getByLabel("Later rounds").click();
+    await range.getByText(`Showing rounds ${count + 1} to ${2 * count} of 72`).waitFor();
+    await page.locator("#matrix").getByLabel("Whole run").click();
+    await range.getByText("Showing all 72 rounds").waitFor();
+  }
+});
+
+browserTest("the matrices of a larger group fit on the first screen too", async (browser) => {
+  for (const processes of [12, 20]) {
+    const large = await simulatedReport({ orders: ["none", "lamport"], processes, messages: 2 });
+    const page = await browser.openReport(large, PROJECTOR);
+    await assertOnFirstScreen(page, ...await page.locator("#matrix canvas").all());
+  }
+});
+
+browserTest(
+  "a violated promise comes before the matrices, whichever run has it",
+  async (browser) => {
+    const verdicts = fifo!.verdicts.map((verdict) =>
+      verdict.property === "total" ? { ...verdict, isPromised: true } : verdict
+    );
+    const { sentence, violatingDeliveries } = verdicts.find(({ property }) =>
+      property === "total"
+    )!;
+    const runs = [none!, { ...fifo!, verdicts }];
+    for (const screen of [PHONE, PROJECTOR]) {
+      const page = await browser.openReport({ ...report, runs }, screen);
+      const banner = page.locator(".violation-banner");
+      assert.equal(await banner.innerText(), `✗ Total order was violated with fifo: ${sentence}.`);
+      const lanes = violatingDeliveries.map(({ process }) =>
+        page.locator(".diagram-name").nth(process)
+      );
+      await assertOnFirstScreen(page, banner, ...lanes);
+      assert.match(await page.locator(".diagram-details").innerText(), /opens where total order/);
+      assert.deepEqual(
+        (await page.locator("h2").allInnerTexts()).slice(0, 3),
+        ["Space-time diagram", "Delivery matrix", "Verdict"],
+      );
+    }
+  },
+);
+
+browserTest("the diagram of lamport shows every timestamp without a click", async (browser) => {
+  const small = await simulatedReport({ orders: ["lamport"], processes: 3, messages: 3 });
+  const page = await browser.openReport(small, PROJECTOR);
+  assert.ok(await page.getByText("Bold numbers are Lamport timestamps").isVisible());
+  const { kind, process, sender, seq, time } = await unpackLog(small.runs[0]!.log!);
+  const timestampOf = (event: number) =>
+    time.find((_, e) =>
+      kind[e] === MULTICAST && sender[e] === sender[event] && seq[e] === seq[event]
+    );
+  const expected = [0, 1, 2].map((lane) =>
+    [...kind.keys()].filter((e) => process[e] === lane && [MULTICAST, DELIVER].includes(kind[e]!))
+      .map((event) => String(timestampOf(event)))
+  );
+  const numbers = (await paintedTexts(page, ".diagram-plot canvas"))
+    .filter(({ text }) => /^\d+$/.test(text)).sort((a, b) => a.y - b.y || a.x - b.x);
+  const lanes = [...Map.groupBy(numbers, ({ y }) => y).values()];
+  assert.deepEqual(lanes.map((lane) => lane.map(({ text }) => text)), expected);
+
+  await browser.openReport({ ...report, runs: [none!, lamport!] });
+  assert.ok(await page.getByText("Bold numbers are Lamport timestamps").isHidden());
+});
