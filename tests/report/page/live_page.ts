@@ -88,7 +88,7 @@ browserTest(
     }
     assert.match(
       await page.locator("#verdict").innerText(),
-      /none\s+lamport[^]*total\s+✗ violated/,
+      /none\s+lamport[^]*total order\s+✗ violated/,
     );
     assert.match(await page.title(), /^3 processes, 40 messages each - mpcomm$/);
     assert.equal((await lab.end()).code, 0);

@@ -206,7 +206,7 @@ Deno.test("the steps of a ring show a violation at its location", () => {
     "20 node 1 got the token from node 0 (epoch 1, hop 2)",
     "30 node 1 requested the lock",
     "30 node 1 got the lock after 0 ms, with fencing number 5",
-    `30 ✗ exclusion was violated: ${witness}`,
+    `30 ✗ mutual exclusion was violated: ${witness}`,
     "35 node 0 resumed",
     "40 node 0 stopped using the lock (fencing number 5)",
     "50 the faults ended",
