@@ -53,9 +53,9 @@ const PAIR_TEXTS = [
 /** Returns the layout of a log that starts with this text, or null if it isn't a list of pairs. */
 export function detectPairLayout(head: string): PairLayout | null {
   const text = head.trim();
-  if (EVENT_LINE.test(text)) return null;
   const firstString = /^\[\s*(['"])(.*?)\1/.exec(text)?.[2] ?? "";
   if (ENCLOSED_START.test(text) || TRUNCATED_START.test(text)) return "enclosed";
+  if (EVENT_LINE.test(text)) return null;
   if (parsePairText(firstString) !== null) return "enclosed";
   return BARE_START.test(text) ? "bare" : null;
 }

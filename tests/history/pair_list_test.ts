@@ -103,6 +103,10 @@ Deno.test("longer tuples that don't start with a sender and its number are refus
   }
 });
 
+Deno.test("a list whose text ends in a brace isn't taken for JSON", async () => {
+  assert.deepEqual((await read("[(0, 0, {}), (1, 0, {}")).deliveries, ["0:0"]);
+});
+
 Deno.test("a list of numbers isn't a pair, and a logger's prefix isn't a list", async () => {
   assert.equal((await read("[0, 1]\n")).unreadableCount, 1);
   assert.equal((await read("[0, 1, 0, 1]\n")).unreadableCount, 1);

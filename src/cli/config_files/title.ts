@@ -22,6 +22,8 @@ import type { FileSchema } from "./file_schema.ts";
 /** Matches what only a value has: a port, a dotted name, an assignment, or a mistyped number. */
 const VALUE_PATTERN = /:\S|:\s*\d+$|[=@[\]]|\w\.\w|localhost|(?<![\p{L}\d])\d{3,}\p{L}/iu;
 
+const MAX_TITLE_LENGTH = 200;
+
 /** Two ports that differ by less than this probably belong to one list. */
 const PORT_DISTANCE = 100;
 const MIN_PORT = 1000;
@@ -37,6 +39,7 @@ export function isTitle<Field extends string>(
   entries: readonly string[],
   schema: FileSchema<Field>,
 ): boolean {
+  if (text.length > MAX_TITLE_LENGTH) return false;
   const words = splitWords(text);
   if (entries.length === 0 || words.length < 2 || !isProse(text)) return false;
   // A header with an unknown column must not be dropped, because it may reorder the columns.
