@@ -65,7 +65,7 @@ ioTest(`cloud-init makes a machine that serves, behind a firewall${because(noMac
     await machine.do("cloud-init", ...stage);
   }
   assert.match(await machine.do("cloud-init", "status"), /^status: done$/m);
-  await serves(machine, "mpcomm-gossip@a", "--peers b,c");
+  await serves(machine, "mpcomm-gossip@a", "--add b,c");
 
   const rules = await machine.do("nft", "list", "ruleset");
   assert.match(rules, /hook input priority filter; policy drop;/);
@@ -84,16 +84,16 @@ ioTest(`cloud-init makes a machine that serves, behind a firewall${because(noMac
 
   // Once more by hand changes nothing.
   assert.equal((await machine.run(SETUP)).stderr, "");
-  await serves(machine, "mpcomm-gossip@a", "--peers b,c");
+  await serves(machine, "mpcomm-gossip@a", "--add b,c");
   assert.equal(await machine.do("nft", "list", "ruleset"), rules);
 
   // A machine more in the file, which a file of somebody else's doesn't hear of.
   await machine.do("sh", "-c", "echo d 10.0.0.14:7400 >> /etc/mpcomm/machines.txt");
   await machine.do(SETUP);
-  await serves(machine, "mpcomm-gossip@a", "--peers b,c,d");
+  await serves(machine, "mpcomm-gossip@a", "--add b,c,d");
   await machine.do("sh", "-c", "echo MPCOMM_PEERS=c > /etc/mpcomm/gossip-a.env");
   await machine.do(SETUP);
-  await serves(machine, "mpcomm-gossip@a", "--peers c");
+  await serves(machine, "mpcomm-gossip@a", "--add c");
 
   // Another service ends the one before.
   await machine.do("sed", "-i", "s/^SERVICE=.*/SERVICE=mpcomm-tokenring@a.service/", SETTINGS);
