@@ -82,7 +82,7 @@ export class ParticipantOutput extends SessionOutput {
       case "sent": {
         const { seq, payload, waiting } = event;
         this.event({ event: "sent", seq, text: decoder.decode(payload), waiting });
-        this.terminal.print(`message ${seq} is stored, from the queue`);
+        this.terminal.print(`a queued message is stored as message ${seq}`);
         return;
       }
       case "listening":

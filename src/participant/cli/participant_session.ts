@@ -157,8 +157,12 @@ export class ParticipantSession {
       this.#isWaitingForCoordinator = false
     );
     if (outcome.ok) this.#shouldRejoin = command === "join";
-    const describeSuccess = (seq: number) =>
-      `${command}ed, ${this.#routeDescription}; you will get the messages after ${seq}`;
+    const describeSuccess = (seq: number) => {
+      const nextStep = command === "register"
+        ? "type `msend MESSAGE` to multicast"
+        : `receiving from message ${seq + 1} on`;
+      return `${command}ed, ${this.#routeDescription}; ${nextStep}`;
+    };
     this.#respond(command, outcome, describeSuccess);
     if (outcome.ok && this.#host.queued > 0 && !this.#hasQuit) await this.#host.sendQueued();
   }

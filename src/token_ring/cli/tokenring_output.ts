@@ -128,7 +128,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
       needed,
       machines: machineCount,
     });
-    if (hasQuorum) this.notice(`A majority answers: ${reachableCount} of ${machineCount} machines`);
+    if (hasQuorum) this.notice(`Quorum: ${reachableCount} of ${machineCount} machines reachable`);
     // If the node is waiting for a change of the machine list to complete, a separate warning
     // reports that.
     else if (waitReason === undefined) {

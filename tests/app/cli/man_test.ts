@@ -192,7 +192,7 @@ ioTest(
         "mpcomm lab --topology lan --link duplicate=10%,reorder=20% --seed 7",
         `eval "$(mpcomm completion bash)"`,
         "~/.local/state/mpcomm/tokenring/RING-NAME.json",
-        "tokenring --machines m.txt --name a lock --timeout 10s -- make deploy",
+        "tokenring ada lock --timeout 10s -- make deploy",
         "São Paulo",
       ]
     ) assert.ok(stdout.includes(text), text);

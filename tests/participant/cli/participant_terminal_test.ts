@@ -16,7 +16,7 @@ ioTest("on a terminal, responses appear below the commands, and messages above t
   let screen = "Not registered: type `register PORT` or `join`\n";
   await person.sees(a, `${screen}a>`);
   await a.type("register\r");
-  screen += "a> register\nok: registered, listening at PORT; you will get the messages after 0\n";
+  screen += "a> register\nok: registered, listening at PORT; type `msend MESSAGE` to multicast\n";
   await person.sees(a, `${screen}a>`);
   await a.type("msend hel");
   await person.sees(a, `${screen}a> msend hel`);
