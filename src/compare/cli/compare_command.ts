@@ -55,7 +55,7 @@ export const command: Command<CompareOptions> = {
   },
   /**
    * Rejects inconsistent options, such as several orders for one set of logs, more senders than
-   * processes, or `--out` with `--log none`.
+   * processes, or `--out` with `--log-mode none`.
    */
   check(options) {
     if (!("logs" in options)) {
