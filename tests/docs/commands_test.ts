@@ -68,13 +68,6 @@ ioTest("the task that the README begins with starts the program", async () => {
   assert.equal(code, 0);
 });
 
-ioTest("the README names the commands of all five assignments", async () => {
-  const text = await Deno.readTextFile(new URL("README.md", ROOT));
-  const named = new Set(inlineCommands(text).map(([name]) => name));
-  const needed = "manager peer compare chat coordinator participant tokenring gossip".split(" ");
-  assert.deepEqual(needed.filter((name) => !named.has(name)), []);
-});
-
 /** Command lines, or beginnings of them, between other words. */
 function inlineCommands(text: string): string[][] {
   const outside = text.replace(/^( *)```.*?^\1```/gms, "");

@@ -14,6 +14,7 @@ import { makeDesk } from "./desk.ts";
 import { NOT_RUN, PAGES_NOT_RUN } from "./exceptions.ts";
 import { NEWCOMERS_SECTIONS } from "./newcomer.ts";
 import { commandLines, readPage, type Section } from "./page.ts";
+import { readAssignmentTable } from "./readme_table.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -39,7 +40,8 @@ export async function readPages(): Promise<ReadonlyMap<string, readonly Section[
   const pages = new Map<string, Section[]>();
   for await (const path of filesBelow(ROOT, SKIPPED)) {
     if (!PAGES.test(path)) continue;
-    pages.set(path, readPage(await Deno.readTextFile(new URL(path, ROOT))));
+    const text = await Deno.readTextFile(new URL(path, ROOT));
+    pages.set(path, [...readPage(text), ...path === "README.md" ? readAssignmentTable(text) : []]);
   }
   return pages;
 }
