@@ -20,7 +20,7 @@ import {
   trim,
   unquote,
 } from "./rows.ts";
-import { isProse, isTitle, mentionsList } from "./title.ts";
+import { hasSimilarPort, isProse, isTitle } from "./title.ts";
 
 /** The maximum number of lines that may precede the header. */
 const MAX_LINES_ABOVE_HEADER = 5;
@@ -124,10 +124,11 @@ function blankTitles<Field extends string>(
       .map((entry) => entry.text);
     if (!isTitle(text, entries, schema)) break;
     const location = `${fileName}:${line}: ${quote(text)}`;
-    // "Lab machines 2026" is also a valid name, host and port.
+    // "Programming Assignment 3" is also a valid name, host and port. It stays an entry if the other
+    // entries are plain words too, or if its port resembles theirs.
     if (isEntry(row)) {
       if (entries.some(isProse)) break;
-      if (!mentionsList(text, schema)) {
+      if (hasSimilarPort(text, entries)) {
         warn(`${location} is treated as an entry: if it is a title, put # before it`);
         break;
       }

@@ -62,8 +62,14 @@ export function isProse(text: string): boolean {
   return /^["“]?\p{L}/u.test(text) && !VALUE_PATTERN.test(text);
 }
 
+/** Whether a line ends in a number that is close to the number at the end of an entry. */
+export function hasSimilarPort(text: string, entries: readonly string[]): boolean {
+  const lastNumber = (line: string) => Number(splitWords(line).at(-1));
+  return entries.some((entry) => Math.abs(lastNumber(entry) - lastNumber(text)) < PORT_DISTANCE);
+}
+
 /** Whether a line has a word such as "machines". */
-export function mentionsList<Field extends string>(
+function mentionsList<Field extends string>(
   text: string,
   schema: FileSchema<Field>,
 ): boolean {

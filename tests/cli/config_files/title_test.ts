@@ -74,11 +74,15 @@ Deno.test("only the top of a list can have a title", async () => {
 });
 
 Deno.test("a title that is also a valid entry causes a warning", async () => {
-  const skipped = await read(`Lab machines 2026\n${LISTS[0]}`);
-  assert.deepEqual(skipped.names, ["ben", "cy"]);
-  assert.match(skipped.warnings[0]!, /treated as a title/);
-  const kept = await read(`Distributed Systems 2026\n${LISTS[0]}`);
-  assert.deepEqual(kept.names, ["Distributed", "ben", "cy"]);
+  for (
+    const title of ["Lab machines 2026", "Distributed Systems 2026", "Programming Assignment 3"]
+  ) {
+    const skipped = await read(`${title}\n${LISTS[0]}`);
+    assert.deepEqual(skipped.names, ["ben", "cy"], title);
+    assert.match(skipped.warnings[0]!, /treated as a title/);
+  }
+  const kept = await read("Ada alpha 80\nben 10.0.0.2:80\n");
+  assert.deepEqual(kept.names, ["Ada", "ben"]);
   assert.match(kept.warnings[0]!, /treated as an entry/);
 });
 
