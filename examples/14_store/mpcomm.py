@@ -11,7 +11,7 @@
 
     asyncio.run(main())
 
-Copy this file: it needs only Python 3.9 or newer, and mpcomm, whose docs/programs.md has all events.
+Copy this file: it needs only Python 3.9 or newer, and mpcomm, whose docs/PROTOCOL.md has all events.
 """
 
 from __future__ import annotations
