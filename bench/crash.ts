@@ -139,8 +139,8 @@ function cellOf({ fault }: Course, outcomes: readonly (Outcome | undefined)[] = 
   return [
     ...(whole.length > 0 ? [`${medianAndRange(gaps)} ms`] : []),
     ...(fault === "busy" || excluded > 0 ? [`${excluded} live members excluded`] : []),
-    ...(broken > 0 ? [`messages lost or duplicated in ${broken} runs`] : []),
-    ...(unequal > 0 ? [`different logs in ${unequal} runs`] : []),
+    ...(broken > 0 ? [`messages lost or duplicated in ${broken} of ${whole.length} runs`] : []),
+    ...(unequal > 0 ? [`different logs in ${unequal} of ${whole.length} runs`] : []),
     ...(failures > 0 ? [`failed runs: ${failures}`] : []),
   ].join(", ");
 }
