@@ -39,7 +39,7 @@ const TESTS: Record<string, readonly [file: string, name: string]> = {
     RESTART,
     "fails if the member is cut off",
   ],
-  "Groups of programs: the members file changes": [
+  "Groups of programs: the machines file changes": [
     RESTART,
     "a rolling restart from the members file",
   ],

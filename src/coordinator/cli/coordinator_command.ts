@@ -86,7 +86,7 @@ export const command: Command<CoordinatorOptions> = {
     "handshake_first.",
     "Commands, one per line: status, remove ID (a member that won't come back), help, quit. The " +
     "end of stdin doesn't stop the coordinator. With --json, stdout has the events listening, " +
-    "member, link, store, role, acknowledgement, status and warning.",
+    "member, link, store, role, acknowledgement, restored, status and warning.",
   ],
   parser,
   examples: {

@@ -61,7 +61,7 @@ export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
     report: maybe(
       "--report",
       file(),
-      "Write an HTML report of the run that --save keeps, with charts and a step-by-step view",
+      "Write an HTML report of the run that --save keeps",
     ),
   };
 }

@@ -62,8 +62,8 @@ export const blocks = [
     ],
     [
       "sequencer",
-      "The message, and the position that process 0 assigns to it. Every message waits for " +
-      "process 0, so the location of that process matters.",
+      "The message, the position that process 0 assigns to it, and enough members having both " +
+      "to survive a crash. Every message waits for process 0, so its location matters.",
     ],
   ),
   heading("What is not guaranteed"),

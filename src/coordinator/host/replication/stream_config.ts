@@ -135,7 +135,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   retention: oneOf(
     ["limits"],
     "so it keeps messages only for consumers",
-    "set it to limits, or if NATS refuses that, restore a backup with --fresh",
+    "set it to limits, or if NATS refuses that, back the store up and restore it with --fresh",
   ),
   max_age: mustBeUnset("a limit that makes it drop messages", "set it to 0"),
   max_msgs: (value, context) =>
