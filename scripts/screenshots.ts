@@ -17,7 +17,7 @@ import { reason, runCommand } from "./command.ts";
 /** Their folder. */
 const FOLDER = fileURLToPath(new URL("../docs/images", import.meta.url));
 
-/** The margin, in pixels. */
+/** The margin at both sides, in pixels. Sections have their own padding at the top and bottom. */
 const MARGIN = 12;
 
 /** A report to take pictures of. */
@@ -39,7 +39,10 @@ const SUBJECTS: readonly Subject[] = [
     args: ["lab", "--seed", "7", "--order", "none,lamport"],
     width: 1100,
     pictures: [["#matrix", "matrix.png"]],
-    async prepare() {}, // The first run's matrix is next to that of total order anyway.
+    async prepare(page) {
+      // Buttons and hints on how to click are of no use in a picture.
+      await page.addStyleTag({ content: "#matrix :is(.group, .matrix-status) { display: none }" });
+    },
   },
   {
     args: [
@@ -104,9 +107,9 @@ async function frameOf(page: Page, part: string) {
   const scrolled = await page.evaluate<number>("scrollY");
   return {
     x: box.x - MARGIN,
-    y: box.y + scrolled - MARGIN,
+    y: box.y + scrolled,
     width: box.width + 2 * MARGIN,
-    height: box.height + 2 * MARGIN,
+    height: box.height,
   };
 }
 

@@ -64,6 +64,11 @@ export class DeliveryMatrix {
     this.#isOutOfOrder = this.#findDifferences();
   }
 
+  /** Whether any cell has no delivery. */
+  get hasGaps(): boolean {
+    return this.#rounds.some(({ sender }) => sender.length < this.columns);
+  }
+
   hasLog(process: number): boolean {
     return this.#hasLog[process] ?? false;
   }

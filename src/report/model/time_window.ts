@@ -40,6 +40,8 @@ export class TimeWindow {
   #viewport: Viewport = { start: 0, end: 1 };
   /** Whether to keep showing the whole run as it grows. */
   #showsAll = false;
+  /** Whether the window has been moved or zoomed since it opened. */
+  #hasMoved = false;
   readonly #getWidthPx: () => number;
 
   /** Opens the window at the scene's initial violation. `getWidthPx` returns the plot's width. */
@@ -74,12 +76,15 @@ export class TimeWindow {
     const { start, end } = this.#viewport;
     const isFollowing = end >= this.#fullRange.end;
     const wasShowingAll = isFollowing && start <= this.#fullRange.start;
+    // Timestamps get longer during a run, and then need wider columns.
+    const mustFitTimestamps = scene.hasTimestamps && !this.#hasMoved;
     this.#scene = scene;
     if (scene.axes[this.#axisKind] === null) this.#axisKind = "order";
     this.#updateFullRange();
     if (this.#showsAll) this.showAll();
-    else if (wasShowingAll) this.#viewport = this.#viewportAround(scene.index.length - 1);
-    else if (isFollowing) {
+    else if (wasShowingAll || mustFitTimestamps) {
+      this.#viewport = this.#viewportAround(scene.index.length - 1);
+    } else if (isFollowing) {
       this.setViewport({ start: this.#fullRange.end - (end - start), end: this.#fullRange.end });
     } else this.setViewport({ start, end });
   }
@@ -113,6 +118,7 @@ export class TimeWindow {
   /** Moves the window, within the limits of the run. */
   setViewport(viewport: Viewport): void {
     this.#showsAll = false;
+    this.#hasMoved = true;
     this.#viewport = clampViewport(this.#fullRange, viewport, MIN_SPAN[this.#axisKind]);
   }
 

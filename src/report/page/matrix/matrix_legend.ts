@@ -11,16 +11,22 @@ import type { Cell } from "./matrix_geometry.ts";
 
 const MAX_LEGEND_PROCESSES = 24;
 
+interface LegendOptions {
+  /** Whether any cell has no delivery. */
+  readonly hasGaps: boolean;
+  /** Whether any deliveries were received by state transfer. */
+  readonly hasRestored: boolean;
+}
+
 /** The legend of all matrices on the page. */
 export class MatrixLegend {
   readonly element = h("ul", { class: "keys", "aria-label": "Colours and symbols" });
 
-  /**
-   * Lists the processes of the largest run.
-   *
-   * @param hasRestored Whether any deliveries were received by state transfer.
-   */
-  show(runs: readonly (readonly ReportedProcess[])[], hasRestored: boolean): void {
+  /** Lists the processes of the largest run. */
+  show(
+    runs: readonly (readonly ReportedProcess[])[],
+    { hasGaps, hasRestored }: LegendOptions,
+  ): void {
     const processes = runs.reduce(
       (largest, run) => run.length > largest.length ? run : largest,
       [],
@@ -38,7 +44,7 @@ export class MatrixLegend {
       ...processItems,
       ...(omittedCount > 0 ? [h("li", {}, `and ${omittedCount} more, reusing the colours`)] : []),
       h("li", {}, h("span", { class: "alarm" }, "▼ "), "round out of order"),
-      h("li", {}, h("span", { class: "swatch hatched" }), "nothing delivered"),
+      hasGaps ? h("li", {}, h("span", { class: "swatch hatched" }), "nothing delivered") : null,
       hasRestored
         ? h("li", {}, h("span", { class: "swatch hatched missed" }), "missed, and recovered later")
         : null,

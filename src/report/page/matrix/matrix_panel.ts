@@ -68,6 +68,10 @@ export class MatrixPanel {
     return this.#matrix.processes < 2 ? null : this.#hasDisorder;
   }
 
+  get hasGaps(): boolean {
+    return this.#matrix.hasGaps;
+  }
+
   describeVisibleRounds(): string {
     return describeVisibleRounds(this.#matrix, this.view.geometry.visibleColumns);
   }

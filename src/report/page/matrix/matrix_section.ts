@@ -151,7 +151,10 @@ class MatrixSection {
     );
     this.#legend.show(
       reports.map(({ processes }) => processes),
-      installations.some(({ restored }) => restored > 0),
+      {
+        hasGaps: this.#panels.some(({ hasGaps }) => hasGaps),
+        hasRestored: installations.some(({ restored }) => restored > 0),
+      },
     );
     this.#container.classList.toggle(
       "large",

@@ -68,7 +68,7 @@ Deno.test("an unpromised property isn't shown as an alarm", () => {
     buildViolationMarks(some, (process) => process)[0]!.color;
   assert.notEqual(colorOf(promised), colorOf(other));
   assert.deepEqual(buildViolationRules([...promised, ...other]), [
-    { at: 22, label: "✗ once", isViolation: true },
-    { at: 22, label: "✗ once", isViolation: false },
+    { at: 22, label: "✗ at-most-once delivery", isViolation: true },
+    { at: 22, label: "✗ at-most-once delivery", isViolation: false },
   ]);
 });
