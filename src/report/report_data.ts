@@ -27,7 +27,7 @@ export interface ReportData {
     | { readonly epidemic: object | null; readonly swarm: SimulatedRunReport | null }
     | null;
   readonly persistent: SimulatedRunReport | null;
-  /** A simulated run without charts; only present in a report of `mpcomm simulate member`. */
+  /** A simulated run without charts; only present in reports of `simulate member` and `simulate path`. */
   readonly listedRun?: ListedRun;
   /** The test run of a user's program; only present in a report of `mpcomm test`. */
   readonly testRun?: object;

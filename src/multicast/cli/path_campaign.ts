@@ -1,6 +1,5 @@
 /** The campaign plan of `simulate path`. */
 
-import { propertyTitle } from "../../base/property_title.ts";
 import { formatTable } from "../../base/table.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -9,7 +8,7 @@ import type { CampaignPlan, SelectedRun } from "../../simulation/cli/campaign_pl
 import { listDatagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
-import { describeOutcome, reportCampaign } from "../../simulation/cli/simulation_report.ts";
+import { reportCampaign } from "../../simulation/cli/simulation_report.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
 import {
   defaultDurationMs,
@@ -99,22 +98,20 @@ function describePath({ bytesPerSecond, delayMs }: PathOptions): string {
 
 /** Prints the run's timeline and writes its report, if the user asked for them. */
 async function writeArtifacts(selected: SelectedRun<PathRun>, terminal: Terminal): Promise<void> {
-  const { run, campaign: { options, tally }, isShrunk } = selected;
+  const { run, campaign: { options } } = selected;
   const seconds = run.result.seconds.map(inPercent);
   if (options.seconds) printSeconds(seconds, terminal);
   await reportCampaign(selected, {
     title: ({ options }) => `A path of ${describePath(options)}, seed ${options.seed}`,
     createPart: ({ verdict: { violations } }) => ({
-      summary: [
-        describeOutcome(tally, run, isShrunk),
-        ...violations.map(({ property, witness }) =>
-          `${propertyTitle(property)} was violated: ${witness}.`
-        ),
-        ...seconds.map(({ used, usedByOther, queueMs }, second) =>
-          `Second ${second}: the group used ${used}% of the bandwidth, cross traffic used ` +
-          `${usedByOther}%, and the queueing delay was ${queueMs} ms.`
-        ),
-      ],
+      listedRun: {
+        violations: violations.map(({ property, witness }) => ({ property, sentence: witness })),
+        events: seconds.map(({ used, usedByOther, queueMs }, second) => [
+          `${second} s`,
+          `the group used ${used}% of the bandwidth, cross traffic used ${usedByOther}%, ` +
+          `and the queueing delay was ${queueMs} ms`,
+        ]),
+      },
     }),
   }, terminal);
 }

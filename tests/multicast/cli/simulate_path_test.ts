@@ -43,9 +43,9 @@ ioTest("a report has the violation, and a line for each second", () =>
     const file = `${folder}/path.html`;
     const ending = await PATH.run(`--bug few-at-a-time --seed 1 --time 10s --report ${file}`);
     assert.equal(ending.code, 3);
-    const { summary } = await readReport(file);
-    assert.ok(summary[1]!.includes(String(ending.events.find(({ witness }) => witness)!.witness)));
-    assert.equal(summary.filter((line) => line.startsWith("Second ")).length, 10);
+    const { violations, events } = (await readReport(file)).listedRun!;
+    assert.equal(violations[0]!.sentence, ending.events.find(({ witness }) => witness)!.witness);
+    assert.equal(events.length, 10);
   }));
 
 ioTest("--bug list explains each bug", () => PATH.listsBugs(PATH_BUGS));
