@@ -15,7 +15,7 @@
 import { type Address, formatAddress, isUnspecified } from "../base/address.ts";
 import { readTextFile, withErrorLocation } from "../os/files.ts";
 import { readEntries, type Warn } from "./config_files/config_file.ts";
-import { type Entry, FileSchema, withPrefixes } from "./config_files/file_schema.ts";
+import { type Entry, FileSchema } from "./config_files/file_schema.ts";
 import { quote } from "./quote.ts";
 import { parseLenientAddress } from "./values/address.ts";
 import { parseName } from "./values/keywords.ts";
@@ -35,11 +35,9 @@ const MAX_FILE_BYTES = 2 ** 20;
 /** The default limit on a group's size. */
 export const DEFAULT_MAX_MEMBERS = 200;
 
-const MEMBER_NOUNS = ["node", "machine", "peer", "member", "process"];
-
 const MEMBERS_SCHEMA = new FileSchema({
   fields: {
-    name: [...MEMBER_NOUNS, "id"]
+    name: ["node", "machine", "peer", "member", "process", "id"]
       .flatMap((word) => [word, `${word} name`, `${word} id`]),
     address: [
       "addr",
@@ -50,10 +48,9 @@ const MEMBERS_SCHEMA = new FileSchema({
       "IP address",
       "ipv4",
       "ipv6",
-      ...withPrefixes(MEMBER_NOUNS, ["address", "ip"]),
     ],
-    host: ["host name", "server", ...withPrefixes(MEMBER_NOUNS, ["host"])],
-    port: ["port number", "udp port", ...withPrefixes(MEMBER_NOUNS, ["port"])],
+    host: ["host name", "server"],
+    port: ["port number", "udp port"],
   },
   columns: ["name", "address"],
   allowsUnknownFields: true,

@@ -11,7 +11,7 @@ Deno.test("members are read from lines with comments, blank lines and any line b
     const text of [
       "alice 127.0.0.1:7001\nbob [::1]:7002\n",
       "alice 127.0.0.1:7001\r\nbob [::1]:7002",
-      "peer.name,peer.ip,peer.port\ralice,127.0.0.1,7001.0\rbob,::1,7002.0\r,,\r",
+      "peer.name,ip,port\ralice,127.0.0.1,7001.0\rbob,::1,7002.0\r,,\r",
       "\uFEFF# who\r\n\r\n  alice\t127.0.0.1:7001  # here\r\n#\n \t\nbob   [0:0::1]:7002 \r\n\r\n",
     ]
   ) {
@@ -111,3 +111,15 @@ ioTest("files that can't be read are named", () =>
     await Deno.writeTextFile(path, "alice 127.0.0.1:7001\n");
     assert.deepEqual(await loadMembers(path), [ALICE]);
   }));
+
+Deno.test("a column about another peer doesn't replace the machine's address", async () => {
+  for (
+    const text of [
+      "name,host,port,peer_ip\nada,10.0.0.1,7001,10.0.0.2\n",
+      "name,address,peer_port\nada,10.0.0.1:7001,7002\n",
+    ]
+  ) {
+    const [ada] = await parseMembers(text, "f");
+    assert.deepEqual(ada!.address, { host: "10.0.0.1", port: 7001 }, text);
+  }
+});

@@ -87,9 +87,28 @@ export async function readSettings<Field extends string>(
   const rawEntry = json === null
     ? parseSettings(text, fileName, schema, warn)
     : (await import("./json.ts")).parseJsonEntry(json, fileName);
+  const match = (fields: readonly RawField[], onWarning: Warn) =>
+    matchSettings({ ...rawEntry, fields }, fileName, schema, onWarning);
+  // Section titles count as prefixes only if the file makes no sense without them.
+  try {
+    match(rawEntry.fields, () => {});
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    return match(prefixWithSections(rawEntry.fields, schema), warn);
+  }
+  return match(rawEntry.fields, warn);
+}
+
+/** @throws {SyntaxError} with file and line, if a setting is unknown, empty or contradictory. */
+function matchSettings<Field extends string>(
+  rawEntry: RawEntry,
+  fileName: string,
+  schema: FileSchema<Field>,
+  warn: Warn,
+): Entry<Field> {
   const fields: RawField[] = [];
   const settingByField = new Map<Field | undefined, RawField>();
-  for (const setting of prefixWithSections(rawEntry.fields, schema)) {
+  for (const setting of rawEntry.fields) {
     const { name, value, line } = setting;
     const unused = schema.findUnused(name);
     if (unused?.warning !== undefined) warn(`${fileName}:${line}: ${name} ${unused.warning}`);

@@ -20,7 +20,7 @@ import {
   trim,
   unquote,
 } from "./rows.ts";
-import { hasSimilarPort, isProse, isTitle } from "./title.ts";
+import { isImplausibleEntry, isProse, isTitle } from "./title.ts";
 
 /** The maximum number of lines that may precede the header. */
 const MAX_LINES_ABOVE_HEADER = 5;
@@ -124,11 +124,10 @@ function blankTitles<Field extends string>(
       .map((entry) => entry.text);
     if (!isTitle(text, entries, schema)) break;
     const location = `${fileName}:${line}: ${quote(text)}`;
-    // "Programming Assignment 3" is also a valid name, host and port. It stays an entry if the other
-    // entries are plain words too, or if its port resembles theirs.
+    // "Programming Assignment 3" is also a valid name, host and port.
     if (isEntry(row)) {
       if (entries.some(isProse)) break;
-      if (hasSimilarPort(text, entries)) {
+      if (!isImplausibleEntry(text, schema)) {
         warn(`${location} is treated as an entry: if it is a title, put # before it`);
         break;
       }

@@ -20,13 +20,15 @@
 import type { FileSchema } from "./file_schema.ts";
 
 /** Matches what only a value has: a port, a dotted name, an assignment, or a mistyped number. */
-const VALUE_PATTERN = /:\S|:\s*\d+$|[=@[\]]|\w\.\w|localhost|(?<![\p{L}\d])\d{3,}\p{L}/iu;
+const VALUE_PATTERN = /:\S|:\s*\d+$|[=@[\]]|\w\.\w|localhost|(?<![\p{L}\d])\d{3,}\p{L}|\d\p{L}\d|(?:\s\d+){3}/iu;
 
 const MAX_TITLE_LENGTH = 200;
 
 /** Two ports that differ by less than this probably belong to one list. */
 const PORT_DISTANCE = 100;
 const MIN_PORT = 1000;
+/** The highest number that counts an assignment or a group. No service uses such a port. */
+const MAX_ORDINAL = 20;
 const YEAR_PATTERN = /^20[2-9]\d$/;
 
 /**
@@ -62,10 +64,17 @@ export function isProse(text: string): boolean {
   return /^["“]?\p{L}/u.test(text) && !VALUE_PATTERN.test(text);
 }
 
-/** Whether a line ends in a number that is close to the number at the end of an entry. */
-export function hasSimilarPort(text: string, entries: readonly string[]): boolean {
-  const lastNumber = (line: string) => Number(splitWords(line).at(-1));
-  return entries.some((entry) => Math.abs(lastNumber(entry) - lastNumber(text)) < PORT_DISTANCE);
+/**
+ * Whether a valid entry is almost certainly a title: its port is an ordinal, or it is a year
+ * after a host that is capitalized or a word such as "machines".
+ */
+export function isImplausibleEntry<Field extends string>(
+  text: string,
+  schema: FileSchema<Field>,
+): boolean {
+  const [, host = "", port = ""] = splitWords(text);
+  if (Number(port) <= MAX_ORDINAL) return true;
+  return YEAR_PATTERN.test(port) && (isCapitalized(host) || schema.isListName(host));
 }
 
 /** Whether a line has a word such as "machines". */

@@ -56,6 +56,8 @@ Deno.test("a mistyped first entry isn't taken for a title", async () => {
       "Ada 10.0.0.1:",
       "Ada lab1:port",
       "Ada lab1 700l",
+"Ada turing 70O1",
+"ada 10 0 0 1",
       "ada alpha port",
       "Ada Lovelace lab1 7001",
       "Ada 10 0 0 1 7001",
@@ -81,9 +83,11 @@ Deno.test("a title that is also a valid entry causes a warning", async () => {
     assert.deepEqual(skipped.names, ["ben", "cy"], title);
     assert.match(skipped.warnings[0]!, /treated as a title/);
   }
-  const kept = await read("Ada alpha 80\nben 10.0.0.2:80\n");
-  assert.deepEqual(kept.names, ["Ada", "ben"]);
-  assert.match(kept.warnings[0]!, /treated as an entry/);
+  for (const entry of ["Ada gateway 443", "Ada turing 2025", "Ada machines 9000"]) {
+    const kept = await read(`${entry}\n${LISTS[0]}`);
+    assert.deepEqual(kept.names, ["Ada", "ben", "cy"], entry);
+    assert.match(kept.warnings[0]!, /treated as an entry/);
+  }
 });
 
 Deno.test("inventories and topologies may have titles too", async () => {

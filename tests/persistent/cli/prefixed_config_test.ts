@@ -82,3 +82,15 @@ Deno.test("empty rows at the end are ignored", async () => {
     assert.deepEqual(await parseCoordinatorConfig(text, "f"), COORDINATOR, text);
   }
 });
+
+Deno.test("sections don't change what a file means if its names are clear without them", async () => {
+  for (
+    const text of [
+      "[participant]\nid=7\n[coordinator]\ncoordinators=lab1:5000\nlog=7.log\n",
+      "[participant]\nparticipantid=7\nlog=7.log\n[server]\nhost=lab1\nserverport=5000\n",
+      "[participant]\nid=7\nlog=7.log\nport=5000\n[coordinator]\nhost=lab1\n",
+    ]
+  ) assert.deepEqual(await parseParticipantConfig(text, "f", assert.fail), PARTICIPANT, text);
+  const text = "[coordinator]\nport=5000\n[client]\ntd=90\n";
+  assert.deepEqual(await parseCoordinatorConfig(text, "f"), COORDINATOR);
+});
